@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
+
 namespace millrace::controller {
 namespace {
 
@@ -20,7 +23,59 @@ bool fits_pattern(const AclFilter& filter, const Acl& acl) {
 
 }  // namespace
 
+std::string_view name_of(ResourceType type) {
+  switch (type) {
+    case ResourceType::kTopic:
+      return "Topic";
+    case ResourceType::kGroup:
+      return "Group";
+    case ResourceType::kCluster:
+      return "Cluster";
+    case ResourceType::kTransactionalId:
+      return "TransactionalId";
+    case ResourceType::kDelegationToken:
+      return "DelegationToken";
+    case ResourceType::kUser:
+      return "User";
+  }
+  return "Unknown";
+}
+
+std::string_view name_of(Operation operation) {
+  constexpr std::array<std::string_view, 16> kNames{"Unknown",
+                                                    "Any",
+                                                    "All",
+                                                    "Read",
+                                                    "Write",
+                                                    "Create",
+                                                    "Delete",
+                                                    "Alter",
+                                                    "Describe",
+                                                    "ClusterAction",
+                                                    "DescribeConfigs",
+                                                    "AlterConfigs",
+                                                    "IdempotentWrite",
+                                                    "CreateTokens",
+                                                    "DescribeTokens",
+                                                    "TwoPhaseCommit"};
+  const auto number = static_cast<std::size_t>(operation);
+  return number < kNames.size() ? kNames.at(number) : kNames.front();
+}
+
+std::string describe(const Acl& acl) {
+  return fmt::format("{} {} {} on {} '{}'{} from {}",
+                     acl.permission == Permission::kDeny ? "Deny" : "Allow", acl.principal,
+                     name_of(acl.operation), name_of(acl.resource), acl.name,
+                     acl.pattern == PatternType::kPrefixed ? " (prefix)" : "", acl.host);
+}
+
 Status check_acl(const Acl& acl) {
+  if (std::max({acl.name.size(), acl.principal.size(), acl.host.size()}) > kAclTextBytesMax) {
+    return fail(ErrorCode::kInvalidRequest,
+                fmt::format("a text of the ACL has more than {} bytes; a prefixed ACL covers a "
+                            "resource with a longer name",
+                            kAclTextBytesMax));
+  }
   if (acl.name.empty()) {
     return fail(ErrorCode::kInvalidRequest, "the resource of an ACL has no name");
   }

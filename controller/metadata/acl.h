@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -62,8 +63,19 @@ struct Acl {
   friend auto operator<=>(const Acl&, const Acl&) = default;
 };
 
+/// As Kafka's tools write them: Topic, DescribeConfigs.
+std::string_view name_of(ResourceType type);
+std::string_view name_of(Operation operation);
+/// `Allow User:alice Read on Topic 'orders' from *`.
+std::string describe(const Acl& acl);
+
+using Acls = std::set<Acl>;
+
 /// Rules that a cluster may have; each change of one copies the list of them.
 inline constexpr std::size_t kAclsMax = 50'000;
+
+/// Of a resource's name, a principal or a host. Longer names are covered by a prefix.
+inline constexpr std::size_t kAclTextBytesMax = 1'000;
 
 /// Errors: kInvalidRequest, one sentence. Nothing in the metadata breaks this.
 Status check_acl(const Acl& acl);

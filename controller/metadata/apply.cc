@@ -233,6 +233,8 @@ class ImageBuilder {
   }
 
   Status apply_one(const ScramRecord& record) {
+    if (!std::exchange(image_->had_scram_credentials_, true)) replace(0, hash_of_past_users());
+    if (record == ScramRecord()) return {};
     auto& credentials = own(image_->scram_credentials_);
     if (const auto old = credentials.find(record.id); old != credentials.end()) {
       replace(hash_of(old->first, old->second), 0);

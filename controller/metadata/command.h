@@ -208,6 +208,9 @@ struct ScramChange {
 };
 struct AlterScramCredentials {
   std::vector<ScramChange> changes;
+  /// Done if the cluster never had a credential, and otherwise nothing, which succeeds as well: the
+  /// first users, which several nodes may bring, and bring again after a crash.
+  bool only_first = false;
   friend bool operator==(const AlterScramCredentials&, const AlterScramCredentials&) = default;
 };
 struct AllocateProducerIds {

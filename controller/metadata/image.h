@@ -47,7 +47,6 @@ struct Broker {
 /// The feature that gates records, frames between nodes and file formats.
 inline constexpr std::string_view kVersionFeature = "millrace.version";
 
-using Acls = std::set<Acl>;
 using ScramCredentials = std::map<ScramId, ScramCredential>;
 
 class MetadataImage;
@@ -87,6 +86,8 @@ class MetadataImage {
   [[nodiscard]] const std::shared_ptr<const ScramCredentials>& scram_credentials() const {
     return scram_credentials_;
   }
+  /// Whether there ever was a credential: the first users of a cluster come once.
+  [[nodiscard]] bool had_scram_credentials() const { return had_scram_credentials_; }
 
   /// nullptr when there is none.
   [[nodiscard]] const Topic* topic(std::string_view name) const;
@@ -124,6 +125,7 @@ class MetadataImage {
   std::shared_ptr<const Acls> acls_ = std::make_shared<const Acls>();
   std::shared_ptr<const ScramCredentials> scram_credentials_ =
       std::make_shared<const ScramCredentials>();
+  bool had_scram_credentials_ = false;
   std::uint64_t items_hash_ = 0;                                 // of all items, without the end
   std::array<std::shared_ptr<const ByName>, kBuckets> by_name_;  // by metric name; null: empty
   std::array<std::shared_ptr<const ById>, kBuckets> by_id_;

@@ -18,6 +18,7 @@ enum class Kind : std::uint8_t {
   kBrokerConfig = 8,
   kAcl = 9,
   kScramCredential = 10,
+  kPastUsers = 11,
 };
 
 /// FNV-1a of 64 bits over the bytes of the fields, then mixed: sums of plain FNV values of items
@@ -106,6 +107,10 @@ std::uint64_t hash_of(const ScramId& id, const ScramCredential& credential) {
   hash.add(std::string_view(id.user)).add(static_cast<std::int8_t>(id.mechanism));
   hash.add(std::string_view(credential.salt)).add(std::string_view(credential.stored_key));
   return hash.add(std::string_view(credential.server_key)).add(credential.iterations).value();
+}
+
+std::uint64_t hash_of_past_users() {
+  return ItemHash(Kind::kPastUsers).value();
 }
 
 std::uint64_t hash_of(const Broker& broker) {

@@ -18,6 +18,8 @@ std::uint64_t hash_of_broker_config(NodeId broker, std::string_view name, std::s
 std::uint64_t hash_of_feature(std::string_view name, std::int16_t level);
 std::uint64_t hash_of(const Acl& acl);
 std::uint64_t hash_of(const ScramId& id, const ScramCredential& credential);
+/// That there ever was a credential.
+std::uint64_t hash_of_past_users();
 std::uint64_t hash_of(const Broker& broker);
 std::uint64_t hash_of_topic(const TopicId& id, std::string_view name, Offset created_at);
 std::uint64_t hash_of(const TopicPartitionId& id, const Partition& state, Offset created_at);

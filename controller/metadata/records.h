@@ -147,7 +147,8 @@ struct AclRecord {
   bool is_removed = false;
   friend bool operator==(const AclRecord&, const AclRecord&) = default;
 };
-/// A user's credential for one mechanism; none: the user cannot log in with it any more.
+/// A user's credential for one mechanism; none: the user cannot log in with it any more. Without
+/// either it says in a snapshot that there were users, where none is left.
 struct ScramRecord {
   ScramId id;
   std::optional<ScramCredential> credential;

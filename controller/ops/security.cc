@@ -10,6 +10,9 @@
 namespace millrace::controller {
 namespace {
 
+/// ACLs that the filters of one command may match in all: its result names each of them.
+constexpr std::size_t kDeletedAclsMax = 10'000;
+
 /// Why the cluster has no ACLs and no users yet; nothing when it can have them.
 std::optional<Error> check_level(const MetadataImage& image) {
   if (auto reason = why_no_security(image))
@@ -55,7 +58,7 @@ Plan plan(const Context& context, const CreateAcls& command) {
       // As Kafka has it: what is wanted is there.
     } else if (now.size() + added.size() >= kAclsMax) {
       item.error = Error{
-          ErrorCode::kLimitReached,
+          ErrorCode::kPolicyViolation,
           fmt::format("a cluster has at most {} ACLs; prefixed ones cover many names", kAclsMax)};
     } else {
       added.insert(acl);
@@ -70,10 +73,17 @@ Plan plan(const Context& context, const DeleteAcls& command) {
   if (auto error = check_level(context.image)) return refuse(error->code, error->message);
   Plan plan;
   std::set<Acl> removed;
+  std::size_t matches = 0;
   for (const auto& filter : command.filters) {
     ItemResult item;
     for (const auto& acl : *context.image.acls()) {
       if (!fits(filter, acl)) continue;
+      if (++matches > kDeletedAclsMax) {
+        return refuse(ErrorCode::kInvalidRequest,
+                      fmt::format("the filters match more than {} ACLs; nothing was deleted: use "
+                                  "narrower ones",
+                                  kDeletedAclsMax));
+      }
       item.acls.push_back(acl);
       if (removed.insert(acl).second) plan.records.push_back(AclRecord{acl, true});
     }
@@ -84,6 +94,11 @@ Plan plan(const Context& context, const DeleteAcls& command) {
 
 Plan plan(const Context& context, const AlterScramCredentials& command) {
   if (auto error = check_level(context.image)) return refuse(error->code, error->message);
+  if (command.only_first && context.image.had_scram_credentials()) {
+    Plan nothing;
+    nothing.result.items.resize(command.changes.size());
+    return nothing;
+  }
   const auto& now = *context.image.scram_credentials();
   std::map<ScramId, int> times;
   for (const auto& change : command.changes) ++times[change.id];
@@ -95,7 +110,7 @@ Plan plan(const Context& context, const AlterScramCredentials& command) {
       error = Error{ErrorCode::kInvalidRequest, "the credential is named twice"};
     const bool is_new = change.credential && !now.contains(change.id);
     if (!error && is_new && count >= kScramCredentialsMax) {
-      error = Error{ErrorCode::kLimitReached,
+      error = Error{ErrorCode::kPolicyViolation,
                     fmt::format("a cluster has at most {} credentials", kScramCredentialsMax)};
     }
     if (error) {

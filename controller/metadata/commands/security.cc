@@ -117,6 +117,7 @@ Result<DeleteAcls> read_delete_acls(const pb::Request& request) {
 
 void fill(const AlterScramCredentials& from, pb::Request& to) {
   auto& body = *to.mutable_alter_scram_credentials();
+  body.set_only_first(from.only_first);
   for (const auto& change : from.changes) {
     auto& added = *body.add_changes();
     added.set_user(change.id.user);
@@ -131,6 +132,7 @@ void fill(const AlterScramCredentials& from, pb::Request& to) {
 
 Result<AlterScramCredentials> read_alter_scram_credentials(const pb::Request& request) {
   AlterScramCredentials command;
+  command.only_first = request.alter_scram_credentials().only_first();
   RETURN_IF_ERROR(
       read_each(request.alter_scram_credentials().changes(), command.changes, read_scram_change));
   return command;

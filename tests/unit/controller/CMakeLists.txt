@@ -3,5 +3,8 @@ add_library(millrace_controller_test_support STATIC random_records.cc random_req
 target_link_libraries(millrace_controller_test_support PUBLIC millrace_controller)
 
 millrace_test(unit_controller DEPS millrace_controller_test_support LABELS unit core)
-target_sources(unit_controller PRIVATE twin.cc)
+target_sources(unit_controller PRIVATE twin.cc metadata/acl_reference.cc)
 target_compile_definitions(unit_controller PRIVATE MILLRACE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
+
+add_test(NAME acl_soak COMMAND unit_controller "[acl_soak]")
+set_tests_properties(acl_soak PROPERTIES TIMEOUT 1200 LABELS soak)

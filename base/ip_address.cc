@@ -1,0 +1,103 @@
+#include "base/ip_address.h"
+
+#include <algorithm>
+#include <charconv>
+
+namespace millrace {
+namespace {
+
+constexpr std::size_t kBytes = 16;
+constexpr std::size_t kIpv4Bytes = 4;
+
+/// The bytes of an address on one side of "::".
+struct Side {
+  std::array<std::uint8_t, kBytes> bytes{};
+  std::size_t size = 0;
+
+  bool add(std::uint8_t byte) {
+    if (size == bytes.size()) return false;
+    bytes.at(size++) = byte;
+    return true;
+  }
+};
+
+std::optional<std::uint32_t> read_number(std::string_view digits, int base, std::size_t size_max) {
+  std::uint32_t number = 0;
+  if (digits.empty() || digits.size() > size_max) return std::nullopt;
+  const auto [end, error] =
+      std::from_chars(digits.data(), digits.data() + digits.size(), number, base);
+  if (error != std::errc() || end != digits.data() + digits.size()) return std::nullopt;
+  return number;
+}
+
+/// Cuts off what stands before the separator, and the separator.
+std::string_view take_until(char separator, std::string_view& text) {
+  const auto end = text.find(separator);
+  const auto taken = text.substr(0, end);
+  text = end == std::string_view::npos ? std::string_view() : text.substr(end + 1);
+  return taken;
+}
+
+bool read_ipv4(std::string_view text, Side& to) {
+  if (std::count(text.begin(), text.end(), '.') != kIpv4Bytes - 1) return false;
+  for (std::size_t i = 0; i < kIpv4Bytes; ++i) {
+    const auto digits = take_until('.', text);
+    const auto number = read_number(digits, 10, 3);
+    // A leading zero means octal to some.
+    const bool is_clear = digits.size() == 1 || !digits.starts_with('0');
+    if (!number || *number > 255 || !is_clear || !to.add(static_cast<std::uint8_t>(*number)))
+      return false;
+  }
+  return true;
+}
+
+bool read_group(std::string_view text, Side& to) {
+  const auto number = read_number(text, 16, 4);
+  return number && to.add(static_cast<std::uint8_t>(*number >> 8)) &&
+         to.add(static_cast<std::uint8_t>(*number & 0xff));
+}
+
+/// Groups with single colons between them; none at all is fine.
+bool read_side(std::string_view text, bool is_end, Side& to) {
+  if (text.empty()) return true;
+  if (text.ends_with(':')) return false;
+  while (!text.empty()) {
+    const auto group = take_until(':', text);
+    const bool is_ipv4 = is_end && text.empty() && group.find('.') != std::string_view::npos;
+    if (!(is_ipv4 ? read_ipv4(group, to) : read_group(group, to))) return false;
+  }
+  return true;
+}
+
+bool read_ipv6(std::string_view text, std::array<std::uint8_t, kBytes>& to) {
+  const auto gap = text.find("::");
+  const bool has_gap = gap != std::string_view::npos;
+  Side head;
+  Side tail;
+  if (!read_side(text.substr(0, gap), !has_gap, head)) return false;
+  if (has_gap && !read_side(text.substr(gap + 2), true, tail)) return false;
+  const std::size_t size = head.size + tail.size;
+  if (has_gap ? size > kBytes - 2 : size != kBytes) return false;
+  std::copy_n(head.bytes.begin(), head.size, to.begin());
+  std::copy_n(tail.bytes.begin(), tail.size, to.end() - static_cast<std::ptrdiff_t>(tail.size));
+  return true;
+}
+
+}  // namespace
+
+std::optional<IpAddress> parse_ip_address(std::string_view text) {
+  IpAddress address;
+  if (text.find(':') == std::string_view::npos) {
+    Side ipv4;
+    if (!read_ipv4(text, ipv4)) return std::nullopt;
+    address.bytes.at(10) = address.bytes.at(11) = 0xff;
+    std::copy_n(ipv4.bytes.begin(), kIpv4Bytes, address.bytes.end() - kIpv4Bytes);
+    return address;
+  }
+  const auto percent = text.find('%');
+  if (percent != std::string_view::npos) address.zone = text.substr(percent + 1);
+  if (!read_ipv6(text.substr(0, percent), address.bytes)) return std::nullopt;
+  return address;
+}
+
+}  // namespace millrace

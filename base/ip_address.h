@@ -1,0 +1,23 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace millrace {
+
+/// An address of IPv4 or IPv6. IPv4 is held as mapped into IPv6, so that 10.0.0.1 and
+/// ::ffff:10.0.0.1 are equal.
+struct IpAddress {
+  std::array<std::uint8_t, 16> bytes{};
+  std::string zone;  // of a link-local address: eth0 in fe80::1%eth0
+
+  friend bool operator==(const IpAddress&, const IpAddress&) = default;
+};
+
+/// Nothing where the text is no address: names are never looked up.
+std::optional<IpAddress> parse_ip_address(std::string_view text);
+
+}  // namespace millrace

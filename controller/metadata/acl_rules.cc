@@ -1,0 +1,225 @@
+#include "controller/metadata/acl_rules.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <functional>
+
+namespace millrace::controller {
+namespace {
+
+/// Who may do the one may do the other, where that is allowed. A denial says only what it says.
+bool implies(Operation granted, Operation asked) {
+  using enum Operation;
+  if (asked == kDescribe)
+    return granted == kRead || granted == kWrite || granted == kDelete || granted == kAlter;
+  return asked == kDescribeConfigs && granted == kAlterConfigs;
+}
+
+bool covers(const Acl& acl, Operation asked) {
+  return acl.operation == Operation::kAll || acl.operation == asked ||
+         (acl.permission == Permission::kAllow && implies(acl.operation, asked));
+}
+
+bool is_for_all(const Acl& acl) {
+  return acl.pattern == PatternType::kLiteral && acl.name == kAnyName;
+}
+
+std::string_view trimmed(std::string_view text) {
+  constexpr std::string_view kSpaces = " \t\r\n";
+  const auto begin = text.find_first_not_of(kSpaces);
+  if (begin == std::string_view::npos) return {};
+  return text.substr(begin, text.find_last_not_of(kSpaces) + 1 - begin);
+}
+
+bool have_one_pattern(const Acl& a, const Acl& b) {
+  return a.resource == b.resource && a.pattern == b.pattern && a.name == b.name;
+}
+
+}  // namespace
+
+Result<SuperUsers> parse_super_users(std::string_view text) {
+  SuperUsers users;
+  while (!text.empty()) {
+    const auto end = std::min(text.find(';'), text.size());
+    const std::string_view user = trimmed(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+    if (user.empty()) continue;
+    if (user.find(':') == std::string_view::npos) {
+      return fail(ErrorCode::kInvalidConfig,
+                  fmt::format("the super user '{}' is not TYPE:NAME, such as User:admin", user));
+    }
+    users.emplace(user);
+  }
+  return users;
+}
+
+std::string describe(const AclDecision& decision) {
+  switch (decision.by) {
+    case DecidedBy::kSuperUser:
+      return "it is a super user";
+    case DecidedBy::kAcl:
+      return fmt::format("the ACL says: {}", describe(*decision.acl));
+    case DecidedBy::kNoFittingAcl:
+      return "no ACL allows it";
+    case DecidedBy::kNoAcls:
+      return fmt::format("no ACL is for this resource, and allow.everyone.if.no.acl.found is {}",
+                         decision.is_allowed);
+    case DecidedBy::kReservedName:
+      return "no user can be called '*', which stands for everybody";
+  }
+  return "";
+}
+
+/// Who asks; made once for each question.
+struct AclRules::Client {
+  std::string_view principal;
+  std::string_view host;
+  std::optional<IpAddress> address;
+};
+
+AclRules::AclRules(std::shared_ptr<const Acls> acls, AccessPolicy policy)
+    : acls_(std::move(acls)), policy_(std::move(policy)) {
+  rules_.reserve(acls_->size());
+  for (const Acl& acl : *acls_) {
+    const bool has_host = acl.host != kAnyName;
+    has_hosts_ = has_hosts_ || has_host;
+    rules_.push_back({&acl, has_host ? parse_ip_address(acl.host) : std::nullopt});
+  }
+  // The list is sorted by resource first, so the rules of one pattern stand together.
+  for (auto begin = rules_.begin(); begin != rules_.end();) {
+    const auto end = std::find_if(begin, rules_.end(), [&](const Rule& rule) {
+      return !have_one_pattern(*rule.acl, *begin->acl);
+    });
+    index(Rules(begin, end));
+    begin = end;
+  }
+  for (auto& [type, rules] : by_type_) {
+    auto& lengths = rules.prefix_lengths;
+    std::sort(lengths.begin(), lengths.end(), std::greater<>());
+    lengths.erase(std::unique(lengths.begin(), lengths.end()), lengths.end());
+  }
+}
+
+void AclRules::index(Rules of_pattern) {
+  const Acl& pattern = *of_pattern.front().acl;
+  OfType& rules = by_type_[pattern.resource];
+  if (pattern.pattern == PatternType::kLiteral) {
+    rules.literal.emplace(pattern.name, of_pattern);
+  } else {
+    rules.prefixed.emplace(pattern.name, of_pattern);
+    rules.prefix_lengths.push_back(pattern.name.size());
+  }
+  for (const Rule& rule : of_pattern) rules.by_principal[rule.acl->principal].push_back(&rule);
+}
+
+const AclRules::OfType& AclRules::of_type(ResourceType type) const {
+  static const OfType kNone{};
+  const auto found = by_type_.find(type);
+  return found == by_type_.end() ? kNone : found->second;
+}
+
+std::optional<AclDecision> AclRules::decide_by_principal(std::string_view principal) const {
+  if (principal == kAnyPrincipal) return AclDecision{false, DecidedBy::kReservedName};
+  if (policy_.super_users.contains(principal)) return AclDecision{true, DecidedBy::kSuperUser};
+  return std::nullopt;
+}
+
+AclRules::Client AclRules::client(std::string_view principal, std::string_view host) const {
+  return {principal, host, has_hosts_ ? parse_ip_address(host) : std::nullopt};
+}
+
+void AclRules::add_prefixes(const OfType& rules, std::string_view name, Candidates& to) {
+  for (const std::size_t length : rules.prefix_lengths) {
+    if (length > name.size()) continue;
+    const auto found = rules.prefixed.find(name.substr(0, length));
+    if (found != rules.prefixed.end()) to.push_back(found->second);
+  }
+}
+
+/// All rules for the resource of this name, for whomever they are.
+AclRules::Candidates AclRules::for_resource(const OfType& rules, std::string_view name) {
+  Candidates found;
+  const auto add_literal = [&](std::string_view literal) {
+    const auto place = rules.literal.find(literal);
+    if (place != rules.literal.end()) found.push_back(place->second);
+  };
+  add_literal(name);
+  add_prefixes(rules, name, found);
+  if (name != kAnyName) add_literal(kAnyName);
+  return found;
+}
+
+/// All rules for every resource that has this pattern.
+AclRules::Candidates AclRules::covering(const OfType& rules, const Acl& pattern) {
+  Candidates found;
+  if (!is_for_all(pattern)) {
+    if (pattern.pattern == PatternType::kLiteral) return for_resource(rules, pattern.name);
+    add_prefixes(rules, pattern.name, found);
+  }
+  const auto all = rules.literal.find(kAnyName);
+  if (all != rules.literal.end()) found.push_back(all->second);
+  return found;
+}
+
+bool AclRules::fits(const Rule& rule, const Client& client, Operation operation) {
+  const Acl& acl = *rule.acl;
+  const bool is_from_there =
+      acl.host == kAnyName || (rule.host ? rule.host == client.address : acl.host == client.host);
+  return is_from_there && covers(acl, operation);
+}
+
+const Acl* AclRules::find(const Candidates& candidates, const Client& client, Operation operation,
+                          Permission permission) {
+  const auto principal_of = [](const Rule& rule) -> std::string_view {
+    return rule.acl->principal;
+  };
+  for (const Rules rules : candidates) {
+    for (const std::string_view principal : {client.principal, kAnyPrincipal}) {
+      for (const Rule& rule : std::ranges::equal_range(rules, principal, {}, principal_of)) {
+        if (rule.acl->permission == permission && fits(rule, client, operation)) return rule.acl;
+      }
+    }
+  }
+  return nullptr;
+}
+
+AclDecision AclRules::decide(std::string_view principal, std::string_view host, Operation operation,
+                             ResourceType type, std::string_view name) const {
+  if (const auto decided = decide_by_principal(principal)) return *decided;
+  const Candidates candidates = for_resource(of_type(type), name);
+  if (candidates.empty()) return {policy_.allow_without_acls, DecidedBy::kNoAcls};
+  const Client asking = client(principal, host);
+  if (const Acl* const acl = find(candidates, asking, operation, Permission::kDeny))
+    return {false, DecidedBy::kAcl, acl};
+  if (const Acl* const acl = find(candidates, asking, operation, Permission::kAllow))
+    return {true, DecidedBy::kAcl, acl};
+  return {false, DecidedBy::kNoFittingAcl};
+}
+
+AclDecision AclRules::decide_any(std::string_view principal, std::string_view host,
+                                 Operation operation, ResourceType type) const {
+  if (const auto decided = decide_by_principal(principal)) return *decided;
+  const OfType& rules = of_type(type);
+  // Without ACLs for all resources there are always names that no ACL is for.
+  if (!rules.literal.contains(kAnyName) &&
+      (policy_.allow_without_acls || rules.by_principal.empty()))
+    return {policy_.allow_without_acls, DecidedBy::kNoAcls};
+  const Client asking = client(principal, host);
+  AclDecision denied;
+  for (const std::string_view whose : {principal, kAnyPrincipal}) {
+    const auto found = rules.by_principal.find(whose);
+    if (found == rules.by_principal.end()) continue;
+    for (const Rule* const rule : found->second) {
+      const Acl& acl = *rule->acl;
+      if (acl.permission == Permission::kDeny || !fits(*rule, asking, operation)) continue;
+      const Acl* const denial = find(covering(rules, acl), asking, operation, Permission::kDeny);
+      if (denial == nullptr) return {true, DecidedBy::kAcl, &acl};
+      denied = {false, DecidedBy::kAcl, denial};
+    }
+  }
+  return denied;
+}
+
+}  // namespace millrace::controller

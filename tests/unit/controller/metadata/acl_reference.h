@@ -1,0 +1,29 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "controller/metadata/acl_rules.h"
+
+namespace millrace::controller {
+
+/// A question about access, with the host as a name that the reference knows.
+struct AccessQuestion {
+  std::string principal;
+  std::string host;
+  Operation operation = Operation::kRead;
+  ResourceType type = ResourceType::kTopic;
+  std::string name;
+};
+
+/// All spellings of an address that random cases use, in one row each.
+const std::vector<std::vector<std::string>>& spellings_of_hosts();
+
+/// The slow twin of AclRules: reads one ACL after the other, as the rules for operators are
+/// written, and knows addresses by heart.
+bool reference_fits(const Acl& acl, const AccessQuestion& question);
+bool reference_allows(const Acls& acls, const AccessPolicy& policy, const AccessQuestion& question);
+/// Tries every name that could make a difference.
+bool reference_allows_any(const Acls& acls, const AccessPolicy& policy, AccessQuestion question);
+
+}  // namespace millrace::controller
