@@ -1,51 +1,46 @@
 #pragma once
 
-#include <cstdint>
+#include <memory>
 #include <string_view>
 
 #include "broker/ports.h"
+#include "controller/metadata/acl_rules.h"
 
 namespace millrace::broker {
 
-/// Numbers are Kafka's, as ACLs and DescribeConfigs carry them.
-enum class ResourceType : std::int8_t {
-  kTopic = 2,
-  kGroup = 3,
-  kCluster = 4,
-  kTransactionalId = 5,
-};
-enum class Operation : std::int8_t {
-  kRead = 3,
-  kWrite = 4,
-  kCreate = 5,
-  kDelete = 6,
-  kAlter = 7,
-  kDescribe = 8,
-  kClusterAction = 9,
-  kDescribeConfigs = 10,
-  kAlterConfigs = 11,
-  kIdempotentWrite = 12,
-};
-
-/// The name of the only resource of type kCluster.
-inline constexpr std::string_view kClusterResource = "kafka-cluster";
+using controller::AclDecision;
+using controller::kClusterResource;
+using controller::Operation;
+using controller::ResourceType;
 
 /// Decides what a client may do. Asked for every resource that a request names, before anything is
-/// done with it. Called from every shard: implementations are immutable or synchronise themselves.
+/// done with it. Each shard has its own, and calls it on its loop.
 class Authorizer {
  public:
   virtual ~Authorizer() = default;
-  [[nodiscard]] virtual bool allows(const RequestContext& who, Operation operation,
-                                    ResourceType type, std::string_view name) const = 0;
+  /// With every new image. Earlier decisions are invalid afterwards.
+  virtual void on_acls(const std::shared_ptr<const controller::Acls>& /*acls*/) {}
+  [[nodiscard]] virtual AclDecision decide(const RequestContext& who, Operation operation,
+                                           ResourceType type, std::string_view name) const = 0;
+  /// Whether the operation is allowed on some resource of this type, existing or not.
+  [[nodiscard]] virtual AclDecision decide_any(const RequestContext& who, Operation operation,
+                                               ResourceType type) const = 0;
 };
 
-/// For listeners without authentication, and until ACLs exist.
-class AllowAll final : public Authorizer {
+/// Decides by the cluster's ACLs and the node's policy. Denies everything until it has the ACLs.
+class AclAuthorizer final : public Authorizer {
  public:
-  [[nodiscard]] bool allows(const RequestContext& /*who*/, Operation /*operation*/,
-                            ResourceType /*type*/, std::string_view /*name*/) const override {
-    return true;
-  }
+  explicit AclAuthorizer(controller::AccessPolicy policy) : policy_(std::move(policy)) {}
+
+  void on_acls(const std::shared_ptr<const controller::Acls>& acls) override;
+  [[nodiscard]] AclDecision decide(const RequestContext& who, Operation operation,
+                                   ResourceType type, std::string_view name) const override;
+  [[nodiscard]] AclDecision decide_any(const RequestContext& who, Operation operation,
+                                       ResourceType type) const override;
+
+ private:
+  const controller::AccessPolicy policy_;
+  std::unique_ptr<const controller::AclRules> rules_;
 };
 
 }  // namespace millrace::broker

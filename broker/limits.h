@@ -33,6 +33,9 @@ inline constexpr std::chrono::minutes kFetchSessionIdle{2};
 inline constexpr std::chrono::minutes kFetchWaitMax{5};
 /// What one admin request may take at most, whatever its timeout says.
 inline constexpr std::chrono::minutes kCommandWaitMax{10};
+/// ACLs that one request may create, and filters by which it may delete them.
+inline constexpr std::size_t kAclCreationsMax = 10'000;
+inline constexpr std::size_t kAclFiltersMax = 1'000;
 
 /// Data that may be under way to one node from one shard of a leader, as the follower allows it:
 /// what it has not written yet.

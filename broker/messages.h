@@ -13,6 +13,7 @@
 #include "broker/groups/group_requests.h"
 #include "broker/groups/group_store.h"
 #include "broker/ports.h"
+#include "broker/sasl/password_check.h"
 #include "broker/shard_config.h"
 #include "proto/kafka/records/validate.h"
 #include "storage/log.h"
@@ -263,8 +264,8 @@ struct ShardMessage {
                OffsetAsk, OffsetAnswer, EpochAsk, EpochAnswer, ProducersAsk, ProducersAnswer,
                DeleteRecordsAsk, DeleteRecordsAnswer, SizeAsk, SizeAnswer, GroupAsk, GroupAnswer,
                ListGroupsAsk, ListGroupsAnswer, GroupStoreDone, OfflineChanged, ColdDone,
-               CompactionDone, CommandDone, MetadataPublished, ControllerSilence, WriterReport,
-               ReplicaMessages, ReplicaStreamChanged>
+               CompactionDone, CommandDone, PasswordChecked, MetadataPublished, ControllerSilence,
+               WriterReport, ReplicaMessages, ReplicaStreamChanged>
       body;
 };
 

@@ -57,10 +57,12 @@ struct RequestId {
   friend bool operator==(const RequestId&, const RequestId&) = default;
 };
 
+inline constexpr const char* kAnonymous = "User:ANONYMOUS";
+
 /// Who asks, from where. Filled by the listener (and by SASL as it comes to know more), read by the
 /// authorizer and the handlers.
 struct RequestContext {
-  std::string principal = "User:ANONYMOUS";
+  std::string principal = kAnonymous;
   std::string listener;     // name in the listener map, e.g. PLAINTEXT
   std::string client_host;  // textual address of the peer
   std::string client_id;
@@ -68,6 +70,9 @@ struct RequestContext {
   /// and SASL are answered.
   bool is_authenticated = true;
 };
+
+/// In place of a request's sequence, in a reply that closes the whole connection.
+inline constexpr std::uint64_t kNoRequest = UINT64_MAX;
 
 /// What becomes of a request.
 struct Reply {
@@ -79,6 +84,39 @@ struct Reply {
   Kind kind = Kind::kSend;
   BytesChain frame;  // response header and body, without the 4 bytes of length in front
   std::string reason;
+  /// Set when the client has logged in: the connection's later requests come from this principal.
+  /// Those under way keep theirs.
+  std::optional<std::string> principal;
+  /// The connection ends when this and all replies before it have reached the client. Whoever sets
+  /// it has said why.
+  bool is_last = false;
+};
+
+/// A client tried to log in, for the log. Nothing in it is secret.
+struct LoginReport {
+  std::string principal;  // whom the client calls itself; empty where it did not come so far
+  std::string mechanism;
+  std::string client_host;
+  std::string listener;
+  std::string refusal;  // why it failed; empty: it did not
+};
+
+/// What a client was denied, or allowed to change, for the audit log. Nothing in it is secret.
+struct AuditReport {
+  enum class Kind : std::uint8_t {
+    kDenial,
+    kChange,        // it may create, delete or alter the resource; that can still fail
+    kAccessChange,  // which ACL or user it asks to change; has no rule
+  };
+  Kind kind = Kind::kDenial;
+  std::string principal;
+  std::string client_host;
+  std::string api;
+  std::string operation;
+  std::string resource;
+  std::string rule;  // what decided
+
+  friend bool operator==(const AuditReport&, const AuditReport&) = default;
 };
 
 /// Looks through segments, one after the other, for the first record with at least `timestamp`.
@@ -119,6 +157,7 @@ struct DamagedReplica {
 
 struct ColdDone;       // broker/messages.h
 struct GroupStoreJob;  // broker/groups/group_store.h
+struct PasswordJob;    // broker/sasl/password_check.h
 /// Any thread; blocks.
 ColdDone run_cold(storage::FileSystem& files, const ColdJob& job, storage::ReadMemory& memory);
 
@@ -154,6 +193,10 @@ class ShardPorts {
   virtual void on_refused_replica(const Error& why) = 0;
   /// Answered by GroupStoreDone with the job's token, in order.
   virtual void run_store(GroupStoreJob job) = 0;
+  /// For the I/O pool; answered by PasswordChecked. One at a time.
+  virtual void check_password(PasswordJob job) = 0;
+  virtual void on_login(const LoginReport& /*report*/) {}
+  virtual void on_audit(const AuditReport& /*report*/) {}
   /// Members of a group join anew, for the log.
   virtual void on_rebalance(const GroupRebalance& /*rebalance*/) {}
 };

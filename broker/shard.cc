@@ -65,6 +65,7 @@ class Shard::Impl {
 
   const ShardCounters& counters() {
     counters_ = desk_.counters();
+    counters_.denials = desk_.audit().denials();
     counters_.pending_produce = host_.waiting_appends();
     counters_.compaction_bytes_read = host_.compaction_work().bytes_read;
     counters_.compaction_bytes_written = host_.compaction_work().bytes_written;
@@ -125,6 +126,8 @@ class Shard::Impl {
     }
   }
 
+  void on(PasswordChecked& checked) { desk_.on_password_checked(checked); }
+
   // For both.
   void on(OfflineChanged& changed) { metadata_.take_offline(changed); }
   void on(ControllerSilence& changed) {
@@ -168,6 +171,9 @@ class Shard::Impl {
     for (auto& [to, message] : from_desk.messages) send(to, std::move(message));
     for (auto& [token, command] : from_desk.commands) ports_.submit(token, std::move(command));
     for (auto& [request, reply] : from_desk.replies) ports_.reply(request, std::move(reply));
+    if (from_desk.password) ports_.check_password(std::move(*from_desk.password));
+    for (const auto& report : from_desk.logins) ports_.on_login(report);
+    for (const auto& report : from_desk.audit) ports_.on_audit(report);
     for (auto& [to, message] : groups_.take_messages()) send(to, std::move(message));
     for (auto& job : groups_.take_jobs()) ports_.run_store(std::move(job));
     for (auto& [to, progress] : groups_.take_progress()) ports_.replicate(to, std::move(progress));

@@ -22,6 +22,7 @@ namespace millrace::broker {
 
 class Authorizer;
 class Loggers;
+struct SaslConfig;
 
 /// A shard looks at its timeouts at least this often.
 inline constexpr std::chrono::milliseconds kShardTickMax{50};
@@ -38,7 +39,7 @@ struct ShardConfig {
   std::string cluster_id;
   std::size_t shard_count = 1;
   const Settings* settings = nullptr;
-  const Authorizer* authorizer = nullptr;
+  Authorizer* authorizer = nullptr;            // outlives the shard; null: all is allowed
   std::string log_directory;                   // for DescribeLogDirs
   std::uint64_t seed = 0;                      // fetch session ids
   storage::ReadMemory* read_memory = nullptr;  // outlives the shard
@@ -49,6 +50,7 @@ struct ShardConfig {
   Loggers* loggers = nullptr;  // outlives the shard; null: the node has none
   /// Now; returns at once.
   std::function<NodeCertificate()> certificate = nullptr;
+  const SaslConfig* sasl = nullptr;  // outlives the shard; null: no listener has SASL
 };
 
 /// Counted since the start, by topic name where it says so. Read by node for /metrics.
@@ -75,9 +77,15 @@ struct BytesByRack {
 
   friend bool operator==(const BytesByRack&, const BytesByRack&) = default;
 };
+struct LoginCounters {
+  std::uint64_t accepted = 0;
+  std::uint64_t refused = 0;
+};
 struct ShardCounters {
   std::map<std::string, TopicCounters> topics;
   std::map<std::string, RequestCounters> requests;  // by API name
+  std::map<std::string, LoginCounters> logins;      // by mechanism
+  std::uint64_t denials = 0;                        // by the authorizer
   std::uint64_t pending_produce = 0;                // gauges: requests that wait
   std::uint64_t pending_fetch = 0;
   std::uint64_t groups = 0;  // a gauge: that are coordinated here
@@ -92,8 +100,8 @@ struct GroupStats {
     std::string topic;
     PartitionIndex partition;
     Offset offset;
-    /// Until it may be forgotten, should nothing be left to read; nothing while the group has
-    /// members.
+    /// Until it may be forgotten, should nothing be left to read; nothing while a member may read
+    /// the topic.
     std::optional<Duration> until_expiry;
   };
   std::string id;

@@ -32,6 +32,9 @@ millrace_import(snappy snappy-c.h snappy)
 millrace_import(rdkafka librdkafka/rdkafka.h rdkafka)
 millrace_import(rocksdb rocksdb/db.h rocksdb)
 
+# A package that gRPC's needs.
+millrace_import(re2 re2/re2.h re2)
+
 # gRPC's CMake package of Debian 12 asks for others that Debian 12 does not have, and pkg-config follows its
 # requirements for 10 to 40 seconds.
 millrace_import(grpc grpcpp/grpcpp.h grpc++)

@@ -10,9 +10,9 @@ millrace_unity(millrace_node_base)
 
 # metadata_log joins controller and storage and is also linked by tests/sim, so it is its own library.
 millrace_library(millrace_node
-  EXCLUDE log loops main metadata_log net peer replication
+  EXCLUDE log loops main metadata_log net peer replication tls
   DEPS millrace_base millrace_broker millrace_controller millrace_metadata_log millrace_node_base
-       millrace_peer millrace_replication millrace_kv millrace_storage Threads::Threads
+       millrace_peer millrace_replication millrace_kv millrace_storage millrace_tls Threads::Threads
   PRIVATE_DEPS absl::flat_hash_map absl::strings fmt::fmt spdlog::spdlog Boost::boost CLI11::CLI11
                prometheus-cpp::core nlohmann_json::nlohmann_json)
 
@@ -23,3 +23,4 @@ target_compile_definitions(millrace_node PRIVATE MILLRACE_VERSION="${PROJECT_VER
 add_subdirectory(metadata_log)
 add_subdirectory(peer)
 add_subdirectory(replication)
+add_subdirectory(tls)

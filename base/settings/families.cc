@@ -9,9 +9,15 @@ using enum SettingEffect;
 
 // clang-format off: a table
 constexpr SettingFamily kFamilies[] = {
-  {"ssl.*", kNoEffect, "TLS for clients does not exist yet, and listeners that ask for it are refused"},
-  {"sasl.*", kNoEffect, "SASL does not exist yet, and listeners that ask for it are refused"},
-  {"listener.name.*", kNoEffect, "listeners have no settings of their own yet"},
+  {
+   "ssl.allow.dn.changes ssl.allow.san.changes ssl.endpoint.identification.algorithm "
+   "ssl.keymanager.algorithm ssl.protocol ssl.provider ssl.secure.random.implementation "
+   "ssl.trustmanager.algorithm",
+   kNoEffect, "TLS comes from OpenSSL, which does without"},
+  {"ssl.*", kNoEffect, "no such setting of TLS is known"},
+  {"sasl.mechanism.inter.broker.protocol sasl.mechanism.controller.protocol", kNoEffect, "nodes show each other certificates"},
+  {"sasl.*", kNoEffect, "it belongs to GSSAPI, OAUTHBEARER or clients"},
+  {"listener.name.*", kNoEffect, "a listener has only settings of TLS and SASL for itself"},
   {
    "zookeeper.connect", kRefused, "there is no ZooKeeper here, the nodes keep the metadata themselves",
    "nothing for a single node, for a cluster controller.quorum.bootstrap.servers=HOST:9093,HOST:9093,HOST:9093"},
@@ -53,11 +59,10 @@ constexpr SettingFamily kFamilies[] = {
    "rlmm.config.* rsm.config.*",
    kNoEffect, "tiered storage does not exist yet"},
   {
-   "connection.failed.authentication.delay.ms connections.max.reauth.ms "
    "delegation.token.expiry.check.interval.ms delegation.token.expiry.time.ms "
    "delegation.token.max.lifetime.ms password.encoder.old.secret password.encoder.secret "
    "security.providers",
-   kNoEffect, "authentication does not exist yet"},
+   kNoEffect, "there are no delegation tokens, and no passwords to encode"},
   {
    "controller.performance.always.log.threshold.ms controller.performance.sample.period.ms "
    "controller.quorum.append.linger.ms controller.quorum.election.backoff.max.ms "

@@ -108,6 +108,21 @@ Result<Property> parse_pair(std::string_view line, const std::string& source) {
   return Property{std::move(key), strip(value), source};
 }
 
+/// Whether a text of PEM begins in the line and goes on behind it: the next lines would be taken
+/// for settings, and a private key would be shown with what is wrong with them.
+bool is_cut_pem(std::string_view line) {
+  return line.find("-----BEGIN ") != std::string_view::npos &&
+         line.find("-----END ") == std::string_view::npos;
+}
+
+/// Skips the rest of that text; returns how many lines.
+int skip_pem(std::string_view& text) {
+  int lines = 0;
+  for (bool is_last = false; !is_last && !text.empty(); ++lines)
+    is_last = take_line(text).find("-----END ") != std::string_view::npos;
+  return lines;
+}
+
 }  // namespace
 
 Result<std::vector<Property>> parse_properties(std::string_view bytes, const std::string& name) {
@@ -126,6 +141,13 @@ Result<std::vector<Property>> parse_properties(std::string_view bytes, const std
       line.pop_back();
       line += strip(take_line(text));
       ++number;
+    }
+    if (is_cut_pem(line)) {
+      number += skip_pem(text);
+      properties.push_back({"", "", source,
+                            source + ": a certificate or key has to stay one line: end each of its "
+                                     "lines but the last with a backslash"});
+      continue;
     }
     auto property = parse_pair(line, source);
     properties.push_back(property ? *std::move(property)

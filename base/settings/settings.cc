@@ -107,6 +107,7 @@ double to_double(std::string_view name, const std::string& text) {
 
 const SettingSpec& spec_of(std::string_view name, SettingScope scope) {
   const auto* spec = find_setting(name, scope);
+  if (spec == nullptr && scope != SettingScope::kTopic) spec = find_listener_setting(name);
   CHECK_MSG(spec != nullptr, std::string(name));
   return *spec;
 }
@@ -186,6 +187,7 @@ Result<std::string> check_topic_setting(std::string_view name, std::string_view 
 Result<std::optional<std::string>> Settings::set(std::string_view name, std::string_view value,
                                                  SettingSource source) {
   const auto* spec = find_setting(name, SettingScope::kNode);
+  if (spec == nullptr) spec = find_listener_setting(name);
   if (spec == nullptr) {
     const auto* family = find_family(name);
     if (family == nullptr) return fail(unknown_setting(name, SettingScope::kNode));

@@ -53,7 +53,8 @@ class Settings {
   /// Takes back what was set from that source.
   void unset(std::string_view name, SettingSource source);
 
-  /// Requires, for all getters: a broker setting of the table; numbers: set or with a default.
+  /// Requires, for all getters: a broker setting of the table, or one of a listener
+  /// (find_listener_setting); numbers: set or with a default.
   [[nodiscard]] SettingValue value(std::string_view name) const;
   [[nodiscard]] std::string text(std::string_view name) const { return value(name).text; }
   [[nodiscard]] bool is_set(std::string_view name) const;

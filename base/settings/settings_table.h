@@ -75,6 +75,11 @@ const SettingFamily* find_family(std::string_view name);
 /// min.insync.replicas and others, hence the scope: kTopic, or anything else for the broker's.
 const SettingSpec* find_setting(std::string_view name, SettingScope scope);
 
+/// The setting of the table that `name` sets for one listener only: KEY, if `name` is
+/// "listener.name.NAME.KEY" and listeners can have KEY for themselves. Settings of SASL may have
+/// the mechanism in front of KEY. nullptr when there is none.
+const SettingSpec* find_listener_setting(std::string_view name);
+
 /// docs/reference/configuration.md, whole.
 std::string settings_reference();
 

@@ -30,9 +30,9 @@ constexpr SettingSpec kSettings[] = {
   // Network
   {"listeners", kList, "PLAINTEXT://127.0.0.1:9092", kNode, kWorks, "Addresses to listen on: NAME://HOST:PORT. An empty host means all addresses, port 0 any free one.", kAny, "", "PLAINTEXT://:9092"},
   {"advertised.listeners", kList, "", kNode, kWorks, "Addresses that clients are told. Empty: those of listeners."},
-  {"listener.security.protocol.map", kString, "", kNode, kWorks, "Protocol of each listener: NAME:PROTOCOL. Only PLAINTEXT works so far.", kAny, "", "SASL_SSL:SASL_SSL,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT"},
+  {"listener.security.protocol.map", kString, "", kNode, kWorks, "Protocol of each listener: NAME:PROTOCOL with PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL.", kAny, "", "SASL_SSL:SASL_SSL,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT"},
   {"inter.broker.listener.name", kString, "", kNode, kNoEffect, "Listener for traffic between brokers."},
-  {"security.inter.broker.protocol", kString, "PLAINTEXT", kNode, kRefused, "Protocol between brokers."},
+  {"security.inter.broker.protocol", kString, "PLAINTEXT", kNode, kNoEffect, "Protocol between brokers; here nodes have certificates of their own, see millrace.peer.tls.certificate.file."},
   {"controller.listener.names", kList, "", kNode, kWorks, "The listener for other nodes: the metadata quorum and replication. Not for clients."},
   {"num.network.threads", kInt, "3", kCluster, kNoEffect, "Threads of Kafka's network layer; see millrace.loops.", kFromOne},
   {"num.io.threads", kInt, "8", kCluster, kNoEffect, "Threads of Kafka's request handlers; see millrace.loops.", kFromOne},
@@ -127,11 +127,33 @@ constexpr SettingSpec kSettings[] = {
   {"transaction.state.log.replication.factor", kInt, "1", kNode, kNoEffect, "Replicas of the topic of transactions.", kFromOne, "", "3"},
   {"transaction.state.log.min.isr", kInt, "1", kNode, kNoEffect, "Replicas in sync of the topic of transactions.", kFromOne, "", "2"},
   // Security
-  {"authorizer.class.name", kString, "", kNode, kRefused, "Who decides what is allowed. Nothing is checked so far."},
-  {"super.users", kList, "", kNode, kNoEffect, "Users who may do everything; without authorizer.class.name everybody may."},
-  {"allow.everyone.if.no.acl.found", kBool, "false", kNode, kNoEffect, "What holds where no rule does."},
+  {"authorizer.class.name", kString, "", kNode, kWorks, "org.apache.kafka.metadata.authorizer.StandardAuthorizer: the cluster's ACLs decide what clients may do. Empty: everybody may do everything."},
+  {"super.users", kString, "", kNode, kWorks, "Principals that may do everything, whatever the ACLs say, separated by semicolons: User:admin;User:ops."},
+  {"allow.everyone.if.no.acl.found", kBool, "false", kNode, kWorks, "Whether everybody may use a resource for which there is no ACL at all."},
   {"principal.builder.class", kString, "", kNode, kNoEffect, "Makes users out of certificates."},
   {"delegation.token.secret.key", kPassword, "", kNode, kNoEffect, "Key of delegation tokens."},
+  // TLS for clients. Each can begin with listener.name.NAME. and then holds for that listener.
+  {"ssl.keystore.location", kString, "", kNode, kWorks, "File with the certificate chain and the key that clients are shown: PEM or PKCS12. Read again when it changes."},
+  {"ssl.keystore.password", kPassword, "", kNode, kWorks, "Password of that file, if it is PKCS12."},
+  {"ssl.keystore.type", kString, "JKS", kNode, kWorks, "Not needed: the content of the key store tells what it is."},
+  {"ssl.keystore.certificate.chain", kPassword, "", kNode, kWorks, "The certificate chain itself as PEM, in place of a file."},
+  {"ssl.keystore.key", kPassword, "", kNode, kWorks, "The key itself as PEM, in place of a file."},
+  {"ssl.key.password", kPassword, "", kNode, kWorks, "Password of the key."},
+  {"ssl.truststore.location", kString, "", kNode, kWorks, "File with the authorities whose certificates clients may show: PEM or PKCS12. Read again when it changes."},
+  {"ssl.truststore.password", kPassword, "", kNode, kWorks, "Password of that file, if it is PKCS12."},
+  {"ssl.truststore.type", kString, "JKS", kNode, kWorks, "Not needed: the content of the trust store tells what it is."},
+  {"ssl.truststore.certificates", kPassword, "", kNode, kWorks, "Those authorities themselves as PEM, in place of a file."},
+  {"ssl.client.auth", kString, "none", kNode, kWorks, "Whether clients show a certificate: required, they must; requested, they may. On SASL_SSL listeners only the value with listener.name.NAME. counts.", kAny, "none|requested|required"},
+  {"ssl.enabled.protocols", kList, "TLSv1.2,TLSv1.3", kNode, kWorks, "Versions of TLS that clients may use."},
+  {"ssl.cipher.suites", kList, "", kNode, kWorks, "Cipher suites that clients may use, by their standard or OpenSSL names; empty: what OpenSSL considers safe."},
+  {"ssl.principal.mapping.rules", kString, "DEFAULT", kNode, kWorks, "How the subject of a client's certificate becomes the name of a user: RULE:PATTERN/REPLACEMENT/[LU] or DEFAULT, with commas between; the first that fits holds. A client that none fits is disconnected."},
+  {"ssl.engine.factory.class", kString, "", kNode, kNoEffect, "Java code that speaks TLS. Refused where a listener has TLS."},
+  // SASL. The first two and connections.max.reauth.ms can begin with listener.name.NAME., too.
+  {"sasl.enabled.mechanisms", kList, "SCRAM-SHA-256,SCRAM-SHA-512,PLAIN", kNode, kWorks, "What clients can log in with at listeners with SASL; some or all of the default.", kAny, "", "GSSAPI"},
+  {"sasl.jaas.config", kPassword, "", kNode, kWorks, "More users for PLAIN, user_NAME=\"PASSWORD\" each, as Kafka has them. Those of the cluster can use PLAIN in any case."},
+  {"sasl.server.callback.handler.class", kString, "", kNode, kRefused, "Java code that checks logins."},
+  {"connections.max.reauth.ms", kLong, "0", kNode, kWorks, "How long a login lasts; 0: as long as the connection. Clients can log in again on the same connection."},
+  {"connection.failed.authentication.delay.ms", kInt, "100", kNode, kWorks, "When a client is told that its login failed.", kFromZero},
   // Ours
   {"millrace.durability", kString, "fsync", kCluster, kWorks, "What an acknowledgement means: fsync, the records survive a power cut; memory, as Kafka does, they may not.", kAny, "fsync|memory", "memory"},
   {"millrace.validate.records", kBool, "false", kCluster, kWorks, "Whether the records of compressed batches are checked, too; those of others always are."},
@@ -203,6 +225,22 @@ bool is_of_controller(std::string_view name) {
 std::span<const SettingSpec> all_settings() {
   return kSettings;
 }
+
+const SettingSpec* find_listener_setting(std::string_view name) {
+  constexpr std::string_view kPrefix = "listener.name.";
+  if (!name.starts_with(kPrefix)) return nullptr;
+  name.remove_prefix(kPrefix.size());
+  // The name of the listener may have dots itself.
+  for (auto dot = name.find('.'); dot != std::string_view::npos; dot = name.find('.')) {
+    name.remove_prefix(dot + 1);
+    const bool is_of_listeners = name.starts_with("ssl.") || name.starts_with("sasl.") ||
+                                 name == "connections.max.reauth.ms";
+    if (!is_of_listeners) continue;
+    if (const auto* spec = find_setting(name, SettingScope::kNode)) return spec;
+  }
+  return nullptr;
+}
+
 const SettingSpec* find_setting(std::string_view name, SettingScope scope) {
   const bool topic = scope == SettingScope::kTopic;
   const auto* found = std::find_if(std::begin(kSettings), std::end(kSettings), [&](const auto& s) {

@@ -34,14 +34,14 @@ class Answering {
     add_brokers();
     if (is_about_all()) {
       for (const controller::Topic* topic : metadata_.image().topics()) {
-        if (access_.topic(Operation::kDescribe, topic->name)) add_topic(*topic);
+        if (access_.unaudited().topic(Operation::kDescribe, topic->name)) add_topic(*topic);
       }
     } else {
       for (const auto& asked : request_.topics.value_or(none_)) add_asked(asked);
     }
     if (request_.include_cluster_authorized_operations) {
       response_.cluster_authorized_operations =
-          access_.cluster(Operation::kDescribe) ? access_.cluster_operations() : 0;
+          access_.unaudited().cluster(Operation::kDescribe) ? access_.cluster_operations() : 0;
     }
     return std::move(response_);
   }
@@ -197,9 +197,8 @@ ToCreate list_to_create(Desk& desk, const Call& call, const MetadataRequest& req
   for (const auto& topic : *request.topics) {
     if (!topic.name || !is_topic_name(*topic.name) || is_internal_topic(*topic.name)) continue;
     if (desk.metadata().image().topic(*topic.name) != nullptr) continue;
-    if (!access.topic(Operation::kDescribe, *topic.name)) continue;
-    const bool allowed =
-        access.cluster(Operation::kCreate) || access.topic(Operation::kCreate, *topic.name);
+    if (!access.unaudited().topic(Operation::kDescribe, *topic.name)) continue;
+    const bool allowed = access.cluster_or_topic(Operation::kCreate, *topic.name);
     (allowed ? to_create.names : to_create.denied).push_back(*topic.name);
   }
   std::sort(to_create.names.begin(), to_create.names.end());

@@ -64,6 +64,7 @@ KafkaError resolve(Desk& desk, const Call& call,
 
 void start_offset_commit(Desk& desk, Call call, OffsetCommitRequest request) {
   const GroupPlace place = find_group(desk, call, Operation::kRead, request.group_id);
+  const bool is_denied = place.error == KafkaError::kGroupAuthorizationFailed;
   CommitOffsets commit{request.group_id,
                        request.generation_id_or_member_epoch,
                        request.member_id,
@@ -76,7 +77,7 @@ void start_offset_commit(Desk& desk, Call call, OffsetCommitRequest request) {
     topic.name = asked.name;
     topic.topic_id = asked.topic_id;
     std::string name;
-    const KafkaError error = resolve(desk, call, asked, name);
+    const KafkaError error = is_denied ? place.error : resolve(desk, call, asked, name);
     const controller::Topic* const known = desk.metadata().image().topic(std::string_view(name));
     for (const auto& partition : asked.partitions) {
       auto& answer = topic.partitions.emplace_back();

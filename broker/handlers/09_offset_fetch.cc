@@ -34,6 +34,16 @@ std::vector<GroupPart> groups_of(OffsetFetchRequest request, std::int16_t versio
   return {std::move(group)};
 }
 
+OffsetFetchResponse::OffsetFetchResponseTopics refused_topic(
+    const OffsetFetchRequest::OffsetFetchRequestTopics& asked, KafkaError error) {
+  OffsetFetchResponse::OffsetFetchResponseTopics topic;
+  topic.name = asked.name;
+  topic.topic_id = asked.topic_id;
+  for (const PartitionIndex index : asked.partition_indexes)
+    topic.partitions.push_back({index, kNoOffset, kNoLeaderEpoch, "", error, {}});
+  return topic;
+}
+
 class FetchingOffsets final : public Running {
  public:
   using Running::on;
@@ -80,12 +90,7 @@ class FetchingOffsets final : public Running {
       KafkaError error) const {
     std::vector<OffsetFetchResponse::OffsetFetchResponseTopics> topics;
     if (!asked.front().topics) return topics;
-    for (const auto& topic : *asked.front().topics) {
-      auto& refused = topics.emplace_back();
-      refused.name = topic.name;
-      for (const PartitionIndex index : topic.partition_indexes)
-        refused.partitions.push_back({index, kNoOffset, kNoLeaderEpoch, "", error, {}});
-    }
+    for (const auto& topic : *asked.front().topics) topics.push_back(refused_topic(topic, error));
     return topics;
   }
   void fill(Desk& desk, GroupRow& row, const FetchedOffsets& fetched) const {
@@ -94,7 +99,7 @@ class FetchingOffsets final : public Running {
     std::map<std::string, std::size_t> places;
     for (const auto& [partition, committed] : fetched.offsets) {
       const auto& [name, index] = partition;
-      if (!desk.access(call_).topic(Operation::kDescribe, name)) continue;
+      if (!desk.access(call_).unaudited().topic(Operation::kDescribe, name)) continue;
       const auto [place, is_new] = places.emplace(name, row.topics.size());
       if (is_new) {
         auto& topic = row.topics.emplace_back();
@@ -112,7 +117,7 @@ class FetchingOffsets final : public Running {
   }
 };
 
-/// The partitions asked for, by name; those of unknown topics are answered here.
+/// The partitions asked for, by name; those of unknown and denied topics are answered here.
 FetchOffsets asked_of(Desk& desk, const Call& call, const GroupPart& group, GroupRow& row) {
   FetchOffsets fetch{group.group_id, std::nullopt};
   if (!group.topics) return fetch;
@@ -122,15 +127,14 @@ FetchOffsets asked_of(Desk& desk, const Call& call, const GroupPart& group, Grou
     if (call.version >= kOffsetsByTopicId) {
       const controller::Topic* const known = desk.metadata().image().topic(topic.topic_id);
       if (known == nullptr) {
-        auto& unknown = row.topics.emplace_back();
-        unknown.topic_id = topic.topic_id;
-        for (const PartitionIndex index : topic.partition_indexes) {
-          unknown.partitions.push_back(
-              {index, kNoOffset, kNoLeaderEpoch, "", KafkaError::kUnknownTopicId, {}});
-        }
+        row.topics.push_back(refused_topic(topic, KafkaError::kUnknownTopicId));
         continue;
       }
       name = known->name;
+    }
+    if (!desk.access(call).topic(Operation::kDescribe, name)) {
+      row.topics.push_back(refused_topic(topic, KafkaError::kTopicAuthorizationFailed));
+      continue;
     }
     if (topic.partition_indexes.empty()) {
       auto& nothing = row.topics.emplace_back();

@@ -74,8 +74,8 @@ Coordinator find(Desk& desk, const Call& call, std::int8_t key_type, const std::
                      "transactions are not there yet in this version of Millrace; produce without "
                      "transactional.id");
     case kShareGroup:
-      if (!access.group(Operation::kDescribe, key))
-        return refused(KafkaError::kGroupAuthorizationFailed, "not allowed to use the share group");
+      if (!access.cluster(Operation::kClusterAction))
+        return refused(KafkaError::kClusterAuthorizationFailed, "not allowed to act as a broker");
       return refused(KafkaError::kInvalidRequest,
                      "share groups are not there yet in this version of Millrace");
     default:
@@ -139,7 +139,7 @@ controller::CreateTopics offsets_topic(const MetadataView& metadata) {
 
 bool may_use_a_group(Desk& desk, const Call& call, const FindCoordinatorRequest& request) {
   if (request.key_type != kGroup) return false;
-  const Access access = desk.access(call);
+  const Access access = desk.access(call).unaudited();
   if (call.version < kFirstWithKeys) return access.group(Operation::kDescribe, request.key);
   return std::any_of(request.coordinator_keys.begin(), request.coordinator_keys.end(),
                      [&](const auto& key) { return access.group(Operation::kDescribe, key); });

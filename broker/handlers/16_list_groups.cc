@@ -16,7 +16,7 @@ class ListingGroups final : public Running {
 
   bool on(Desk& desk, ListGroupsAnswer& answer) override {
     if (answer.error != kafka::KafkaError::kNone) response_.error_code = answer.error;
-    const Access access = desk.access(call_);
+    const Access access = desk.access(call_).unaudited();
     const bool sees_all = access.cluster(Operation::kDescribe);
     for (auto& group : answer.groups) {
       if (sees_all || access.group(Operation::kDescribe, group.group_id))

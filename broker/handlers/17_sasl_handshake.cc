@@ -1,13 +1,53 @@
 #include "broker/handlers/17_sasl_handshake.h"
 
-namespace millrace::broker {
+#include "base/utf8.h"
+#include "broker/handlers/refused_login.h"
 
-/// A client that is set up for SASL at a listener without it. The error ends the client with a
-/// sentence; a closed connection would look like a network that fails.
-void start_sasl_handshake(Desk& desk, Call call, kafka::SaslHandshakeRequest /*request*/) {
+namespace millrace::broker {
+namespace {
+
+std::vector<std::string> names_of(const SaslListener& listener) {
+  std::vector<std::string> names;
+  for (const auto mechanism : listener.mechanisms) names.emplace_back(name_of(mechanism));
+  return names;
+}
+
+/// The mechanism is the client's text: it is told in the reason, and not counted by.
+void refuse_mechanism(Desk& desk, const Call& call, const std::string& mechanism,
+                      const kafka::SaslHandshakeResponse& response) {
+  constexpr std::size_t kNameBytesMax = 64;
+  auto answer = kafka::encode_response(call.correlation_id, call.version, response);
+  refuse_login(desk, call, "other",
+               {"", fmt::format("the client asks for {}, the listener has {}",
+                                as_utf8(mechanism.substr(0, kNameBytesMax)),
+                                fmt::join(response.mechanisms, ", "))},
+               answer ? std::move(*answer) : BytesChain());
+}
+
+}  // namespace
+
+/// A listener without SASL gives its error to a client that is set up for it: that ends the client
+/// with a sentence; a closed connection would look like a network that fails.
+void start_sasl_handshake(Desk& desk, Call call, kafka::SaslHandshakeRequest request) {
   kafka::SaslHandshakeResponse response;
-  response.error_code = kafka::KafkaError::kIllegalSaslState;
-  desk.reply(call, response);
+  SaslSession* const login = desk.sasl(call);
+  if (login == nullptr) {
+    response.error_code = kafka::KafkaError::kIllegalSaslState;
+    desk.reply(call, response);
+    return;
+  }
+  const auto answer =
+      login->on_handshake(request.mechanism, call.version, desk.now().mono, desk.next_nonce());
+  response.error_code = answer.error;
+  if (answer.error != kafka::KafkaError::kIllegalSaslState)
+    response.mechanisms = names_of(login->listener());
+  if (answer.error == kafka::KafkaError::kUnsupportedSaslMechanism) {
+    refuse_mechanism(desk, call, request.mechanism, response);
+  } else if (answer.ends_connection) {
+    desk.reply_last(call, response);
+  } else {
+    desk.reply(call, response);
+  }
 }
 
 }  // namespace millrace::broker

@@ -62,6 +62,11 @@ void start_api_versions(Desk& desk, Call call, kafka::ApiVersionsRequest request
     desk.software(call.id.connection) = {request.client_software_name,
                                          request.client_software_version};
   }
+  SaslSession* const login = desk.sasl(call);
+  if (login != nullptr && !login->try_tell_versions()) {
+    desk.close(call, "a second ApiVersions before the login");
+    return;
+  }
   kafka::ApiVersionsResponse response = list_apis(desk.software(call.id.connection).name);
   add_features(desk.metadata(), response);
   desk.reply(call, response);

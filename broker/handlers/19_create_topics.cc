@@ -31,7 +31,7 @@ class Creating final : public Commanding {
   std::vector<std::size_t> places;  // in the response, by item of the command
 
   void finish(Desk& desk, const controller::CommandResult& result) override {
-    const Access access = desk.access(call_);
+    const Access access = desk.access(call_).unaudited();
     for (std::size_t item = 0; item < places.size(); ++item) {
       auto& topic = response.topics[places[item]];
       if (const Error* const error = error_of(result, item)) {
@@ -74,7 +74,6 @@ class Creating final : public Commanding {
 
 void start_create_topics(Desk& desk, Call call, CreateTopicsRequest request) {
   const Access access = desk.access(call);
-  const bool may_create_any = access.cluster(Operation::kCreate);
   auto creating = std::make_unique<Creating>(call);
   controller::CreateTopics command;
   command.validate_only = request.validate_only;
@@ -82,7 +81,7 @@ void start_create_topics(Desk& desk, Call call, CreateTopicsRequest request) {
     auto& result = creating->response.topics.emplace_back();
     result.name = topic.name;
     result.error_message = std::nullopt;
-    if (!may_create_any && !access.topic(Operation::kCreate, topic.name)) {
+    if (!access.cluster_or_topic(Operation::kCreate, topic.name)) {
       result.error_code = KafkaError::kTopicAuthorizationFailed;
       result.error_message = "not allowed to create the topic";
       continue;

@@ -63,9 +63,11 @@ bool check(Desk& desk, const Access& access, const controller::TopicRef& ref,
     return false;
   }
   const std::string& name = topic != nullptr ? topic->name : *answer.name;
+  const bool may_delete = access.cluster_or_topic(Operation::kDelete, name);
   // Who may not even see the topic does not learn its name.
-  if (!answer.name && access.topic(Operation::kDescribe, name)) answer.name = name;
-  if (!access.topic(Operation::kDelete, name)) {
+  if (!answer.name && (may_delete || access.unaudited().topic(Operation::kDescribe, name)))
+    answer.name = name;
+  if (!may_delete) {
     refuse(answer, KafkaError::kTopicAuthorizationFailed, "not allowed to delete the topic");
     return false;
   }

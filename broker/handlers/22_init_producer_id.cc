@@ -1,7 +1,5 @@
 #include "broker/handlers/22_init_producer_id.h"
 
-#include <algorithm>
-
 #include "broker/handlers/error_map.h"
 #include "broker/handlers/producer_ids.h"
 
@@ -13,12 +11,9 @@ using kafka::InitProducerIdResponse;
 using kafka::KafkaError;
 
 /// KIP-679: who may write to any topic may do so idempotently.
-bool may_be_idempotent(Desk& desk, const Access& access) {
-  if (access.cluster(Operation::kIdempotentWrite)) return true;
-  const auto topics = desk.metadata().image().topics();
-  return std::any_of(topics.begin(), topics.end(), [&](const controller::Topic* topic) {
-    return access.topic(Operation::kWrite, topic->name);
-  });
+bool may_be_idempotent(const Access& access) {
+  return access.unaudited().cluster(Operation::kIdempotentWrite) ||
+         access.any_topic(Operation::kWrite);
 }
 
 InitProducerIdResponse refusal(KafkaError error) {
@@ -62,7 +57,7 @@ void start_init_producer_id(Desk& desk, Call call, kafka::InitProducerIdRequest 
                                      : KafkaError::kTransactionalIdAuthorizationFailed));
     return;
   }
-  if (!may_be_idempotent(desk, access)) {
+  if (!may_be_idempotent(access)) {
     desk.reply(call, refusal(KafkaError::kClusterAuthorizationFailed));
     return;
   }

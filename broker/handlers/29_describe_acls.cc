@@ -1,14 +1,42 @@
 #include "broker/handlers/29_describe_acls.h"
 
-#include "broker/handlers/no_acls.h"
+#include "broker/handlers/acl_requests.h"
 
 namespace millrace::broker {
+namespace {
 
-void start_describe_acls(Desk& desk, Call call, kafka::DescribeAclsRequest /*request*/) {
-  auto [error, message] = no_acls(desk, call, Operation::kDescribe);
-  kafka::DescribeAclsResponse response;
-  response.error_code = error;
-  response.error_message = std::move(message);
+using kafka::DescribeAclsResponse;
+
+/// ACLs come sorted by resource, so those of one pattern are neighbours.
+void add_described_acl(const controller::Acl& acl, DescribeAclsResponse& response) {
+  const auto type = static_cast<std::int8_t>(acl.resource);
+  const auto pattern = static_cast<std::int8_t>(acl.pattern);
+  auto& all = response.resources;
+  if (all.empty() || all.back().resource_type != type || all.back().pattern_type != pattern ||
+      all.back().resource_name != acl.name) {
+    all.push_back({type, acl.name, pattern});
+  }
+  all.back().acls.push_back({acl.principal, acl.host, static_cast<std::int8_t>(acl.operation),
+                             static_cast<std::int8_t>(acl.permission)});
+}
+
+}  // namespace
+
+void start_describe_acls(Desk& desk, Call call, kafka::DescribeAclsRequest request) {
+  DescribeAclsResponse response;
+  response.error_message.reset();
+  const auto filter = parse_acl_filter(
+      {request.resource_type_filter, request.resource_name_filter, request.pattern_type_filter,
+       request.principal_filter, request.host_filter, request.operation, request.permission_type});
+  if (const auto refusal = check_acl_request(desk, call, Operation::kDescribe)) {
+    refusal->put_into(response);
+  } else if (!filter) {
+    acl_refusal_of(filter.error()).put_into(response);
+  } else {
+    for (const controller::Acl& acl : *desk.metadata().image().acls()) {
+      if (controller::fits(*filter, acl)) add_described_acl(acl, response);
+    }
+  }
   desk.reply(call, response);
 }
 

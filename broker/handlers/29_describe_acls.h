@@ -5,7 +5,7 @@
 
 namespace millrace::broker {
 
-/// There are no ACLs to tell of: no authorizer is there yet.
+/// Answered from the shard's image.
 void start_describe_acls(Desk& desk, Call call, kafka::DescribeAclsRequest request);
 
 }  // namespace millrace::broker

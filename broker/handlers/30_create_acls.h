@@ -5,7 +5,7 @@
 
 namespace millrace::broker {
 
-/// Refused: no authorizer is there yet.
+/// Each ACL succeeds or fails by itself; one that exists already succeeds.
 void start_create_acls(Desk& desk, Call call, kafka::CreateAclsRequest request);
 
 }  // namespace millrace::broker

@@ -5,7 +5,7 @@
 
 namespace millrace::broker {
 
-/// Refused: no authorizer is there yet.
+/// Answers each filter with the ACLs that it deleted.
 void start_delete_acls(Desk& desk, Call call, kafka::DeleteAclsRequest request);
 
 }  // namespace millrace::broker

@@ -31,6 +31,7 @@ class Measuring final : public Gathering<SizeAnswer> {
 
   void finish(Desk& desk) override {
     DescribeLogDirsResponse response;
+    response.has_authorizer = desk.config().authorizer != nullptr;
     auto& directory = response.results.emplace_back();
     directory.log_dir = desk.config().log_directory;
     if (const auto& space_of = desk.config().disk_space) {

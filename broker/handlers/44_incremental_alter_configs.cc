@@ -41,6 +41,21 @@ Status alter_loggers(const ShardConfig& node, const Request::AlterConfigsResourc
   return {};
 }
 
+/// Scripts make Kafka reload a certificate by setting its file to the path that it has already.
+/// This node reloads changed files by itself, so there is nothing to do or to store.
+bool is_certificate_reload(const ShardConfig& node, const Request::AlterConfigsResource& resource,
+                           const Request::AlterableConfig& config) {
+  if (resource.resource_type != kBrokerResource ||
+      resource.resource_name != to_string(node.node_id))
+    return false;
+  const SettingSpec* const spec = find_listener_setting(config.name);
+  const std::string_view key = spec != nullptr ? spec->name : std::string_view(config.name);
+  if (key != "ssl.keystore.location" && key != "ssl.truststore.location") return false;
+  const Settings& settings = *node.settings;
+  return config.value ==
+         (settings.is_set(config.name) ? settings.text(config.name) : settings.text(key));
+}
+
 }  // namespace
 
 void start_incremental_alter_configs(Desk& desk, Call call, Request request) {
@@ -75,6 +90,7 @@ void start_incremental_alter_configs(Desk& desk, Call call, Request request) {
       continue;
     }
     for (const auto& config : resource.configs) {
+      if (is_certificate_reload(desk.config(), resource, config)) continue;
       changes->push_back({config.name,
                           static_cast<controller::ConfigOperation>(config.config_operation),
                           config.value});

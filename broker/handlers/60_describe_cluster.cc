@@ -55,7 +55,7 @@ void start_describe_cluster(Desk& desk, Call call, kafka::DescribeClusterRequest
   add_brokers(desk, call, request.include_fenced_brokers, response);
   if (request.include_cluster_authorized_operations) {
     response.cluster_authorized_operations =
-        access.cluster(Operation::kDescribe) ? access.cluster_operations() : 0;
+        access.unaudited().cluster(Operation::kDescribe) ? access.cluster_operations() : 0;
   }
   desk.reply(call, response);
 }

@@ -36,9 +36,10 @@ class Page {
     if (is_about_all) {
       for (const controller::Topic* topic : metadata_.image().topics()) names.insert(topic->name);
     }
+    const Access access = is_about_all ? access_.unaudited() : access_;
     for (const std::string& name : names) {
       if (name < first_topic_) continue;
-      const bool may_see = access_.topic(Operation::kDescribe, name);
+      const bool may_see = access.topic(Operation::kDescribe, name);
       if (!may_see && is_about_all) continue;
       if (left_ == 0) {
         set_cursor(name, 0);

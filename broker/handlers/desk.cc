@@ -1,9 +1,12 @@
 #include "broker/handlers/desk.h"
 
+#include <absl/strings/escaping.h>
+
 #include <chrono>
 
 #include "base/utf8.h"
 #include "broker/handlers/18_api_versions.h"
+#include "broker/handlers/36_sasl_authenticate.h"
 
 namespace millrace::broker {
 
@@ -14,6 +17,14 @@ Desk::Desk(ShardIndex self, const ShardConfig& config, MetadataView& metadata)
       sessions_(Random(config.seed), kFetchSessionsMax, kFetchSessionPartitionsMax) {}
 
 void Desk::on_request(RequestId id, const RequestContext& context, SharedBytes frame) {
+  SaslSession* const login = sasl(id.connection, context.listener);
+  if (login != nullptr && login->expects_bare_token()) {
+    take_bare_token(*this, id, context, frame);
+    return;
+  }
+  // Only a certificate names a client before its first request.
+  if (id.sequence == 0 && context.principal != kAnonymous)
+    report_login({context.principal, "SSL", context.client_host, context.listener, ""});
   kafka::Reader reader(std::move(frame));
   auto start = kafka::decode_request_start(reader);
   if (!start) {
@@ -33,9 +44,16 @@ void Desk::on_request(RequestId id, const RequestContext& context, SharedBytes f
     return;
   }
   if (!context.is_authenticated && !call.api->before_authentication) {
-    refuse(id, fmt::format("{} before authentication; only ApiVersions and SASL are allowed",
+    refuse(id, fmt::format("{} before authentication; this listener asks for a login: set "
+                           "security.protocol to SASL_SSL or SASL_PLAINTEXT in the client",
                            call.api->info().name));
     return;
+  }
+  if (login != nullptr) {
+    if (auto reason = login->why_out_of_turn(call.api->key, now_.mono)) {
+      refuse(id, std::move(*reason));
+      return;
+    }
   }
   if (!start->supported) {
     if (call.api->key == kafka::ApiKey::kApiVersions) {
@@ -132,7 +150,58 @@ void Desk::on_connection_closed(ConnectionId connection) {
   }
 }
 
+SaslSession* Desk::sasl(ConnectionId connection, const std::string& listener) {
+  if (config_.sasl == nullptr) return nullptr;
+  const auto found = config_.sasl->listeners.find(listener);
+  if (found == config_.sasl->listeners.end()) return nullptr;
+  auto& session = connections_[connection].sasl;
+  if (!session) session = std::make_unique<SaslSession>(found->second);
+  return session.get();
+}
+
+SaslUsers Desk::sasl_users(const SaslSession& session) const {
+  return {*metadata_.image().scram_credentials(), session.listener(), config_.sasl->secret};
+}
+
+std::string Desk::next_nonce() {
+  const auto bytes = scram_hmac(ScramHash::kSha256, config_.sasl->secret,
+                                fmt::format("nonce {} {}", self_.value(), ++nonces_));
+  return absl::WebSafeBase64Escape({bytes.data(), bytes.size()});
+}
+
+void Desk::on_password_checked(PasswordChecked& checked) {
+  passwords_.on_checked();
+  on_answer(checked.token, checked);
+}
+
+void Desk::report_login(LoginReport report) {
+  auto& counted = counters_.logins[report.mechanism];
+  ++(report.refusal.empty() ? counted.accepted : counted.refused);
+  output_.logins.push_back(std::move(report));
+}
+
+/// Ends the sessions of users that are gone or have another password.
+void Desk::end_logins_without_credential() {
+  if (config_.sasl == nullptr || credentials_ == metadata_.image().scram_credentials()) return;
+  credentials_ = metadata_.image().scram_credentials();
+  for (const auto& [id, connection] : connections_) {
+    const auto* const login =
+        connection.sasl && connection.sasl->login() ? &*connection.sasl->login() : nullptr;
+    if (login == nullptr || still_hold(login->credentials, *credentials_)) continue;
+    refuse({id, kNoRequest},
+           fmt::format("user '{}' was deleted or has another password", login->user));
+  }
+}
+
+DeskOutput Desk::take_output() {
+  output_.password = passwords_.take_next();
+  output_.audit = audit_.take();
+  return std::exchange(output_, {});
+}
+
 void Desk::on_metadata() {
+  if (config_.authorizer != nullptr) config_.authorizer->on_acls(metadata_.image().acls());
+  end_logins_without_credential();
   const std::set<Token> waiting = awaiting_metadata_;
   for (const Token token : waiting) {
     if (running_.at(token).running->on_metadata(*this)) forget(token);

@@ -19,6 +19,8 @@
 #include "broker/limits.h"
 #include "broker/messages.h"
 #include "broker/metadata_view.h"
+#include "broker/sasl/sasl_config.h"
+#include "broker/sasl/sasl_session.h"
 #include "broker/shard_config.h"
 #include "controller/metadata/command.h"
 #include "proto/kafka/codec/frame.h"
@@ -30,6 +32,9 @@ struct DeskOutput {
   std::vector<std::pair<RequestId, Reply>> replies;
   std::vector<std::pair<ShardIndex, ShardMessage>> messages;
   std::vector<std::pair<std::uint64_t, controller::Request>> commands;
+  std::optional<PasswordJob> password;
+  std::vector<LoginReport> logins;
+  std::vector<AuditReport> audit;
 };
 
 /// Names one running request on this shard; never 0.
@@ -54,15 +59,29 @@ class Desk {
   [[nodiscard]] TopicCounters& topic_counters(const std::string& topic) {
     return counters_.topics[topic];
   }
-  [[nodiscard]] Access access(const Call& call) const {
-    return {*config_.authorizer, call.context};
-  }
+  [[nodiscard]] Access access(const Call& call) { return {config_.authorizer, call, &audit_}; }
+  [[nodiscard]] AuditTrail& audit() { return audit_; }
   /// What the client of this connection called itself in ApiVersions.
   struct Software {
     std::string name;
     std::string version;
   };
   Software& software(ConnectionId connection) { return connections_[connection].software; }
+
+  /// How far the client has logged in; null where its listener has no SASL. Valid as long as the
+  /// connection.
+  SaslSession* sasl(ConnectionId connection, const std::string& listener);
+  SaslSession* sasl(const Call& call) { return sasl(call.id.connection, call.context.listener); }
+  /// Requires, for the three: a listener with SASL.
+  [[nodiscard]] SaslUsers sasl_users(const SaslSession& session) const;
+  [[nodiscard]] Duration refusal_delay() const { return config_.sasl->refusal_delay; }
+  /// Never the same, and not to be foretold.
+  std::string next_nonce();
+  /// PasswordChecked comes back to the running request, whose token the job has.
+  void check_password(PasswordJob job) { passwords_.add(std::move(job)); }
+  /// Nobody waits for it any more.
+  void drop_password(Token token) { passwords_.drop(token); }
+  void report_login(LoginReport report);
 
   [[nodiscard]] ShardIndex owner_of(const TopicPartitionId& id) const {
     return shard_of(id, config_.shard_count);
@@ -101,9 +120,21 @@ class Desk {
   void reply_in_version(const Call& call, std::int16_t version, const Response& response) {
     send_frame(call, kafka::encode_response(call.correlation_id, version, response));
   }
+  /// The connection ends behind it.
+  template <class Response>
+  void reply_last(const Call& call, const Response& response) {
+    auto frame = kafka::encode_response(call.correlation_id, call.version, response);
+    if (!frame) return send_frame(call, std::move(frame));
+    Reply reply;
+    reply.frame = std::move(*frame);
+    reply.is_last = true;
+    send(call, std::move(reply));
+  }
   /// The request asked for no answer.
   void reply_nothing(const Call& call) { send(call, {Reply::Kind::kNone, {}, {}}); }
   void close(const Call& call, std::string reason);
+  /// For an answer that is more than a response.
+  void send(const Call& call, Reply reply);
 
   // For the Shard.
 
@@ -118,10 +149,11 @@ class Desk {
     if (found->second.running->on(*this, answer)) forget(token);
   }
   void on_command_done(CommandDone done);
+  void on_password_checked(PasswordChecked& checked);
   void on_metadata();
   void on_tick();
   [[nodiscard]] std::optional<MonotonicTime> next_deadline() const;
-  DeskOutput take_output() { return std::exchange(output_, {}); }
+  DeskOutput take_output();
   [[nodiscard]] const ShardCounters& counters() const { return counters_; }
   [[nodiscard]] std::string describe() const;
 
@@ -133,11 +165,12 @@ class Desk {
   struct Connection {
     Software software;
     std::set<Token> running;
+    std::unique_ptr<SaslSession> sasl;
   };
 
   void dispatch(Call call, kafka::Reader& body);
   void refuse(RequestId id, std::string reason);
-  void send(const Call& call, Reply reply);
+  void end_logins_without_credential();
   void send_frame(const Call& call, Result<BytesChain> frame);
   void forget(Token token);
   void ask_for_producer_ids();
@@ -156,6 +189,10 @@ class Desk {
   ProducerIds producer_ids_;
   Token producer_ids_asked_ = 0;  // the command that is under way
   std::set<Token> awaiting_producer_ids_;
+  PasswordLine passwords_;
+  std::uint64_t nonces_ = 0;                                         // given out
+  std::shared_ptr<const controller::ScramCredentials> credentials_;  // that all logins hold by
+  AuditTrail audit_;
   DeskOutput output_;
 };
 

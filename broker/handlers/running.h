@@ -31,6 +31,7 @@ class Running {
   virtual bool on(Desk& /*desk*/, GroupAnswer& /*answer*/) { return false; }
   virtual bool on(Desk& /*desk*/, ListGroupsAnswer& /*answer*/) { return false; }
   virtual bool on(Desk& /*desk*/, CommandDone& /*answer*/) { return false; }
+  virtual bool on(Desk& /*desk*/, PasswordChecked& /*answer*/) { return false; }
   /// A newer image is there; only for those that asked Desk::await_metadata.
   virtual bool on_metadata(Desk& /*desk*/) { return false; }
   virtual bool on_deadline(Desk& /*desk*/) { return false; }

@@ -31,6 +31,7 @@
 #include "broker/handlers/33_alter_configs.h"
 #include "broker/handlers/34_alter_replica_log_dirs.h"
 #include "broker/handlers/35_describe_log_dirs.h"
+#include "broker/handlers/36_sasl_authenticate.h"
 #include "broker/handlers/37_create_partitions.h"
 #include "broker/handlers/42_delete_groups.h"
 #include "broker/handlers/43_elect_leaders.h"
@@ -40,6 +41,8 @@
 #include "broker/handlers/47_offset_delete.h"
 #include "broker/handlers/48_describe_client_quotas.h"
 #include "broker/handlers/49_alter_client_quotas.h"
+#include "broker/handlers/50_describe_user_scram_credentials.h"
+#include "broker/handlers/51_alter_user_scram_credentials.h"
 #include "broker/handlers/55_describe_quorum.h"
 #include "broker/handlers/57_update_features.h"
 #include "broker/handlers/60_describe_cluster.h"
@@ -64,9 +67,6 @@ constexpr ApiEntry entry(AuthorizedBy by, std::string_view note = "",
   return {Request::kApiKey, by, before_authentication, &decode_and_start<Request, Start>, note};
 }
 
-constexpr std::string_view kNoAuthorizer =
-    "answers SECURITY_DISABLED, as Kafka does without an authorizer";
-
 constexpr std::array kTable{
     entry<kafka::ProduceRequest, start_produce>(
         kTopics,
@@ -89,22 +89,25 @@ constexpr std::array kTable{
     entry<kafka::DescribeGroupsRequest, start_describe_groups>(kGroups),
     entry<kafka::ListGroupsRequest, start_list_groups>(kGroups),
     entry<kafka::SaslHandshakeRequest, start_sasl_handshake>(
-        kNothing, "refused with ILLEGAL_SASL_STATE: SASL is not there yet", true),
+        kNothing, "SCRAM-SHA-256, SCRAM-SHA-512 and PLAIN", true),
     entry<kafka::ApiVersionsRequest, start_api_versions>(kNothing, "", true),
     entry<kafka::CreateTopicsRequest, start_create_topics>(kTopicsOrCluster),
-    entry<kafka::DeleteTopicsRequest, start_delete_topics>(kTopics),
+    entry<kafka::DeleteTopicsRequest, start_delete_topics>(kTopicsOrCluster),
     entry<kafka::DeleteRecordsRequest, start_delete_records>(kTopics),
     entry<kafka::InitProducerIdRequest, start_init_producer_id>(
         kProducer, "with a transactional id it answers UNSUPPORTED_VERSION"),
     entry<kafka::OffsetForLeaderEpochRequest, start_offset_for_leader_epoch>(kTopics),
-    entry<kafka::DescribeAclsRequest, start_describe_acls>(kCluster, kNoAuthorizer),
-    entry<kafka::CreateAclsRequest, start_create_acls>(kCluster, kNoAuthorizer),
-    entry<kafka::DeleteAclsRequest, start_delete_acls>(kCluster, kNoAuthorizer),
+    entry<kafka::DescribeAclsRequest, start_describe_acls>(kCluster),
+    entry<kafka::CreateAclsRequest, start_create_acls>(kCluster, "10,000 ACLs in one request"),
+    entry<kafka::DeleteAclsRequest, start_delete_acls>(
+        kCluster, "1,000 filters in one request, which match 10,000 ACLs at most"),
     entry<kafka::DescribeConfigsRequest, start_describe_configs>(kConfigResources),
     entry<kafka::AlterConfigsRequest, start_alter_configs>(kConfigResources),
     entry<kafka::AlterReplicaLogDirsRequest, start_alter_replica_log_dirs>(
         kCluster, "a node has one log directory: nothing moves"),
     entry<kafka::DescribeLogDirsRequest, start_describe_log_dirs>(kCluster),
+    entry<kafka::SaslAuthenticateRequest, start_sasl_authenticate>(kNothing,
+                                                                   "tokens may have 64 KiB", true),
     entry<kafka::CreatePartitionsRequest, start_create_partitions>(kTopics),
     entry<kafka::DeleteGroupsRequest, start_delete_groups>(kGroups),
     entry<kafka::ElectLeadersRequest, start_elect_leaders>(kCluster),
@@ -116,6 +119,9 @@ constexpr std::array kTable{
         kCluster, "there are no quotas yet"),
     entry<kafka::AlterClientQuotasRequest, start_alter_client_quotas>(
         kCluster, "refused, as there are none yet"),
+    entry<kafka::DescribeUserScramCredentialsRequest, start_describe_user_scram_credentials>(
+        kCluster),
+    entry<kafka::AlterUserScramCredentialsRequest, start_alter_user_scram_credentials>(kCluster),
     entry<kafka::DescribeQuorumRequest, start_describe_quorum>(kCluster),
     entry<kafka::UpdateFeaturesRequest, start_update_features>(kCluster),
     entry<kafka::DescribeClusterRequest, start_describe_cluster>(kNothing),

@@ -40,6 +40,7 @@ std::string changed_list(std::string_view current, std::string_view change, bool
 
 Result<const SettingSpec*> alterable(bool topic, const std::string& name) {
   const auto* spec = spec_for(topic, name);
+  if (spec == nullptr && !topic) spec = find_listener_setting(name);
   const auto* family = topic || spec != nullptr ? nullptr : find_family(name);
   if (family != nullptr) {
     return fail(ErrorCode::kInvalidConfig,

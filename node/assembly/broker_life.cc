@@ -82,11 +82,15 @@ void BrokerLife::tick() {
   if (session_) session_->tick(around_.clock.now(), around_.metadata.image()->end_offset());
 }
 
-Result<controller::ImagePtr> BrokerLife::join(const controller::RegisterBroker& registration) {
+Status BrokerLife::form(const Uuid& cluster_id) {
   around_.readiness.set_waiting("registration", "waits for the metadata quorum");
-  const auto formed = ask_until_done({controller::FormCluster{registration.cluster_id}},
+  const auto formed = ask_until_done({controller::FormCluster{cluster_id}},
                                      "the metadata quorum does not answer yet");
   if (!formed && formed.error().code != ErrorCode::kAlreadyExists) return fail(formed.error());
+  return {};
+}
+
+Result<controller::ImagePtr> BrokerLife::join(const controller::RegisterBroker& registration) {
   ASSIGN_OR_RETURN(const auto registered, register_broker(registration));
   std::promise<controller::ImagePtr> held;
   around_.loop.post([&] {

@@ -31,9 +31,17 @@ class BrokerLife {
   BrokerLife(Surroundings surroundings, BrokerSession::Times times)
       : around_(surroundings), times_(times) {}
 
-  /// Registers, and waits until the cluster lets it, however long. The result is the image that
-  /// partitions are to be recovered by. Errors: kShuttingDown, and what the controller said when it
-  /// is final.
+  /// Waits for a quorum, however long, and gives a new cluster its id. Errors as of join().
+  Status form(const Uuid& cluster_id);
+  /// Has a command carried out, however long that takes. `what` goes to the log when it cannot be
+  /// now. Errors: kShuttingDown, and what the controller said when it is final.
+  Result<controller::CommandResult> carry_out(const controller::Command& command,
+                                              const std::string& what) {
+    return ask_until_done(command, what);
+  }
+  /// Registers, and waits until the cluster lets it, however long. Requires: form(). The result is
+  /// the image that partitions are to be recovered by. Errors: kShuttingDown, and what the
+  /// controller said when it is final.
   Result<controller::ImagePtr> join(const controller::RegisterBroker& registration);
   /// The image of join() has been given to the shards.
   void start_publishing(MetadataHost::PublishExits exits);

@@ -3,6 +3,7 @@
 #include "node/assembly/foundation.h"
 #include "node/loops/system_clock.h"
 #include "node/peer/tls_files.h"
+#include "node/tls/tls_server.h"
 #include "storage/log_directory.h"
 #include "storage/posix/posix_file_system.h"
 
@@ -19,9 +20,20 @@ std::optional<Uuid> recorded_cluster_id(const NodeConfig& config) {
   return id ? std::optional(*id) : std::nullopt;
 }
 
+/// The certificates that clients are shown.
+Status check_listeners(const ListenerMap& listeners) {
+  for (const auto& each : listeners.clients) {
+    if (!each.tls) continue;
+    ASSIGN_OR_RETURN(const auto bytes, read_tls_bytes(*each.tls));
+    if (const auto server = make_tls_server(*each.tls, bytes); !server) return fail(server.error());
+  }
+  return {};
+}
+
 }  // namespace
 
 Status check_files(NodeConfig config) {
+  RETURN_IF_ERROR(check_listeners(config.listeners));
   if (!config.quorum.tls) return {};
   const auto files = storage::make_posix_file_system();
   config.data_directory = storage::configured_directory(*files, config.data_directory);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "controller/metadata/effective_settings.h"
+#include "node/assembly/foundation.h"
 #include "node/assembly/settle.h"
 #include "node/log/log.h"
 
@@ -61,6 +62,11 @@ broker::NodeCertificate certificate_of(const ClusterMember& member) {
   return {static_cast<std::int8_t>(peers->certificate->state), peers->certificate->problem};
 }
 
+broker::SaslConfig with_secret(broker::SaslConfig sasl) {
+  sasl.secret = random_secret();
+  return sasl;
+}
+
 }  // namespace
 
 ClientService::ClientService(Surroundings surroundings, Options options, ClusterMember& member,
@@ -68,6 +74,7 @@ ClientService::ClientService(Surroundings surroundings, Options options, Cluster
                              std::unique_ptr<storage::DirectoryWriter> writer)
     : around_(surroundings),
       member_(member),
+      sasl_(with_secret(around_.config.sasl)),
       blocks_(std::make_shared<BlockPool>(kPooledBytesMax)),
       directory_(
           std::move(store), std::move(writer), around_.pool,
@@ -112,12 +119,20 @@ void ClientService::make_shards(const Options& options) {
   };
   for (std::size_t i = 0; i < config.loops; ++i) {
     loops_.push_back(std::make_unique<Loop>("loop-" + std::to_string(i)));
-    const broker::ShardConfig shard{config.node_id, options.cluster_id,
-                                    config.loops,   &config.settings,
-                                    &authorizer_,   directory_.path(),
-                                    random.next(),  blocks_.get(),
-                                    disk_space,     [this] { return is_disk_full(); },
-                                    &loggers_,      [this] { return certificate_of(member_); }};
+    const broker::ShardConfig shard{
+        config.node_id,
+        options.cluster_id,
+        config.loops,
+        &config.settings,
+        config.access ? &authorizers_.emplace_back(*config.access) : nullptr,
+        directory_.path(),
+        random.next(),
+        blocks_.get(),
+        disk_space,
+        [this] { return is_disk_full(); },
+        &loggers_,
+        [this] { return certificate_of(member_); },
+        sasl_.listeners.empty() ? nullptr : &sasl_};
     shards_.push_back(std::make_unique<ShardHost>(broker::ShardIndex(static_cast<std::uint16_t>(i)),
                                                   shard, *loops_[i], around_.clock, around_.pool,
                                                   around_.files));

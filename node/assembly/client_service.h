@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <deque>
 #include <memory>
 #include <string>
 #include <vector>
@@ -90,7 +91,8 @@ class ClientService {
 
   const Surroundings around_;
   ClusterMember& member_;
-  const broker::AllowAll authorizer_;
+  std::deque<broker::AclAuthorizer> authorizers_;  // one for each shard, or none
+  const broker::SaslConfig sasl_;
   NodeLoggers loggers_;
   const std::shared_ptr<BlockPool> blocks_;
   std::atomic<bool> is_directory_offline_ = false;

@@ -45,19 +45,21 @@ Result<std::unique_ptr<ClusterMember>> ClusterMember::open(storage::FileSystem& 
                     "of cluster {2}; put back the file that belongs here",
                     log_dir, options.cluster_id.to_string(), recorded->to_string()));
   }
-  std::unique_ptr<ClusterMember> member(
-      new ClusterMember(loop, clock, readiness, stop, std::move(options), std::move(store)));
+  std::unique_ptr<ClusterMember> member(new ClusterMember(
+      loop, clock, readiness, stop, std::move(options), std::move(store), {files, log_dir}));
   RETURN_IF_ERROR(member->check_alone());
   return member;
 }
 
 ClusterMember::ClusterMember(Loop& loop, const Clock& clock, Readiness& readiness, StopSignal& stop,
-                             Options options, std::unique_ptr<QuorumStore> store)
+                             Options options, std::unique_ptr<QuorumStore> store,
+                             FirstUsers first_users)
     : loop_(loop),
       clock_(clock),
       readiness_(readiness),
       stop_(stop),
       options_(std::move(options)),
+      first_users_(std::move(first_users)),
       log_end_(store->end()),
       quorum_(loop, clock, raft_config(options_), std::move(store), options_.seed),
       metadata_(loop, clock, options_.node_id, quorum_,
@@ -234,7 +236,26 @@ void ClusterMember::on_refused(const Error& why) {
 // --- Life as a broker ---
 
 Result<controller::ImagePtr> ClusterMember::join() {
+  RETURN_IF_ERROR(life_.form(options_.cluster_id));
+  RETURN_IF_ERROR(bring_first_users());
   return life_.join(registration());
+}
+
+/// The file goes when the cluster has what it says, or has had users; after a crash in between it
+/// is brought again, to no effect.
+Status ClusterMember::bring_first_users() {
+  ASSIGN_OR_RETURN(auto users, first_users_.read());
+  if (users.empty()) return {};
+  const auto brought = life_.carry_out({controller::AlterScramCredentials{users, true}},
+                                       "the first users are not there yet");
+  if (!brought && brought.error().code == ErrorCode::kShuttingDown) return fail(brought.error());
+  if (!brought) {
+    log_warn("the cluster does not take the first users that this node was formatted with",
+             {{"reason", brought.error().message}});
+    return {};
+  }
+  log_info("the cluster has its first users", {{"count", users.size()}});
+  return first_users_.remove();
 }
 
 void ClusterMember::tick() {

@@ -15,6 +15,7 @@
 #include "node/assembly/stop_signal.h"
 #include "node/config/node_config.h"
 #include "node/metadata/metadata_host.h"
+#include "node/metadata_log/first_users.h"
 #include "node/peer/peers.h"
 #include "node/quorum/quorum_host.h"
 #include "node/replication/replication_host.h"
@@ -97,9 +98,10 @@ class ClusterMember {
 
  private:
   ClusterMember(Loop& loop, const Clock& clock, Readiness& readiness, StopSignal& stop,
-                Options options, std::unique_ptr<QuorumStore> store);
+                Options options, std::unique_ptr<QuorumStore> store, FirstUsers first_users);
 
   [[nodiscard]] Status check_alone() const;
+  Status bring_first_users();
   Status run_on_loop(absl::AnyInvocable<Status() &&> work);
   Status start_peers();
   void start_quorum();
@@ -121,6 +123,7 @@ class ClusterMember {
   Readiness& readiness_;
   StopSignal& stop_;
   const Options options_;
+  const FirstUsers first_users_;
   const Offset log_end_;
   QuorumHost quorum_;
   MetadataHost metadata_;

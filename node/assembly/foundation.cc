@@ -1,9 +1,12 @@
 #include "node/assembly/foundation.h"
 
+#include <sys/random.h>
+
 #include <random>
 
 #include "base/check.h"
 #include "node/log/log.h"
+#include "node/tls/listener_tls.h"
 #include "storage/log_directory.h"
 
 namespace millrace::node {
@@ -30,7 +33,12 @@ Result<Sockets> open_sockets(const NodeConfig& config) {
     auto socket = ListeningSocket::open(spec.bind);
     if (!socket) return fail_in("listeners: " + spec.name, socket.error());
     sockets.advertised.push_back(advertised_address(spec, socket->local()));
-    sockets.clients.push_back({spec.name, spec.protocol != "PLAINTEXT", std::move(*socket)});
+    std::shared_ptr<ListenerTls> tls;
+    if (spec.tls) {
+      ASSIGN_OR_RETURN(tls, ListenerTls::open(*spec.tls, sockets.advertised.back().host));
+      sockets.tls.push_back(tls);
+    }
+    sockets.clients.push_back({spec.name, spec.has_sasl(), std::move(*socket), std::move(tls)});
   }
   if (config.http) {
     auto socket = ListeningSocket::open(*config.http);
@@ -56,6 +64,12 @@ void keep_recorded_id(storage::FileSystem& files, NodeConfig& config) {
 std::uint64_t random_seed() {
   std::random_device device;
   return (static_cast<std::uint64_t>(device()) << 32) | device();
+}
+
+std::string random_secret() {
+  std::string secret(32, '\0');  // so few bytes come whole, once the system has any
+  CHECK(getrandom(secret.data(), secret.size(), 0) == static_cast<ssize_t>(secret.size()));
+  return secret;
 }
 
 }  // namespace millrace::node

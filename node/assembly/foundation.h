@@ -18,9 +18,11 @@ struct Sockets {
   std::vector<BoundListener> clients;
   std::optional<ListeningSocket> http;
   std::vector<controller::Endpoint> advertised;
+  std::vector<std::shared_ptr<ListenerTls>> tls;  // of the client listeners that have it
 };
 
-/// Binds every address of the configuration, and decides what clients are told.
+/// Binds every address of the configuration, reads the certificates of its listeners, and decides
+/// what clients are told.
 Result<Sockets> open_sockets(const NodeConfig& config);
 
 /// The first release did not read broker.id: a node that has only that was node 1. Its directory
@@ -29,5 +31,8 @@ void keep_recorded_id(storage::FileSystem& files, NodeConfig& config);
 
 /// A seed that no other process has.
 std::uint64_t random_seed();
+
+/// 32 bytes of the system's randomness, for secrets.
+std::string random_secret();
 
 }  // namespace millrace::node

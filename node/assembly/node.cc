@@ -12,6 +12,7 @@
 #include "node/loops/system_clock.h"
 #include "node/loops/threads.h"
 #include "node/partitions/open_directory.h"
+#include "node/tls/listener_tls.h"
 #include "node/writer/run_all.h"
 #include "storage/posix/posix_file_system.h"
 #include "storage/space_reserve.h"
@@ -72,8 +73,9 @@ struct Node::Impl {
   std::unique_ptr<IoPool> pool;
   Loop metadata_loop{"metadata"};
 
-  std::unique_ptr<NodePages> pages;       // null without an HTTP listener
-  std::unique_ptr<PartitionStore> store;  // until the service takes it over
+  std::unique_ptr<TlsRefresh> tls_refresh;  // null where no listener has TLS
+  std::unique_ptr<NodePages> pages;         // null without an HTTP listener
+  std::unique_ptr<PartitionStore> store;    // until the service takes it over
   std::string cluster_id;
   DirectoryId directory_id;
   std::unique_ptr<ClusterMember> member;
@@ -92,6 +94,7 @@ Status Node::Impl::open_environment() {
   RETURN_IF_ERROR(check_descriptors(limit, 0));
   descriptors = share_descriptors(limit);
   ASSIGN_OR_RETURN(sockets, open_sockets(config));
+  if (!sockets.tls.empty()) tls_refresh = std::make_unique<TlsRefresh>(sockets.tls);
   files = storage::make_posix_file_system(descriptors.files);
   return {};
 }
@@ -154,7 +157,7 @@ Status Node::Impl::open_member() {
 Status Node::Impl::serve_pages() {
   if (!sockets.http) return {};
   pages = std::make_unique<NodePages>(
-      NodePages::Ground{readiness, *files, config.data_directory, started_wall});
+      NodePages::Ground{readiness, *files, config.data_directory, started_wall, sockets.tls});
   return pages->start(std::move(*sockets.http));
 }
 
@@ -250,6 +253,7 @@ bool Node::Impl::stop() {
 }
 
 void Node::Impl::stop_threads() {
+  tls_refresh.reset();
   if (pages) pages->stop();
   if (member) member->stop_peers();
   metadata_loop.stop();

@@ -1,6 +1,7 @@
 #include "node/assembly/node_pages.h"
 
 #include "node/assembly/gather.h"
+#include "node/tls/listener_tls.h"
 
 namespace millrace::node {
 
@@ -75,6 +76,7 @@ void NodePages::add_node(NodeSample& sample) const {
   if (sample.peers && service_.replication != nullptr)
     sample.replication = service_.replication->counters();
   if (const auto space = ground_.files.space(ground_.log_directory)) sample.disk = *space;
+  for (const auto& each : ground_.tls) sample.certificates.push_back(each->expiry());
   sample.start_time_seconds = static_cast<double>(ground_.started.value()) / 1000;
 }
 

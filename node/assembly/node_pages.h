@@ -32,6 +32,7 @@ class NodePages {
     storage::FileSystem& files;
     std::string log_directory;
     TimestampMs started;
+    std::vector<std::shared_ptr<ListenerTls>> tls;
   };
   /// What it serves clients with.
   struct Service {

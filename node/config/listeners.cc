@@ -35,7 +35,8 @@ Result<ProtocolMap> parse_protocol_map(const std::string& text) {
   for (const auto& each : kProtocols) map[each] = each;
   for (const auto& item : split_list(text)) {
     const auto colon = item.find(':');
-    const auto protocol = colon == std::string::npos ? "" : item.substr(colon + 1);
+    const auto protocol =
+        colon == std::string::npos ? "" : absl::AsciiStrToUpper(item.substr(colon + 1));
     if (!kProtocols.contains(protocol)) {
       return fail(
           ErrorCode::kInvalidConfig,
@@ -43,7 +44,7 @@ Result<ProtocolMap> parse_protocol_map(const std::string& text) {
                       "PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL",
                       item));
     }
-    map[item.substr(0, colon)] = protocol;
+    map[absl::AsciiStrToUpper(item.substr(0, colon))] = protocol;
   }
   return map;
 }
@@ -161,7 +162,6 @@ Result<ListenerMap> parse_listeners(const ListenerSettings& settings) {
     }
   }
   ListenerMap map;
-  std::vector<std::string> missing;
   for (const auto& [name, bind] : binds) {
     if (std::count(controller_names.begin(), controller_names.end(), name) > 0) {
       ASSIGN_OR_RETURN(auto spec, make_spec(name, "peer", bind, advertised));
@@ -169,15 +169,8 @@ Result<ListenerMap> parse_listeners(const ListenerSettings& settings) {
       continue;
     }
     ASSIGN_OR_RETURN(const auto protocol, protocol_of(name, protocols));
-    if (protocol != "PLAINTEXT") missing.push_back(fmt::format("{} asks for {}", name, protocol));
     ASSIGN_OR_RETURN(auto spec, make_spec(name, protocol, bind, advertised));
     map.clients.push_back(std::move(spec));
-  }
-  if (!missing.empty()) {
-    return fail(ErrorCode::kInvalidConfig,
-                fmt::format("listeners: {}, which this version does not have yet; only PLAINTEXT "
-                            "listeners work",
-                            fmt::join(missing, " and ")));
   }
   if (map.clients.empty()) {
     return fail(ErrorCode::kInvalidConfig, "listeners: clients need at least one listener");

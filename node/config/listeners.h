@@ -1,18 +1,24 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "node/net/endpoint.h"
+#include "node/tls/tls_options.h"
 
 namespace millrace::node {
 
 /// One entry of the listener map.
 struct ListenerSpec {
   std::string name;      // e.g. PLAINTEXT, or a name of the operator's
-  std::string protocol;  // PLAINTEXT; the others are refused until they exist
+  std::string protocol;  // PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL
   Endpoint bind;
   Endpoint advertised;  // what clients are told; its port is 0 when the bound port decides
+  std::optional<TlsOptions> tls = std::nullopt;  // of a client listener with TLS
+
+  [[nodiscard]] bool has_tls() const { return protocol == "SSL" || protocol == "SASL_SSL"; }
+  [[nodiscard]] bool has_sasl() const { return protocol.starts_with("SASL_"); }
 };
 
 struct ListenerMap {

@@ -7,7 +7,10 @@
 #include <thread>
 
 #include "base/check.h"
+#include "node/config/access_policy.h"
 #include "node/config/problems.h"
+#include "node/config/sasl_settings.h"
+#include "node/config/tls_config.h"
 
 namespace millrace::node {
 namespace {
@@ -66,12 +69,12 @@ Status check_roles(const Settings& settings, const Sources& sources) {
                   "said by millrace storage format; leave it empty or set broker,controller");
 }
 
-Result<QuorumConfig> quorum_of(const Settings& settings, const ListenerMap& listeners,
-                               const Sources& sources) {
-  auto quorum = make_quorum_config(settings, listeners);
-  if (quorum) return quorum;
-  const auto& message = quorum.error().message;
-  return fail(quorum.error().code, at(sources, message.substr(0, message.find(':'))) + message);
+/// Adds where it was set to an error that begins with the name of a setting.
+template <class Value>
+Result<Value> located(const Sources& sources, Result<Value> result) {
+  if (result) return result;
+  const auto& message = result.error().message;
+  return fail(result.error().code, at(sources, message.substr(0, message.find(':'))) + message);
 }
 
 Result<std::string> data_directory_of(const Settings& settings, const Sources& sources) {
@@ -90,9 +93,19 @@ Result<ListenerMap> listeners_of(const Settings& settings, const Sources& source
   auto map = parse_listeners({settings.text("listeners"), settings.text("advertised.listeners"),
                               settings.text("listener.security.protocol.map"),
                               settings.text("controller.listener.names")});
-  if (map) return map;
-  const auto& message = map.error().message;
-  return fail(map.error().code, at(sources, message.substr(0, message.find(':'))) + message);
+  return located(sources, std::move(map));
+}
+
+Status take_tls(const Settings& settings, const Sources& sources,
+                const std::vector<Property>& properties, ListenerMap& listeners) {
+  const bool any = std::any_of(listeners.clients.begin(), listeners.clients.end(),
+                               [](const auto& each) { return each.has_tls(); });
+  if (any) RETURN_IF_ERROR(check_tls_names(properties));
+  for (auto& listener : listeners.clients) {
+    if (!listener.has_tls()) continue;
+    ASSIGN_OR_RETURN(listener.tls, located(sources, make_tls_options(settings, listener)));
+  }
+  return {};
 }
 
 Result<std::optional<Endpoint>> http_of(const Settings& settings, const Sources& sources) {
@@ -160,6 +173,7 @@ Result<NodeConfig> make_node_config(const std::vector<Property>& properties) {
   problems.take(data_directory_of(config.settings, sources), config.data_directory);
   problems.take(http_of(config.settings, sources), config.http);
   problems.take(check_rack(config.settings, sources));
+  problems.take(located(sources, access_policy_of(config.settings)), config.access);
   const bool is_of_file = std::any_of(properties.begin(), properties.end(),
                                       [](const auto& each) { return each.source != "--set"; });
   if (is_of_file && !config.settings.is_set("listeners")) {
@@ -168,9 +182,17 @@ Result<NodeConfig> make_node_config(const std::vector<Property>& properties) {
         "Kafka's default is listeners=PLAINTEXT://:9092, all addresses");
   }
   if (problems.take(listeners_of(config.settings, sources), config.listeners) &&
-      problems.take(quorum_of(config.settings, config.listeners, sources), config.quorum))
+      problems.take(take_tls(config.settings, sources, properties, config.listeners)) &&
+      problems.take(located(sources, sasl_config_of(config.settings, config.listeners.clients)),
+                    config.sasl) &&
+      problems.take(located(sources, make_quorum_config(config.settings, config.listeners)),
+                    config.quorum))
     problems.take(check_ports(config));
   RETURN_IF_ERROR(problems.status());
+  for (auto& warning : sasl_warnings(config.sasl, config.listeners.clients))
+    config.warnings.push_back(std::move(warning));
+  for (auto& warning : access_warnings(config.settings))
+    config.warnings.push_back(std::move(warning));
   config.log_level =
       parse_log_level(config.settings.text("millrace.log.level")).value_or(LogLevel::kInfo);
   fill_numbers(config);

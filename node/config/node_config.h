@@ -8,6 +8,8 @@
 #include "base/ids.h"
 #include "base/settings/properties.h"
 #include "base/settings/settings.h"
+#include "broker/sasl/sasl_config.h"
+#include "controller/metadata/acl_rules.h"
 #include "node/config/listeners.h"
 #include "node/config/quorum_config.h"
 #include "node/log/log_level.h"
@@ -24,6 +26,8 @@ struct NodeConfig {
   /// The number comes from broker.id, which the first release ignored.
   bool is_broker_id = false;
   ListenerMap listeners;
+  broker::SaslConfig sasl;                         // without the secret of the process
+  std::optional<controller::AccessPolicy> access;  // nothing: no authorizer
   QuorumConfig quorum;
   std::optional<Endpoint> http;
   std::string data_directory;

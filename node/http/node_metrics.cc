@@ -93,6 +93,28 @@ void add_requests(MetricsText& text, const NodeSample& sample) {
   text.gauge(kPurgatory, kPurgatoryHelp, number(fetch), {{"delayedOperation", "Fetch"}});
 }
 
+void add_logins(MetricsText& text, const NodeSample& sample) {
+  using broker::LoginCounters;
+  const auto logins = sum_over_shards(sample, &broker::ShardCounters::logins,
+                                      [](LoginCounters& sum, const LoginCounters& one) {
+                                        sum.accepted += one.accepted;
+                                        sum.refused += one.refused;
+                                      });
+  for (const auto& [mechanism, counters] : logins) {
+    text.counter("millrace_logins_total", "Logins of clients that succeeded.",
+                 number(counters.accepted), {{"mechanism", mechanism}});
+    text.counter("millrace_refused_logins_total", "Logins of clients that were refused.",
+                 number(counters.refused), {{"mechanism", mechanism}});
+  }
+}
+
+void add_denials(MetricsText& text, const NodeSample& sample) {
+  std::uint64_t denials = 0;
+  for (const auto& shard : sample.shards) denials += shard.counters.denials;
+  text.counter("millrace_denials_total", "Uses of a resource that the authorizer denied.",
+               number(denials));
+}
+
 void add_fetched_bytes(MetricsText& text, const NodeSample& sample) {
   broker::BytesByRack all;
   for (const auto& shard : sample.shards) {
@@ -206,6 +228,16 @@ void add_listener(MetricsText& text, const KafkaListener::Stats& listener) {
              number(listener.memory_used));
 }
 
+void add_certificates(MetricsText& text, const std::vector<CertificateExpiry>& certificates) {
+  for (const auto& each : certificates) {
+    text.gauge(
+        "millrace_tls_certificate_expiry_seconds",
+        "When the certificate that clients are shown runs out, or one that vouches for it, in "
+        "seconds since 1970.",
+        static_cast<double>(each.expires_at.value()) / 1000, {{"listener", each.listener}});
+  }
+}
+
 void add_disk(MetricsText& text, const NodeSample& sample) {
   text.gauge("kafka_log_logmanager_offlinelogdirectorycount", "Log directories out of use.",
              sample.is_log_directory_offline);
@@ -268,6 +300,8 @@ std::string render_metrics(const NodeSample& sample) {
   MetricsText text;
   add_topics(text, sample);
   add_requests(text, sample);
+  add_logins(text, sample);
+  add_denials(text, sample);
   add_fetched_bytes(text, sample);
   add_replicas(text, sample);
   add_compaction(text, sample);
@@ -277,6 +311,7 @@ std::string render_metrics(const NodeSample& sample) {
   if (sample.peers) add_peer_metrics(text, *sample.peers);
   if (sample.replication) add_replication_metrics(text, *sample.replication);
   add_listener(text, sample.listener);
+  add_certificates(text, sample.certificates);
   add_disk(text, sample);
   add_process_metrics(text, sample.start_time_seconds);
   return text.render();

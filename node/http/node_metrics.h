@@ -11,6 +11,7 @@
 #include "node/peer/peer_counters.h"
 #include "node/quorum/recent_durations.h"
 #include "node/replication/replication_counters.h"
+#include "node/tls/certificate_expiry.h"
 #include "storage/directory_writer.h"
 #include "storage/file_system.h"
 
@@ -69,6 +70,7 @@ struct NodeSample {
   std::optional<PeerSample> peers;  // without: no listener for other nodes
   std::optional<ReplicationCounters> replication;
   KafkaListener::Stats listener{};
+  std::vector<CertificateExpiry> certificates;  // of listeners with TLS
   storage::WriterCounters writer;
   bool is_log_directory_offline = false;
   storage::Space disk{};

@@ -3,8 +3,11 @@
 #include <sys/uio.h>
 
 #include <cstddef>
+#include <cstring>
+#include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 
 namespace millrace::node {
 
@@ -18,11 +21,17 @@ struct IoOutcome {
   };
   Kind kind;
   std::size_t bytes = 0;
-  int error = 0;  // errno
+  int error = 0;                 // errno
+  std::string_view reason = {};  // in place of it, where the bytes are at fault: a sentence for the
+                                 // log, there as long as the stream
+
+  [[nodiscard]] std::string error_text() const {
+    return reason.empty() ? std::strerror(error) : std::string(reason);
+  }
 };
 
-/// One end of a connection, as the listener sees it: plain TCP today, TLS above it later, a pair of
-/// buffers in tests. Used on one loop only.
+/// One end of a connection, as the listener sees it: plain TCP, TLS above it, a pair of buffers in
+/// tests. Used on one loop only.
 ///
 /// No call waits. A wait_... call arms one notification, which arrives later from the loop and
 /// never from inside the call. After close() nothing arrives any more.
@@ -43,6 +52,11 @@ class ByteStream {
   virtual IoOutcome write(std::span<const iovec> from) = 0;
   virtual void wait_readable() = 0;
   virtual void wait_writable() = 0;
+  /// A request has come in part, and nothing will be written before the rest is there.
+  virtual void on_partial_request() {}
+  /// Who the client has proven to be, once; there before its first byte is read. Nothing where the
+  /// stream does not know.
+  virtual std::optional<std::string> take_principal() { return std::nullopt; }
   /// Idempotent.
   virtual void close() = 0;
 };

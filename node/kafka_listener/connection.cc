@@ -13,7 +13,7 @@ constexpr std::size_t kPiecesPerWrite = 64;
 constexpr std::int16_t kFetchKey = 1;
 
 bool may_have_huge_reply(const SharedBytes& frame) {
-  return load_be<std::int16_t>(frame.data()) == kFetchKey;
+  return frame.size() >= sizeof kFetchKey && load_be<std::int16_t>(frame.data()) == kFetchKey;
 }
 
 }  // namespace
@@ -26,7 +26,8 @@ Connection::Connection(broker::ConnectionId id, std::unique_ptr<ByteStream> stre
       host_(host),
       reader_(std::move(pool), std::move(budget)),
       context_(std::move(context)),
-      last_activity_(host.now()) {
+      opened_at_(host.now()),
+      last_activity_(opened_at_) {
   stream_->set_events(this);
 }
 
@@ -41,6 +42,10 @@ void Connection::start() {
 
 void Connection::on_readable() {
   read_armed_ = false;
+  if (farewell_ == Farewell::kWaiting) {
+    discard_input();
+    return;
+  }
   for (std::size_t bytes = 0; !closed_ && may_read() && bytes < kReadBytesPerTurn;) {
     const std::size_t got = read_once();
     if (got == 0) break;
@@ -68,15 +73,14 @@ std::size_t Connection::read_once() {
       }
       return 0;
     case IoOutcome::Kind::kFailed:
-      close(CloseKind::kPeer, std::strerror(outcome.error));
+      close(outcome.reason.empty() ? CloseKind::kPeer : CloseKind::kError, outcome.error_text());
       return 0;
     case IoOutcome::Kind::kBytes:
       break;
   }
-  const auto limit = context_.is_authenticated ? host_.limits().request_bytes_max
-                                               : host_.limits().unauthenticated_request_bytes_max;
+  if (auto principal = stream_->take_principal()) context_.principal = *std::move(principal);
   const std::size_t frames_before = waiting_.size();
-  if (auto status = reader_.commit(scratch, outcome.bytes, limit, waiting_); !status) {
+  if (auto status = reader_.commit(scratch, outcome.bytes, frame_bounds(), waiting_); !status) {
     close(CloseKind::kError, status.error().message);
     return 0;
   }
@@ -86,6 +90,12 @@ std::size_t Connection::read_once() {
   receiving_.moved(outcome.bytes);
   dispatch();
   return outcome.bytes == asked ? outcome.bytes : 0;
+}
+
+FrameBounds Connection::frame_bounds() const {
+  const auto& limits = host_.limits();
+  if (context_.is_authenticated) return {.bytes_max = limits.request_bytes_max};
+  return {.bytes_max = limits.unauthenticated_request_bytes_max, .bytes_min = 0};
 }
 
 void Connection::dispatch() {
@@ -99,6 +109,7 @@ void Connection::dispatch() {
 
 bool Connection::may_dispatch(const SharedBytes& frame) const {
   if (replies_.in_flight() == 0) return true;
+  if (!context_.is_authenticated) return false;
   const auto& limits = host_.limits();
   return !may_have_huge_reply(frame) && replies_.in_flight() < limits.in_flight_requests_max &&
          replies_.request_bytes() + frame.size() <= limits.in_flight_bytes_max &&
@@ -117,7 +128,10 @@ void Connection::continue_reading() {
     if (waiting_.empty() && !std::exchange(paused_, true)) host_.resume_later(*this);
     return;
   }
-  if (reader_.is_inside_frame()) receiving_.begin(host_.now());
+  if (reader_.is_inside_frame()) {
+    receiving_.begin(host_.now());
+    stream_->on_partial_request();
+  }
   read_armed_ = true;
   stream_->wait_readable();
 }
@@ -132,6 +146,15 @@ void Connection::reply(std::uint64_t sequence, broker::Reply reply) {
   if (reply.kind == broker::Reply::Kind::kClose) {
     close(CloseKind::kError, reply.reason);
     return;
+  }
+  if (reply.principal) {
+    context_.principal = std::move(*reply.principal);
+    context_.is_authenticated = true;
+  }
+  if (reply.is_last) {
+    stop_taking_requests();
+    farewell_ =
+        reply.kind == broker::Reply::Kind::kSend ? Farewell::kWaitForClient : Farewell::kClose;
   }
   const auto before = replies_.unwritten_bytes();
   replies_.fill(sequence, std::move(reply));
@@ -152,7 +175,7 @@ void Connection::flush() {
     for (std::size_t i = 0; i < used; ++i) asked += pieces[i].iov_len;
     const auto outcome = stream_->write({pieces.data(), used});
     if (outcome.kind == IoOutcome::Kind::kFailed) {
-      close(CloseKind::kPeer, std::strerror(outcome.error));
+      close(outcome.reason.empty() ? CloseKind::kPeer : CloseKind::kError, outcome.error_text());
       return;
     }
     last_activity_ = host_.now();
@@ -186,7 +209,14 @@ void Connection::on_writable() {
 void Connection::sweep(MonotonicTime now) {
   if (closed_) return;
   const auto& limits = host_.limits();
-  if (receiving_.has_stalled(now, limits)) {
+  if (farewell_ == Farewell::kWaiting) {
+    if (now - last_activity_ >= limits.farewell_timeout) close(CloseKind::kPeer, "refused");
+  } else if (!context_.is_authenticated && now - opened_at_ >= limits.login_timeout) {
+    close(CloseKind::kError,
+          fmt::format(
+              "the client did not log in within {} s",
+              std::chrono::duration_cast<std::chrono::seconds>(limits.login_timeout).count()));
+  } else if (receiving_.has_stalled(now, limits)) {
     close(CloseKind::kError, fmt::format("the client sends a request too slowly: {} of {} bytes",
                                          reader_.received_bytes(), reader_.frame_bytes()));
   } else if (sending_.has_stalled(now, limits)) {
@@ -199,14 +229,45 @@ void Connection::sweep(MonotonicTime now) {
 }
 
 void Connection::drain() {
-  draining_ = true;
-  waiting_.clear();
-  receiving_.end();
+  stop_taking_requests();
+  farewell_ = Farewell::kStop;
   close_if_drained();
 }
 
+void Connection::stop_taking_requests() {
+  draining_ = true;
+  waiting_.clear();
+  receiving_.end();
+}
+
 void Connection::close_if_drained() {
-  if (draining_ && !closed_ && replies_.in_flight() == 0) close(CloseKind::kStop, "the node stops");
+  if (!draining_ || closed_ || replies_.in_flight() > 0) return;
+  if (farewell_ == Farewell::kStop) {
+    close(CloseKind::kStop, "the node stops");
+  } else if (farewell_ == Farewell::kClose) {
+    close(CloseKind::kPeer, "refused");
+  } else if (farewell_ == Farewell::kWaitForClient) {
+    farewell_ = Farewell::kWaiting;
+    last_activity_ = host_.now();
+    discard_input();
+  }
+}
+
+/// A socket that is closed with unread input resets the connection, and the client may lose what it
+/// was told last. So the client closes first, or has its time.
+void Connection::discard_input() {
+  for (std::size_t bytes = 0; bytes < kReadBytesPerTurn;) {
+    const auto scratch = host_.scratch();
+    iovec into{scratch.data(), scratch.size()};
+    const auto outcome = stream_->read({&into, 1});
+    if (outcome.kind == IoOutcome::Kind::kWouldBlock) break;
+    if (outcome.kind != IoOutcome::Kind::kBytes) {
+      close(CloseKind::kPeer, "refused");
+      return;
+    }
+    bytes += outcome.bytes;
+  }
+  if (!std::exchange(read_armed_, true)) stream_->wait_readable();
 }
 
 void Connection::close(CloseKind kind, const std::string& reason) {

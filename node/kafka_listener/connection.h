@@ -51,7 +51,8 @@ class ConnectionHost {
 /// 3. A request whose reply may be huge (a fetch) is handed over only when nothing else is in
 /// flight,
 ///    so a connection holds at most one such reply.
-/// 4. After close() the handler is never called for it again.
+/// 4. Until the client has logged in, where it has to, one request is in flight at most.
+/// 5. After close() the handler is never called for it again.
 class Connection final : private ByteStream::Events {
  public:
   Connection(broker::ConnectionId id, std::unique_ptr<ByteStream> stream, ConnectionHost& host,
@@ -87,7 +88,10 @@ class Connection final : private ByteStream::Events {
   [[nodiscard]] bool may_dispatch(const SharedBytes& frame) const;
   [[nodiscard]] bool may_read() const;
   void continue_reading();
+  void stop_taking_requests();
   void close_if_drained();
+  void discard_input();
+  [[nodiscard]] FrameBounds frame_bounds() const;
   void release_reply_charge();
 
   const broker::ConnectionId id_;
@@ -98,6 +102,7 @@ class Connection final : private ByteStream::Events {
   ReplyQueue replies_;
   std::uint64_t reply_bytes_charged_ = 0;
   broker::RequestContext context_;
+  const MonotonicTime opened_at_;
   MonotonicTime last_activity_;
   ProgressWindow receiving_;
   ProgressWindow sending_;
@@ -105,7 +110,15 @@ class Connection final : private ByteStream::Events {
   bool write_armed_ = false;
   bool flush_scheduled_ = false;
   bool paused_ = false;
-  bool draining_ = false;
+  bool draining_ = false;  // takes no further requests
+  /// What follows the last reply of a connection that drains.
+  enum class Farewell {
+    kStop,           // the node stops
+    kClose,          // the client was refused, and has nothing to read
+    kWaitForClient,  // ... and has to read why
+    kWaiting,        // the last reply is written
+  };
+  Farewell farewell_ = Farewell::kStop;
   bool closed_ = false;
 };
 

@@ -54,7 +54,7 @@ int FrameReader::next_buffers(MutableByteView scratch, std::span<iovec, 2> into)
   return used;
 }
 
-Status FrameReader::commit(MutableByteView scratch, std::size_t count, std::size_t frame_bytes_max,
+Status FrameReader::commit(MutableByteView scratch, std::size_t count, FrameBounds bounds,
                            std::deque<SharedBytes>& frames) {
   if (has_block_) {
     const std::size_t room = std::min(frame_bytes_, block_.capacity()) - received_;
@@ -63,10 +63,10 @@ Status FrameReader::commit(MutableByteView scratch, std::size_t count, std::size
     count -= in_place;
   }
   CHECK(count <= scratch.size());
-  return take_from_scratch(scratch.first(count), frame_bytes_max, frames);
+  return take_from_scratch(scratch.first(count), bounds, frames);
 }
 
-Status FrameReader::take_from_scratch(ByteView bytes, std::size_t frame_bytes_max,
+Status FrameReader::take_from_scratch(ByteView bytes, FrameBounds bounds,
                                       std::deque<SharedBytes>& frames) {
   while (!bytes.empty()) {
     if (!has_block_) {
@@ -75,7 +75,11 @@ Status FrameReader::take_from_scratch(ByteView bytes, std::size_t frame_bytes_ma
       length_bytes_ = static_cast<std::uint8_t>(length_bytes_ + part);
       bytes = bytes.subspan(part);
       if (length_bytes_ < length_.size()) break;
-      RETURN_IF_ERROR(begin_frame(frame_bytes_max));
+      RETURN_IF_ERROR(begin_frame(bounds));
+      if (frame_bytes_ == 0) {
+        end_frame({}, frames);
+        continue;
+      }
     }
     const std::size_t part =
         std::min(bytes.size(), std::min(frame_bytes_, block_.capacity()) - received_);
@@ -86,18 +90,18 @@ Status FrameReader::take_from_scratch(ByteView bytes, std::size_t frame_bytes_ma
   return {};
 }
 
-Status FrameReader::begin_frame(std::size_t frame_bytes_max) {
+Status FrameReader::begin_frame(FrameBounds bounds) {
   const auto stated = load_be<std::int32_t>(length_.data());
-  if (stated < static_cast<std::int32_t>(kFrameBytesMin)) {
+  if (stated < static_cast<std::int32_t>(bounds.bytes_min)) {
     return fail(ErrorCode::kMalformed, fmt::format("a request cannot have {} bytes", stated));
   }
-  if (static_cast<std::size_t>(stated) > frame_bytes_max) {
+  if (static_cast<std::size_t>(stated) > bounds.bytes_max) {
     const auto protocol = other_protocol(as_text(length_));
     if (!protocol.empty())
       return fail(ErrorCode::kMalformed, fmt::format("the client speaks {}", protocol));
     return fail(
         ErrorCode::kMessageTooLarge,
-        fmt::format("a request of {} bytes is above the limit of {}", stated, frame_bytes_max));
+        fmt::format("a request of {} bytes is above the limit of {}", stated, bounds.bytes_max));
   }
   frame_bytes_ = static_cast<std::size_t>(stated);
   auto block = pool_->acquire(std::min(frame_bytes_, kFirstBytes));
@@ -120,11 +124,15 @@ Status FrameReader::account(std::size_t count, std::deque<SharedBytes>& frames) 
   auto frame = std::make_shared<Frame>(std::move(block_), budget_, frame_bytes_);
   block_ = {};
   const ByteView view(frame->block.data(), frame_bytes_);
-  frames.emplace_back(std::move(frame), view);
+  end_frame({std::move(frame), view}, frames);
+  return {};
+}
+
+void FrameReader::end_frame(SharedBytes frame, std::deque<SharedBytes>& frames) {
+  frames.push_back(std::move(frame));
   has_block_ = false;
   length_bytes_ = 0;
   received_ = 0;
-  return {};
 }
 
 Status FrameReader::grow() {

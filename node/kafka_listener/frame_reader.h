@@ -15,6 +15,13 @@
 
 namespace millrace::node {
 
+/// What the length of a frame may say.
+struct FrameBounds {
+  std::size_t bytes_max = 0;
+  /// ApiKey, version and correlation id: nothing shorter is a request. Tokens of SASL may be.
+  std::size_t bytes_min = 8;
+};
+
 /// Cuts a byte stream into request frames (4 bytes of length, then so many bytes). It owns no
 /// buffer while the connection is idle: between frames bytes are received into a scratch that all
 /// connections of a loop share; the body of a larger frame is received in place.
@@ -42,9 +49,8 @@ class FrameReader {
 
   /// Takes in `count` bytes received into next_buffers(scratch); completed frames are appended to
   /// `frames`. Errors, after which the reader must not be used: kMalformed (length negative, or too
-  /// short for a request header), kMessageTooLarge (above `frame_bytes_max`), kLimitReached
-  /// (memory).
-  Status commit(MutableByteView scratch, std::size_t count, std::size_t frame_bytes_max,
+  /// short), kMessageTooLarge (too long), kLimitReached (memory).
+  Status commit(MutableByteView scratch, std::size_t count, FrameBounds bounds,
                 std::deque<SharedBytes>& frames);
 
   /// Whether a frame (or its length) has begun and not ended.
@@ -53,16 +59,13 @@ class FrameReader {
   [[nodiscard]] std::size_t frame_bytes() const { return has_block_ ? frame_bytes_ : 0; }
   [[nodiscard]] std::size_t received_bytes() const { return received_; }
 
-  /// ApiKey, version and correlation id: nothing shorter is a request.
-  static constexpr std::size_t kFrameBytesMin = 8;
-
  private:
   struct Frame;  // the memory of one frame, and its share of the budget
 
-  Status take_from_scratch(ByteView bytes, std::size_t frame_bytes_max,
-                           std::deque<SharedBytes>& frames);
-  Status begin_frame(std::size_t frame_bytes_max);
+  Status take_from_scratch(ByteView bytes, FrameBounds bounds, std::deque<SharedBytes>& frames);
+  Status begin_frame(FrameBounds bounds);
   Status account(std::size_t count, std::deque<SharedBytes>& frames);
+  void end_frame(SharedBytes frame, std::deque<SharedBytes>& frames);
   Status grow();
 
   const std::shared_ptr<BlockPool> pool_;

@@ -5,7 +5,9 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "node/kafka_listener/tcp_stream.h"
+#include "node/kafka_listener/tls_stream.h"
 #include "node/log/log.h"
+#include "node/tls/listener_tls.h"
 
 namespace millrace::node {
 namespace {
@@ -21,11 +23,13 @@ struct KafkaListener::LoopPart {
       : loop(loop),
         sweep_timer(loop.context()),
         resume_timer(loop.context()),
+        handshakes(clock),
         connections(clock, limits, std::move(shared), handler, {}) {}
 
   Loop& loop;
   boost::asio::steady_timer sweep_timer;
   boost::asio::steady_timer resume_timer;
+  Handshakes handshakes;
   ConnectionSet connections;
   std::atomic<std::size_t> assigned = 0;  // connections here or on their way
 };
@@ -88,7 +92,9 @@ void KafkaListener::adopt(const BoundListener& listener, int descriptor, std::st
   part.assigned.fetch_add(1);
   // The stream is made here, so that the socket is closed whatever becomes of the task. Until the
   // task runs on the stream's loop, nothing else touches it.
-  auto stream = make_tcp_stream(part.loop, descriptor);
+  auto stream = listener.tls ? make_tls_stream(part.loop, descriptor, listener.tls->current(),
+                                               part.handshakes)
+                             : make_tcp_stream(part.loop, descriptor);
   auto on_gone = [admission = admission_, &part, ip = std::move(ip)] {
     part.assigned.fetch_sub(1);
     log_debug("a client disconnected", {{"client", ip}});
@@ -103,6 +109,7 @@ void KafkaListener::adopt(const BoundListener& listener, int descriptor, std::st
 void KafkaListener::keep_time(LoopPart& part) {
   if (&part == parts_.front().get()) pool_->trim();
   part.connections.sweep();
+  part.handshakes.sweep();
   part.sweep_timer.expires_after(kSweepInterval);
   part.sweep_timer.async_wait([this, &part](const boost::system::error_code& error) {
     if (!error) keep_time(part);

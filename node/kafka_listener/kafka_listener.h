@@ -10,11 +10,14 @@
 
 namespace millrace::node {
 
+class ListenerTls;
+
 /// One entry of `listeners`, bound.
 struct BoundListener {
   std::string name;  // as in the listener map, e.g. PLAINTEXT
   bool requires_authentication = false;
   ListeningSocket socket;
+  std::shared_ptr<ListenerTls> tls = nullptr;  // null: plain text
 };
 
 /// The Kafka protocol's connections: acceptors on the first loop, a ConnectionSet on every loop. A

@@ -20,6 +20,12 @@ struct ConnectionLimits {
   /// over. One request is always let through.
   std::uint64_t in_flight_bytes_max = 32 << 20;
 
+  /// From the first byte of a connection to a login, on listeners that have it.
+  Duration login_timeout = std::chrono::seconds(30);
+  /// How long a connection that the node ends waits for the client to close it: closed at once,
+  /// with something from the client still on its way, it would take the last reply with it.
+  Duration farewell_timeout = std::chrono::seconds(1);
+
   /// connections.max.idle.ms
   Duration idle_timeout = std::chrono::minutes(10);
   /// A connection inside a request, or with replies to write, must move `progress_bytes_min` in

@@ -16,7 +16,7 @@ void ReplyQueue::fill(std::uint64_t sequence, broker::Reply reply) {
   CHECK(!slot.ready);
   slot.ready = true;
   if (reply.kind == broker::Reply::Kind::kSend) {
-    CHECK(!reply.frame.empty());
+    slot.sends = true;
     slot.frame = std::move(reply.frame);
     store_be<std::int32_t>(slot.length.data(), static_cast<std::int32_t>(slot.frame.size()));
     unwritten_bytes_ += slot.frame.size() + slot.length.size();
@@ -31,14 +31,14 @@ void ReplyQueue::pop() {
 }
 
 void ReplyQueue::drop_silent() {
-  while (!slots_.empty() && slots_.front().ready && !slots_.front().sends()) pop();
+  while (!slots_.empty() && slots_.front().ready && !slots_.front().sends) pop();
 }
 
 std::size_t ReplyQueue::gather(std::span<iovec> into) const {
   std::size_t used = 0;
   for (const auto& slot : slots_) {
     if (!slot.ready) break;
-    if (!slot.sends()) continue;
+    if (!slot.sends) continue;
     for (std::size_t i = slot.pieces_done; i < slot.piece_count(); ++i) {
       if (used == into.size()) return used;
       ByteView piece = slot.piece(i);

@@ -46,6 +46,7 @@ class ReplyQueue {
   struct Slot {
     std::size_t request_bytes = 0;
     bool ready = false;
+    bool sends = false;  // perhaps a frame without content
     std::array<std::uint8_t, 4> length{};
     BytesChain frame;
     // Progress of the front slot: pieces written, and bytes of the piece after them. The length is
@@ -53,7 +54,6 @@ class ReplyQueue {
     std::size_t pieces_done = 0;
     std::size_t piece_bytes_done = 0;
 
-    [[nodiscard]] bool sends() const { return !frame.empty(); }
     [[nodiscard]] std::size_t piece_count() const { return frame.pieces().size() + 1; }
     [[nodiscard]] ByteView piece(std::size_t index) const {
       return index == 0 ? ByteView(length) : frame.pieces()[index - 1].view();

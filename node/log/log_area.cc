@@ -7,22 +7,18 @@ namespace millrace::node {
 namespace {
 
 constexpr std::pair<std::string_view, LogArea> kFolders[] = {
-    {"kafka_listener", LogArea::kClients},
-    {"groups", LogArea::kGroups},
-    {"peer", LogArea::kPeers},
-    {"replication", LogArea::kPeers},
-    {"quorum", LogArea::kQuorum},
-    {"metadata", LogArea::kQuorum},
-    {"metadata_log", LogArea::kQuorum},
-    {"partitions", LogArea::kStorage},
-    {"writer", LogArea::kStorage},
+    {"audit", LogArea::kAudit},        {"kafka_listener", LogArea::kClients},
+    {"groups", LogArea::kGroups},      {"peer", LogArea::kPeers},
+    {"replication", LogArea::kPeers},  {"quorum", LogArea::kQuorum},
+    {"metadata", LogArea::kQuorum},    {"metadata_log", LogArea::kQuorum},
+    {"partitions", LogArea::kStorage}, {"writer", LogArea::kStorage},
     {"compaction", LogArea::kStorage},
 };
 
 constexpr int kNone = -1;
 
 std::atomic<int>& own_level(LogArea area) {
-  static std::array<std::atomic<int>, kLogAreas.size()> levels{kNone, kNone, kNone,
+  static std::array<std::atomic<int>, kLogAreas.size()> levels{kNone, kNone, kNone, kNone,
                                                                kNone, kNone, kNone};
   return levels[static_cast<std::size_t>(area)];
 }
@@ -31,6 +27,8 @@ std::atomic<int>& own_level(LogArea area) {
 
 std::string_view name_of(LogArea area) {
   switch (area) {
+    case LogArea::kAudit:
+      return "audit";
     case LogArea::kClients:
       return "clients";
     case LogArea::kGroups:

@@ -9,10 +9,11 @@
 namespace millrace::node {
 
 /// A part of the node whose level can be set by itself, in the order of the names.
-enum class LogArea { kClients, kGroups, kNode, kPeers, kQuorum, kStorage };
+enum class LogArea { kAudit, kClients, kGroups, kNode, kPeers, kQuorum, kStorage };
 
-inline constexpr std::array kLogAreas{LogArea::kClients, LogArea::kGroups, LogArea::kNode,
-                                      LogArea::kPeers,   LogArea::kQuorum, LogArea::kStorage};
+inline constexpr std::array kLogAreas{LogArea::kAudit,  LogArea::kClients, LogArea::kGroups,
+                                      LogArea::kNode,   LogArea::kPeers,   LogArea::kQuorum,
+                                      LogArea::kStorage};
 
 std::string_view name_of(LogArea area);
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "node/metadata_log/first_users.h"
 #include "node/metadata_log/metadata_partition.h"
 #include "node/metadata_log/quorum_inspection.h"
 #include "node/metadata_log/quorum_store.h"
@@ -13,11 +14,13 @@
 namespace millrace::node {
 namespace {
 
-/// What an interrupted formation may have left in the metadata log's directory: the place for votes
-/// and the first snapshot, whole or begun. A replica that ran has more than that.
+/// What an interrupted formation may have left in the metadata log's directory: the place for
+/// votes, the first snapshot and the first users, whole or begun. A replica that ran has more than
+/// that.
 bool is_leftover(const std::string& name) {
   const auto snapshot = SnapshotId{Offset(0), LeaderEpoch(0)}.file_name();
-  return name == QuorumState::kFileName || name == snapshot || name == snapshot + ".tmp";
+  return name == QuorumState::kFileName || name == snapshot || name == snapshot + ".tmp" ||
+         name.starts_with(FirstUsers::kFileName);
 }
 
 /// Requires: no meta.properties.
@@ -72,6 +75,8 @@ Status form(storage::FileSystem& files, const std::string& log_dir, const Format
     RETURN_IF_ERROR(storage::ensure_directory(files, directory));
   }
   RETURN_IF_ERROR(QuorumState::open(files, directory));
+  if (!formation.first_users.empty())
+    RETURN_IF_ERROR(FirstUsers(files, log_dir).write(formation.first_users));
   return storage::LogDirectory::format(files, log_dir, identity, prepared);
 }
 

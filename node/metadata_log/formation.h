@@ -2,9 +2,11 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/result.h"
+#include "controller/metadata/command.h"
 #include "raft/voter_set.h"
 #include "storage/file_system.h"
 #include "storage/log_directory.h"
@@ -19,6 +21,8 @@ struct Formation {
   /// The voters of the new quorum, this directory among them; nothing: this node joins a quorum
   /// that others form, and votes when they make it a voter.
   std::optional<raft::VoterSet> voters;
+  /// Users that the cluster gets from this node when it has never had any.
+  std::vector<controller::ScramChange> first_users = {};
 };
 
 /// Makes `log_dir` the disk of a node of a new cluster. All or nothing: meta.properties is written

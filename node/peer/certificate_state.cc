@@ -14,6 +14,10 @@ constexpr const char* kRenew =
     "make a new one with 'millrace tls issue --force' and replace its files, which needs no "
     "restart";
 
+constexpr const char* kRenewAll =
+    "it is the CA that ends: make a new one with 'millrace tls init-ca', give every node both, and "
+    "issue every certificate anew";
+
 std::string utc_text(TimestampMs moment) {
   const std::time_t seconds = moment.value() / 1000;
   std::tm parts{};
@@ -35,12 +39,13 @@ CertificateSample judge_certificate(const TlsTexts& in_use, const std::string& c
   CertificateSample sample{in_use.expires_at, complaint.empty()};
   const auto end = utc_text(in_use.expires_at);
   const auto left = in_use.expires_at - now;
+  const auto* const advice = in_use.ca_ends_first ? kRenewAll : kRenew;
   if (left <= 0) {
     sample.state = CertificateState::kExpired;
     sample.problem = fmt::format(
         "the certificate for other nodes expired on {}: they accept no new connection, and this "
         "node cannot start again; {}",
-        end, complaint.empty() ? kRenew : complaint);
+        end, complaint.empty() ? advice : complaint);
   } else if (!complaint.empty()) {
     sample.state = CertificateState::kFilesBad;
     sample.problem = fmt::format(
@@ -49,7 +54,7 @@ CertificateSample judge_certificate(const TlsTexts& in_use, const std::string& c
         end, complaint);
   } else if (left <= notice_ms(in_use)) {
     sample.state = CertificateState::kExpiresSoon;
-    sample.problem = fmt::format("the certificate for other nodes expires on {}; {}", end, kRenew);
+    sample.problem = fmt::format("the certificate for other nodes expires on {}; {}", end, advice);
   }
   return sample;
 }

@@ -4,8 +4,8 @@
 #include <memory>
 #include <optional>
 
-#include "node/peer/certificate_chain.h"
 #include "node/peer/identity.h"
+#include "node/tls/certificate_chain.h"
 
 namespace grpc {
 class ChannelCredentials;

@@ -2,8 +2,8 @@
 
 #include <string_view>
 
-#include "node/peer/certificate_chain.h"
 #include "node/peer/identity.h"
+#include "node/tls/certificate_chain.h"
 
 namespace millrace::node {
 

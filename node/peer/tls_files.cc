@@ -11,7 +11,8 @@
 #include <cstdio>
 #include <cstring>
 
-#include "node/peer/certificate_chain.h"
+#include "node/tls/certificate_chain.h"
+#include "node/tls/pem_text.h"
 
 namespace millrace::node {
 namespace {
@@ -21,8 +22,6 @@ constexpr std::string_view kCopyCa =
     "copy the CA of the cluster, made by 'millrace tls init-ca', there";
 
 using File = std::unique_ptr<std::FILE, FreedBy<std::fclose>>;
-using Key = std::unique_ptr<EVP_PKEY, FreedBy<EVP_PKEY_free>>;
-using Bio = std::unique_ptr<BIO, FreedBy<BIO_free_all>>;
 
 tl::unexpected<Error> bad(std::string message) {
   ERR_clear_error();
@@ -72,6 +71,14 @@ Result<std::string> read_file(const std::string& path, std::string_view what,
   return text;
 }
 
+std::size_t count_certificates(std::string_view text) {
+  constexpr std::string_view kBegin = "-----BEGIN CERTIFICATE-----";
+  std::size_t count = 0;
+  for (auto at = text.find(kBegin); at != std::string_view::npos; at = text.find(kBegin, at + 1))
+    ++count;
+  return count;
+}
+
 Result<std::vector<Certificate>> parse_certificates(const std::string& text,
                                                     const std::string& path,
                                                     std::string_view what) {
@@ -79,14 +86,21 @@ Result<std::vector<Certificate>> parse_certificates(const std::string& text,
   if (found.empty()) {
     return bad(fmt::format("the {} '{}' holds no certificate in PEM form", what, path));
   }
+  // The others alone may be good for some connections, and not for all.
+  if (found.size() < count_certificates(text)) {
+    return bad(
+        fmt::format("the {} '{}' holds a certificate that is damaged or cut off; copy the "
+                    "whole file again",
+                    what, path));
+  }
   return found;
 }
 
-Result<Key> parse_key(const std::string& text, const std::string& path) {
+Result<PrivateKey> parse_key(const std::string& text, const std::string& path) {
   // OpenSSL would ask for a password on the terminal.
   const auto no_password = [](char*, int, int, void*) { return 0; };
   const Bio bio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
-  Key key(PEM_read_bio_PrivateKey(bio.get(), nullptr, no_password, nullptr));
+  PrivateKey key(PEM_read_bio_PrivateKey(bio.get(), nullptr, no_password, nullptr));
   if (!key)
     return bad(fmt::format("'{}' holds no private key in PEM form without a password", path));
   return key;
@@ -200,6 +214,7 @@ Status judge(TlsTexts& texts, const PeerTls& files, const CertifiedName& self, T
   ASSIGN_OR_RETURN(texts.expires_at, check_issuers(chain, ca, files, now));
   RETURN_IF_ERROR(check_roles(chain, ca, files, self));
   RETURN_IF_ERROR(check_name(certificate, files.certificate_file, self));
+  texts.ca_ends_first = texts.expires_at < moment_of(X509_get0_notAfter(&certificate));
   texts.begins_at = moment_of(X509_get0_notBefore(&certificate)).value_or(now);
   return {};
 }
@@ -211,6 +226,8 @@ Result<TlsTexts> read_tls_files(const PeerTls& files, const CertifiedName& self,
   TlsTexts texts;
   ASSIGN_OR_RETURN(texts.certificate, read_file(files.certificate_file, "certificate", issue));
   ASSIGN_OR_RETURN(texts.key, read_file(files.key_file, "key", issue));
+  // gRPC wants it to begin with its first line, and some editors put a byte order mark there.
+  texts.key = tidy_pem(texts.key);
   ASSIGN_OR_RETURN(texts.ca, read_file(files.ca_file, "CA", kCopyCa));
   RETURN_IF_ERROR(judge(texts, files, self, now));
   return texts;

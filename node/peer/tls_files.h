@@ -12,8 +12,9 @@ struct TlsTexts {
   std::string certificate;  // with those between it and the CA
   std::string key;
   std::string ca;
-  TimestampMs begins_at;   // of the certificate
-  TimestampMs expires_at;  // the first end among the certificate and those that vouch for it
+  TimestampMs begins_at;       // of the certificate
+  TimestampMs expires_at;      // the first end among the certificate and those that vouch for it
+  bool ca_ends_first = false;  // it is not the end of the certificate itself
 
   friend bool operator==(const TlsTexts&, const TlsTexts&) = default;
 };

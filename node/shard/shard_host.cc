@@ -169,6 +169,22 @@ void ShardHost::run_store(broker::GroupStoreJob job) {
   exits_.run_store(index_, std::move(job));
 }
 
+void ShardHost::check_password(broker::PasswordJob job) {
+  pool_.post([this, job = std::move(job)] {
+    std::vector<broker::ShardMessage> done;
+    done.push_back({broker::check_password(job)});
+    post(std::move(done));
+  });
+}
+
+void ShardHost::on_login(const broker::LoginReport& report) {
+  audit_log_.write(report, clock_.now());
+}
+
+void ShardHost::on_audit(const broker::AuditReport& report) {
+  audit_log_.write(report, clock_.now());
+}
+
 void ShardHost::on_rebalance(const broker::GroupRebalance& rebalance) {
   log_info("a group rebalances", {{"group", rebalance.group_id},
                                   {"generation", rebalance.generation},

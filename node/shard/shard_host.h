@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "broker/shard.h"
+#include "node/audit/audit_log.h"
 #include "node/kafka_listener/request_handler.h"
 #include "node/loops/io_pool.h"
 #include "node/loops/loop.h"
@@ -74,6 +75,9 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   void replicate(NodeId to, broker::ReplicaMessage message) override;
   void on_refused_replica(const Error& why) override;
   void run_store(broker::GroupStoreJob job) override;
+  void check_password(broker::PasswordJob job) override;
+  void on_login(const broker::LoginReport& report) override;
+  void on_audit(const broker::AuditReport& report) override;
   void on_rebalance(const broker::GroupRebalance& rebalance) override;
 
   [[nodiscard]] broker::Now now() const { return {clock_.now(), clock_.wall_now()}; }
@@ -101,6 +105,7 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   std::vector<TopicPartitionId> let_go_;
   std::vector<std::pair<NodeId, broker::ReplicaMessage>> replica_messages_;
   bool end_turn_scheduled_ = false;
+  AuditLog audit_log_;
 };
 
 }  // namespace millrace::node

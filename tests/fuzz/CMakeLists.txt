@@ -6,4 +6,5 @@ millrace_fuzzer(fuzz_metadata_codec metadata_codec_fuzz.cc
 millrace_fuzzer(fuzz_peer_codec peer_codec_fuzz.cc DEPS millrace_peer_test_support)
 millrace_fuzzer(fuzz_record_batch record_batch_fuzz.cc DEPS millrace_records_test_support)
 millrace_fuzzer(fuzz_replication_codec replication_codec_fuzz.cc DEPS millrace_replication)
+millrace_fuzzer(fuzz_sasl_token sasl_token_fuzz.cc DEPS millrace_broker)
 millrace_fuzzer(fuzz_storage storage_fuzz.cc DEPS millrace_sim)

@@ -62,7 +62,7 @@ class RefusalsTest(unittest.TestCase):
             ("log.segmnt.bytes=1000\n", ["server.properties:1", "unknown setting", "'log.segment.bytes'?"]),
             ("node.id=1\n\n# many\nnum.partitions=zero\n", ["server.properties:4", "'zero'", "num.partitions"]),
             ("log.retention.hours=-7\n", ["server.properties:1", "log.retention.hours"]),
-            ("listeners=SSL://:9092\n", ["server.properties:1", "SSL", "does not have yet"]),
+            ("listeners=SSL://:9092\n", ["listener SSL has TLS", "ssl.keystore.location"]),
             ("authorizer.class.name=a.B\n", ["server.properties:1", "authorizer.class.name"]),
             ("log.dirs=/a,/b\n", ["log.dirs"]),
             ("controller.quorum.voters=1@a:1,2@b:1\n", ["server.properties:1", "controller.quorum.voters"]),

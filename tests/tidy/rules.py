@@ -20,12 +20,14 @@ LAYERS = {
     "broker": ["base", "broker", "proto/kafka", "=storage", "controller/metadata"],
     "node": ["base", "broker", "controller", "node", "proto/kafka/records", "raft", "storage"],
     "node/metadata_log": ["base", "controller", "node/metadata_log", "proto/kafka/records", "raft", "=storage"],
-    "node/peer": ["base", "node/config/version.h", "node/log", "node/loops", "node/net", "node/peer", "proto/peer.grpc.pb.h", "proto/peer.pb.h",
-                  "raft"],
+    "node/peer": ["base", "node/config/version.h", "node/log", "node/loops", "node/net", "node/peer", "node/tls", "proto/peer.grpc.pb.h",
+                  "proto/peer.pb.h", "raft"],
+    "node/tls": ["base", "node/log", "node/loops", "node/tls"],
     "node/replication": ["base", "broker", "controller/metadata", "node/log", "node/loops", "node/net", "node/peer",
                          "node/replication", "proto/replication.pb.h"],
-    # Plans of the controller, made for any cluster by what it tells.
-    "cli": ["base", "cli", "controller/placement/rack_loss.h", "controller/placement/replica_plan.h", "proto/kafka"],
+    # Plans and decisions of the controller, made for any cluster by what it tells.
+    "cli": ["base", "cli", "controller/metadata/acl.h", "controller/metadata/acl_rules.h",
+            "controller/placement/rack_loss.h", "controller/placement/replica_plan.h", "proto/kafka"],
     # Commands on the disk of a node that does not run: what they write must be what a node reads.
     "cli/offline": ["base", "cli", "controller/metadata", "node/metadata_log", "raft/types.h", "raft/voter_set.h",
                     "storage"],
@@ -45,6 +47,7 @@ LIBRARIES = {
     r"google/protobuf/.*|.*\.pb\.h": ["controller/metadata/codec.cc", "controller/metadata/command_codec.cc",
                                        "controller/metadata/commands", "node/peer", "node/replication/frame_codec.cc"],
     r"grpc(pp)?/.*": ["node/peer", "tests/unit/node/peer"],
+    r"re2/.*": ["node/tls"],
     r"rocksdb/.*": ["storage/kv"],
     r"prometheus/.*": ["node/http", "tests"],
     r"spdlog/.*": ["node/log"],

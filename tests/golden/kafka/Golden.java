@@ -8,6 +8,7 @@ import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.RetriableException;
@@ -37,8 +38,11 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
  */
 public class Golden {
     static final int[] KEYS = {
-        0, 1, 2, 3, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 29, 30, 31, 32, 33, 34, 35, 37, 42, 43, 44, 45, 46, 47, 48, 49, 55, 57, 60, 61, 64, 74, 75, 80, 81
+        0, 1, 2, 3, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 29, 30, 31, 32, 33, 34, 35, 36, 37, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 55, 57, 60, 61, 64, 74, 75, 80, 81
     };
+    /** What our schemas mark as secret. */
+    static final Set<String> SECRETS = Set.of("AlterableConfig.value", "ScramCredentialUpsertion.salt",
+        "ScramCredentialUpsertion.salted_password");
     static final int UNKNOWN_TAG = 1000;
 
     long counter = 0;
@@ -136,7 +140,7 @@ public class Golden {
             ? Map.entry(!(Boolean) getter.invoke(message), String.valueOf(!(Boolean) getter.invoke(message)))
             : value(parameter, name, type, depth);
         setter.invoke(message, made.getKey());
-        boolean secret = message.getClass().getSimpleName().equals("AlterableConfig") && name.equals("value");
+        boolean secret = SECRETS.contains(message.getClass().getSimpleName() + "." + name);
         return secret ? "(secret)" : made.getValue();
     }
 

@@ -87,6 +87,12 @@ class BrokerProcess::Ports final : public broker::ShardPorts {
       });
     });
   }
+  void check_password(broker::PasswordJob job) override {
+    process_.post(process_.hop(), [this, job = std::move(job)] {
+      process_.lines_[shard_].shard->on_message(process_.around_.scheduler.clocks(),
+                                                ShardMessage{broker::check_password(job)});
+    });
+  }
   void let_go(TopicPartitionId id) override {
     auto& order = process_.lines_[shard_].to_writer;
     process_.post(order.arrival(now(), process_.hop()),
@@ -182,7 +188,6 @@ void BrokerProcess::make_shards() {
     config.cluster_id = around_.cluster_id;
     config.shard_count = machine_.shards;
     config.settings = &around_.settings;
-    config.authorizer = &allow_all_;
     config.log_directory = DirectoryActor::kPath;
     config.seed = random_.next();
     config.read_memory = &read_memory_;
@@ -202,7 +207,7 @@ void BrokerProcess::ask_to_register() {
       {"PLAINTEXT", fmt::format("node-{}.test", machine_.id.value()), 9092}};
   registration.broker.incarnation = incarnation_;
   registration.broker.directory = machine_.directory;
-  registration.broker.versions = {1, 2};
+  registration.broker.versions = controller::kOwnVersions;
   submit({std::move(registration)},
          [this](const controller::CommandResult& result) { on_registered(result); });
 }

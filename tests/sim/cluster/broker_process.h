@@ -8,7 +8,6 @@
 
 #include "base/random.h"
 #include "base/settings/settings.h"
-#include "broker/authorizer.h"
 #include "broker/shard.h"
 #include "node/metadata/broker_session.h"
 #include "tests/sim/cluster/cluster_oracle.h"
@@ -138,7 +137,6 @@ class BrokerProcess final : public ReplicaNetwork::Process {
   const std::uint64_t life_;
   Random random_;
   const Surroundings around_;
-  const broker::AllowAll allow_all_;
   storage::HeapMemory read_memory_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   IncarnationId incarnation_;

@@ -17,6 +17,11 @@ class BrokerHarness::Ports final : public broker::ShardPorts {
   Ports(BrokerHarness& harness, std::size_t shard) : harness_(harness), shard_(shard) {}
 
   void reply(broker::RequestId request, broker::Reply reply) override {
+    if (reply.principal) {
+      auto& context = harness_.context(request.connection);
+      context.principal = *reply.principal;
+      context.is_authenticated = true;
+    }
     const bool is_new =
         harness_.replies_
             .emplace(std::pair(request.connection.value(), request.sequence), std::move(reply))
@@ -38,6 +43,11 @@ class BrokerHarness::Ports final : public broker::ShardPorts {
   void run_store(broker::GroupStoreJob job) override {
     harness_.tell(shard_, ShardMessage{broker::run_store_job(harness_.group_store_, job)});
   }
+  void check_password(broker::PasswordJob job) override {
+    harness_.passwords_.emplace_back(shard_, std::move(job));
+  }
+  void on_login(const broker::LoginReport& report) override { harness_.logins.push_back(report); }
+  void on_audit(const broker::AuditReport& report) override { harness_.audit.push_back(report); }
   void let_go(TopicPartitionId id) override {
     harness_.writer_->remove_log(id);
     CHECK(harness_.directory_->delete_partition(id) || harness_.lost.contains(id));
@@ -89,11 +99,12 @@ void BrokerHarness::start() {
     config.node_id = kNode;
     config.shard_count = options_.shards;
     config.settings = &settings_;
-    config.authorizer = options_.authorizer != nullptr ? options_.authorizer : &allow_all_;
+    config.authorizer = options_.authorizer;
     config.log_directory = kDirectory;
     config.seed = options_.seed + shard;
     config.read_memory = &read_memory_;
     config.loggers = options_.loggers;
+    config.sasl = options_.sasl;
     ports_.push_back(std::make_unique<Ports>(*this, shard));
     shards_.push_back(std::make_unique<broker::Shard>(ShardIndex(static_cast<std::uint16_t>(shard)),
                                                       config, *ports_.back()));
@@ -223,6 +234,7 @@ void BrokerHarness::restart(bool power_cut) {
   writes_.clear();
   cold_.clear();
   commands_.clear();
+  passwords_.clear();
   connections_.clear();
   ask_connections_.clear();
   replies_.clear();
@@ -355,8 +367,16 @@ bool BrokerHarness::run_commands() {
   return true;
 }
 
+bool BrokerHarness::run_passwords() {
+  if (!passwords_run || passwords_.empty()) return false;
+  const auto [shard, job] = std::move(passwords_.front());
+  passwords_.pop_front();
+  tell(shard, ShardMessage{broker::check_password(job)});
+  return true;
+}
+
 void BrokerHarness::settle() {
-  while (run_mail() || run_writer() || run_cold_reads() || run_commands()) {
+  while (run_mail() || run_writer() || run_cold_reads() || run_commands() || run_passwords()) {
   }
 }
 

@@ -26,9 +26,10 @@ namespace millrace::sim {
 struct BrokerOptions {
   std::size_t shards = 1;
   std::map<std::string, std::string> settings;
-  const broker::Authorizer* authorizer = nullptr;  // not set: everything is allowed
+  broker::Authorizer* authorizer = nullptr;  // not set: everything is allowed
   std::uint64_t seed = 1;
   broker::Loggers* loggers = nullptr;
+  const broker::SaslConfig* sasl = nullptr;
 };
 
 class BrokerHarness {
@@ -98,6 +99,7 @@ class BrokerHarness {
   bool rounds_run = true;       // ... and become durable
   bool cold_reads_run = true;   // reads that wait for the disk
   bool controller_runs = true;  // commands are carried out
+  bool passwords_run = true;    // ... and passwords checked
   /// What the quorum's leader says to a question about the quorum itself.
   std::function<controller::CommandResult(const controller::QuorumCommand&)> answer_quorum =
       [](const controller::QuorumCommand&) { return controller::CommandResult(); };
@@ -105,6 +107,7 @@ class BrokerHarness {
   std::function<std::optional<controller::CommandResult>(const controller::Command&)>
       answer_command = [](const controller::Command&) { return std::nullopt; };
   [[nodiscard]] std::size_t held_cold_reads() const { return cold_.size(); }
+  [[nodiscard]] std::size_t held_passwords() const { return passwords_.size(); }
 
   // Surroundings.
 
@@ -119,6 +122,9 @@ class BrokerHarness {
   void restart(bool power_cut);
   /// What the operator was told of records that cannot be read.
   std::vector<Error> unreadable;
+  /// ... and of logins.
+  std::vector<broker::LoginReport> logins;
+  std::vector<broker::AuditReport> audit;
   /// Partitions whose log is not opened at the next start or publication.
   std::set<TopicPartitionId> lost;
 
@@ -148,11 +154,11 @@ class BrokerHarness {
   bool run_mail();
   bool run_cold_reads();
   bool run_commands();
+  bool run_passwords();
   void deliver_events();
   void tell(std::size_t shard, broker::ShardMessage message);
 
   const BrokerOptions options_;
-  const broker::AllowAll allow_all_;
   Settings settings_;
   SimFileSystem disk_;
   storage::HeapMemory read_memory_;
@@ -167,6 +173,7 @@ class BrokerHarness {
   std::deque<std::pair<std::size_t, broker::ShardMessage>> mail_;
   std::deque<storage::WriteOp> writes_;
   std::deque<std::pair<std::size_t, broker::ColdJob>> cold_;
+  std::deque<std::pair<std::size_t, broker::PasswordJob>> passwords_;
   MemoryStore group_store_;
   struct Submitted {
     std::size_t shard;

@@ -8,6 +8,7 @@
 #include "proto/kafka/messages/alter_configs.h"
 #include "proto/kafka/messages/alter_partition_reassignments.h"
 #include "proto/kafka/messages/alter_replica_log_dirs.h"
+#include "proto/kafka/messages/alter_user_scram_credentials.h"
 #include "proto/kafka/messages/api_versions.h"
 #include "proto/kafka/messages/create_acls.h"
 #include "proto/kafka/messages/create_partitions.h"
@@ -24,6 +25,7 @@
 #include "proto/kafka/messages/describe_producers.h"
 #include "proto/kafka/messages/describe_quorum.h"
 #include "proto/kafka/messages/describe_topic_partitions.h"
+#include "proto/kafka/messages/describe_user_scram_credentials.h"
 #include "proto/kafka/messages/elect_leaders.h"
 #include "proto/kafka/messages/find_coordinator.h"
 #include "proto/kafka/messages/incremental_alter_configs.h"
@@ -36,6 +38,7 @@
 #include "proto/kafka/messages/offset_fetch.h"
 #include "proto/kafka/messages/offset_for_leader_epoch.h"
 #include "proto/kafka/messages/remove_raft_voter.h"
+#include "proto/kafka/messages/sasl_authenticate.h"
 #include "proto/kafka/messages/sasl_handshake.h"
 #include "proto/kafka/messages/transfer_quorum_leadership.h"
 #include "proto/kafka/messages/unregister_broker.h"
@@ -128,7 +131,7 @@ void deny_metadata(GuardedNode& node) {
 
 void deny_find_coordinator(GuardedNode& node) {
   for (const std::int8_t type : {0, 1, 2, 3}) {
-    const KafkaError expected = type == 1 ? kNoTransactionalId : type == 3 ? kNoCluster : kNoGroup;
+    const KafkaError expected = type == 1 ? kNoTransactionalId : type == 0 ? kNoGroup : kNoCluster;
     node.ask_from<kafka::FindCoordinatorResponse>(
         type == 0 ? 0 : 1,
         [&](std::int16_t version) {
@@ -370,7 +373,7 @@ void deny_offset_commit(GuardedNode& node) {
   request.group_id = "mine";
   request.topics = {{"t", node.id, {{PartitionIndex(0), Offset(1), kNoLeaderEpoch, "", {}}}, {}}};
   node.ask_all<kafka::OffsetCommitResponse>(request, [](const auto& response) {
-    REQUIRE(response.topics.at(0).partitions.at(0).error_code == kNoTopic);
+    REQUIRE(response.topics.at(0).partitions.at(0).error_code == kNoGroup);
   });
 }
 
@@ -477,6 +480,22 @@ void deny_alter_client_quotas(GuardedNode& node) {
   });
 }
 
+void deny_describe_users(GuardedNode& node) {
+  node.ask_all<kafka::DescribeUserScramCredentialsResponse>(
+      kafka::DescribeUserScramCredentialsRequest(), [](const auto& response) {
+        REQUIRE(response.error_code == kNoCluster);
+        REQUIRE(response.results.empty());
+      });
+}
+
+void deny_alter_users(GuardedNode& node) {
+  kafka::AlterUserScramCredentialsRequest request;
+  request.deletions.push_back({"ann", 1, {}});
+  node.ask_all<kafka::AlterUserScramCredentialsResponse>(request, [](const auto& response) {
+    REQUIRE(response.results.at(0).error_code == kNoCluster);
+  });
+}
+
 void deny_describe_producers(GuardedNode& node) {
   kafka::DescribeProducersRequest request;
   request.topics.push_back({"t", {PartitionIndex(0)}, {}});
@@ -494,6 +513,14 @@ void refuse_sasl_handshake(GuardedNode& node) {
       });
 }
 
+void refuse_sasl_authenticate(GuardedNode& node) {
+  node.ask_all<kafka::SaslAuthenticateResponse>(
+      kafka::SaslAuthenticateRequest(), [](const auto& response) {
+        REQUIRE(response.error_code == KafkaError::kIllegalSaslState);
+        REQUIRE(response.auth_bytes.empty());
+      });
+}
+
 const std::map<ApiKey, std::function<void(GuardedNode&)>> kCases{
     {ApiKey::kDescribeAcls, deny_describe_acls},
     {ApiKey::kCreateAcls, deny_create_acls},
@@ -501,6 +528,8 @@ const std::map<ApiKey, std::function<void(GuardedNode&)>> kCases{
     {ApiKey::kAlterReplicaLogDirs, deny_alter_replica_log_dirs},
     {ApiKey::kDescribeClientQuotas, deny_describe_client_quotas},
     {ApiKey::kAlterClientQuotas, deny_alter_client_quotas},
+    {ApiKey::kDescribeUserScramCredentials, deny_describe_users},
+    {ApiKey::kAlterUserScramCredentials, deny_alter_users},
     {ApiKey::kDescribeProducers, deny_describe_producers},
     {ApiKey::kElectLeaders, deny_elect_leaders},
     {ApiKey::kAlterPartitionReassignments, deny_moves},
@@ -522,6 +551,7 @@ const std::map<ApiKey, std::function<void(GuardedNode&)>> kCases{
     {ApiKey::kFindCoordinator, deny_find_coordinator},
     {ApiKey::kApiVersions, answer_api_versions},
     {ApiKey::kSaslHandshake, refuse_sasl_handshake},
+    {ApiKey::kSaslAuthenticate, refuse_sasl_authenticate},
     {ApiKey::kCreateTopics, deny_create_topics},
     {ApiKey::kDeleteTopics, deny_delete_topics},
     {ApiKey::kDeleteRecords, deny_delete_records},
@@ -616,6 +646,8 @@ TEST_CASE("authorizer: each API asks for the operation that it is") {
       {ApiKey::kAlterReplicaLogDirs, about_cluster(kAlter)},
       {ApiKey::kDescribeClientQuotas, about_cluster(kDescribeConfigs)},
       {ApiKey::kAlterClientQuotas, about_cluster(kAlterConfigs)},
+      {ApiKey::kDescribeUserScramCredentials, about_cluster(kDescribe)},
+      {ApiKey::kAlterUserScramCredentials, about_cluster(kAlter)},
       {ApiKey::kDescribeProducers, about_topic(kRead)},
       {ApiKey::kDescribeConfigs, about_topic(kDescribeConfigs)},
       {ApiKey::kAlterConfigs, about_topic(kAlterConfigs)},

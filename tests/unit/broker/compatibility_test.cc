@@ -30,8 +30,9 @@ TEST_CASE("compatibility: keys rise, and every API says what it asks the authori
     REQUIRE(find_api(key) == &api);
     REQUIRE(api.start != nullptr);
     REQUIRE(!name_of(api.authorized_by).empty());
-    const bool is_greeting =
-        api.key == kafka::ApiKey::kApiVersions || api.key == kafka::ApiKey::kSaslHandshake;
+    const bool is_greeting = api.key == kafka::ApiKey::kApiVersions ||
+                             api.key == kafka::ApiKey::kSaslHandshake ||
+                             api.key == kafka::ApiKey::kSaslAuthenticate;
     REQUIRE(api.before_authentication == is_greeting);
   }
   REQUIRE(find_api(static_cast<std::int16_t>(last + 1)) == nullptr);

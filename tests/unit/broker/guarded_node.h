@@ -25,11 +25,15 @@ class ClientRules final : public Authorizer {
  public:
   using Rule = std::function<bool(Operation, ResourceType, std::string_view)>;
 
-  bool allows(const RequestContext& who, Operation operation, ResourceType type,
-              std::string_view name) const override {
+  AclDecision decide(const RequestContext& who, Operation operation, ResourceType type,
+                     std::string_view name) const override {
     principal = who.principal;
     asked.insert({operation, type, std::string(name)});
-    return rule(operation, type, name);
+    return {rule(operation, type, name)};
+  }
+  AclDecision decide_any(const RequestContext& who, Operation operation,
+                         ResourceType type) const override {
+    return decide(who, operation, type, "t");
   }
 
   static bool all(Operation /*operation*/, ResourceType /*type*/, std::string_view /*name*/) {

@@ -3,6 +3,7 @@
 #include <array>
 #include <vector>
 
+#include "node/metadata_log/first_users.h"
 #include "node/metadata_log/quorum_inspection.h"
 #include "node/metadata_log/quorum_store.h"
 #include "storage/whole_file.h"
@@ -69,6 +70,49 @@ TEST_CASE("a power cut at any moment leaves an unformatted directory or a whole 
     }
   }
   REQUIRE(unformatted > 20);
+}
+
+TEST_CASE("first users are there from a formation until they are removed") {
+  const std::vector<controller::ScramChange> users{
+      {{"admin", controller::ScramMechanism::kSha512},
+       controller::ScramCredential{"salt", "stored", "server", 4096}}};
+  auto wanted = formation(9);
+  wanted.first_users = users;
+  for (std::uint64_t call = 0;; ++call) {
+    CAPTURE(call);
+    sim::SimFileSystem files(call, {});
+    const FirstUsers first(files, "/d");
+    files.fail_call(call, ErrorCode::kIo, true);
+    const auto formed = form(files, "/d", wanted, kNow);
+    files.stop_failing();
+    files.power_cut();
+    if (!found(files)) {
+      // The next formation has other users, or none.
+      REQUIRE_OK(form(files, "/d", formation(5), kNow));
+      REQUIRE(first.read().value().empty());
+      continue;
+    }
+    REQUIRE(first.read().value() == users);
+    REQUIRE_OK(first.remove());
+    files.power_cut();
+    REQUIRE(first.read().value().empty());
+    if (formed) break;
+  }
+}
+
+TEST_CASE("first users that are damaged are not taken") {
+  sim::SimFileSystem files(1, {});
+  auto wanted = formation(9);
+  wanted.first_users = {{{"admin", controller::ScramMechanism::kSha256},
+                         controller::ScramCredential{"salt", "stored", "server", 4096}}};
+  REQUIRE_OK(form(files, "/d", wanted, kNow));
+  const auto file =
+      files.open("/d/__cluster_metadata-0/first-users", storage::OpenMode::kReadWrite);
+  REQUIRE_OK(file);
+  const std::array<std::uint8_t, 1> byte{0xFF};
+  const std::array<ByteView, 1> pieces{ByteView(byte)};
+  REQUIRE_OK((*file)->write_at(9, pieces));
+  REQUIRE_ERROR(FirstUsers(files, "/d").read(), ErrorCode::kCorrupt);
 }
 
 TEST_CASE("what a crash left of a voter's formation is no observer's quorum") {

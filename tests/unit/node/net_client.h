@@ -50,6 +50,7 @@ class NetClient {
   }
   void shut_down() const { shutdown(descriptor_, SHUT_RDWR); }
   [[nodiscard]] bool is_connected() const { return is_connected_; }
+  [[nodiscard]] int descriptor() const { return descriptor_; }
 
  private:
   int descriptor_;

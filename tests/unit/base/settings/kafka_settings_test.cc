@@ -71,7 +71,7 @@ TEST_CASE("settings: every one of Kafka's is known, with its type and its defaul
       differences.push_back(kafka.name + " is a " + kafka.type);
     // A required setting has no default in Kafka; ours may have one, and then says "none".
     auto default_of_kafka = spec->kafka_default.empty() ? spec->fallback : spec->kafka_default;
-    if (default_of_kafka == "none") default_of_kafka = "";
+    if (spec->kafka_default == "none") default_of_kafka = "";
     if (default_of_kafka != kafka.fallback)
       differences.push_back(kafka.name + " defaults to '" + kafka.fallback + "'");
   }

@@ -50,6 +50,21 @@ TEST_CASE("a settings file means the same however it was saved") {
   }
 }
 
+TEST_CASE("a key that is cut into lines is not shown") {
+  const auto properties = parse_properties(
+      "ssl.keystore.key=-----BEGIN PRIVATE KEY-----\nMIIsecret\nsecret==\n"
+      "-----END PRIVATE KEY-----\nnode.id=7\n"
+      "a=-----BEGIN X-----\\\n  abc\\\n  -----END X-----\nb=-----BEGIN X-----",
+      "f");
+  REQUIRE_OK(properties);
+  REQUIRE(properties->size() == 4);
+  REQUIRE(properties->at(0).problem.starts_with("f:1: a certificate or key has to stay one line"));
+  REQUIRE(properties->at(1).source == "f:5");
+  REQUIRE(properties->at(1).value == "7");
+  REQUIRE(properties->at(2).value == "-----BEGIN X-----abc-----END X-----");
+  REQUIRE(properties->at(3).problem.starts_with("f:9: "));
+}
+
 TEST_CASE("a comment in ISO 8859-1 leaves the values around it alone") {
   const auto properties = parse_properties("# Andr\xe9\nbroker.rack=Z\xc3\xbcrich", "f");
   REQUIRE_OK(properties);

@@ -71,14 +71,42 @@ TEST_CASE("unknown, idle and unsafe settings") {
   REQUIRE(settings.set("num.io.threads", "8").value() == "num.io.threads has no effect here");
   REQUIRE(settings.set("offsets.load.buffer.size", "8")->has_value());
   REQUIRE(!settings.set("node.id", "8")->has_value());
-  REQUIRE_ERROR(settings.set("authorizer.class.name", "a.B"), ErrorCode::kInvalidConfig);
-  REQUIRE(settings.set("ssl.client.auth", "required")->has_value());
+  REQUIRE_ERROR(settings.set("sasl.server.callback.handler.class", "a.B"),
+                ErrorCode::kInvalidConfig);
+  REQUIRE(settings.set("ssl.protocol", "TLS")->has_value());
   REQUIRE(settings.set("port", "9092")
               .error()
               .message.ends_with("what takes its place: listeners=PLAINTEXT://HOST:PORT"));
   REQUIRE_ERROR(check_topic_setting("remote.storage.enable", "true"), ErrorCode::kInvalidConfig);
   REQUIRE(check_topic_setting("unclean.leader.election.enable", "true") == "true");
   REQUIRE(check_topic_setting("retention", "1").error().message.find("unknown topic setting") == 0);
+}
+
+TEST_CASE("a listener can have settings for itself") {
+  Settings settings;
+  REQUIRE_FALSE(settings.set("listener.name.in.ssl.client.auth", "required")->has_value());
+  REQUIRE(settings.is_set("listener.name.in.ssl.client.auth"));
+  REQUIRE(settings.text("listener.name.in.ssl.client.auth") == "required");
+  REQUIRE(settings.text("ssl.client.auth") == "none");
+  REQUIRE_OK(settings.set("listener.name.ssl.ssl.enabled.protocols", "TLSv1.2, TLSv1.3"));
+  REQUIRE(settings.get_list("listener.name.ssl.ssl.enabled.protocols").size() == 2);
+  REQUIRE_ERROR(settings.set("listener.name.in.ssl.client.auth", "maybe"),
+                ErrorCode::kInvalidConfig);
+  struct Case {
+    const char* name;
+    std::string_view setting;  // empty: no listener has it for itself
+  };
+  for (const auto& [name, setting] :
+       {Case{"listener.name.a.b.ssl.keystore.key", "ssl.keystore.key"},
+        Case{"listener.name.ssl.ssl.keystore.key", "ssl.keystore.key"},
+        Case{"listener.name.in.ssl.keystore.kee", ""}, Case{"listener.name.in.node.id", ""},
+        Case{"listener.name.ssl.keystore.key", ""}, Case{"listener.name.", ""},
+        Case{"ssl.keystore.key", ""}}) {
+    INFO(name);
+    const auto* found = find_listener_setting(name);
+    REQUIRE((found == nullptr ? "" : found->name) == setting);
+  }
+  REQUIRE(settings.set("listener.name.in.node.id", "2")->has_value());
 }
 
 TEST_CASE("a topic's value comes from the nearest place") {

@@ -6,9 +6,8 @@ namespace millrace::broker {
 namespace {
 
 TEST_CASE("access: without ACLs every operation that Kafka knows of a resource is allowed") {
-  AllowAll everything;
-  RequestContext who;
-  const Access access(everything, who);
+  const Call call;
+  const Access access(nullptr, call, nullptr);
   // What Apache Kafka 4.3.1 answers without an authorizer.
   REQUIRE(access.topic_operations("t") == 3576);
   REQUIRE(access.group_operations("g") == 3400);

@@ -21,14 +21,17 @@ using Codes = std::vector<KafkaError>;
 /// Names that begin with "x" are nobody's business.
 class NotX final : public Authorizer {
  public:
-  bool allows(const RequestContext& /*who*/, Operation /*operation*/, ResourceType type,
-              std::string_view name) const override {
-    return type == ResourceType::kTopic && !name.starts_with('x');
+  AclDecision decide(const RequestContext& /*who*/, Operation /*operation*/, ResourceType type,
+                     std::string_view name) const override {
+    return {type == ResourceType::kTopic && !name.starts_with('x')};
+  }
+  AclDecision decide_any(const RequestContext& /*who*/, Operation /*operation*/,
+                         ResourceType type) const override {
+    return {type == ResourceType::kTopic};
   }
 };
 
 const std::vector<std::string> kNames{"x1", "good", "x2", "bad", "also-good", "x3"};
-const NotX kNotX;
 
 template <class Rows>
 Codes codes_of(const Rows& rows) {
@@ -43,7 +46,8 @@ Codes expected(KafkaError of_bad) {
 }
 
 TEST_CASE("commanding: rows refused at once do not shift the others: creating topics") {
-  BrokerHarness broker({.authorizer = &kNotX});
+  NotX not_x;
+  BrokerHarness broker({.authorizer = &not_x});
   kafka::CreateTopicsRequest request;
   for (const auto& name : kNames) {
     auto& topic = request.topics.emplace_back();
@@ -60,7 +64,8 @@ TEST_CASE("commanding: rows refused at once do not shift the others: creating to
 }
 
 TEST_CASE("commanding: ... adding partitions") {
-  BrokerHarness broker({.authorizer = &kNotX});
+  NotX not_x;
+  BrokerHarness broker({.authorizer = &not_x});
   for (const auto& name : kNames) broker.create_topic(name);
   kafka::CreatePartitionsRequest request;
   for (const auto& name : kNames) {
@@ -80,7 +85,8 @@ TEST_CASE("commanding: ... adding partitions") {
 }
 
 TEST_CASE("commanding: ... deleting topics") {
-  BrokerHarness broker({.authorizer = &kNotX});
+  NotX not_x;
+  BrokerHarness broker({.authorizer = &not_x});
   for (const auto& name : kNames) {
     if (name != "bad") broker.create_topic(name);
   }
@@ -94,7 +100,8 @@ TEST_CASE("commanding: ... deleting topics") {
 }
 
 TEST_CASE("commanding: ... altering settings") {
-  BrokerHarness broker({.authorizer = &kNotX});
+  NotX not_x;
+  BrokerHarness broker({.authorizer = &not_x});
   for (const auto& name : kNames) broker.create_topic(name);
   kafka::IncrementalAlterConfigsRequest request;
   for (const auto& name : kNames) {

@@ -1,5 +1,7 @@
 #include "node/config/listeners.h"
 
+#include <map>
+
 #include "tests/support/catch.h"
 
 namespace millrace::node {
@@ -22,6 +24,20 @@ TEST_CASE("the listener map joins names, protocols and addresses") {
   REQUIRE(plain.advertised == Endpoint{"broker1", 19092});
 }
 
+TEST_CASE("a listener tells whether it has TLS and SASL") {
+  const auto map =
+      parse_listeners({.listeners = "PLAINTEXT://:1,SSL://:2,SASL_SSL://:3,In://:4,a.b://:5",
+                       .security_protocol_map = "in:sasl_plaintext,A.B:SSL"});
+  REQUIRE_OK(map);
+  std::map<std::string, std::pair<bool, bool>> found;
+  for (const auto& each : map->clients) found[each.name] = {each.has_tls(), each.has_sasl()};
+  REQUIRE(found == std::map<std::string, std::pair<bool, bool>>{{"PLAINTEXT", {false, false}},
+                                                                {"SSL", {true, false}},
+                                                                {"SASL_SSL", {true, true}},
+                                                                {"IN", {false, true}},
+                                                                {"A.B", {true, false}}});
+}
+
 TEST_CASE("a wildcard listener leaves its advertised host open") {
   for (const auto* text :
        {"PLAINTEXT://:9092", "PLAINTEXT://0.0.0.0:9092", "PLAINTEXT://[::]:9092"}) {
@@ -38,9 +54,6 @@ TEST_CASE("what cannot be is refused in one sentence") {
     std::string part_of_message;
   };
   const std::vector<Case> cases = {
-      {{.listeners = "SSL://:9092"}, "SSL asks for SSL, which this version does not have yet"},
-      {{.listeners = "A://:9092", .security_protocol_map = "A:SASL_PLAINTEXT"},
-       "does not have yet"},
       {{.listeners = "A://:9092"}, "A has no entry in listener.security.protocol.map"},
       {{.listeners = "A://:9092", .security_protocol_map = "A:TLS"},
        "'A:TLS' is not NAME:PROTOCOL"},

@@ -43,7 +43,8 @@ TEST_CASE("a mistake is named with its place and the nearest key") {
           "f:3: unknown setting 'log.retention.mss', did you mean 'log.retention.ms'?");
   REQUIRE(message_for("log.dirs", "/a,/b").starts_with("f:3: log.dirs: exactly one directory"));
   REQUIRE(message_for("log.dirs", "").starts_with("f:3: log.dirs: exactly one directory"));
-  REQUIRE(message_for("listeners", "SSL://:9092").starts_with("f:3: listeners: SSL asks for SSL"));
+  REQUIRE(
+      message_for("listeners", "SSL://:9092").starts_with("ssl.keystore.location: listener SSL"));
   REQUIRE(message_for("listeners", "9092").starts_with("f:3: listeners: '9092' is not"));
   REQUIRE(message_for("millrace.http.listener", "x").starts_with("f:3: millrace.http.listener: "));
   REQUIRE(message_for("process.roles", "broker").starts_with("f:3: process.roles: "));

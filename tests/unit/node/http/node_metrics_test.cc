@@ -13,6 +13,8 @@ NodeSample two_shards() {
   sample.shards[1].counters.topics["b"].bytes_in = 1;
   sample.shards[0].counters.requests["Produce"] = {2, 1, 1500};
   sample.shards[1].counters.requests["Produce"] = {3, 0, 500};
+  sample.shards[0].counters.logins["PLAIN"] = {4, 1};
+  sample.shards[1].counters.logins["PLAIN"] = {1, 0};
   broker::PartitionStats partition;
   partition.topic = "a";
   partition.id.partition = PartitionIndex(4);
@@ -40,6 +42,17 @@ TEST_CASE("counters are summed over shards, per topic and in all") {
   REQUIRE(has_line(page, "kafka_network_requestmetrics_requests_total{request=\"Produce\"} 5"));
   REQUIRE(has_line(page, "kafka_network_requestmetrics_totaltimems_sum{request=\"Produce\"} 2"));
   REQUIRE(has_line(page, "kafka_network_requestmetrics_totaltimems_count{request=\"Produce\"} 5"));
+  REQUIRE(has_line(page, "millrace_logins_total{mechanism=\"PLAIN\"} 5"));
+  REQUIRE(has_line(page, "millrace_refused_logins_total{mechanism=\"PLAIN\"} 1"));
+}
+
+TEST_CASE("each listener with TLS tells when its certificate runs out") {
+  auto sample = two_shards();
+  REQUIRE(render_metrics(sample).find("millrace_tls_certificate") == std::string::npos);
+  sample.certificates = {{"IN", TimestampMs(2'000'500)}, {"OUT", TimestampMs(7'000)}};
+  const auto page = render_metrics(sample);
+  REQUIRE(has_line(page, "millrace_tls_certificate_expiry_seconds{listener=\"IN\"} 2000.5"));
+  REQUIRE(has_line(page, "millrace_tls_certificate_expiry_seconds{listener=\"OUT\"} 7"));
 }
 
 TEST_CASE("replicas are judged against the partition's state") {

@@ -18,13 +18,16 @@ class TestClock final : public Clock {
 /// Notes what it is asked, answers when the test says so.
 class TestHandler final : public RequestHandler {
  public:
-  void on_request(broker::RequestId id, const broker::RequestContext&, SharedBytes frame) override {
+  void on_request(broker::RequestId id, const broker::RequestContext& context,
+                  SharedBytes frame) override {
+    principals.push_back(context.principal);
     requests.emplace_back(id, std::move(frame));
   }
   void on_connection_closed(broker::ConnectionId connection) override {
     closed.push_back(connection.value());
   }
   std::deque<std::pair<broker::RequestId, SharedBytes>> requests;
+  std::vector<std::string> principals;
   std::vector<std::uint64_t> closed;
 };
 
@@ -274,6 +277,98 @@ TEST_CASE("before authentication a request may have 64 KiB") {
   REQUIRE(bench.handler.requests.size() == 1);
   REQUIRE_FALSE(small.node_closed);
   REQUIRE(large.node_closed);
+}
+
+TEST_CASE("before authentication requests come one at a time, and may be shorter than a header") {
+  using namespace std::string_literals;
+  FakePeer peer;
+  Bench bench;
+  bench.connect(1, peer, false);
+  peer.to_node = "\0\0\0\3abc"s + "\0\0\0\0"s + request(kProduce) + request(kProduce);
+  bench.settle({&peer});
+  REQUIRE(bench.handler.requests.size() == 1);
+  REQUIRE(as_text(bench.handler.requests.front().second.view()) == "abc");
+  bench.answer("");
+  bench.settle({&peer});
+  REQUIRE(peer.from_node == "\0\0\0\0"s);
+  REQUIRE(bench.handler.requests.size() == 1);
+  REQUIRE(bench.handler.requests.front().second.empty());
+  const auto id = bench.handler.requests.front().first;
+  bench.handler.requests.clear();
+  bench.set.reply(id, {.kind = broker::Reply::Kind::kNone, .principal = "User:ann"});
+  bench.settle({&peer});
+  REQUIRE(bench.handler.requests.size() == 2);
+  REQUIRE(bench.handler.principals ==
+          std::vector<std::string>{"User:ANONYMOUS", "User:ANONYMOUS", "User:ann", "User:ann"});
+  peer.to_node = "\0\0\0\3abc"s;  // is no request any more
+  bench.settle({&peer});
+  REQUIRE(peer.node_closed);
+}
+
+TEST_CASE("a client that does not log in is closed after a while, whatever it sends") {
+  FakePeer silent;
+  FakePeer busy;
+  FakePeer ready;
+  Bench bench({.login_timeout = 30s});
+  bench.connect(1, silent, false);
+  bench.connect(2, busy, false);
+  bench.connect(3, ready);
+  for (int i = 0; i < 29; ++i) {
+    bench.clock.elapsed += 1s;
+    busy.to_node = request(kProduce);
+    bench.settle({&silent, &busy, &ready});
+    bench.answer("go on");
+    bench.set.sweep();
+  }
+  REQUIRE_FALSE(silent.node_closed);
+  bench.clock.elapsed += 1s;
+  bench.set.sweep();
+  REQUIRE(silent.node_closed);
+  REQUIRE(busy.node_closed);
+  REQUIRE_FALSE(ready.node_closed);
+}
+
+TEST_CASE("after a last reply the client has its time to read it and to close") {
+  FakePeer polite;
+  FakePeer stubborn;
+  Bench bench({.farewell_timeout = 1s});
+  bench.connect(1, polite, false);
+  bench.connect(2, stubborn, false);
+  for (auto* const peer : {&polite, &stubborn}) {
+    peer->to_node = request(kProduce) + request(kProduce);
+    bench.settle({peer});
+    const auto id = bench.handler.requests.front().first;
+    bench.handler.requests.clear();
+    bench.set.reply(id,
+                    {.frame = BytesChain(SharedBytes::copy_of(as_bytes("no"))), .is_last = true});
+    bench.settle({peer});
+    REQUIRE(peer->from_node.substr(4) == "no");
+    REQUIRE_FALSE(peer->node_closed);
+    peer->to_node = request(kProduce);
+    bench.settle({peer});
+    REQUIRE(peer->to_node.empty());  // unread input would reset the connection
+    REQUIRE(bench.handler.requests.empty());
+  }
+  polite.finished = true;
+  bench.settle({&polite});
+  REQUIRE(polite.node_closed);
+  bench.clock.elapsed += 1s;
+  bench.set.sweep();
+  REQUIRE(stubborn.node_closed);
+  REQUIRE(bench.set.error_count() == 0);
+}
+
+TEST_CASE("a last reply without content closes at once") {
+  FakePeer peer;
+  Bench bench;
+  bench.connect(1, peer, false);
+  peer.to_node = request(kProduce);
+  bench.settle({&peer});
+  bench.set.reply(bench.handler.requests.front().first,
+                  {.kind = broker::Reply::Kind::kNone, .is_last = true});
+  bench.settle({&peer});
+  REQUIRE(peer.node_closed);
+  REQUIRE(peer.from_node.empty());
 }
 
 TEST_CASE("above the node's memory limit no connection starts another request") {

@@ -30,11 +30,12 @@ struct Bench {
         bytes = bytes.subspan(part);
         moved += part;
       }
-      RETURN_IF_ERROR(reader.commit(scratch, moved, limit, frames));
+      RETURN_IF_ERROR(reader.commit(scratch, moved, {limit, bytes_min}, frames));
     }
     return {};
   }
 
+  std::size_t bytes_min = FrameBounds().bytes_min;
   std::shared_ptr<BlockPool> pool = std::make_shared<BlockPool>(16 << 20);
   std::shared_ptr<MemoryBudget> budget;
   std::vector<std::uint8_t> scratch = std::vector<std::uint8_t>(4096);
@@ -149,7 +150,7 @@ TEST_CASE("a reader that goes away in the middle of a frame gives its memory bac
     std::deque<SharedBytes> frames;
     const auto stream = framed(100'000, 1);
     std::memcpy(bench.scratch.data(), stream.data(), 4096);
-    REQUIRE_OK(reader.commit(bench.scratch, 4096, kLimit, frames));
+    REQUIRE_OK(reader.commit(bench.scratch, 4096, {kLimit}, frames));
     REQUIRE(budget->used() == 4092);
   }
   REQUIRE(budget->used() == 0);

@@ -66,4 +66,13 @@ TEST_CASE("a request without a reply frees its place at once when it is first") 
   REQUIRE(queue.in_flight() == 0);
 }
 
+TEST_CASE("a reply without content is sent, unlike none") {
+  ReplyQueue queue;
+  queue.fill(queue.open(1), text_reply(""));
+  REQUIRE(queue.in_flight() == 1);
+  using namespace std::string_literals;
+  REQUIRE(drain(queue, 3) == "\0\0\0\0"s);
+  REQUIRE(queue.in_flight() == 0);
+}
+
 }  // namespace millrace::node

@@ -43,4 +43,16 @@ TEST_CASE("a certificate is told of before its end, and when it could not be rea
   }
 }
 
+TEST_CASE("where the CA ends first, another certificate of it would not help") {
+  TlsTexts in_use;
+  in_use.begins_at = TimestampMs(0);
+  in_use.expires_at = TimestampMs(1000 * kHour);
+  in_use.ca_ends_first = true;
+  for (const std::int64_t left : {1, -1}) {
+    const auto sample = judge_certificate(in_use, "", in_use.expires_at - left * kHour);
+    REQUIRE(sample.problem.find("tls init-ca") != std::string::npos);
+    REQUIRE(sample.problem.find("--force") == std::string::npos);
+  }
+}
+
 }  // namespace millrace::node

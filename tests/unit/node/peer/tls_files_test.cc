@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <fstream>
 #include <functional>
+#include <sstream>
 
 #include "node/loops/system_clock.h"
 #include "tests/support/catch.h"
@@ -72,6 +73,14 @@ TEST_CASE("the files of a node are judged in one sentence each") {
        "check this machine's clock"},
       {"an old CA beside the one that counts",
        [&](PeerTls& tls) { append(tls.ca_file, old_ca.issue(beside, kSelf).ca_file); }, ""},
+      {"half a copy of another CA behind the one that counts",
+       [&](PeerTls& tls) {
+         std::ifstream other(old_ca.issue(beside, kSelf).ca_file);
+         std::string half(300, '\0');
+         other.read(half.data(), 300);
+         std::ofstream(tls.ca_file, std::ios::app) << half;
+       },
+       "holds a certificate that is damaged or cut off"},
       {"for servers and clients",
        [&](PeerTls&) { issue({.uri = name_uri(kSelf), .usage = "clientAuth,serverAuth"}); }, ""},
       {"for servers alone",
@@ -123,6 +132,18 @@ TEST_CASE("a file that is closed to the node's user is to be opened for it, not 
   REQUIRE(judged.error().message.find("Permission denied; this node runs as user") !=
           std::string::npos);
   REQUIRE(judged.error().message.find("tls issue") == std::string::npos);
+}
+
+TEST_CASE("a byte order mark in front of the key does not reach gRPC") {
+  const TemporaryDirectory directory;
+  const TestCa ca;
+  const auto files = ca.issue(directory.path() + "/a", kSelf);
+  std::stringstream key;
+  key << std::ifstream(files.key_file).rdbuf();
+  overwrite(files.key_file, "\xef\xbb\xbf" + key.str());
+  const auto read = read_tls_files(files, kSelf, SystemClock().wall_now());
+  REQUIRE_OK(read);
+  REQUIRE(read->key.starts_with("-----BEGIN "));
 }
 
 TEST_CASE("a node that is not formatted belongs to the cluster of its certificate") {

@@ -1,4 +1,4 @@
-#include "node/peer/certificate_chain.h"
+#include "node/tls/certificate_chain.h"
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -13,12 +13,6 @@ namespace {
 
 using Store = std::unique_ptr<X509_STORE, FreedBy<X509_STORE_free>>;
 using StoreContext = std::unique_ptr<X509_STORE_CTX, FreedBy<X509_STORE_CTX_free>>;
-using MemoryBio = std::unique_ptr<BIO, FreedBy<BIO_free_all>>;
-
-void free_stack(STACK_OF(X509) * stack) {
-  sk_X509_pop_free(stack, X509_free);
-}
-using Stack = std::unique_ptr<STACK_OF(X509), FreedBy<free_stack>>;
 
 /// OpenSSL would ask on the terminal.
 int no_password(char*, int, int, void*) {
@@ -56,9 +50,15 @@ TimestampMs first_end(const STACK_OF(X509) * path) {
 
 }  // namespace
 
+std::string take_openssl_error() {
+  const auto* const reason = ERR_reason_error_string(ERR_peek_last_error());
+  ERR_clear_error();
+  return reason != nullptr ? reason : "OpenSSL gives no reason";
+}
+
 std::vector<Certificate> certificates_in(std::string_view pem) {
   std::vector<Certificate> found;
-  const MemoryBio bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+  const Bio bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
   while (auto* each = PEM_read_bio_X509(bio.get(), nullptr, &no_password, nullptr)) {
     found.emplace_back(each);
   }
@@ -70,7 +70,7 @@ ChainVerdict judge_chain(const std::vector<Certificate>& chain, const std::vecto
                          std::optional<TlsRole> role, std::optional<TimestampMs> now) {
   const Store store(X509_STORE_new());
   for (const auto& each : ca) X509_STORE_add_cert(store.get(), each.get());
-  const Stack between(sk_X509_new_null());
+  const CertificateStack between(sk_X509_new_null());
   for (std::size_t i = 1; i < chain.size(); ++i) {
     sk_X509_push(between.get(), share(chain[i].get()).release());
   }
@@ -117,7 +117,7 @@ std::string common_name(const X509& certificate) {
 }
 
 std::string date_text(const ASN1_TIME* time) {
-  const MemoryBio bio(BIO_new(BIO_s_mem()));
+  const Bio bio(BIO_new(BIO_s_mem()));
   ASN1_TIME_print(bio.get(), time);
   char text[64];
   const int length = BIO_read(bio.get(), text, sizeof text);

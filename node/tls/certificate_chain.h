@@ -10,8 +10,8 @@
 
 #include "base/clock.h"
 
-/// Certificates as a TLS handshake judges them: for the files of this node and for what other nodes
-/// show.
+/// Certificates as a TLS handshake judges them: for the files of this node, and for what other
+/// nodes and clients show.
 namespace millrace::node {
 
 template <auto Free>
@@ -22,6 +22,15 @@ struct FreedBy {
   }
 };
 using Certificate = std::unique_ptr<X509, FreedBy<X509_free>>;
+using PrivateKey = std::unique_ptr<EVP_PKEY, FreedBy<EVP_PKEY_free>>;
+using Bio = std::unique_ptr<BIO, FreedBy<BIO_free_all>>;
+struct FreesCertificates {
+  void operator()(STACK_OF(X509) * stack) const { sk_X509_pop_free(stack, X509_free); }
+};
+using CertificateStack = std::unique_ptr<STACK_OF(X509), FreesCertificates>;
+
+/// What OpenSSL says of its last error, in a few words; forgets all of them.
+std::string take_openssl_error();
 
 /// Of a PEM text, in its order; none where it holds none.
 std::vector<Certificate> certificates_in(std::string_view pem);

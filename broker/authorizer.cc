@@ -1,0 +1,22 @@
+#include "broker/authorizer.h"
+
+namespace millrace::broker {
+
+void AclAuthorizer::on_acls(const std::shared_ptr<const controller::Acls>& acls) {
+  if (rules_ && rules_->acls() == acls) return;
+  rules_ = std::make_unique<const controller::AclRules>(acls, policy_);
+}
+
+AclDecision AclAuthorizer::decide(const RequestContext& who, Operation operation, ResourceType type,
+                                  std::string_view name) const {
+  if (!rules_) return {};
+  return rules_->decide(who.principal, who.client_host, operation, type, name);
+}
+
+AclDecision AclAuthorizer::decide_any(const RequestContext& who, Operation operation,
+                                      ResourceType type) const {
+  if (!rules_) return {};
+  return rules_->decide_any(who.principal, who.client_host, operation, type);
+}
+
+}  // namespace millrace::broker

@@ -1,0 +1,193 @@
+#include "broker/handlers/51_alter_user_scram_credentials.h"
+
+#include <map>
+
+#include "base/scram_keys.h"
+#include "base/utf8.h"
+#include "broker/handlers/commanding.h"
+#include "controller/metadata/security_level.h"
+
+namespace millrace::broker {
+
+namespace {
+
+using controller::ScramChange;
+using controller::ScramMechanism;
+using kafka::AlterUserScramCredentialsRequest;
+using kafka::AlterUserScramCredentialsResponse;
+using kafka::KafkaError;
+using ScramUpsertion = AlterUserScramCredentialsRequest::ScramCredentialUpsertion;
+
+/// With "User:" in front, a name has to fit an ACL.
+constexpr std::size_t kUserNameBytesMax = controller::kAclTextBytesMax - 5;
+constexpr std::size_t kSaltBytesMax = 1024;
+
+/// What a user's answer says when nothing is sent to the controller.
+struct UserRefusal {
+  KafkaError error;
+  std::string why;
+};
+
+class AlteringUsers final : public Commanding {
+ public:
+  using Commanding::Commanding;
+
+  AlterUserScramCredentialsResponse response;
+  /// By item of the command: the user's place in the response.
+  std::vector<std::size_t> places;
+
+  void finish(Desk& desk, const controller::CommandResult& result) override {
+    for (std::size_t item = 0; item < places.size(); ++item) {
+      const Error* const error = error_of(result, item);
+      if (error == nullptr) continue;
+      auto& row = response.results[places[item]];
+      row.error_code = to_kafka(error->code);
+      row.error_message = error->message;
+    }
+    desk.reply(call_, response);
+  }
+};
+
+/// Every user of the request once, with how many changes it has.
+std::map<std::string, int> changes_by_user(const AlterUserScramCredentialsRequest& request) {
+  std::map<std::string, int> count;
+  for (const auto& deletion : request.deletions) ++count[deletion.name];
+  for (const auto& upsertion : request.upsertions) ++count[upsertion.name];
+  return count;
+}
+
+std::optional<UserRefusal> check_scram_id(const std::string& user, std::int8_t mechanism) {
+  if (user.empty()) return UserRefusal{KafkaError::kUnacceptableCredential, "a user needs a name"};
+  if (user.size() > kUserNameBytesMax || !is_utf8(user) || user.find('\0') != std::string::npos) {
+    return UserRefusal{
+        KafkaError::kUnacceptableCredential,
+        fmt::format("a user's name is UTF-8 text of at most {} bytes", kUserNameBytesMax)};
+  }
+  if (mechanism != static_cast<std::int8_t>(ScramMechanism::kSha256) &&
+      mechanism != static_cast<std::int8_t>(ScramMechanism::kSha512)) {
+    return UserRefusal{KafkaError::kUnsupportedSaslMechanism,
+                       fmt::format("there is no SCRAM mechanism {}; 1 is SCRAM-SHA-256, 2 "
+                                   "SCRAM-SHA-512",
+                                   mechanism)};
+  }
+  return std::nullopt;
+}
+
+std::optional<UserRefusal> check_upsertion(const ScramUpsertion& upsertion) {
+  if (auto refusal = check_scram_id(upsertion.name, upsertion.mechanism)) return refusal;
+  const auto unacceptable = [](std::string why) {
+    return UserRefusal{KafkaError::kUnacceptableCredential, std::move(why)};
+  };
+  if (upsertion.iterations < controller::kScramIterationsMin ||
+      upsertion.iterations > controller::kScramIterationsMax) {
+    return unacceptable(fmt::format("{} iterations; there have to be {} to {}",
+                                    upsertion.iterations, controller::kScramIterationsMin,
+                                    controller::kScramIterationsMax));
+  }
+  if (upsertion.name == controller::kAnyName)
+    return unacceptable("no user can be called '*', which stands for everybody in ACLs");
+  if (upsertion.salt.empty() || upsertion.salt.size() > kSaltBytesMax)
+    return unacceptable(fmt::format("a salt has 1 to {} bytes", kSaltBytesMax));
+  const std::size_t size =
+      upsertion.mechanism == static_cast<std::int8_t>(ScramMechanism::kSha256) ? 32 : 64;
+  if (upsertion.salted_password.size() != size) {
+    return unacceptable(
+        fmt::format("the salted password has {} bytes; with this mechanism it has "
+                    "{}",
+                    upsertion.salted_password.size(), size));
+  }
+  return std::nullopt;
+}
+
+ScramChange change_of(const ScramUpsertion& upsertion) {
+  const auto mechanism = static_cast<ScramMechanism>(upsertion.mechanism);
+  const auto hash = mechanism == ScramMechanism::kSha256 ? ScramHash::kSha256 : ScramHash::kSha512;
+  auto keys = scram_keys(hash, as_text(upsertion.salted_password.view()));
+  return {{upsertion.name, mechanism},
+          controller::ScramCredential{std::string(as_text(upsertion.salt.view())),
+                                      std::move(keys.stored_key), std::move(keys.server_key),
+                                      upsertion.iterations}};
+}
+
+/// Begins the answers, one a user, and the command with what can be done.
+class UserChanges {
+ public:
+  UserChanges(AlteringUsers& altering, const AlterUserScramCredentialsRequest& request)
+      : altering_(altering) {
+    for (const auto& [user, times] : changes_by_user(request)) {
+      places_.emplace(user, altering.response.results.size());
+      auto& row = altering.response.results.emplace_back();
+      row.user = user;
+      row.error_message.reset();
+      if (times > 1) {
+        refuse(user, {KafkaError::kDuplicateResource,
+                      "a user is changed once in a request; send one request for each mechanism"});
+      }
+    }
+  }
+
+  void refuse_all(const UserRefusal& refusal) {
+    for (const auto& [user, place] : places_) refuse(user, refusal);
+  }
+  /// `make` is called for what is not refused.
+  template <class Make>
+  void add(const std::string& user, const std::optional<UserRefusal>& refusal, const Make& make) {
+    const std::size_t place = places_.at(user);
+    if (altering_.response.results[place].error_code != KafkaError::kNone) return;
+    if (refusal) return refuse(user, *refusal);
+    altering_.places.push_back(place);
+    command.changes.push_back(make());
+  }
+
+  controller::AlterScramCredentials command;
+
+ private:
+  void refuse(const std::string& user, const UserRefusal& refusal) {
+    auto& row = altering_.response.results[places_.at(user)];
+    row.error_code = refusal.error;
+    row.error_message = refusal.why;
+  }
+
+  AlteringUsers& altering_;
+  std::map<std::string, std::size_t> places_;
+};
+
+/// Why no user can be changed by this client, in this cluster.
+std::optional<UserRefusal> check_users_change(Desk& desk, const Call& call) {
+  if (!desk.access(call).cluster(Operation::kAlter))
+    return UserRefusal{KafkaError::kClusterAuthorizationFailed, "not allowed to change users"};
+  if (auto why = controller::why_no_security(desk.metadata().image()))
+    return UserRefusal{KafkaError::kUnsupportedVersion, std::move(*why)};
+  return std::nullopt;
+}
+
+}  // namespace
+
+void start_alter_user_scram_credentials(Desk& desk, Call call,
+                                        AlterUserScramCredentialsRequest request) {
+  auto altering = std::make_unique<AlteringUsers>(call);
+  UserChanges changes(*altering, request);
+  if (const auto refusal = check_users_change(desk, call)) {
+    changes.refuse_all(*refusal);
+    return desk.reply(call, altering->response);
+  }
+  for (const auto& deletion : request.deletions) {
+    changes.add(deletion.name, check_scram_id(deletion.name, deletion.mechanism), [&] {
+      return ScramChange{{deletion.name, static_cast<ScramMechanism>(deletion.mechanism)}, {}};
+    });
+  }
+  for (const auto& upsertion : request.upsertions) {
+    changes.add(upsertion.name, check_upsertion(upsertion), [&] { return change_of(upsertion); });
+  }
+  if (changes.command.changes.empty()) return desk.reply(call, altering->response);
+  for (const auto& [id, credential] : changes.command.changes) {
+    desk.audit().add_access_change(
+        call, credential ? Operation::kAlter : Operation::kDelete,
+        fmt::format("SCRAM-SHA-{} credential of User:{}",
+                    id.mechanism == ScramMechanism::kSha256 ? 256 : 512, id.user));
+  }
+  submit_and_keep(desk, std::move(altering), controller::Command{std::move(changes.command)},
+                  kCommandTimeoutMs);
+}
+
+}  // namespace millrace::broker

@@ -1,0 +1,23 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "base/scram_keys.h"
+#include "controller/metadata/scram_credential.h"
+
+namespace millrace::broker {
+
+/// How a client can show who it is.
+enum class SaslMechanism : std::uint8_t { kScramSha256, kScramSha512, kPlain };
+
+/// As clients and settings write it, e.g. SCRAM-SHA-256.
+std::string_view name_of(SaslMechanism mechanism);
+std::optional<SaslMechanism> parse_sasl_mechanism(std::string_view name);
+
+constexpr ScramHash hash_of(controller::ScramMechanism mechanism) {
+  return mechanism == controller::ScramMechanism::kSha256 ? ScramHash::kSha256 : ScramHash::kSha512;
+}
+
+}  // namespace millrace::broker

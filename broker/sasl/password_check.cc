@@ -1,0 +1,25 @@
+#include "broker/sasl/password_check.h"
+
+#include "broker/sasl/mechanism.h"
+
+namespace millrace::broker {
+
+PasswordChecked check_password(const PasswordJob& job) {
+  PasswordChecked checked{job.token, {}};
+  for (const auto& [id, credential, is_real] : job.credentials) {
+    const ScramHash hash = hash_of(id.mechanism);
+    const ScramKeys keys = scram_keys(
+        hash, salted_password(hash, job.password, credential.salt, credential.iterations));
+    if (equal_secrets(keys.stored_key, credential.stored_key) && is_real)
+      checked.fits.push_back({id, credential.stored_key});
+  }
+  return checked;
+}
+
+std::optional<PasswordJob> PasswordLine::take_next() {
+  if (is_busy_ || waiting_.empty()) return std::nullopt;
+  is_busy_ = true;
+  return std::move(waiting_.extract(waiting_.begin()).mapped());
+}
+
+}  // namespace millrace::broker

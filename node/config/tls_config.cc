@@ -1,0 +1,179 @@
+#include "node/config/tls_config.h"
+
+#include <absl/strings/ascii.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "node/config/listener_settings.h"
+
+namespace millrace::node {
+namespace {
+
+/// The settings of one listener. A message names the one that holds.
+class Lookup {
+ public:
+  Lookup(const Settings& settings, const ListenerSpec& listener)
+      : settings_(settings), listener_(listener) {}
+
+  [[nodiscard]] std::string name(std::string_view key) const {
+    return listener_setting_name(settings_, listener_.name, key);
+  }
+  [[nodiscard]] std::string text(std::string_view key) const { return settings_.text(name(key)); }
+  [[nodiscard]] std::vector<std::string> list(std::string_view key) const {
+    return settings_.get_list(name(key));
+  }
+  [[nodiscard]] const ListenerSpec& listener() const { return listener_; }
+
+  [[nodiscard]] tl::unexpected<Error> refuse(std::string_view key, std::string_view why) const {
+    return fail(ErrorCode::kInvalidConfig, fmt::format("{}: {}", name(key), why));
+  }
+
+ private:
+  const Settings& settings_;
+  const ListenerSpec& listener_;
+};
+
+constexpr std::string_view kKeyStoreFile = "ssl.keystore.location";
+constexpr std::string_view kKeyStoreChain = "ssl.keystore.certificate.chain";
+constexpr std::string_view kKeyStoreKey = "ssl.keystore.key";
+constexpr std::string_view kTrustStoreFile = "ssl.truststore.location";
+constexpr std::string_view kTrustStorePem = "ssl.truststore.certificates";
+constexpr std::string_view kClientAuth = "ssl.client.auth";
+
+Result<TlsStoreOptions> key_store_of(const Lookup& lookup) {
+  TlsStoreOptions store;
+  store.file = lookup.text(kKeyStoreFile);
+  store.password = lookup.text("ssl.keystore.password");
+  store.key_password = lookup.text("ssl.key.password");
+  store.setting = lookup.name(kKeyStoreFile);
+  const auto chain = lookup.text(kKeyStoreChain);
+  const auto key = lookup.text(kKeyStoreKey);
+  if (!store.file.empty() && !(chain.empty() && key.empty())) {
+    return lookup.refuse(kKeyStoreFile,
+                         "the certificates come from a file or from ssl.keystore.certificate.chain "
+                         "and ssl.keystore.key, not from both; take one of them away");
+  }
+  if (!store.file.empty()) return store;
+  if (chain.empty() && key.empty()) {
+    return lookup.refuse(
+        kKeyStoreFile,
+        fmt::format("listener {} has TLS and needs a certificate: name a file in PEM or "
+                    "PKCS12 that has it and its key",
+                    lookup.listener().name));
+  }
+  if (chain.empty())
+    return lookup.refuse(kKeyStoreChain, "the certificate of ssl.keystore.key is missing");
+  if (key.empty())
+    return lookup.refuse(kKeyStoreKey, "the key of ssl.keystore.certificate.chain is missing");
+  store.pem = chain + "\n" + key;
+  store.setting = lookup.name(kKeyStoreChain);
+  return store;
+}
+
+Result<TlsStoreOptions> trust_store_of(const Lookup& lookup) {
+  TlsStoreOptions store;
+  store.file = lookup.text(kTrustStoreFile);
+  store.pem = lookup.text(kTrustStorePem);
+  store.password = lookup.text("ssl.truststore.password");
+  store.setting = lookup.name(store.file.empty() ? kTrustStorePem : kTrustStoreFile);
+  if (!store.file.empty() && !store.pem.empty()) {
+    return lookup.refuse(kTrustStoreFile,
+                         "the authorities come from a file or from ssl.truststore.certificates, "
+                         "not from both; take one of them away");
+  }
+  if (store.is_set()) return store;
+  // Java would trust whatever any public authority has issued to anybody.
+  return lookup.refuse(kTrustStoreFile,
+                       fmt::format("listener {} asks clients for a certificate: name "
+                                   "the authorities that issue them",
+                                   lookup.listener().name));
+}
+
+/// With SASL the certificate is a second proof, which only this listener's own setting asks for.
+ClientAuth client_auth_of(const Lookup& lookup) {
+  if (lookup.listener().has_sasl() && lookup.name(kClientAuth) == kClientAuth)
+    return ClientAuth::kNone;
+  const auto text = lookup.text(kClientAuth);
+  if (text == "required") return ClientAuth::kRequired;
+  return text == "requested" ? ClientAuth::kRequested : ClientAuth::kNone;
+}
+
+/// Old versions may be named beside those that are spoken, as in files that were made long ago.
+Status take_versions(const Lookup& lookup, TlsOptions& options) {
+  constexpr std::string_view kProtocols = "ssl.enabled.protocols";
+  static const std::set<std::string> kKnown = {"SSLv2Hello", "SSLv3",   "TLSv1",
+                                               "TLSv1.1",    "TLSv1.2", "TLSv1.3"};
+  const auto names = lookup.list(kProtocols);
+  for (const auto& name : names) {
+    if (!kKnown.contains(name))
+      return lookup.refuse(kProtocols, fmt::format("'{}' is no version of TLS", name));
+  }
+  const auto has = [&](const char* name) {
+    return std::find(names.begin(), names.end(), name) != names.end();
+  };
+  options.allows_tls12 = has("TLSv1.2");
+  options.allows_tls13 = has("TLSv1.3");
+  if (options.allows_tls12 || options.allows_tls13) return {};
+  return lookup.refuse(kProtocols, "only TLSv1.2 and TLSv1.3 are spoken; name one of them");
+}
+
+/// Java code that would decide who a client is: going on without it could let others in.
+Status check_java_classes(const Settings& settings, const Lookup& lookup) {
+  for (const auto* key : {"principal.builder.class", "ssl.engine.factory.class"}) {
+    const bool is_own = std::string_view(key).starts_with("ssl.");
+    if ((is_own ? lookup.text(key) : settings.text(key)).empty()) continue;
+    return fail(ErrorCode::kInvalidConfig,
+                fmt::format("{}: Java code cannot run here, and listener {} would let clients in "
+                            "without it; remove it, and see ssl.principal.mapping.rules",
+                            is_own ? lookup.name(key) : key, lookup.listener().name));
+  }
+  return {};
+}
+
+/// What stands behind "listener.name.NAME." of a setting of TLS; all of it if it is for every
+/// listener. Empty: it has nothing to do with TLS.
+std::string_view tls_part(std::string_view name) {
+  if (name.starts_with("ssl.")) return name;
+  const auto at = name.starts_with("listener.name.") ? name.rfind(".ssl.") : std::string_view::npos;
+  return at == std::string_view::npos ? "" : name.substr(at + 1);
+}
+
+}  // namespace
+
+Status check_tls_names(const std::vector<Property>& properties) {
+  for (const auto& each : properties) {
+    const auto name = tls_part(each.key);
+    if (name.empty() || find_setting(name, SettingScope::kNode) != nullptr ||
+        find_listener_setting(each.key) != nullptr)
+      continue;
+    const auto* const family = find_family(name);
+    if (family != nullptr && names_of(*family).size() > 1) continue;  // Kafka's, without effect
+    const auto unknown = unknown_setting(name, SettingScope::kNode);
+    return fail(unknown.code, each.source + ": " + unknown.message);
+  }
+  return {};
+}
+
+Result<TlsOptions> make_tls_options(const Settings& settings, const ListenerSpec& listener) {
+  const Lookup lookup(settings, listener);
+  TlsOptions options;
+  options.listener = listener.name;
+  RETURN_IF_ERROR(check_java_classes(settings, lookup));
+  RETURN_IF_ERROR(take_versions(lookup, options));
+  ASSIGN_OR_RETURN(options.key_store, key_store_of(lookup));
+  options.client_auth = client_auth_of(lookup);
+  if (options.client_auth != ClientAuth::kNone) {
+    ASSIGN_OR_RETURN(options.trust_store, trust_store_of(lookup));
+  }
+  options.cipher_suites = lookup.list("ssl.cipher.suites");
+  if (listener.has_sasl()) return options;
+  constexpr std::string_view kRules = "ssl.principal.mapping.rules";
+  auto rules = PrincipalRules::parse(lookup.text(kRules));
+  if (!rules) return lookup.refuse(kRules, rules.error().message);
+  options.principal_rules = std::move(*rules);
+  return options;
+}
+
+}  // namespace millrace::node

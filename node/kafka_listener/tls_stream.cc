@@ -1,0 +1,312 @@
+#include "node/kafka_listener/tls_stream.h"
+
+#include <fmt/format.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <utility>
+
+#include "base/check.h"
+#include "node/kafka_listener/pieces.h"
+#include "node/kafka_listener/ready_socket.h"
+#include "node/tls/handshake_problem.h"
+#include "node/tls/subject_name.h"
+
+namespace millrace::node {
+namespace {
+
+/// What one record of TLS carries.
+constexpr std::size_t kRecordBytes = 16 << 10;
+/// Records that are received at a time where a client sends much.
+constexpr std::size_t kReceiveBytes = 64 << 10;
+/// What a client that was turned down may still send: it had begun before it knew.
+constexpr std::size_t kFarewellBytesMax = 1 << 20;
+constexpr char kHandshakeRecord = 0x16;
+
+using Ssl = std::unique_ptr<SSL, FreedBy<SSL_free>>;
+
+class TlsStream final : public ByteStream, private Handshakes::Guest {
+ public:
+  TlsStream(Loop& loop, int descriptor, std::shared_ptr<const TlsServer> server,
+            Handshakes& handshakes)
+      : socket_(loop, descriptor), server_(std::move(server)), handshakes_(handshakes) {}
+  ~TlsStream() override { TlsStream::close(); }
+
+  void set_events(Events* events) override {
+    socket_.set_events(events);
+    place_ = handshakes_.enter(*this);
+  }
+
+  IoOutcome read(std::span<iovec> into) override;
+  IoOutcome write(std::span<const iovec> from) override;
+  void wait_readable() override;
+  void wait_writable() override;
+  /// librdkafka writes a request as several records, and with Nagle's algorithm holds back the
+  /// later ones until the first is acknowledged: a delayed ACK would add 40 ms to each such
+  /// request.
+  void on_partial_request() override { set_tcp_option(TCP_QUICKACK, 1); }
+  std::optional<std::string> take_principal() override {
+    return std::exchange(principal_, std::nullopt);
+  }
+  void close() override;
+
+ private:
+  enum class Phase {
+    kSilent,  // nothing has come
+    kHandshake,
+    kOpen,
+    kRefused,  // `problem_` says why; the client gets the time to learn of it
+    kOver,     // the same, and it has had that time
+  };
+  using Kind = IoOutcome::Kind;
+
+  void on_timeout() override;
+
+  IoOutcome meet();
+  void start_handshake();
+  IoOutcome shake_hands();
+  IoOutcome welcome();
+  IoOutcome refuse(std::string problem);
+  IoOutcome say_farewell();
+  IoOutcome over();
+  IoOutcome read_records(std::span<iovec> into);
+  IoOutcome write_records(std::span<const iovec> from);
+  IoOutcome after_error(int result, std::size_t moved);
+  void set_tcp_option(int name, int value) {
+    setsockopt(socket_.descriptor(), IPPROTO_TCP, name, &value, sizeof value);
+  }
+  void leave_handshakes();
+
+  ReadySocket socket_;
+  const std::shared_ptr<const TlsServer> server_;
+  Handshakes& handshakes_;
+  std::optional<Handshakes::Place> place_;
+  Ssl ssl_;
+  Phase phase_ = Phase::kSilent;
+  std::optional<std::string> principal_;
+  std::string problem_;
+  std::size_t farewell_bytes_ = 0;
+  bool awaits_room_ = false;  // what was to be read needs to write first
+  bool has_more_ = false;     // bytes or news wait here, of which the socket says nothing
+  bool is_broken_ = false;    // OpenSSL must not be asked again
+};
+
+IoOutcome TlsStream::read(std::span<iovec> into) {
+  if (phase_ == Phase::kSilent) {
+    const auto outcome = meet();
+    if (phase_ != Phase::kHandshake) return outcome;
+  }
+  if (phase_ == Phase::kHandshake) {
+    const auto outcome = shake_hands();
+    if (phase_ != Phase::kOpen) return outcome;
+  }
+  if (phase_ == Phase::kRefused) return say_farewell();
+  return phase_ == Phase::kOver ? over() : read_records(into);
+}
+
+/// Looks at what the client begins with, and leaves it there.
+IoOutcome TlsStream::meet() {
+  char first = 0;
+  const auto count = recv(socket_.descriptor(), &first, 1, MSG_PEEK | MSG_DONTWAIT);
+  if (count == 0) return {Kind::kEnd};
+  if (count < 0) {
+    const bool would_block = errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR;
+    return would_block ? IoOutcome{Kind::kWouldBlock} : IoOutcome{Kind::kFailed, 0, errno};
+  }
+  if (first != kHandshakeRecord) {
+    return refuse(
+        "the client does not speak TLS, and this listener does: set security.protocol to SSL or "
+        "SASL_SSL in the client");
+  }
+  start_handshake();
+  return {Kind::kWouldBlock};
+}
+
+void TlsStream::start_handshake() {
+  handshakes_.begin(place_.value());
+  ssl_.reset(SSL_new(server_->context.get()));
+  CHECK(ssl_ && SSL_set_fd(ssl_.get(), socket_.descriptor()) == 1);
+  SSL_set_accept_state(ssl_.get());
+  phase_ = Phase::kHandshake;
+}
+
+IoOutcome TlsStream::shake_hands() {
+  awaits_room_ = false;
+  ERR_clear_error();
+  const int result = SSL_do_handshake(ssl_.get());
+  if (result == 1) return welcome();
+  const int error = SSL_get_error(ssl_.get(), result);
+  awaits_room_ = error == SSL_ERROR_WANT_WRITE;
+  if (error == SSL_ERROR_WANT_READ || awaits_room_) return {Kind::kWouldBlock};
+  is_broken_ = true;
+  if (error == SSL_ERROR_SSL) return refuse(handshake_problem());
+  return {Kind::kEnd};
+}
+
+IoOutcome TlsStream::welcome() {
+  const Certificate certificate(SSL_get1_peer_certificate(ssl_.get()));
+  if (server_->principal_rules && certificate) {
+    const auto subject = subject_name(*certificate);
+    const auto name = server_->principal_rules->name_of(subject);
+    if (!name) {
+      return refuse(fmt::format(
+          "no rule in ssl.principal.mapping.rules fits the client's certificate '{}'", subject));
+    }
+    principal_ = "User:" + *name;
+  }
+  leave_handshakes();
+  phase_ = Phase::kOpen;
+  // From here on, fewer and larger reads.
+  SSL_set_read_ahead(ssl_.get(), 1);
+  SSL_set_default_read_buffer_len(ssl_.get(), kReceiveBytes);
+  return {Kind::kWouldBlock};
+}
+
+/// Closing while there is something to read would take back the alert that is on its way: the
+/// client has to be heard out.
+IoOutcome TlsStream::refuse(std::string problem) {
+  problem_ = std::move(problem);
+  phase_ = Phase::kRefused;
+  ssl_.reset();
+  shutdown(socket_.descriptor(), SHUT_WR);
+  return say_farewell();
+}
+
+IoOutcome TlsStream::say_farewell() {
+  std::array<char, kRecordBytes> ignored;
+  while (farewell_bytes_ < kFarewellBytesMax) {
+    const auto count = recv(socket_.descriptor(), ignored.data(), ignored.size(), MSG_DONTWAIT);
+    if (count < 0 && errno == EINTR) continue;
+    if (count < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) return {Kind::kWouldBlock};
+    if (count <= 0) break;
+    farewell_bytes_ += static_cast<std::size_t>(count);
+  }
+  return over();
+}
+
+IoOutcome TlsStream::over() {
+  leave_handshakes();
+  phase_ = Phase::kOver;
+  return {.kind = Kind::kFailed, .reason = problem_};
+}
+
+/// Until the buffers are full or the socket is empty: a record is less than a reader may ask for.
+IoOutcome TlsStream::read_records(std::span<iovec> into) {
+  has_more_ = false;
+  std::size_t total = 0;
+  for (const auto& each : into) {
+    for (std::size_t done = 0; done < each.iov_len;) {
+      ERR_clear_error();
+      std::size_t count = 0;
+      const int result = SSL_read_ex(ssl_.get(), static_cast<char*>(each.iov_base) + done,
+                                     each.iov_len - done, &count);
+      if (result != 1) return after_error(result, total);
+      done += count;
+      total += count;
+    }
+  }
+  has_more_ = SSL_has_pending(ssl_.get()) == 1;
+  return {Kind::kBytes, total};
+}
+
+/// What `moved` bytes and then an error of a read or write come to.
+IoOutcome TlsStream::after_error(int result, std::size_t moved) {
+  const int error = SSL_get_error(ssl_.get(), result);
+  const bool would_block = error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE;
+  if (moved > 0) {
+    has_more_ = has_more_ || !would_block;  // the next read tells the rest
+    return {Kind::kBytes, moved};
+  }
+  if (would_block) return {Kind::kWouldBlock};
+  is_broken_ = error != SSL_ERROR_ZERO_RETURN;
+  if (error == SSL_ERROR_ZERO_RETURN) return {Kind::kEnd};
+  if (error == SSL_ERROR_SYSCALL) return {Kind::kFailed, 0, errno};
+  problem_ = "TLS: " + take_openssl_error();
+  return {.kind = Kind::kFailed, .reason = problem_};
+}
+
+/// OpenSSL sends each record by itself. A corked socket joins them into fewer, larger packets.
+IoOutcome TlsStream::write(std::span<const iovec> from) {
+  if (phase_ != Phase::kOpen) return {Kind::kWouldBlock};
+  std::size_t bytes = 0;
+  for (const auto& piece : from) bytes += piece.iov_len;
+  if (bytes <= 2 * kRecordBytes) return write_records(from);
+  set_tcp_option(TCP_CORK, 1);
+  const auto outcome = write_records(from);
+  set_tcp_option(TCP_CORK, 0);
+  return outcome;
+}
+
+/// Small pieces travel together. What did not fit into the socket is asked for again by the caller,
+/// with the same bytes from another place: OpenSSL has them already and only counts.
+IoOutcome TlsStream::write_records(std::span<const iovec> from) {
+  Pieces pieces(from);
+  std::array<std::uint8_t, kRecordBytes> joined;
+  std::size_t total = 0;
+  while (!pieces.empty()) {
+    const auto part = pieces.next(joined);
+    ERR_clear_error();
+    std::size_t count = 0;
+    const int result = SSL_write_ex(ssl_.get(), part.data(), part.size(), &count);
+    if (result != 1) return after_error(result, total);
+    pieces.skip(count);
+    total += count;
+  }
+  return {Kind::kBytes, total};
+}
+
+void TlsStream::wait_readable() {
+  if (std::exchange(has_more_, false)) {
+    socket_.call_soon(&Events::on_readable);
+  } else if (awaits_room_) {
+    socket_.wait_writable(&Events::on_readable);
+  } else {
+    socket_.wait_readable(&Events::on_readable);
+  }
+}
+
+void TlsStream::wait_writable() {
+  socket_.wait_writable(&Events::on_writable);
+}
+
+void TlsStream::on_timeout() {
+  // On a busy loop the client's last message may have come, and not have been read yet.
+  if (phase_ == Phase::kHandshake) shake_hands();
+  if (phase_ == Phase::kOpen) return;
+  leave_handshakes();
+  if (problem_.empty()) problem_ = "the client did not finish its TLS handshake in time";
+  phase_ = Phase::kOver;
+  ssl_.reset();
+  socket_.call_soon(&Events::on_readable);
+}
+
+void TlsStream::leave_handshakes() {
+  if (const auto place = std::exchange(place_, std::nullopt)) handshakes_.leave(*place);
+}
+
+void TlsStream::close() {
+  leave_handshakes();
+  if (ssl_ && phase_ == Phase::kOpen && !std::exchange(is_broken_, true)) {
+    ERR_clear_error();
+    SSL_shutdown(ssl_.get());  // tells the client that nothing is missing, if there is room
+    ERR_clear_error();
+  }
+  ssl_.reset();
+  socket_.close();
+}
+
+}  // namespace
+
+std::unique_ptr<ByteStream> make_tls_stream(Loop& loop, int descriptor,
+                                            std::shared_ptr<const TlsServer> server,
+                                            Handshakes& handshakes) {
+  return std::make_unique<TlsStream>(loop, descriptor, std::move(server), handshakes);
+}
+
+}  // namespace millrace::node

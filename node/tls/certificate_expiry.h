@@ -1,0 +1,15 @@
+#pragma once
+
+#include <string>
+
+#include "base/clock.h"
+
+namespace millrace::node {
+
+/// When clients will no longer accept what a listener shows them.
+struct CertificateExpiry {
+  std::string listener;
+  TimestampMs expires_at;
+};
+
+}  // namespace millrace::node

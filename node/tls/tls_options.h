@@ -1,0 +1,38 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "node/tls/principal_rules.h"
+
+namespace millrace::node {
+
+/// Whether clients show a certificate.
+enum class ClientAuth { kNone, kRequested, kRequired };
+
+/// Where certificates come from: a file or a text of PEM. The `..._setting` say in messages where
+/// it was named.
+struct TlsStoreOptions {
+  std::string file;
+  std::string pem;  // in place of a file; of a key store the chain and the key
+  std::string password;
+  std::string key_password;
+  std::string setting;
+
+  [[nodiscard]] bool is_set() const { return !file.empty() || !pem.empty(); }
+};
+
+/// How a listener speaks TLS, as configured. Secrets are in here: never log it.
+struct TlsOptions {
+  std::string listener;
+  TlsStoreOptions key_store;
+  TlsStoreOptions trust_store;
+  ClientAuth client_auth = ClientAuth::kNone;
+  bool allows_tls12 = true;
+  bool allows_tls13 = true;
+  std::vector<std::string> cipher_suites;  // empty: OpenSSL's choice
+  /// Nothing where SASL tells who the client is.
+  std::optional<PrincipalRules> principal_rules;
+};
+
+}  // namespace millrace::node

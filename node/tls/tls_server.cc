@@ -1,0 +1,140 @@
+#include "node/tls/tls_server.h"
+
+#include <fmt/format.h>
+#include <openssl/err.h>
+#include <openssl/x509v3.h>
+
+#include <algorithm>
+#include <limits>
+
+#include "node/tls/handshake_problem.h"
+#include "node/tls/stores.h"
+
+namespace millrace::node {
+namespace {
+
+auto refuse(const std::string& setting, std::string_view problem) {
+  return fail(ErrorCode::kInvalidConfig, fmt::format("{}: {}", setting, problem));
+}
+
+/// The suites by version of TLS, which OpenSSL keeps apart, in its own names.
+struct Suites {
+  std::string tls12;
+  std::string tls13;
+};
+
+bool is_of_tls13(std::string_view name) {
+  return name.starts_with("TLS_") && name.find("_WITH_") == std::string_view::npos;
+}
+
+Suites suites_of(const std::vector<std::string>& names) {
+  Suites suites;
+  for (const auto& name : names) {
+    auto& list = is_of_tls13(name) ? suites.tls13 : suites.tls12;
+    const std::string known = is_of_tls13(name) ? name : OPENSSL_cipher_name(name.c_str());
+    list += (list.empty() ? "" : ":") + (known == "(NONE)" ? name : known);
+  }
+  return suites;
+}
+
+/// A version without a suite is left out: OpenSSL would agree on it and then find none.
+Status set_versions(SSL_CTX* context, const TlsOptions& options) {
+  constexpr const char* kSetting = "ssl.cipher.suites";
+  const auto suites = suites_of(options.cipher_suites);
+  const bool all = options.cipher_suites.empty();
+  if (!suites.tls12.empty() && SSL_CTX_set_cipher_list(context, suites.tls12.c_str()) != 1)
+    return refuse(kSetting, fmt::format("OpenSSL knows none of '{}'", suites.tls12));
+  if (!suites.tls13.empty() && SSL_CTX_set_ciphersuites(context, suites.tls13.c_str()) != 1)
+    return refuse(kSetting, fmt::format("OpenSSL does not know '{}'", suites.tls13));
+  const bool has12 = options.allows_tls12 && (all || !suites.tls12.empty());
+  const bool has13 = options.allows_tls13 && (all || !suites.tls13.empty());
+  if (!has12 && !has13)
+    return refuse(kSetting, "none of them is for a version in ssl.enabled.protocols");
+  SSL_CTX_set_min_proto_version(context, has12 ? TLS1_2_VERSION : TLS1_3_VERSION);
+  SSL_CTX_set_max_proto_version(context, has13 ? TLS1_3_VERSION : TLS1_2_VERSION);
+  return {};
+}
+
+Status set_key_pair(SSL_CTX* context, const KeyPair& pair, const TlsOptions& options) {
+  bool taken = SSL_CTX_use_certificate(context, pair.chain[0].get()) == 1 &&
+               SSL_CTX_use_PrivateKey(context, pair.key.get()) == 1;
+  for (std::size_t i = 1; i < pair.chain.size(); ++i)
+    taken = taken && SSL_CTX_add1_chain_cert(context, pair.chain[i].get()) == 1;
+  if (taken) return {};
+  return refuse(options.key_store.setting,
+                fmt::format("OpenSSL does not take the certificate: {}", take_openssl_error()));
+}
+
+/// As Java does, any certificate in the store is trusted by itself, whether or not it is a root.
+void set_clients(SSL_CTX* context, const std::vector<Certificate>& trusted, ClientAuth auth) {
+  auto* const store = SSL_CTX_get_cert_store(context);
+  for (const auto& each : trusted) {
+    X509_STORE_add_cert(store, each.get());
+    SSL_CTX_add_client_CA(context, each.get());
+  }
+  X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
+  const int must = auth == ClientAuth::kRequired ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0;
+  SSL_CTX_set_verify(context, SSL_VERIFY_PEER | must, &note_refused_certificate);
+}
+
+void set_behaviour(SSL_CTX* context) {
+  SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE |
+                                   SSL_OP_IGNORE_UNEXPECTED_EOF);
+  SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
+                                SSL_MODE_RELEASE_BUFFERS);
+  // Clients keep their sessions; a client with a certificate could not resume one without an id of
+  // whom it is with.
+  constexpr std::string_view kSessionsOf = "millrace";
+  SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
+  SSL_CTX_set_session_id_context(context,
+                                 reinterpret_cast<const unsigned char*>(kSessionsOf.data()),
+                                 static_cast<unsigned>(kSessionsOf.size()));
+  SSL_CTX_set_num_tickets(context, 1);
+}
+
+TimestampMs first_end(const std::vector<Certificate>& chain) {
+  auto first = TimestampMs(std::numeric_limits<std::int64_t>::max());
+  for (const auto& each : chain)
+    first = std::min(first, moment_of(X509_get0_notAfter(each.get())).value_or(first));
+  return first;
+}
+
+}  // namespace
+
+Result<TlsBytes> read_tls_bytes(const TlsOptions& options) {
+  TlsBytes bytes;
+  ASSIGN_OR_RETURN(bytes.key_store, read_store(options.key_store));
+  if (options.client_auth == ClientAuth::kNone) return bytes;
+  ASSIGN_OR_RETURN(bytes.trust_store, read_store(options.trust_store));
+  return bytes;
+}
+
+Result<std::shared_ptr<const TlsServer>> make_tls_server(const TlsOptions& options,
+                                                         const TlsBytes& bytes) {
+  auto server = std::make_shared<TlsServer>();
+  server->context = {SSL_CTX_new(TLS_server_method()), &SSL_CTX_free};
+  auto* const context = server->context.get();
+  if (context == nullptr) return fail(ErrorCode::kIo, "TLS: " + take_openssl_error());
+  set_behaviour(context);
+  RETURN_IF_ERROR(set_versions(context, options));
+  ASSIGN_OR_RETURN(auto pair, parse_key_store(bytes.key_store, options.key_store));
+  RETURN_IF_ERROR(set_key_pair(context, pair, options));
+  if (options.client_auth != ClientAuth::kNone) {
+    ASSIGN_OR_RETURN(const auto trusted, parse_trust_store(bytes.trust_store, options.trust_store));
+    set_clients(context, trusted, options.client_auth);
+  }
+  server->principal_rules = options.principal_rules;
+  server->expires_at = first_end(pair.chain);
+  server->certificate = std::move(pair.chain[0]);
+  return std::shared_ptr<const TlsServer>(std::move(server));
+}
+
+bool is_certified_for(const X509& certificate, const std::string& host) {
+  auto* const x509 = const_cast<X509*>(&certificate);
+  const bool is_named = X509_check_ip_asc(x509, host.c_str(), 0) == 1 ||
+                        X509_check_host(x509, host.data(), host.size(), 0, nullptr) == 1;
+  ERR_clear_error();
+  return is_named;
+}
+
+}  // namespace millrace::node

@@ -1,0 +1,402 @@
+#include "broker/handlers/36_sasl_authenticate.h"
+
+#include "proto/kafka/messages/api_versions.h"
+#include "proto/kafka/messages/fetch.h"
+#include "proto/kafka/messages/metadata.h"
+#include "proto/kafka/messages/sasl_handshake.h"
+#include "tests/support/broker_harness/requests.h"
+#include "tests/support/catch.h"
+#include "tests/unit/broker/sasl/scram_client.h"
+
+namespace millrace::broker {
+namespace {
+
+using namespace std::chrono_literals;
+using namespace std::string_literals;
+using controller::ScramMechanism;
+using kafka::KafkaError;
+using kafka::SaslAuthenticateRequest;
+using kafka::SaslAuthenticateResponse;
+using kafka::SaslHandshakeRequest;
+using kafka::SaslHandshakeResponse;
+using sim::BrokerHarness;
+
+constexpr std::int16_t kTokensInRequests = 1;
+constexpr std::int16_t kBareTokens = 0;
+
+SaslConfig config_with(std::optional<Duration> login_time_max) {
+  SaslListener listener;
+  listener.mechanisms = {SaslMechanism::kScramSha256, SaslMechanism::kScramSha512,
+                         SaslMechanism::kPlain};
+  listener.plain_users = {{"configured", "from the file"}};
+  listener.login_time_max = login_time_max;
+  SaslConfig config;
+  config.listeners.emplace(BrokerHarness::kListener, std::move(listener));
+  config.secret = "a secret of the process";
+  return config;
+}
+
+/// A node whose listener has SASL, with user "ann", password "pencil", for both hashes, and "bob",
+/// password "rubber", for SHA-256.
+struct SaslNode {
+  explicit SaslNode(std::optional<Duration> login_time_max = std::nullopt)
+      : config(config_with(login_time_max)) {
+    set_password("ann", ScramMechanism::kSha256, "pencil");
+    set_password("ann", ScramMechanism::kSha512, "pencil");
+    set_password("bob", ScramMechanism::kSha256, "rubber");
+  }
+
+  void set_password(const std::string& user, ScramMechanism mechanism, const char* password) {
+    broker.commit({controller::ScramRecord{
+        {user, mechanism},
+        password == nullptr
+            ? std::nullopt
+            : std::optional(make_credential(hash_of(mechanism), password, user + " has salt"))}});
+  }
+
+  ConnectionId connect() {
+    const auto id = broker.connect();
+    broker.context(id).is_authenticated = false;
+    return id;
+  }
+
+  template <class Response, class Request>
+  Response ask(ConnectionId client, std::int16_t version, const Request& request) {
+    const auto id = broker.send(client, version, request);
+    broker.settle();
+    return broker.response_to<Response>(id, version);
+  }
+  SaslHandshakeResponse handshake(ConnectionId client, const std::string& mechanism,
+                                  std::int16_t version = kTokensInRequests) {
+    return ask<SaslHandshakeResponse>(client, version,
+                                      SaslHandshakeRequest{.mechanism = mechanism});
+  }
+  RequestId send_token(ConnectionId client, std::string_view token, std::int16_t version = 2) {
+    SaslAuthenticateRequest request;
+    request.auth_bytes = SharedBytes::copy_of(as_bytes(token));
+    const auto id = broker.send(client, version, request);
+    broker.settle();
+    return id;
+  }
+  SaslAuthenticateResponse token(ConnectionId client, std::string_view token,
+                                 std::int16_t version = 2) {
+    return broker.response_to<SaslAuthenticateResponse>(send_token(client, token, version),
+                                                        version);
+  }
+
+  /// The whole exchange; what the last token was answered with.
+  SaslAuthenticateResponse scram(ConnectionId client, ScramClient scram, std::int16_t version = 2) {
+    REQUIRE(handshake(client, scram.hash == ScramHash::kSha256 ? "SCRAM-SHA-256" : "SCRAM-SHA-512")
+                .error_code == KafkaError::kNone);
+    const auto challenge = token(client, scram.first(), version);
+    REQUIRE(challenge.error_code == KafkaError::kNone);
+    auto verdict = token(client, scram.last(text_of(challenge)), version);
+    REQUIRE(verdict.error_code == KafkaError::kNone);
+    REQUIRE(scram.trusts(text_of(verdict)));
+    return verdict;
+  }
+  static std::string text_of(const SaslAuthenticateResponse& response) {
+    return std::string(as_text(response.auth_bytes.view()));
+  }
+
+  /// Why the connection is closed without an answer.
+  std::string reason_of_close(RequestId request) {
+    const auto reply = broker.take_reply(request);
+    REQUIRE(reply);
+    REQUIRE(reply->kind == Reply::Kind::kClose);
+    return reply->reason;
+  }
+  bool is_served(ConnectionId client) {
+    const auto id = broker.send(client, 9, kafka::MetadataRequest());
+    broker.settle();
+    return broker.take_reply(id).value().kind == Reply::Kind::kSend;
+  }
+
+  SaslConfig config;
+  BrokerHarness broker{{.sasl = &config}};
+};
+
+const ScramClient kAnn{ScramHash::kSha256, "ann", "pencil"};
+const ScramClient kBob{ScramHash::kSha256, "bob", "rubber"};
+
+}  // namespace
+
+TEST_CASE("login: SCRAM with both hashes, in every version, then requests have a principal") {
+  SaslNode node;
+  for (const auto hash : {ScramHash::kSha256, ScramHash::kSha512}) {
+    for (std::int16_t version = 0; version <= 2; ++version) {
+      const auto client = node.connect();
+      const auto verdict = node.scram(client, {hash, "ann", "pencil"}, version);
+      REQUIRE(verdict.session_lifetime_ms == 0);
+      REQUIRE(node.broker.context(client).principal == "User:ann");
+      REQUIRE(node.is_served(client));
+    }
+  }
+  REQUIRE(node.broker.shard(0).counters().logins.at("SCRAM-SHA-512").accepted == 3);
+  REQUIRE(node.broker.logins.at(0).principal == "User:ann");
+  REQUIRE(node.broker.logins.at(0).refusal.empty());
+}
+
+TEST_CASE("login: PLAIN checks users of the metadata and of the configuration") {
+  SaslNode node;
+  const std::pair<std::string, std::string> logins[] = {
+      {"\0ann\0pencil"s, "User:ann"},
+      {"bob\0bob\0rubber"s, "User:bob"},
+      {"\0configured\0from the file"s, "User:configured"}};
+  for (const auto& [token, principal] : logins) {
+    const auto client = node.connect();
+    REQUIRE(node.handshake(client, "PLAIN").error_code == KafkaError::kNone);
+    REQUIRE(node.token(client, token).error_code == KafkaError::kNone);
+    REQUIRE(node.broker.context(client).principal == principal);
+    REQUIRE(node.is_served(client));
+  }
+}
+
+TEST_CASE("login: after SaslHandshake 0 the tokens are bare, and success may be an empty frame") {
+  SaslNode node;
+  const auto send = [&](ConnectionId client, const std::string& token) {
+    const auto id = node.broker.send_frame(client, SharedBytes::copy_of(as_bytes(token)));
+    node.broker.settle();
+    return node.broker.take_reply(id).value();
+  };
+  const auto plain = node.connect();
+  REQUIRE(node.handshake(plain, "PLAIN", kBareTokens).error_code == KafkaError::kNone);
+  const auto welcome = send(plain, "\0ann\0pencil"s);
+  REQUIRE(welcome.kind == Reply::Kind::kSend);
+  REQUIRE(welcome.frame.empty());
+  REQUIRE(node.is_served(plain));
+
+  const auto scram = node.connect();
+  REQUIRE(node.handshake(scram, "SCRAM-SHA-256", kBareTokens).error_code == KafkaError::kNone);
+  auto client = kAnn;
+  const auto text = [](const Reply& reply) {
+    const auto bytes = reply.frame.flatten();
+    return std::string(as_text(bytes));
+  };
+  REQUIRE(client.trusts(text(send(scram, client.last(text(send(scram, client.first())))))));
+  REQUIRE(node.is_served(scram));
+
+  const auto wrong = node.connect();
+  node.handshake(wrong, "PLAIN", kBareTokens);
+  const auto id = node.broker.send_frame(wrong, SharedBytes::copy_of(as_bytes("\0a\0b"s)));
+  node.broker.pass(100ms);
+  const auto refusal = node.broker.take_reply(id).value();
+  REQUIRE(refusal.kind == Reply::Kind::kNone);
+  REQUIRE(refusal.is_last);
+}
+
+TEST_CASE("login: a refusal comes late, ends the connection, and does not tell who exists") {
+  SaslNode node;
+  const auto refused = [&](const std::string& mechanism, auto&& talk) {
+    const auto client = node.connect();
+    REQUIRE(node.handshake(client, mechanism).error_code == KafkaError::kNone);
+    const auto id = talk(client);
+    node.broker.pass(90ms);
+    REQUIRE_FALSE(node.broker.take_reply(id));
+    node.broker.pass(10ms);
+    const auto reply = node.broker.take_reply(id).value();
+    REQUIRE(reply.is_last);
+    const auto response = node.broker.decode<SaslAuthenticateResponse>(reply, 2);
+    REQUIRE(response.error_code == KafkaError::kSaslAuthenticationFailed);
+    REQUIRE_FALSE(node.is_served(client));
+    return *response.error_message;
+  };
+  const auto scram = [&](ScramClient scram) {
+    return refused("SCRAM-SHA-256", [&](ConnectionId client) {
+      return node.send_token(client, scram.last(node.text_of(node.token(client, scram.first()))));
+    });
+  };
+  const auto plain = [&](const std::string& token) {
+    return refused("PLAIN", [&](ConnectionId client) { return node.send_token(client, token); });
+  };
+  const auto wrong = "authentication with SCRAM-SHA-256 failed: wrong user name or password"s;
+  REQUIRE(scram({ScramHash::kSha256, "ann", "wrong"}) == wrong);
+  REQUIRE(scram({ScramHash::kSha256, "eve", "pencil"}) == wrong);
+  for (const auto& token : {"\0ann\0wrong"s, "\0eve\0pencil"s, "\0configured\0wrong"s})
+    REQUIRE(plain(token) == "authentication with PLAIN failed: wrong user name or password");
+  REQUIRE(plain("bob\0ann\0pencil"s).find("another user") != std::string::npos);
+
+  std::vector<std::string> reasons;
+  for (const auto& login : node.broker.logins) {
+    reasons.push_back(login.refusal);
+    REQUIRE(login.refusal.find("pencil") == std::string::npos);
+  }
+  REQUIRE(reasons.at(0) == "wrong password");
+  REQUIRE(reasons.at(1) == "there is no such user with a password for SCRAM-SHA-256");
+  REQUIRE(reasons.at(2) == "wrong password");
+  REQUIRE(reasons.at(3) == "there is no such user");
+  REQUIRE(reasons.at(4) == "wrong password");
+  REQUIRE(node.broker.shard(0).counters().logins.at("SCRAM-SHA-256").refused == 2);
+}
+
+TEST_CASE("login: a mechanism that the listener does not have gets the list") {
+  SaslNode node;
+  const auto client = node.connect();
+  const auto id = node.broker.send(client, 1, SaslHandshakeRequest{.mechanism = "GSSAPI"});
+  node.broker.pass(100ms);
+  const auto reply = node.broker.take_reply(id).value();
+  REQUIRE(reply.is_last);
+  const auto response = node.broker.decode<SaslHandshakeResponse>(reply, 1);
+  REQUIRE(response.error_code == KafkaError::kUnsupportedSaslMechanism);
+  REQUIRE(response.mechanisms ==
+          std::vector<std::string>{"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"});
+  REQUIRE(node.broker.logins.back().refusal ==
+          "the client asks for GSSAPI, the listener has SCRAM-SHA-256, SCRAM-SHA-512, PLAIN");
+}
+
+TEST_CASE("login: what comes out of turn costs the connection") {
+  SaslNode node;
+  const auto send = [&](ConnectionId client, const auto& request) {
+    const auto id = node.broker.send(client, 1, request);
+    node.broker.settle();
+    return id;
+  };
+  REQUIRE(node.reason_of_close(send(node.connect(), kafka::MetadataRequest()))
+              .find("before authentication") != std::string::npos);
+  REQUIRE(node.reason_of_close(send(node.connect(), SaslAuthenticateRequest()))
+              .find("before SaslHandshake") != std::string::npos);
+
+  const auto curious = node.connect();
+  REQUIRE(node.broker.take_reply(send(curious, kafka::ApiVersionsRequest()))->kind ==
+          Reply::Kind::kSend);
+  REQUIRE(node.reason_of_close(send(curious, kafka::ApiVersionsRequest())).find("second") !=
+          std::string::npos);
+
+  const auto impatient = node.connect();
+  node.handshake(impatient, "PLAIN");
+  REQUIRE(node.reason_of_close(send(impatient, kafka::ApiVersionsRequest()))
+              .find("middle of a login") != std::string::npos);
+  const auto again = node.broker.take_reply(send(impatient, SaslHandshakeRequest())).value();
+  REQUIRE(again.is_last);
+  REQUIRE(node.broker.decode<SaslHandshakeResponse>(again, 1).error_code ==
+          KafkaError::kIllegalSaslState);
+}
+
+TEST_CASE("login: once logged in, SASL gets its error and the connection stays") {
+  SaslNode node;
+  const auto client = node.connect();
+  node.scram(client, kAnn);
+  REQUIRE(node.handshake(client, "PLAIN").error_code == KafkaError::kIllegalSaslState);
+  REQUIRE(node.token(client, "x").error_code == KafkaError::kIllegalSaslState);
+  REQUIRE(node.is_served(client));
+}
+
+TEST_CASE("login: tokens while a password is checked, or after it was refused, are not looked at") {
+  SaslNode node;
+  node.broker.passwords_run = false;
+  const auto client = node.connect();
+  node.handshake(client, "PLAIN");
+  node.send_token(client, "\0ann\0wrong"s);
+  REQUIRE(node.reason_of_close(node.send_token(client, "\0ann\0pencil"s)).find("decided") !=
+          std::string::npos);
+  node.broker.passwords_run = true;
+  node.broker.settle();
+  REQUIRE(node.reason_of_close(node.send_token(client, "\0ann\0pencil"s)).find("decided") !=
+          std::string::npos);
+}
+
+TEST_CASE("login: one password is checked at a time, and none for a client that has gone") {
+  SaslNode node;
+  node.broker.passwords_run = false;
+  std::vector<ConnectionId> clients;
+  for (int i = 0; i < 100; ++i) {
+    clients.push_back(node.connect());
+    node.handshake(clients.back(), "PLAIN");
+    node.send_token(clients.back(), "\0eve\0guess"s);
+  }
+  REQUIRE(node.broker.held_passwords() == 1);
+  for (const auto client : clients) node.broker.disconnect(client);
+  const auto honest = node.connect();
+  node.handshake(honest, "PLAIN");
+  const auto id = node.send_token(honest, "\0ann\0pencil"s);
+  node.broker.passwords_run = true;
+  node.broker.settle();
+  REQUIRE(node.broker.response_to<SaslAuthenticateResponse>(id, 2).error_code == KafkaError::kNone);
+}
+
+TEST_CASE("login: a changed password or a deleted user ends its sessions, and no others") {
+  SaslNode node;
+  const auto scram = node.connect();
+  const auto other_hash = node.connect();
+  const auto plain = node.connect();
+  const auto bob = node.connect();
+  node.scram(scram, kAnn);
+  node.scram(other_hash, {ScramHash::kSha512, "ann", "pencil"});
+  node.handshake(plain, "PLAIN");
+  REQUIRE(node.token(plain, "\0ann\0pencil"s).error_code == KafkaError::kNone);
+  node.scram(bob, kBob);
+  const auto end_of = [&](ConnectionId client) {
+    return node.broker.take_reply({client, kNoRequest});
+  };
+  node.set_password("ann", ScramMechanism::kSha256, "crayon");
+  REQUIRE(end_of(scram)->kind == Reply::Kind::kClose);
+  REQUIRE(end_of(plain)->reason == "user 'ann' was deleted or has another password");
+  REQUIRE_FALSE(end_of(other_hash));
+  REQUIRE_FALSE(end_of(bob));
+  node.set_password("bob", ScramMechanism::kSha256, nullptr);
+  REQUIRE(end_of(bob));
+  REQUIRE_FALSE(end_of(other_hash));
+}
+
+TEST_CASE("login: a password that changes during the exchange is the old one") {
+  SaslNode node;
+  const auto client = node.connect();
+  auto scram = kAnn;
+  node.handshake(client, "SCRAM-SHA-256");
+  const auto challenge = node.text_of(node.token(client, scram.first()));
+  node.set_password("ann", ScramMechanism::kSha256, "crayon");
+  const auto id = node.send_token(client, scram.last(challenge));
+  node.broker.pass(100ms);
+  REQUIRE(node.broker.response_to<SaslAuthenticateResponse>(id, 2).error_code ==
+          KafkaError::kSaslAuthenticationFailed);
+  REQUIRE(node.broker.logins.back().refusal == "the password was changed meanwhile");
+}
+
+TEST_CASE("login again: before the time is over, by the same user with the same mechanism") {
+  SaslNode node(10s);
+  const auto client = node.connect();
+  REQUIRE(node.scram(client, kAnn).session_lifetime_ms == 10'000);
+  node.broker.pass(9s);
+  // A request that began before goes on.
+  auto request = sim::fetch_request({{.id = node.broker.create_topic("t")}}, 17);
+  request.max_wait_ms = 30'000;
+  request.min_bytes = 1;
+  const auto fetch = node.broker.send(client, 17, request);
+  node.scram(client, kAnn);
+  REQUIRE(node.handshake(client, "SCRAM-SHA-256").error_code == KafkaError::kIllegalSaslState);
+  REQUIRE_FALSE(node.broker.take_reply(fetch));
+  node.broker.pass(9s);
+  REQUIRE(node.is_served(client));
+  node.scram(client, kAnn);
+
+  SECTION("another user") {
+    node.broker.pass(2s);
+    auto scram = kBob;
+    node.handshake(client, "SCRAM-SHA-256");
+    const auto id =
+        node.send_token(client, scram.last(node.text_of(node.token(client, scram.first()))));
+    node.broker.pass(100ms);
+    const auto reply = node.broker.take_reply(id).value();
+    REQUIRE(reply.is_last);
+    REQUIRE(node.broker.logins.back().refusal == "the connection is logged in as another user");
+    REQUIRE(node.broker.context(client).principal == "User:ann");
+  }
+  SECTION("another mechanism") {
+    node.broker.pass(2s);
+    REQUIRE(node.handshake(client, "PLAIN").error_code == KafkaError::kNone);
+    const auto id = node.send_token(client, "\0ann\0pencil"s);
+    node.broker.pass(100ms);
+    REQUIRE(node.broker.take_reply(id).value().is_last);
+    REQUIRE(node.broker.logins.back().refusal.find("cannot change to PLAIN") != std::string::npos);
+  }
+  SECTION("too late") {
+    node.broker.pass(10s + 10ms);
+    REQUIRE(node.scram(client, kAnn).session_lifetime_ms == 10'000);
+    REQUIRE(node.is_served(client));
+    node.broker.pass(10s + 10ms);
+    const auto id = node.broker.send(client, 9, kafka::MetadataRequest());
+    REQUIRE(node.reason_of_close(id).find("connections.max.reauth.ms") != std::string::npos);
+  }
+}
+
+}  // namespace millrace::broker

@@ -1,0 +1,42 @@
+#include "broker/sasl/password_check.h"
+
+#include "tests/unit/broker/sasl/scram_client.h"
+
+namespace millrace::broker {
+namespace {
+
+using controller::ScramMechanism;
+
+TEST_CASE("password check: one credential that fits is enough, a made up one never fits") {
+  const auto credential = make_credential(ScramHash::kSha512, "pencil");
+  PasswordJob job{7, "pencil", {}};
+  job.credentials.push_back(
+      {{"ann", ScramMechanism::kSha256}, make_credential(ScramHash::kSha256, "other"), true});
+  job.credentials.push_back({{"ann", ScramMechanism::kSha512}, credential, true});
+  const auto checked = check_password(job);
+  REQUIRE(checked.token == 7);
+  const UsedCredential used{{"ann", ScramMechanism::kSha512}, credential.stored_key};
+  REQUIRE(checked.fits == std::vector{used});
+  job.credentials[1].is_real = false;
+  REQUIRE(check_password(job).fits.empty());
+  job.credentials[1].is_real = true;
+  job.password = "pencil ";
+  REQUIRE(check_password(job).fits.empty());
+}
+
+TEST_CASE("password line: one at a time, in order, and none for whom nobody waits") {
+  PasswordLine line;
+  for (const std::uint64_t token : {1, 2, 3}) line.add({token, "p", {}});
+  REQUIRE(line.take_next()->token == 1);
+  REQUIRE_FALSE(line.take_next());
+  line.drop(2);
+  line.drop(1);  // under way already
+  line.on_checked();
+  REQUIRE(line.take_next()->token == 3);
+  line.on_checked();
+  REQUIRE_FALSE(line.take_next());
+  REQUIRE(line.size() == 0);
+}
+
+}  // namespace
+}  // namespace millrace::broker

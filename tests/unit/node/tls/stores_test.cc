@@ -1,0 +1,135 @@
+#include "node/tls/stores.h"
+
+#include <algorithm>
+#include <fstream>
+#include <iterator>
+
+#include "node/tls/pem_text.h"
+#include "node/tls/subject_name.h"
+#include "tests/support/catch.h"
+#include "tests/unit/node/peer/certificates.h"
+#include "tests/unit/node/temporary_directory.h"
+
+namespace millrace::node {
+namespace {
+
+std::string content(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  return {std::istreambuf_iterator<char>(file), {}};
+}
+
+TlsStoreOptions golden(const std::string& name) {
+  TlsStoreOptions options;
+  options.file = MILLRACE_SOURCE_DIR "/tests/golden/certificates/" + name;
+  options.password = "changeit";
+  options.key_password = "changeit";
+  options.setting = "ssl.keystore.location";
+  return options;
+}
+
+Result<KeyPair> key_store(const TlsStoreOptions& options) {
+  ASSIGN_OR_RETURN(const auto bytes, read_store(options));
+  return parse_key_store(bytes, options);
+}
+
+Result<std::vector<Certificate>> trust_store(const TlsStoreOptions& options) {
+  ASSIGN_OR_RETURN(const auto bytes, read_store(options));
+  return parse_trust_store(bytes, options);
+}
+
+}  // namespace
+
+TEST_CASE("key stores of every age are read, whatever their names say") {
+  for (const auto* name :
+       {"keytool_17.p12", "keytool_8.p12", "really_pkcs12.jks", "locked_key.pem"}) {
+    INFO(name);
+    const auto pair = key_store(golden(name));
+    REQUIRE_OK(pair);
+    REQUIRE(pair->chain.size() == 1);
+    REQUIRE(subject_name(*pair->chain[0]) == "CN=broker.example.org,O=Example");
+    REQUIRE(X509_check_private_key(pair->chain[0].get(), pair->key.get()) == 1);
+  }
+  for (const auto* name : {"trust_17.p12", "trust_8.p12", "locked_key.pem"}) {
+    INFO(name);
+    const auto trusted = trust_store(golden(name));
+    REQUIRE_OK(trusted);
+    REQUIRE(trusted->size() == 1);
+  }
+}
+
+TEST_CASE("a store that does not do says why, and nothing of what it holds") {
+  auto wrong = golden("keytool_17.p12");
+  wrong.password = "not this one";
+  auto locked = golden("locked_key.pem");
+  locked.key_password = "nor this";
+  for (const auto& [options, says] : std::vector<std::pair<TlsStoreOptions, std::string>>{
+           {golden("java_format.jks"), "keytool -importkeystore"},
+           {golden("none.p12"), "No such file"},
+           {wrong, "look at its password"},
+           {locked, "look at ssl.key.password"},
+           {golden("trust_17.p12"), "no private key"},
+           {golden("README.md"), "neither PEM nor PKCS12"}}) {
+    const auto pair = key_store(options);
+    REQUIRE_ERROR(pair, ErrorCode::kInvalidConfig);
+    const auto& message = pair.error().message;
+    INFO(message);
+    REQUIRE(message.starts_with("ssl.keystore.location '" + options.file + "': "));
+    REQUIRE(message.find(says) != std::string::npos);
+    REQUIRE(message.find("not this one") == std::string::npos);
+  }
+  const auto pem = content(locked.file);
+  const auto key_at = pem.find("-----BEGIN ENCRYPTED");
+  for (const auto& [bytes, says] :
+       std::vector<std::pair<std::string, std::string>>{{"", "neither PEM nor PKCS12"},
+                                                        {"0\x82", "neither PEM nor PKCS12"},
+                                                        {pem.substr(0, key_at), "no private key"},
+                                                        {pem.substr(key_at), "no certificate"}}) {
+    const auto pair = parse_key_store(bytes, golden("x"));
+    REQUIRE_ERROR(pair, ErrorCode::kInvalidConfig);
+    INFO(pair.error().message);
+    REQUIRE(pair.error().message.find(says) != std::string::npos);
+  }
+}
+
+TEST_CASE("PEM comes in many shapes") {
+  const TemporaryDirectory directory;
+  const TestCa ca;
+  const auto files = ca.issue(directory.path() + "/a", TestCa::Wish{});
+  const auto lines = content(files.certificate_file) + content(files.key_file);
+  auto one_line = lines;
+  std::replace(one_line.begin(), one_line.end(), '\n', ' ');
+  std::string windows;
+  for (const char c : lines) windows += c == '\n' ? "\r\n" : std::string(1, c);
+  // The key in front, and who vouches before whom.
+  const auto turned =
+      content(files.key_file) + content(files.ca_file) + content(files.certificate_file);
+  for (const auto& text : {lines, one_line, windows, "Bag Attributes\n  x: y\n" + lines, turned}) {
+    INFO(text);
+    TlsStoreOptions options;
+    options.pem = text;
+    options.setting = "ssl.keystore.certificate.chain";
+    const auto pair = key_store(options);
+    REQUIRE_OK(pair);
+    REQUIRE(subject_name(*pair->chain[0]) == "CN=node");
+    REQUIRE(pair->chain.size() == (text == turned ? 2 : 1));
+  }
+  REQUIRE(tidy_pem(one_line) == tidy_pem(windows));
+  REQUIRE(tidy_pem("-----BEGIN") == "");
+  REQUIRE(tidy_pem("-----BEGIN X") == "-----BEGIN X");
+  REQUIRE(tidy_pem("-----BEGIN X-----abc") == "-----BEGIN X-----");
+}
+
+TEST_CASE("a key has to belong to a certificate of its store") {
+  const TemporaryDirectory directory;
+  const TestCa ca;
+  const auto a = ca.issue(directory.path() + "/a", TestCa::Wish{});
+  const auto b = ca.issue(directory.path() + "/b", TestCa::Wish{});
+  TlsStoreOptions options;
+  options.pem = content(a.certificate_file) + content(b.key_file);
+  options.setting = "ssl.keystore.key";
+  const auto pair = key_store(options);
+  REQUIRE_ERROR(pair, ErrorCode::kInvalidConfig);
+  REQUIRE(pair.error().message == "ssl.keystore.key: the key belongs to none of the certificates");
+}
+
+}  // namespace millrace::node
