@@ -1,8 +1,11 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <iosfwd>
 #include <memory>
+#include <optional>
+#include <string>
 
 #include "cli/client/client.h"
 #include "cli/invocation.h"
@@ -18,6 +21,9 @@ struct Io {
   bool interactive = false;
   /// Set by SIGINT and SIGTERM: stop at the next record.
   const std::atomic<bool>* interrupted = nullptr;
+  /// Shows the question on the terminal and reads a line that nobody sees; nothing when there is no
+  /// terminal. Null is the same.
+  std::function<std::optional<std::string>(const std::string& question)> ask_secret = nullptr;
 };
 
 /// What a command runs with: its line, its surroundings, and the cluster, which is connected to on
@@ -35,8 +41,7 @@ class Context {
     return io_.interrupted != nullptr && io_.interrupted->load();
   }
 
-  /// The client for this command line. Problems: addresses or properties that are wrong, and
-  /// properties that the own client cannot honour (SASL).
+  /// The client for this command line. Problems: addresses or properties that are wrong.
   Answer<Client*> client();
 
  private:

@@ -24,6 +24,7 @@ struct Globals {
   OutputFormat output = OutputFormat::kTable;
   bool output_given = false;
   std::chrono::milliseconds timeout{15'000};
+  /// Of --command-config, then of -X, which wins.
   std::vector<std::pair<std::string, std::string>> properties;
 };
 

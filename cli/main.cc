@@ -7,6 +7,7 @@
 
 #include "cli/parse.h"
 #include "cli/run.h"
+#include "cli/terminal.h"
 
 namespace {
 
@@ -33,8 +34,10 @@ int main(int argc, char** argv) {
                        .out = std::cout,
                        .err = std::cerr,
                        .interactive = ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1,
-                       .interrupted = &interrupted};
+                       .interrupted = &interrupted,
+                       .ask_secret = millrace::cli::ask_secret_at_terminal};
   const std::vector<std::string> args(argv + 1, argv + argc);
+  millrace::cli::hide_passwords(argc, argv);
   if (millrace::cli::glimpse(args).command == "consume") {
     std::signal(SIGINT, on_signal);
     std::signal(SIGTERM, on_signal);

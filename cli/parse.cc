@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "cli/check_values.h"
+#include "cli/client/command_config.h"
 #include "cli/command_table.h"
 #include "cli/text/duration.h"
 #include "cli/text/nearest.h"
@@ -19,6 +20,7 @@ namespace {
 
 constexpr const char* kDefaultBootstrap = "localhost:9092";
 constexpr const char* kBootstrapVariable = "MILLRACE_BOOTSTRAP_SERVERS";
+constexpr const char* kConfigVariable = "MILLRACE_COMMAND_CONFIG";
 
 void add_options(CLI::App& app, const std::vector<Option>& options) {
   for (const auto& option : options) {
@@ -137,6 +139,21 @@ Answer<void> check_remaining(const std::vector<std::string>& remaining, const st
   return problem(unknown_command(remaining.front(), path));
 }
 
+/// What a file says counts less than the command line, and more than the environment.
+Answer<void> read_config(const Values& values, const Environment& environment, Globals& globals) {
+  auto file = environment(kConfigVariable).value_or("");
+  if (const auto found = values.find("--command-config"); found != values.end())
+    file = found->second.back();
+  if (file.empty()) return {};
+  auto config = read_command_config(file);
+  if (!config) return problem(std::move(config).error());
+  globals.properties = std::move(config->properties);
+  if (!config->bootstrap_servers) return {};
+  globals.bootstrap = *config->bootstrap_servers;
+  globals.bootstrap_origin = fmt::format("from {}", file);
+  return {};
+}
+
 Answer<Globals> globals_of(CLI::App& root, const Environment& environment) {
   const auto values = values_of(root, global_options());
   CLI_TRY(check_values(global_options(), values));
@@ -147,6 +164,7 @@ Answer<Globals> globals_of(CLI::App& root, const Environment& environment) {
     globals.bootstrap = *variable;
     globals.bootstrap_origin = fmt::format("from {}", kBootstrapVariable);
   }
+  CLI_TRY(read_config(values, environment, globals));
   if (const auto found = values.find("--bootstrap-server"); found != values.end()) {
     globals.bootstrap = found->second.back();
     globals.bootstrap_origin = "from -b";

@@ -41,7 +41,7 @@ SessionPtr Client::first_answering(std::vector<Endpoint>& servers,
 }
 
 Answer<SessionPtr> Client::any_node() {
-  if (session_ != nullptr) return session_;
+  if (session_ != nullptr && !session_->is_expired()) return session_;
   const auto deadline = std::chrono::steady_clock::now() + options_.timeout;
   auto servers = options_.bootstrap;
   auto patience = kFirstPatience;

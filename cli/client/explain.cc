@@ -1,6 +1,7 @@
 #include "cli/client/explain.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "cli/text/duration.h"
 
@@ -133,8 +134,35 @@ Problem not_answered(const std::string& step, const Endpoint& endpoint,
                         endpoint.text(), duration_text(timeout)),
             changes ? unknown : "try a longer --timeout, or look at that node"};
   }
+  const bool may_want_login = !changes && error.kind == Kind::kClosed;
   return {ExitCode::kUnreachable, "CONNECTION_LOST", endpoint.text(),
-          fmt::format("{} failed: {}: {}", step, endpoint.text(), error.detail), unknown};
+          fmt::format("{} failed: {}: {}", step, endpoint.text(), error.detail),
+          may_want_login
+              ? "if that port asks for a login, say who you are with --command-config FILE"
+              : unknown};
+}
+
+Problem no_login(KafkaError error, const Endpoint& endpoint, const std::string& mechanism,
+                 const std::vector<std::string>& offered) {
+  const auto name = std::string(kafka::name_of(error));
+  if (error == KafkaError::kUnsupportedSaslMechanism) {
+    return {ExitCode::kFailed, name, endpoint.text(),
+            fmt::format("{} does not let anybody log in by {}", endpoint.text(), mechanism),
+            offered.empty() ? "the node's sasl.enabled.mechanisms names none"
+                            : fmt::format("it has {}: try -X sasl.mechanism={}",
+                                          fmt::join(offered, ", "), offered.front())};
+  }
+  return {ExitCode::kFailed, name, endpoint.text(),
+          fmt::format("{} does not ask for a login", endpoint.text()),
+          "that port is for clients without SASL: leave sasl_ out of security.protocol, or use "
+          "another port"};
+}
+
+Problem login_refused(KafkaError error, const Endpoint& endpoint, const std::string& user,
+                      const std::string& said) {
+  return {ExitCode::kFailed, std::string(kafka::name_of(error)), endpoint.text(),
+          fmt::format("{} does not let {} in: {}", endpoint.text(), user, reason(error, said)),
+          "check user name, password and sasl.mechanism; a user has a password for each mechanism"};
 }
 
 Problem refused_by_node(KafkaError error, const std::string& said, const std::string& target,

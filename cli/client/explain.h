@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <string>
+#include <vector>
 
 #include "cli/client/connection.h"
 #include "cli/problem.h"
@@ -27,6 +28,14 @@ Problem cannot_reach(const Endpoint& endpoint, const AddressOrigin& origin,
 /// A request was sent and not answered. `changes` says that it may have changed something.
 Problem not_answered(const std::string& step, const Endpoint& endpoint,
                      const ConnectionError& error, std::chrono::milliseconds timeout, bool changes);
+
+/// A node does not take the mechanism; `offered` are those that it does.
+Problem no_login(kafka::KafkaError error, const Endpoint& endpoint, const std::string& mechanism,
+                 const std::vector<std::string>& offered);
+
+/// A node did not let the user in. `said` is its own message, which may be empty.
+Problem login_refused(kafka::KafkaError error, const Endpoint& endpoint, const std::string& user,
+                      const std::string& said);
 
 /// A node answered with an error. `said` is its own message, which may be empty.
 Problem refused_by_node(kafka::KafkaError error, const std::string& said, const std::string& target,

@@ -2,8 +2,11 @@
 
 #include <algorithm>
 
+#include "cli/client/login.h"
 #include "cli/version.h"
 #include "proto/kafka/messages/api_versions.h"
+#include "proto/kafka/messages/sasl_authenticate.h"
+#include "proto/kafka/messages/sasl_handshake.h"
 
 namespace millrace::cli {
 namespace {
@@ -40,7 +43,49 @@ Answer<std::unique_ptr<NodeSession>> NodeSession::open(const Endpoint& endpoint,
     }
     return problem(cannot_reach(endpoint, origin, learned.error(), timeout));
   }
+  if (settings.sasl) CLI_TRY(session->authenticate(until));
   return session;
+}
+
+Answer<void> NodeSession::authenticate(Deadline deadline) {
+  CLI_TRY(agree_on_mechanism(deadline));
+  return log_in(*settings_.sasl, endpoint_.text(),
+                [&](const std::string& token) { return exchange_token(token, deadline); });
+}
+
+Answer<void> NodeSession::agree_on_mechanism(Deadline deadline) {
+  const auto& wanted = settings_.sasl->mechanism;
+  const auto agreed = ask_until<kafka::SaslHandshakeResponse>(
+      [&](std::int16_t) {
+        kafka::SaslHandshakeRequest request;
+        request.mechanism = wanted;
+        return request;
+      },
+      false, deadline);
+  if (!agreed) return problem(agreed.error());
+  if (agreed->error_code == kafka::KafkaError::kNone) return {};
+  return problem(no_login(agreed->error_code, endpoint_, wanted, agreed->mechanisms));
+}
+
+Answer<SharedBytes> NodeSession::exchange_token(const std::string& token, Deadline deadline) {
+  auto answered = ask_until<kafka::SaslAuthenticateResponse>(
+      [&](std::int16_t) {
+        kafka::SaslAuthenticateRequest request;
+        request.auth_bytes = SharedBytes::own({token.begin(), token.end()});
+        return request;
+      },
+      false, deadline);
+  if (!answered) return problem(std::move(answered).error());
+  if (answered->error_code != kafka::KafkaError::kNone) {
+    return problem(login_refused(answered->error_code, endpoint_, settings_.sasl->user,
+                                 answered->error_message.value_or("")));
+  }
+  if (answered->session_lifetime_ms > 0) {
+    // A little earlier than the node, which hangs up then.
+    expires_at_ = std::chrono::steady_clock::now() +
+                  std::chrono::milliseconds(answered->session_lifetime_ms / 10 * 9);
+  }
+  return std::move(answered->auth_bytes);
 }
 
 bool NodeSession::has(kafka::ApiKey key) const {
@@ -102,12 +147,11 @@ Answer<std::int16_t> NodeSession::version_of(kafka::ApiKey key) const {
 }
 
 Answer<kafka::Reader> NodeSession::exchange(kafka::ApiKey key, std::int16_t version,
-                                            std::int32_t id, const BytesChain& frame,
-                                            bool changes) {
+                                            std::int32_t id, const BytesChain& frame, bool changes,
+                                            Deadline deadline) {
   const auto& api = kafka::api_info(key);
   const auto step = fmt::format("the {} request", api.name);
   const auto response = fmt::format("{}Response", api.name);
-  const auto deadline = std::chrono::steady_clock::now() + timeout_;
   if (auto sent = connection_->send(frame, deadline); !sent) {
     return problem(not_answered(step, endpoint_, sent.error(), timeout_, changes));
   }

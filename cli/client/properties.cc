@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "cli/client/scram_mechanism.h"
+
 namespace millrace::cli {
 namespace {
 
@@ -28,8 +30,45 @@ Answer<void> set_protocol(const std::string& value, ConnectionSettings& settings
     return problem(wrong_value("security.protocol", value));
   }
   settings.tls.enabled = protocol.ends_with("ssl");
-  settings.sasl = protocol.starts_with("sasl");
+  if (protocol.starts_with("sasl")) {
+    settings.sasl.emplace();
+  } else {
+    settings.sasl.reset();
+  }
   return {};
+}
+
+/// The last of several.
+std::string last_value(const Properties& properties, const std::string& name) {
+  const auto found = std::find_if(properties.rbegin(), properties.rend(),
+                                  [&](const auto& each) { return each.first == name; });
+  return found == properties.rend() ? "" : found->second;
+}
+
+std::string mechanism_in(const Properties& properties) {
+  const auto mechanism = last_value(properties, "sasl.mechanism");
+  return mechanism.empty() ? last_value(properties, "sasl.mechanisms") : mechanism;
+}
+
+constexpr const char* kLoginHint =
+    "--command-config FILE takes it from a file; or give -X sasl.mechanism=SCRAM-SHA-256 -X "
+    "sasl.username=NAME -X sasl.password=SECRET";
+
+Answer<SaslOptions> sasl_options(const Properties& properties) {
+  SaslOptions sasl;
+  sasl.mechanism = mechanism_in(properties);
+  sasl.user = last_value(properties, "sasl.username");
+  sasl.password = last_value(properties, "sasl.password");
+  if (sasl.mechanism.empty()) {
+    return problem(
+        usage_problem("sasl.mechanism", "sasl.mechanism is missing: how to log in", kLoginHint));
+  }
+  if (sasl.mechanism != "PLAIN" && scram_mechanism_named(sasl.mechanism) == nullptr)
+    return problem(wrong_value("sasl.mechanism", sasl.mechanism));
+  if (!sasl.user.empty() && !sasl.password.empty()) return sasl;
+  const char* missing = sasl.user.empty() ? "sasl.username" : "sasl.password";
+  return problem(usage_problem(missing, fmt::format("{} is missing: the login needs it", missing),
+                               kLoginHint));
 }
 
 Answer<void> set_one(const std::string& name, const std::string& value,
@@ -58,7 +97,10 @@ const std::vector<PropertySpec>& client_properties() {
   static const std::vector<PropertySpec> specs = {
       {"client.id", "text", "the name that nodes see in their logs and quotas"},
       {"security.protocol", "plaintext, ssl, sasl_plaintext or sasl_ssl",
-       "how connections are secured; SASL so far for produce and consume only"},
+       "how connections are secured"},
+      {"sasl.mechanism", "SCRAM-SHA-256, SCRAM-SHA-512 or PLAIN", "how to log in"},
+      {"sasl.username", "text", "the user to log in as"},
+      {"sasl.password", "text", "its password; better in the file of --command-config"},
       {"ssl.ca.location", "a PEM file", "certificates to trust instead of the system's"},
       {"ssl.certificate.location", "a PEM file", "the certificate to show to nodes"},
       {"ssl.key.location", "a PEM file", "its private key"},
@@ -74,7 +116,26 @@ const std::vector<PropertySpec>& client_properties() {
 Answer<ConnectionSettings> connection_settings(const Properties& properties) {
   ConnectionSettings settings;
   for (const auto& [name, value] : properties) CLI_TRY(set_one(name, value, settings));
+  if (!settings.sasl) return settings;
+  auto sasl = sasl_options(properties);
+  if (!sasl) return problem(std::move(sasl).error());
+  settings.sasl = std::move(*sasl);
   return settings;
+}
+
+bool is_login_of_librdkafka(const Properties& properties) {
+  ConnectionSettings settings;
+  if (!set_protocol(last_value(properties, "security.protocol"), settings) || !settings.sasl)
+    return false;
+  const auto mechanism = mechanism_in(properties);
+  // GSSAPI is librdkafka's default, and takes no user name.
+  if (mechanism.empty()) return last_value(properties, "sasl.username").empty();
+  return mechanism == "GSSAPI" || mechanism == "OAUTHBEARER";
+}
+
+bool is_secret_property(const std::string& name) {
+  return name.ends_with("password") || name.ends_with("secret") || name.ends_with(".pem") ||
+         name.ends_with("oauthbearer.config");
 }
 
 }  // namespace millrace::cli

@@ -1,9 +1,11 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "cli/client/sasl_options.h"
 #include "cli/client/tls_options.h"
 #include "cli/problem.h"
 
@@ -24,11 +26,19 @@ const std::vector<PropertySpec>& client_properties();
 struct ConnectionSettings {
   std::string client_id = "millrace";
   TlsOptions tls;
-  /// security.protocol names SASL, which only produce and consume (through librdkafka) speak.
-  bool sasl = false;
+  /// Nothing where security.protocol has no SASL.
+  std::optional<SaslOptions> sasl;
 };
 
-/// Problems: a value that is not one of the property's. Names are not judged here.
+/// Whether the login is by GSSAPI or OAUTHBEARER, which only produce and consume speak, through
+/// librdkafka.
+bool is_login_of_librdkafka(const Properties& properties);
+
+/// Whether a property's value is never to be shown.
+bool is_secret_property(const std::string& name);
+
+/// Problems: a value that is not one of the property's, and a login that lacks something. Names are
+/// not judged here.
 Answer<ConnectionSettings> connection_settings(const Properties& properties);
 
 }  // namespace millrace::cli

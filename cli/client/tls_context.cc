@@ -30,6 +30,8 @@ std::optional<std::string> load_authorities(ssl::context& context, const TlsOpti
     return unusable("the system's certificates", "", error);
   }
   context.load_verify_file(options.ca_file, error);
+  // As Java does: a certificate in the file is trusted, whoever signed it.
+  X509_STORE_set_flags(SSL_CTX_get_cert_store(context.native_handle()), X509_V_FLAG_PARTIAL_CHAIN);
   return unusable("ssl.ca.location", options.ca_file, error);
 }
 

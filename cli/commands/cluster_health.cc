@@ -100,6 +100,7 @@ Answer<void> look_at_topics(Client& client, Health& health, const Nodes& known) 
   append(health.reasons, full_disks(conditions));
   append(health.reasons, bad_certificates(conditions));
   append(health.warnings, expiring_certificates(conditions));
+  append(health.reasons, missing_authorizers(conditions));
   append(health.reasons, unreachable_nodes(logs.unreachable));
   std::vector<std::string> names;
   for (const auto& topic : metadata->topics) names.push_back(topic.name.value_or(""));
@@ -225,8 +226,8 @@ Outcome check_health(Context& context) {
 std::vector<Field> reason_fields() {
   return {{"kind", FieldType::kString,
            "no_quorum_leader, voter_missing, few_voters, rack_decides, broker_fenced, no_leader, "
-           "log_offline, node_unreachable, disk_full, certificate, writes_refused, no_margin or "
-           "under_replicated"},
+           "log_offline, node_unreachable, disk_full, certificate, no_authorizer, writes_refused, "
+           "no_margin or under_replicated"},
           {"subject", FieldType::kString, "the node or topic that it is about"},
           {"message", FieldType::kString, "what is wrong and what to do"}};
 }
@@ -248,7 +249,8 @@ Command cluster_health_command() {
           "Not healthy is a cluster with a voter that was not heard of for 10 s, fewer than three "
           "voters on three or more nodes, a rack that holds "
           "a majority of the voters and need not, a fenced broker, a node that leads partitions "
-          "and does not answer or cannot start again with its certificate, a full disk, a "
+          "and does not answer or cannot start again with its certificate, a full disk, a node "
+          "without the authorizer that others have, a "
           "partition without a leader, "
           "whose leader cannot use its log, or with a replica that is not in sync, or without a "
           "leader of the metadata quorum. Exits with 0 when healthy, with 1 when not. The table "

@@ -33,6 +33,14 @@ Command quorum_describe_command();
 Command quorum_add_voter_command();
 Command quorum_remove_voter_command();
 Command quorum_transfer_command();
+Command user_create_command();
+Command user_list_command();
+Command user_passwd_command();
+Command user_delete_command();
+Command acl_create_command();
+Command acl_list_command();
+Command acl_delete_command();
+Command acl_check_command();
 Command completion_command();
 Command help_command();
 /// Called by the completion scripts.

@@ -4,7 +4,8 @@
 
 namespace millrace::cli {
 
-/// Resource type of a topic in the configuration requests.
+/// Resource types in the configuration requests.
 inline constexpr std::int8_t kTopicResource = 2;
+inline constexpr std::int8_t kBrokerResource = 4;
 
 }  // namespace millrace::cli

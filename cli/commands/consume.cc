@@ -9,6 +9,7 @@
 #include "cli/output/rows.h"
 #include "cli/output/yaml.h"
 #include "cli/records/consumer.h"
+#include "cli/records/group_member.h"
 #include "cli/records/preflight.h"
 #include "cli/records/record_format.h"
 #include "cli/records/record_json.h"
@@ -54,6 +55,7 @@ class RecordWriter {
     buffer_.clear();
   }
   [[nodiscard]] bool broken() const { return !out_.good(); }
+  [[nodiscard]] bool has_written_all() const { return buffer_.empty() && !broken(); }
 
  private:
   void write_tsv(const Record& record) {
@@ -97,11 +99,31 @@ Answer<RecordWriter> writer_of(Context& context) {
   return RecordWriter(output, std::move(*text), context.io().out);
 }
 
-Answer<std::unique_ptr<Consumer>> open_consumer(Context& context) {
+Answer<std::unique_ptr<RecordSource>> open_member(Context& context, const OffsetSpec& offset) {
+  const auto& invocation = context.invocation();
+  MemberOptions options{.topic = invocation.arguments().front(),
+                        .group = invocation.text_or("--group", ""),
+                        .begins_at_end = offset.kind == OffsetSpec::Kind::kEnd,
+                        .quick_end = invocation.has("--exit-at-end")};
+  if (options.group.empty()) return problem(usage_problem("--group", "--group needs a name"));
+  if (invocation.has("--partition")) {
+    return problem(usage_problem(
+        "--partition", "--partition does not go with --group: the group assigns partitions"));
+  }
+  if (!options.begins_at_end && offset.kind != OffsetSpec::Kind::kStart) {
+    return problem(usage_problem("--offset", "with --group, --offset is start or end",
+                                 "millrace group seek moves a group to any offset"));
+  }
+  CLI_TRY(check_topic_is_usable(context, options.topic, {}));
+  return join_group(context.globals(), std::move(options));
+}
+
+Answer<std::unique_ptr<RecordSource>> open_consumer(Context& context) {
   const auto& invocation = context.invocation();
   const auto& topic = invocation.arguments().front();
   const auto offset = parse_offset_spec(invocation.text_or("--offset", "start"), wall_now());
   if (!offset) return problem(offset.error());
+  if (invocation.has("--group")) return open_member(context, *offset);
   Consumer::Options options{
       .topic = topic, .offset = *offset, .quick_end = invocation.has("--exit-at-end")};
   std::vector<long long> partitions;
@@ -113,7 +135,7 @@ Answer<std::unique_ptr<Consumer>> open_consumer(Context& context) {
   return Consumer::open(context.globals(), std::move(options));
 }
 
-Answer<void> copy_records(Context& context, Consumer& consumer, RecordWriter& writer) {
+Answer<void> copy_records(Context& context, RecordSource& consumer, RecordWriter& writer) {
   const auto& invocation = context.invocation();
   const bool exit_at_end = invocation.has("--exit-at-end");
   auto left = invocation.integer("--num").value_or(std::numeric_limits<long long>::max());
@@ -123,7 +145,7 @@ Answer<void> copy_records(Context& context, Consumer& consumer, RecordWriter& wr
     const auto event = consumer.next(record, wait_ms);
     if (!event) return problem(event.error());
     wait_ms = 0;
-    if (*event == Consumer::Event::kRecord) {
+    if (*event == RecordSource::Event::kRecord) {
       writer.write(record);
       --left;
     } else {
@@ -131,7 +153,8 @@ Answer<void> copy_records(Context& context, Consumer& consumer, RecordWriter& wr
       writer.flush();
       wait_ms = kQuietMs;
     }
-    if (*event == Consumer::Event::kAllAtEnd && exit_at_end) return {};
+    if (writer.has_written_all()) consumer.on_written();
+    if (*event == RecordSource::Event::kAllAtEnd && exit_at_end) return {};
   }
   return {};
 }
@@ -143,7 +166,9 @@ std::vector<Problem> consume(Context& context) {
   if (!consumer) return {consumer.error()};
   const auto done = copy_records(context, **consumer, *writer);
   writer->flush();
+  if (writer->has_written_all()) (*consumer)->on_written();
   if (!done) return {done.error()};
+  if (const auto finished = (*consumer)->finish(); !finished) return {finished.error()};
   return {};
 }
 
@@ -168,6 +193,10 @@ std::vector<Option> consume_options() {
        .text = "a partition to read; all without it",
        .kind = ValueKind::kInteger,
        .repeatable = true},
+      {.names = "-g,--group",
+       .value = "GROUP",
+       .text = "read as a member of this consumer group, from its committed offsets, and commit "
+               "what was printed. --offset start or end holds where it has none"},
       {.names = "-f,--format",
        .value = "FORMAT",
        .text = "print each record so: %s value (%v too), %S its bytes, %R the same as 4 big-endian "
@@ -187,7 +216,7 @@ Command consume_command() {
       .path = "consume",
       .summary = "Read records to standard output",
       .details =
-          "Reads without a consumer group: nothing is remembered on the cluster. With -o json it "
+          "Without --group nothing is remembered on the cluster. With -o json it "
           "prints one object a line; if reading fails, the last line is a document with `errors`.",
       .argument = {.name = "TOPIC", .text = "topic to read", .min = 1, .max = 1, .is_topic = true},
       .options = consume_options(),

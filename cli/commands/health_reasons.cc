@@ -241,6 +241,22 @@ HealthReasons expiring_certificates(const std::map<NodeId, NodeCondition>& nodes
   });
 }
 
+HealthReasons missing_authorizers(const std::map<NodeId, NodeCondition>& nodes) {
+  const auto guarded = std::find_if(nodes.begin(), nodes.end(),
+                                    [](const auto& node) { return node.second.has_authorizer; });
+  HealthReasons reasons;
+  if (guarded == nodes.end()) return reasons;
+  for (const auto& [node, condition] : nodes) {
+    if (condition.has_authorizer) continue;
+    reasons.push_back(
+        about(node, "no_authorizer",
+              fmt::format("node {} has no authorizer, so that everybody may do everything there; "
+                          "set authorizer.class.name as on node {}, and restart it",
+                          to_string(node), to_string(guarded->first))));
+  }
+  return reasons;
+}
+
 HealthReasons take_refusing(std::vector<MetadataTopic>& topics,
                             const std::map<std::string, TopicConfigs>& configs) {
   HealthReasons reasons;

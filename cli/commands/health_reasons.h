@@ -53,6 +53,8 @@ HealthReasons full_disks(const std::map<NodeId, NodeCondition>& nodes);
 HealthReasons bad_certificates(const std::map<NodeId, NodeCondition>& nodes);
 /// certificate: nodes whose certificate expires soon. The cluster is healthy until then.
 HealthReasons expiring_certificates(const std::map<NodeId, NodeCondition>& nodes);
+/// no_authorizer: nodes where everybody may do everything, while others have an authorizer.
+HealthReasons missing_authorizers(const std::map<NodeId, NodeCondition>& nodes);
 /// writes_refused: partitions that refuse acks=all because replicas are out of sync, one reason a
 /// topic. They are taken out of `topics`, so that nothing else is said of them.
 HealthReasons take_refusing(std::vector<MetadataTopic>& topics,

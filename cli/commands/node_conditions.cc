@@ -26,6 +26,8 @@ std::map<NodeId, NodeCondition> ask_conditions(Client& client,
                                          [](const auto& directory) { return directory.is_full; });
     condition.certificate = static_cast<CertificateCondition>(told->certificate_state);
     condition.certificate_problem = told->certificate_problem;
+    condition.has_authorizer =
+        told->has_authorizer || told->error_code == kafka::KafkaError::kClusterAuthorizationFailed;
   }
   return conditions;
 }

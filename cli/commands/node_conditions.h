@@ -23,6 +23,7 @@ struct NodeCondition {
   bool is_disk_full = false;  // it refuses records until there is space
   CertificateCondition certificate = CertificateCondition::kGood;
   std::string certificate_problem;  // what is wrong and what to do
+  bool has_authorizer = false;      // ACLs decide there; otherwise everybody may do everything
 
   friend bool operator==(const NodeCondition&, const NodeCondition&) = default;
 };

@@ -1,8 +1,11 @@
 #include <fmt/format.h>
 
+#include "cli/client/scram_mechanism.h"
 #include "cli/commands/commands.h"
 #include "cli/context.h"
 #include "cli/local_problem.h"
+#include "cli/new_password.h"
+#include "cli/offline/add_scram.h"
 #include "cli/offline/controller_list.h"
 #include "cli/offline/machine.h"
 #include "cli/offline/voter_items.h"
@@ -137,9 +140,24 @@ Json item_of(const Plan& plan, const DirectoryIdentity& identity, bool fresh) {
   };
 }
 
+void note_users(const Plan& plan, bool fresh, Outcome& outcome) {
+  const auto& users = plan.formation.first_users;
+  if (!fresh && !users.empty()) {
+    outcome.notes.emplace_back(
+        "no user was added: the directory is left as it is; millrace user create adds one to a "
+        "cluster that runs");
+    return;
+  }
+  for (const auto& user : users) {
+    outcome.notes.push_back(fmt::format("the new cluster begins with user {} for {}", user.id.user,
+                                        scram_name(static_cast<std::int8_t>(user.id.mechanism))));
+  }
+}
+
 Outcome outcome_of(const Plan& plan, const DirectoryIdentity& identity, bool fresh) {
   Outcome outcome;
   outcome.items.push_back(item_of(plan, identity, fresh));
+  note_users(plan, fresh, outcome);
   if (plan.controllers.empty()) return outcome;
   if (const auto advice = advice_on_count(plan.controllers.size()); !advice.empty())
     outcome.notes.push_back(advice);
@@ -153,8 +171,12 @@ Outcome outcome_of(const Plan& plan, const DirectoryIdentity& identity, bool fre
 
 Outcome format(Context& context) {
   const auto files = storage::make_posix_file_system();
-  const auto plan = plan_of(context.invocation(), *files);
+  auto plan = plan_of(context.invocation(), *files);
   if (!plan) return Outcome::failed(plan.error());
+  auto users = parse_add_scram(context.invocation().all("--add-scram"),
+                               [&](const auto& user) { return new_password(context, user); });
+  if (!users) return Outcome::failed(users.error());
+  plan->formation.first_users = std::move(*users);
   const auto formed = node::form(*files, plan->path, plan->formation, wall_now());
   if (formed) return outcome_of(*plan, plan->formation.identity, true);
   auto failed = Outcome::failed(local_problem(formed.error(), plan->path));
@@ -193,6 +215,13 @@ std::vector<Option> format_options() {
       {.names = "-N,--no-initial-controllers",
        .text = "this node joins a quorum that others form, without a vote until it gets one",
        .kind = ValueKind::kFlag},
+      {.names = "-S,--add-scram",
+       .value = "USER",
+       .text = "a user that the new cluster begins with: "
+               "'SCRAM-SHA-256=[name=admin,password=SECRET]', also with iterations=N and salt=, or "
+               "salt= and saltedpassword= in base64. Without a password it is asked for",
+       .repeatable = true},
+      password_file_option(),
       {.names = "-g,--ignore-formatted",
        .text = "a directory that is this node's already is no error; it is left as it is",
        .kind = ValueKind::kFlag},
@@ -229,7 +258,10 @@ Command storage_format_command() {
           "nodes, spread so that no availability zone holds a majority of them. Zones are not in "
           "the list, so nothing can check that here. HOST:PORT only says where to look for each; "
           "it is printed as a line for the configuration. All of it is written, or the directory "
-          "is as if nothing had happened and can be formatted again.",
+          "is as if nothing had happened and can be formatted again. --add-scram is for the first "
+          "administrator, who makes the others with millrace user create. One node that has it is "
+          "enough; where several do, the first to start decides. A cluster that ever had users "
+          "takes none in this way.",
       .options = format_options(),
       .shape = {.fields = format_fields(),
                 .columns = {{"RESULT", "result"},
@@ -246,7 +278,10 @@ Command storage_format_command() {
                     "one of the first three voters"},
                    {"millrace storage format -t $CLUSTER --log-dir /data --node-id 4 "
                     "--no-initial-controllers",
-                    "a node that joins"}},
+                    "a node that joins"},
+                   {"millrace storage format -t $CLUSTER -c node.properties --standalone "
+                    "--add-scram 'SCRAM-SHA-256=[name=admin]' --password-file admin.password",
+                    "with the first administrator"}},
       .answer = format,
   };
 }

@@ -4,59 +4,15 @@
 
 #include <algorithm>
 
-#include "cli/text/duration.h"
-
 namespace millrace::cli {
-namespace {
-
-// How long a node holds back the answer that says "no more".
-constexpr const char* kQuickFetchWaitMs = "10";
-
-std::optional<std::string> bytes_or_null(const void* data, std::size_t size) {
-  if (data == nullptr) return std::nullopt;
-  return std::string(static_cast<const char*>(data), size);
-}
-
-std::vector<RecordHeader> headers_of(const rd_kafka_message_t& message) {
-  std::vector<RecordHeader> headers;
-  rd_kafka_headers_t* raw = nullptr;
-  if (rd_kafka_message_headers(&message, &raw) != RD_KAFKA_RESP_ERR_NO_ERROR) return headers;
-  const char* name = nullptr;
-  const void* value = nullptr;
-  std::size_t size = 0;
-  for (std::size_t i = 0;
-       rd_kafka_header_get_all(raw, i, &name, &value, &size) == RD_KAFKA_RESP_ERR_NO_ERROR; ++i) {
-    headers.emplace_back(name, bytes_or_null(value, size));
-  }
-  return headers;
-}
-
-void fill(const std::string& topic, const rd_kafka_message_t& message, Record& record) {
-  rd_kafka_timestamp_type_t type{};
-  record.topic = topic;
-  record.partition = PartitionIndex(message.partition);
-  record.offset = Offset(message.offset);
-  record.timestamp = TimestampMs(rd_kafka_message_timestamp(&message, &type));
-  record.key = bytes_or_null(message.key, message.key_len);
-  record.value = bytes_or_null(message.payload, message.len);
-  record.headers = headers_of(message);
-}
-
-}  // namespace
 
 Answer<std::unique_ptr<Consumer>> Consumer::open(const Globals& globals, Options options) {
   std::unique_ptr<Consumer> consumer(new Consumer(globals, std::move(options)));
-  auto configuration = rd_configuration(globals, consumer->trouble_);
+  auto configuration =
+      rd_reader_configuration(globals, consumer->trouble_, consumer->options_.quick_end);
   if (!configuration) return problem(std::move(configuration).error());
-  auto* const raw = configuration->get();
-  CLI_TRY(rd_set(raw, "enable.partition.eof", "true"));
-  CLI_TRY(rd_set(raw, "check.crcs", "true"));
-  if (consumer->options_.quick_end) CLI_TRY(rd_set(raw, "fetch.wait.max.ms", kQuickFetchWaitMs));
-  // Above this many records librdkafka 2.0 pauses fetching for a second, so that only the limit in
-  // bytes (queued.max.messages.kbytes, 64 MiB) should count.
-  CLI_TRY(rd_set(raw, "queued.min.messages", "10000000"));
   // An offset that is not there is reported, not replaced by another.
-  CLI_TRY(rd_set(raw, "auto.offset.reset", "error"));
+  CLI_TRY(rd_set(configuration->get(), "auto.offset.reset", "error"));
   auto handle = rd_open(RD_KAFKA_CONSUMER, std::move(*configuration));
   if (!handle) return problem(std::move(handle).error());
   consumer->handle_ = std::move(*handle);
@@ -152,7 +108,7 @@ Answer<Consumer::Event> Consumer::on_message(const rd_kafka_message_t& message, 
       last_news_ = std::chrono::steady_clock::now();
       at_end_.erase(message.partition);
       asked_.erase(message.partition);
-      fill(options_.topic, message, record);
+      fill_record(options_.topic, message, record);
       return Event::kRecord;
     case RD_KAFKA_RESP_ERR__PARTITION_EOF:
       last_news_ = std::chrono::steady_clock::now();
@@ -161,12 +117,8 @@ Answer<Consumer::Event> Consumer::on_message(const rd_kafka_message_t& message, 
     case RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET:
     case RD_KAFKA_RESP_ERR_OFFSET_OUT_OF_RANGE:
       return problem(offset_problem(message.partition));
-    // librdkafka goes on by itself; on_quiet() ends it when it takes too long.
-    case RD_KAFKA_RESP_ERR__TRANSPORT:
-    case RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN:
-    case RD_KAFKA_RESP_ERR__TIMED_OUT:
-      return Event::kNothing;
     default:
+      if (is_transient(message.err)) return Event::kNothing;
       return problem(read_problem(message));
   }
 }
@@ -184,18 +136,12 @@ Problem Consumer::read_problem(const rd_kafka_message_t& message) const {
 }
 
 Answer<Consumer::Event> Consumer::on_quiet() {
-  const auto since = trouble_.down_since();
-  const auto now = std::chrono::steady_clock::now();
-  if (!since) {
-    // librdkafka tries for ever what a node refuses for the moment, a broken log among it.
-    if (options_.quick_end && now - last_news_ >= timeout_) CLI_TRY(look_for_silent_partition());
-    return Event::kNothing;
-  }
-  if (now - *since < timeout_) return Event::kNothing;
-  return problem({ExitCode::kUnreachable, "UNREACHABLE", options_.topic,
-                  fmt::format("reading {} stopped: no node could be reached for --timeout {}: {}",
-                              options_.topic, duration_text(timeout_), trouble_.text()),
-                  "millrace cluster info shows whether the cluster is back"});
+  CLI_TRY(check_reachable(trouble_, options_.topic, timeout_));
+  // librdkafka tries for ever what a node refuses for the moment, a broken log among it.
+  const bool is_silent = std::chrono::steady_clock::now() - last_news_ >= timeout_;
+  if (options_.quick_end && is_silent && !trouble_.down_since())
+    CLI_TRY(look_for_silent_partition());
+  return Event::kNothing;
 }
 
 /// Somebody waits for the ends of partitions, and nothing came for long: whoever tells no end of

@@ -6,15 +6,14 @@
 #include <string>
 #include <vector>
 
-#include "cli/records/rdkafka.h"
-#include "cli/records/record.h"
+#include "cli/records/record_source.h"
 #include "cli/text/offset_spec.h"
 
 namespace millrace::cli {
 
 /// Reads partitions of one topic with librdkafka, without a consumer group: nothing is committed
 /// anywhere. One thread.
-class Consumer {
+class Consumer final : public RecordSource {
  public:
   struct Options {
     std::string topic;
@@ -23,17 +22,13 @@ class Consumer {
     /// Ends are asked for more often: somebody waits for them.
     bool quick_end = false;
   };
-  /// What next() found.
-  enum class Event { kRecord, kNothing, kAllAtEnd };
 
   static Answer<std::unique_ptr<Consumer>> open(const Globals& globals, Options options);
-  ~Consumer();
+  ~Consumer() override;
   Consumer(const Consumer&) = delete;
   Consumer& operator=(const Consumer&) = delete;
 
-  /// Fills `record`, waiting at most `wait_ms`. kAllAtEnd comes once each time that the last
-  /// partition reached its end. Problems: what ends reading, such as an offset that is not there.
-  Answer<Event> next(Record& record, int wait_ms);
+  Answer<Event> next(Record& record, int wait_ms) override;
 
  private:
   Consumer(const Globals& globals, Options options)

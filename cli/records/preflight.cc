@@ -76,9 +76,7 @@ Answer<void> look_at_topic(Client& client, const std::string& topic,
 Answer<void> check_topic_is_usable(Context& context, const std::string& topic,
                                    const std::vector<long long>& partitions) {
   CLI_TRY(check_property_names(context.globals().properties));
-  const auto settings = connection_settings(context.globals().properties);
-  if (!settings) return problem(settings.error());
-  if (settings->sasl) return {};
+  if (is_login_of_librdkafka(context.globals().properties)) return {};
   auto client = context.client();
   if (!client) return problem(std::move(client).error());
   const auto patience =

@@ -138,6 +138,12 @@ void Producer::delivered(const rd_kafka_message_t& message) {
 }
 
 Problem Producer::failure(rd_kafka_resp_err_t error) const {
+  // After a fatal error every record fails with one of these, which say nothing.
+  if (error == RD_KAFKA_RESP_ERR__PURGE_QUEUE || error == RD_KAFKA_RESP_ERR__FATAL) {
+    std::array<char, 1> unused{};
+    const auto fatal = rd_kafka_fatal_error(handle_.get(), unused.data(), unused.size());
+    if (fatal != RD_KAFKA_RESP_ERR_NO_ERROR) error = fatal;
+  }
   auto problem = rd_problem(error, options_.topic, "cannot produce to " + options_.topic);
   const auto trouble = trouble_.text();
   if (error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT && !trouble.empty()) {
@@ -148,6 +154,10 @@ Problem Producer::failure(rd_kafka_resp_err_t error) const {
   if (error == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE) {
     problem.hint = "the limits are the topic's max.message.bytes and, here, -X message.max.bytes";
   }
+  if (error == RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED ||
+      error == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED)
+    problem.hint =
+        "an administrator sees why with: millrace acl check USER write topic " + options_.topic;
   // A record that failed is an item that failed, whatever the reason.
   problem.exit = ExitCode::kFailed;
   return problem;

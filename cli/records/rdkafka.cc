@@ -21,10 +21,9 @@ void on_error(rd_kafka_t*, int error, const char* reason, void* opaque) {
 
 // Until a client is authenticated nobody serves it: a wrong password is answered, too.
 bool comes_before_requests(std::int16_t api_key) {
-  constexpr std::int16_t kSaslAuthenticate = 36;  // not among the requests of this project
   return api_key == static_cast<std::int16_t>(kafka::ApiKey::kApiVersions) ||
          api_key == static_cast<std::int16_t>(kafka::ApiKey::kSaslHandshake) ||
-         api_key == kSaslAuthenticate;
+         api_key == static_cast<std::int16_t>(kafka::ApiKey::kSaslAuthenticate);
 }
 
 rd_kafka_resp_err_t on_response(rd_kafka_t*, int, const char*, std::int32_t, std::int16_t api_key,
@@ -107,6 +106,9 @@ Answer<void> rd_set(rd_kafka_conf_t* configuration, const std::string& name,
   const auto set =
       rd_kafka_conf_set(configuration, name.c_str(), value.c_str(), why.data(), why.size());
   if (set == RD_KAFKA_CONF_OK) return {};
+  // librdkafka repeats the value, too.
+  if (is_secret_property(name))
+    return problem(usage_problem("-X", fmt::format("-X {}: the value is not valid", name)));
   return problem(usage_problem("-X", fmt::format("-X {}={}: {}", name, value, why.data())));
 }
 

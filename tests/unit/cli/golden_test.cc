@@ -41,6 +41,16 @@ FakeCluster three_nodes() {
   add_observer(cluster, 4, 4, 0, -1);
   cluster.refused["locked"] = KafkaError::kTopicAuthorizationFailed;
   cluster.refused["audit"] = KafkaError::kPolicyViolation;
+  cluster.refused["few"] = KafkaError::kUnacceptableCredential;
+  cluster.users = {{"ann", {{1, 4096}, {2, 8192}}}, {"bob", {{2, 4096}}}};
+  using controller::Operation, controller::PatternType, controller::ResourceType;
+  using enum controller::Permission;
+  cluster.acls = {
+      {ResourceType::kTopic, PatternType::kLiteral, "orders", "User:ann", "*", Operation::kRead,
+       kAllow},
+      {ResourceType::kTopic, PatternType::kPrefixed, "ord", "User:ann", "10.0.0.9",
+       Operation::kWrite, kDeny},
+      {ResourceType::kGroup, PatternType::kLiteral, "*", "User:*", "*", Operation::kAll, kAllow}};
   return cluster;
 }
 
@@ -177,7 +187,80 @@ const std::vector<Case> kCases = {
     {"properties", "-X list"},
     {"properties_usage", "-b NODE -X securty.protocol=ssl topic list"},
     {"property_value_usage", "-b NODE -X security.protocol=tls topic list"},
-    {"sasl_unsupported", "-b NODE -X security.protocol=sasl_ssl topic list"},
+    {"user_create_ok", "-b NODE user create new --password-file -", "secret\r\n"},
+    {"user_create_json",
+     "-b NODE user create new --password-file - --mechanism SCRAM-SHA-512 "
+     "--iterations 5000 -o json",
+     "secret"},
+    {"user_create_again", "-b NODE user create ann --password-file -", "secret"},
+    {"user_create_refused", "-b NODE user create few --password-file -", "secret"},
+    {"user_create_no_terminal", "-b NODE user create new"},
+    {"user_create_no_password", "-b NODE user create new --password-file -", "\n"},
+    {"user_create_usage", "-b NODE user create new --password secret"},
+    {"user_create_unreachable", "-b CLOSED user create new"},
+    {"user_list_ok", "-b NODE user list"},
+    {"user_list_json", "-b NODE user list bob nobody -o json"},
+    {"user_list_name", "-b NODE user list -o name"},
+    {"user_passwd_ok", "-b NODE user passwd bob --password-file -", "secret"},
+    {"user_passwd_unknown", "-b NODE user passwd nobody --password-file -", "secret"},
+    {"user_delete_ok", "-b NODE user delete ann bob --yes"},
+    {"user_delete_asked", "-b NODE user delete ann bob", "y\n", true},
+    {"user_delete_unknown", "-b NODE user delete ann nobody --yes -o json"},
+    {"user_delete_if_exists", "-b NODE user delete nobody --if-exists"},
+    {"user_delete_without_yes", "-b NODE user delete ann"},
+
+    {"acl_create_ok",
+     "-b NODE acl create --allow-principal ann --operation read --operation "
+     "AlterConfigs --topic orders"},
+    {"acl_create_consumer",
+     "-b NODE acl create --allow-principal User:ann --consumer --topic "
+     "orders --group billing -o json"},
+    {"acl_create_producer",
+     "-b NODE acl create --allow-principal ann --allow-principal bob "
+     "--producer --idempotent --topic ord --resource-pattern-type prefixed "
+     "--transactional-id t -o tsv"},
+    {"acl_create_deny", "-b NODE acl create --deny-principal '*' --deny-host 10.0.0.9 --cluster"},
+    {"acl_create_refused", "-b NODE acl create --allow-principal ann --topic audit --topic orders"},
+    {"acl_create_nobody", "-b NODE acl create --topic orders"},
+    {"acl_create_nothing", "-b NODE acl create --allow-principal ann"},
+    {"acl_create_no_group", "-b NODE acl create --allow-principal ann --consumer --topic orders"},
+    {"acl_create_role_operation",
+     "-b NODE acl create --allow-principal ann --producer --topic t "
+     "--operation read"},
+    {"acl_create_unused_group",
+     "-b NODE acl create --allow-principal ann --producer --topic t "
+     "--group g"},
+    {"acl_create_operation_usage",
+     "-b NODE acl create --allow-principal ann --topic t --operation "
+     "raed"},
+    {"acl_list_ok", "-b NODE acl list"},
+    {"acl_list_match", "-b NODE acl list --topic orders --resource-pattern-type match -o json"},
+    {"acl_list_principal", "-b NODE acl list --principal ann -o tsv"},
+    {"acl_list_unreachable", "-b CLOSED acl list"},
+    {"acl_delete_ok", "-b NODE acl delete --topic orders --yes"},
+    {"acl_delete_asked", "-b NODE acl delete --allow-principal ann --deny-principal ann", "n\n",
+     true},
+    {"acl_delete_dry_run", "-b NODE acl delete --deny-principal ann --dry-run -o json"},
+    {"acl_delete_unknown", "-b NODE acl delete --topic nope --yes"},
+    {"acl_delete_if_exists", "-b NODE acl delete --topic nope --if-exists"},
+    {"acl_delete_everything", "-b NODE acl delete --yes"},
+
+    {"acl_check_open", "-b NODE acl check ann read topic orders"},
+    {"acl_check_usage", "-b NODE acl check ann raed topic orders"},
+    {"acl_check_no_name", "-b NODE acl check ann read topic"},
+    {"acl_check_unreachable", "-b CLOSED acl check ann read topic:orders"},
+
+    {"sasl_no_mechanism", "-b NODE -X security.protocol=sasl_ssl topic list"},
+    {"sasl_no_password",
+     "-b NODE -X security.protocol=sasl_ssl -X sasl.mechanism=PLAIN -X "
+     "sasl.username=ann topic list"},
+    {"sasl_other_mechanism",
+     "-b NODE -X security.protocol=sasl_ssl -X sasl.mechanism=GSSAPI topic "
+     "list"},
+    {"sasl_not_asked",
+     "-b NODE -X security.protocol=sasl_plaintext -X sasl.mechanism=PLAIN -X "
+     "sasl.username=ann -X sasl.password=secret topic list"},
+    {"command_config_missing", "-b NODE --command-config /nowhere/client.properties topic list"},
     {"address_usage", "-b http://x topic list"},
     {"nothing", ""},
     {"noun_alone", "topic"},

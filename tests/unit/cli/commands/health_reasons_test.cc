@@ -55,6 +55,18 @@ TEST_CASE("health: a voter is missing after 10 s, or when it was never heard of"
   REQUIRE(missing_voters(quorum).empty());
 }
 
+TEST_CASE("health: one node without the authorizer that the others have opens the cluster") {
+  NodeCondition guarded;
+  guarded.has_authorizer = true;
+  REQUIRE(missing_authorizers({}).empty());
+  REQUIRE(missing_authorizers({{NodeId(1), {}}, {NodeId(2), {}}}).empty());
+  REQUIRE(missing_authorizers({{NodeId(1), guarded}, {NodeId(2), guarded}}).empty());
+  const auto reasons =
+      missing_authorizers({{NodeId(1), guarded}, {NodeId(2), {}}, {NodeId(3), guarded}});
+  REQUIRE(subjects(reasons, "no_authorizer") == Subjects{"node 2"});
+  REQUIRE(reasons[0].message.find("as on node 1") != std::string::npos);
+}
+
 TEST_CASE("health: a full disk is a reason, with its node") {
   REQUIRE(full_disks({}).empty());
   NodeCondition full;

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/scram_keys.h"
+#include "cli/text/encoding.h"
 #include "proto/kafka/messages/all.h"
 
 namespace millrace::cli::test {
@@ -10,6 +12,53 @@ namespace {
 
 using kafka::ApiKey;
 using kafka::KafkaError;
+
+SharedBytes token_of(const std::string& text) {
+  return SharedBytes::own({text.begin(), text.end()});
+}
+
+/// Answers a login token; nothing when the user is not let in.
+std::optional<std::string> answer_token(FakeLogin& login, const std::string& token) {
+  constexpr auto kHash = ScramHash::kSha256;
+  const std::string nothing(1, '\0');
+  if (token.starts_with(nothing)) {
+    if (token != nothing + login.user + nothing + login.password) return std::nullopt;
+    return "";
+  }
+  if (token.starts_with("n,,")) {
+    const auto nonce = token.substr(token.find("r=") + 2);
+    if (token.substr(3, token.find(",r=") - 3) != "n=" + login.user) return std::nullopt;
+    const auto answer = "r=" + nonce + "fake,s=" + base64("salt") + ",i=4096";
+    login.said = token.substr(3) + "," + answer;
+    return answer;
+  }
+  const auto proof_at = token.find(",p=");
+  const auto salted = salted_password(kHash, login.password, "salt", 4096);
+  const auto keys = scram_keys(kHash, salted);
+  const auto said = login.said + "," + token.substr(0, proof_at);
+  auto proof = from_base64(token.substr(proof_at + 3)).value();
+  const auto signature = scram_hmac(kHash, keys.stored_key, said);
+  for (std::size_t i = 0; i < proof.size(); ++i)
+    proof[i] = static_cast<char>(proof[i] ^ signature[i]);
+  if (login.is_impostor) return "v=" + base64(std::string(32, 'x'));
+  if (scram_digest(kHash, proof) != keys.stored_key) return std::nullopt;
+  return "v=" + base64(scram_hmac(kHash, keys.server_key, said));
+}
+
+controller::AclFilter filter_of(const kafka::DeleteAclsRequest::DeleteAclsFilter& from) {
+  constexpr std::int8_t kAny = 1;
+  controller::AclFilter filter;
+  if (from.resource_type_filter != kAny)
+    filter.resource = static_cast<controller::ResourceType>(from.resource_type_filter);
+  filter.pattern = static_cast<controller::AclFilter::Pattern>(from.pattern_type_filter);
+  filter.name = from.resource_name_filter;
+  filter.principal = from.principal_filter;
+  filter.host = from.host_filter;
+  if (from.operation != kAny) filter.operation = static_cast<controller::Operation>(from.operation);
+  if (from.permission_type != kAny)
+    filter.permission = static_cast<controller::Permission>(from.permission_type);
+  return filter;
+}
 
 // One overload per API that the command uses.
 struct Answers {
@@ -203,6 +252,135 @@ struct Answers {
     return response;
   }
 
+  [[nodiscard]] kafka::SaslHandshakeResponse operator()(
+      const kafka::SaslHandshakeRequest& request) const {
+    kafka::SaslHandshakeResponse response;
+    if (!cluster.login) {
+      response.error_code = KafkaError::kIllegalSaslState;
+    } else if (request.mechanism == "SCRAM-SHA-512") {
+      response.error_code = KafkaError::kUnsupportedSaslMechanism;
+      response.mechanisms = {"SCRAM-SHA-256", "PLAIN"};
+    }
+    return response;
+  }
+
+  [[nodiscard]] kafka::SaslAuthenticateResponse operator()(
+      const kafka::SaslAuthenticateRequest& request) const {
+    kafka::SaslAuthenticateResponse response;
+    response.error_message.reset();
+    const auto answer =
+        answer_token(*cluster.login, std::string(as_text(request.auth_bytes.view())));
+    if (answer) {
+      response.auth_bytes = token_of(*answer);
+      response.session_lifetime_ms = cluster.login->lifetime_ms;
+    } else {
+      response.error_code = KafkaError::kSaslAuthenticationFailed;
+      response.error_message = "Authentication failed: Invalid username or password";
+    }
+    return response;
+  }
+
+  [[nodiscard]] kafka::DescribeUserScramCredentialsResponse operator()(
+      const kafka::DescribeUserScramCredentialsRequest& request) const {
+    kafka::DescribeUserScramCredentialsResponse response;
+    std::vector<std::string> names;
+    if (request.users) {
+      for (const auto& user : *request.users) names.push_back(user.name);
+    }
+    if (names.empty()) {
+      for (const auto& [name, credentials] : cluster.users) names.push_back(name);
+    }
+    for (const auto& name : names) {
+      auto& result = response.results.emplace_back();
+      result.user = name;
+      const auto found = cluster.users.find(name);
+      if (found == cluster.users.end()) {
+        result.error_code = KafkaError::kResourceNotFound;
+        continue;
+      }
+      for (const auto& [mechanism, iterations] : found->second)
+        result.credential_infos.push_back({mechanism, iterations, {}});
+    }
+    return response;
+  }
+
+  [[nodiscard]] kafka::AlterUserScramCredentialsResponse operator()(
+      const kafka::AlterUserScramCredentialsRequest& request) const {
+    kafka::AlterUserScramCredentialsResponse response;
+    const auto answer = [&](const std::string& name) {
+      auto& result = response.results.emplace_back();
+      result.user = name;
+      result.error_message.reset();
+      const auto found = cluster.refused.find(name);
+      if (found != cluster.refused.end()) result.error_code = found->second;
+    };
+    for (const auto& deletion : request.deletions) answer(deletion.name);
+    for (const auto& upsertion : request.upsertions) answer(upsertion.name);
+    return response;
+  }
+
+  [[nodiscard]] kafka::DescribeAclsResponse operator()(
+      const kafka::DescribeAclsRequest& request) const {
+    kafka::DescribeAclsResponse response;
+    response.error_message.reset();
+    const auto filter = filter_of({request.resource_type_filter,
+                                   request.resource_name_filter,
+                                   request.pattern_type_filter,
+                                   request.principal_filter,
+                                   request.host_filter,
+                                   request.operation,
+                                   request.permission_type,
+                                   {}});
+    for (const auto& acl : cluster.acls) {
+      if (!controller::fits(filter, acl)) continue;
+      auto& resource = response.resources.emplace_back();
+      resource.resource_type = static_cast<std::int8_t>(acl.resource);
+      resource.resource_name = acl.name;
+      resource.pattern_type = static_cast<std::int8_t>(acl.pattern);
+      resource.acls.push_back({acl.principal,
+                               acl.host,
+                               static_cast<std::int8_t>(acl.operation),
+                               static_cast<std::int8_t>(acl.permission),
+                               {}});
+    }
+    return response;
+  }
+
+  [[nodiscard]] kafka::CreateAclsResponse operator()(
+      const kafka::CreateAclsRequest& request) const {
+    kafka::CreateAclsResponse response;
+    for (const auto& creation : request.creations) {
+      auto& result = response.results.emplace_back();
+      result.error_message.reset();
+      const auto found = cluster.refused.find(creation.resource_name);
+      if (found != cluster.refused.end()) result.error_code = found->second;
+    }
+    return response;
+  }
+
+  [[nodiscard]] kafka::DeleteAclsResponse operator()(
+      const kafka::DeleteAclsRequest& request) const {
+    kafka::DeleteAclsResponse response;
+    for (const auto& filter : request.filters) {
+      auto& result = response.filter_results.emplace_back();
+      result.error_message.reset();
+      for (const auto& acl : cluster.acls) {
+        if (!controller::fits(filter_of(filter), acl)) continue;
+        result.matching_acls.push_back({KafkaError::kNone,
+                                        std::nullopt,
+                                        static_cast<std::int8_t>(acl.resource),
+                                        acl.name,
+                                        static_cast<std::int8_t>(acl.pattern),
+                                        acl.principal,
+                                        acl.host,
+                                        static_cast<std::int8_t>(acl.operation),
+                                        static_cast<std::int8_t>(acl.permission),
+                                        {}});
+      }
+    }
+    return response;
+  }
+
   [[nodiscard]] bool votes(NodeId node) const {
     const auto& voters = cluster.quorum.current_voters;
     return std::any_of(voters.begin(), voters.end(),
@@ -305,6 +483,20 @@ std::optional<BytesChain> fake_answer(FakeCluster& cluster, int port,
       return reply<kafka::RemoveRaftVoterRequest>(answers, start, reader, seen);
     case ApiKey::kTransferQuorumLeadership:
       return reply<kafka::TransferQuorumLeadershipRequest>(answers, start, reader, seen);
+    case ApiKey::kSaslHandshake:
+      return reply<kafka::SaslHandshakeRequest>(answers, start, reader, seen);
+    case ApiKey::kSaslAuthenticate:
+      return reply<kafka::SaslAuthenticateRequest>(answers, start, reader, seen);
+    case ApiKey::kDescribeUserScramCredentials:
+      return reply<kafka::DescribeUserScramCredentialsRequest>(answers, start, reader, seen);
+    case ApiKey::kAlterUserScramCredentials:
+      return reply<kafka::AlterUserScramCredentialsRequest>(answers, start, reader, seen);
+    case ApiKey::kDescribeAcls:
+      return reply<kafka::DescribeAclsRequest>(answers, start, reader, seen);
+    case ApiKey::kCreateAcls:
+      return reply<kafka::CreateAclsRequest>(answers, start, reader, seen);
+    case ApiKey::kDeleteAcls:
+      return reply<kafka::DeleteAclsRequest>(answers, start, reader, seen);
     default:
       return std::nullopt;
   }

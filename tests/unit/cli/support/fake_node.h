@@ -4,16 +4,28 @@
 #include <cstdint>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include "controller/metadata/acl.h"
 #include "proto/kafka/codec/frame.h"
 #include "proto/kafka/messages/describe_quorum.h"
 #include "proto/kafka/messages/metadata.h"
 
 namespace millrace::cli::test {
+
+/// The user that a FakeNode lets in, by PLAIN and by SCRAM-SHA-256; one login at a time.
+struct FakeLogin {
+  std::string user;
+  std::string password;
+  bool is_impostor = false;  // lets everybody in, and cannot prove anything
+  std::int64_t lifetime_ms = 0;
+  /// Of the login that is under way: what both sides have said.
+  std::string said = {};
+};
 
 class Peer;
 class TlsIdentity;
@@ -62,6 +74,12 @@ struct FakeCluster {
   /// Of every node, as DescribeLogDirs tells it.
   std::int8_t certificate_state = 0;
   std::string certificate_problem;
+
+  /// Users, with the iterations of each mechanism by its number.
+  std::map<std::string, std::map<std::int8_t, std::int32_t>> users;
+  std::vector<controller::Acl> acls;
+  /// Nothing: nobody is asked to log in.
+  std::optional<FakeLogin> login;
 };
 
 /// Adds a topic whose partitions are led by the first of `replicas`.

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "cli/problem.h"
+
+namespace millrace::cli {
+
+/// What sasl.jaas.config says: `MODULE required username="..." password="...";`
+struct JaasLogin {
+  std::string module;  // ScramLoginModule or PlainLoginModule, without its package
+  std::string username;
+  std::string password;
+};
+
+/// Reads the entry as Java does: values may be quoted, with escapes after backslashes. Problems
+/// never show the text, which has the password; `source` says where it stands.
+Answer<JaasLogin> parse_jaas(std::string_view text, const std::string& source);
+
+}  // namespace millrace::cli

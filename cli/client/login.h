@@ -1,0 +1,19 @@
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "base/bytes.h"
+#include "cli/client/sasl_options.h"
+#include "cli/problem.h"
+
+namespace millrace::cli {
+
+/// Sends a token of the mechanism to a node and returns the node's.
+using SendToken = std::function<Answer<SharedBytes>(const std::string& token)>;
+
+/// Logs in, after the node has agreed to the mechanism. `node` names it in problems: the node
+/// breaks the rules of the mechanism, or cannot prove that it knows the password's keys.
+Answer<void> log_in(const SaslOptions& options, const std::string& node, const SendToken& send);
+
+}  // namespace millrace::cli

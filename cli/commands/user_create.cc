@@ -1,0 +1,139 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "cli/commands/commands.h"
+#include "cli/commands/user_credentials.h"
+#include "cli/new_password.h"
+
+namespace millrace::cli {
+namespace {
+
+using Mechanisms = std::vector<const ScramMechanism*>;
+
+/// Those of --mechanism; nothing when it is not given.
+Mechanisms chosen_mechanisms(const Invocation& invocation) {
+  Mechanisms chosen;
+  for (const auto& mechanism : scram_mechanisms()) {
+    const auto names = invocation.all("--mechanism");
+    if (std::find(names.begin(), names.end(), mechanism.name) != names.end())
+      chosen.push_back(&mechanism);
+  }
+  return chosen;
+}
+
+/// The passwords are set one mechanism after the other: a problem tells for which it is missing.
+Outcome set_passwords(Context& context, Client& client, const Mechanisms& mechanisms,
+                      const char* result) {
+  const auto& invocation = context.invocation();
+  User user{invocation.arguments().at(0), {}};
+  const auto password = new_password(context, user.name);
+  if (!password) return Outcome::failed(password.error());
+  const auto iterations = static_cast<std::int32_t>(
+      invocation.integer("--iterations").value_or(kScramIterationsDefault));
+  Outcome outcome;
+  for (const auto* mechanism : mechanisms) {
+    if (auto set = set_password(client, user.name, *mechanism, *password, iterations); !set) {
+      outcome.errors.push_back(set.error());
+    } else {
+      user.credentials.push_back({mechanism->number, iterations});
+    }
+  }
+  if (!user.credentials.empty()) outcome.items.push_back(user_json(user, result));
+  return outcome;
+}
+
+Outcome create_user(Context& context) {
+  auto client = context.client();
+  if (!client) return Outcome::failed(client.error());
+  const auto& name = context.invocation().arguments().at(0);
+  const auto found = find_users(**client, {name});
+  if (!found) return Outcome::failed(found.error());
+  if (!found->users.empty()) {
+    return Outcome::failed({ExitCode::kFailed, "DUPLICATE_RESOURCE", name,
+                            fmt::format("user {} exists already", name),
+                            "millrace user passwd changes the password"});
+  }
+  auto mechanisms = chosen_mechanisms(context.invocation());
+  if (mechanisms.empty()) {
+    for (const auto& mechanism : scram_mechanisms()) mechanisms.push_back(&mechanism);
+  }
+  return set_passwords(context, **client, mechanisms, "created");
+}
+
+/// Also for mechanisms that are not named: none keeps the old password.
+Outcome change_password(Context& context) {
+  auto client = context.client();
+  if (!client) return Outcome::failed(client.error());
+  const auto found = find_users(**client, context.invocation().arguments());
+  if (!found) return Outcome::failed(found.error());
+  if (!found->missing.empty()) return Outcome::failed(found->missing.front());
+  const auto added = chosen_mechanisms(context.invocation());
+  Mechanisms mechanisms;
+  for (const auto& mechanism : scram_mechanisms()) {
+    const auto& has = found->users.at(0).credentials;
+    const bool is_there = std::any_of(has.begin(), has.end(), [&](const auto& credential) {
+      return credential.mechanism == mechanism.number;
+    });
+    if (is_there || std::find(added.begin(), added.end(), &mechanism) != added.end())
+      mechanisms.push_back(&mechanism);
+  }
+  return set_passwords(context, **client, mechanisms, "changed");
+}
+
+std::vector<Option> password_options(const std::string& mechanism_text) {
+  std::vector<std::string> names;
+  for (const auto& mechanism : scram_mechanisms()) names.emplace_back(mechanism.name);
+  return {password_file_option(),
+          {.names = "--mechanism",
+           .value = "NAME",
+           .text = mechanism_text,
+           .kind = ValueKind::kChoice,
+           .repeatable = true,
+           .choices = names},
+          {.names = "--iterations",
+           .value = "N",
+           .text = "how often the password is hashed: more make each login and each guess slower",
+           .kind = ValueKind::kInteger,
+           .fallback = std::to_string(kScramIterationsDefault),
+           .min = kScramIterationsDefault,
+           .max = kScramIterationsHighest}};
+}
+
+}  // namespace
+
+Command user_create_command() {
+  return {
+      .path = "user create",
+      .summary = "Create a user that logs in with a password",
+      .details =
+          "The password is asked for at the terminal, and never sent: the cluster keeps keys that "
+          "check it and do not let anybody log in. What the user may do is said by millrace acl "
+          "create; until then that is nothing, where an authorizer is on.",
+      .argument = {.name = "NAME", .text = "the new user", .min = 1, .max = 1},
+      .options = password_options("how it may log in; without it in every way that there is"),
+      .shape = user_shape("created"),
+      .examples = {{"millrace user create ann", "asks for the password"},
+                   {"millrace user create ann --password-file ann.password", "in a script"},
+                   {"pass show kafka/ann | millrace user create ann --password-file -",
+                    "from another program"}},
+      .answer = create_user,
+  };
+}
+
+Command user_passwd_command() {
+  return {
+      .path = "user passwd",
+      .summary = "Change the password of a user",
+      .details =
+          "For every mechanism that the user has a password for. Whoever is logged in with the old "
+          "one has to log in again.",
+      .argument = {.name = "NAME", .text = "the user", .min = 1, .max = 1},
+      .options = password_options("set it for this mechanism, too"),
+      .shape = user_shape("changed"),
+      .examples = {{"millrace user passwd ann", "asks for the new password"}},
+      .answer = change_password,
+  };
+}
+
+}  // namespace millrace::cli

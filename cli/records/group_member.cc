@@ -1,0 +1,140 @@
+#include "cli/records/group_member.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <span>
+
+namespace millrace::cli {
+namespace {
+
+using RdPartitions = std::unique_ptr<rd_kafka_topic_partition_list_t,
+                                     decltype(&rd_kafka_topic_partition_list_destroy)>;
+
+RdPartitions no_partitions() {
+  return {rd_kafka_topic_partition_list_new(1), rd_kafka_topic_partition_list_destroy};
+}
+
+/// Is its own RdTrouble, since librdkafka gives one pointer to all callbacks.
+class GroupMember final : public RecordSource, public RdTrouble {
+ public:
+  GroupMember(const Globals& globals, MemberOptions options)
+      : options_(std::move(options)), timeout_(globals.timeout) {}
+  GroupMember(const GroupMember&) = delete;
+  GroupMember& operator=(const GroupMember&) = delete;
+  ~GroupMember() override {
+    if (!handle_) return;
+    // Leaving the group waits for its coordinator.
+    if (!down_since() && !has_timed_out_) rd_kafka_consumer_close(handle_.get());
+    rd_kafka_destroy_flags(handle_.release(), RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
+  }
+
+  Answer<void> join(const Globals& globals) {
+    auto configuration = rd_reader_configuration(globals, *this, options_.quick_end);
+    if (!configuration) return problem(std::move(configuration).error());
+    auto* const raw = configuration->get();
+    CLI_TRY(rd_set(raw, "group.id", options_.group));
+    CLI_TRY(rd_set(raw, "auto.offset.reset", options_.begins_at_end ? "latest" : "earliest"));
+    CLI_TRY(rd_set(raw, "enable.auto.offset.store", "false"));
+    rd_kafka_conf_set_rebalance_cb(raw, &on_rebalance);
+    auto handle = rd_open(RD_KAFKA_CONSUMER, std::move(*configuration));
+    if (!handle) return problem(std::move(handle).error());
+    handle_ = std::move(*handle);
+    rd_kafka_poll_set_consumer(handle_.get());
+    const auto topics = no_partitions();
+    rd_kafka_topic_partition_list_add(topics.get(), options_.topic.c_str(), RD_KAFKA_PARTITION_UA);
+    return check(rd_kafka_subscribe(handle_.get(), topics.get()), "read");
+  }
+
+  Answer<Event> next(Record& record, int wait_ms) override {
+    const RdMessage message(rd_kafka_consumer_poll(handle_.get(), wait_ms),
+                            rd_kafka_message_destroy);
+    if (message == nullptr || is_transient(message->err)) {
+      CLI_TRY(check_reachable(*this, options_.topic, timeout_));
+    } else if (message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
+      assigned_[message->partition] = {message->offset, true};
+    } else {
+      CLI_TRY(check(message->err, "read"));
+      assigned_[message->partition] = {message->offset + 1, false};
+      fill_record(options_.topic, *message, record);
+      return Event::kRecord;
+    }
+    const bool are_all_at_end = std::all_of(assigned_.begin(), assigned_.end(),
+                                            [](const auto& each) { return each.second.is_at_end; });
+    return has_assignment_ && are_all_at_end ? Event::kAllAtEnd : Event::kNothing;
+  }
+
+  void on_written() override {
+    const auto offsets = no_partitions();
+    for (const auto& [partition, position] : assigned_) {
+      if (position.next < 0) continue;
+      rd_kafka_topic_partition_list_add(offsets.get(), options_.topic.c_str(), partition)->offset =
+          position.next;
+    }
+    rd_kafka_offsets_store(handle_.get(), offsets.get());
+  }
+
+  Answer<void> finish() override {
+    const std::unique_ptr<rd_kafka_queue_t, decltype(&rd_kafka_queue_destroy)> queue(
+        rd_kafka_queue_new(handle_.get()), rd_kafka_queue_destroy);
+    constexpr const char* kAttempt = "commit the offsets of";
+    CLI_TRY(check(rd_kafka_commit_queue(handle_.get(), nullptr, queue.get(), nullptr, nullptr),
+                  kAttempt));
+    const std::unique_ptr<rd_kafka_event_t, decltype(&rd_kafka_event_destroy)> result(
+        rd_kafka_queue_poll(queue.get(), static_cast<int>(timeout_.count())),
+        rd_kafka_event_destroy);
+    has_timed_out_ = result == nullptr;
+    const auto error = result ? rd_kafka_event_error(result.get()) : RD_KAFKA_RESP_ERR__TIMED_OUT;
+    if (error == RD_KAFKA_RESP_ERR__NO_OFFSET) return {};  // nothing new was read
+    return check(error, kAttempt);
+  }
+
+ private:
+  struct Position {
+    std::int64_t next = RD_KAFKA_OFFSET_INVALID;
+    bool is_at_end = false;
+  };
+
+  static void on_rebalance(rd_kafka_t* handle, rd_kafka_resp_err_t event,
+                           rd_kafka_topic_partition_list_t* partitions, void* trouble) {
+    auto& self = static_cast<GroupMember&>(*static_cast<RdTrouble*>(trouble));
+    const bool is_assigned = event == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS;
+    self.has_assignment_ = is_assigned;
+    for (const auto& each : std::span(partitions->elems, partitions->cnt)) {
+      self.assigned_.erase(each.partition);
+      if (is_assigned) self.assigned_.emplace(each.partition, Position());
+    }
+    const char* const protocol = rd_kafka_rebalance_protocol(handle);
+    if (protocol == nullptr || std::string_view(protocol) != "COOPERATIVE") {
+      rd_kafka_assign(handle, is_assigned ? partitions : nullptr);
+    } else {
+      rd_kafka_error_destroy(is_assigned ? rd_kafka_incremental_assign(handle, partitions)
+                                         : rd_kafka_incremental_unassign(handle, partitions));
+    }
+  }
+
+  [[nodiscard]] Answer<void> check(rd_kafka_resp_err_t error, std::string_view attempt) const {
+    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return {};
+    return problem(rd_problem(
+        error, options_.topic,
+        fmt::format("cannot {} {} as group {}", attempt, options_.topic, options_.group)));
+  }
+
+  const MemberOptions options_;
+  const std::chrono::milliseconds timeout_;
+  std::map<std::int32_t, Position> assigned_;
+  bool has_assignment_ = false;  // false during a rebalance; an assignment can be empty
+  bool has_timed_out_ = false;
+  RdHandle handle_{nullptr, rd_kafka_destroy};
+};
+
+}  // namespace
+
+Answer<std::unique_ptr<RecordSource>> join_group(const Globals& globals, MemberOptions options) {
+  auto member = std::make_unique<GroupMember>(globals, std::move(options));
+  CLI_TRY(member->join(globals));
+  return std::unique_ptr<RecordSource>(std::move(member));
+}
+
+}  // namespace millrace::cli

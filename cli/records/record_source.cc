@@ -1,0 +1,74 @@
+#include "cli/records/record_source.h"
+
+#include <fmt/format.h>
+
+#include "cli/text/duration.h"
+
+namespace millrace::cli {
+namespace {
+
+// How long a node holds back the answer that says "no more".
+constexpr const char* kQuickFetchWaitMs = "10";
+
+std::optional<std::string> bytes_or_null(const void* data, std::size_t size) {
+  if (data == nullptr) return std::nullopt;
+  return std::string(static_cast<const char*>(data), size);
+}
+
+std::vector<RecordHeader> headers_of(const rd_kafka_message_t& message) {
+  std::vector<RecordHeader> headers;
+  rd_kafka_headers_t* raw = nullptr;
+  if (rd_kafka_message_headers(&message, &raw) != RD_KAFKA_RESP_ERR_NO_ERROR) return headers;
+  const char* name = nullptr;
+  const void* value = nullptr;
+  std::size_t size = 0;
+  for (std::size_t i = 0;
+       rd_kafka_header_get_all(raw, i, &name, &value, &size) == RD_KAFKA_RESP_ERR_NO_ERROR; ++i) {
+    headers.emplace_back(name, bytes_or_null(value, size));
+  }
+  return headers;
+}
+
+}  // namespace
+
+void fill_record(const std::string& topic, const rd_kafka_message_t& message, Record& record) {
+  rd_kafka_timestamp_type_t type{};
+  record.topic = topic;
+  record.partition = PartitionIndex(message.partition);
+  record.offset = Offset(message.offset);
+  record.timestamp = TimestampMs(rd_kafka_message_timestamp(&message, &type));
+  record.key = bytes_or_null(message.key, message.key_len);
+  record.value = bytes_or_null(message.payload, message.len);
+  record.headers = headers_of(message);
+}
+
+Answer<RdConfiguration> rd_reader_configuration(const Globals& globals, RdTrouble& trouble,
+                                                bool quick_end) {
+  auto configuration = rd_configuration(globals, trouble);
+  if (!configuration) return problem(std::move(configuration).error());
+  auto* const raw = configuration->get();
+  CLI_TRY(rd_set(raw, "enable.partition.eof", "true"));
+  CLI_TRY(rd_set(raw, "check.crcs", "true"));
+  if (quick_end) CLI_TRY(rd_set(raw, "fetch.wait.max.ms", kQuickFetchWaitMs));
+  // Above this many records librdkafka 2.0 pauses fetching for a second, so that only the limit in
+  // bytes (queued.max.messages.kbytes, 64 MiB) should count.
+  CLI_TRY(rd_set(raw, "queued.min.messages", "10000000"));
+  return configuration;
+}
+
+bool is_transient(rd_kafka_resp_err_t error) {
+  return error == RD_KAFKA_RESP_ERR__TRANSPORT || error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN ||
+         error == RD_KAFKA_RESP_ERR__TIMED_OUT;
+}
+
+Answer<void> check_reachable(const RdTrouble& trouble, const std::string& topic,
+                             std::chrono::milliseconds timeout) {
+  const auto since = trouble.down_since();
+  if (!since || std::chrono::steady_clock::now() - *since < timeout) return {};
+  return problem({ExitCode::kUnreachable, "UNREACHABLE", topic,
+                  fmt::format("reading {} stopped: no node could be reached for --timeout {}: {}",
+                              topic, duration_text(timeout), trouble.text()),
+                  "millrace cluster info shows whether the cluster is back"});
+}
+
+}  // namespace millrace::cli

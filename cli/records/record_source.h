@@ -1,0 +1,39 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+
+#include "cli/records/rdkafka.h"
+#include "cli/records/record.h"
+
+namespace millrace::cli {
+
+/// Where `consume` gets its records: from partitions, or as a member of a group. One thread.
+class RecordSource {
+ public:
+  /// What next() found.
+  enum class Event : std::uint8_t { kRecord, kNothing, kAllAtEnd };
+
+  virtual ~RecordSource() = default;
+
+  /// Fills `record`, waiting at most `wait_ms`. kAllAtEnd comes when the last partition reached its
+  /// end. Problems: what ends reading, such as an offset that is not there.
+  virtual Answer<Event> next(Record& record, int wait_ms) = 0;
+  /// All records so far have been written to the output.
+  virtual void on_written() {}
+  /// After the last record.
+  virtual Answer<void> finish() { return {}; }
+};
+
+/// rd_configuration() for a consumer. `quick_end`: somebody waits for the ends of partitions.
+Answer<RdConfiguration> rd_reader_configuration(const Globals& globals, RdTrouble& trouble,
+                                                bool quick_end);
+void fill_record(const std::string& topic, const rd_kafka_message_t& message, Record& record);
+/// librdkafka goes on by itself after such an error.
+bool is_transient(rd_kafka_resp_err_t error);
+/// A problem when no node could be reached for `timeout`.
+Answer<void> check_reachable(const RdTrouble& trouble, const std::string& topic,
+                             std::chrono::milliseconds timeout);
+
+}  // namespace millrace::cli

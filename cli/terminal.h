@@ -1,0 +1,16 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+namespace millrace::cli {
+
+/// Asks at the terminal of this process, whatever standard input and output are, without showing
+/// what is typed. Nothing when there is no terminal, or it was closed.
+std::optional<std::string> ask_secret_at_terminal(const std::string& question);
+
+/// Overwrites passwords in the arguments of this process, which everybody on the machine can read:
+/// those of `-X sasl.password=...` and of `--add-scram`. What is read before stays seen.
+void hide_passwords(int argc, char** argv);
+
+}  // namespace millrace::cli
