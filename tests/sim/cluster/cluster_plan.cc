@@ -43,7 +43,14 @@ ClusterPlan ClusterPlan::draw(Random& random) {
   if (!plan.has(ClusterTrouble::kMovePartition) && !plan.has(ClusterTrouble::kMinIsr))
     weigh(kRotten);
   weigh(static_cast<std::size_t>(ClusterTrouble::kElectPreferred));
-  if (random.chance(1, 6)) plan.keep_orderly();
+  if (random.chance(1, 6)) {
+    plan.keep_orderly();
+  } else {
+    // The draw is taken back, so that recorded seeds without this trouble replay as they did.
+    const Random before = random;
+    weigh(static_cast<std::size_t>(ClusterTrouble::kIsolate));
+    random = before;
+  }
   return plan;
 }
 

@@ -33,6 +33,7 @@ enum class ClusterTrouble : std::uint8_t {
   kMovePartition,
   kRottenRecord,
   kElectPreferred,
+  kIsolate,
 };
 
 struct NamedTrouble {
@@ -60,11 +61,12 @@ inline constexpr std::array kClusterTroubles{
     NamedTrouble{ClusterTrouble::kMovePartition, "partition moved", 33, 12},
     NamedTrouble{ClusterTrouble::kRottenRecord, "record rotten", 40, 8},
     NamedTrouble{ClusterTrouble::kElectPreferred, "preferred leaders elected", 40, 6},
+    NamedTrouble{ClusterTrouble::kIsolate, "reached by clients alone", 30, 6},
 };
 static_assert([] {
   for (std::size_t i = 0; i < kClusterTroubles.size(); ++i)
     if (kClusterTroubles[i].trouble != static_cast<ClusterTrouble>(i)) return false;
-  return kClusterTroubles.back().trouble == ClusterTrouble::kElectPreferred;
+  return kClusterTroubles.back().trouble == ClusterTrouble::kIsolate;
 }());
 
 /// How often each happened, by its place in kClusterTroubles.

@@ -113,6 +113,8 @@ void ClusterWorld::make(ClusterTrouble trouble, Broker& broker) {
       return move_partition();
     case ClusterTrouble::kElectPreferred:
       return elect_preferred();
+    case ClusterTrouble::kIsolate:
+      return isolate(broker);
   }
 }
 
@@ -347,6 +349,23 @@ void ClusterWorld::cut_from_quorum(Broker& broker) {
   const auto kind = random_.below(3);
   quorum_->cut(broker.machine.id, kind != 0, kind != 1);
   scheduler_.after(Duration(random_.between(1, kCutMax.count())), [this] { quorum_->heal(); });
+}
+
+/// No other node reaches it, and it reaches none, but its clients do: others may lead its
+/// partitions and coordinate its groups by now.
+void ClusterWorld::isolate(Broker& broker) {
+  note(ClusterTrouble::kIsolate);
+  const NodeId self = broker.machine.id;
+  for (const auto& [id, other] : brokers_) {
+    if (id == self) continue;
+    network_.cut(self, id);
+    network_.cut(id, self);
+  }
+  quorum_->cut(self, true, true);
+  scheduler_.after(Duration(random_.between(1, kCutMax.count())), [this] {
+    network_.heal();
+    quorum_->heal();
+  });
 }
 
 void ClusterWorld::alter_min_isr() {

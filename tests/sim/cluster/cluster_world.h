@@ -107,6 +107,7 @@ class ClusterWorld {
   bool has_lack();
   void cut_streams(Broker& broker);
   void cut_from_quorum(Broker& broker);
+  void isolate(Broker& broker);
   void alter_min_isr();
   void delete_records();
   void move_partition();
