@@ -22,9 +22,9 @@ bench_commands=(java:default-jre-headless mvn:maven)
 test_packages=(
   clang-19 libclang-rt-19-dev clang-format-19 clang-tidy-19 shellcheck
   kcat python3-kafka python3-snappy python3-lz4 python3-zstandard python3-pip python3-yaml
-  debhelper mandoc systemd btrfs-progs
+  debhelper mandoc systemd btrfs-progs openssl
 )
-test_commands=(javac:default-jdk-headless node:nodejs npm:npm)
+test_commands=(javac:default-jdk-headless node:nodejs npm:npm go:golang-go)
 
 debian_release() {
   # shellcheck disable=SC1091

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Fetches the client programs that the compatibility tests run, pinned and checked by digest.
 
-    tests/clients/fetch.py [java] [python] [node]      (all three without arguments)
+    tests/clients/fetch.py [java] [python] [node] [go]      (all without arguments)
 
 They go to ${XDG_CACHE_HOME:-~/.cache}/millrace/clients/<digest of the pins>; what is there already
 is used again. Prints one line a client. With CI=true a client that cannot be had is a failure;
@@ -22,11 +22,12 @@ PINS = {
     "java": ["pom.xml", "jars.sha256"],
     "python": ["requirements.txt"],
     "node": ["package.json", "package-lock.json"],
+    "go": ["go.mod", "go.sum", "secured_peer.go"],
 }
 COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 # By its full name: when nothing can be fetched, Maven then says why, and not that it knows no such plugin.
 MAVEN_PLUGIN = "org.apache.maven.plugins:maven-dependency-plugin:2.8"
-COMMANDS = {"java": "mvn", "python": "/usr/bin/python3", "node": "npm"}
+COMMANDS = {"java": "mvn", "python": "/usr/bin/python3", "node": "npm", "go": "go"}
 
 
 def cache_root():
@@ -72,6 +73,10 @@ def fetch_node(into, pins):
     for name in PINS["node"]:
         shutil.copy(pins / name, into)
     run(["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund", "--silent"], into)
+
+
+def fetch_go(into, pins):
+    run(["go", "build", "-mod=readonly", "-buildvcs=false", "-o", str(into / "secured_peer"), "."], pins)
 
 
 def fetch(client, pins=HERE):

@@ -1,6 +1,8 @@
 """Writers that note each ack, and the check that every acked record is where it was acked."""
 
 import itertools
+import json
+import os
 import pathlib
 import subprocess
 
@@ -22,22 +24,35 @@ class AckedWriters:
     """Idempotent producers of unique values to all partitions of one topic.
 
     `node` is a node or a whole cluster: what has an address and a directory. `clients` tells with
-    which client each of them writes.
+    which client each of them writes. `settings` are further ones of each client, in its own names; `name`
+    tells the files of several such groups of writers apart, and their values.
     """
 
-    def __init__(self, test, node, topic, partitions, clients, padding=0):
+    def __init__(self, test, node, topic, partitions, clients, padding=0, settings=None, name=""):
         self.test, self.node, self.topic, self.partitions = test, node, topic, partitions
+        self.settings = settings or [{}] * len(clients)
+        self.name = name
         self.writers = [self._start(number, client(), padding) for number, client in enumerate(clients)]
         self.counted = [(0, 0)] * len(clients)  # bytes and acks
 
     def _start(self, number, command, padding):
-        path = pathlib.Path(self.node.directory) / f"{self.topic}-acked-{number}"
+        path = pathlib.Path(self.node.directory) / f"{self.topic}-acked-{self.name}{number}"
+        env = {**os.environ, **self._properties(path, self.settings[number])}
         with open(f"{path}.log", "wb") as log:
             process = subprocess.Popen(
-                [*command, self.node.address, self.topic, str(self.partitions), str(number), str(path), str(padding)],
-                stdin=subprocess.PIPE, stdout=log, stderr=log, text=True)
+                [*command, self.node.address, self.topic, str(self.partitions), f"{self.name}{number}", str(path), str(padding)],
+                env=env, stdin=subprocess.PIPE, stdout=log, stderr=log, text=True)
         self.test.addCleanup(lambda: process.poll() is None and process.kill())
         return process, path
+
+    @staticmethod
+    def _properties(path, settings):
+        """As unique_writer.py and UniqueWriter.java look for them."""
+        if not settings:
+            return {}
+        file = pathlib.Path(f"{path}.properties")
+        file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
+        return {"CLIENT_PROPERTIES": json.dumps(settings), "CLIENT_PROPERTIES_FILE": str(file)}
 
     def acks(self):
         """How many each writer has noted."""
@@ -72,12 +87,12 @@ class AckedWriters:
         self.test.assertEqual(errors[:5], [], f"{len(errors)} errors reached the producers")
         return acked
 
-    def stored(self):
+    def stored(self, kcat_flags=()):
         """Every record by (partition, offset); offsets have no holes, values come once and in each writer's order."""
         stored = {}
         for partition in range(self.partitions):
             text = harness.run(["kcat", "-C", "-b", self.node.address, "-t", self.topic, "-p", str(partition), "-o", "beginning",
-                                "-e", "-q", "-f", "%o %s\n"], seconds=120).stdout
+                                *kcat_flags, "-e", "-q", "-f", "%o %s\n"], seconds=120).stdout
             lines = [line.split(" ") for line in text.splitlines()]
             self.test.assertEqual([int(offset) for offset, _ in lines], list(range(len(lines))), "offsets have holes")
             values = [value for _, value in lines]
@@ -94,9 +109,9 @@ class AckedWriters:
                 self.test.fail(f"{writer}'s records in partition {partition} are not in order: {count} behind {last[writer]}")
             last[writer] = int(count)
 
-    def check_all_are_there(self, acked):
+    def check_all_are_there(self, acked, kcat_flags=()):
         """Returns how many records are stored."""
-        stored = self.stored()
+        stored = self.stored(kcat_flags)
         lost = [ack for ack in acked if stored.get((ack["partition"], ack["offset"])) != ack["value"]]
         self.test.assertEqual(lost[:5], [], f"{len(lost)} of {len(acked)} acked records are not where they were acked")
         return len(stored)

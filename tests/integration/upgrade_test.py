@@ -2,7 +2,7 @@
 """Three nodes of release a8282a1 become nodes of this one, one after the other, with replicated topics under load.
 
 Two producers write to one topic, two members of a consumer group share another one, and topics are created and
-altered all the time. No acknowledged record, committed offset or topic is lost.
+altered all the time. No acknowledged record, committed offset or topic is lost. Then the cluster is secured.
 
 MILLRACE_OLD_BIN is a folder with the programs of that release. Without it the test builds them.
 """
@@ -16,6 +16,7 @@ import harness
 import released
 from acked_writers import AckedWriters
 from quorum_cluster import QuorumCluster
+from securing import secure_under_load
 from topic_writer import TopicWriter
 
 TOPIC = "old"
@@ -73,6 +74,9 @@ class UpgradeTest(unittest.TestCase):
         topics.check_nothing_is_lost()
         print(f"\nupgrade: {len(acked)} acknowledged records, {stored} stored, {written} read by the group, "
               f"{len(topics.created)} topics; none lost")
+        early = self.cluster.nodes[0].millrace("user", "create", "ann", "--password-file", "-", stdin="pencil", check=False)
+        self.assertIn("need millrace.version 3, the cluster is at 2", early.stderr)
+        print(f"secured afterwards: {secure_under_load(self, self.cluster)} acknowledged records, none lost")
 
     def check_group(self, members, written):
         """Every record was read, and the group's offsets are at the end of each partition."""

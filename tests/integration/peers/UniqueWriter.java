@@ -9,6 +9,8 @@ import org.apache.kafka.common.serialization.StringSerializer;
  * unique_writer.py with Kafka's own client: the same arguments, the same file, the same end.
  *
  * <p>{@code java -cp 'JARS/*' UniqueWriter.java ADDRESS TOPIC PARTITIONS NUMBER FILE [PADDING]}
+ *
+ * <p>CLIENT_PROPERTIES_FILE in the environment names a file with more properties, such as those of TLS.
  */
 public class UniqueWriter {
   private static final int IN_FLIGHT_MAX = 2000;
@@ -51,7 +53,7 @@ public class UniqueWriter {
     thread.start();
   }
 
-  private static Properties settings(String address) {
+  private static Properties settings(String address) throws java.io.IOException {
     Properties settings = new Properties();
     settings.put("bootstrap.servers", address);
     settings.put("acks", "all");
@@ -63,6 +65,12 @@ public class UniqueWriter {
     settings.put("reconnect.backoff.max.ms", "200");
     settings.put("key.serializer", StringSerializer.class.getName());
     settings.put("value.serializer", StringSerializer.class.getName());
+    String more = System.getenv("CLIENT_PROPERTIES_FILE");
+    if (more != null) {
+      try (java.io.FileReader file = new java.io.FileReader(more)) {
+        settings.load(file);
+      }
+    }
     return settings;
   }
 }

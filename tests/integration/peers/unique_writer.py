@@ -8,6 +8,7 @@ many bytes behind each value. Ends with 1 if the producer met a fatal error.
 """
 
 import json
+import os
 import select
 import sys
 import time
@@ -24,7 +25,8 @@ def main(address, topic, partitions, number, path, padding="0"):
         "bootstrap.servers": address, "acks": "all", "enable.idempotence": True, "linger.ms": 2,
         "delivery.timeout.ms": 60000, "socket.timeout.ms": 3000,  # a node that stands still never answers
         "reconnect.backoff.max.ms": 200, "retry.backoff.ms": 50,
-        "error_cb": lambda error: error.fatal() and fatal.append(error)})
+        "error_cb": lambda error: error.fatal() and fatal.append(error),
+        **json.loads(os.environ.get("CLIENT_PROPERTIES", "{}"))})  # such as those of TLS
     with open(path, "w", buffering=1) as acks:
         def on_delivery(error, message):
             acks.write(json.dumps({"error": str(error)} if error is not None else {

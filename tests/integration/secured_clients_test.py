@@ -1,0 +1,148 @@
+#!/usr/bin/python3
+"""Unmodified clients and tools on a node with TLS, logins and ACLs."""
+
+import json
+import os
+import pathlib
+import subprocess
+import unittest
+
+import harness
+from securing import AUTHORIZER
+from tls_files import Security, TlsNode
+
+PEERS = pathlib.Path(__file__).resolve().parent / "peers"
+PASSWORD = "pencil and paper"
+PEER_SECONDS = 120
+
+# What peers/secured_peer.py does, by commands. kcat has no admin client: it asks for metadata, and its first record creates the topic.
+KCAT = """kcat "$@" -L -t $0 >&2
+while read -r line; do echo $line | kcat "$@" -P -t $0; kcat "$@" -X auto.offset.reset=earliest -q -c 1 -G $0 $0; done"""
+MILLRACE = """millrace "$@" topic create $0 -p 1 >&2
+while read -r line; do echo $line | millrace "$@" produce $0; millrace "$@" consume $0 --group $0 --exit-at-end; done"""
+
+
+class SecuredClientsTest(harness.NodeTest):
+    """The user app may use topics and groups whose names begin with "app-". The open listener is the test's own way in."""
+
+    node_class = TlsNode
+    settings = {"authorizer.class.name": AUTHORIZER, "super.users": "User:admin;User:ANONYMOUS", "auto.create.topics.enable": "true",
+                "ssl.principal.mapping.rules": "RULE:^CN=(.*)$/$1/", "group.initial.rebalance.delay.ms": "0", "num.partitions": "1"}
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        for user in ("admin", "app"):
+            cls.node.millrace("user", "create", user, "--password-file", "-", stdin=PASSWORD)
+        cls.node.millrace("acl", "create", "--allow-principal", "app", "--producer", "--consumer", "--topic", "app-", "--group", "app-",
+                          "--resource-pattern-type", "prefixed")
+
+    def login(self, user, mechanism="SCRAM-SHA-256"):
+        return Security(self.node.ca, login=(mechanism, user, PASSWORD))
+
+    def commands(self, address, security, way):
+        """By the name of its topic and group, the command of each client."""
+        properties = security.properties(self.node.directory / f"{way}.properties")
+        python = ["/usr/bin/python3", PEERS / "secured_peer.py"]
+        with_login = {
+            "confluent-debian": [*python, "confluent"],
+            "confluent-newest": ["env", f"PYTHONPATH={harness.require_client('python')}", *python, "confluent"],
+            "kafka-python": [*python, "kafka-python"],
+            "kafkajs": ["env", f"NODE_PATH={harness.require_client('node')}/node_modules", "node", PEERS / "secured_peer.js"],
+            "franz-go": [harness.require_client("go") / "secured_peer"],
+        }
+        for client, command in with_login.items():
+            yield (name := f"app-{way}-{client}"), [*command, security.for_peer(address, name)]
+        yield (name := f"app-{way}-java"), ["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", f"{harness.require_client('java')}/*",
+                                            PEERS / "SecuredPeer.java", address, name, properties]
+        for client, script, flags in (("kcat", KCAT, security.flags()), ("millrace", MILLRACE, security.flags()),
+                                      ("millrace-file", MILLRACE, ["--command-config", properties])):
+            yield (name := f"app-{way}-{client}"), ["bash", "-ec", script, name, "-b", address, *flags]
+
+    def start(self, name, command):
+        with open(self.node.directory / name, "wb") as log:
+            process = self.enterContext(subprocess.Popen(
+                ["timeout", str(PEER_SECONDS), *command], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True,
+                env={**os.environ, "PATH": f"{harness.BIN}:{os.environ['PATH']}"}))
+        self.addCleanup(process.terminate)
+        return process
+
+    def round_trip(self, peers, value):
+        for process in peers.values():
+            print(value, file=process.stdin, flush=True)
+        for name, process in peers.items():
+            self.assertEqual(process.stdout.readline().strip(), value, f"{name}: {(self.node.directory / name).read_text()}")
+
+    def run_all_clients(self, address, security, way):
+        peers = {name: self.start(name, command) for name, command in self.commands(address, security, way)}
+        self.round_trip(peers, "before")
+        self.node.exchange_certificate()
+        self.round_trip(peers, "after")
+        for process in peers.values():
+            process.stdin.close()
+        for name, process in peers.items():
+            self.assertEqual(process.wait(), 0, name)
+            [group] = json.loads(self.node.millrace("group", "describe", name, "-o", "json").stdout)["items"]
+            self.assertEqual([each["lag"] for each in group["partitions"]], [0], name)
+        self.assertIn(f'millrace_logins_total{{mechanism="{way}"}}', self.node.metrics())
+
+    def test_every_client_with_scram_sha_256(self):
+        self.run_all_clients(self.node.sasl, self.login("app", "SCRAM-SHA-256"), "SCRAM-SHA-256")
+
+    def test_every_client_with_scram_sha_512(self):
+        self.run_all_clients(self.node.sasl, self.login("app", "SCRAM-SHA-512"), "SCRAM-SHA-512")
+
+    def test_every_client_with_plain(self):
+        self.run_all_clients(self.node.sasl, self.login("app", "PLAIN"), "PLAIN")
+
+    def test_every_client_with_a_certificate(self):
+        self.run_all_clients(self.node.mutual, Security(self.node.ca, self.node.authority.issue("app")), "SSL")
+
+    def test_every_command_reports_a_wrong_password(self):
+        wrong = Security(self.node.ca, login=("SCRAM-SHA-256", "app", "wrong"))
+        for command in (["topic", "list"], ["produce", "app-t"], ["consume", "app-t"], ["consume", "app-t", "--group", "app-g"]):
+            done = self.node.millrace("-b", self.node.sasl, *wrong.flags(), *command, stdin="x", check=False)
+            self.assertEqual(done.returncode, 1, command)
+            self.assertIn("wrong user name or password", done.stderr)
+
+    def kafka_tool(self, program, *arguments, check=True):
+        properties = self.login("admin").properties(self.node.directory / "admin.properties")
+        return harness.java(program, "--bootstrap-server", self.node.sasl, "--command-config", properties, *arguments, check=check)
+
+    def test_kafka_tools_create_a_user_and_give_and_take_its_rights(self):
+        def acls(*arguments):
+            return self.kafka_tool("org.apache.kafka.tools.AclCommand", "--topic", "ledger", *arguments).stdout
+
+        def produce():
+            return self.node.millrace("-b", self.node.sasl, *self.login("kim").flags(), "produce", "ledger", stdin="x", check=False)
+
+        self.node.create_topic("ledger")
+        self.kafka_tool("kafka.admin.ConfigCommand", "--entity-type", "users", "--entity-name", "kim", "--alter",
+                        "--add-config", f"SCRAM-SHA-256=[password={PASSWORD}]")
+        self.assertEqual(produce().returncode, 1)
+        acls("--add", "--allow-principal", "User:kim", "--producer")
+        self.assertIn("principal=User:kim, host=*, operation=WRITE, permissionType=ALLOW", acls("--list"))
+        self.assertEqual(produce().returncode, 0)
+        denial = ["--deny-principal", "User:kim", "--deny-host", "127.0.0.1", "--operation", "Describe"]
+        acls("--add", *denial)
+        self.assertEqual(produce().returncode, 1)
+        acls("--remove", "--force", *denial)
+        self.assertEqual(produce().returncode, 0)
+        log = self.node.log.read_text()
+        self.assertIn('msg="denied a request" principal=User:kim client=127.0.0.1 api=Metadata operation=Describe resource=Topic:ledger '
+                      "rule=\"the ACL says: Deny User:kim Describe on Topic 'ledger' from 127.0.0.1\"", log)
+        self.assertIn('api=AlterUserScramCredentials operation=Alter resource="SCRAM-SHA-256 credential of User:kim"', log)
+        self.assertIn('msg="a client logged in" principal=User:kim', log)
+        self.assertNotIn(PASSWORD, log + self.node.metrics())
+
+    def test_a_rotation_script_may_name_the_same_key_store_and_no_other(self):
+        def alter(path):
+            return self.kafka_tool("kafka.admin.ConfigCommand", "--entity-type", "brokers", "--entity-name", "1", "--alter",
+                                   "--add-config", f"listener.name.sasl_ssl.ssl.keystore.location={path}", check=False)
+
+        self.assertEqual(alter(self.node.store).returncode, 0)
+        self.assertIn("is read at start", alter(self.node.ca).stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
