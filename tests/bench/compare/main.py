@@ -14,7 +14,7 @@ import sys
 import tempfile
 import time
 
-from . import clients, clusters, compaction, machine, page_cache, plots, profiler, profiles, replicated, report, results, run, systems, workloads
+from . import clients, clusters, compaction, machine, page_cache, plots, profiler, profiles, replicated, report, results, run, systems, tls, workloads
 
 SPARE_BYTES = 1 << 30  # for journals, page tables, and everybody else
 SCRATCH_PREFIX = "compare-data-"
@@ -57,7 +57,8 @@ def chosen(options, sizes):
     if options.matrix:
         every = list(workloads.matrix(sizes))
     else:
-        every = replicated.all_workloads(sizes) if options.nodes == clusters.NODES else workloads.all_workloads(sizes) + compaction.all_workloads(sizes)
+        modules = [replicated] if options.nodes == clusters.NODES else [workloads, compaction, tls]
+        every = [workload for module in modules for workload in module.all_workloads(sizes)]
     names = [workload.name for workload in every]
     for name in options.only or []:
         if name not in names:

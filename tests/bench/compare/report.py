@@ -24,6 +24,8 @@ GOALS = (
     Goal("maximum throughput acks=all, 1 KiB", "produce", "mb_s", 2, 1.5),
     Goal("maximum throughput from librdkafka", "produce-rdkafka", "mb_s", 2, 1.5),
     Goal("consume from cache, MB per broker CPU-second", "consume-cache", "mb_per_cpu_s", 1.2, 1.2),
+    Goal("produce under TLS, MB per broker CPU-second", "tls", "produced_mb_per_cpu_s", 2, 2),
+    Goal("consume under TLS, MB per broker CPU-second", "tls", "consumed_mb_per_cpu_s", 3, 3),
     Goal("produce p99 at 10 MB/s", "rate-10", "p99_ms", 1 / 4, 1 / 2),
     Goal("one at a time, p50", "one-by-one", "p50_ms", 1 / 3, 2 / 3),
     Goal("one at a time, p99", "one-by-one", "p99_ms", 1 / 3, 2 / 3),
@@ -47,7 +49,7 @@ GOALS_OF_THREE = (
 STALLS_MAX = (("client stall after kill -9 of a leader, median", "stall_p50_ms", 1000), ("... worst", "stall_max_ms", 2000))
 # What the goals name and nothing can measure yet, with what it waits for.
 WAITING = (("group join and offset commits per second, one at a time", "nothing measures them"),)
-LIMITS = "Plaintext between clients and brokers on both sides: Millrace's Kafka listener has no TLS yet, so there is no row with that."
+LIMITS = "Plaintext between clients and brokers on both sides, except in the workloads named tls."
 
 
 def number(value):

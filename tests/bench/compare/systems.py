@@ -225,6 +225,7 @@ class Kafka:
     name: str = "kafka"
     title: str = "Kafka 4.3"
     settings: tuple = ()
+    more_listeners: str = ""  # with a comma in front
 
     def parameters(self):
         return {"nodes": 1, "replication_factor": 1, "heap": HEAP, "jvm_options": JVM_OPTIONS[:-1],
@@ -233,7 +234,7 @@ class Kafka:
     def prepare(self, node, settings):
         kafka, controller = node.ports
         return self.formatted(node, {
-            "node.id": "1", "listeners": f"PLAINTEXT://127.0.0.1:{kafka},CONTROLLER://127.0.0.1:{controller}",
+            "node.id": "1", "listeners": f"PLAINTEXT://127.0.0.1:{kafka},CONTROLLER://127.0.0.1:{controller}{self.more_listeners}",
             "controller.listener.names": "CONTROLLER", "controller.quorum.bootstrap.servers": f"127.0.0.1:{controller}",
             **ONE_NODE_OF_KAFKA, **dict(self.settings), **settings}, f"--cluster-id={new_cluster_id()}", "--standalone")
 
@@ -265,12 +266,13 @@ class Millrace:
     name: str
     title: str
     settings: tuple = ()
+    more_listeners: str = ""  # with a comma in front
 
     def parameters(self):
         return {"nodes": 1, "replication_factor": 1, "settings": dict(self.settings)}
 
     def prepare(self, node, settings):
-        return self.command(node, {"node.id": "1", "listeners": f"PLAINTEXT://127.0.0.1:{node.ports[0]}", **settings})
+        return self.command(node, {"node.id": "1", "listeners": f"PLAINTEXT://127.0.0.1:{node.ports[0]}{self.more_listeners}", **settings})
 
     def command(self, node, settings):
         command = [str(harness.BIN / "millraced")]
