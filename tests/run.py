@@ -126,13 +126,18 @@ def fresh_rounds(minutes):
     return 0
 
 
+def chaos(minutes: float) -> int:
+    return run(["tests/chaos/chaos.py", "run", "--seed", str(int(time.time())), "--minutes", str(minutes)])
+
+
 def soak(minutes):
     """What CI has no time for, once, and then fresh seeds and inputs for so many minutes."""
     parts = [
         ("planted bugs, explorer, long simulations, benchmarks", 25, lambda: ctest("release", "-L", "soak")),
         ("every unit test and scenario with ASan and UBSan", 5, lambda: ctest("asan", "-L", "unit|scenario", "-j2")),
         ("fuzzers", minutes / 3, lambda: fuzz(minutes / 3)),
-        ("fresh seeds", minutes * 2 / 3, lambda: fresh_rounds(minutes * 2 / 3)),
+        ("fresh seeds", minutes / 3, lambda: fresh_rounds(minutes / 3)),
+        ("a real cluster under faults", minutes / 3 + 5, lambda: chaos(minutes / 3)),
     ]
     results = [(name, part(name, round(budget), action)) for name, budget, action in parts]
     for name, code in results:

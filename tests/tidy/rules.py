@@ -92,5 +92,5 @@ NEVER_ITERATED = "// never iterated"
 LEFTOVERS = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b")
 TEST_SLEEP = re.compile(r"\b(sleep_for|sleep_until|usleep|nanosleep)\b|(?<![\w.])sleep\(\d")
 # Pauses inside tests/ are allowed where a process is watched or a fault chooses its moment.
-MAY_PAUSE = ["tests/integration/harness.py", "tests/integration/kill9_test.py", "tests/bench", "tests/tidy"]
+MAY_PAUSE = ["tests/integration/harness.py", "tests/integration/kill9_test.py", "tests/bench", "tests/chaos", "tests/tidy"]
 PYTHON_SLEEP = re.compile(r"\btime\.sleep\(")
