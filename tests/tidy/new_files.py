@@ -128,10 +128,10 @@ def clang_tidy(files):
             alone, said = (True, "") if together else is_clean(source)
             if not alone:
                 print(said, flush=True)
-                return False
+                continue
             stamp_of(source).parent.mkdir(parents=True, exist_ok=True)
             stamp_of(source).touch()
-        return True
+        return all(stamp_of(source).exists() for source in group)
 
     for source in sorted(set(sources) - commands.keys()):
         print(f"lint: no target builds {source} here; clang-tidy leaves it out")
