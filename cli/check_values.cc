@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/settings/secrets.h"
 #include "cli/text/duration.h"
 #include "cli/text/nearest.h"
 
@@ -35,8 +36,9 @@ Answer<void> check_choice(const std::string& what, const std::string& value,
 Answer<void> check_key_value(const Option& option, const std::string& value) {
   const auto equals = value.find('=');
   if (equals != std::string::npos && equals > 0) return {};
-  return problem(usage_problem(
-      option.key(), fmt::format("{} '{}': not of the form {}", option.key(), value, option.value)));
+  return problem(
+      usage_problem(option.key(), fmt::format("{} '{}': not of the form {}", option.key(),
+                                              without_password(value), option.value)));
 }
 
 Answer<void> check_one(const Option& option, const std::string& value) {
@@ -89,7 +91,7 @@ Answer<void> check_arguments(const Command& command, const std::vector<std::stri
                                  fmt::format("see millrace {} --help", command.path)));
   }
   if (spec.max >= 0 && count > spec.max) {
-    const auto& first_extra = arguments[static_cast<std::size_t>(spec.max)];
+    const auto first_extra = without_password(arguments[static_cast<std::size_t>(spec.max)]);
     return problem(usage_problem(
         first_extra,
         fmt::format("'{}' is one argument too many for millrace {}", first_extra, command.path),

@@ -6,7 +6,7 @@
 
 namespace millrace::cli {
 
-/// The option that confirm() reads.
+/// The option that confirm_deletion() reads.
 Option yes_option();
 
 /// Asks "Delete WHAT? [y/N]" where a person is there to answer. Problems: the answer is no, or

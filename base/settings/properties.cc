@@ -8,6 +8,7 @@
 #include <charconv>
 #include <cstdint>
 
+#include "base/settings/secrets.h"
 #include "base/settings/settings_text.h"
 #include "base/utf8.h"
 
@@ -150,6 +151,9 @@ Result<std::vector<Property>> parse_properties(std::string_view bytes, const std
       continue;
     }
     auto property = parse_pair(line, source);
+    if (!property && !properties.empty() && properties.back().key.ends_with("password"))
+      property.error().message =
+          source + ": this is not key=value; a password has to stand on the line of its name";
     properties.push_back(property ? *std::move(property)
                                   : Property{"", "", source, property.error().message});
   }
@@ -159,7 +163,8 @@ Result<std::vector<Property>> parse_properties(std::string_view bytes, const std
 Result<Property> parse_set_option(std::string_view text) {
   const auto at = text.find('=');
   if (at == std::string_view::npos || at == 0) {
-    return fail(ErrorCode::kInvalidConfig, fmt::format("--set {}: expected key=value", text));
+    return fail(ErrorCode::kInvalidConfig,
+                fmt::format("--set {}: expected key=value", without_password(text)));
   }
   return Property{strip(text.substr(0, at)), strip(utf8_or_latin1(text.substr(at + 1))), "--set"};
 }

@@ -8,6 +8,7 @@ namespace {
 
 std::vector<std::string> names_of(const SaslListener& listener) {
   std::vector<std::string> names;
+  names.reserve(listener.mechanisms.size());
   for (const auto mechanism : listener.mechanisms) names.emplace_back(name_of(mechanism));
   return names;
 }
@@ -33,6 +34,9 @@ void start_sasl_handshake(Desk& desk, Call call, kafka::SaslHandshakeRequest req
   SaslSession* const login = desk.sasl(call);
   if (login == nullptr) {
     response.error_code = kafka::KafkaError::kIllegalSaslState;
+    auto report = make_login_report(call, "other", "");
+    report.refusal = "the client is set up for SASL, and this listener has none";
+    desk.report_login(std::move(report));
     desk.reply(call, response);
     return;
   }

@@ -13,6 +13,13 @@ using kafka::DescribeLogDirsRequest;
 using kafka::DescribeLogDirsResponse;
 using kafka::KafkaError;
 
+bool hides_topics(Desk& desk, const Call& call) {
+  const Access access = desk.access(call).unaudited();
+  return std::ranges::any_of(desk.metadata().image().topics(), [&](const controller::Topic* topic) {
+    return !access.topic(Operation::kDescribe, topic->name);
+  });
+}
+
 class Measuring final : public Gathering<SizeAnswer> {
  public:
   explicit Measuring(Call call) : Gathering(std::move(call), 0) {}
@@ -32,6 +39,7 @@ class Measuring final : public Gathering<SizeAnswer> {
   void finish(Desk& desk) override {
     DescribeLogDirsResponse response;
     response.has_authorizer = desk.config().authorizer != nullptr;
+    response.hides_topics = response.has_authorizer && hides_topics(desk, call_);
     auto& directory = response.results.emplace_back();
     directory.log_dir = desk.config().log_directory;
     if (const auto& space_of = desk.config().disk_space) {

@@ -5,6 +5,7 @@
 #include "base/scram_keys.h"
 #include "base/utf8.h"
 #include "broker/handlers/commanding.h"
+#include "broker/sasl/mechanism.h"
 #include "controller/metadata/security_level.h"
 
 namespace millrace::broker {
@@ -101,8 +102,7 @@ std::optional<UserRefusal> check_upsertion(const ScramUpsertion& upsertion) {
 
 ScramChange change_of(const ScramUpsertion& upsertion) {
   const auto mechanism = static_cast<ScramMechanism>(upsertion.mechanism);
-  const auto hash = mechanism == ScramMechanism::kSha256 ? ScramHash::kSha256 : ScramHash::kSha512;
-  auto keys = scram_keys(hash, as_text(upsertion.salted_password.view()));
+  auto keys = scram_keys(hash_of(mechanism), as_text(upsertion.salted_password.view()));
   return {{upsertion.name, mechanism},
           controller::ScramCredential{std::string(as_text(upsertion.salt.view())),
                                       std::move(keys.stored_key), std::move(keys.server_key),
@@ -112,14 +112,15 @@ ScramChange change_of(const ScramUpsertion& upsertion) {
 /// Begins the answers, one a user, and the command with what can be done.
 class UserChanges {
  public:
-  UserChanges(AlteringUsers& altering, const AlterUserScramCredentialsRequest& request)
+  UserChanges(AlteringUsers& altering, const AlterUserScramCredentialsRequest& request,
+              int changes_of_user_max)
       : altering_(altering) {
     for (const auto& [user, times] : changes_by_user(request)) {
       places_.emplace(user, altering.response.results.size());
       auto& row = altering.response.results.emplace_back();
       row.user = user;
       row.error_message.reset();
-      if (times > 1) {
+      if (times > changes_of_user_max) {
         refuse(user, {KafkaError::kDuplicateResource,
                       "a user is changed once in a request; send one request for each mechanism"});
       }
@@ -166,7 +167,10 @@ std::optional<UserRefusal> check_users_change(Desk& desk, const Call& call) {
 void start_alter_user_scram_credentials(Desk& desk, Call call,
                                         AlterUserScramCredentialsRequest request) {
   auto altering = std::make_unique<AlteringUsers>(call);
-  UserChanges changes(*altering, request);
+  // Kafka takes one change of a user. Our command changes both mechanisms in one transaction, so
+  // that an old password never stays valid for one of them.
+  const bool is_own_command = desk.software(call.id.connection).name == kOwnSoftware;
+  UserChanges changes(*altering, request, is_own_command ? 2 : 1);
   if (const auto refusal = check_users_change(desk, call)) {
     changes.refuse_all(*refusal);
     return desk.reply(call, altering->response);

@@ -9,6 +9,13 @@
 #include "broker/handlers/36_sasl_authenticate.h"
 
 namespace millrace::broker {
+namespace {
+
+bool changes_users(const Call& call) {
+  return call.api->key == kafka::ApiKey::kAlterUserScramCredentials;
+}
+
+}  // namespace
 
 Desk::Desk(ShardIndex self, const ShardConfig& config, MetadataView& metadata)
     : self_(self),
@@ -103,6 +110,10 @@ void Desk::send(const Call& call, Reply reply) {
       std::chrono::duration_cast<std::chrono::microseconds>(now_.mono - call.started).count();
   counters_.requests[std::string(call.api->info().name)].total_time_us +=
       static_cast<std::uint64_t>(took);
+  if (changes_users(call)) {
+    const SaslSession* const login = sasl(call);
+    reply.is_last = login != nullptr && login->is_revoked();
+  }
   output_.replies.emplace_back(call.id, std::move(reply));
 }
 
@@ -188,6 +199,11 @@ void Desk::end_logins_without_credential() {
     const auto* const login =
         connection.sasl && connection.sasl->login() ? &*connection.sasl->login() : nullptr;
     if (login == nullptr || still_hold(login->credentials, *credentials_)) continue;
+    connection.sasl->revoke();
+    // A client that changes its own password gets that answer, which ends the connection.
+    if (connection.running.size() == 1 &&
+        changes_users(running_.at(*connection.running.begin()).running->call()))
+      continue;
     refuse({id, kNoRequest},
            fmt::format("user '{}' was deleted or has another password", login->user));
   }

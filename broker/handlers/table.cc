@@ -107,7 +107,7 @@ constexpr std::array kTable{
         kCluster, "a node has one log directory: nothing moves"),
     entry<kafka::DescribeLogDirsRequest, start_describe_log_dirs>(kCluster),
     entry<kafka::SaslAuthenticateRequest, start_sasl_authenticate>(kNothing,
-                                                                   "tokens may have 64 KiB", true),
+                                                                   "tokens may have 4 KiB", true),
     entry<kafka::CreatePartitionsRequest, start_create_partitions>(kTopics),
     entry<kafka::DeleteGroupsRequest, start_delete_groups>(kGroups),
     entry<kafka::ElectLeadersRequest, start_elect_leaders>(kCluster),
@@ -121,7 +121,8 @@ constexpr std::array kTable{
         kCluster, "refused, as there are none yet"),
     entry<kafka::DescribeUserScramCredentialsRequest, start_describe_user_scram_credentials>(
         kCluster),
-    entry<kafka::AlterUserScramCredentialsRequest, start_alter_user_scram_credentials>(kCluster),
+    entry<kafka::AlterUserScramCredentialsRequest, start_alter_user_scram_credentials>(
+        kCluster, "the millrace command may change both mechanisms of a user at once"),
     entry<kafka::DescribeQuorumRequest, start_describe_quorum>(kCluster),
     entry<kafka::UpdateFeaturesRequest, start_update_features>(kCluster),
     entry<kafka::DescribeClusterRequest, start_describe_cluster>(kNothing),

@@ -7,6 +7,11 @@
 namespace millrace::broker {
 
 LoginStep SaslExchange::on_token(std::string_view token, const SaslUsers& users) {
+  // What a half-finished login keeps in memory is a few times its token.
+  constexpr std::size_t kTokenBytesMax = 4096;
+  if (token.size() > kTokenBytesMax)
+    return LoginRefusal{user_, fmt::format("the token has more than {} bytes", kTokenBytesMax),
+                        true};
   if (mechanism_ == SaslMechanism::kPlain) return on_plain_token(token, users);
   return scram_ ? on_last_message(token) : on_first_message(token, users);
 }

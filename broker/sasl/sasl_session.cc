@@ -10,6 +10,7 @@ using kafka::ApiKey;
 using kafka::KafkaError;
 
 std::optional<std::string> SaslSession::why_out_of_turn(ApiKey key, MonotonicTime now) const {
+  if (is_revoked_) return "the user was deleted or has another password";
   if (is_undecided_) return "a request before the login was decided";
   // A second SaslHandshake is answered with its error.
   if (key == ApiKey::kSaslHandshake) return std::nullopt;

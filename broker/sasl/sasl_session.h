@@ -53,6 +53,9 @@ class SaslSession {
   [[nodiscard]] const std::optional<Login>& login() const { return login_; }
   /// The exchange is over and has succeeded.
   void log_in(Login login, MonotonicTime now);
+  /// Its credential is gone: every further request is out of turn.
+  void revoke() { is_revoked_ = true; }
+  [[nodiscard]] bool is_revoked() const { return is_revoked_; }
 
  private:
   LoginStep take(LoginStep step, const SaslUsers& users);
@@ -62,6 +65,7 @@ class SaslSession {
   const SaslListener& listener_;
   bool has_told_versions_ = false;
   bool has_bare_tokens_ = false;
+  bool is_revoked_ = false;
   bool is_undecided_ = false;  // the last token has no answer yet, or was refused
   std::optional<SaslExchange> exchange_;
   std::optional<Login> login_;

@@ -272,12 +272,12 @@ Answer<CommandConfig> parse_command_config(std::string_view text, const std::str
 
 Answer<CommandConfig> read_command_config(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
-  if (!file) {
+  std::string text(kPropertiesBytesMax + 1, '\0');
+  file.read(text.data(), static_cast<std::streamsize>(text.size()));
+  if (!file.is_open() || file.bad()) {
     return problem(usage_problem("--command-config",
                                  fmt::format("cannot read {}: {}", path, std::strerror(errno))));
   }
-  std::string text(kPropertiesBytesMax + 1, '\0');
-  file.read(text.data(), static_cast<std::streamsize>(text.size()));
   text.resize(static_cast<std::size_t>(file.gcount()));
   return parse_command_config(text, path);
 }

@@ -41,6 +41,9 @@ std::string next_step(const ConnectionError& error, const AddressOrigin& origin)
     case Kind::kSpeaksHttp:
       return "that is an HTTP port; the Kafka port is the one in the node's `listeners` setting";
     case Kind::kTls:
+      if (error.detail.find(" alert ") != std::string::npos)
+        return "the node refused the handshake, and its log says why; this client's certificate is "
+               "set with -X ssl.certificate.location=FILE -X ssl.key.location=FILE";
       return "the certificates to trust are set with -X ssl.ca.location=FILE; -X list names more";
     default:
       break;

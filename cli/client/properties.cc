@@ -135,7 +135,7 @@ bool is_login_of_librdkafka(const Properties& properties) {
 
 bool is_secret_property(const std::string& name) {
   return name.ends_with("password") || name.ends_with("secret") || name.ends_with(".pem") ||
-         name.ends_with("oauthbearer.config");
+         name.ends_with(".config") || name.ends_with(".key");
 }
 
 }  // namespace millrace::cli

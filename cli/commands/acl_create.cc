@@ -48,6 +48,9 @@ Outcome create_acls(Context& context) {
     const auto& acl = (*acls)[i];
     if (result.error_code == KafkaError::kNone) {
       outcome.items.push_back(acl_json(acl, "created"));
+      const auto why = why_without_effect(acl);
+      if (why && std::ranges::count(outcome.notes, "warning: " + *why) == 0)
+        outcome.notes.push_back("warning: " + *why);
     } else {
       outcome.errors.push_back(refused_by_node(result.error_code, result.error_message.value_or(""),
                                                acl.principal,

@@ -101,6 +101,7 @@ Outcome delete_acls(Context& context) {
 std::vector<Option> acl_delete_options() {
   auto options = acl_entry_options();
   for (auto& option : acl_resource_options(kDeletedPattern)) options.push_back(std::move(option));
+  for (auto& option : acl_role_options()) options.push_back(std::move(option));
   options.push_back({.names = "--if-exists",
                      .text = "it is no error when there is no such rule",
                      .kind = ValueKind::kFlag});

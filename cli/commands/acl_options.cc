@@ -5,6 +5,7 @@
 
 #include <optional>
 
+#include "base/ip_address.h"
 #include "cli/text/nearest.h"
 
 namespace millrace::cli {
@@ -137,10 +138,20 @@ Answer<void> check_roles(const Invocation& invocation) {
       "give both --producer and --consumer if it does both"));
 }
 
+Answer<void> check_hosts_have_principals(const Invocation& invocation) {
+  for (const std::string kind : {"--allow-", "--deny-", "--"}) {
+    if (!invocation.has(kind + "host") || invocation.has(kind + "principal")) continue;
+    return problem(usage_problem(kind + "host", fmt::format("{0}host needs {0}principal", kind),
+                                 "the principal '*' is that of rules for everybody"));
+  }
+  return {};
+}
+
 Answer<void> check_described(const Invocation& invocation,
                              const std::vector<NamedResource>& resources,
                              const std::vector<Party>& who) {
   CLI_TRY(check_roles(invocation));
+  CLI_TRY(check_hosts_have_principals(invocation));
   if (who.empty()) {
     return problem(usage_problem("--allow-principal", "it is not said for whom",
                                  "give --allow-principal USER or --deny-principal USER"));
@@ -173,6 +184,17 @@ std::vector<AclFilter> party_filters(const Invocation& invocation, const AclFilt
   add(kDenyPermission, "--deny-principal", "--deny-host");
   add(kAnyAclNumber, "--principal", "--host");
   if (filters.empty()) filters.push_back(base);
+  return filters;
+}
+
+/// Exactly the rules that acl create makes of the same flags.
+Answer<std::vector<AclFilter>> role_filters(const Invocation& invocation) {
+  const auto acls = described_acls(invocation);
+  if (!acls) return problem(acls.error());
+  std::vector<AclFilter> filters;
+  for (const auto& acl : *acls)
+    filters.push_back({acl.resource_type, acl.resource_name, acl.pattern_type, acl.principal,
+                       acl.host, acl.operation, acl.permission});
   return filters;
 }
 
@@ -272,6 +294,10 @@ Answer<std::vector<AclEntry>> described_acls(const Invocation& invocation) {
 
 Answer<std::vector<AclFilter>> described_filters(const Invocation& invocation,
                                                  const std::string& pattern_default) {
+  if (invocation.has("--producer") || invocation.has("--consumer") ||
+      invocation.has("--idempotent"))
+    return role_filters(invocation);
+  CLI_TRY(check_hosts_have_principals(invocation));
   const auto operations = named_operations(invocation);
   if (!operations) return problem(operations.error());
   std::vector<AclFilter> filters;
@@ -291,8 +317,29 @@ Answer<std::vector<AclFilter>> described_filters(const Invocation& invocation,
     base.pattern_type_filter = resource.pattern;
     add(base);
   }
-  if (filters.empty()) add(any_acl());
+  if (filters.empty()) {
+    auto base = any_acl();
+    base.pattern_type_filter =
+        *number_of_word(pattern_words(), invocation.text_or("--resource-pattern-type", "any"));
+    add(base);
+  }
   return filters;
+}
+
+std::optional<std::string> why_without_effect(const AclEntry& acl) {
+  if (acl.host != "*" && !parse_ip_address(acl.host))
+    return fmt::format("the host '{}' matches no client: it has to be one IP address", acl.host);
+  if (!acl.principal.starts_with("User:") || acl.principal.starts_with("User: "))
+    return fmt::format("'{}' matches no client: their principals are exactly User:NAME",
+                       acl.principal);
+  const bool is_for_all = acl.resource_name == "*" && acl.pattern_type == kLiteralPattern;
+  if (!is_for_all && acl.resource_name.find_first_of("*,") != std::string::npos) {
+    return fmt::format(
+        "* and comma are ordinary characters in '{}': repeat the flag for several names, or use "
+        "--resource-pattern-type prefixed without *",
+        acl.resource_name);
+  }
+  return std::nullopt;
 }
 
 }  // namespace millrace::cli

@@ -26,4 +26,7 @@ Answer<std::vector<AclEntry>> described_acls(const Invocation& invocation);
 Answer<std::vector<AclFilter>> described_filters(const Invocation& invocation,
                                                  const std::string& pattern_default);
 
+/// Why a valid rule will hardly do what was meant.
+std::optional<std::string> why_without_effect(const AclEntry& acl);
+
 }  // namespace millrace::cli

@@ -72,6 +72,7 @@ std::string word_of(const std::vector<AclWord>& words, std::int8_t number) {
 
 std::vector<std::string> all_words(const std::vector<AclWord>& words) {
   std::vector<std::string> texts;
+  texts.reserve(words.size());
   for (const auto& each : words) texts.emplace_back(each.word);
   return texts;
 }

@@ -86,6 +86,7 @@ Answer<void> look_at_moves(Client& client, Health& health) {
 }
 
 Answer<void> look_at_topics(Client& client, Health& health, const Nodes& known) {
+  CLI_TRY(check_sees_all_topics(client));
   auto metadata = client.metadata_of_all();
   if (!metadata) return problem(metadata.error());
   sort_topics(metadata->topics);

@@ -1,4 +1,5 @@
 #include "cli/commands/commands.h"
+#include "cli/commands/node_conditions.h"
 #include "cli/placement/carry_out.h"
 #include "cli/text/duration.h"
 
@@ -8,6 +9,7 @@ namespace {
 Outcome rebalance(Context& context) {
   auto client = context.client();
   if (!client) return Outcome::failed(client.error());
+  if (auto seen = check_sees_all_topics(**client); !seen) return Outcome::failed(seen.error());
   const auto placement = read_placement(**client);
   if (!placement) return Outcome::failed(placement.error());
   controller::ReplicaPlan plan(placement->hosts, placement->partitions);

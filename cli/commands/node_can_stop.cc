@@ -20,6 +20,7 @@ Answer<HealthReasons> find_reasons(Client& client, NodeId node) {
   const bool is_voter = !quorum->of_node(node).empty();
   if (!is_voter && std::none_of(brokers->nodes.begin(), brokers->nodes.end(), is_it))
     return problem(no_such_node(node));
+  CLI_TRY(check_sees_all_topics(client));
   auto metadata = client.metadata_of_all();
   if (!metadata) return problem(metadata.error());
   sort_topics(metadata->topics);

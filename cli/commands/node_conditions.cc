@@ -9,17 +9,35 @@ namespace millrace::cli {
 using kafka::DescribeLogDirsRequest;
 using kafka::DescribeLogDirsResponse;
 
+namespace {
+
+DescribeLogDirsRequest about_no_topic(std::int16_t /*version*/) {
+  DescribeLogDirsRequest request;
+  request.topics.emplace();
+  return request;
+}
+
+}  // namespace
+
+Answer<void> check_sees_all_topics(Client& client) {
+  const auto node = client.any_node();
+  if (!node) return problem(node.error());
+  if (!(*node)->has(kafka::ApiKey::kDescribeLogDirs)) return {};
+  const auto told = client.ask<DescribeLogDirsResponse>(about_no_topic);
+  if (!told) return problem(told.error());
+  if (!told->hides_topics) return {};
+  return problem({ExitCode::kFailed, "TOPIC_AUTHORIZATION_FAILED", "",
+                  "this command has to know every topic, and ACLs hide some from this user",
+                  "it needs describe and describe-configs on the topic '*'"});
+}
+
 std::map<NodeId, NodeCondition> ask_conditions(Client& client,
                                                const kafka::MetadataResponse& metadata) {
   std::map<NodeId, NodeCondition> conditions;
   for (const auto& broker : metadata.brokers) {
     const auto node = client.advertised_node(metadata, broker.node_id);
     if (!node || !(*node)->has(kafka::ApiKey::kDescribeLogDirs)) continue;
-    const auto told = (*node)->ask<DescribeLogDirsResponse>([](std::int16_t) {
-      DescribeLogDirsRequest request;
-      request.topics.emplace();  // of no topic
-      return request;
-    });
+    const auto told = (*node)->ask<DescribeLogDirsResponse>(about_no_topic);
     if (!told) continue;
     auto& condition = conditions[broker.node_id];
     condition.is_disk_full = std::any_of(told->results.begin(), told->results.end(),

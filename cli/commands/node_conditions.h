@@ -9,7 +9,7 @@
 
 namespace millrace::cli {
 
-/// Of the certificate with which a node meets the others, as certificate_state of DescribeLogDirs
+/// Of the worst of a node's certificates, as certificate_state of DescribeLogDirs
 /// has it. Each is worse than the one before.
 enum class CertificateCondition : std::int8_t {
   kGood = 0,
@@ -31,6 +31,9 @@ struct NodeCondition {
 /// Asks every broker in `metadata`. One that cannot be asked, or does not tell, is left out.
 std::map<NodeId, NodeCondition> ask_conditions(Client& client,
                                                const kafka::MetadataResponse& metadata);
+
+/// For commands whose answer is about all topics: a problem where ACLs hide some from this client.
+Answer<void> check_sees_all_topics(Client& client);
 
 /// Adds brokers that are fenced and that the quorum hears: clients are not told of them, but they
 /// are there to be asked why.

@@ -1,4 +1,5 @@
 #include "cli/commands/commands.h"
+#include "cli/commands/node_conditions.h"
 #include "cli/placement/drain.h"
 #include "cli/text/node_ids.h"
 
@@ -14,6 +15,7 @@ Outcome drain_nodes(Context& context) {
   }
   auto client = context.client();
   if (!client) return Outcome::failed(client.error());
+  if (auto seen = check_sees_all_topics(**client); !seen) return Outcome::failed(seen.error());
   return drain(context, **client, nodes, carrying_of(context.invocation()));
 }
 

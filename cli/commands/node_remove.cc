@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cli/commands/commands.h"
+#include "cli/commands/node_conditions.h"
 #include "cli/commands/node_items.h"
 #include "cli/placement/drain.h"
 #include "cli/text/duration.h"
@@ -67,6 +68,7 @@ Outcome remove_node(Context& context) {
   if (!id) return Outcome::failed(id.error());
   auto client = context.client();
   if (!client) return Outcome::failed(client.error());
+  if (auto seen = check_sees_all_topics(**client); !seen) return Outcome::failed(seen.error());
   if (auto votes = check_no_voter(**client, *id); !votes) return Outcome::failed(votes.error());
   if (auto stopped = check_stopped(**client, *id); !stopped)
     return Outcome::failed(stopped.error());

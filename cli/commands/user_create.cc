@@ -22,24 +22,23 @@ Mechanisms chosen_mechanisms(const Invocation& invocation) {
   return chosen;
 }
 
-/// The passwords are set one mechanism after the other: a problem tells for which it is missing.
 Outcome set_passwords(Context& context, Client& client, const Mechanisms& mechanisms,
-                      const char* result) {
+                      std::int32_t usual_iterations, const char* result) {
   const auto& invocation = context.invocation();
   User user{invocation.arguments().at(0), {}};
   const auto password = new_password(context, user.name);
   if (!password) return Outcome::failed(password.error());
-  const auto iterations = static_cast<std::int32_t>(
-      invocation.integer("--iterations").value_or(kScramIterationsDefault));
+  const auto iterations =
+      static_cast<std::int32_t>(invocation.integer("--iterations").value_or(usual_iterations));
+  for (const auto* mechanism : mechanisms)
+    user.credentials.push_back({mechanism->number, iterations});
+  if (auto set = set_password(client, user, *password); !set) return Outcome::failed(set.error());
   Outcome outcome;
-  for (const auto* mechanism : mechanisms) {
-    if (auto set = set_password(client, user.name, *mechanism, *password, iterations); !set) {
-      outcome.errors.push_back(set.error());
-    } else {
-      user.credentials.push_back({mechanism->number, iterations});
-    }
-  }
-  if (!user.credentials.empty()) outcome.items.push_back(user_json(user, result));
+  outcome.items.push_back(user_json(user, result));
+  if (password->starts_with(' ') || password->ends_with(' '))
+    outcome.notes.emplace_back("the password begins or ends with a space, which is part of it");
+  if (user.name.starts_with("User:"))
+    outcome.notes.push_back(fmt::format("ACLs have to call this user User:{}", user.name));
   return outcome;
 }
 
@@ -58,7 +57,7 @@ Outcome create_user(Context& context) {
   if (mechanisms.empty()) {
     for (const auto& mechanism : scram_mechanisms()) mechanisms.push_back(&mechanism);
   }
-  return set_passwords(context, **client, mechanisms, "created");
+  return set_passwords(context, **client, mechanisms, kScramIterationsDefault, "created");
 }
 
 /// Also for mechanisms that are not named: none keeps the old password.
@@ -78,7 +77,10 @@ Outcome change_password(Context& context) {
     if (is_there || std::find(added.begin(), added.end(), &mechanism) != added.end())
       mechanisms.push_back(&mechanism);
   }
-  return set_passwords(context, **client, mechanisms, "changed");
+  std::int32_t iterations = kScramIterationsDefault;
+  for (const auto& credential : found->users.at(0).credentials)
+    iterations = std::max(iterations, credential.iterations);
+  return set_passwords(context, **client, mechanisms, iterations, "changed");
 }
 
 std::vector<Option> password_options(const std::string& mechanism_text) {
@@ -95,7 +97,7 @@ std::vector<Option> password_options(const std::string& mechanism_text) {
            .value = "N",
            .text = "how often the password is hashed: more make each login and each guess slower",
            .kind = ValueKind::kInteger,
-           .fallback = std::to_string(kScramIterationsDefault),
+           .fallback = fmt::format("{}, or what the user has", kScramIterationsDefault),
            .min = kScramIterationsDefault,
            .max = kScramIterationsHighest}};
 }

@@ -16,10 +16,9 @@ using kafka::DescribeUserScramCredentialsRequest;
 using kafka::DescribeUserScramCredentialsResponse;
 using kafka::KafkaError;
 
-/// Kafka takes one change of a user in a request.
-Answer<void> alter_user(Client& client, const std::string& user,
-                        const AlterUserScramCredentialsRequest& request,
-                        const std::string& attempted) {
+Answer<void> send_user_changes(Client& client, const std::string& user,
+                               const AlterUserScramCredentialsRequest& request,
+                               const std::string& attempted) {
   const auto response = client.change<AlterUserScramCredentialsResponse>(
       [&](std::int16_t) { return request; },
       [](const AlterUserScramCredentialsResponse& answer) {
@@ -33,6 +32,19 @@ Answer<void> alter_user(Client& client, const std::string& user,
     return problem(
         refused_by_node(result.error_code, result.error_message.value_or(""), user, attempted));
   }
+  return {};
+}
+
+/// Apache Kafka takes only one change of a user in a request.
+Answer<void> alter_user(Client& client, const std::string& user,
+                        const AlterUserScramCredentialsRequest& request,
+                        const std::string& attempted) {
+  auto at_once = send_user_changes(client, user, request, attempted);
+  if (at_once || at_once.error().code != "DUPLICATE_RESOURCE") return at_once;
+  for (const auto& each : request.deletions)
+    CLI_TRY(send_user_changes(client, user, {.deletions = {each}}, attempted));
+  for (const auto& each : request.upsertions)
+    CLI_TRY(send_user_changes(client, user, {.upsertions = {each}}, attempted));
   return {};
 }
 
@@ -80,28 +92,22 @@ Answer<FoundUsers> find_users(Client& client, const std::vector<std::string>& na
   return found;
 }
 
-Answer<void> set_password(Client& client, const std::string& user, const ScramMechanism& mechanism,
-                          const std::string& password, std::int32_t iterations) {
-  const auto hashed = hash_password(mechanism, password, iterations);
+Answer<void> set_password(Client& client, const User& user, const std::string& password) {
   AlterUserScramCredentialsRequest request;
-  auto& upsertion = request.upsertions.emplace_back();
-  upsertion.name = user;
-  upsertion.mechanism = mechanism.number;
-  upsertion.iterations = hashed.iterations;
-  upsertion.salt = shared_bytes(hashed.salt);
-  upsertion.salted_password = shared_bytes(hashed.salted_password);
-  return alter_user(client, user, request,
-                    fmt::format("cannot set the password of {} for {}", user, mechanism.name));
+  for (const auto& [number, iterations] : user.credentials) {
+    const auto hashed =
+        hash_password(*scram_mechanism_named(scram_name(number)), password, iterations);
+    request.upsertions.push_back({user.name, number, iterations, shared_bytes(hashed.salt),
+                                  shared_bytes(hashed.salted_password)});
+  }
+  return alter_user(client, user.name, request, "cannot set the password of " + user.name);
 }
 
-Answer<void> delete_credential(Client& client, const std::string& user, std::int8_t mechanism) {
+Answer<void> delete_user(Client& client, const User& user) {
   AlterUserScramCredentialsRequest request;
-  auto& deletion = request.deletions.emplace_back();
-  deletion.name = user;
-  deletion.mechanism = mechanism;
-  return alter_user(
-      client, user, request,
-      fmt::format("cannot delete the password of {} for {}", user, scram_name(mechanism)));
+  for (const auto& credential : user.credentials)
+    request.deletions.push_back({user.name, credential.mechanism});
+  return alter_user(client, user.name, request, "cannot delete user " + user.name);
 }
 
 Json user_json(const User& user, const char* result) {

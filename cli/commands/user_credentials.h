@@ -29,9 +29,9 @@ struct FoundUsers {
 /// All, or those that are named.
 Answer<FoundUsers> find_users(Client& client, const std::vector<std::string>& names);
 
-Answer<void> set_password(Client& client, const std::string& user, const ScramMechanism& mechanism,
-                          const std::string& password, std::int32_t iterations);
-Answer<void> delete_credential(Client& client, const std::string& user, std::int8_t mechanism);
+/// Both: for all credentials that `user` names; at once where the cluster can do that.
+Answer<void> set_password(Client& client, const User& user, const std::string& password);
+Answer<void> delete_user(Client& client, const User& user);
 
 /// `result` is left out where it is null.
 Json user_json(const User& user, const char* result);

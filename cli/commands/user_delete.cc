@@ -10,12 +10,6 @@
 namespace millrace::cli {
 namespace {
 
-Answer<void> delete_user(Client& client, const User& user) {
-  for (const auto& credential : user.credentials)
-    CLI_TRY(delete_credential(client, user.name, credential.mechanism));
-  return {};
-}
-
 Outcome delete_users(Context& context) {
   const auto& invocation = context.invocation();
   auto client = context.client();
@@ -31,6 +25,7 @@ Outcome delete_users(Context& context) {
   outcome.errors = std::move(found->missing);
   if (found->users.empty()) return outcome;
   std::vector<std::string> names;
+  names.reserve(found->users.size());
   for (const auto& user : found->users) names.push_back("user " + user.name);
   if (!is_trial) {
     if (auto sure = confirm_deletion(context, fmt::format("{}", fmt::join(names, ", "))); !sure)

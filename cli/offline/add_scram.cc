@@ -58,7 +58,9 @@ Answer<ScramValues> values_in(std::string_view text) {
     if (value.size() > 1 && value.starts_with('"') && value.ends_with('"'))
       value = value.substr(1, value.size() - 2);
     if (std::find(names.begin(), names.end(), name) == names.end()) {
-      return problem(wrong_user(fmt::format("has no value '{}'", name), did_you_mean(name, names)));
+      return problem(wrong_user(
+          "has a part that is none of name, password, iterations, salt and saltedpassword",
+          did_you_mean(name, names)));
     }
     values[name] = value;
   }
@@ -129,6 +131,7 @@ Answer<controller::ScramChange> parse_user(std::string_view text, const Password
   if (!values) return problem(values.error());
   const auto name = value_in(*values, "name");
   if (name.empty()) return problem(wrong_user("names no user"));
+  if (name == "*") return problem(wrong_user("names '*', which stands for everybody in ACLs"));
   const auto hashed = hashed_in(*mechanism, *values, ask);
   if (!hashed) return problem(hashed.error());
   auto keys = scram_keys(mechanism->hash, hashed->salted_password);

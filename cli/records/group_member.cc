@@ -37,6 +37,10 @@ class GroupMember final : public RecordSource, public RdTrouble {
     CLI_TRY(rd_set(raw, "group.id", options_.group));
     CLI_TRY(rd_set(raw, "auto.offset.reset", options_.begins_at_end ? "latest" : "earliest"));
     CLI_TRY(rd_set(raw, "enable.auto.offset.store", "false"));
+    // librdkafka waits this long for a lost coordinator before it ends; its default is 45 s.
+    if (std::ranges::none_of(globals.properties,
+                             [](const auto& each) { return each.first == "session.timeout.ms"; }))
+      CLI_TRY(rd_set(raw, "session.timeout.ms", "10000"));
     rd_kafka_conf_set_rebalance_cb(raw, &on_rebalance);
     auto handle = rd_open(RD_KAFKA_CONSUMER, std::move(*configuration));
     if (!handle) return problem(std::move(handle).error());

@@ -6,6 +6,7 @@
 #include <array>
 #include <memory>
 
+#include "base/settings/secrets.h"
 #include "cli/text/nearest.h"
 
 namespace millrace::cli {
@@ -37,8 +38,9 @@ Answer<void> check_property_names(const Properties& properties) {
   for (const auto& [name, value] : properties) {
     if (librdkafka_knows(name, value)) continue;
     const auto near = did_you_mean(name, known_names());
-    return problem(usage_problem("-X", fmt::format("-X {}: there is no such property", name),
-                                 near.empty() ? "-X list names the most useful ones" : near));
+    return problem(
+        usage_problem("-X", fmt::format("-X {}: there is no such property", without_password(name)),
+                      near.empty() ? "-X list names the most useful ones" : near));
   }
   return {};
 }

@@ -16,6 +16,11 @@ namespace {
 constexpr const char* kReconnectMsMax = "1000";
 
 void on_error(rd_kafka_t*, int error, const char* reason, void* opaque) {
+  // The error alone also stands for a connection that was lost during a login.
+  if (error == RD_KAFKA_RESP_ERR__AUTHENTICATION &&
+      std::string_view(reason).find("SASL authentication error") != std::string_view::npos &&
+      std::string_view(reason).find("Local: ") == std::string_view::npos)
+    static_cast<RdTrouble*>(opaque)->set_login_refusal(reason);
   static_cast<RdTrouble*>(opaque)->set(reason, error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN);
 }
 
@@ -83,6 +88,16 @@ void RdTrouble::set(std::string text, bool all_down) {
   const std::lock_guard lock(mutex_);
   text_ = std::move(text);
   if (all_down && !down_since_) down_since_ = std::chrono::steady_clock::now();
+}
+
+void RdTrouble::set_login_refusal(std::string text) {
+  const std::lock_guard lock(mutex_);
+  login_refusal_ = std::move(text);
+}
+
+std::string RdTrouble::login_refusal() const {
+  const std::lock_guard lock(mutex_);
+  return login_refusal_;
 }
 
 void RdTrouble::on_answer() {

@@ -31,9 +31,13 @@ class RdTrouble {
   [[nodiscard]] std::string text() const;
   /// Since when no broker could be reached; nothing while one can.
   [[nodiscard]] std::optional<std::chrono::steady_clock::time_point> down_since() const;
+  /// A node has refused user name or password; trying again does not help.
+  void set_login_refusal(std::string text);
+  [[nodiscard]] std::string login_refusal() const;
 
  private:
-  mutable std::mutex mutex_;  // guards both
+  mutable std::mutex mutex_;  // guards all below
+  std::string login_refusal_;
   std::string text_;
   std::optional<std::chrono::steady_clock::time_point> down_since_;
 };

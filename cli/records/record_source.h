@@ -32,7 +32,7 @@ Answer<RdConfiguration> rd_reader_configuration(const Globals& globals, RdTroubl
 void fill_record(const std::string& topic, const rd_kafka_message_t& message, Record& record);
 /// librdkafka goes on by itself after such an error.
 bool is_transient(rd_kafka_resp_err_t error);
-/// A problem when no node could be reached for `timeout`.
+/// A problem when no node could be reached for `timeout`, or one has refused the login.
 Answer<void> check_reachable(const RdTrouble& trouble, const std::string& topic,
                              std::chrono::milliseconds timeout);
 

@@ -133,17 +133,9 @@ std::string MetadataImage::describe() const {
       text += fmt::format("config of broker {} {}={}\n", id.value(), name, value);
   }
   for (const auto& [name, level] : features_) text += fmt::format("feature {} {}\n", name, level);
-  for (const auto& acl : *acls_) {
-    text += fmt::format("acl {} {} of {} from {} on {} {} '{}'\n",
-                        acl.permission == Permission::kAllow ? "allow" : "deny",
-                        static_cast<int>(acl.operation), acl.principal, acl.host,
-                        acl.pattern == PatternType::kLiteral ? "literal" : "prefixed",
-                        static_cast<int>(acl.resource), acl.name);
-  }
-  for (const auto& [id, credential] : *scram_credentials_) {
-    text += fmt::format("scram {} mechanism {} iterations {}\n", id.user,
-                        static_cast<int>(id.mechanism), credential.iterations);
-  }
+  // No names: /debug/state shows this text without a login.
+  if (!acls_->empty() || !scram_credentials_->empty())
+    text += fmt::format("acls {} credentials {}\n", acls_->size(), scram_credentials_->size());
   for (const auto& [id, broker] : brokers_) {
     text += fmt::format("broker {} epoch {} incarnation {}{}{}", id.value(), broker.epoch.value(),
                         broker.incarnation.to_string(), broker.rack.empty() ? "" : " rack ",

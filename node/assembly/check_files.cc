@@ -25,7 +25,13 @@ Status check_listeners(const ListenerMap& listeners) {
   for (const auto& each : listeners.clients) {
     if (!each.tls) continue;
     ASSIGN_OR_RETURN(const auto bytes, read_tls_bytes(*each.tls));
-    if (const auto server = make_tls_server(*each.tls, bytes); !server) return fail(server.error());
+    ASSIGN_OR_RETURN(const auto server, make_tls_server(*each.tls, bytes));
+    if (server->expires_at <= SystemClock().wall_now()) {
+      return fail(
+          ErrorCode::kInvalidConfig,
+          each.tls->key_store.setting +
+              ": the certificate has expired, or one that vouches for it; clients will refuse it");
+    }
   }
   return {};
 }

@@ -9,6 +9,8 @@
 #include "node/assembly/foundation.h"
 #include "node/assembly/settle.h"
 #include "node/log/log.h"
+#include "node/peer/certificate_state.h"
+#include "node/tls/listener_tls.h"
 
 namespace millrace::node {
 namespace {
@@ -56,10 +58,19 @@ void log_altered(const SettingMap& before, const SettingMap& after, const char* 
   }
 }
 
-broker::NodeCertificate certificate_of(const ClusterMember& member) {
-  const auto peers = member.peer_sample();
-  if (!peers || !peers->certificate) return {};
-  return {static_cast<std::int8_t>(peers->certificate->state), peers->certificate->problem};
+/// Of the certificate for other nodes and those for clients.
+broker::NodeCertificate worst_certificate(
+    const ClusterMember& member, const std::vector<std::shared_ptr<ListenerTls>>& listeners,
+    TimestampMs now) {
+  broker::NodeCertificate worst;
+  const auto compare = [&](const CertificateSample& sample) {
+    const auto state = static_cast<std::int8_t>(sample.state);
+    if (state > worst.state) worst = {state, sample.problem};
+  };
+  if (const auto peers = member.peer_sample(); peers && peers->certificate)
+    compare(*peers->certificate);
+  for (const auto& each : listeners) compare(judge_certificate(each->expiry(), now));
+  return worst;
 }
 
 broker::SaslConfig with_secret(broker::SaslConfig sasl) {
@@ -117,6 +128,9 @@ void ClientService::make_shards(const Options& options) {
     const auto space = files.space(path);
     return space ? std::optional(*space) : std::nullopt;
   };
+  const auto certificate = [this, tls = options.tls] {
+    return worst_certificate(member_, tls, around_.clock.wall_now());
+  };
   for (std::size_t i = 0; i < config.loops; ++i) {
     loops_.push_back(std::make_unique<Loop>("loop-" + std::to_string(i)));
     const broker::ShardConfig shard{
@@ -131,7 +145,7 @@ void ClientService::make_shards(const Options& options) {
         disk_space,
         [this] { return is_disk_full(); },
         &loggers_,
-        [this] { return certificate_of(member_); },
+        certificate,
         sasl_.listeners.empty() ? nullptr : &sasl_};
     shards_.push_back(std::make_unique<ShardHost>(broker::ShardIndex(static_cast<std::uint16_t>(i)),
                                                   shard, *loops_[i], around_.clock, around_.pool,

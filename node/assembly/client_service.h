@@ -44,6 +44,7 @@ class ClientService {
     std::string cluster_id;
     std::size_t connections_max = 0;  // as the descriptors allow
     std::uint64_t seed = 0;
+    std::vector<std::shared_ptr<ListenerTls>> tls;  // of the listeners that have it
   };
 
   /// `member` outlives the loops.

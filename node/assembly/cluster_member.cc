@@ -254,7 +254,10 @@ Status ClusterMember::bring_first_users() {
              {{"reason", brought.error().message}});
     return {};
   }
-  log_info("the cluster has its first users", {{"count", users.size()}});
+  log_info(
+      "offered the cluster the users that this node was formatted with; it takes them only if it "
+      "never had any",
+      {{"count", users.size()}});
   return first_users_.remove();
 }
 

@@ -194,8 +194,8 @@ Status Node::Impl::recover() {
   readiness.set_done(kRecovery);
   service = std::make_unique<ClientService>(
       ClientService::Surroundings{config, clock, *files, *pool, readiness},
-      ClientService::Options{cluster_id, descriptors.connections, random.next()}, *member,
-      std::move(store), std::move(opened.writer));
+      ClientService::Options{cluster_id, descriptors.connections, random.next(), sockets.tls},
+      *member, std::move(store), std::move(opened.writer));
   first_logs = std::move(opened.logs);
   return {};
 }

@@ -42,6 +42,7 @@ bool AuditLog::write(const broker::LoginReport& report, MonotonicTime now) {
        {"client", report.client_host},
        {"listener", report.listener},
        unless_empty("reason", report.refusal),
+       {"part", "audit"},
        *left_out});
   return true;
 }
@@ -57,6 +58,7 @@ bool AuditLog::write(const broker::AuditReport& report, MonotonicTime now) {
        {"operation", report.operation},
        {"resource", report.resource},
        unless_empty("rule", report.rule),
+       {"part", "audit"},
        *left_out});
   return true;
 }

@@ -44,6 +44,12 @@ std::vector<std::string> access_warnings(const Settings& settings) {
   if (super_users.find(",User:") != std::string::npos ||
       super_users.find(", User:") != std::string::npos)
     return {"super.users has a comma between users, which makes them one name: write a semicolon"};
+  for (const auto& user :
+       controller::parse_super_users(super_users).value_or(controller::SuperUsers())) {
+    if (!user.starts_with("User:") || user.starts_with("User: ") ||
+        user.find(" #") != std::string::npos)
+      return {fmt::format("super.users has '{}'; a client's principal is exactly User:NAME", user)};
+  }
   return {};
 }
 

@@ -12,9 +12,4 @@ std::string listener_setting_name(const Settings& settings, std::string_view lis
   return settings.is_set(own) ? own : std::string(key);
 }
 
-std::string listener_setting(const Settings& settings, std::string_view listener,
-                             std::string_view key) {
-  return settings.text(listener_setting_name(settings, listener, key));
-}
-
 }  // namespace millrace::node

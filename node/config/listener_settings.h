@@ -13,8 +13,4 @@ namespace millrace::node {
 std::string listener_setting_name(const Settings& settings, std::string_view listener,
                                   std::string_view key);
 
-/// Its value.
-std::string listener_setting(const Settings& settings, std::string_view listener,
-                             std::string_view key);
-
 }  // namespace millrace::node

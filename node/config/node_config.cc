@@ -1,5 +1,6 @@
 #include "node/config/node_config.h"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -10,6 +11,7 @@
 #include "node/config/access_policy.h"
 #include "node/config/problems.h"
 #include "node/config/sasl_settings.h"
+#include "node/config/security_names.h"
 #include "node/config/tls_config.h"
 
 namespace millrace::node {
@@ -26,14 +28,22 @@ std::string at(const Sources& sources, std::string_view name) {
   return found == sources.end() ? std::string() : found->second + ": ";
 }
 
-void apply(const std::vector<Property>& properties, NodeConfig& config, Sources& sources,
-           Problems& problems) {
+/// Returns what is wrong with settings of TLS and SASL, which count only where they are used.
+std::vector<std::string> apply(const std::vector<Property>& properties, NodeConfig& config,
+                               Sources& sources, Problems& problems) {
+  std::vector<std::string> of_security;
   for (const auto& property : properties) {
     if (!property.problem.empty()) {
       problems.add(property.problem);
       continue;
     }
-    auto warning = config.settings.set(property.key, property.value);
+    const bool has_any_case = property.key.ends_with("ssl.client.auth");
+    auto warning = config.settings.set(
+        property.key, has_any_case ? absl::AsciiStrToLower(property.value) : property.value);
+    if (!warning && is_security_setting(property.key)) {
+      of_security.push_back(property.source + ": " + warning.error().message);
+      continue;
+    }
     if (!warning) {
       problems.add(property.source + ": " + warning.error().message);
       continue;
@@ -41,6 +51,7 @@ void apply(const std::vector<Property>& properties, NodeConfig& config, Sources&
     if (*warning) config.warnings.push_back(property.source + ": " + **warning);
     sources[property.key] = property.source;
   }
+  return of_security;
 }
 
 /// Kafka's two names of the node's number say the same from here on.
@@ -96,11 +107,32 @@ Result<ListenerMap> listeners_of(const Settings& settings, const Sources& source
   return located(sources, std::move(map));
 }
 
-Status take_tls(const Settings& settings, const Sources& sources,
-                const std::vector<Property>& properties, ListenerMap& listeners) {
-  const bool any = std::any_of(listeners.clients.begin(), listeners.clients.end(),
-                               [](const auto& each) { return each.has_tls(); });
-  if (any) RETURN_IF_ERROR(check_tls_names(properties));
+/// A node without TLS and SASL starts whatever their settings say, as it did in earlier releases.
+void check_security(const std::vector<Property>& properties,
+                    const std::vector<std::string>& wrong_values, NodeConfig& config,
+                    Problems& problems) {
+  if (std::ranges::none_of(config.listeners.clients,
+                           [](const auto& each) { return each.has_tls() || each.has_sasl(); })) {
+    config.warnings.insert(config.warnings.end(), wrong_values.begin(), wrong_values.end());
+    return;
+  }
+  for (const auto& each : wrong_values) problems.add(each);
+  for (const auto& each : properties) {
+    if (const auto checked = check_security_name(each, config.listeners); !checked)
+      problems.add(each.source + ": " + checked.error().message);
+  }
+  if (config.settings.text("ssl.client.auth") == "none") return;
+  for (const auto& each : config.listeners.clients) {
+    const auto own =
+        fmt::format("listener.name.{}.ssl.client.auth", absl::AsciiStrToLower(each.name));
+    if (each.has_tls() && each.has_sasl() && !config.settings.is_set(own))
+      config.warnings.push_back(
+          fmt::format("ssl.client.auth does not hold for listener {}, which has SASL; {} does",
+                      each.name, own));
+  }
+}
+
+Status take_tls(const Settings& settings, const Sources& sources, ListenerMap& listeners) {
   for (auto& listener : listeners.clients) {
     if (!listener.has_tls()) continue;
     ASSIGN_OR_RETURN(listener.tls, located(sources, make_tls_options(settings, listener)));
@@ -167,7 +199,7 @@ Result<NodeConfig> make_node_config(const std::vector<Property>& properties) {
   NodeConfig config;
   Sources sources;
   Problems problems;
-  apply(properties, config, sources, problems);
+  const auto wrong_security_values = apply(properties, config, sources, problems);
   take_broker_id(config, sources);
   problems.take(check_roles(config.settings, sources));
   problems.take(data_directory_of(config.settings, sources), config.data_directory);
@@ -182,12 +214,13 @@ Result<NodeConfig> make_node_config(const std::vector<Property>& properties) {
         "Kafka's default is listeners=PLAINTEXT://:9092, all addresses");
   }
   if (problems.take(listeners_of(config.settings, sources), config.listeners) &&
-      problems.take(take_tls(config.settings, sources, properties, config.listeners)) &&
+      problems.take(take_tls(config.settings, sources, config.listeners)) &&
       problems.take(located(sources, sasl_config_of(config.settings, config.listeners.clients)),
                     config.sasl) &&
       problems.take(located(sources, make_quorum_config(config.settings, config.listeners)),
                     config.quorum))
     problems.take(check_ports(config));
+  check_security(properties, wrong_security_values, config, problems);
   RETURN_IF_ERROR(problems.status());
   for (auto& warning : sasl_warnings(config.sasl, config.listeners.clients))
     config.warnings.push_back(std::move(warning));

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "base/settings/jaas.h"
 #include "node/config/listener_settings.h"
 
 namespace millrace::node {
@@ -14,50 +15,6 @@ namespace {
 
 constexpr const char* kMechanismsSetting = "sasl.enabled.mechanisms";
 constexpr const char* kJaasSetting = "sasl.jaas.config";
-
-/// Cuts a line of JAAS into words. A quoted part of a word may have blanks, and quotes after a
-/// backslash.
-class JaasWords {
- public:
-  explicit JaasWords(std::string_view text) : text_(text) {}
-
-  /// Nothing at the end, which is a semicolon. Errors: kInvalidConfig.
-  Result<std::optional<std::string>> next() {
-    while (!text_.empty() && absl::ascii_isspace(static_cast<unsigned char>(text_.front())))
-      text_.remove_prefix(1);
-    if (text_.empty()) return fail(ErrorCode::kInvalidConfig, "it does not end in a semicolon");
-    if (text_.front() == ';') return std::optional<std::string>();
-    std::string word;
-    while (!text_.empty() && text_.front() != ';' &&
-           !absl::ascii_isspace(static_cast<unsigned char>(text_.front()))) {
-      const char c = take();
-      if (c != '"' && c != '\'') {
-        word += c;
-      } else if (!take_quoted(c, word)) {
-        return fail(ErrorCode::kInvalidConfig, "a quote does not end");
-      }
-    }
-    return std::optional(std::move(word));
-  }
-
- private:
-  char take() {
-    const char c = text_.front();
-    text_.remove_prefix(1);
-    return c;
-  }
-  bool take_quoted(char quote, std::string& word) {
-    while (!text_.empty()) {
-      char c = take();
-      if (c == quote) return true;
-      if (c == '\\' && !text_.empty()) c = take();
-      word += c;
-    }
-    return false;
-  }
-
-  std::string_view text_;
-};
 
 Result<std::vector<broker::SaslMechanism>> mechanisms_of(const Settings& settings,
                                                          const ListenerSpec& listener) {
@@ -83,8 +40,8 @@ Result<std::vector<broker::SaslMechanism>> mechanisms_of(const Settings& setting
 
 /// Kafka wants the mechanism in the name; without it the line holds for all.
 std::string jaas_setting_of(const Settings& settings, const ListenerSpec& listener) {
-  const auto of_plain = fmt::format(
-      "listener.name.{}.plain.{}", absl::AsciiStrToLower(std::string(listener.name)), kJaasSetting);
+  auto of_plain = fmt::format("listener.name.{}.plain.{}",
+                              absl::AsciiStrToLower(std::string(listener.name)), kJaasSetting);
   if (settings.is_set(of_plain)) return of_plain;
   return listener_setting_name(settings, listener.name, kJaasSetting);
 }
@@ -114,23 +71,18 @@ Result<broker::SaslListener> sasl_listener_of(const Settings& settings,
 Result<std::map<std::string, std::string, std::less<>>> parse_plain_users(std::string_view jaas) {
   constexpr std::string_view kUser = "user_";
   std::map<std::string, std::string, std::less<>> users;
-  JaasWords words(jaas);
-  ASSIGN_OR_RETURN(const auto module, words.next());
-  if (!module) return fail(ErrorCode::kInvalidConfig, "it names no login module");
-  while (true) {
-    ASSIGN_OR_RETURN(const auto word, words.next());
-    if (!word) break;
-    const auto equals = word->find('=');
-    if (!word->starts_with(kUser) || equals == std::string::npos) continue;
-    auto name = word->substr(kUser.size(), equals - kUser.size());
-    auto password = word->substr(equals + 1);
+  ASSIGN_OR_RETURN(const auto entry, parse_jaas_entry(jaas));
+  if (!entry.has_semicolon) return fail(ErrorCode::kInvalidConfig, "does not end in a semicolon");
+  if (entry.module != "PlainLoginModule") return users;
+  for (const auto& [option, password] : entry.options) {
+    if (!option.starts_with(kUser)) continue;
+    auto name = option.substr(kUser.size());
     if (name.empty() || password.empty()) {
       return fail(ErrorCode::kInvalidConfig,
                   "a user has no name or no password; it takes user_NAME=\"PASSWORD\"");
     }
-    users[std::move(name)] = std::move(password);
+    users[std::move(name)] = password;
   }
-  if (!module->ends_with("PlainLoginModule")) users.clear();
   return users;
 }
 

@@ -119,48 +119,12 @@ Status take_versions(const Lookup& lookup, TlsOptions& options) {
   return lookup.refuse(kProtocols, "only TLSv1.2 and TLSv1.3 are spoken; name one of them");
 }
 
-/// Java code that would decide who a client is: going on without it could let others in.
-Status check_java_classes(const Settings& settings, const Lookup& lookup) {
-  for (const auto* key : {"principal.builder.class", "ssl.engine.factory.class"}) {
-    const bool is_own = std::string_view(key).starts_with("ssl.");
-    if ((is_own ? lookup.text(key) : settings.text(key)).empty()) continue;
-    return fail(ErrorCode::kInvalidConfig,
-                fmt::format("{}: Java code cannot run here, and listener {} would let clients in "
-                            "without it; remove it, and see ssl.principal.mapping.rules",
-                            is_own ? lookup.name(key) : key, lookup.listener().name));
-  }
-  return {};
-}
-
-/// What stands behind "listener.name.NAME." of a setting of TLS; all of it if it is for every
-/// listener. Empty: it has nothing to do with TLS.
-std::string_view tls_part(std::string_view name) {
-  if (name.starts_with("ssl.")) return name;
-  const auto at = name.starts_with("listener.name.") ? name.rfind(".ssl.") : std::string_view::npos;
-  return at == std::string_view::npos ? "" : name.substr(at + 1);
-}
-
 }  // namespace
-
-Status check_tls_names(const std::vector<Property>& properties) {
-  for (const auto& each : properties) {
-    const auto name = tls_part(each.key);
-    if (name.empty() || find_setting(name, SettingScope::kNode) != nullptr ||
-        find_listener_setting(each.key) != nullptr)
-      continue;
-    const auto* const family = find_family(name);
-    if (family != nullptr && names_of(*family).size() > 1) continue;  // Kafka's, without effect
-    const auto unknown = unknown_setting(name, SettingScope::kNode);
-    return fail(unknown.code, each.source + ": " + unknown.message);
-  }
-  return {};
-}
 
 Result<TlsOptions> make_tls_options(const Settings& settings, const ListenerSpec& listener) {
   const Lookup lookup(settings, listener);
   TlsOptions options;
   options.listener = listener.name;
-  RETURN_IF_ERROR(check_java_classes(settings, lookup));
   RETURN_IF_ERROR(take_versions(lookup, options));
   ASSIGN_OR_RETURN(options.key_store, key_store_of(lookup));
   options.client_auth = client_auth_of(lookup);

@@ -2,12 +2,12 @@
 
 namespace millrace::node {
 
-Handshakes::Place Handshakes::enter(Guest& guest) {
-  return silent_.insert(silent_.end(), Entry{&guest, clock_.now()});
+Handshakes::Place Handshakes::enter(Stream& stream) {
+  return silent_.insert(silent_.end(), Entry{&stream, clock_.now()});
 }
 
 void Handshakes::begin(Place place) {
-  if (under_way_.size() == kAtOnceMax) under_way_.front().guest->on_timeout();
+  if (under_way_.size() == kAtOnceMax) under_way_.front().stream->on_timeout();
   under_way_.splice(under_way_.end(), silent_, place);
   place->has_begun = true;
   place->since = clock_.now();
@@ -20,7 +20,7 @@ void Handshakes::leave(Place place) {
 void Handshakes::sweep() {
   const auto now = clock_.now();
   for (auto* const list : {&under_way_, &silent_}) {
-    while (!list->empty() && now - list->front().since >= kTime) list->front().guest->on_timeout();
+    while (!list->empty() && now - list->front().since >= kTime) list->front().stream->on_timeout();
   }
 }
 

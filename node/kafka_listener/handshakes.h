@@ -21,14 +21,14 @@ class Handshakes {
   static constexpr Duration kTime = std::chrono::seconds(10);
 
   /// A connection in its handshake.
-  class Guest {
+  class Stream {
    public:
-    virtual ~Guest() = default;
+    virtual ~Stream() = default;
     /// Its time is over, or its place is needed: it has to leave().
     virtual void on_timeout() = 0;
   };
   struct Entry {
-    Guest* guest;
+    Stream* stream;
     MonotonicTime since;
     bool has_begun = false;
   };
@@ -36,8 +36,8 @@ class Handshakes {
 
   explicit Handshakes(const Clock& clock) : clock_(clock) {}
 
-  /// A client has connected. `guest` stays alive until it leaves.
-  Place enter(Guest& guest);
+  /// A client has connected. `stream` stays alive until it leaves.
+  Place enter(Stream& stream);
   /// It has sent something, and its handshake begins.
   void begin(Place place);
   /// Its handshake is over, or the connection is.

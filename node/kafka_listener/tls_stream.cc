@@ -31,7 +31,7 @@ constexpr char kHandshakeRecord = 0x16;
 
 using Ssl = std::unique_ptr<SSL, FreedBy<SSL_free>>;
 
-class TlsStream final : public ByteStream, private Handshakes::Guest {
+class TlsStream final : public ByteStream, private Handshakes::Stream {
  public:
   TlsStream(Loop& loop, int descriptor, std::shared_ptr<const TlsServer> server,
             Handshakes& handshakes)
@@ -68,13 +68,13 @@ class TlsStream final : public ByteStream, private Handshakes::Guest {
 
   void on_timeout() override;
 
-  IoOutcome meet();
+  IoOutcome peek_first_byte();
   void start_handshake();
-  IoOutcome shake_hands();
-  IoOutcome welcome();
+  IoOutcome continue_handshake();
+  IoOutcome finish_handshake();
   IoOutcome refuse(std::string problem);
-  IoOutcome say_farewell();
-  IoOutcome over();
+  IoOutcome drain_refused();
+  IoOutcome report_refusal();
   IoOutcome read_records(std::span<iovec> into);
   IoOutcome write_records(std::span<const iovec> from);
   IoOutcome after_error(int result, std::size_t moved);
@@ -99,19 +99,19 @@ class TlsStream final : public ByteStream, private Handshakes::Guest {
 
 IoOutcome TlsStream::read(std::span<iovec> into) {
   if (phase_ == Phase::kSilent) {
-    const auto outcome = meet();
+    const auto outcome = peek_first_byte();
     if (phase_ != Phase::kHandshake) return outcome;
   }
   if (phase_ == Phase::kHandshake) {
-    const auto outcome = shake_hands();
+    const auto outcome = continue_handshake();
     if (phase_ != Phase::kOpen) return outcome;
   }
-  if (phase_ == Phase::kRefused) return say_farewell();
-  return phase_ == Phase::kOver ? over() : read_records(into);
+  if (phase_ == Phase::kRefused) return drain_refused();
+  return phase_ == Phase::kOver ? report_refusal() : read_records(into);
 }
 
 /// Looks at what the client begins with, and leaves it there.
-IoOutcome TlsStream::meet() {
+IoOutcome TlsStream::peek_first_byte() {
   char first = 0;
   const auto count = recv(socket_.descriptor(), &first, 1, MSG_PEEK | MSG_DONTWAIT);
   if (count == 0) return {Kind::kEnd};
@@ -136,11 +136,11 @@ void TlsStream::start_handshake() {
   phase_ = Phase::kHandshake;
 }
 
-IoOutcome TlsStream::shake_hands() {
+IoOutcome TlsStream::continue_handshake() {
   awaits_room_ = false;
   ERR_clear_error();
   const int result = SSL_do_handshake(ssl_.get());
-  if (result == 1) return welcome();
+  if (result == 1) return finish_handshake();
   const int error = SSL_get_error(ssl_.get(), result);
   awaits_room_ = error == SSL_ERROR_WANT_WRITE;
   if (error == SSL_ERROR_WANT_READ || awaits_room_) return {Kind::kWouldBlock};
@@ -149,8 +149,12 @@ IoOutcome TlsStream::shake_hands() {
   return {Kind::kEnd};
 }
 
-IoOutcome TlsStream::welcome() {
+IoOutcome TlsStream::finish_handshake() {
   const Certificate certificate(SSL_get1_peer_certificate(ssl_.get()));
+  // A resumed session is not verified again.
+  if (certificate && X509_cmp_current_time(X509_get0_notAfter(certificate.get())) <= 0)
+    return refuse(
+        fmt::format("the client's certificate has expired, at '{}'", subject_name(*certificate)));
   if (server_->principal_rules && certificate) {
     const auto subject = subject_name(*certificate);
     const auto name = server_->principal_rules->name_of(subject);
@@ -175,10 +179,10 @@ IoOutcome TlsStream::refuse(std::string problem) {
   phase_ = Phase::kRefused;
   ssl_.reset();
   shutdown(socket_.descriptor(), SHUT_WR);
-  return say_farewell();
+  return drain_refused();
 }
 
-IoOutcome TlsStream::say_farewell() {
+IoOutcome TlsStream::drain_refused() {
   std::array<char, kRecordBytes> ignored;
   while (farewell_bytes_ < kFarewellBytesMax) {
     const auto count = recv(socket_.descriptor(), ignored.data(), ignored.size(), MSG_DONTWAIT);
@@ -187,10 +191,10 @@ IoOutcome TlsStream::say_farewell() {
     if (count <= 0) break;
     farewell_bytes_ += static_cast<std::size_t>(count);
   }
-  return over();
+  return report_refusal();
 }
 
-IoOutcome TlsStream::over() {
+IoOutcome TlsStream::report_refusal() {
   leave_handshakes();
   phase_ = Phase::kOver;
   return {.kind = Kind::kFailed, .reason = problem_};
@@ -254,7 +258,11 @@ IoOutcome TlsStream::write_records(std::span<const iovec> from) {
     ERR_clear_error();
     std::size_t count = 0;
     const int result = SSL_write_ex(ssl_.get(), part.data(), part.size(), &count);
-    if (result != 1) return after_error(result, total);
+    if (result != 1) {
+      const auto outcome = after_error(result, total);
+      // Once the client has closed, OpenSSL reports a failed write as the end of its input.
+      return outcome.kind == Kind::kEnd ? IoOutcome{Kind::kFailed, 0, EPIPE} : outcome;
+    }
     pieces.skip(count);
     total += count;
   }
@@ -277,7 +285,7 @@ void TlsStream::wait_writable() {
 
 void TlsStream::on_timeout() {
   // On a busy loop the client's last message may have come, and not have been read yet.
-  if (phase_ == Phase::kHandshake) shake_hands();
+  if (phase_ == Phase::kHandshake) continue_handshake();
   if (phase_ == Phase::kOpen) return;
   leave_handshakes();
   if (problem_.empty()) problem_ = "the client did not finish its TLS handshake in time";

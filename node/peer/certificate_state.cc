@@ -27,7 +27,8 @@ std::string utc_text(TimestampMs moment) {
 }
 
 /// Certificates of a day are renewed within the day.
-std::int64_t notice_ms(const TlsTexts& in_use) {
+template <class Validity>
+std::int64_t notice_ms(const Validity& in_use) {
   const auto lifetime = in_use.expires_at - in_use.begins_at;
   return std::min<std::int64_t>(kCertificateNotice.count(), lifetime / kCertificateNoticeShare);
 }
@@ -55,6 +56,25 @@ CertificateSample judge_certificate(const TlsTexts& in_use, const std::string& c
   } else if (left <= notice_ms(in_use)) {
     sample.state = CertificateState::kExpiresSoon;
     sample.problem = fmt::format("the certificate for other nodes expires on {}; {}", end, advice);
+  }
+  return sample;
+}
+
+CertificateSample judge_certificate(const CertificateExpiry& in_use, TimestampMs now) {
+  CertificateSample sample{in_use.expires_at, in_use.complaint.empty()};
+  const auto left = in_use.expires_at - now;
+  if (!in_use.complaint.empty()) {
+    sample.state = CertificateState::kFilesBad;
+    sample.problem = fmt::format(
+        "the certificate files of listener {} are not in order, so that this node must not be "
+        "restarted: {}",
+        in_use.listener, in_use.complaint);
+  } else if (left <= notice_ms(in_use)) {
+    sample.state = left <= 0 ? CertificateState::kExpired : CertificateState::kExpiresSoon;
+    sample.problem = fmt::format(
+        "the certificate of listener {} {} on {}; replace the file of its ssl.keystore.location, "
+        "which needs no restart",
+        in_use.listener, left <= 0 ? "expired" : "expires", utc_text(in_use.expires_at));
   }
   return sample;
 }

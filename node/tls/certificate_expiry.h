@@ -10,6 +10,8 @@ namespace millrace::node {
 struct CertificateExpiry {
   std::string listener;
   TimestampMs expires_at;
+  TimestampMs begins_at;
+  std::string complaint;  // why its files were not taken at the last look; empty: they were
 };
 
 }  // namespace millrace::node

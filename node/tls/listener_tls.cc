@@ -42,7 +42,9 @@ std::shared_ptr<const TlsServer> ListenerTls::current() const {
 }
 
 CertificateExpiry ListenerTls::expiry() const {
-  return {options_.listener, current()->expires_at};
+  const MutexLock lock(mutex_);
+  const auto begins_at = moment_of(X509_get0_notBefore(current_->certificate.get()));
+  return {options_.listener, current_->expires_at, begins_at.value_or(TimestampMs(0)), complaint_};
 }
 
 void ListenerTls::take(std::shared_ptr<const TlsServer> server) {
@@ -54,11 +56,15 @@ void ListenerTls::take(std::shared_ptr<const TlsServer> server) {
   }
   const MutexLock lock(mutex_);
   current_ = std::move(server);
+  complaint_.clear();
 }
 
 void ListenerTls::complain(const Error& error) {
-  if (error.message == complaint_) return;
-  complaint_ = error.message;
+  {
+    const MutexLock lock(mutex_);
+    if (error.message == complaint_) return;
+    complaint_ = error.message;
+  }
   log_error("the new certificates of a listener are not in order: the last good ones are used on",
             {{"listener", options_.listener}, {"reason", error.message}});
 }
@@ -79,7 +85,6 @@ void ListenerTls::look() {
     complain({ErrorCode::kInvalidConfig,
               "the new certificate, or one that vouches for it, has expired"});
   } else {
-    complaint_.clear();
     log_info("a listener has new certificates",
              {{"listener", options_.listener}, {"expires", date_of(**server)}});
     take(std::move(*server));

@@ -37,9 +37,9 @@ class ListenerTls {
 
   const TlsOptions options_;
   const std::string advertised_host_;
-  TlsBytes seen_;          // by the last look, good or bad
-  std::string complaint_;  // of the last look
+  TlsBytes seen_;  // by the last look, good or bad
   mutable Mutex mutex_;
+  std::string complaint_ ABSL_GUARDED_BY(mutex_);  // of the last look
   std::shared_ptr<const TlsServer> current_ ABSL_GUARDED_BY(mutex_);
 };
 

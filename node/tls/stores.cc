@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -51,6 +52,16 @@ PrivateKey key_in(const std::string& pem, std::string password) {
   return PrivateKey(PEM_read_bio_PrivateKey(bio.get(), nullptr, &give_password, &password));
 }
 
+/// Those that begin, whether or not they can be read.
+std::size_t count_certificates(std::string_view pem) {
+  constexpr std::string_view kFirstLine = "-----BEGIN CERTIFICATE-----";
+  std::size_t count = 0;
+  for (auto at = pem.find(kFirstLine); at != std::string_view::npos;
+       at = pem.find(kFirstLine, at + 1))
+    ++count;
+  return count;
+}
+
 Result<StoreContent> open_pkcs12(std::string_view bytes, const TlsStoreOptions& options) {
   auto content = read_pkcs12(bytes, options.password);
   if (!content) return bad(options, content.error().message);
@@ -70,6 +81,8 @@ Result<StoreContent> content_of(std::string_view bytes, const TlsStoreOptions& o
   if (pem.empty()) return bad(options, "this is neither PEM nor PKCS12");
   StoreContent content;
   content.certificates = certificates_in(pem);
+  if (!pem.ends_with("-----\n") || content.certificates.size() < count_certificates(pem))
+    return bad(options, "a certificate or key in it is cut off or damaged; copy the file again");
   if (pem.find("PRIVATE KEY-----") == std::string::npos) return content;
   content.key = key_in(pem, options.key_password);
   if (content.key) return content;
@@ -101,9 +114,12 @@ std::vector<Certificate> chain_of(const EVP_PKEY& key, std::vector<Certificate> 
 
 Result<std::string> read_store(const TlsStoreOptions& options) {
   if (options.file.empty()) return options.pem;
+  struct stat status{};
+  if (::stat(options.file.c_str(), &status) == 0 && !S_ISREG(status.st_mode))
+    return bad(options, "the file cannot be read: it is a directory, a pipe or a device");
   errno = 0;
   const File file(std::fopen(options.file.c_str(), "rbe"));
-  std::string bytes(kStoreBytesMax + 1, '\0');
+  std::string bytes(std::min<std::size_t>(status.st_size, kStoreBytesMax) + 1, '\0');
   bytes.resize(file ? std::fread(bytes.data(), 1, bytes.size(), file.get()) : 0);
   if (bytes.empty()) {
     return bad(options, fmt::format("the file cannot be read: {}",

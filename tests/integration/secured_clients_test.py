@@ -105,6 +105,77 @@ class SecuredClientsTest(harness.NodeTest):
             self.assertEqual(done.returncode, 1, command)
             self.assertIn("wrong user name or password", done.stderr)
 
+    def as_user(self, user, mechanism, password, *arguments, stdin=None):
+        flags = Security(self.node.ca, login=(mechanism, user, password)).flags()
+        return self.node.millrace("-b", self.node.sasl, *flags, *arguments, stdin=stdin, check=False)
+
+    def create_operator(self, user):
+        """It may do everything with the cluster, and has no rule about topics."""
+        self.node.millrace("user", "create", user, "--iterations", "5000", "--password-file", "-", stdin=PASSWORD)
+        self.node.millrace("acl", "create", "--allow-principal", user, "--cluster")
+
+    def test_a_user_changes_its_own_password_and_deletes_itself(self):
+        mechanisms = ("SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN")
+
+        def exit_codes(password):
+            return {self.as_user("own", each, password, "topic", "list").returncode for each in mechanisms}
+
+        for mechanism in mechanisms:
+            self.create_operator("own")
+            done = self.as_user("own", mechanism, PASSWORD, "user", "passwd", "own", "--password-file", "-", stdin="new")
+            self.assertEqual((done.returncode, done.stdout.count("5000")), (0, 2), done.stderr)
+            self.assertEqual((exit_codes(PASSWORD), exit_codes("new")), ({1}, {0}))
+            self.assertEqual(self.as_user("own", mechanism, "new", "user", "delete", "own", "--yes").returncode, 0)
+            self.assertEqual(exit_codes("new"), {1})
+
+    def test_commands_about_all_topics_refuse_a_user_who_sees_only_some(self):
+        self.create_operator("operator")
+        self.node.create_topic("hidden")
+        for command in ("node can-stop 1", "node drain 1", "cluster rebalance", "cluster health"):
+            done = self.as_user("operator", "PLAIN", PASSWORD, *command.split())
+            self.assertEqual(done.returncode, 1, command)
+            self.assertIn("ACLs hide some", done.stderr)
+        self.node.millrace("acl", "create", "--allow-principal", "operator", "--topic", "*", "--operation", "describe")
+        self.assertEqual(self.as_user("operator", "PLAIN", PASSWORD, "cluster", "health").returncode, 0)
+
+    def test_a_reader_ends_when_its_user_is_deleted(self):
+        self.create_operator("reader")
+        self.node.create_topic("read")
+        self.node.millrace("acl", "create", "--allow-principal", "reader", "--consumer", "--topic", "read", "--group", "read")
+        self.node.millrace("produce", "read", stdin="x")
+        reader = self.start("reader", ["millrace", "-b", self.node.sasl, *self.login("reader").flags(), "consume", "read", "-g", "read"])
+        self.assertEqual(reader.stdout.readline(), "x\n")
+        self.node.millrace("user", "delete", "reader", "--yes")
+        self.assertEqual(reader.wait(), 1)
+        self.assertIn("wrong user name or password", (self.node.directory / "reader").read_text())
+
+    def test_acl_commands_heed_every_flag(self):
+        def acl(line):
+            return self.node.millrace("acl", *line.split(), check=False)
+
+        acl("create --allow-principal eve --consumer --topic e --group e")
+        acl("create --allow-principal eve --operation write --topic e")
+        self.assertEqual(acl("delete --topic e --allow-host 127.0.0.9 --yes").returncode, 2)
+        self.assertEqual(acl("create --allow-principal eve --deny-host 127.0.0.9 --topic e").returncode, 2)
+        self.assertEqual(acl("delete --allow-principal eve --resource-pattern-type prefixed --yes").returncode, 1)
+        acl("delete --allow-principal eve --consumer --topic e --group e --yes")
+        self.assertEqual([each["operation"] for each in json.loads(acl("list --principal eve -o json").stdout)["items"]], ["write"])
+        for useless in ("eve --deny-host 127.0.0.0/8 --topic e", "user:eve --topic e", "eve --topic e*"):
+            done = acl(f"create --deny-principal {useless}")
+            self.assertIn("warning: ", done.stdout + done.stderr)
+
+    def test_errors_do_not_repeat_passwords(self):
+        config = self.node.directory / "wrong.properties"
+        config.write_text("ssl.key.password=\ns3cret\n")
+        client = f"millrace -b {self.node.address}"
+        for line in (f"{client} topic list -X sasl.password:s3cret", f"{client} produce t -X sasl.jaas.config=s3cret",
+                     f"{client} user create ann password=s3cret", "millraced --check --set ssl.key.password:s3cret",
+                     f"millraced --check --config {config}"):
+            program, *arguments = line.split()
+            done = harness.run([harness.BIN / program, *arguments], check=False)
+            self.assertNotEqual(done.returncode, 0, line)
+            self.assertNotIn("s3cret", done.stdout + done.stderr)
+
     def kafka_tool(self, program, *arguments, check=True):
         properties = self.login("admin").properties(self.node.directory / "admin.properties")
         return harness.java(program, "--bootstrap-server", self.node.sasl, "--command-config", properties, *arguments, check=check)

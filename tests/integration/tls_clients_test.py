@@ -7,6 +7,7 @@ import re
 import resource
 import socket
 import ssl
+import struct
 import subprocess
 import time
 import types
@@ -14,7 +15,7 @@ import unittest
 
 import acked_writers
 import harness
-from tls_files import Authority, Security, TlsNode
+from tls_files import Authority, Security, TlsNode, put
 
 EXCHANGES = 3
 STALLED_HANDSHAKES = 10_000
@@ -63,6 +64,53 @@ class TlsClientsTest(harness.NodeTest):
         acked = writers.finish()
         writers.node = self.node
         self.assertGreaterEqual(writers.check_all_are_there(acked), len(acked))
+
+    def connect(self, address, context, session=None):
+        return context.wrap_socket(socket.create_connection(address.split(":"), timeout=30), server_hostname="localhost", session=session)
+
+    def test_a_resumed_session_does_not_outlive_its_certificate(self):
+        context = ssl.create_default_context(cafile=self.node.ca)
+        context.load_cert_chain(self.node.authority.issue("brief", 6))
+        sessions = [None]
+
+        def is_refused():
+            with contextlib.suppress(OSError), self.connect(self.node.mutual, context, sessions[-1]) as connection:
+                connection.sendall(struct.pack(">ihhih", 10, 18, 0, 1, 0))  # ApiVersions
+                if connection.recv(1):
+                    self.assertEqual(connection.session_reused, len(sessions) > 1)
+                    sessions.append(connection.session)
+                    return False
+            return True
+
+        harness.wait_until(is_refused, "the expired certificate to be refused")
+        self.assertGreater(len(sessions), 2)
+
+    def test_a_client_that_leaves_with_requests_queued_is_closed(self):
+        self.node.create_topic("q")
+        fetch = struct.pack(">hhih iiiib ih1s iiqi", 1, 4, 1, 0, -1, 100, 1, 1000, 0, 1, 1, b"q", 1, 0, 0, 1000)
+        descriptors = pathlib.Path(f"/proc/{self.node.process.pid}/fd")
+
+        def sockets():
+            return set(re.findall(r"socket:\S+", harness.run(["ls", "-l", descriptors], check=False).stdout))
+
+        before = sockets()
+        with self.connect(self.node.one_sided, ssl.create_default_context(cafile=self.node.ca)) as connection:
+            connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)  # the requests arrive with the end
+            connection.sendall((struct.pack(">i", len(fetch)) + fetch) * 5)
+            connection.shutdown(socket.SHUT_WR)
+            connection.recv(1 << 16)
+        harness.wait_until(lambda: sockets() <= before, "the node to close its socket", 20)
+
+    def test_health_reports_a_cut_or_expiring_certificate(self):
+        def says(command, text):
+            done = self.node.millrace(*command.split(), check=False)
+            return text in done.stdout + done.stderr
+
+        self.addCleanup(self.node.exchange_certificate)
+        put(self.node.store, self.node.store.read_text() + self.node.ca.read_text()[:-200])
+        harness.wait_until(lambda: says("cluster health", "cut off") and says("node can-stop 1", "cut off"), "the cut file to be reported")
+        self.node.authority.issue("node", 300)
+        harness.wait_until(lambda: says("cluster health", "expires on"), "the expiry to be reported")
 
     def wait_for_complaint(self, address, options, says):
         with subprocess.Popen(["kcat", "-L", "-m", "20", "-b", address, *options], stdin=subprocess.DEVNULL,

@@ -145,7 +145,7 @@ TEST_CASE("command config: certificates and keys come out of PEM and PKCS12 alik
 TEST_CASE("command config: a store of Java's old format says how to convert it") {
   const test::TlsIdentity identity;
   const auto file = identity.certificate_file() + ".jks";
-  std::ofstream(file) << "\xFE\xED\xFE\xED\x00\x00";
+  std::ofstream(file) << "\xFE\xED\xFE\xED";
   const auto config = parse_command_config("ssl.truststore.location=" + file, "f");
   REQUIRE_FALSE(config.has_value());
   REQUIRE(config.error().hint.find("keytool -importkeystore") != std::string::npos);

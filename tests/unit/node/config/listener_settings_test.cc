@@ -6,12 +6,15 @@ namespace millrace::node {
 
 TEST_CASE("a listener's own setting wins over the general one") {
   Settings settings;
-  REQUIRE(listener_setting(settings, "EXTERNAL", "ssl.client.auth") == "none");
+  REQUIRE(settings.text(listener_setting_name(settings, "EXTERNAL", "ssl.client.auth")) == "none");
   REQUIRE_OK(settings.set("ssl.client.auth", "required"));
-  REQUIRE(listener_setting(settings, "EXTERNAL", "ssl.client.auth") == "required");
+  REQUIRE(settings.text(listener_setting_name(settings, "EXTERNAL", "ssl.client.auth")) ==
+          "required");
   REQUIRE_OK(settings.set("listener.name.external.ssl.client.auth", "requested"));
-  REQUIRE(listener_setting(settings, "EXTERNAL", "ssl.client.auth") == "requested");
-  REQUIRE(listener_setting(settings, "INTERNAL", "ssl.client.auth") == "required");
+  REQUIRE(settings.text(listener_setting_name(settings, "EXTERNAL", "ssl.client.auth")) ==
+          "requested");
+  REQUIRE(settings.text(listener_setting_name(settings, "INTERNAL", "ssl.client.auth")) ==
+          "required");
   REQUIRE(listener_setting_name(settings, "EXTERNAL", "ssl.client.auth") ==
           "listener.name.external.ssl.client.auth");
   REQUIRE(listener_setting_name(settings, "INTERNAL", "ssl.client.auth") == "ssl.client.auth");

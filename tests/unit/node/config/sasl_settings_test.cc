@@ -79,6 +79,7 @@ TEST_CASE("SASL settings: users in a line of JAAS") {
        "password=\"x\" user_admin=\"a b;c\" user_ann='say \"hi\"' user_bob=\"\\\"\\\\\" ;",
        {{"admin", "a b;c"}, {"ann", "say \"hi\""}, {"bob", "\"\\"}}},
       {"PlainLoginModule required;", {}},
+      {"PlainLoginModule required user_a = \"x\";", {{"a", "x"}}},
       {"ScramLoginModule required username=\"admin\" user_no=\"1\";", {}},
   };
   for (const auto& [text, users] : kCases) {
@@ -90,7 +91,8 @@ TEST_CASE("SASL settings: users in a line of JAAS") {
 
 TEST_CASE("SASL settings: a broken line of JAAS is refused without its secrets") {
   for (const char* text :
-       {"", ";", "PlainLoginModule required user_ann=\"pencil\"",
+       {"", ";", "PlainLoginModule required user_ann=a pencil;",
+        "PlainLoginModule required user_ann=\"pencil\"",
         "PlainLoginModule required user_ann=\"pencil;",
         "PlainLoginModule required user_=\"pencil\";", "PlainLoginModule required user_ann=;"}) {
     CAPTURE(text);

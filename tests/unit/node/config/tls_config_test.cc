@@ -65,9 +65,6 @@ TEST_CASE("what would leave a listener open or silent is refused in one sentence
            {{store, {"ssl.enabled.protocols", "TLSv1.4"}}, "ssl.enabled.protocols: 'TLSv1.4' is"},
            {{store, {"ssl.principal.mapping.rules", "RULE:x"}},
             "ssl.principal.mapping.rules: 'RULE:x' is not"},
-           {{store, {"principal.builder.class", "a.B"}}, "principal.builder.class: Java code"},
-           {{store, {"listener.name.out.ssl.engine.factory.class", "a.B"}},
-            "listener.name.out.ssl.engine.factory.class: Java code"},
        }) {
     const auto options = options_of(settings);
     REQUIRE_ERROR(options, ErrorCode::kInvalidConfig);

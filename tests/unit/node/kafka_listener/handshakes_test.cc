@@ -13,7 +13,7 @@ struct HandClock final : Clock {
   MonotonicTime at{};
 };
 
-struct Client final : Handshakes::Guest {
+struct Client final : Handshakes::Stream {
   explicit Client(Handshakes& all) : all(all), place(all.enter(*this)) {}
   void on_timeout() override { leave(); }
   void begin() { all.begin(place); }

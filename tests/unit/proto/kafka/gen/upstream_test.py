@@ -136,7 +136,7 @@ INTENDED_DIFFERENCES = [
     " 'leader_epoch'] upstream, ['partition_index', 'error_code', 'old_style_offsets', 'timestamp', 'offset',"
     " 'leader_epoch'] here",
     "DescribeLogDirsResponse: the list of fields is ['throttle_time_ms', 'error_code', 'results'] upstream,"
-    " ['throttle_time_ms', 'error_code', 'results', 'certificate_state', 'certificate_problem', 'has_authorizer'] here",
+    " ['throttle_time_ms', 'error_code', 'results', 'certificate_state', 'certificate_problem', 'has_authorizer', 'hides_topics'] here",
     "DescribeLogDirsResponse.Results: the list of fields is ['error_code', 'log_dir', 'topics', 'total_bytes',"
     " 'usable_bytes', 'is_cordoned'] upstream, ['error_code', 'log_dir', 'topics', 'is_full', 'total_bytes',"
     " 'usable_bytes', 'is_cordoned'] here",

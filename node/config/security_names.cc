@@ -1,0 +1,80 @@
+#include "node/config/security_names.h"
+
+#include <absl/strings/ascii.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+
+#include "base/settings/settings.h"
+
+namespace millrace::node {
+namespace {
+
+constexpr std::string_view kListenerPrefix = "listener.name.";
+constexpr std::string_view kPrincipalBuilder = "principal.builder.class";
+
+/// The name without "listener.name.NAME." and a mechanism behind that.
+Result<std::string_view> without_listener(std::string_view name, const ListenerMap& listeners) {
+  if (!name.starts_with(kListenerPrefix)) return name;
+  std::vector<std::string> prefixes;
+  std::size_t longest = 0;
+  for (const auto* const some : {&listeners.clients, &listeners.controllers}) {
+    for (const auto& each : *some) {
+      prefixes.push_back(fmt::format("{}{}.", kListenerPrefix, absl::AsciiStrToLower(each.name)));
+      if (name.starts_with(prefixes.back())) longest = std::max(longest, prefixes.back().size());
+    }
+  }
+  if (longest == 0) {
+    return fail(ErrorCode::kInvalidConfig,
+                fmt::format("{} is for no listener of this node; their settings begin with {}",
+                            name, fmt::join(prefixes, " or ")));
+  }
+  name.remove_prefix(longest);
+  for (const std::string_view mechanism :
+       {"plain.", "scram-sha-256.", "scram-sha-512.", "gssapi.", "oauthbearer."}) {
+    if (name.starts_with(mechanism)) return name.substr(mechanism.size());
+  }
+  return name;
+}
+
+/// Whether Kafka has it, whatever it does here.
+bool is_kafka_setting(std::string_view name) {
+  constexpr std::array kUnusedBeginnings{"sasl.kerberos.", "sasl.login.", "sasl.oauthbearer.",
+                                         "sasl.client.", "sasl.server.max."};
+  if (find_setting(name, SettingScope::kNode) != nullptr || name == "sasl.mechanism" ||
+      std::ranges::any_of(kUnusedBeginnings,
+                          [&](const char* each) { return name.starts_with(each); }))
+    return true;
+  const auto* const family = find_family(name);
+  if (family == nullptr) return false;
+  const auto listed = names_of(*family);
+  return std::ranges::find(listed, name) != listed.end();
+}
+
+}  // namespace
+
+bool is_security_setting(std::string_view name) {
+  return name.starts_with("ssl.") || name.starts_with("sasl.") ||
+         name.starts_with(kListenerPrefix) || name == kPrincipalBuilder ||
+         name == "connections.max.reauth.ms" || name == "connection.failed.authentication.delay.ms";
+}
+
+Status check_security_name(const Property& property, const ListenerMap& listeners) {
+  if (!is_security_setting(property.key)) return {};
+  ASSIGN_OR_RETURN(const auto name, without_listener(property.key, listeners));
+  if (!is_kafka_setting(name)) return fail(unknown_setting(name, SettingScope::kNode));
+  const bool names_class = name == kPrincipalBuilder || name == "ssl.engine.factory.class";
+  const bool is_default =
+      property.value.empty() ||
+      property.value ==
+          "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder";
+  if (!names_class || is_default) return {};
+  return fail(ErrorCode::kInvalidConfig,
+              fmt::format("{}: Java code cannot run here, and clients would be let in without it; "
+                          "remove it, and see ssl.principal.mapping.rules",
+                          property.key));
+}
+
+}  // namespace millrace::node
