@@ -27,7 +27,7 @@ class Echo final : public RequestHandler {
                   SharedBytes frame) override {
     const auto name = SharedBytes::copy_of(as_bytes(who.principal));
     const bool is_question = as_text(frame.view()) == kQuestion;
-    listener->reply(0, id, {.frame = BytesChain(is_question ? name : std::move(frame))});
+    listener->reply(0, id, {.frame = BytesChain(is_question ? name : frame)});
   }
   void on_connection_closed(broker::ConnectionId /*id*/) override {}
 
