@@ -265,7 +265,7 @@ class ReportTest(unittest.TestCase):
     def test_what_cannot_be_measured_yet_is_named(self):
         self.fill()
         page = report.markdown(self.found)
-        for text in ("has no TLS yet", "nothing measures them"):
+        for text in ("except in the workloads named tls", "nothing measures them"):
             self.assertIn(text, page)
 
     def test_by_turns(self):
