@@ -3,6 +3,7 @@
 
 #include <cstdint>
 
+#include "base/bytes.h"
 #include "base/check.h"
 #include "broker/sasl/plain_token.h"
 #include "broker/sasl/scram_server.h"
