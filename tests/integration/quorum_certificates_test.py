@@ -85,6 +85,9 @@ class QuorumCertificatesTest(unittest.TestCase):
         self.certify(node, seconds=SHORT_LIFE_SECONDS)
         self.cluster.start()
         self.cluster.lead(1)
+        # If node 2 has led before, node 3 has a connection for requests to it, which outlives the certificate.
+        node.stop()
+        node.start()
 
         def warnings():
             return [each["subject"] for each in readyz(node)[1]["warnings"]]
