@@ -112,6 +112,11 @@ class AckedWriters:
     def check_all_are_there(self, acked, kcat_flags=()):
         """Returns how many records are stored."""
         stored = self.stored(kcat_flags)
+        # librdkafka reports no offset for a batch whose answer was lost, if a later batch proves that it is stored.
+        if without_offset := {(ack["partition"], ack["value"]): ack for ack in acked if ack["offset"] is None}:
+            for (partition, offset), value in stored.items():
+                if ack := without_offset.get((partition, value)):
+                    ack["offset"] = offset
         lost = [ack for ack in acked if stored.get((ack["partition"], ack["offset"])) != ack["value"]]
         self.test.assertEqual(lost[:5], [], f"{len(lost)} of {len(acked)} acked records are not where they were acked")
         return len(stored)
