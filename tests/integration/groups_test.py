@@ -45,7 +45,7 @@ class Worker(threading.Thread):
 
     def run(self):
         while not self.leaves.is_set() and not self.crashes.is_set():
-            messages = [message for message in self.consumer.consume(50, 0.2) if message.error() is None]
+            messages = [message for message in harness.poll_batch(self.consumer, 50, 0.2) if message.error() is None]
             self.read += [(message.partition(), message.offset(), message.value()) for message in messages]
             if not messages:
                 continue

@@ -61,13 +61,13 @@ def free_ports(count):
     raise AssertionError(f"fewer than {count} ports of this process's block are free")
 
 
-def wait_until(condition, what, seconds=READY_SECONDS):
+def wait_until(condition, what, seconds=READY_SECONDS, pause=0.02):
     """Polls until `condition()` is true; what it polls is another process, which sends no event."""
     deadline = time.monotonic() + seconds
     while not (value := condition()):
         if time.monotonic() > deadline:
             raise AssertionError(f"waited {seconds} s for {what}")
-        time.sleep(0.02)
+        time.sleep(pause)
     return value
 
 
@@ -204,3 +204,11 @@ def java_tool(name, *arguments, **options):
 
 def json_lines(text):
     return [json.loads(line) for line in text.splitlines() if line.strip()]
+
+
+def poll_batch(consumer, count, seconds):
+    """In place of consume(): librdkafka before 2.1 commits, and drops, what that has gathered when a rebalance begins."""
+    batch = []
+    while len(batch) < count and (message := consumer.poll(0 if batch else seconds)) is not None:
+        batch.append(message)
+    return batch

@@ -43,7 +43,7 @@ class Reader(threading.Thread):
 
     def run(self):
         while not self.leaves.is_set() and not self.fatal:
-            for message in self.consumer.consume(500, 0.2):
+            for message in harness.poll_batch(self.consumer, 500, 0.2):
                 error = message.error()
                 if error is None:
                     self.places.add((message.partition(), message.offset()))
