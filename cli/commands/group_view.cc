@@ -33,7 +33,8 @@ bool may_pass(KafkaError error) {
 }
 
 bool is_loading(const Problem& problem) {
-  return problem.code == "COORDINATOR_LOAD_IN_PROGRESS" || problem.code == "NOT_COORDINATOR";
+  return problem.code == "COORDINATOR_LOAD_IN_PROGRESS" || problem.code == "NOT_COORDINATOR" ||
+         problem.code == "COORDINATOR_NOT_AVAILABLE";
 }
 
 std::string attempt(const std::string& group) {
