@@ -1,7 +1,6 @@
 millrace_library(millrace_cli
   DEPS millrace_base millrace_kafka millrace_metadata_log nlohmann_json::nlohmann_json
   PRIVATE_DEPS CLI11::CLI11 millrace::rdkafka Boost::headers OpenSSL::SSL absl::time Threads::Threads)
-target_compile_definitions(millrace_cli PRIVATE MILLRACE_VERSION="${PROJECT_VERSION}")
 
 # main.cc is the process around the library.
 get_target_property(cli_sources millrace_cli SOURCES)

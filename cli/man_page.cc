@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "base/version.h"
 #include "cli/command_table.h"
 #include "cli/help_parts.h"
-#include "cli/version.h"
 
 namespace millrace::cli {
 namespace {
@@ -65,7 +65,7 @@ constexpr const char* kEnvironment =
 
 std::string man_page() {
   std::string out = ".\\\" Made from the command table by: millrace help --man\n";
-  out += fmt::format(".TH MILLRACE 1 \"\" \"Millrace {}\" \"User Commands\"\n", kVersion);
+  out += fmt::format(".TH MILLRACE 1 \"\" \"Millrace {}\" \"User Commands\"\n", program_version());
   out += ".SH NAME\nmillrace \\- command for Kafka\\-compatible clusters\n";
   out += ".SH SYNOPSIS\n" + bold("millrace") + " \\fICOMMAND\\fP [\\fIflags\\fP]\n";
   out += ".SH DESCRIPTION\n" + plain(kDescription) + "\n";

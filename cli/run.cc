@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <ostream>
 
+#include "base/version.h"
 #include "cli/client/properties.h"
 #include "cli/command_table.h"
 #include "cli/help.h"
@@ -13,7 +14,6 @@
 #include "cli/output/schema.h"
 #include "cli/output/table.h"
 #include "cli/parse.h"
-#include "cli/version.h"
 
 namespace millrace::cli {
 namespace {
@@ -106,10 +106,10 @@ int show_help(const std::string& path, OutputFormat format, Io& io) {
 int show_version(OutputFormat format, Io& io) {
   if (is_document(format)) {
     Outcome outcome;
-    outcome.items.push_back({{"version", kVersion}});
+    outcome.items.push_back({{"version", program_version()}});
     return print(render("version", kNoShape, outcome, format), ExitCode::kDone, io);
   }
-  io.out << "millrace " << kVersion << "\n";
+  io.out << "millrace " << program_version() << "\n";
   return finish(ExitCode::kDone, io);
 }
 

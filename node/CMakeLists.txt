@@ -18,7 +18,6 @@ millrace_library(millrace_node
 
 add_executable(millraced main/main.cc)
 target_link_libraries(millraced PRIVATE millrace_node fmt::fmt)
-target_compile_definitions(millrace_node PRIVATE MILLRACE_VERSION="${PROJECT_VERSION}")
 
 add_subdirectory(metadata_log)
 add_subdirectory(peer)

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "base/version.h"
 #include "cli/client/login.h"
-#include "cli/version.h"
 #include "proto/kafka/messages/api_versions.h"
 #include "proto/kafka/messages/sasl_authenticate.h"
 #include "proto/kafka/messages/sasl_handshake.h"
@@ -96,7 +96,7 @@ ConnectionResult<SharedBytes> NodeSession::ask_versions(std::int16_t version, De
   kafka::ApiVersionsRequest request;
   if (version >= 3) {
     request.client_software_name = "millrace";
-    request.client_software_version = kVersion;
+    request.client_software_version = program_version();
   }
   const auto frame =
       kafka::encode_request(++correlation_id_, settings_.client_id, version, request);

@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include "base/version.h"
 #include "cli/commands/commands.h"
 #include "cli/context.h"
 #include "cli/local_problem.h"
@@ -7,6 +8,7 @@
 #include "cli/offline/voter_items.h"
 #include "node/metadata_log/forced_recovery.h"
 #include "storage/posix/posix_file_system.h"
+#include "storage/version_stamp.h"
 
 namespace millrace::cli {
 namespace {
@@ -40,13 +42,22 @@ std::vector<std::string> next_steps(const node::ForcedRecovery& done) {
   };
 }
 
+/// A recovery that is refused leaves the stamp as it was.
+Result<node::ForcedRecovery> recover_and_stamp(storage::FileSystem& files,
+                                               const std::string& path) {
+  RETURN_IF_ERROR(storage::check_version_stamp(files, path, program_version()));
+  ASSIGN_OR_RETURN(auto done, node::recover_quorum(files, path, wall_now()));
+  RETURN_IF_ERROR(storage::raise_version_stamp(files, path, program_version()));
+  return done;
+}
+
 Outcome recover(Context& context) {
   if (const auto agreed = check_consent(context.invocation()); !agreed)
     return Outcome::failed(agreed.error());
   const auto files = storage::make_posix_file_system();
   const auto directory = chosen_directory(context.invocation(), *files);
   if (!directory) return Outcome::failed(directory.error());
-  const auto done = node::recover_quorum(*files, directory->path, wall_now());
+  const auto done = recover_and_stamp(*files, directory->path);
   if (!done) return Outcome::failed(local_problem(done.error(), directory->path));
   Outcome outcome;
   outcome.items.push_back({{"log_dir", directory->path},

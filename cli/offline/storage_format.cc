@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include "base/version.h"
 #include "cli/client/scram_mechanism.h"
 #include "cli/commands/commands.h"
 #include "cli/context.h"
@@ -13,6 +14,7 @@
 #include "node/metadata_log/formation.h"
 #include "node/metadata_log/quorum_inspection.h"
 #include "storage/posix/posix_file_system.h"
+#include "storage/version_stamp.h"
 
 namespace millrace::cli {
 namespace {
@@ -177,7 +179,8 @@ Outcome format(Context& context) {
                                [&](const auto& user) { return new_password(context, user); });
   if (!users) return Outcome::failed(users.error());
   plan->formation.first_users = std::move(*users);
-  const auto formed = node::form(*files, plan->path, plan->formation, wall_now());
+  auto formed = node::form(*files, plan->path, plan->formation, wall_now());
+  if (formed) formed = storage::raise_version_stamp(*files, plan->path, program_version());
   if (formed) return outcome_of(*plan, plan->formation.identity, true);
   auto failed = Outcome::failed(local_problem(formed.error(), plan->path));
   if (formed.error().code == ErrorCode::kNotFound)

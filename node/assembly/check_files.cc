@@ -1,11 +1,13 @@
 #include "node/assembly/check_files.h"
 
+#include "base/version.h"
 #include "node/assembly/foundation.h"
 #include "node/loops/system_clock.h"
 #include "node/peer/tls_files.h"
 #include "node/tls/tls_server.h"
 #include "storage/log_directory.h"
 #include "storage/posix/posix_file_system.h"
+#include "storage/version_stamp.h"
 
 namespace millrace::node {
 namespace {
@@ -40,9 +42,11 @@ Status check_listeners(const ListenerMap& listeners) {
 
 Status check_files(NodeConfig config) {
   RETURN_IF_ERROR(check_listeners(config.listeners));
-  if (!config.quorum.tls) return {};
   const auto files = storage::make_posix_file_system();
   config.data_directory = storage::configured_directory(*files, config.data_directory);
+  if (recorded_cluster_id(config))
+    RETURN_IF_ERROR(storage::check_version_stamp(*files, config.data_directory, program_version()));
+  if (!config.quorum.tls) return {};
   keep_recorded_id(*files, config);
   return check_tls_files(*config.quorum.tls, config.node_id, recorded_cluster_id(config),
                          SystemClock().wall_now());

@@ -2,8 +2,8 @@
 
 #include <CLI/CLI.hpp>
 
+#include "base/version.h"
 #include "node/config/properties_file.h"
-#include "node/config/version.h"
 
 namespace millrace::node {
 namespace {
@@ -66,7 +66,7 @@ CommandLine parse_command_line(int argc, const char* const* argv) {
   } catch (const CLI::ParseError& error) {
     return ends_with(std::string("millraced: ") + error.what() + "; try --help", kExitUsage);
   }
-  if (version) return ends_with("millraced " + std::string(kVersion), 0);
+  if (version) return ends_with("millraced " + std::string(program_version()), 0);
   if (file.empty() && app.count("--config") > 0)
     return ends_with("millraced: --config names no file; is a variable empty?", kExitUsage);
   auto properties = gather(file, sets);

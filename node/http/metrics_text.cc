@@ -10,7 +10,7 @@
 #include <map>
 #include <vector>
 
-#include "node/config/version.h"
+#include "base/version.h"
 
 namespace millrace::node {
 
@@ -98,7 +98,7 @@ void add_process_metrics(MetricsText& text, double start_time_seconds) {
   text.gauge("process_start_time_seconds", "When the process started, in seconds since 1970.",
              start_time_seconds);
   text.gauge("millrace_build_info", "Always 1; the version is a label.", 1,
-             {{"version", std::string(kVersion)}});
+             {{"version", std::string(program_version())}});
 }
 
 }  // namespace millrace::node

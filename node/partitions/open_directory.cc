@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "base/version.h"
 #include "node/metadata_log/formation.h"
+#include "storage/version_stamp.h"
 
 namespace millrace::node {
 
@@ -24,12 +26,16 @@ Result<std::unique_ptr<storage::LogDirectory>> open_or_form(storage::FileSystem&
             path, path, node_id.value()));
   }
   if (identity) {
+    RETURN_IF_ERROR(storage::check_version_stamp(files, path, program_version()));
     RETURN_IF_ERROR(check_formed(files, path));
   } else {
     const DirectoryId directory(Uuid::random(random));
     identity = {Uuid::random(random).to_string(), node_id, directory};
     RETURN_IF_ERROR(form(files, path, {*identity, raft::VoterSet({{node_id, directory}})}, now));
   }
+  // The directory of another node is refused below, untouched.
+  if (identity->node_id == node_id)
+    RETURN_IF_ERROR(storage::raise_version_stamp(files, path, program_version()));
   return storage::LogDirectory::open(files, path, identity->cluster_id, node_id, run_all);
 }
 

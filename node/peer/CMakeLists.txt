@@ -2,4 +2,3 @@
 millrace_library(millrace_peer
   DEPS millrace_base millrace_node_base millrace_raft millrace_tls
   PRIVATE_DEPS millrace_peer_proto fmt::fmt Boost::boost OpenSSL::SSL millrace::grpc)
-target_compile_definitions(millrace_peer PRIVATE MILLRACE_VERSION="${PROJECT_VERSION}")

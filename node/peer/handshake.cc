@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "node/config/version.h"
+#include "base/version.h"
 #include "node/peer/constants.h"
 
 namespace millrace::node {
@@ -38,7 +38,8 @@ Status check_frames(const HandshakeRules& rules, const PeerHello& hello) {
       fmt::format("node {} ({}) speaks versions {} to {} of the frames between nodes, node {} "
                   "({}) {} to {}; upgrade the older one",
                   hello.identity.node.value(), hello.software, hello.frames.min, hello.frames.max,
-                  rules.self.node.value(), kVersion, kFrameVersions.min, kFrameVersions.max));
+                  rules.self.node.value(), program_version(), kFrameVersions.min,
+                  kFrameVersions.max));
 }
 
 Status check_node(const HandshakeRules& rules, const PeerIdentity& identity,
@@ -58,7 +59,7 @@ Status check_node(const HandshakeRules& rules, const PeerIdentity& identity,
 }  // namespace
 
 PeerHello hello_of(const HandshakeRules& rules) {
-  return {rules.cluster_id, rules.self, kFrameVersions, std::string(kVersion)};
+  return {rules.cluster_id, rules.self, kFrameVersions, std::string(program_version())};
 }
 
 Status check_hello(const HandshakeRules& rules, const PeerHello& hello,

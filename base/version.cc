@@ -1,0 +1,9 @@
+#include "base/version.h"
+
+namespace millrace {
+
+std::string_view program_version() {
+  return MILLRACE_VERSION;
+}
+
+}  // namespace millrace
