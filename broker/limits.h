@@ -93,6 +93,13 @@ inline constexpr std::chrono::seconds kGroupArchiveRetry{10};
 /// the last word is too old to believe.
 inline constexpr std::chrono::seconds kGroupProgressInterval{10};
 inline constexpr std::chrono::seconds kGroupProgressAgeMax{60};
+/// How often coordinators ask partition leaders what their groups have not read; when an answer is
+/// too old to show; and the offsets of one question.
+inline constexpr std::chrono::seconds kLagInterval{5};
+inline constexpr std::chrono::seconds kLagAgeMax{30};
+inline constexpr std::size_t kLagOffsetsMax = 1'000;
+/// The past by which a partition's rate of writing is judged, for forecasts.
+inline constexpr std::chrono::minutes kWriteRateMemory{10};
 /// Committed offsets of one partition of __consumer_offsets that are forgotten at a time.
 inline constexpr std::size_t kOldOffsetsMax = 10'000;
 

@@ -265,7 +265,7 @@ struct ShardMessage {
                DeleteRecordsAsk, DeleteRecordsAnswer, SizeAsk, SizeAnswer, GroupAsk, GroupAnswer,
                ListGroupsAsk, ListGroupsAnswer, GroupStoreDone, OfflineChanged, ColdDone,
                CompactionDone, CommandDone, PasswordChecked, MetadataPublished, ControllerSilence,
-               WriterReport, ReplicaMessages, ReplicaStreamChanged>
+               WriterReport, ReplicaMessages, ReplicaStreamChanged, LagAnswer>
       body;
 };
 

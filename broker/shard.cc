@@ -98,7 +98,16 @@ class Shard::Impl {
   void on(WriterReport& report) { host_.on_report(report); }
   void on(ColdDone& done) { host_.on_cold_done(std::move(done)); }
   void on(CompactionDone& done) { host_.on_compaction_done(std::move(done)); }
-  void on(ReplicaMessages& received) { host_.on_replicas(received); }
+  void on(ReplicaMessages& received) {
+    host_.on_replicas(received);
+    for (auto& message : received.messages) {
+      auto* const answer = std::get_if<LagAnswer>(&message);
+      // One for an earlier process of this node may name a shard that is not there.
+      if (answer == nullptr || answer->session.value() >= config_.shard_count) continue;
+      const ShardIndex asker(static_cast<std::uint16_t>(answer->session.value()));
+      send(asker, {std::move(*answer)});
+    }
+  }
   void on(ReplicaStreamChanged& changed) {
     host_.on_stream(changed);
     update_isolation();
@@ -118,6 +127,7 @@ class Shard::Impl {
   void on(GroupAsk& ask) { groups_.on_ask(ask); }
   void on(ListGroupsAsk& ask) { groups_.on_ask(ask); }
   void on(GroupStoreDone& done) { groups_.on(done); }
+  void on(LagAnswer& answer) { groups_.on(answer); }
   void on(CommandDone& done) {
     if (done.token == kIsrToken) {
       host_.on_isr_done(*done.result);
@@ -176,7 +186,7 @@ class Shard::Impl {
     for (const auto& report : from_desk.audit) ports_.on_audit(report);
     for (auto& [to, message] : groups_.take_messages()) send(to, std::move(message));
     for (auto& job : groups_.take_jobs()) ports_.run_store(std::move(job));
-    for (auto& [to, progress] : groups_.take_progress()) ports_.replicate(to, std::move(progress));
+    for (auto& [to, message] : groups_.take_for_leaders()) replicate(to, std::move(message));
     for (const auto& rebalance : groups_.take_rebalances()) ports_.on_rebalance(rebalance);
     Outbox from_host = host_.take_outbox();
     for (auto& op : from_host.writes) ports_.write(std::move(op));
@@ -188,7 +198,9 @@ class Shard::Impl {
     for (const auto& each : from_host.unreadable) ports_.on_unreadable(each.why);
     if (!from_host.damaged.empty()) report_damaged(from_host.damaged);
     for (const auto& why : from_host.refused) ports_.on_refused_replica(why);
-    for (auto& [to, message] : from_host.replica_messages) ports_.replicate(to, std::move(message));
+    for (auto& [to, message] : from_host.replica_messages) replicate(to, std::move(message));
+    desk_.counters().isr_shrinks += from_host.isr_shrinks;
+    desk_.counters().isr_expands += from_host.isr_expands;
     if (from_host.alter_partitions)
       ports_.submit(kIsrToken, controller::Command{std::move(*from_host.alter_partitions)});
   }
@@ -202,6 +214,13 @@ class Shard::Impl {
       ports_.on_damaged_replica(each);
     }
     ports_.submit(kDamageToken, controller::Command{std::move(command)});
+  }
+
+  /// A coordinator of groups may be on the node that leads the partition.
+  void replicate(NodeId to, ReplicaMessage&& message) {
+    if (to != config_.node_id) return ports_.replicate(to, std::move(message));
+    const auto id = std::visit([](const auto& each) { return each.id; }, message);
+    send(shard_of(id, config_.shard_count), {ReplicaMessages{to, {std::move(message)}}});
   }
 
   void send(ShardIndex to, ShardMessage message) {

@@ -13,6 +13,7 @@
 #include "base/ids.h"
 #include "storage/file_system.h"
 #include "storage/read_memory.h"
+#include "storage/retention_forecast.h"
 
 namespace millrace {
 class Settings;
@@ -67,7 +68,6 @@ struct TopicCounters {
 struct RequestCounters {
   std::uint64_t requests = 0;
   std::uint64_t errors = 0;  // refused or closed before a handler saw them
-  std::uint64_t total_time_us = 0;
 };
 /// Bytes between a node and who gets them, by whether they cross racks, which costs money.
 struct BytesByRack {
@@ -90,9 +90,19 @@ struct ShardCounters {
   std::uint64_t pending_fetch = 0;
   std::uint64_t groups = 0;  // a gauge: that are coordinated here
   std::uint64_t rebalances = 0;
+  std::uint64_t isr_shrinks = 0;  // of partitions that are led here
+  std::uint64_t isr_expands = 0;
   BytesByRack fetched_bytes;  // of records, by consumers
   std::uint64_t compaction_bytes_read = 0;
   std::uint64_t compaction_bytes_written = 0;
+};
+/// What a group had not read of one partition when its leader was last asked.
+struct GroupLag {
+  std::int64_t records = 0;
+  std::int64_t lost_records = 0;        // of them, below the log start
+  std::int64_t lost_records_total = 0;  // with those that the group has skipped since
+  std::int64_t age_ms = 0;              // of the first unread record, at least
+  storage::RecordForecast first_unread;
 };
 /// One group that this node coordinates.
 struct GroupStats {
@@ -103,6 +113,7 @@ struct GroupStats {
     /// Until it may be forgotten, should nothing be left to read; nothing while a member may read
     /// the topic.
     std::optional<Duration> until_expiry;
+    std::optional<GroupLag> lag = std::nullopt;  // nothing while the leader does not answer
   };
   std::string id;
   const char* state = "";  // Kafka's name
@@ -114,6 +125,14 @@ struct CompactionStats {
   Offset end;              // below it no key has two records
   double dirty_ratio = 0;  // share of what could be compacted now that never was
   std::string error;       // why the last pass failed; empty: it did not
+};
+/// How a log grows, and what limits it.
+struct RetentionStats {
+  TimestampMs oldest = kNoTimestamp;  // see storage::RecordForecast::written_by
+  std::int64_t limit_ms = -1;         // -1: none
+  std::int64_t limit_bytes = -1;
+  double bytes_per_second = 0;
+  double steady_bytes = 0;  // see storage::steady_log_bytes
 };
 struct PartitionStats {
   std::string topic;
@@ -130,6 +149,7 @@ struct PartitionStats {
   std::size_t isr_count = 0;
   std::int32_t min_insync_replicas = 1;
   std::optional<CompactionStats> compaction;  // of a compacted topic
+  RetentionStats retention;
 };
 
 }  // namespace millrace::broker

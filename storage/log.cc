@@ -114,6 +114,7 @@ void Log::enter(AppendOp& op, const kafka::BatchHeader& header, ByteView header_
                                                   state_.producers.update(header, now));
   }
   segment.bytes += header.total_bytes();
+  appended_bytes_ += header.total_bytes();
   segment.end_offset = header.end_offset();
 }
 

@@ -90,6 +90,9 @@ class Log {
   [[nodiscard]] Offset acked_end() const;
   [[nodiscard]] std::uint64_t bytes() const;
   [[nodiscard]] std::size_t segment_count() const { return state_.segments.size(); }
+  [[nodiscard]] std::span<const LogSegment> segments() const { return state_.segments; }
+  /// Since it was opened, whatever has become of them.
+  [[nodiscard]] std::uint64_t appended_bytes() const { return appended_bytes_; }
   [[nodiscard]] const LeaderEpochCache& epochs() const { return state_.epochs; }
   [[nodiscard]] const ProducerState& producers() const { return state_.producers; }
   [[nodiscard]] const std::optional<Damage>& damage() const { return state_.damage; }
@@ -309,6 +312,7 @@ class Log {
   LogConfig config_;
   Offset written_end_;
   Offset durable_end_;
+  std::uint64_t appended_bytes_ = 0;
   std::uint32_t generation_ = 0;
   std::optional<Error> refusal_;
   bool truncating_ = false;

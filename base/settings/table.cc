@@ -167,6 +167,8 @@ constexpr SettingSpec kSettings[] = {
   {"millrace.journal.bytes", kLong, "134217728", kNode, kWorks, "Size of each of the two journal files of the data directory.", {1048576, 1099511627776.0}},
   {"millrace.inflight.bytes", kLong, "268435456", kNode, kWorks, "Bytes of requests and replies in memory; above it the node stops reading.", {1048576, kInfinite}},
   {"millrace.connection.inflight.bytes", kLong, "104857600", kNode, kWorks, "The same for one connection.", {1024, kInfinite}},
+  {"millrace.capacity.disk.bytes.per.second", kLong, "0", kCluster, kWorks, "What the data directory's disk can sustain, reads and writes together, for millrace_capacity_used_ratio; 0: not known. Limits nothing.", kFromZero},
+  {"millrace.capacity.network.bytes.per.second", kLong, "0", kCluster, kWorks, "The same for the network, in each direction.", kFromZero},
   {"millrace.partitions.max", kInt, "10000", kCluster, kWorks, "Partitions of the node; more are refused.", {1, 1000000}},
   {"millrace.producers.per.partition.max", kInt, "10000", kCluster, kWorks, "Producers that a partition remembers.", kFromOne},
   {"millrace.fast.fence.enable", kBool, "true", kNode, kWorks, "Whether a node whose process is proven dead is taken out at once, as a broker and as the leader of the quorum; off: only after its session, and after an election timeout. Switch it off where a proxy or address translation answers for nodes."},

@@ -62,6 +62,7 @@ class GroupCoordinator {
 
   [[nodiscard]] GroupActions& actions() { return actions_; }
   [[nodiscard]] std::size_t group_count() const { return groups_.size(); }
+  [[nodiscard]] const std::map<std::string, Group>& groups() const { return groups_; }
   void add_stats(std::vector<GroupStats>& into) const;
   /// What the group has committed for a partition; 0 when nothing.
   [[nodiscard]] Offset committed(const std::string& group, const NamedPartition& partition) const;

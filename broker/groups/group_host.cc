@@ -307,18 +307,13 @@ void GroupHost::tell_progress() {
     if (led == led_.end() || !led->second.is_loaded) return std::nullopt;
     return led->second.groups->committed(group, {topic, partition});
   };
-  for (auto& [leader, news] : group_progress_news(*image_, committed)) {
-    if (leader != node_) {
-      progress_.emplace_back(leader, std::move(news));
-      continue;
-    }
-    const ShardIndex owner = shard_of(news.id, shard_count_);
-    messages_.emplace_back(owner, ShardMessage{ReplicaMessages{node_, {std::move(news)}}});
-  }
+  for (auto& [leader, news] : group_progress_news(*image_, committed))
+    for_leaders_.emplace_back(leader, std::move(news));
 }
 
 void GroupHost::on_tick() {
   if (image_ != nullptr && now_.mono >= next_news_) tell_progress();
+  ask_for_lags();
   archive_.on_tick(now_.mono);
   for (auto& [id, led] : led_) {
     if (led.is_loaded) {
@@ -342,14 +337,6 @@ std::vector<GroupStoreJob> GroupHost::take_jobs() {
   auto jobs = std::exchange(jobs_, {});
   for (auto& each : archive_.take_jobs()) jobs.push_back(std::move(each));
   return jobs;
-}
-
-std::vector<GroupStats> GroupHost::stats() const {
-  std::vector<GroupStats> stats;
-  for (const auto& [id, led] : led_) {
-    if (led.is_loaded) led.groups->add_stats(stats);
-  }
-  return stats;
 }
 
 std::size_t GroupHost::group_count() const {

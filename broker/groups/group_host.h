@@ -10,6 +10,7 @@
 #include "broker/groups/group_archive.h"
 #include "broker/groups/group_coordinator.h"
 #include "broker/groups/group_progress.h"
+#include "broker/groups/lag_tracker.h"
 #include "broker/messages.h"
 #include "broker/metadata_view.h"
 
@@ -51,13 +52,14 @@ class GroupHost {
   void on(const FetchAnswer& answer);
   void on(const AppendAnswer& answer);
   void on(const GroupStoreDone& done);
+  void on(const LagAnswer& answer);
   void on_tick();
 
   std::vector<std::pair<ShardIndex, ShardMessage>> take_messages();
   std::vector<GroupStoreJob> take_jobs();
-  /// For partitions that other nodes lead.
-  std::vector<std::pair<NodeId, GroupProgress>> take_progress() {
-    return std::exchange(progress_, {});
+  /// For the leaders of partitions, on this node or others.
+  std::vector<std::pair<NodeId, ReplicaMessage>> take_for_leaders() {
+    return std::exchange(for_leaders_, {});
   }
   std::vector<GroupRebalance> take_rebalances() { return std::exchange(rebalances_, {}); }
   [[nodiscard]] std::vector<GroupStats> stats() const;
@@ -80,6 +82,8 @@ class GroupHost {
     std::optional<Offset> end;               // committed when the reading began
     std::optional<MonotonicTime> ask_again;  // after an error
     MonotonicTime next_expiry;               // when old offsets are looked for
+    LagTracker lags;
+    MonotonicTime next_lags;
   };
   /// What was asked of a partition.
   struct Asked {
@@ -106,6 +110,10 @@ class GroupHost {
   void tell_progress();
   void notice_deleted_topics(const controller::ImagePtr& image);
 
+  // group_host_lag.cc
+  void ask_for_lags();
+  void ask_for_lags(Led& led);
+
   // group_host_expiry.cc
   [[nodiscard]] GroupCoordinator::IsTopicThere is_topic_there() const;
   void look_for_old_offsets(const TopicPartitionId& id, Led& led);
@@ -129,7 +137,7 @@ class GroupHost {
   NodeId node_ = kNoNode;
   bool is_isolated_ = false;
   MonotonicTime next_news_;
-  std::vector<std::pair<NodeId, GroupProgress>> progress_;
+  std::vector<std::pair<NodeId, ReplicaMessage>> for_leaders_;
   std::vector<GroupRebalance> rebalances_;
   std::uint64_t rebalance_count_ = 0;
 };

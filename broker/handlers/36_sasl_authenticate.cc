@@ -125,7 +125,6 @@ void take_bare_token(Desk& desk, RequestId id, const RequestContext& context,
   call.context = context;
   call.api = find_api(static_cast<std::int16_t>(kafka::ApiKey::kSaslAuthenticate));
   call.version = kBareTokens;
-  call.started = desk.now().mono;
   SaslSession& login = *desk.sasl(call);
   if (auto reason = login.why_out_of_turn(call.api->key, desk.now().mono)) {
     desk.close(call, std::move(*reason));

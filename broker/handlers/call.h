@@ -15,7 +15,6 @@ struct Call {
   const ApiEntry* api = nullptr;
   std::int16_t version = 0;
   std::int32_t correlation_id = 0;
-  MonotonicTime started;
 };
 
 }  // namespace millrace::broker

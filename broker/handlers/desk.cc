@@ -44,7 +44,6 @@ void Desk::on_request(RequestId id, const RequestContext& context, SharedBytes f
   call.api = start->api == nullptr ? nullptr : find_api(start->header.request_api_key);
   call.version = start->header.request_api_version;
   call.correlation_id = start->header.correlation_id;
-  call.started = now_.mono;
   if (call.api == nullptr) {
     refuse(id, fmt::format("API key {} is not there{}", start->header.request_api_key,
                            context.is_authenticated ? "" : "; the client is not authenticated"));
@@ -106,10 +105,6 @@ void Desk::send_frame(const Call& call, Result<BytesChain> frame) {
 }
 
 void Desk::send(const Call& call, Reply reply) {
-  const auto took =
-      std::chrono::duration_cast<std::chrono::microseconds>(now_.mono - call.started).count();
-  counters_.requests[std::string(call.api->info().name)].total_time_us +=
-      static_cast<std::uint64_t>(took);
   if (changes_users(call)) {
     const SaslSession* const login = sasl(call);
     reply.is_last = login != nullptr && login->is_revoked();

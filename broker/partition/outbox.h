@@ -43,6 +43,8 @@ struct Outbox {
   std::vector<CompactionJob> compactions;
   std::vector<FailedCompaction> failed_compactions;
   std::vector<Error> refused;  // see ShardPorts::on_refused_replica
+  std::uint32_t isr_shrinks = 0;
+  std::uint32_t isr_expands = 0;
 
   template <class Message>
   void send(ShardIndex to, Message message) {

@@ -429,27 +429,6 @@ bool Partition::is_offline() const {
   return !log_ || fenced_ || log_->damage();
 }
 
-PartitionStats Partition::stats() const {
-  PartitionStats stats;
-  stats.topic = topic_;
-  stats.id = id_;
-  stats.high_watermark = high_watermark_;
-  if (log_) {
-    stats.log_start = log_->log_start();
-    stats.log_end = log_->log_end();
-    stats.bytes = log_->bytes();
-    stats.segments = log_->segment_count();
-  }
-  stats.is_leader = is_leader();
-  stats.is_in_sync = contains(role_.isr, self_);
-  stats.is_offline = is_offline();
-  stats.replica_count = role_.replicas.size();
-  stats.isr_count = role_.isr.size();
-  stats.min_insync_replicas = role_.min_insync_replicas;
-  stats.compaction = compaction_stats();
-  return stats;
-}
-
 std::string Partition::describe() const {
   std::string text = fmt::format(
       "partition {}-{} {} epoch={} leader={} hw={} replicas={} waiting={} unwritten={}{}{}", topic_,

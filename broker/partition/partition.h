@@ -11,6 +11,8 @@
 #include <variant>
 #include <vector>
 
+#include "base/recent_rate.h"
+#include "broker/limits.h"
 #include "broker/messages.h"
 #include "broker/partition/deletion_waiters.h"
 #include "broker/partition/known_readers.h"
@@ -142,6 +144,13 @@ class Partition {
   /// `error`: why the pass has failed; null when it did not. `is_whole`: it got to its end.
   void end_compaction(const storage::Compaction& pass, const Error* error, bool is_whole, Now now);
 
+  // For metrics: partition_stats.cc.
+
+  void on_replica(NodeId from, const LagAsk& ask, Now now, Outbox& outbox);
+  /// Every second or so.
+  void measure_write_rate(MonotonicTime now);
+  [[nodiscard]] PartitionStats stats() const;
+
   // Damage that reads find: partition_damage.cc.
 
   /// The record at `offset` is there and cannot be read. Remembered until the others can do without
@@ -197,7 +206,6 @@ class Partition {
   [[nodiscard]] Offset last_stable_offset() const { return high_watermark_; }
   [[nodiscard]] std::uint64_t bytes() const { return log_ ? log_->bytes() : 0; }
   [[nodiscard]] const storage::Log* log() const { return log_.get(); }
-  [[nodiscard]] PartitionStats stats() const;
   /// Nothing for a topic that is not compacted.
   [[nodiscard]] std::optional<CompactionStats> compaction_stats() const;
   [[nodiscard]] std::string describe() const;
@@ -282,6 +290,7 @@ class Partition {
   std::uint64_t received_bytes_ = 0;
   std::uint64_t unwritten_bytes_ = 0;
   std::uint64_t growth_ = 0;
+  RecentRate write_rate_{kWriteRateMemory};
   std::optional<Error> fenced_;
   std::optional<Error> compaction_error_;  // of the last pass
   std::uint32_t failed_compactions_ = 0;   // one after the other

@@ -370,6 +370,7 @@ void PartitionHost::on_tick() {
     next_space_retry_ = now.mono + kNoSpaceRetry;
     for (auto& [id, partition] : partitions_) {
       partition->retry_after_no_space();
+      partition->measure_write_rate(now.mono);
       settle(*partition);
     }
   }

@@ -19,6 +19,13 @@ constexpr std::chrono::milliseconds kHandOverMax = kReplicaStallMax;
 /// or may be gone without anybody having noticed.
 constexpr std::chrono::milliseconds kHandOverSilence{500};
 
+void count_isr_change(const PartitionRole& before, const PartitionRole& after, Outbox& outbox) {
+  const auto stay = static_cast<std::size_t>(std::count_if(
+      before.isr.begin(), before.isr.end(), [&](NodeId id) { return contains(after.isr, id); }));
+  outbox.isr_shrinks += stay < before.isr.size() ? 1 : 0;
+  outbox.isr_expands += stay < after.isr.size() ? 1 : 0;
+}
+
 }  // namespace
 
 void Partition::on_role(const PartitionRole& role, const storage::LogConfig& config, Now now,
@@ -80,6 +87,7 @@ bool Partition::still_hands_over(MonotonicTime now) {
 void Partition::take_role(const PartitionRole& role, Now now, Outbox& outbox) {
   const bool is_same = role == role_;
   const bool is_new_epoch = role.leader_epoch != role_.leader_epoch || role.leader != role_.leader;
+  if (role.leader == self_ && !role_.replicas.empty()) count_isr_change(role_, role, outbox);
   role_ = role;
   if (is_new_epoch && is_leader()) become_leader(now, outbox);
   if (is_new_epoch && !is_leader()) become_follower(outbox);

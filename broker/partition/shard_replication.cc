@@ -16,7 +16,9 @@ void ShardReplication::on_received(const ReplicaMessages& received, Now now, Out
     take_credit(received.from, message, outbox);
     std::visit(
         [&]<class Message>(const Message& one) {
-          if (Partition* const partition = find_(one.id)) {
+          if constexpr (std::is_same_v<Message, LagAnswer>) {
+            return;  // for the coordinators of groups
+          } else if (Partition* const partition = find_(one.id)) {
             partition->on_replica(received.from, one, now, outbox);
             settle_(*partition);
           } else if constexpr (std::is_same_v<Message, AttachReplica>) {

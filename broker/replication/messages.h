@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/ids.h"
+#include "storage/retention_forecast.h"
 #include "storage/write_op.h"
 
 /// What the leader and a follower of one partition tell each other. Plain values: node/replication
@@ -83,7 +84,29 @@ struct GroupProgress {
   friend bool operator==(const GroupProgress&, const GroupProgress&) = default;
 };
 
+/// From a coordinator of groups to whoever leads a partition, for metrics: what is unread from
+/// these committed offsets on? `session` is the shard that asks. Only a leader that knows its end
+/// answers.
+struct LagAsk {
+  TopicPartitionId id;
+  LeaderEpoch leader_epoch;  // that the coordinator knows of
+  SessionNumber session;
+  std::vector<Offset> committed;
+  friend bool operator==(const LagAsk&, const LagAsk&) = default;
+};
+
 // --- From a leader ---
+
+struct LagAnswer {
+  TopicPartitionId id;
+  LeaderEpoch leader_epoch;
+  SessionNumber session;  // of the question
+  Offset log_start;
+  Offset high_watermark;
+  /// For each committed offset, of the first unread record that the log has.
+  std::vector<std::pair<Offset, storage::RecordForecast>> unread;
+  friend bool operator==(const LagAnswer&, const LagAnswer&) = default;
+};
 
 enum class AttachOutcome : std::uint8_t {
   kStart = 0,         // data follows from `offset`, which is the follower's log end
@@ -120,8 +143,8 @@ struct ReplicaData {
   friend bool operator==(const ReplicaData&, const ReplicaData&) = default;
 };
 
-using ReplicaMessage =
-    std::variant<AttachReplica, AckReplica, AttachAnswer, ReplicaData, GroupProgress>;
+using ReplicaMessage = std::variant<AttachReplica, AckReplica, AttachAnswer, ReplicaData,
+                                    GroupProgress, LagAsk, LagAnswer>;
 
 /// Messages from one node for partitions of one shard, in order.
 struct ReplicaMessages {
@@ -141,7 +164,7 @@ struct ReplicaStreamChanged {
 [[nodiscard]] inline bool is_for_leader(const ReplicaMessage& message) {
   return std::holds_alternative<AttachReplica>(message) ||
          std::holds_alternative<AckReplica>(message) ||
-         std::holds_alternative<GroupProgress>(message);
+         std::holds_alternative<GroupProgress>(message) || std::holds_alternative<LagAsk>(message);
 }
 
 }  // namespace millrace::broker

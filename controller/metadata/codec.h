@@ -19,6 +19,8 @@ static_assert(kOwnVersions.max == kMetadataVersion);
 inline constexpr std::int16_t kReplicationVersion = 2;
 /// From here on there are ACLs and SCRAM credentials.
 inline constexpr std::int16_t kSecurityVersion = 3;
+/// From this level on coordinators ask other nodes for the lag of their groups.
+inline constexpr std::int16_t kLagVersion = 3;
 
 /// The value of one entry's record. The same records give the same bytes, in every process.
 std::vector<std::uint8_t> encode(const MetadataTransaction& records);

@@ -19,7 +19,7 @@ std::optional<std::string> why_one_replica(const MetadataImage& image) {
   if (image.version_level() >= kReplicationVersion) return std::nullopt;
   return fmt::format(
       "several replicas need {0} {1}, the cluster is at {2}; when all nodes run this release, "
-      "raise it: kafka-features.sh --bootstrap-server HOST:PORT upgrade --feature {0}={1}",
+      "raise it: millrace feature raise {0}={1}",
       kVersionFeature, kReplicationVersion, image.version_level());
 }
 

@@ -10,7 +10,7 @@ std::optional<std::string> why_no_security(const MetadataImage& image) {
   if (image.version_level() >= kSecurityVersion) return std::nullopt;
   return fmt::format(
       "users and ACLs need {0} {1}, the cluster is at {2}; when all nodes run this release, raise "
-      "it: kafka-features.sh --bootstrap-server HOST:PORT upgrade --feature {0}={1}",
+      "it: millrace feature raise {0}={1}",
       kVersionFeature, kSecurityVersion, image.version_level());
 }
 

@@ -24,9 +24,14 @@ std::size_t RackLoss::outside(const std::string& rack, const std::vector<NodeId>
   }));
 }
 
-void RackLoss::add_partition(const std::vector<NodeId>& isr, std::size_t min_isr) {
-  for (auto& [name, rack] : racks_)
-    rack.partitions += outside(name, isr) < std::max<std::size_t>(min_isr, 1) ? 1 : 0;
+bool RackLoss::add_partition(const std::vector<NodeId>& isr, std::size_t min_isr) {
+  bool is_safe = true;
+  for (auto& [name, rack] : racks_) {
+    if (outside(name, isr) >= std::max<std::size_t>(min_isr, 1)) continue;
+    ++rack.partitions;
+    is_safe = false;
+  }
+  return is_safe;
 }
 
 }  // namespace millrace::controller

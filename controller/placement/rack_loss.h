@@ -26,7 +26,8 @@ class RackLoss {
   RackLoss(std::map<NodeId, std::string> racks, const std::vector<NodeId>& voters,
            const std::vector<NodeId>& silent);
 
-  void add_partition(const std::vector<NodeId>& isr, std::size_t min_isr);
+  /// Whether it can lose any one rack.
+  bool add_partition(const std::vector<NodeId>& isr, std::size_t min_isr);
 
   [[nodiscard]] const std::map<std::string, Rack>& racks() const { return racks_; }
 

@@ -156,8 +156,9 @@ Status Node::Impl::open_member() {
 /// From here on /readyz says what the node is waiting for.
 Status Node::Impl::serve_pages() {
   if (!sockets.http) return {};
-  pages = std::make_unique<NodePages>(
-      NodePages::Ground{readiness, *files, config.data_directory, started_wall, sockets.tls});
+  pages = std::make_unique<NodePages>(NodePages::Ground{readiness, *files, config.data_directory,
+                                                        started_wall, sockets.tls, config.node_id,
+                                                        config.settings, clock});
   return pages->start(std::move(*sockets.http));
 }
 

@@ -1,6 +1,8 @@
 #include "node/assembly/node_pages.h"
 
+#include "controller/metadata/effective_settings.h"
 #include "node/assembly/gather.h"
+#include "node/loops/threads.h"
 #include "node/tls/listener_tls.h"
 
 namespace millrace::node {
@@ -42,9 +44,14 @@ void NodePages::sample(bool with_groups, absl::AnyInvocable<void(NodeSample) &&>
   std::vector<absl::AnyInvocable<NodeSample()>> questions;
   for (auto* each : service_.shards) {
     from.push_back(&each->loop());
-    questions.push_back([with_groups, shard = &each->shard()] {
+    questions.push_back([with_groups, shard = &each->shard(), listener = service_.listener,
+                         index = questions.size()] {
       NodeSample part;
-      part.shards.push_back({shard->counters(), shard->partition_stats(), {}});
+      part.shards.push_back({shard->counters(),
+                             shard->partition_stats(),
+                             {},
+                             listener->sample(index),
+                             cpu_seconds_of_this_thread()});
       if (with_groups) part.shards.back().groups = shard->group_stats();
       return part;
     });
@@ -66,7 +73,10 @@ void NodePages::sample(bool with_groups, absl::AnyInvocable<void(NodeSample) &&>
                      });
 }
 
-void NodePages::add_node(NodeSample& sample) const {
+void NodePages::add_node(NodeSample& sample) {
+  sample.node_id = ground_.node_id;
+  sample.now = {ground_.clock.now(), ground_.clock.wall_now()};
+  sample.is_ready = ground_.readiness.is_ready();
   if (service_.listener != nullptr) sample.listener = service_.listener->stats();
   if (service_.directory != nullptr) {
     sample.writer = service_.directory->counters();
@@ -78,6 +88,13 @@ void NodePages::add_node(NodeSample& sample) const {
   if (const auto space = ground_.files.space(ground_.log_directory)) sample.disk = *space;
   for (const auto& each : ground_.tls) sample.certificates.push_back(each->expiry());
   sample.start_time_seconds = static_cast<double>(ground_.started.value()) / 1000;
+  sample.disk_traffic = read_disk_traffic();
+  sample.rates = load_.observe(sample);
+  const Settings settings =
+      controller::effective_settings(ground_.settings, *sample.controller.image, ground_.node_id);
+  sample.disk_bytes_per_second_max = settings.get_long("millrace.capacity.disk.bytes.per.second");
+  sample.network_bytes_per_second_max =
+      settings.get_long("millrace.capacity.network.bytes.per.second");
 }
 
 void NodePages::describe(absl::AnyInvocable<void(std::string) &&> done) {

@@ -10,6 +10,7 @@
 
 #include "node/assembly/cluster_member.h"
 #include "node/assembly/readiness.h"
+#include "node/http/load_meter.h"
 #include "node/http/pages.h"
 #include "node/kafka_listener/kafka_listener.h"
 #include "node/partitions/directory_host.h"
@@ -33,6 +34,9 @@ class NodePages {
     std::string log_directory;
     TimestampMs started;
     std::vector<std::shared_ptr<ListenerTls>> tls;
+    NodeId node_id;
+    const Settings& settings;
+    const Clock& clock;
   };
   /// What it serves clients with.
   struct Service {
@@ -64,12 +68,13 @@ class NodePages {
 
   void sample(bool with_groups, absl::AnyInvocable<void(NodeSample) &&> done);
   void describe(absl::AnyInvocable<void(std::string) &&> done);
-  void add_node(NodeSample& sample) const;
+  void add_node(NodeSample& sample);
 
   const Ground ground_;
-  Pages pages_;  // this and the next two on the loop, once it runs
+  Pages pages_;  // this and the next three on the loop, once it runs
   std::optional<Quorum> quorum_;
   Service service_;
+  LoadMeter load_{ground_.clock.now()};
   Loop loop_{"http"};
   std::unique_ptr<HttpServer> server_;
   std::string address_;

@@ -25,39 +25,77 @@ Ends ends_of(const NodeSample& sample) {
   return ends;
 }
 
+/// By the replica on this node, which is up to date; else by what the leader last said.
+std::optional<std::int64_t> lag_of(const GroupStats::Committed& committed, const Ends& ends) {
+  if (committed.offset < Offset(0)) return std::nullopt;
+  if (const auto end = ends.find({committed.topic, committed.partition}); end != ends.end())
+    return std::max<std::int64_t>(0, end->second - committed.offset);
+  if (committed.lag) return committed.lag->records;
+  return std::nullopt;
+}
+
 struct TopicSum {
   double offset = 0;
   double lag = 0;
   bool is_lag_known = true;
+  std::vector<broker::GroupLag> told;
 };
+
+/// Of the partition that has it worst, among those whose leaders answer.
+void add_unread(MetricsText& text, const std::string& group, const std::string& topic,
+                const std::vector<broker::GroupLag>& told) {
+  std::int64_t age_ms = 0;
+  std::int64_t lost = 0;
+  std::int64_t by_time = storage::kNeverMs;
+  std::int64_t by_size = storage::kNeverMs;
+  for (const auto& each : told) {
+    age_ms = std::max(age_ms, each.age_ms);
+    lost += each.lost_records;
+    by_time = std::min(by_time, each.first_unread.deleted_by_time_in_ms);
+    by_size = std::min(by_size, each.first_unread.deleted_by_size_in_ms);
+  }
+  const MetricsText::Labels labels = {{"consumergroup", group}, {"topic", topic}};
+  text.gauge("millrace_group_lag_seconds", "Age of the oldest unread record.",
+             number(age_ms) / 1000, labels);
+  text.gauge("millrace_group_unread_deleted_records",
+             "Records between the committed offsets and the log starts.", number(lost), labels);
+  for (const auto& [limit, ms] : {std::pair("time", by_time), std::pair("size", by_size)}) {
+    if (ms == storage::kNeverMs) continue;
+    text.gauge("millrace_group_unread_time_to_deletion_seconds",
+               "Until retention deletes the first unread record.", number(ms) / 1000,
+               {{"consumergroup", group}, {"topic", topic}, {"limit", limit}});
+  }
+}
+
+void add_offset(MetricsText& text, const std::string& group, const GroupStats::Committed& committed,
+                std::optional<std::int64_t> lag) {
+  const MetricsText::Labels labels = {{"consumergroup", group},
+                                      {"topic", committed.topic},
+                                      {"partition", to_string(committed.partition)}};
+  text.gauge("kafka_consumergroup_current_offset", "Next record that the group reads.",
+             number(committed.offset), labels);
+  if (lag)
+    text.gauge("kafka_consumergroup_lag", "Records that the group has not read.", number(*lag),
+               labels);
+  if (!committed.lag) return;
+  text.gauge("kafka_consumer_lag_millis", "Age of the first unread record.",
+             number(committed.lag->age_ms), labels);
+  text.counter("millrace_group_records_lost_total",
+               "Records that were deleted before the group had committed them.",
+               number(committed.lag->lost_records_total), labels);
+}
 
 void add_offsets(MetricsText& text, const GroupStats& group, const Ends& ends) {
   std::map<std::string, TopicSum> topics;
-  std::optional<Duration> until_expiry;
   for (const auto& committed : group.offsets) {
-    const auto offset = static_cast<double>(committed.offset.value());
+    const auto lag = lag_of(committed, ends);
+    add_offset(text, group.id, committed, lag);
+    if (committed.offset < Offset(0)) continue;  // "no position"
     TopicSum& sum = topics[committed.topic];
-    sum.offset += offset;
-    const MetricsText::Labels labels = {{"consumergroup", group.id},
-                                        {"topic", committed.topic},
-                                        {"partition", to_string(committed.partition)}};
-    text.gauge("kafka_consumergroup_current_offset", "Next record that the group reads.", offset,
-               labels);
-    const auto end = ends.find({committed.topic, committed.partition});
-    sum.is_lag_known = sum.is_lag_known && end != ends.end();
-    if (end == ends.end()) continue;
-    const auto lag = static_cast<double>(std::max<std::int64_t>(0, end->second - committed.offset));
-    sum.lag += lag;
-    // What is left to read is kept, however old it is.
-    if (committed.until_expiry && lag == 0)
-      until_expiry =
-          std::min(until_expiry.value_or(*committed.until_expiry), *committed.until_expiry);
-    text.gauge("kafka_consumergroup_lag", "Records that the group has not read.", lag, labels);
-  }
-  if (until_expiry) {
-    text.gauge("millrace_group_time_to_expiry_seconds",
-               "Until the first committed offset may be forgotten.",
-               std::chrono::duration<double>(*until_expiry).count(), {{"consumergroup", group.id}});
+    sum.offset += number(committed.offset);
+    sum.lag += number(lag.value_or(0));
+    sum.is_lag_known = sum.is_lag_known && lag.has_value();
+    if (committed.lag) sum.told.push_back(*committed.lag);
   }
   for (const auto& [topic, sum] : topics) {
     const MetricsText::Labels labels = {{"consumergroup", group.id}, {"topic", topic}};
@@ -65,7 +103,22 @@ void add_offsets(MetricsText& text, const GroupStats& group, const Ends& ends) {
                labels);
     if (sum.is_lag_known)
       text.gauge("kafka_consumergroup_lag_sum", "The same over the topic.", sum.lag, labels);
+    if (!sum.told.empty()) add_unread(text, group.id, topic, sum.told);
   }
+}
+
+/// An offset stays while something is left to read, or no replica here can tell.
+void add_offset_expiry(MetricsText& text, const GroupStats& group, const Ends& ends) {
+  Duration least = Duration::max();
+  for (const auto& committed : group.offsets) {
+    const auto end = ends.find({committed.topic, committed.partition});
+    if (committed.until_expiry && end != ends.end() && end->second <= committed.offset)
+      least = std::min(least, *committed.until_expiry);
+  }
+  if (least == Duration::max()) return;
+  text.gauge("millrace_group_time_to_expiry_seconds",
+             "Until the first committed offset may be forgotten.",
+             std::chrono::duration<double>(least).count(), {{"consumergroup", group.id}});
 }
 
 }  // namespace
@@ -78,6 +131,7 @@ std::string render_group_metrics(const NodeSample& sample) {
       text.gauge("kafka_consumergroup_members", "Members of the group.",
                  static_cast<double>(group.members), {{"consumergroup", group.id}});
       add_offsets(text, group, ends);
+      add_offset_expiry(text, group, ends);
     }
   }
   return text.render();

@@ -43,11 +43,14 @@ void MetricsText::gauge(std::string_view name, std::string_view help, double val
   impl_->add(prometheus::MetricType::Gauge, name, help, labels).gauge.value = value;
 }
 
-void MetricsText::summary(std::string_view name, std::string_view help, std::uint64_t count,
-                          double sum, Labels labels) {
+void MetricsText::summary(std::string_view name, std::string_view help,
+                          const DurationHistogram& durations, MonotonicTime now, Labels labels) {
   auto& summary = impl_->add(prometheus::MetricType::Summary, name, help, labels).summary;
-  summary.sample_count = count;
-  summary.sample_sum = sum;
+  summary.sample_count = durations.count();
+  summary.sample_sum = durations.sum_ms();
+  for (const double share : {0.5, 0.75, 0.95, 0.99, 0.999}) {
+    if (const auto ms = durations.quantile_ms(share, now)) summary.quantile.push_back({share, *ms});
+  }
 }
 
 std::string MetricsText::render() const {

@@ -7,6 +7,8 @@
 #include <string_view>
 #include <utility>
 
+#include "base/duration_histogram.h"
+
 namespace millrace::node {
 
 /// Collects samples and renders them in Prometheus' text format. Families without samples are left
@@ -20,9 +22,9 @@ class MetricsText {
 
   void counter(std::string_view name, std::string_view help, double value, Labels labels = {});
   void gauge(std::string_view name, std::string_view help, double value, Labels labels = {});
-  /// Without quantiles: count and sum, from which a rate and a mean follow.
-  void summary(std::string_view name, std::string_view help, std::uint64_t count, double sum,
-               Labels labels = {});
+  /// In milliseconds, with Kafka's quantiles where there were durations lately.
+  void summary(std::string_view name, std::string_view help, const DurationHistogram& durations,
+               MonotonicTime now, Labels labels = {});
 
   [[nodiscard]] std::string render() const;
 
@@ -30,6 +32,15 @@ class MetricsText {
   struct Impl;
   std::unique_ptr<Impl> impl_;
 };
+
+/// The value of a sample.
+template <class Number>
+double number(Number value) {
+  return static_cast<double>(value);
+}
+inline double number(Offset value) {
+  return number(value.value());
+}
 
 /// process_* of this process and millrace_build_info.
 void add_process_metrics(MetricsText& text, double start_time_seconds);

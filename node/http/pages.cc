@@ -1,6 +1,7 @@
 #include "node/http/pages.h"
 
 #include "node/http/group_metrics.h"
+#include "node/http/partition_metrics.h"
 
 namespace millrace::node {
 namespace {

@@ -9,11 +9,6 @@ const std::string kRaft = "kafka_server_raftmetrics_";
 const std::string kController = "kafka_controller_kafkacontroller_";
 const std::string kChannel = "kafka_server_raftchannelmetrics_";
 
-template <class Number>
-double number(Number value) {
-  return static_cast<double>(value);
-}
-
 void add_latency(MetricsText& text, const std::string& name, const std::string& what,
                  const std::optional<RecentDurations::Summary>& latency) {
   if (!latency) return;
@@ -70,6 +65,9 @@ void add_quorum_metrics(MetricsText& text, const QuorumSample& quorum) {
   text.counter(kController + "newactivecontrollerscount",
                "Leaderships of the quorum that this node has learnt of.",
                number(quorum.leaderships));
+  text.counter("millrace_quorum_unplanned_elections_total",
+               "Elections that this node won after a leader was lost; an orderly stop causes none.",
+               number(quorum.unplanned_elections));
   text.gauge(kController + "lastcommittedrecordoffset", "Newest committed metadata offset.",
              number(quorum.high_watermark - 1));
 }
@@ -77,11 +75,17 @@ void add_quorum_metrics(MetricsText& text, const QuorumSample& quorum) {
 void add_peer_metrics(MetricsText& text, const PeerSample& peers) {
   std::uint64_t bytes_in = 0;
   std::uint64_t bytes_out = 0;
+  std::uint64_t messages_in = 0;
+  std::uint64_t messages_out = 0;
   for (const auto& [id, traffic] : peers.counters.by_node) {
     bytes_in += traffic.bytes_in;
     bytes_out += traffic.bytes_out;
+    messages_in += traffic.messages_in;
+    messages_out += traffic.messages_out;
     add_node(text, id, traffic);
   }
+  text.counter(kChannel + "request_total", "Quorum messages sent.", number(messages_out));
+  text.counter(kChannel + "response_total", "Quorum messages received.", number(messages_in));
   text.counter(kChannel + "incoming_byte_total", "Bytes from other nodes, before TLS.",
                number(bytes_in));
   text.counter(kChannel + "outgoing_byte_total", "Bytes to other nodes, before TLS.",

@@ -8,18 +8,13 @@ namespace {
 
 constexpr const char* kClasses[] = {"in-sync", "catch-up"};  // by broker::DataClass
 
-template <class Number>
-double as_double(Number value) {
-  return static_cast<double>(value);
-}
-
 void add_bytes(MetricsText& text, const char* name, const char* by_class, const char* help,
                const std::array<std::uint64_t, 2>& bytes) {
   text.counter(std::string("kafka_server_brokertopicmetrics_") + name + "_total", help,
-               as_double(bytes[0] + bytes[1]));
+               number(bytes[0] + bytes[1]));
   for (std::size_t i = 0; i < bytes.size(); ++i) {
-    text.counter(std::string("millrace_replication_") + by_class + "_total", help,
-                 as_double(bytes[i]), {{"class", kClasses[i]}});
+    text.counter(std::string("millrace_replication_") + by_class + "_total", help, number(bytes[i]),
+                 {{"class", kClasses[i]}});
   }
 }
 
@@ -29,15 +24,15 @@ void add_bytes_by_rack(MetricsText& text, const std::string& name, const char* h
                        const broker::BytesByRack& bytes) {
   for (const auto& [az, count] : {std::pair("same", bytes.same), std::pair("other", bytes.other),
                                   std::pair("unknown", bytes.unknown)}) {
-    text.counter(name, help, as_double(count), {{"az", az}});
+    text.counter(name, help, number(count), {{"az", az}});
   }
 }
 
 void add_replication_metrics(MetricsText& text, const ReplicationCounters& counters) {
   constexpr const char* kStreams = "millrace_replication_streams";
   constexpr const char* kStreamsHelp = "Streams now, by what the other node is on them.";
-  text.gauge(kStreams, kStreamsHelp, as_double(counters.from_leaders), {{"other", "leader"}});
-  text.gauge(kStreams, kStreamsHelp, as_double(counters.to_followers), {{"other", "follower"}});
+  text.gauge(kStreams, kStreamsHelp, number(counters.from_leaders), {{"other", "leader"}});
+  text.gauge(kStreams, kStreamsHelp, number(counters.to_followers), {{"other", "follower"}});
   add_bytes(text, "replicationbytesin", "bytes_received", "Bytes of replication from other nodes.",
             counters.bytes_in);
   add_bytes(text, "replicationbytesout", "bytes_sent", "Bytes of replication to other nodes.",
@@ -47,15 +42,15 @@ void add_replication_metrics(MetricsText& text, const ReplicationCounters& count
   add_bytes_by_rack(text, "millrace_replication_sent_by_az_bytes_total",
                     "Bytes of replication to other nodes, by their rack.", counters.racks_out);
   text.counter("millrace_replication_frames_received_total", "Frames of replication taken.",
-               as_double(counters.frames_in));
+               number(counters.frames_in));
   text.counter("millrace_replication_frames_sent_total", "Frames of replication sent.",
-               as_double(counters.frames_out));
+               number(counters.frames_out));
   text.counter("millrace_replication_messages_dropped_total",
                "Messages for a replica whose node had no stream.",
-               as_double(counters.messages_dropped));
+               number(counters.messages_dropped));
   text.counter("millrace_replication_frames_malformed_total",
                "Frames that could not be read or were not the other node's to send.",
-               as_double(counters.malformed));
+               number(counters.malformed));
 }
 
 }  // namespace millrace::node

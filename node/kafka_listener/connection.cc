@@ -84,7 +84,7 @@ std::size_t Connection::read_once() {
     close(CloseKind::kError, status.error().message);
     return 0;
   }
-  last_activity_ = host_.now();
+  received_at_ = last_activity_ = host_.now();
   if (waiting_.size() != frames_before || !reader_.is_inside_frame()) receiving_.end();
   if (reader_.is_inside_frame()) receiving_.begin(last_activity_);
   receiving_.moved(outcome.bytes);
@@ -103,7 +103,9 @@ void Connection::dispatch() {
     auto frame = std::move(waiting_.front());
     waiting_.pop_front();
     const auto sequence = replies_.open(frame.size());
+    timer_.on_dispatch(frame.view(), received_at_, host_.now());
     host_.handler().on_request({id_, sequence}, context_, std::move(frame));
+    timer_.on_handled(host_.now());
   }
 }
 
@@ -158,6 +160,7 @@ void Connection::reply(std::uint64_t sequence, broker::Reply reply) {
   }
   const auto before = replies_.unwritten_bytes();
   replies_.fill(sequence, std::move(reply));
+  timer_.on_reply(sequence, host_.now());
   const auto added = replies_.unwritten_bytes() - before;
   host_.budget().charge(added);
   reply_bytes_charged_ += added;
@@ -168,6 +171,7 @@ void Connection::reply(std::uint64_t sequence, broker::Reply reply) {
 
 void Connection::flush() {
   flush_scheduled_ = false;
+  const MonotonicTime began = host_.now();
   while (!closed_ && !write_armed_ && replies_.has_output()) {
     std::array<iovec, kPiecesPerWrite> pieces;
     const std::size_t used = replies_.gather(pieces);
@@ -189,6 +193,7 @@ void Connection::flush() {
     }
   }
   if (closed_) return;
+  timer_.on_write({began, std::max(began, last_activity_), replies_.in_flight()}, host_.times());
   if (!replies_.has_output()) sending_.end();
   dispatch();
   continue_reading();

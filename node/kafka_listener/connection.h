@@ -10,6 +10,7 @@
 #include "node/kafka_listener/progress_window.h"
 #include "node/kafka_listener/reply_queue.h"
 #include "node/kafka_listener/request_handler.h"
+#include "node/kafka_listener/request_timer.h"
 
 namespace millrace::node {
 
@@ -32,6 +33,7 @@ class ConnectionHost {
   [[nodiscard]] virtual const ConnectionLimits& limits() const = 0;
   [[nodiscard]] virtual MemoryBudget& budget() = 0;
   [[nodiscard]] virtual RequestHandler& handler() = 0;
+  [[nodiscard]] virtual RequestTimes& times() = 0;
   /// Output has gathered: call flush() at the end of this turn.
   virtual void flush_later(class Connection& connection) = 0;
   /// Reading stopped for want of memory: call resume_reading() when there is some.
@@ -99,7 +101,9 @@ class Connection final : private ByteStream::Events {
   ConnectionHost& host_;
   FrameReader reader_;
   std::deque<SharedBytes> waiting_;  // received, not handed over yet
+  MonotonicTime received_at_;        // of all of them: nothing is read while any waits
   ReplyQueue replies_;
+  RequestTimer timer_;
   std::uint64_t reply_bytes_charged_ = 0;
   broker::RequestContext context_;
   const MonotonicTime opened_at_;

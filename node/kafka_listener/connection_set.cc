@@ -45,6 +45,13 @@ void ConnectionSet::reply(broker::RequestId request, broker::Reply reply) {
   }
 }
 
+ConnectionSample ConnectionSet::sample() const {
+  ConnectionSample sample{times_, {}};
+  for (const auto& [id, entry] : connections_)
+    ++sample.by_listener[entry.connection->context().listener];
+  return sample;
+}
+
 void ConnectionSet::flush_later(Connection& connection) {
   to_flush_.push_back(connection.id());
   end_turn_later();

@@ -49,6 +49,7 @@ class ConnectionSet final : private ConnectionHost {
   /// No further requests; connections close as their replies are written.
   void drain();
   void close_all();
+  [[nodiscard]] ConnectionSample sample() const;
 
   [[nodiscard]] std::size_t connection_count() const { return count_.load(); }
   /// Closed for an error since the start.
@@ -65,6 +66,7 @@ class ConnectionSet final : private ConnectionHost {
   const ConnectionLimits& limits() const override { return limits_; }
   MemoryBudget& budget() override { return *shared_.budget; }
   RequestHandler& handler() override { return handler_; }
+  RequestTimes& times() override { return times_; }
   void flush_later(Connection& connection) override;
   void resume_later(Connection& connection) override;
   void on_closed(Connection& connection, CloseKind kind, const std::string& reason) override;
@@ -86,6 +88,7 @@ class ConnectionSet final : private ConnectionHost {
   std::vector<broker::ConnectionId> paused_;
   std::vector<Entry> retired_;
   bool end_turn_scheduled_ = false;
+  RequestTimes times_;
   LineLimit error_lines_;
   std::atomic<std::size_t> count_ = 0;
   std::atomic<std::uint64_t> errors_ = 0;

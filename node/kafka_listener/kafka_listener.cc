@@ -151,6 +151,10 @@ void KafkaListener::close_all() {
   }
 }
 
+ConnectionSample KafkaListener::sample(std::size_t part) const {
+  return parts_[part]->connections.sample();
+}
+
 KafkaListener::Stats KafkaListener::stats() const {
   Stats stats{0, connections_created_.load(), 0, budget_->used()};
   for (const auto& part : parts_) {

@@ -64,6 +64,8 @@ class KafkaListener {
 
   /// Any thread.
   [[nodiscard]] Stats stats() const;
+  /// Only on the loop of `part`.
+  [[nodiscard]] ConnectionSample sample(std::size_t part) const;
 
  private:
   struct LoopPart;

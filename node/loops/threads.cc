@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <csignal>
+#include <ctime>
 
 namespace millrace::node {
 
@@ -20,6 +21,12 @@ constexpr std::size_t kThreadNameBytesMax = 15;  // Linux: TASK_COMM_LEN without
 
 void name_this_thread(const std::string& name) {
   pthread_setname_np(pthread_self(), name.substr(0, kThreadNameBytesMax).c_str());
+}
+
+double cpu_seconds_of_this_thread() {
+  timespec used{};
+  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+  return static_cast<double>(used.tv_sec) + static_cast<double>(used.tv_nsec) / 1e9;
 }
 
 void block_signals() {

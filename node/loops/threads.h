@@ -7,6 +7,9 @@ namespace millrace::node {
 /// Names the calling thread for ps, perf and core dumps; cut to 15 characters.
 void name_this_thread(const std::string& name);
 
+/// Processor time that the calling thread has used.
+double cpu_seconds_of_this_thread();
+
 /// Blocks every signal for the calling thread and those it starts: signals are for main alone.
 void block_signals();
 

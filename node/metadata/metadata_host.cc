@@ -8,8 +8,6 @@
 
 #include "base/check.h"
 #include "controller/metadata/codec.h"
-#include "controller/metadata/reassignment.h"
-#include "controller/placement/rack_loss.h"
 #include "controller/placement/voter_racks.h"
 #include "node/log/log.h"
 #include "node/metadata_log/raft_entry.h"
@@ -418,30 +416,9 @@ ControllerSample MetadataHost::sample() const {
   ControllerSample sample;
   sample.is_active = controller_.is_active();
   sample.timed_out_heartbeats = controller_.timed_out_heartbeats();
-  const auto& image = *controller_.committed();
-  for (const auto& [id, broker] : image.brokers())
-    ++(broker.fenced ? sample.fenced_brokers : sample.active_brokers);
-  sample.topics = image.topic_count();
-  sample.partitions = image.partition_count();
-  std::map<NodeId, std::string> racks;
-  std::vector<NodeId> silent;
-  for (const auto& [id, broker] : image.brokers()) {
-    if (!broker.rack.empty()) racks.emplace(id, broker.rack);
-    if (broker.fenced) silent.push_back(id);
-  }
-  controller::RackLoss loss(std::move(racks), voter_ids(), silent);
-  for (const auto* topic : image.topics()) {
-    for (const auto& partition : topic->partitions) {
-      sample.offline_partitions += partition.leader == kNoNode ? 1 : 0;
-      sample.moving_partitions += controller::is_moving(partition) ? 1 : 0;
-      loss.add_partition(partition.isr, static_cast<std::size_t>(partition.min_isr));
-    }
-  }
-  // Without a leader the majority is lost already.
-  for (const auto& [name, rack] : loss.racks())
-    sample.racks[name] = leader_.has_value() && rack.is_safe_to_lose();
   sample.unclean_elections = controller_.unclean_elections();
-  sample.last_applied_offset = image.end_offset().value() - 1;
+  sample.image = controller_.committed();
+  sample.voters = voter_ids();
   return sample;
 }
 

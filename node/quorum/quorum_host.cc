@@ -165,6 +165,8 @@ void QuorumHost::measure() {
                      std::holds_alternative<raft::Candidate>(core_.state().role);
   if (const auto leader = core_.leader()) moment.leader = leader->id;
   moment.committed_end = core_.committed_end();
+  if (const auto* candidate = std::get_if<raft::Candidate>(&core_.state().role))
+    moment.is_transfer = candidate->transfer;
   meter_.observe(moment, clock_.now());
 }
 
@@ -361,6 +363,7 @@ QuorumSample QuorumHost::sample() const {
   }
   sample.elections = elections_;
   sample.leaderships = meter_.leaderships();
+  sample.unplanned_elections = meter_.unplanned_elections();
   sample.appended = meter_.appended();
   sample.commit_latency = meter_.commits().summary(clock_.now());
   sample.election_latency = meter_.elections().summary(clock_.now());

@@ -9,7 +9,9 @@ void QuorumMeter::on_proposed(raft::Term term, Offset offset, MonotonicTime now)
 void QuorumMeter::observe(const Moment& moment, MonotonicTime now) {
   note_commits(moment, now);
   note_election(moment, now);
+  if (moment.campaigns) was_transfer_ = moment.is_transfer;
   if (!moment.leader || known_term_ == moment.term) return;
+  if (moment.leads && known_term_ && !was_transfer_) ++unplanned_elections_;
   known_term_ = moment.term;
   ++leaderships_;
 }

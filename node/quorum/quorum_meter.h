@@ -21,6 +21,7 @@ class QuorumMeter {
     bool campaigns = false;  // asks for votes, or whether it would get them
     std::optional<NodeId> leader;
     Offset committed_end{0};
+    bool is_transfer = false;  // it campaigns because the leader asked it to
   };
 
   /// The leader of `term` has appended a command.
@@ -33,6 +34,9 @@ class QuorumMeter {
   [[nodiscard]] std::uint64_t appended() const { return appended_; }
   /// Leaderships that this node has learnt of, its own among them.
   [[nodiscard]] std::uint64_t leaderships() const { return leaderships_; }
+  /// Elections that this node won after a leader was lost: not the first after its start, and not
+  /// those that a leader asked for, as one does that stops in order.
+  [[nodiscard]] std::uint64_t unplanned_elections() const { return unplanned_elections_; }
   /// From a proposal here until it is committed here, while leading.
   [[nodiscard]] const RecentDurations& commits() const { return commits_; }
   /// From this node's loss of patience until it knows who leads.
@@ -53,6 +57,8 @@ class QuorumMeter {
   std::optional<raft::Term> known_term_;  // the newest of which the leader is known
   std::uint64_t appended_ = 0;
   std::uint64_t leaderships_ = 0;
+  std::uint64_t unplanned_elections_ = 0;
+  bool was_transfer_ = false;  // the last campaign
   RecentDurations commits_;
   RecentDurations elections_;
 };

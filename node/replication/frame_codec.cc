@@ -6,6 +6,7 @@
 #include <array>
 
 #include "base/check.h"
+#include "broker/limits.h"
 #include "proto/replication.pb.h"
 
 namespace millrace::node {
@@ -55,6 +56,24 @@ struct PutBody {
     auto* into = to->mutable_group_progress();
     into->set_group(from.group);
     into->set_committed(from.committed.value());
+  }
+  void operator()(const broker::LagAsk& from) const {
+    auto* into = to->mutable_lag_ask();
+    for (const Offset each : from.committed) into->add_committed(each.value());
+  }
+  void operator()(const broker::LagAnswer& from) const {
+    auto* into = to->mutable_lag_answer();
+    into->set_log_start(from.log_start.value());
+    into->set_high_watermark(from.high_watermark.value());
+    for (const auto& [committed, forecast] : from.unread) {
+      auto* unread = into->add_unread();
+      unread->set_committed(committed.value());
+      unread->set_written_by(forecast.written_by.value());
+      if (forecast.deleted_by_time_in_ms != storage::kNeverMs)
+        unread->set_deleted_by_time_in_ms(forecast.deleted_by_time_in_ms);
+      if (forecast.deleted_by_size_in_ms != storage::kNeverMs)
+        unread->set_deleted_by_size_in_ms(forecast.deleted_by_size_in_ms);
+    }
   }
   void operator()(const broker::AttachAnswer& from) const {
     auto* into = to->mutable_attach_answer();
@@ -155,6 +174,29 @@ broker::GroupProgress body_of(const wire::GroupProgress& from, Reader& read) {
   return progress;
 }
 
+broker::LagAsk body_of(const wire::LagAsk& from, Reader& read) {
+  broker::LagAsk ask;
+  for (const auto each : from.committed()) ask.committed.push_back(read.offset(each));
+  read.require(ask.committed.size() <= broker::kLagOffsetsMax);
+  return ask;
+}
+
+broker::LagAnswer body_of(const wire::LagAnswer& from, Reader& read) {
+  broker::LagAnswer answer;
+  answer.log_start = read.offset(from.log_start());
+  answer.high_watermark = read.offset(from.high_watermark());
+  for (const auto& each : from.unread()) {
+    storage::RecordForecast forecast{.written_by = TimestampMs(each.written_by())};
+    if (each.has_deleted_by_time_in_ms())
+      forecast.deleted_by_time_in_ms = each.deleted_by_time_in_ms();
+    if (each.has_deleted_by_size_in_ms())
+      forecast.deleted_by_size_in_ms = each.deleted_by_size_in_ms();
+    answer.unread.emplace_back(read.offset(each.committed()), forecast);
+  }
+  read.require(answer.unread.size() <= broker::kLagOffsetsMax);
+  return answer;
+}
+
 broker::AttachAnswer body_of(const wire::AttachAnswer& from, Reader& read) {
   broker::AttachAnswer answer;
   answer.outcome = read.one_of(from.outcome(), broker::AttachOutcome::kNotHere);
@@ -211,6 +253,12 @@ Result<broker::ReplicaMessage> take_part(const wire::Part& part, SharedBytes& re
     }
     case wire::Part::kGroupProgress:
       message = message_of(part, part.group_progress(), read);
+      break;
+    case wire::Part::kLagAsk:
+      message = message_of(part, part.lag_ask(), read);
+      break;
+    case wire::Part::kLagAnswer:
+      message = message_of(part, part.lag_answer(), read);
       break;
     case wire::Part::BODY_NOT_SET:
       return malformed("a part of no kind that this version knows");

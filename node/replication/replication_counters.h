@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "base/duration_histogram.h"
 #include "broker/shard_config.h"
 
 namespace millrace::node {
@@ -22,6 +23,7 @@ struct ReplicationCounters {
   std::uint64_t messages_dropped = 0;
   /// Frames that could not be read or were not the other side's to send.
   std::uint64_t malformed = 0;
+  DurationHistogram ack_times;  // see AckTimer
 };
 
 }  // namespace millrace::node

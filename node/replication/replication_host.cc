@@ -125,7 +125,10 @@ void ReplicationHost::on_frame(ReplicaStreamId id, const SharedBytes& bytes) {
     count([](ReplicationCounters& counters) { ++counters.malformed; });
     return streams_->hang_up(id, frame.error().message);
   }
+  const auto now = clock_.now();
+  const auto ack_time = lines_.at(id).ack_timer.on_received(*frame, now);
   count([&](ReplicationCounters& counters) {
+    if (ack_time) counters.ack_times.add(*ack_time, now);
     ++counters.frames_in;
     counters.bytes_in[static_cast<std::size_t>(frame->data_class)] += bytes.size();
     bytes_for(id.node, counters.racks_in) += bytes.size();
@@ -174,6 +177,7 @@ void ReplicationHost::send_next(ReplicaStreamId id) {
   auto& line = lines_.at(id);
   if (!line.is_open() || line.queue.empty() || !streams_->can_write(id)) return;
   const auto frame = line.queue.pop();
+  line.ack_timer.on_sent(frame, clock_.now());
   auto bytes = encode(frame);
   count([&](ReplicationCounters& counters) {
     ++counters.frames_out;

@@ -11,8 +11,10 @@
 #include "controller/metadata/image.h"
 #include "node/loops/loop.h"
 #include "node/loops/mutex.h"
+#include "node/loops/system_clock.h"
 #include "node/peer/peers.h"
 #include "node/peer/replica_streams.h"
+#include "node/replication/ack_timer.h"
 #include "node/replication/replication_counters.h"
 #include "node/replication/send_queue.h"
 
@@ -64,6 +66,7 @@ class ReplicationHost {
   struct Line {
     std::uint64_t number = 0;        // of all streams that there have been
     std::size_t shards_missing = 0;  // that may still have messages for the stream before
+    AckTimer ack_timer;
     SendQueue queue;
 
     [[nodiscard]] bool is_open() const { return shards_missing == 0; }
@@ -83,6 +86,7 @@ class ReplicationHost {
   std::uint64_t& bytes_for(NodeId node, broker::BytesByRack& bytes)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
+  const SystemClock clock_{};
   const NodeId self_;
   std::vector<Shard> shards_;
   const std::shared_ptr<storage::ReadMemory> memory_;

@@ -16,6 +16,11 @@ DataClass class_of(const broker::ReplicaMessage& message) {
 std::size_t cost_of(const broker::ReplicaMessage& message) {
   if (const auto* progress = std::get_if<broker::GroupProgress>(&message))
     return sizeof message + progress->group.size();
+  constexpr std::size_t kLagBytesPerOffset = 48;
+  if (const auto* ask = std::get_if<broker::LagAsk>(&message))
+    return sizeof message + ask->committed.size() * kLagBytesPerOffset;
+  if (const auto* answer = std::get_if<broker::LagAnswer>(&message))
+    return sizeof message + answer->unread.size() * kLagBytesPerOffset;
   const auto* data = std::get_if<broker::ReplicaData>(&message);
   return sizeof message + (data == nullptr ? 0 : data->batches.size());
 }

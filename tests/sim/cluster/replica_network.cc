@@ -24,6 +24,12 @@ std::string describe(const broker::AttachReplica& ask) {
 std::string describe(const broker::GroupProgress& progress) {
   return fmt::format("group {} at {}", progress.group, progress.committed.value());
 }
+std::string describe(const broker::LagAsk& ask) {
+  return fmt::format("lag of {} offsets?", ask.committed.size());
+}
+std::string describe(const broker::LagAnswer& answer) {
+  return fmt::format("lag in [{}, {})", answer.log_start.value(), answer.high_watermark.value());
+}
 std::string describe(const broker::AckReplica& ack) {
   return fmt::format("ack epoch={} session={} acked={}", ack.leader_epoch.value(),
                      ack.session.value(), ack.acked_end.value());

@@ -79,7 +79,7 @@ TEST_CASE("more replicas than registered nodes are refused, and fenced ones coun
   REQUIRE_ERROR(place(*brokers({1, 2, 3}), nullptr, 1, 3), ErrorCode::kInvalidReplicationFactor);
   const auto old = place(*brokers({}, 1), nullptr, 1, 3);
   REQUIRE_ERROR(old, ErrorCode::kInvalidReplicationFactor);
-  REQUIRE(old.error().message.find("upgrade --feature millrace.version=2") != std::string::npos);
+  REQUIRE(old.error().message.find("feature raise millrace.version=2") != std::string::npos);
 }
 
 }  // namespace millrace::controller

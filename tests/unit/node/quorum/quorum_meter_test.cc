@@ -82,4 +82,15 @@ TEST_CASE("appended entries are added up") {
   REQUIRE(meter.appended() == 3);
 }
 
+TEST_CASE("neither the first election nor a transfer is unplanned") {
+  QuorumMeter meter;
+  for (const int term : {1, 2, 3}) {
+    auto campaign = campaigning(term);
+    campaign.is_transfer = term == 2;
+    meter.observe(campaign, at(term));
+    meter.observe(leading(term, 0), at(term));
+    REQUIRE(meter.unplanned_elections() == (term == 3 ? 1 : 0));
+  }
+}
+
 }  // namespace millrace::node

@@ -25,7 +25,14 @@ inline broker::ReplicaMessage random_replica_message(Random& random) {
   const TopicPartitionId id{TopicId(Uuid::random(random)),
                             PartitionIndex(static_cast<std::int32_t>(random.below(100)))};
   const broker::SessionNumber session(random.next());
-  switch (random.below(5)) {
+  switch (random.below(7)) {
+    case 5:
+      return broker::LagAsk{id, epoch(), session, {offset(), offset()}};
+    case 6: {
+      const storage::RecordForecast forecast{TimestampMs(offset().value()), number(), 0};
+      return broker::LagAnswer{id,       epoch(),  session,
+                               offset(), offset(), {{offset(), forecast}, {offset(), {}}}};
+    }
     case 0:
       return broker::AttachReplica{id,
                                    epoch(),

@@ -1,0 +1,83 @@
+#include "broker/groups/lag_tracker.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "broker/limits.h"
+
+namespace millrace::broker {
+
+void LagTracker::note(const std::string& group, const TopicPartitionId& id, Offset committed) {
+  if (committed < Offset(0)) return;  // clients commit -1 for "no position"
+  Position& position = positions_[id][group];
+  position.committed = committed;
+  position.is_noted = true;
+}
+
+std::vector<LagAsk> LagTracker::take_questions() {
+  std::vector<LagAsk> questions;
+  for (auto& [id, groups] : positions_) {
+    std::erase_if(groups, [](const auto& each) { return !each.second.is_noted; });
+    std::set<Offset> offsets;
+    for (auto& [group, position] : groups) {
+      offsets.insert(position.committed);
+      position.is_noted = false;
+      position.is_asked = true;
+    }
+    std::size_t count = 0;
+    for (const Offset offset : offsets) {
+      if (count++ % kLagOffsetsMax == 0) questions.emplace_back().id = id;
+      questions.back().committed.push_back(offset);
+    }
+  }
+  std::erase_if(positions_, [](const auto& each) { return each.second.empty(); });
+  return questions;
+}
+
+void LagTracker::on_answer(const LagAnswer& answer, Now now) {
+  const auto groups = positions_.find(answer.id);
+  if (groups == positions_.end()) return;
+  const std::map<Offset, storage::RecordForecast> told(answer.unread.begin(), answer.unread.end());
+  for (auto& [group, position] : groups->second) {
+    const auto own = told.find(position.committed);
+    if (own != told.end() && std::exchange(position.is_asked, false))
+      update(position, answer, own->second, now);
+  }
+}
+
+void LagTracker::update(Position& position, const LagAnswer& answer,
+                        storage::RecordForecast forecast, Now now) {
+  const auto between = [](Offset from, Offset to) { return to > from ? to - from : 0; };
+  GroupLag& lag = position.lag;
+  // Each answer is an upper bound for the time of the record, and the first is the closest.
+  const Offset first_unread = std::max(position.committed, answer.log_start);
+  if (first_unread == position.first_unread && lag.first_unread.written_by != kNoTimestamp)
+    forecast.written_by = std::min(forecast.written_by, lag.first_unread.written_by);
+  lag.records = between(position.committed, answer.high_watermark);
+  lag.lost_records = between(position.committed, answer.log_start);
+  // What was lost before the first answer has been counted by the coordinator before this one.
+  if (position.answered_at) {
+    lag.lost_records_total +=
+        between(std::max(position.committed, position.counted_start), answer.log_start);
+  }
+  const bool is_past = forecast.written_by >= TimestampMs(0) && forecast.written_by < now.wall;
+  lag.age_ms = is_past ? now.wall - forecast.written_by : 0;
+  lag.first_unread = forecast;
+  position.first_unread = first_unread;
+  position.counted_start = std::max(position.counted_start, answer.log_start);
+  position.answered_at = now.mono;
+}
+
+std::optional<GroupLag> LagTracker::lag(const std::string& group, const TopicPartitionId& id,
+                                        MonotonicTime now) const {
+  const auto groups = positions_.find(id);
+  if (groups == positions_.end()) return std::nullopt;
+  const auto found = groups->second.find(group);
+  if (found == groups->second.end()) return std::nullopt;
+  const Position& position = found->second;
+  if (!position.answered_at || now - *position.answered_at > kLagAgeMax) return std::nullopt;
+  return position.lag;
+}
+
+}  // namespace millrace::broker

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "broker/ports.h"
+#include "broker/shard_config.h"
+
+namespace millrace::broker {
+
+/// What the leaders of partitions last said of the committed offsets of the groups in one partition
+/// of __consumer_offsets. For metrics only: a question or an answer may be lost. Owned by the
+/// GroupHost while it coordinates them; nothing survives that.
+class LagTracker {
+ public:
+  /// Before each round, for every committed offset.
+  void note(const std::string& group, const TopicPartitionId& id, Offset committed);
+  /// The questions of a round, without epoch and session. Forgets what was not noted for it.
+  std::vector<LagAsk> take_questions();
+  void on_answer(const LagAnswer& answer, Now now);
+
+  /// Nothing without an answer in the last kLagAgeMax.
+  [[nodiscard]] std::optional<GroupLag> lag(const std::string& group, const TopicPartitionId& id,
+                                            MonotonicTime now) const;
+
+ private:
+  struct Position {
+    Offset committed;
+    bool is_noted = false;
+    bool is_asked = false;  // a later answer about `committed` is not about where the group is
+    std::optional<MonotonicTime> answered_at;
+    Offset first_unread = kNoOffset;  // that `lag` is about
+    Offset counted_start{0};          // losses below are in lost_records_total
+    GroupLag lag;
+  };
+  static void update(Position& position, const LagAnswer& answer, storage::RecordForecast forecast,
+                     Now now);
+
+  std::map<TopicPartitionId, std::map<std::string, Position>> positions_;  // ... and by group
+};
+
+}  // namespace millrace::broker

@@ -1,0 +1,11 @@
+#pragma once
+
+#include "node/http/metrics_text.h"
+#include "node/http/node_metrics.h"
+
+namespace millrace::node {
+
+/// The part of /metrics about disk, retention and load: how much room is left, and for how long.
+void add_capacity_metrics(MetricsText& text, const NodeSample& sample);
+
+}  // namespace millrace::node

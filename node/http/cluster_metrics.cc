@@ -1,0 +1,152 @@
+#include "node/http/cluster_metrics.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <bit>
+
+#include "controller/metadata/reassignment.h"
+#include "controller/placement/rack_loss.h"
+
+namespace millrace::node {
+namespace {
+
+std::string of_controller(const char* name) {
+  return std::string("kafka_controller_kafkacontroller_") + name;
+}
+
+/// While a partition moves, the smaller of the numbers before and after.
+std::int64_t replication_factor(const controller::Partition& state) {
+  return std::ssize(state.replicas) -
+         std::max(std::popcount(state.adding), std::popcount(state.removing));
+}
+
+void add_controller(MetricsText& text, const ControllerSample& controller) {
+  text.gauge(of_controller("activecontrollercount"), "1 on the active controller.",
+             number(controller.is_active));
+  text.counter(of_controller("timedoutbrokerheartbeatcount"),
+               "Brokers that this node fenced for their silence while it led.",
+               number(controller.timed_out_heartbeats));
+  text.counter("kafka_controller_controllerstats_uncleanleaderelections_total",
+               "Leaders that may lack records, elected by an operator through this node.",
+               number(controller.unclean_elections));
+  const double applied = number(controller.image->end_offset()) - 1;
+  text.gauge(of_controller("lastappliedrecordoffset"), "Metadata offset of the image.", applied);
+  text.gauge("kafka_server_brokermetadatametrics_last_applied_record_offset",
+             "Metadata offset that this broker has.", applied);
+}
+
+void add_brokers(MetricsText& text, const NodeSample& sample) {
+  const auto& brokers = sample.controller.image->brokers();
+  const auto fenced = std::count_if(brokers.begin(), brokers.end(),
+                                    [](const auto& each) { return each.second.fenced; });
+  text.gauge(of_controller("activebrokercount"), "Registered brokers that are not fenced.",
+             number(std::ssize(brokers) - fenced));
+  text.gauge(of_controller("fencedbrokercount"), "Registered brokers that are fenced.",
+             number(fenced));
+  text.gauge("kafka_brokers", "Registered brokers.", number(brokers.size()));
+  const double unready_state = sample.shards.empty() ? 1 : 2;
+  text.gauge("kafka_server_kafkaserver_brokerstate",
+             "1 starting, 2 started and not ready, 3 ready.", sample.is_ready ? 3 : unready_state);
+  const auto* const self = sample.controller.image->broker(sample.node_id);
+  if (self == nullptr || self->endpoints.empty()) return;
+  const auto& endpoint = self->endpoints.front();
+  text.gauge("kafka_broker_info", "Always 1; this node as clients are told of it.", 1,
+             {{"id", to_string(self->id)},
+              {"address", fmt::format("{}:{}", endpoint.host, endpoint.port)},
+              {"rack", self->rack}});
+}
+
+void add_partition_counts(MetricsText& text, const ControllerSample& controller) {
+  std::size_t offline = 0;
+  std::size_t offline_replicated = 0;
+  std::size_t moving = 0;
+  std::size_t not_preferred = 0;
+  for (const auto* topic : controller.image->topics()) {
+    for (const auto& state : topic->partitions) {
+      offline += state.leader == kNoNode ? 1 : 0;
+      offline_replicated += state.leader == kNoNode && replication_factor(state) > 1 ? 1 : 0;
+      moving += controller::is_moving(state) ? 1 : 0;
+      not_preferred += state.leader != state.replicas.front() ? 1 : 0;
+    }
+    if (!controller.is_active) continue;
+    text.gauge("kafka_topic_partitions", "Partitions of the topic.",
+               number(topic->partitions.size()), {{"topic", topic->name}});
+  }
+  text.gauge(of_controller("globaltopiccount"), "Topics.", number(controller.image->topic_count()));
+  text.gauge(of_controller("globalpartitioncount"), "Partitions.",
+             number(controller.image->partition_count()));
+  text.gauge(of_controller("offlinepartitionscount"), "Partitions without a leader.",
+             number(offline));
+  text.gauge("millrace_replicated_partitions_offline",
+             "Partitions with several replicas and no leader.", number(offline_replicated));
+  text.gauge("millrace_partitions_moving", "Partitions on their way to other replicas.",
+             number(moving));
+  text.gauge(of_controller("preferredreplicaimbalancecount"),
+             "Partitions that their first replica does not lead.",
+             controller.is_active ? number(not_preferred) : 0);
+}
+
+/// A partition without a replica to spare would stay at 0 for ever: it counts only below that.
+void add_isr_margin(MetricsText& text, const controller::Topic& topic, NodeId self) {
+  std::int64_t least = INT64_MAX;
+  for (const auto& state : topic.partitions) {
+    const std::int64_t margin = std::ssize(state.isr) - state.min_isr;
+    const bool counts = margin < 0 || replication_factor(state) > state.min_isr;
+    if (state.leader == self && counts) least = std::min(least, margin);
+  }
+  if (least == INT64_MAX) return;
+  text.gauge("millrace_topic_isr_margin",
+             "In-sync replicas above min.insync.replicas, where a partition led here has fewest.",
+             number(least), {{"topic", topic.name}});
+}
+
+controller::RackLoss rack_loss_of(const ControllerSample& controller) {
+  std::map<NodeId, std::string> racks;
+  std::vector<NodeId> silent;
+  for (const auto& [id, broker] : controller.image->brokers()) {
+    if (!broker.rack.empty()) racks.emplace(id, broker.rack);
+    if (broker.fenced) silent.push_back(id);
+  }
+  return {std::move(racks), controller.voters, silent};
+}
+
+void add_zone_safety(MetricsText& text, const NodeSample& sample) {
+  auto loss = rack_loss_of(sample.controller);
+  for (const auto* topic : sample.controller.image->topics()) {
+    std::map<std::string, std::size_t> unsafe;  // by reason
+    for (const auto& state : topic->partitions) {
+      if (replication_factor(state) <= 1) {
+        ++unsafe["one_replica"];
+      } else if (!loss.add_partition(state.isr, static_cast<std::size_t>(state.min_isr))) {
+        ++unsafe["too_few_in_sync"];
+      }
+    }
+    if (!sample.controller.is_active) continue;
+    for (const auto& [reason, count] : unsafe) {
+      text.gauge("millrace_topic_az_loss_unsafe_partitions",
+                 "Partitions that would take no writes without one of the racks.", number(count),
+                 {{"topic", topic->name}, {"reason", reason}});
+    }
+  }
+  const bool has_majority = sample.quorum.leader != kNoNode;
+  for (const auto& [name, rack] : loss.racks()) {
+    text.gauge("millrace_az_loss_safe",
+               "1 where every replicated partition would take writes and the quorum keep its "
+               "majority without this rack.",
+               number(has_majority && rack.is_safe_to_lose()), {{"az", name}});
+  }
+}
+
+}  // namespace
+
+void add_cluster_metrics(MetricsText& text, const NodeSample& sample) {
+  add_controller(text, sample.controller);
+  add_brokers(text, sample);
+  add_partition_counts(text, sample.controller);
+  for (const auto* topic : sample.controller.image->topics())
+    add_isr_margin(text, *topic, sample.node_id);
+  add_zone_safety(text, sample);
+}
+
+}  // namespace millrace::node

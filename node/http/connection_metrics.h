@@ -1,0 +1,11 @@
+#pragma once
+
+#include "node/http/metrics_text.h"
+#include "node/http/node_metrics.h"
+
+namespace millrace::node {
+
+/// The part of /metrics about the connections of clients and the times of their requests.
+void add_connection_metrics(MetricsText& text, const NodeSample& sample);
+
+}  // namespace millrace::node

@@ -1,0 +1,165 @@
+#include "node/http/partition_metrics.h"
+
+#include <algorithm>
+
+namespace millrace::node {
+namespace {
+
+bool is_under_replicated(const broker::PartitionStats& partition) {
+  return partition.isr_count < partition.replica_count;
+}
+bool is_under_min_isr(const broker::PartitionStats& partition) {
+  return static_cast<std::int64_t>(partition.isr_count) < partition.min_insync_replicas;
+}
+bool is_at_min_isr(const broker::PartitionStats& partition) {
+  return static_cast<std::int64_t>(partition.isr_count) == partition.min_insync_replicas;
+}
+
+template <class Predicate>
+double count_if(const NodeSample& sample, Predicate predicate) {
+  double count = 0;
+  for (const auto& shard : sample.shards) {
+    for (const auto& partition : shard.partitions) count += predicate(partition) ? 1 : 0;
+  }
+  return count;
+}
+
+void add_replicas(MetricsText& text, const NodeSample& sample) {
+  using broker::PartitionStats;
+  const std::string prefix = "kafka_server_replicamanager_";
+  text.gauge(prefix + "partitioncount", "Partitions on this node.",
+             count_if(sample, [](const PartitionStats&) { return true; }));
+  text.gauge(prefix + "leadercount", "Partitions that this node leads.",
+             count_if(sample, [](const PartitionStats& each) { return each.is_leader; }));
+  text.gauge(prefix + "offlinereplicacount", "Replicas here that are damaged, lost or fenced.",
+             count_if(sample, [](const PartitionStats& each) { return each.is_offline; }));
+  text.gauge(prefix + "underreplicatedpartitions", "Partitions led here with a replica out of ISR.",
+             count_if(sample, [](const PartitionStats& each) {
+               return each.is_leader && is_under_replicated(each);
+             }));
+  text.gauge(prefix + "underminisrpartitioncount", "Partitions led here below min.insync.replicas.",
+             count_if(sample, [](const PartitionStats& each) {
+               return each.is_leader && is_under_min_isr(each);
+             }));
+  text.gauge(prefix + "atminisrpartitioncount", "Partitions led here at min.insync.replicas.",
+             count_if(sample, [](const PartitionStats& each) {
+               return each.is_leader && is_at_min_isr(each);
+             }));
+  std::uint64_t shrinks = 0;
+  std::uint64_t expands = 0;
+  for (const auto& shard : sample.shards) {
+    shrinks += shard.counters.isr_shrinks;
+    expands += shard.counters.isr_expands;
+  }
+  text.counter(prefix + "isrshrinks_total",
+               "Times that replicas left the ISR of a partition led here.", number(shrinks));
+  text.counter(prefix + "isrexpands_total",
+               "Times that replicas joined the ISR of a partition led here.", number(expands));
+}
+
+void add_compaction(MetricsText& text, const NodeSample& sample) {
+  using broker::PartitionStats;
+  double most = 0;
+  std::uint64_t read = 0;
+  std::uint64_t written = 0;
+  for (const auto& shard : sample.shards) {
+    read += shard.counters.compaction_bytes_read;
+    written += shard.counters.compaction_bytes_written;
+    for (const auto& each : shard.partitions)
+      if (each.compaction) most = std::max(most, each.compaction->dirty_ratio);
+  }
+  text.counter("millrace_compaction_read_bytes_total", "Bytes that compaction has read.",
+               number(read));
+  text.counter("millrace_compaction_written_bytes_total", "Bytes that compaction has written.",
+               number(written));
+  text.gauge("kafka_log_logcleanermanager_max_dirty_percent",
+             "Of the partition with most to compact, the part that never was.", 100 * most);
+  text.gauge("kafka_log_logcleanermanager_uncleanable_partitions_count",
+             "Partitions that could not be compacted: /metrics/partitions says which.",
+             count_if(sample, [](const PartitionStats& each) {
+               return each.compaction && !each.compaction->error.empty();
+             }));
+}
+
+/// Adds gauges with the labels of one partition.
+struct PartitionGauges {
+  MetricsText& text;
+  const std::string& topic;
+  PartitionIndex partition;
+
+  template <class Number>
+  void operator()(const char* name, const char* help, Number value) const {
+    text.gauge(name, help, number(value), {{"topic", topic}, {"partition", to_string(partition)}});
+  }
+};
+
+void add_log(const PartitionGauges& add, const broker::PartitionStats& each) {
+  add("kafka_log_log_size", "Bytes of the log.", each.bytes);
+  add("kafka_log_log_logstartoffset", "First offset.", each.log_start);
+  add("kafka_log_log_logendoffset", "Next offset.", each.log_end);
+  add("kafka_log_log_numlogsegments", "Segments.", each.segments);
+  if (!each.compaction) return;
+  add("millrace_compaction_end_offset", "Below it no key has two records.", each.compaction->end);
+  add("millrace_compaction_dirty_ratio", "Share of the log that waits for compaction.",
+      each.compaction->dirty_ratio);
+  add("millrace_compaction_failed", "1 when the partition could not be compacted.",
+      !each.compaction->error.empty());
+}
+
+/// On followers Kafka's own are 0, and those of kafka_exporter are left out.
+void add_leadership(const PartitionGauges& add, const broker::PartitionStats& each) {
+  const bool leads = each.is_leader;
+  add("kafka_cluster_partition_replicascount", "Replicas.", leads ? each.replica_count : 0);
+  add("kafka_cluster_partition_insyncreplicascount", "Replicas in sync.",
+      leads ? each.isr_count : 0);
+  add("kafka_cluster_partition_underreplicated", "1 when a replica is out of ISR.",
+      leads && is_under_replicated(each));
+  add("kafka_cluster_partition_underminisr", "1 when below min.insync.replicas.",
+      leads && is_under_min_isr(each));
+  add("kafka_cluster_partition_atminisr", "1 when at min.insync.replicas.",
+      leads && is_at_min_isr(each));
+  if (!leads) return;
+  add("kafka_topic_partition_current_offset", "End of what consumers may read.",
+      each.high_watermark);
+  add("kafka_topic_partition_oldest_offset", "First offset.", each.log_start);
+}
+
+void add_assignment(const PartitionGauges& add, const controller::Partition& state) {
+  add("kafka_topic_partition_leader", "Node that leads; -1: none.", state.leader.value());
+  add("kafka_topic_partition_replicas", "Replicas.", state.replicas.size());
+  add("kafka_topic_partition_in_sync_replica", "Replicas in sync.", state.isr.size());
+  add("kafka_topic_partition_leader_is_preferred", "1 when the first replica leads.",
+      state.leader == state.replicas.front());
+  add("kafka_topic_partition_under_replicated_partition", "1 when a replica is out of ISR.",
+      state.isr.size() < state.replicas.size());
+}
+
+}  // namespace
+
+void add_replica_metrics(MetricsText& text, const NodeSample& sample) {
+  add_replicas(text, sample);
+  add_compaction(text, sample);
+}
+
+std::string render_partition_metrics(const NodeSample& sample) {
+  MetricsText text;
+  for (const auto& shard : sample.shards) {
+    for (const auto& each : shard.partitions) {
+      const PartitionGauges add{text, each.topic, each.id.partition};
+      add_log(add, each);
+      add_leadership(add, each);
+    }
+  }
+  for (const auto* topic : sample.controller.image->topics()) {
+    std::int32_t index = 0;
+    for (const auto& state : topic->partitions) {
+      const PartitionGauges add{text, topic->name, PartitionIndex(index++)};
+      const bool reports =
+          state.leader == kNoNode ? sample.controller.is_active : state.leader == sample.node_id;
+      if (reports) add_assignment(add, state);
+    }
+  }
+  return text.render();
+}
+
+}  // namespace millrace::node

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <string>
+
+#include "node/http/metrics_text.h"
+#include "node/http/node_metrics.h"
+
+namespace millrace::node {
+
+/// The part of /metrics about the replicas on this node.
+void add_replica_metrics(MetricsText& text, const NodeSample& sample);
+
+/// The page /metrics/partitions. What is about a log comes from each replica; what is about the
+/// partition comes once, so that sums over the cluster are right.
+std::string render_partition_metrics(const NodeSample& sample);
+
+}  // namespace millrace::node

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <cstdint>
+#include <span>
+
+#include "base/ids.h"
+#include "storage/log_config.h"
+#include "storage/log_segment.h"
+
+/// What retention will do to a log, for metrics. Pure, and from memory alone: it reads no file.
+namespace millrace::storage {
+
+/// In place of a time that is not in sight.
+inline constexpr std::int64_t kNeverMs = INT64_MAX;
+
+/// How old one record is, and when retention deletes it if writing goes on as now.
+struct RecordForecast {
+  /// Not before its real timestamp: that of the next entry of the time index, or the newest of its
+  /// segment where the index is not in memory. kNoTimestamp where nobody knows.
+  TimestampMs written_by = kNoTimestamp;
+  std::int64_t deleted_by_time_in_ms = kNeverMs;
+  std::int64_t deleted_by_size_in_ms = kNeverMs;
+
+  friend bool operator==(const RecordForecast&, const RecordForecast&) = default;
+};
+
+struct ForecastConditions {
+  TimestampMs now;
+  double bytes_per_second = 0;  // that are appended
+  Offset read_end{INT64_MAX};   // see Log::apply_retention
+};
+
+/// The default value for an offset at or behind the log's end.
+RecordForecast forecast_record(std::span<const LogSegment> segments, const LogConfig& config,
+                               Offset offset, const ForecastConditions& conditions);
+
+/// The size at which retention stops the growth of a log; infinite where it does not.
+double steady_log_bytes(const LogConfig& config, double bytes_per_second);
+
+}  // namespace millrace::storage

@@ -1,0 +1,76 @@
+#include "broker/groups/lag_tracker.h"
+
+#include "broker/limits.h"
+#include "tests/support/catch.h"
+
+namespace millrace::broker {
+namespace {
+
+struct Rounds {
+  struct Round {
+    int committed = 0;
+    int log_start = 0;
+    int written_by = 1'000;
+  };
+  GroupLag ask(Round round) {
+    now = {now.mono + kLagInterval, now.wall + 5'000};
+    tracker.note("g", {}, Offset(round.committed));
+    REQUIRE(tracker.take_questions().at(0).committed == std::vector{Offset(round.committed)});
+    return answer(round);
+  }
+  GroupLag answer(Round round) {
+    const storage::RecordForecast forecast{TimestampMs(round.written_by)};
+    tracker.on_answer({.log_start = Offset(round.log_start),
+                       .high_watermark = Offset(100),
+                       .unread = {{Offset(round.committed), forecast}}},
+                      now);
+    return tracker.lag("g", {}, now.mono).value_or(GroupLag{.records = -1});
+  }
+  LagTracker tracker;
+  Now now{{}, TimestampMs(0)};
+};
+
+}  // namespace
+
+TEST_CASE("the first unread record ages while the group stands still") {
+  Rounds rounds;
+  REQUIRE(rounds.ask({.committed = 30}).records == 70);
+  REQUIRE(rounds.ask({.committed = 30, .written_by = 9'000}).age_ms == 9'000);
+  REQUIRE(rounds.ask({.committed = 31, .written_by = 9'000}).age_ms == 6'000);
+  REQUIRE(rounds.ask({.committed = 32, .written_by = 99'000}).age_ms == 0);
+  REQUIRE(rounds.ask({.committed = 120, .written_by = -1}).records == 0);
+}
+
+TEST_CASE("each record that is deleted unread is counted once") {
+  Rounds rounds;
+  REQUIRE(rounds.ask({.committed = 10}).lost_records == 0);
+  REQUIRE(rounds.answer({.committed = 10, .log_start = 11}).lost_records == 0);  // not asked for
+  REQUIRE(rounds.ask({.committed = 10, .log_start = 15}).lost_records_total == 5);
+  REQUIRE(rounds.ask({.committed = 10, .log_start = 18}).lost_records == 8);
+  const GroupLag after_reset = rounds.ask({.committed = 50, .log_start = 40});
+  REQUIRE(after_reset.lost_records == 0);
+  REQUIRE(after_reset.lost_records_total == 8);
+}
+
+TEST_CASE("a lag is unknown when the leader is silent or the offset is gone") {
+  Rounds rounds;
+  rounds.ask({});
+  REQUIRE(rounds.tracker.lag("g", {}, rounds.now.mono + kLagAgeMax));
+  REQUIRE_FALSE(rounds.tracker.lag("g", {}, rounds.now.mono + kLagAgeMax + Duration(1)));
+  REQUIRE(rounds.tracker.take_questions().empty());
+  REQUIRE_FALSE(rounds.tracker.lag("g", {}, rounds.now.mono));
+}
+
+TEST_CASE("questions name each offset once, and at most kLagOffsetsMax") {
+  LagTracker tracker;
+  tracker.note("none", {}, kNoOffset);
+  tracker.note("twin", {}, Offset(0));
+  for (std::size_t i = 0; i <= kLagOffsetsMax; ++i)
+    tracker.note(std::to_string(i), {}, Offset(static_cast<std::int64_t>(i)));
+  const auto questions = tracker.take_questions();
+  REQUIRE(questions.size() == 2);
+  REQUIRE(questions[0].committed.size() == kLagOffsetsMax);
+  REQUIRE(questions[1].committed.size() == 1);
+}
+
+}  // namespace millrace::broker
