@@ -1,6 +1,6 @@
 millrace_library(millrace_cli
   DEPS millrace_base millrace_kafka millrace_metadata_log nlohmann_json::nlohmann_json
-  PRIVATE_DEPS CLI11::CLI11 millrace::rdkafka Boost::headers OpenSSL::SSL absl::time Threads::Threads)
+  PRIVATE_DEPS CLI11::CLI11 millrace::rdkafka Boost::headers OpenSSL::SSL absl::time millrace::re2 Threads::Threads)
 
 # main.cc is the process around the library.
 get_target_property(cli_sources millrace_cli SOURCES)
@@ -8,3 +8,12 @@ list(FILTER cli_sources EXCLUDE REGEX "/main\\.cc$")
 set_target_properties(millrace_cli PROPERTIES SOURCES "${cli_sources}")
 add_executable(millrace main.cc)
 target_link_libraries(millrace PRIVATE millrace_cli)
+
+# Files of deploy/ that the command prints: cli/shipped_file.h.
+set(shipped aws/node.yaml aws/prices.properties aws/stack.yaml
+            monitoring/dashboard.json monitoring/prometheus.yml monitoring/rules.yml)
+list(TRANSFORM shipped PREPEND ${CMAKE_SOURCE_DIR}/deploy/ OUTPUT_VARIABLE shipped_paths)
+add_custom_command(OUTPUT shipped_file.cc
+  COMMAND ${CMAKE_COMMAND} -DFOLDER=${CMAKE_SOURCE_DIR}/deploy "-DNAMES=${shipped}" -P ${CMAKE_SOURCE_DIR}/cmake/embed.cmake
+  DEPENDS ${CMAKE_SOURCE_DIR}/cmake/embed.cmake ${shipped_paths} VERBATIM)
+target_sources(millrace_cli PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/shipped_file.cc)

@@ -65,6 +65,13 @@ struct Command {
   [[nodiscard]] const Option* option(const std::string& key) const;
 };
 
+/// Makes Command::answer of a function that may end early with one problem.
+template <Answer<Outcome> (*Run)(Context&)>
+Outcome or_failed(Context& context) {
+  auto outcome = Run(context);
+  return outcome ? std::move(*outcome) : Outcome::failed(std::move(outcome).error());
+}
+
 /// A word that groups commands: "topic".
 struct Noun {
   std::string name;

@@ -34,6 +34,10 @@ class Context {
       : invocation_(std::move(invocation)), io_(io), environment_(std::move(environment)) {}
 
   [[nodiscard]] const Invocation& invocation() const { return invocation_; }
+  /// Puts the names that patterns stand for in their place.
+  void set_arguments(std::vector<std::string> names) {
+    invocation_.set_arguments(std::move(names));
+  }
   [[nodiscard]] const Globals& globals() const { return invocation_.globals; }
   [[nodiscard]] Io& io() { return io_; }
   [[nodiscard]] const Environment& environment() const { return environment_; }

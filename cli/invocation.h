@@ -38,6 +38,7 @@ class Invocation {
 
   [[nodiscard]] const Command& command() const { return *command_; }
   [[nodiscard]] const std::vector<std::string>& arguments() const { return arguments_; }
+  void set_arguments(std::vector<std::string> arguments) { arguments_ = std::move(arguments); }
 
   /// Options are asked for by their long name, "--partitions".
   [[nodiscard]] bool has(const std::string& key) const { return values_.contains(key); }

@@ -51,3 +51,9 @@ inline Problem usage_problem(std::string target, std::string message, std::strin
       return ::millrace::cli::problem(std::move(cli_answer).error()); \
     }                                                                 \
   } while (false)
+
+/// Declares `name` as the value of an Answer, or returns its problem to the caller.
+#define CLI_LET(name, ...)                                                               \
+  auto name##_answer = (__VA_ARGS__);                                                    \
+  if (!name##_answer) return ::millrace::cli::problem(std::move(name##_answer).error()); \
+  auto& name = *name##_answer

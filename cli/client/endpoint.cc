@@ -22,7 +22,7 @@ std::optional<std::uint16_t> parse_port(std::string_view text) {
   return static_cast<std::uint16_t>(port);
 }
 
-std::optional<Endpoint> parse_one(std::string_view text) {
+std::optional<Endpoint> parse_one(std::string_view text, std::uint16_t default_port) {
   std::string_view host = text;
   std::string_view rest;
   if (text.starts_with('[')) {
@@ -35,7 +35,7 @@ std::optional<Endpoint> parse_one(std::string_view text) {
     rest = text.substr(colon);
   }
   if (host.empty() || host.find_first_of(" /@") != std::string_view::npos) return std::nullopt;
-  if (rest.empty()) return Endpoint{std::string(host), kDefaultKafkaPort};
+  if (rest.empty()) return Endpoint{std::string(host), default_port};
   const auto port = rest.front() == ':' ? parse_port(rest.substr(1)) : std::nullopt;
   if (!port) return std::nullopt;
   return Endpoint{std::string(host), *port};
@@ -48,7 +48,8 @@ std::string Endpoint::text() const {
   return fmt::format("{}{}{}:{}", is_ipv6 ? "[" : "", host, is_ipv6 ? "]" : "", port);
 }
 
-Answer<std::vector<Endpoint>> parse_endpoints(std::string_view text, std::string_view origin) {
+Answer<std::vector<Endpoint>> parse_endpoints(std::string_view text, std::string_view origin,
+                                              std::uint16_t default_port) {
   const auto refused = [&](std::string_view part, std::string_view why) {
     return problem(usage_problem("--bootstrap-server",
                                  fmt::format("'{}' ({}) {}", part, origin, why),
@@ -60,7 +61,7 @@ Answer<std::vector<Endpoint>> parse_endpoints(std::string_view text, std::string
     const auto part = trimmed(left.substr(0, comma));
     left.remove_prefix(std::min(comma + 1, left.size()));
     if (part.empty()) continue;
-    const auto endpoint = parse_one(part);
+    const auto endpoint = parse_one(part, default_port);
     if (!endpoint) return refused(part, "is not an address");
     endpoints.push_back(*endpoint);
   }

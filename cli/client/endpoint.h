@@ -23,8 +23,9 @@ struct Endpoint {
   friend bool operator==(const Endpoint&, const Endpoint&) = default;
 };
 
-/// "a:9092,b,[::1]:9093"; without a port it is 9092. `origin` says in a problem where the text
+/// "a:9092,b,[::1]:9093". `origin` says in a problem where the text
 /// came from.
-Answer<std::vector<Endpoint>> parse_endpoints(std::string_view text, std::string_view origin);
+Answer<std::vector<Endpoint>> parse_endpoints(std::string_view text, std::string_view origin,
+                                              std::uint16_t default_port = kDefaultKafkaPort);
 
 }  // namespace millrace::cli

@@ -2,7 +2,7 @@
 
 #include "cli/command.h"
 
-/// One function a file: each returns the table's row of its command.
+/// Each function returns the table's row of its command.
 namespace millrace::cli {
 
 Command topic_create_command();
@@ -10,6 +10,9 @@ Command topic_list_command();
 Command topic_describe_command();
 Command topic_alter_command();
 Command topic_delete_command();
+Command topic_size_command();
+Command topic_offsets_command();
+Command topic_delete_records_command();
 Command partition_move_command();
 Command partition_moves_command();
 Command partition_cancel_command();
@@ -21,6 +24,7 @@ Command group_describe_command();
 Command group_lag_command();
 Command group_seek_command();
 Command group_delete_command();
+Command group_delete_offsets_command();
 Command cluster_info_command();
 Command cluster_health_command();
 Command cluster_rebalance_command();
@@ -29,6 +33,13 @@ Command node_describe_command();
 Command node_can_stop_command();
 Command node_drain_command();
 Command node_remove_command();
+Command node_disks_command();
+Command node_log_level_command();
+Command config_show_command();
+Command config_set_command();
+Command config_unset_command();
+Command feature_list_command();
+Command feature_raise_command();
 Command quorum_describe_command();
 Command quorum_add_voter_command();
 Command quorum_remove_voter_command();
@@ -52,5 +63,11 @@ Command storage_recover_quorum_command();
 Command metadata_dump_command();
 Command tls_init_ca_command();
 Command tls_issue_command();
+Command metrics_rules_command();
+Command metrics_dashboards_command();
+Command metrics_scrape_config_command();
+Command capacity_plan_command();
+Command capacity_prices_command();
+Command aws_template_command();
 
 }  // namespace millrace::cli

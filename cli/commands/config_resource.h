@@ -7,5 +7,6 @@ namespace millrace::cli {
 /// Resource types in the configuration requests.
 inline constexpr std::int8_t kTopicResource = 2;
 inline constexpr std::int8_t kBrokerResource = 4;
+inline constexpr std::int8_t kLoggerResource = 8;
 
 }  // namespace millrace::cli

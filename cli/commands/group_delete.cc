@@ -1,4 +1,5 @@
 #include "cli/commands/commands.h"
+#include "cli/commands/group_choice.h"
 #include "cli/commands/group_view.h"
 #include "proto/kafka/messages/delete_groups.h"
 
@@ -54,14 +55,15 @@ Command group_delete_command() {
       .path = "group delete",
       .summary = "Delete groups and what they have committed",
       .details = "Refused while a group has members.",
-      .argument = {.name = "GROUP", .text = "groups to delete", .min = 1, .max = -1},
-      .options = {{.names = "-y,--yes", .text = "delete them", .kind = ValueKind::kFlag}},
+      .argument = {.name = "GROUP", .text = "groups to delete", .max = -1},
+      .options = {all_groups_option(),
+                  {.names = "-y,--yes", .text = "delete them", .kind = ValueKind::kFlag}},
       .shape = {.fields = {{"name", FieldType::kString, "id of the group"},
                            {"result", FieldType::kString, "deleted"}},
                 .columns = {{"GROUP", "name"}, {"RESULT", "result"}},
                 .name = "name"},
       .examples = {{"millrace group delete billing --yes", "one group"}},
-      .answer = delete_groups,
+      .answer = with_all_groups<delete_groups>,
   };
 }
 

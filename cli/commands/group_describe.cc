@@ -1,4 +1,5 @@
 #include "cli/commands/commands.h"
+#include "cli/commands/group_choice.h"
 #include "cli/commands/group_view.h"
 
 namespace millrace::cli {
@@ -101,7 +102,8 @@ Command group_describe_command() {
       .details =
           "A lag that is not known, of a partition without a leader or without a committed "
           "offset, is shown as such and not as 0.",
-      .argument = {.name = "GROUP", .text = "groups to show", .min = 1, .max = -1},
+      .argument = {.name = "GROUP", .text = "groups to show", .max = -1},
+      .options = {all_groups_option()},
       .shape = {.fields = {{"name", FieldType::kString, "id of the group"},
                            {"state", FieldType::kString,
                             "Stable, Empty, PreparingRebalance or CompletingRebalance"},
@@ -131,7 +133,7 @@ Command group_describe_command() {
           {{"millrace group describe billing", "one group"},
            {"millrace group describe billing -o json | jq '[.items[].partitions[].lag] | add'",
             "its lag in all"}},
-      .answer = describe_groups,
+      .answer = with_all_groups<describe_groups>,
   };
 }
 

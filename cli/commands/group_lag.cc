@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "cli/commands/commands.h"
+#include "cli/commands/group_choice.h"
 #include "cli/commands/group_lag_sum.h"
 #include "cli/commands/group_view.h"
 #include "cli/commands/quorum_view.h"
@@ -116,6 +117,8 @@ Outcome show_lag(Context& context) {
       continue;
     }
     const auto lag = sum_of(*partitions);
+    // Not every group reads topics: those of Kafka Connect only share out work.
+    if (partitions->empty() && context.invocation().has("--all")) continue;
     if (max) {
       if (auto failed = check_max(name, lag, !partitions->empty(), *max))
         outcome.errors.push_back(std::move(*failed));
@@ -138,8 +141,9 @@ Command group_lag_command() {
           "whose lag is not known are not counted; a line below the table says how many there are. "
           "With --max the exit code is 1 when a group has more left to read, when a partition with "
           "a committed offset has no leader, or when the group has committed no offset at all.",
-      .argument = {.name = "GROUP", .text = "groups to show", .min = 1, .max = -1},
-      .options = {{.names = "--max",
+      .argument = {.name = "GROUP", .text = "groups to show", .max = -1},
+      .options = {all_groups_option(),
+                  {.names = "--max",
                    .value = "RECORDS",
                    .text = "fail when a group has more than that left to read",
                    .kind = ValueKind::kInteger,
@@ -167,7 +171,7 @@ Command group_lag_command() {
       .examples = {{"millrace group lag billing", "one group"},
                    {"millrace group lag billing --max 10000 || page-somebody",
                     "a check in a script"}},
-      .answer = show_lag,
+      .answer = with_all_groups<show_lag>,
   };
 }
 

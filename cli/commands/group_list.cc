@@ -1,45 +1,7 @@
-#include <algorithm>
-
 #include "cli/commands/commands.h"
-#include "cli/context.h"
-#include "proto/kafka/messages/list_groups.h"
+#include "cli/commands/group_choice.h"
 
 namespace millrace::cli {
-namespace {
-
-Outcome list_groups(Context& context) {
-  auto client = context.client();
-  if (!client) return Outcome::failed(client.error());
-  auto cluster = (*client)->cluster_metadata();
-  if (!cluster) return Outcome::failed(cluster.error());
-  Outcome outcome;
-  for (const auto& broker : cluster->brokers) {
-    const auto name = to_string(broker.node_id);
-    auto node = (*client)->advertised_node(*cluster, broker.node_id);
-    auto response = node ? (*node)->ask<kafka::ListGroupsResponse>(
-                               [](std::int16_t) { return kafka::ListGroupsRequest(); })
-                         : problem(std::move(node).error());
-    if (!response) {
-      outcome.errors.push_back(std::move(response).error());
-      continue;
-    }
-    if (response->error_code != kafka::KafkaError::kNone) {
-      outcome.errors.push_back(refused_by_node(response->error_code, "", name,
-                                               "cannot list all groups of node " + name));
-    }
-    for (const auto& group : response->groups) {
-      outcome.items.push_back({{"name", group.group_id},
-                               {"state", group.group_state},
-                               {"protocol_type", group.protocol_type},
-                               {"coordinator_id", broker.node_id.value()}});
-    }
-  }
-  std::sort(outcome.items.begin(), outcome.items.end(),
-            [](const Json& a, const Json& b) { return a["name"] < b["name"]; });
-  return outcome;
-}
-
-}  // namespace
 
 Command group_list_command() {
   return {

@@ -9,6 +9,7 @@
 #include "cli/local_problem.h"
 #include "cli/text/id.h"
 #include "cli/tls/key_files.h"
+#include "cli/tls/sign_command.h"
 
 namespace millrace::cli {
 namespace {
@@ -32,9 +33,19 @@ NodeCertificate wanted_by(const Invocation& invocation) {
           static_cast<int>(invocation.integer("--days").value_or(kDaysDefault))};
 }
 
+Result<Identity> authority_in(const std::string& directory, bool needs_key) {
+  ASSIGN_OR_RETURN(auto certificate, read_key_file(directory + "/ca.crt"));
+  if (!needs_key) return Identity{std::move(certificate), ""};
+  auto authority = read_identity(directory, kAuthorityName);
+  if (authority || authority.error().code != ErrorCode::kNotFound) return authority;
+  return fail(ErrorCode::kInvalidArgument,
+              directory + " has ca.crt and no ca.key; put the key there, or give --sign-with");
+}
+
 Result<Identity> make_files(const std::string& directory, const std::string& name,
-                            const NodeCertificate& wanted, bool force) {
-  const auto authority = read_identity(directory, kAuthorityName);
+                            const NodeCertificate& wanted, const Invocation& invocation) {
+  const Signer signer = signer_of(invocation);
+  const auto authority = authority_in(directory, signer == nullptr);
   if (!authority && authority.error().code == ErrorCode::kNotFound) {
     return fail(ErrorCode::kNotFound,
                 fmt::format("there is no authority in {}; make one with millrace tls init-ca "
@@ -43,12 +54,12 @@ Result<Identity> make_files(const std::string& directory, const std::string& nam
   }
   if (!authority) return fail(authority.error());
   ASSIGN_OR_RETURN(const bool there, has_identity(directory, name));
-  if (there && !force) {
+  if (there && !invocation.has("--force")) {
     return fail(ErrorCode::kAlreadyExists,
                 fmt::format("{} holds a certificate or key of {} already; --force takes its place",
                             directory, name));
   }
-  ASSIGN_OR_RETURN(auto identity, issue_certificate(*authority, wanted));
+  ASSIGN_OR_RETURN(auto identity, issue_certificate(*authority, wanted, signer));
   RETURN_IF_ERROR(write_identity(directory, name, identity));
   return identity;
 }
@@ -60,7 +71,7 @@ Outcome issue(Context& context) {
   if (const auto id = parse_id("--cluster-id", wanted.cluster_id); !id)
     return Outcome::failed(id.error());
   const auto name = fmt::format("node-{}", wanted.node.value());
-  const auto made = make_files(directory, name, wanted, invocation.has("--force"));
+  const auto made = make_files(directory, name, wanted, invocation);
   if (!made) return Outcome::failed(local_problem(made.error(), directory));
   Outcome outcome;
   outcome.items.push_back({{"node_id", wanted.node.value()},
@@ -100,6 +111,7 @@ std::vector<Option> issue_options() {
        .fallback = "365",
        .min = 1,
        .max = 36'500},
+      sign_with_option(),
       {.names = "--force",
        .text = "take the place of the certificate and key that are there",
        .kind = ValueKind::kFlag},

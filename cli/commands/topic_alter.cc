@@ -6,6 +6,7 @@
 #include "base/settings/settings_table.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/config_resource.h"
+#include "cli/commands/topic_choice.h"
 #include "cli/context.h"
 #include "cli/placement/carry_out.h"
 #include "cli/text/nearest.h"
@@ -174,7 +175,7 @@ void alter_factor(Context& context, Client& client, Outcome& outcome) {
   std::move(moves.errors.begin(), moves.errors.end(), std::back_inserter(outcome.errors));
 }
 
-Outcome alter_topic(Context& context) {
+Outcome alter_topics(Context& context) {
   const auto& invocation = context.invocation();
   const bool configs = invocation.has("--config") || invocation.has("--delete-config");
   const bool partitions = invocation.has("--partitions");
@@ -188,9 +189,12 @@ Outcome alter_topic(Context& context) {
   auto client = context.client();
   if (!client) return Outcome::failed(client.error());
   Outcome outcome;
-  if (configs) alter_configs(**client, invocation, outcome);
-  if (partitions) alter_partitions(**client, invocation, outcome);
-  if (factor) alter_factor(context, **client, outcome);
+  for (const auto& name : std::vector(invocation.arguments())) {
+    context.set_arguments({name});
+    if (configs) alter_configs(**client, invocation, outcome);
+    if (partitions) alter_partitions(**client, invocation, outcome);
+    if (factor) alter_factor(context, **client, outcome);
+  }
   return outcome;
 }
 
@@ -205,7 +209,8 @@ Command topic_alter_command() {
           "taken away; records with a key may then go to another partition than before. New "
           "replicas catch up behind live traffic, and leave only when enough others are in sync.",
       .argument = {.name = "NAME", .text = "topic to change", .min = 1, .max = 1, .is_topic = true},
-      .options = {{.names = "-c,--config",
+      .options = {regex_option(),
+                  {.names = "-c,--config",
                    .value = "KEY=VALUE",
                    .text = "set a setting, such as retention.ms=7d or segment.bytes=64MiB",
                    .kind = ValueKind::kKeyValue,
@@ -246,7 +251,7 @@ Command topic_alter_command() {
                     "a topic from before there were several nodes"},
                    {"millrace topic alter orders --partitions 12 --dry-run",
                     "would that be accepted?"}},
-      .answer = alter_topic,
+      .answer = with_patterns<alter_topics>,
   };
 }
 

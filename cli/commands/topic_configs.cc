@@ -20,11 +20,16 @@ TopicConfigs configs_of(const DescribeConfigsResponse::DescribeConfigsResult& re
     if (config.config_source == kSetOnTopic) {
       configs.overrides[config.name] = config.is_sensitive ? "(hidden)" : value;
     }
-    if (config.name == "cleanup.policy")
+    if (config.name == "cleanup.policy") {
       configs.is_compacted = value.find("compact") != std::string::npos;
-    if (config.name == "min.insync.replicas") {
-      std::from_chars(value.data(), value.data() + value.size(), configs.min_insync_replicas);
+      configs.is_deleted = value.find("delete") != std::string::npos;
     }
+    const auto read = [&](auto& into) {
+      std::from_chars(value.data(), value.data() + value.size(), into);
+    };
+    if (config.name == "min.insync.replicas") read(configs.min_insync_replicas);
+    if (config.name == "retention.ms") read(configs.retention_ms);
+    if (config.name == "retention.bytes") read(configs.retention_bytes);
   }
   return configs;
 }

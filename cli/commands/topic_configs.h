@@ -13,6 +13,9 @@ struct TopicConfigs {
   std::map<std::string, std::string> overrides;  // set on the topic itself
   int min_insync_replicas = 1;
   bool is_compacted = false;
+  bool is_deleted = true;  // by retention
+  std::int64_t retention_ms = -1;
+  std::int64_t retention_bytes = -1;
 };
 
 /// The settings of topics that exist, by name. Topics whose settings may not be read are left out.

@@ -6,6 +6,7 @@
 #include <ostream>
 
 #include "cli/commands/commands.h"
+#include "cli/commands/topic_choice.h"
 #include "cli/commands/topic_items.h"
 #include "cli/context.h"
 #include "proto/kafka/messages/delete_topics.h"
@@ -120,7 +121,8 @@ Command topic_delete_command() {
           "it needs --yes.",
       .argument =
           {.name = "NAME", .text = "topics to delete", .min = 1, .max = -1, .is_topic = true},
-      .options = {{.names = "--if-exists",
+      .options = {regex_option(),
+                  {.names = "--if-exists",
                    .text = "a topic that does not exist is no error",
                    .kind = ValueKind::kFlag},
                   {.names = "-y,--yes", .text = "do not ask", .kind = ValueKind::kFlag},
@@ -135,7 +137,7 @@ Command topic_delete_command() {
                 .name = "name"},
       .examples = {{"millrace topic delete orders", "asks first"},
                    {"millrace topic delete orders returns --yes --if-exists", "in a script"}},
-      .answer = delete_topics,
+      .answer = with_patterns<delete_topics>,
   };
 }
 

@@ -1,9 +1,12 @@
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
 #include "cli/commands/commands.h"
 #include "cli/commands/compaction_view.h"
+#include "cli/commands/eligible_replicas.h"
+#include "cli/commands/topic_choice.h"
 #include "cli/commands/topic_configs.h"
 #include "cli/commands/topic_items.h"
 #include "cli/context.h"
@@ -109,6 +112,11 @@ Outcome describe_topics(Context& context) {
   for (auto& topic : metadata->topics) {
     const auto name = topic.name.value_or("");
     if (topic.error_code == KafkaError::kNone) {
+      for (const auto& [partition, nodes] : eligible_replicas(**client, topic)) {
+        outcome.notes.push_back(fmt::format("{} has no leader; eligible leader replicas: {}",
+                                            partition_name({name, partition}),
+                                            fmt::join(nodes, ",")));
+      }
       add_topic(std::move(topic), configs[name], compaction, filters, outcome);
     } else {
       outcome.errors.push_back(
@@ -142,7 +150,8 @@ Command topic_describe_command() {
           "Without a name it shows all topics. With filters it shows the partitions for "
           "which one of them holds, and prints nothing when there are none.",
       .argument = {.name = "NAME", .text = "topics to show", .max = -1, .is_topic = true},
-      .options = {filter("--under-replicated", "partitions with a replica that is not in sync"),
+      .options = {regex_option(),
+                  filter("--under-replicated", "partitions with a replica that is not in sync"),
                   filter("--under-min-isr",
                          "partitions with fewer replicas in sync than min.insync.replicas"),
                   filter("--at-min-isr",
@@ -164,7 +173,7 @@ Command topic_describe_command() {
                     "partitions that refuse acks=all at the moment"},
                    {"millrace topic describe orders -o json | jq '.items[0].configs'",
                     "the settings of a topic"}},
-      .answer = describe_topics,
+      .answer = with_patterns<describe_topics>,
   };
 }
 

@@ -1,4 +1,5 @@
 #include "cli/commands/commands.h"
+#include "cli/commands/topic_choice.h"
 #include "cli/commands/topic_items.h"
 #include "cli/context.h"
 
@@ -8,12 +9,13 @@ namespace {
 Outcome list_topics(Context& context) {
   auto client = context.client();
   if (!client) return Outcome::failed(client.error());
-  auto metadata = (*client)->metadata_of_all();
+  const auto& names = context.invocation().arguments();
+  auto metadata = names.empty() ? (*client)->metadata_of_all() : (*client)->metadata_of(names);
   if (!metadata) return Outcome::failed(metadata.error());
   Outcome outcome;
   sort_topics(metadata->topics);
   for (const auto& topic : metadata->topics) {
-    if (topic.is_internal && !context.invocation().has("--internal")) continue;
+    if (topic.is_internal && names.empty() && !context.invocation().has("--internal")) continue;
     if (topic.error_code != kafka::KafkaError::kNone) {
       const auto name = topic.name.value_or("");
       outcome.errors.push_back(
@@ -35,7 +37,9 @@ Command topic_list_command() {
       .path = "topic list",
       .summary = "List topics",
       .details = "Lists the topics that this connection may see, by name.",
-      .options = {{.names = "--internal",
+      .argument = {.name = "NAME", .text = "only these topics", .max = -1, .is_topic = true},
+      .options = {regex_option(),
+                  {.names = "--internal",
                    .text = "with the cluster's own topics, such as __consumer_offsets",
                    .kind = ValueKind::kFlag}},
       .shape = {.fields = topic_fields(),
@@ -48,7 +52,7 @@ Command topic_list_command() {
       .examples = {{"millrace topic list", "all topics as a table"},
                    {"millrace topic list -o name", "their names, one a line, for scripts"},
                    {"millrace topic list -o json | jq '.items[].topic_id'", "ids with jq"}},
-      .answer = list_topics,
+      .answer = with_patterns<list_topics>,
   };
 }
 

@@ -12,17 +12,32 @@ std::int64_t ReplicaSizes::of(NodeId node, const std::string& topic,
   return found == bytes.end() ? 0 : found->second;
 }
 
+Answer<kafka::DescribeLogDirsResponse> log_dirs_of(Client& client,
+                                                   const kafka::MetadataResponse& metadata,
+                                                   NodeId id) {
+  CLI_LET(node, client.advertised_node(metadata, id));
+  kafka::DescribeLogDirsRequest request;
+  request.topics = std::nullopt;
+  CLI_LET(told, node->ask<kafka::DescribeLogDirsResponse>([&](std::int16_t) { return request; }));
+  if (told.error_code == kafka::KafkaError::kNone) return std::move(told);
+  return problem(refused_by_node(told.error_code, "", to_string(id),
+                                 "cannot look at the disks of node " + to_string(id)));
+}
+
+ReplicaSizes replica_sizes(Client& client, const kafka::MetadataResponse& metadata) {
+  std::set<NodeId> nodes;
+  for (const auto& topic : metadata.topics) {
+    for (const auto& partition : topic.partitions)
+      nodes.insert(partition.replica_nodes.begin(), partition.replica_nodes.end());
+  }
+  return replica_sizes(client, metadata, nodes);
+}
+
 ReplicaSizes replica_sizes(Client& client, const kafka::MetadataResponse& metadata,
                            const std::set<NodeId>& nodes) {
   ReplicaSizes sizes;
   for (const NodeId id : nodes) {
-    const auto node = client.advertised_node(metadata, id);
-    const auto told = node ? (*node)->ask<kafka::DescribeLogDirsResponse>([](std::int16_t) {
-      kafka::DescribeLogDirsRequest request;
-      request.topics = std::nullopt;
-      return request;
-    })
-                           : Answer<kafka::DescribeLogDirsResponse>(problem(node.error()));
+    const auto told = log_dirs_of(client, metadata, id);
     if (!told) {
       sizes.notes.push_back(
           fmt::format("what node {} holds is not known: {}", to_string(id), told.error().message));

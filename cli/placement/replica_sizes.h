@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "cli/client/client.h"
+#include "proto/kafka/messages/describe_log_dirs.h"
 
 namespace millrace::cli {
 
@@ -22,6 +23,12 @@ struct ReplicaSizes {
                                 PartitionIndex partition) const;
 };
 
+Answer<kafka::DescribeLogDirsResponse> log_dirs_of(Client& client,
+                                                   const kafka::MetadataResponse& metadata,
+                                                   NodeId id);
+
+/// Of all nodes that hold a replica of the topics in `metadata`.
+ReplicaSizes replica_sizes(Client& client, const kafka::MetadataResponse& metadata);
 ReplicaSizes replica_sizes(Client& client, const kafka::MetadataResponse& metadata,
                            const std::set<NodeId>& nodes);
 

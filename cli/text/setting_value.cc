@@ -33,7 +33,7 @@ std::string setting_value(std::string_view name, std::string_view text) {
   if (name.ends_with(".ms")) {
     if (const auto duration = read_duration(text)) return std::to_string(duration->count());
   }
-  if (name.ends_with(".bytes")) {
+  if (name.ends_with(".bytes") || name.ends_with(".bytes.per.second")) {
     if (const auto size = read_size(text)) return std::to_string(*size);
   }
   return std::string(text);

@@ -8,6 +8,7 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <ctime>
 #include <memory>
@@ -161,15 +162,16 @@ struct Authority {
   Key key;
 };
 
-Result<Authority> read_authority(const Identity& pem) {
+Result<Authority> read_authority(const Identity& pem, bool needs_key) {
   const auto certificate_text = memory_of(pem.certificate);
   const auto key_text = memory_of(pem.key);
   Authority authority{
       Certificate(PEM_read_bio_X509(certificate_text.get(), nullptr, no_password, nullptr)),
       Key(PEM_read_bio_PrivateKey(key_text.get(), nullptr, no_password, nullptr))};
-  const bool fits = authority.certificate != nullptr && authority.key != nullptr &&
-                    X509_check_private_key(authority.certificate.get(), authority.key.get()) == 1 &&
-                    X509_check_ca(authority.certificate.get()) == 1;
+  X509* const certificate = authority.certificate.get();
+  const bool fits = certificate != nullptr && X509_check_ca(certificate) == 1 &&
+                    (!needs_key || (authority.key != nullptr &&
+                                    X509_check_private_key(certificate, authority.key.get()) == 1));
   ERR_clear_error();
   if (!fits) {
     return fail(ErrorCode::kCorrupt,
@@ -202,6 +204,40 @@ bool end_with_authority(X509* certificate, X509* authority) {
   return X509_set1_notAfter(certificate, last) == 1;
 }
 
+Certificate unsigned_authority(EVP_PKEY* key, int days) {
+  auto certificate = begin_certificate(key, "millrace cluster authority", days);
+  X509* const raw = certificate.get();
+  const bool done = raw != nullptr && X509_set_issuer_name(raw, X509_get_subject_name(raw)) == 1 &&
+                    add_extension(raw, raw, NID_basic_constraints, "critical,CA:TRUE,pathlen:0") &&
+                    add_extension(raw, raw, NID_key_usage, "critical,keyCertSign,cRLSign") &&
+                    add_extension(raw, raw, NID_subject_key_identifier, "hash");
+  return done ? std::move(certificate) : nullptr;
+}
+
+/// Requires: the certificate is signed with any EC key, which has filled in the algorithms; OpenSSL
+/// has no other way to do that.
+Status replace_signature(X509* certificate, EVP_PKEY* public_key, const Signer& signer) {
+  unsigned char* content = nullptr;
+  const int size = i2d_re_X509_tbs(certificate, &content);
+  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
+  const bool is_hashed = size > 0 && EVP_Digest(content, static_cast<std::size_t>(size),
+                                                digest.data(), nullptr, EVP_sha256(), nullptr) == 1;
+  OPENSSL_free(content);
+  if (!is_hashed) return openssl_failed("hash a certificate");
+  ASSIGN_OR_RETURN(const auto signature, signer({digest.begin(), digest.end()}));
+  const ASN1_BIT_STRING* field = nullptr;
+  X509_get0_signature(&field, nullptr, certificate);
+  const bool holds = ASN1_STRING_set(const_cast<ASN1_BIT_STRING*>(field), signature.data(),
+                                     static_cast<int>(signature.size())) == 1 &&
+                     X509_verify(certificate, public_key) == 1;
+  ERR_clear_error();
+  if (holds) return {};
+  return fail(ErrorCode::kInvalidArgument,
+              "what --sign-with printed is no signature by the authority's key; it has to sign the "
+              "32 bytes on its standard input with ECDSA, without hashing them again, and print "
+              "DER or its base64");
+}
+
 }  // namespace
 
 std::string node_uri(const std::string& cluster_id, NodeId node) {
@@ -211,20 +247,35 @@ std::string node_uri(const std::string& cluster_id, NodeId node) {
 Result<Identity> make_authority(int days) {
   const Key key(EVP_EC_gen("P-256"));
   if (key == nullptr) return openssl_failed("make a key");
-  const auto certificate = begin_certificate(key.get(), "millrace cluster authority", days);
-  X509* const raw = certificate.get();
-  const bool done = raw != nullptr && X509_set_issuer_name(raw, X509_get_subject_name(raw)) == 1 &&
-                    add_extension(raw, raw, NID_basic_constraints, "critical,CA:TRUE,pathlen:0") &&
-                    add_extension(raw, raw, NID_key_usage, "critical,keyCertSign,cRLSign") &&
-                    add_extension(raw, raw, NID_subject_key_identifier, "hash") &&
-                    X509_sign(raw, key.get(), EVP_sha256()) > 0;
-  if (!done) return openssl_failed("make a certificate");
-  return to_pem(raw, key.get());
+  const auto certificate = unsigned_authority(key.get(), days);
+  if (certificate == nullptr || X509_sign(certificate.get(), key.get(), EVP_sha256()) <= 0)
+    return openssl_failed("make a certificate");
+  return to_pem(certificate.get(), key.get());
 }
 
-Result<Identity> issue_certificate(const Identity& authority, const NodeCertificate& wanted) {
+Result<Identity> make_authority(int days, const std::string& public_key, const Signer& signer) {
+  Key key(PEM_read_bio_PUBKEY(memory_of(public_key).get(), nullptr, no_password, nullptr));
+  if (key == nullptr) key.reset(d2i_PUBKEY_bio(memory_of(public_key).get(), nullptr));
+  ERR_clear_error();
+  if (key == nullptr || EVP_PKEY_is_a(key.get(), "EC") != 1) {
+    return fail(ErrorCode::kInvalidArgument,
+                "the file of --public-key holds no public EC key; give one as PEM (BEGIN PUBLIC "
+                "KEY) or DER, such as P-256");
+  }
+  const Key any_key(EVP_EC_gen("P-256"));
+  const auto certificate = unsigned_authority(key.get(), days);
+  if (any_key == nullptr || certificate == nullptr ||
+      X509_sign(certificate.get(), any_key.get(), EVP_sha256()) <= 0)
+    return openssl_failed("make a certificate");
+  RETURN_IF_ERROR(replace_signature(certificate.get(), key.get(), signer));
+  ASSIGN_OR_RETURN(auto identity, to_pem(certificate.get(), any_key.get()));
+  return Identity{std::move(identity.certificate), ""};
+}
+
+Result<Identity> issue_certificate(const Identity& authority, const NodeCertificate& wanted,
+                                   const Signer& signer) {
   RETURN_IF_ERROR(check_hosts(wanted.hosts));
-  ASSIGN_OR_RETURN(const auto issuer, read_authority(authority));
+  ASSIGN_OR_RETURN(const auto issuer, read_authority(authority, signer == nullptr));
   const Key key(EVP_EC_gen("P-256"));
   if (key == nullptr) return openssl_failed("make a key");
   const auto name = fmt::format("millrace node {}", wanted.node.value());
@@ -239,8 +290,9 @@ Result<Identity> issue_certificate(const Identity& authority, const NodeCertific
                     add_extension(raw, ca, NID_subject_key_identifier, "hash") &&
                     add_extension(raw, ca, NID_authority_key_identifier, "keyid:always") &&
                     add_subject_names(raw, wanted) &&
-                    X509_sign(raw, issuer.key.get(), EVP_sha256()) > 0;
+                    X509_sign(raw, signer ? key.get() : issuer.key.get(), EVP_sha256()) > 0;
   if (!done) return openssl_failed("make a certificate");
+  if (signer) RETURN_IF_ERROR(replace_signature(raw, X509_get0_pubkey(ca), signer));
   return to_pem(raw, key.get());
 }
 

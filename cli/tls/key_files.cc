@@ -8,6 +8,8 @@
 #include <cerrno>
 #include <cstring>
 
+#include "cli/tls/descriptor.h"
+
 namespace millrace::cli {
 namespace {
 
@@ -42,37 +44,8 @@ tl::unexpected<Error> failed(const char* what, const std::string& path) {
   return fail(code, fmt::format("cannot {} {}: {}{}", what, path, std::strerror(error), advice));
 }
 
-class Descriptor {
- public:
-  explicit Descriptor(int number) : number_(number) {}
-  ~Descriptor() {
-    if (number_ >= 0) ::close(number_);
-  }
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-  [[nodiscard]] int number() const { return number_; }
-
- private:
-  const int number_;
-};
-
 std::string path_of(const std::string& directory, const std::string& name, const char* suffix) {
   return directory + "/" + name + suffix;
-}
-
-Result<std::string> read_file(const std::string& path) {
-  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (file.number() < 0) return failed("read", path);
-  std::string text;
-  char buffer[4096];
-  while (text.size() <= kFileBytesMax) {
-    const auto got = ::read(file.number(), buffer, sizeof(buffer));
-    if (got < 0 && errno == EINTR) continue;
-    if (got < 0) return failed("read", path);
-    if (got == 0) return text;
-    text.append(buffer, static_cast<std::size_t>(got));
-  }
-  return fail(ErrorCode::kCorrupt, path + " is too large for a certificate or key");
 }
 
 Status write_all(int descriptor, std::string_view text, const std::string& path) {
@@ -119,6 +92,21 @@ Status sync_directory(const std::string& path) {
 
 }  // namespace
 
+Result<std::string> read_key_file(const std::string& path) {
+  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (file.number() < 0) return failed("read", path);
+  std::string text;
+  char buffer[4096];
+  while (text.size() <= kFileBytesMax) {
+    const auto got = ::read(file.number(), buffer, sizeof(buffer));
+    if (got < 0 && errno == EINTR) continue;
+    if (got < 0) return failed("read", path);
+    if (got == 0) return text;
+    text.append(buffer, static_cast<std::size_t>(got));
+  }
+  return fail(ErrorCode::kCorrupt, path + " is too large for a certificate or key");
+}
+
 Status ensure_key_directory(const std::string& directory) {
   if (::mkdir(directory.c_str(), kDirectory) == 0 || errno == EEXIST) return {};
   return failed("create", directory);
@@ -136,8 +124,8 @@ Result<bool> has_identity(const std::string& directory, const std::string& name)
 
 Result<Identity> read_identity(const std::string& directory, const std::string& name) {
   Identity identity;
-  ASSIGN_OR_RETURN(identity.certificate, read_file(path_of(directory, name, ".crt")));
-  ASSIGN_OR_RETURN(identity.key, read_file(path_of(directory, name, ".key")));
+  ASSIGN_OR_RETURN(identity.certificate, read_key_file(path_of(directory, name, ".crt")));
+  ASSIGN_OR_RETURN(identity.key, read_key_file(path_of(directory, name, ".key")));
   return identity;
 }
 
@@ -145,8 +133,10 @@ Status write_identity(const std::string& directory, const std::string& name,
                       const Identity& identity) {
   // The key of the authority stays with who made it: with it one can be any node.
   const bool is_for_node = name != kAuthorityName;
-  RETURN_IF_ERROR(
-      replace_file(path_of(directory, name, ".key"), identity.key, kSecret, is_for_node));
+  if (!identity.key.empty()) {
+    RETURN_IF_ERROR(
+        replace_file(path_of(directory, name, ".key"), identity.key, kSecret, is_for_node));
+  }
   RETURN_IF_ERROR(
       replace_file(path_of(directory, name, ".crt"), identity.certificate, kPublic, is_for_node));
   return sync_directory(directory);

@@ -51,8 +51,8 @@ TEST_CASE("values may begin with a dash") {
 }
 
 TEST_CASE("arguments behind -- may begin with a dash") {
-  const auto invocation = parsed({"topic", "list", "--", "-b"});
-  REQUIRE_FALSE(invocation.has_value());  // topic list takes none
+  const auto invocation = parsed({"node", "list", "--", "-b"});
+  REQUIRE_FALSE(invocation.has_value());  // node list takes none
   REQUIRE(parsed({"topic", "create", "a", "--", "--odd"}).value().invocation.arguments() ==
           std::vector<std::string>{"a", "--odd"});
 }

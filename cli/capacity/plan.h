@@ -1,0 +1,84 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/capacity/prices.h"
+
+/// Nodes, disks and cost for a workload in three zones. Pure; docs/operations/capacity.md has the
+/// formulas.
+namespace millrace::cli {
+
+inline constexpr int kZones = 3;
+inline constexpr int kNodesPerZoneMax = 10;
+
+/// Bytes are counted once and as they are stored, after compression.
+struct Workload {
+  double bytes_per_second = 0;  // the mean, which disks are sized and traffic is paid for
+  double peak_bytes_per_second = 0;
+  double retained_bytes = 0;
+  double consumer_groups = 1;  // how often each byte is read
+  double cold_groups = 0;      // of them, from the disk
+  int replication = 3;
+  std::int64_t partitions = 0;
+  bool follower_fetch = false;
+};
+
+/// What the user has decided; the plan chooses the rest.
+struct PlanChoices {
+  std::optional<std::string> instance;
+  std::optional<int> nodes_per_az;
+  std::optional<std::int64_t> volume_gib;
+  std::optional<std::int64_t> volume_mibps;
+  double use_max = 0.8;  // of each limit
+};
+
+/// The most that producers can write to the cluster, as far as one resource goes.
+struct IngressLimit {
+  std::string name;
+  std::string formula;
+  double normal = 0;
+  double zone_down = 0;
+  double used = 0;  // by the peak, of the smaller
+};
+
+/// Dollars a month.
+struct MonthlyCost {
+  double instances = 0;
+  double volumes = 0;
+  double replication = 0;  // this and the next two: traffic between zones
+  double producers = 0;
+  double consumers = 0;
+
+  [[nodiscard]] double total() const {
+    return instances + volumes + replication + producers + consumers;
+  }
+};
+
+struct CapacityPlan {
+  std::string instance;
+  int nodes = 0;
+  std::int64_t volume_gib = 0;
+  std::int64_t volume_mibps = 0;
+  std::int64_t volume_iops = 0;
+  std::int64_t needed_gib = 0;  // of each volume
+  std::vector<IngressLimit> limits;
+  /// The largest ratio of what is needed to what may be used; up to 1 the plan fits.
+  double strain = 0;
+  double page_cache_seconds = 0;
+  /// To copy all that a node holds beside the mean load; nothing where that leaves no room.
+  std::optional<double> rebuild_seconds;
+  MonthlyCost cost;
+
+  [[nodiscard]] bool fits() const { return strain <= 1 + 1e-9; }
+  [[nodiscard]] const IngressLimit& binding() const;
+};
+
+/// The cheapest plan that fits, else the one that comes nearest. Requires: a positive rate, and an
+/// instance type that `prices` has.
+CapacityPlan plan_capacity(const Workload& workload, const PlanChoices& choices,
+                           const Prices& prices);
+
+}  // namespace millrace::cli

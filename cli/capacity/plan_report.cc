@@ -1,0 +1,172 @@
+#include "cli/capacity/plan_report.h"
+
+#include <fmt/format.h>
+
+#include <cmath>
+
+#include "cli/text/quantity.h"
+
+namespace millrace::cli {
+namespace {
+
+/// A consumer that fails on Friday evening should still find its records when it is mended.
+constexpr double kConsumerOutageSeconds = 48 * 3600;
+/// The default of millrace.partitions.max.
+constexpr std::int64_t kPartitionsOfNodeMax = 10'000;
+
+std::string rough_time(double seconds) {
+  if (seconds < 120) return fmt::format("{:.0f} s", seconds);
+  if (seconds < 7200) return fmt::format("{:.0f} min", seconds / 60);
+  if (seconds < 3 * 86'400) return fmt::format("{:.0f} h", seconds / 3600);
+  return fmt::format("{:.0f} days", seconds / 86'400);
+}
+
+Json plan_json(const Workload& load, const CapacityPlan& plan, const Prices& prices) {
+  Json limits = Json::array();
+  for (const auto& each : plan.limits) {
+    limits.push_back({{"name", each.name},
+                      {"formula", each.formula},
+                      {"mb_per_second", std::llround(each.normal / 1e6)},
+                      {"zone_down_mb_per_second", std::llround(each.zone_down / 1e6)},
+                      {"used_percent", std::llround(100 * each.used)},
+                      {"binds", &each == &plan.binding()}});
+  }
+  const MonthlyCost& cost = plan.cost;
+  return {{"fits", plan.fits()},
+          {"instance_type", plan.instance},
+          {"nodes", plan.nodes},
+          {"volume_gib", plan.volume_gib},
+          {"volume_mibps", plan.volume_mibps},
+          {"volume_iops", plan.volume_iops},
+          {"bytes_per_second", std::llround(load.bytes_per_second)},
+          {"retained_bytes", std::llround(load.retained_bytes)},
+          {"limits", std::move(limits)},
+          {"dollars_per_month",
+           {{"total", std::llround(cost.total())},
+            {"instances", std::llround(cost.instances)},
+            {"volumes", std::llround(cost.volumes)},
+            {"replication", std::llround(cost.replication)},
+            {"producers", std::llround(cost.producers)},
+            {"consumers", std::llround(cost.consumers)}}},
+          {"prices_date", prices.date},
+          {"prices_region", prices.region}};
+}
+
+std::vector<std::string> plan_lines(const Workload& load, const CapacityPlan& plan,
+                                    const Prices& prices) {
+  const MonthlyCost& cost = plan.cost;
+  std::vector<std::string> lines = {
+      "",
+      fmt::format("plan:      {} x {} ({} in each zone), each with gp3 of {} GiB and {} MiB/s: {}",
+                  plan.nodes, plan.instance, plan.nodes / kZones, plan.volume_gib,
+                  plan.volume_mibps, plan.fits() ? "fits" : "does not fit"),
+      fmt::format("workload:  {:.4g} MB/s, peak {:.4g} MB/s, read {:.3g} times; {} kept, "
+                  "replication factor {}",
+                  load.bytes_per_second / 1e6, load.peak_bytes_per_second / 1e6,
+                  load.consumer_groups, bytes_text(std::llround(load.retained_bytes)),
+                  load.replication),
+      fmt::format("memory:    consumers more than {} behind read from the disks",
+                  rough_time(plan.page_cache_seconds)),
+      "recovery:  a new machine takes over the volume; a lost volume " +
+          (plan.rebuild_seconds ? "is copied again in " + rough_time(*plan.rebuild_seconds)
+                                : "cannot be copied again"),
+      fmt::format("monthly:   ${:.0f} at prices of {} in {}: instances ${:.0f}, volumes ${:.0f}",
+                  cost.total(), prices.date, prices.region, cost.instances, cost.volumes),
+      fmt::format("           between zones, at ${}/GB: replication ${:.0f}, producers ${:.0f}, "
+                  "consumers ${:.0f}",
+                  prices.cross_az_gb, cost.replication, cost.producers, cost.consumers)};
+  if (!load.follower_fetch && load.replication >= kZones && cost.consumers >= 1)
+    lines.push_back(
+        fmt::format("           consumers with client.rack save ${:.0f} of it (--follower-fetch)",
+                    cost.consumers));
+  if (!plan.fits()) return lines;
+  lines.push_back(
+      fmt::format("next:      millrace aws template --nodes-per-az {}", plan.nodes / kZones));
+  lines.push_back(
+      fmt::format("           with InstanceType={} VolumeGiB={} VolumeMiBps={} VolumeIops={}",
+                  plan.instance, plan.volume_gib, plan.volume_mibps, plan.volume_iops));
+  return lines;
+}
+
+std::vector<std::string> plan_warnings(const Workload& load, const CapacityPlan& plan) {
+  std::vector<std::string> warnings;
+  const double seconds = load.retained_bytes / load.bytes_per_second;
+  if (std::round(seconds) < kConsumerOutageSeconds)
+    warnings.push_back(fmt::format(
+        "warning: a consumer that is down for more than {} loses records", rough_time(seconds)));
+  if (load.replication < kZones)
+    warnings.emplace_back(
+        "warning: with fewer than 3 replicas the loss of a zone stops writes, or leaves one copy");
+  if (load.partitions * load.replication / plan.nodes > kPartitionsOfNodeMax)
+    warnings.emplace_back(
+        "warning: each node has more partitions than millrace.partitions.max allows by default");
+  return warnings;
+}
+
+Problem why_it_does_not_fit(const Workload& load, const CapacityPlan& plan) {
+  auto why = fmt::format("the peak takes {:.0f} % of the limit {}", 100 * plan.binding().used,
+                         plan.binding().name);
+  if (plan.needed_gib > plan.volume_gib)
+    why = fmt::format("each volume needs {} GiB", plan.needed_gib);
+  if (load.replication > plan.nodes)
+    why = fmt::format("{} replicas need as many nodes", load.replication);
+  return {ExitCode::kFailed, "DOES_NOT_FIT", plan.instance, "the workload does not fit: " + why,
+          "leave nodes, instance type and volume to the plan, add larger types with --prices, or "
+          "split the workload"};
+}
+
+}  // namespace
+
+Shape plan_shape() {
+  using enum FieldType;
+  return {.fields = {{"fits", kBoolean,
+                      "whether the workload stays within every limit, less the headroom"},
+                     {"instance_type", kString, "of all nodes"},
+                     {"nodes", kInteger, "in all three zones"},
+                     {"volume_gib", kInteger, "size of each node's gp3 volume"},
+                     {"volume_mibps", kInteger, "its throughput"},
+                     {"volume_iops", kInteger, "its IOPS"},
+                     {"bytes_per_second", kInteger, "mean ingress, compressed"},
+                     {"retained_bytes", kInteger, "what retention keeps, counted once"},
+                     {"limits",
+                      kObjects,
+                      "the most ingress that each resource allows",
+                      false,
+                      {{"name", kString, "volume, ebs, network_in or network_out"},
+                       {"formula", kString, "MB/s of a node x nodes / times that each byte passes"},
+                       {"mb_per_second", kInteger, "with all zones"},
+                       {"zone_down_mb_per_second", kInteger, "without one zone"},
+                       {"used_percent", kInteger, "by the peak, of the smaller"},
+                       {"binds", kBoolean, "whether it is the tightest"}}},
+                     {"dollars_per_month",
+                      kObject,
+                      "for 730 hours",
+                      false,
+                      {{"total", kInteger, "the sum"},
+                       {"instances", kInteger, "machines"},
+                       {"volumes", kInteger, "data volumes"},
+                       {"replication", kInteger, "its traffic between zones"},
+                       {"producers", kInteger, "their traffic between zones"},
+                       {"consumers", kInteger, "their traffic between zones"}}},
+                     {"prices_date", kString, "when the prices were taken"},
+                     {"prices_region", kString, "where they hold"}},
+          .columns = {{"LIMIT", "limits.name"},
+                      {"FORMULA", "limits.formula"},
+                      {"MB/S", "limits.mb_per_second"},
+                      {"ZONE_DOWN", "limits.zone_down_mb_per_second"},
+                      {"USED_%", "limits.used_percent"},
+                      {"BINDS", "limits.binds"}},
+          .rows = "limits",
+          .name = "instance_type"};
+}
+
+Outcome plan_report(const Workload& workload, const CapacityPlan& plan, const Prices& prices) {
+  Outcome outcome;
+  outcome.items.push_back(plan_json(workload, plan, prices));
+  outcome.table_footer = plan_lines(workload, plan, prices);
+  outcome.notes = plan_warnings(workload, plan);
+  if (!plan.fits()) outcome.errors.push_back(why_it_does_not_fit(workload, plan));
+  return outcome;
+}
+
+}  // namespace millrace::cli

@@ -1,0 +1,95 @@
+#include "cli/capacity/prices.h"
+
+#include <absl/strings/ascii.h>
+#include <fmt/format.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "base/settings/properties.h"
+#include "cli/records/line_reader.h"
+#include "cli/shipped_file.h"
+#include "cli/text/quantity.h"
+
+namespace millrace::cli {
+namespace {
+
+/// Of every number in the file; sizes and rates are also at least its inverse.
+constexpr double kPriceNumberMax = 100'000;
+
+tl::unexpected<Problem> bad_prices(std::string message) {
+  return problem(usage_problem("--prices", std::move(message),
+                               "millrace capacity prices prints a file to start from"));
+}
+
+/// The lines of a file that nobody has asked for yet.
+struct PriceLines {
+  std::string source;
+  std::map<std::string, Property> left;
+
+  Answer<Property> take(const std::string& key) {
+    auto line = left.extract(key);
+    if (line.empty()) return bad_prices(fmt::format("{} lacks {}", source, key));
+    absl::StripAsciiWhitespace(&line.mapped().value);
+    return std::move(line.mapped());
+  }
+
+  Answer<void> take_number(const std::string& key, double& into, double least = 0) {
+    CLI_LET(line, take(key));
+    into = read_decimal(line.value).value_or(-1);
+    if (into >= least && into <= kPriceNumberMax) return {};
+    return bad_prices(fmt::format("{}: {} is '{}', not a number {} 0 up to {}, written like 1250.5",
+                                  line.source, key, line.value, least > 0 ? "above" : "from",
+                                  kPriceNumberMax));
+  }
+};
+
+Answer<void> take_instance(PriceLines& lines, Prices& prices) {
+  constexpr std::string_view kPrefix = "instance.";
+  const Property first = lines.left.begin()->second;
+  const auto key = first.key.substr(0, first.key.rfind('.'));
+  if (!key.starts_with(kPrefix) || prices.instances.contains(key.substr(kPrefix.size())))
+    return bad_prices(fmt::format("{}: there is no price called {}", first.source, first.key));
+  InstanceType& type = prices.instances[key.substr(kPrefix.size())];
+  CLI_TRY(lines.take_number(key + ".hour", type.dollars_per_hour));
+  CLI_TRY(lines.take_number(key + ".memory_gib", type.memory_gib, 1 / kPriceNumberMax));
+  CLI_TRY(
+      lines.take_number(key + ".ebs_mb_per_second", type.ebs_mb_per_second, 1 / kPriceNumberMax));
+  return lines.take_number(key + ".network_gbit_per_second", type.network_gbit_per_second,
+                           1 / kPriceNumberMax);
+}
+
+}  // namespace
+
+Answer<Prices> parse_prices(std::string_view text, const std::string& source) {
+  const auto properties = parse_properties(text, source);
+  if (!properties) return bad_prices(properties.error().message);
+  PriceLines lines{source, {}};
+  for (const Property& each : *properties) {
+    if (!each.problem.empty()) return bad_prices(each.problem);
+    lines.left[each.key] = each;
+  }
+  CLI_LET(date, lines.take("date"));
+  CLI_LET(region, lines.take("region"));
+  Prices prices{.date = date.value, .region = region.value};
+  CLI_TRY(lines.take_number("gp3.gib_month", prices.gp3_gib_month));
+  CLI_TRY(lines.take_number("gp3.mibps_month", prices.gp3_mibps_month));
+  CLI_TRY(lines.take_number("gp3.iops_month", prices.gp3_iops_month));
+  CLI_TRY(lines.take_number("cross_az.gb", prices.cross_az_gb));
+  while (!lines.left.empty()) CLI_TRY(take_instance(lines, prices));
+  if (prices.instances.empty()) return bad_prices(source + " has no instance type");
+  return prices;
+}
+
+Answer<Prices> load_prices(const std::optional<std::string>& path) {
+  if (!path) return parse_prices(shipped_file("aws/prices.properties"), "the built-in prices");
+  std::error_code ignored;
+  std::ifstream file(*path, std::ios::binary);
+  std::string text;
+  if (std::filesystem::is_directory(*path, ignored) || !file ||
+      read_all(file, text, kPropertiesBytesMax) == LineRead::kTooLong)
+    return bad_prices("cannot read " + *path + ": it has to be a file of at most 1 MiB");
+  return parse_prices(text, *path);
+}
+
+}  // namespace millrace::cli

@@ -1,0 +1,35 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "cli/problem.h"
+
+namespace millrace::cli {
+
+/// What an instance type costs, and what it sustains: its baselines, not its bursts.
+struct InstanceType {
+  double dollars_per_hour = 0;
+  double memory_gib = 0;
+  double ebs_mb_per_second = 0;
+  double network_gbit_per_second = 0;
+};
+
+/// deploy/aws/prices.properties says what each is.
+struct Prices {
+  std::string date;
+  std::string region;
+  double gp3_gib_month = 0;
+  double gp3_mibps_month = 0;
+  double gp3_iops_month = 0;
+  double cross_az_gb = 0;
+  std::map<std::string, InstanceType> instances;  // at least one
+};
+
+/// Problems name `source` and the line.
+Answer<Prices> parse_prices(std::string_view text, const std::string& source);
+/// Of the file; without one, those that the program was built with.
+Answer<Prices> load_prices(const std::optional<std::string>& path);
+
+}  // namespace millrace::cli

@@ -1,0 +1,234 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "cli/capacity/measured_workload.h"
+#include "cli/capacity/plan_report.h"
+#include "cli/commands/commands.h"
+#include "cli/shipped_file.h"
+#include "cli/text/duration.h"
+#include "cli/text/quantity.h"
+
+namespace millrace::cli {
+namespace {
+
+constexpr double kIngressMax = 1e11;
+constexpr double kRetainedBytesMax = 1e18;
+
+/// The positive value of a flag; 0 where it is not given.
+Answer<double> quantity_of(const Invocation& invocation, const std::string& flag,
+                           std::optional<double> (*read)(std::string_view),
+                           std::string_view example) {
+  auto text = invocation.text(flag);
+  if (!text) return 0.0;
+  const bool is_rate = example.ends_with("/s") && text->ends_with("/s");
+  const double value =
+      read(std::string_view(*text).substr(0, text->size() - (is_rate ? 2 : 0))).value_or(0);
+  if (value > 0 && value <= kRetainedBytesMax) return value;
+  return problem(usage_problem(
+      flag, fmt::format("{} {}: not an amount above 0 such as {}", flag, *text, example)));
+}
+
+std::optional<double> read_seconds(std::string_view text) {
+  const auto duration = read_duration(text);
+  return duration ? std::optional(std::chrono::duration<double>(*duration).count()) : std::nullopt;
+}
+
+/// Before compression, and before the flags that hold for a measured workload too.
+Answer<Workload> base_workload(Context& context, std::vector<std::string>& notes) {
+  const auto& invocation = context.invocation();
+  const bool measures = invocation.has("--from-cluster");
+  const int ways =
+      int{invocation.has("--ingress")} + int{invocation.has("--messages")} + int{measures};
+  if (ways != 1 || invocation.has("--messages") != invocation.has("--size")) {
+    return problem(usage_problem(
+        "--ingress",
+        "say how much is written: --ingress, --messages with --size, or --from-cluster",
+        "for example --messages 50000/s --size 2KB"));
+  }
+  if (measures) {
+    CLI_LET(window, parse_duration(invocation.text_or("--window", "24h"), "--window"));
+    if (window < std::chrono::minutes(1))
+      return problem(usage_problem("--window", "--window is shorter than 1m"));
+    CLI_LET(measured, measure_workload(context, window, notes));
+    if (measured.bytes_per_second >= 1) return measured;
+    return problem(
+        {ExitCode::kFailed, "NO_TRAFFIC", "--from-cluster",
+         "the cluster shows less than a byte a second in the last " + duration_text(window),
+         "give a longer --window, or --ingress; millrace topic size shows what you may see"});
+  }
+  CLI_LET(ingress, quantity_of(invocation, "--ingress", read_bytes, "100MB/s"));
+  CLI_LET(messages, quantity_of(invocation, "--messages", read_decimal, "50000/s"));
+  CLI_LET(size, quantity_of(invocation, "--size", read_bytes, "2KB or 500B"));
+  const double rate = ingress + messages * size;
+  return Workload{.bytes_per_second = rate, .retained_bytes = rate * 7 * 86'400};
+}
+
+Answer<void> check_workload(const Workload& load) {
+  if (load.peak_bytes_per_second < load.bytes_per_second)
+    return problem(usage_problem("--peak", "--peak is below the mean rate"));
+  if (load.cold_groups > load.consumer_groups)
+    return problem(usage_problem("--cold-groups", "--cold-groups is above --consumer-groups",
+                                 "the cold ones count among them"));
+  if (load.bytes_per_second < 1 || load.peak_bytes_per_second > kIngressMax ||
+      load.retained_bytes > kRetainedBytesMax)
+    return problem(usage_problem("--ingress",
+                                 "plans are for 1 B/s to 100 GB/s, and for at most 1,000,000 TB",
+                                 "look at the units"));
+  return {};
+}
+
+Answer<Workload> planned_workload(Context& context, std::vector<std::string>& notes) {
+  const auto& invocation = context.invocation();
+  CLI_LET(peak, quantity_of(invocation, "--peak", read_bytes, "160MB/s"));
+  CLI_LET(ratio, quantity_of(invocation, "--compression", read_decimal, "3.5"));
+  CLI_LET(seconds, quantity_of(invocation, "--retention", read_seconds, "24h or 7d"));
+  CLI_LET(bytes, quantity_of(invocation, "--retention-bytes", read_bytes, "2TB"));
+  if (ratio > 0 && ratio < 1)
+    return problem(usage_problem("--compression", "--compression is below 1",
+                                 "write 4 where records shrink to a quarter"));
+  CLI_LET(load, base_workload(context, notes));
+  load.peak_bytes_per_second = peak > 0 ? peak : load.bytes_per_second;
+  if (seconds > 0) load.retained_bytes = load.bytes_per_second * seconds;
+  for (double* amount : {&load.bytes_per_second, &load.peak_bytes_per_second, &load.retained_bytes})
+    *amount /= std::max(ratio, 1.0);
+  if (bytes > 0) load.retained_bytes = seconds > 0 ? std::min(bytes, load.retained_bytes) : bytes;
+  if (const auto groups = invocation.integer("--consumer-groups"))
+    load.consumer_groups = static_cast<double>(*groups);
+  load.cold_groups = static_cast<double>(invocation.integer("--cold-groups").value_or(0));
+  load.replication =
+      static_cast<int>(invocation.integer("--replication-factor").value_or(load.replication));
+  load.partitions = invocation.integer("--partitions").value_or(load.partitions);
+  load.follower_fetch = invocation.has("--follower-fetch");
+  CLI_TRY(check_workload(load));
+  return load;
+}
+
+Answer<Outcome> show_plan(Context& context) {
+  const auto& invocation = context.invocation();
+  CLI_LET(prices, load_prices(invocation.text("--prices")));
+  const PlanChoices choices{
+      invocation.text("--instance"), invocation.integer("--nodes-per-az"),
+      invocation.integer("--volume-gib"), invocation.integer("--volume-mibps"),
+      1 - static_cast<double>(invocation.integer("--headroom").value_or(20)) / 100};
+  if (choices.instance && !prices.instances.contains(*choices.instance)) {
+    return problem(usage_problem(
+        "--instance", fmt::format("the prices have no instance type '{}'", *choices.instance),
+        "millrace capacity prices prints them: add it, and give the file with --prices"));
+  }
+  std::vector<std::string> notes;
+  CLI_LET(load, planned_workload(context, notes));
+  Outcome outcome = plan_report(load, plan_capacity(load, choices, prices), prices);
+  outcome.notes.insert(outcome.notes.begin(), notes.begin(), notes.end());
+  return outcome;
+}
+
+Option count_option(const char* name, const char* text, const char* fallback, long long min,
+                    long long max) {
+  return {.names = name,
+          .value = "N",
+          .text = text,
+          .kind = ValueKind::kInteger,
+          .fallback = fallback,
+          .min = min,
+          .max = max};
+}
+
+std::vector<Option> plan_options() {
+  return {
+      {.names = "--ingress",
+       .value = "RATE",
+       .text = "what producers write on average, such as 100MB/s"},
+      {.names = "--messages",
+       .value = "RATE",
+       .text = "instead: records a second, such as 50000/s"},
+      {.names = "--size", .value = "SIZE", .text = "with --messages: of one record, such as 2KB"},
+      {.names = "--from-cluster",
+       .text =
+           "instead: measure rate, retention, groups, partitions and replicas of a running cluster",
+       .kind = ValueKind::kFlag},
+      {.names = "--window",
+       .value = "DURATION",
+       .text = "with --from-cluster: the past that the rate is the mean of",
+       .kind = ValueKind::kDuration,
+       .fallback = "24h"},
+      {.names = "--peak",
+       .value = "RATE",
+       .text = "what they write in the busiest hour",
+       .fallback = "the mean"},
+      {.names = "--compression",
+       .value = "RATIO",
+       .text = "by how much producers shrink all that",
+       .fallback = "1"},
+      {.names = "--retention",
+       .value = "DURATION",
+       .text = "how long records are kept",
+       .fallback = "7d"},
+      {.names = "--retention-bytes",
+       .value = "SIZE",
+       .text = "how much is kept in all, counted once"},
+      count_option("--consumer-groups", "groups that read everything", "1", 0, 1000),
+      count_option("--cold-groups",
+                   "of them, those that are so far behind that they read from disks", "0", 0, 1000),
+      {.names = "--follower-fetch",
+       .text = "consumers set client.rack and read in their own zone",
+       .kind = ValueKind::kFlag},
+      count_option("-r,--replication-factor", "replicas of each partition", "3", 1, 9),
+      count_option("--partitions", "of all topics; each replica takes up to a segment more", "0", 0,
+                   1'000'000),
+      count_option("--headroom", "percent of each limit that stays unused at the peak", "20", 0,
+                   90),
+      {.names = "--instance",
+       .value = "TYPE",
+       .text = "instance type",
+       .fallback = "the cheapest that fits"},
+      count_option("--nodes-per-az", "nodes in each of the three zones", "the cheapest that fits",
+                   1, kNodesPerZoneMax),
+      count_option("--volume-gib", "size of each volume", "as needed", 1, 1'000'000),
+      count_option("--volume-mibps", "throughput of each volume", "as needed", 125, 100'000),
+      {.names = "--prices",
+       .value = "FILE",
+       .text = "prices and instance types instead of those of millrace capacity prices"},
+  };
+}
+
+std::vector<Problem> print_prices(Context& context) {
+  context.io().out << shipped_file("aws/prices.properties");
+  return {};
+}
+
+}  // namespace
+
+Command capacity_plan_command() {
+  return {
+      .path = "capacity plan",
+      .summary = "Work out nodes, disks, network and monthly cost on AWS",
+      .details =
+          "For three zones, so that the peak takes at most 80 % of what disks and network sustain, "
+          "also while a zone is lost. Exits with 1 when the workload does not fit. Only "
+          "--from-cluster asks a cluster.",
+      .options = plan_options(),
+      .shape = plan_shape(),
+      .examples = {{"millrace capacity plan --messages 50000/s --size 2KB --retention 3d "
+                    "--consumer-groups 3",
+                    "a new cluster"},
+                   {"millrace capacity plan --from-cluster --instance m7g.large --nodes-per-az 1",
+                    "are these three nodes enough for what they get?"}},
+      .answer = or_failed<show_plan>,
+  };
+}
+
+Command capacity_prices_command() {
+  return {
+      .path = "capacity prices",
+      .summary = "Print the prices and instance types that plans use",
+      .details =
+          "List prices of one region and date. Edit a copy for your region or discounts, and give "
+          "it to capacity plan with --prices.",
+      .examples = {{"millrace capacity prices > prices.properties", "a file to edit"}},
+      .stream = print_prices,
+      .refused_formats = formats_but_table(),
+  };
+}
+
+}  // namespace millrace::cli

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/client/client.h"
+#include "cli/commands/config_resource.h"
+#include "proto/kafka/messages/describe_configs.h"
+
+/// Settings as the commands ask for them and change them.
+namespace millrace::cli {
+
+/// A topic, a node, its loggers, or (a broker without a name) the cluster.
+struct ConfigResource {
+  std::int8_t type = kBrokerResource;
+  std::string name;
+
+  [[nodiscard]] std::string describe() const;
+};
+
+using DescribedConfig = kafka::DescribeConfigsResponse::DescribeConfigsResourceResult;
+Answer<std::vector<DescribedConfig>> describe_configs(NodeSession& node,
+                                                      const ConfigResource& resource);
+
+struct ConfigChange {
+  std::string name;
+  std::optional<std::string> value;  // nothing: back to the default
+};
+/// Of arguments NAME=VALUE, with units resolved.
+Answer<std::vector<ConfigChange>> parse_config_changes(const std::vector<std::string>& arguments);
+/// All or none.
+Answer<void> change_configs(NodeSession& node, const ConfigResource& resource,
+                            const std::vector<ConfigChange>& changes, bool validate_only);
+/// With the nearest of `known` as a hint.
+Problem no_such_setting(const std::string& name, const std::vector<std::string>& known);
+
+}  // namespace millrace::cli

@@ -1,0 +1,108 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/settings/secrets.h"
+#include "cli/commands/commands.h"
+#include "cli/commands/config_requests.h"
+#include "cli/commands/node_choice.h"
+
+namespace millrace::cli {
+namespace {
+
+/// A node takes the deletion of any name, so a misspelled one would pass for done.
+Answer<void> check_unset_names(NodeSession& node, NodeId id,
+                               const std::vector<ConfigChange>& changes) {
+  CLI_LET(configs, describe_configs(node, {kBrokerResource, to_string(id)}));
+  std::vector<std::string> known;
+  known.reserve(configs.size());
+  for (const auto& config : configs) known.push_back(config.name);
+  for (const auto& change : changes) {
+    if (std::count(known.begin(), known.end(), change.name) == 0)
+      return problem(no_such_setting(change.name, known));
+  }
+  return {};
+}
+
+Answer<Outcome> apply_changes(Context& context, const std::vector<ConfigChange>& changes) {
+  CLI_LET(nodes, chosen_nodes(context));
+  const NodeId id = nodes.ids.front();
+  CLI_LET(node, nodes.client->advertised_node(nodes.cluster, id));
+  if (!changes.front().value) CLI_TRY(check_unset_names(*node, id, changes));
+  const bool is_of_node = context.invocation().has("--node");
+  const bool is_dry = context.invocation().has("--dry-run");
+  CLI_TRY(
+      change_configs(*node, {kBrokerResource, is_of_node ? to_string(id) : ""}, changes, is_dry));
+  Outcome outcome;
+  for (const auto& [name, value] : changes) {
+    outcome.items.push_back(
+        {{"name", name},
+         {"node_id", is_of_node ? Json(id.value()) : Json()},
+         {"change", value ? "set " + without_password(name + "=" + *value) : "delete " + name},
+         {"result", is_dry ? "would alter" : "altered"}});
+  }
+  return outcome;
+}
+
+Answer<Outcome> set_settings(Context& context) {
+  CLI_LET(changes, parse_config_changes(context.invocation().arguments()));
+  return apply_changes(context, changes);
+}
+
+Answer<Outcome> unset_settings(Context& context) {
+  std::vector<ConfigChange> changes;
+  for (const auto& name : context.invocation().arguments()) changes.push_back({name, std::nullopt});
+  return apply_changes(context, changes);
+}
+
+std::vector<Option> config_change_options() {
+  return {node_option("for this node alone, not for the cluster"),
+          {.names = "--dry-run",
+           .text = "let the cluster check everything, change nothing",
+           .kind = ValueKind::kFlag}};
+}
+
+Shape config_change_shape() {
+  return {.fields = {{"name", FieldType::kString, "name of the setting"},
+                     {"node_id", FieldType::kInteger, "null for the cluster", true},
+                     {"change", FieldType::kString, "what was changed"},
+                     {"result", FieldType::kString, "altered or would alter"}},
+          .columns = {{"NODE", "node_id"}, {"RESULT", "result"}, {"CHANGE", "change"}},
+          .name = "name"};
+}
+
+}  // namespace
+
+Command config_set_command() {
+  return {
+      .path = "config set",
+      .summary = "Change settings of the cluster or of one node",
+      .details =
+          "All or none, without a restart; they outlast restarts. Times and sizes may have units. "
+          "millrace topic alter changes the settings of a topic.",
+      .argument = {.name = "NAME=VALUE", .text = "settings to change", .min = 1, .max = -1},
+      .options = config_change_options(),
+      .shape = config_change_shape(),
+      .examples = {{"millrace config set log.retention.ms=3d",
+                    "for topics without a retention of their own"},
+                   {"millrace config set max.connections=5000 --node 2", "for one node"}},
+      .answer = or_failed<set_settings>,
+  };
+}
+
+Command config_unset_command() {
+  return {
+      .path = "config unset",
+      .summary = "Take back what config set has set",
+      .details =
+          "For a node the cluster's value counts again, for the cluster each node's file or the "
+          "default.",
+      .argument = {.name = "NAME", .text = "settings to take back", .min = 1, .max = -1},
+      .options = config_change_options(),
+      .shape = config_change_shape(),
+      .examples = {{"millrace config unset log.retention.ms", "back to the files"}},
+      .answer = or_failed<unset_settings>,
+  };
+}
+
+}  // namespace millrace::cli

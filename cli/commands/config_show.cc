@@ -1,0 +1,125 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "base/settings/settings.h"
+#include "cli/commands/commands.h"
+#include "cli/commands/config_requests.h"
+#include "cli/commands/node_choice.h"
+
+namespace millrace::cli {
+namespace {
+
+std::string source_name(std::int8_t source) {
+  switch (static_cast<SettingSource>(source)) {
+    case SettingSource::kTopic:
+      return "topic";
+    case SettingSource::kDynamicBroker:
+      return "node";
+    case SettingSource::kDynamicCluster:
+      return "cluster";
+    case SettingSource::kFile:
+      return "file";
+    default:
+      return "default";
+  }
+}
+
+/// Nodes that agree share an item.
+void add_setting(const DescribedConfig& config, std::optional<NodeId> node,
+                 std::vector<Json>& items) {
+  Json value = config.value ? Json(*config.value) : Json();
+  if (config.is_sensitive) value = "(hidden)";
+  const auto source = source_name(config.config_source);
+  auto item = std::find_if(items.begin(), items.end(), [&](const Json& each) {
+    return each["value"] == value && each["source"] == source;
+  });
+  if (item == items.end()) {
+    item = items.insert(item, Json{{"name", config.name},
+                                   {"value", value},
+                                   {"source", source},
+                                   {"node_ids", Json::array()},
+                                   {"read_only", config.read_only}});
+  }
+  if (node) (*item)["node_ids"].push_back(node->value());
+}
+
+using SettingItems = std::map<std::string, std::vector<Json>>;  // by name
+
+Answer<void> read_settings(const ChosenNodes& nodes, NodeId id,
+                           const std::optional<std::string>& topic, SettingItems& items) {
+  CLI_LET(node, nodes.client->advertised_node(nodes.cluster, id));
+  const ConfigResource resource{topic ? kTopicResource : kBrokerResource,
+                                topic.value_or(to_string(id))};
+  CLI_LET(configs, describe_configs(*node, resource));
+  for (const auto& config : configs)
+    add_setting(config, topic ? std::nullopt : std::optional(id), items[config.name]);
+  return {};
+}
+
+Answer<Outcome> show_settings(Context& context) {
+  const auto& invocation = context.invocation();
+  const auto& asked = invocation.arguments();
+  CLI_LET(nodes, chosen_nodes(context));
+  if (invocation.has("--topic")) nodes.ids.resize(1);
+  Outcome outcome;
+  SettingItems items;
+  for (const NodeId id : nodes.ids) {
+    if (const auto read = read_settings(nodes, id, invocation.text("--topic"), items); !read)
+      outcome.errors.push_back(read.error());
+  }
+  std::vector<std::string> known;
+  for (const auto& [name, variants] : items) {
+    known.push_back(name);
+    const bool is_set = variants.size() > 1 || variants.front()["source"] != "default";
+    const bool is_shown = asked.empty() ? is_set || invocation.has("--all")
+                                        : std::count(asked.begin(), asked.end(), name) > 0;
+    if (is_shown) outcome.items.insert(outcome.items.end(), variants.begin(), variants.end());
+  }
+  for (const auto& name : asked) {
+    if (!items.empty() && !items.contains(name))
+      outcome.errors.push_back(no_such_setting(name, known));
+  }
+  return outcome;
+}
+
+}  // namespace
+
+Command config_show_command() {
+  return {
+      .path = "config show",
+      .summary = "Show the settings in force, and where each comes from",
+      .details =
+          "Asks each node that serves; nodes that agree share a row. What is set for a node goes "
+          "before what is set for the cluster, and that before the node's file.",
+      .argument = {.name = "NAME",
+                   .text = "settings to show; without any, those that somebody has set",
+                   .max = -1},
+      .options = {node_option("only this node"),
+                  {.names = "--topic",
+                   .value = "TOPIC",
+                   .text = "the settings of this topic instead"},
+                  {.names = "--all",
+                   .text = "also those that have their default",
+                   .kind = ValueKind::kFlag}},
+      .shape = {.fields = {{"name", FieldType::kString, "name of the setting"},
+                           {"value", FieldType::kString, "its value; (hidden) for a secret", true},
+                           {"source", FieldType::kString, "topic, node, cluster, file or default"},
+                           {"node_ids", FieldType::kIntegers, "where it holds; empty for a topic"},
+                           {"read_only", FieldType::kBoolean,
+                            "whether a change takes the file and a restart"}},
+                .columns = {{"NAME", "name"},
+                            {"SOURCE", "source"},
+                            {"NODES", "node_ids"},
+                            {"READ_ONLY", "read_only", true},
+                            {"VALUE", "value"}},
+                .name = "name"},
+      .examples = {{"millrace config show", "what differs from the defaults"},
+                   {"millrace config show --topic orders --all",
+                    "everything that holds for a topic"}},
+      .answer = or_failed<show_settings>,
+  };
+}
+
+}  // namespace millrace::cli

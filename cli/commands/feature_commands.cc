@@ -1,0 +1,154 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <map>
+
+#include "base/version.h"
+#include "cli/commands/commands.h"
+#include "cli/commands/node_choice.h"
+#include "proto/kafka/messages/api_versions.h"
+#include "proto/kafka/messages/update_features.h"
+
+namespace millrace::cli {
+namespace {
+
+struct FeatureLevels {
+  std::int16_t finalized = 0;
+  std::int16_t supported = INT16_MAX;  // by every node that serves
+};
+using Features = std::map<std::string, FeatureLevels>;
+
+Answer<Features> read_features(Context& context) {
+  CLI_LET(nodes, chosen_nodes(context));
+  kafka::ApiVersionsRequest request;
+  request.client_software_name = "millrace";
+  request.client_software_version = program_version();
+  Features features;
+  for (const NodeId id : nodes.ids) {
+    CLI_LET(node, nodes.client->advertised_node(nodes.cluster, id));
+    CLI_LET(told, node->ask<kafka::ApiVersionsResponse>([&](std::int16_t) { return request; }));
+    for (const auto& each : told.supported_features)
+      features[each.name].supported = std::min(features[each.name].supported, each.max_version);
+    for (const auto& each : told.finalized_features)
+      features[each.name].finalized =
+          std::max(features[each.name].finalized, each.max_version_level);
+  }
+  return features;
+}
+
+Answer<Outcome> list_features(Context& context) {
+  CLI_LET(features, read_features(context));
+  Outcome outcome;
+  for (const auto& [name, levels] : features)
+    outcome.items.push_back(
+        {{"name", name}, {"level", levels.finalized}, {"supported_level", levels.supported}});
+  return outcome;
+}
+
+Answer<void> update_feature(Client& client, const std::string& name, std::int16_t level,
+                            bool is_dry) {
+  kafka::UpdateFeaturesRequest request;
+  request.timeout_ms = client.node_timeout_ms();
+  request.feature_updates = {{name, level}};
+  request.validate_only = is_dry;
+  CLI_LET(response, client.change<kafka::UpdateFeaturesResponse>(
+                        [&](std::int16_t) { return request; },
+                        [](const auto& answer) {
+                          return answer.error_code == kafka::KafkaError::kNotController;
+                        }));
+  const auto judge_update = [&](const auto& result) -> Answer<void> {
+    if (result.error_code == kafka::KafkaError::kNone) return {};
+    return problem(refused_by_node(result.error_code, result.error_message.value_or(""), name,
+                                   fmt::format("cannot raise {} to {}", name, level)));
+  };
+  for (const auto& result : response.results) CLI_TRY(judge_update(result));
+  return judge_update(response);
+}
+
+/// Of NAME=LEVEL; nothing for NAME.
+Answer<std::optional<std::int16_t>> level_in(std::string_view argument) {
+  const auto equals = argument.find('=');
+  if (equals == std::string_view::npos) return std::optional<std::int16_t>();
+  const auto text = argument.substr(equals + 1);
+  std::int16_t level = 0;
+  const auto [stop, error] = std::from_chars(text.begin(), text.end(), level);
+  if (error == std::errc() && stop == text.end() && level > 0) return std::optional(level);
+  return problem(usage_problem("LEVEL", fmt::format("'{}' is not a level", text),
+                               "write a number, as in millrace.version=3"));
+}
+
+Answer<Outcome> raise_feature(Context& context) {
+  const auto& argument = context.invocation().arguments().front();
+  const auto name = argument.substr(0, argument.find('='));
+  CLI_LET(wanted, level_in(argument));
+  CLI_LET(features, read_features(context));
+  if (!features.contains(name)) {
+    return problem({ExitCode::kFailed, "INVALID_UPDATE_VERSION", name,
+                    fmt::format("the cluster has no feature '{}'", name),
+                    "millrace feature list shows them"});
+  }
+  const std::int16_t before = features[name].finalized;
+  const std::int16_t level = wanted.value_or(features[name].supported);
+  const bool is_dry = context.invocation().has("--dry-run");
+  CLI_LET(client, context.client());
+  if (level != before) CLI_TRY(update_feature(*client, name, level, is_dry));
+  const char* const raised = is_dry ? "would raise" : "raised";
+  Outcome outcome;
+  outcome.items.push_back({{"name", name},
+                           {"before", before},
+                           {"level", level},
+                           {"result", level == before ? "unchanged" : raised}});
+  return outcome;
+}
+
+}  // namespace
+
+Command feature_list_command() {
+  return {
+      .path = "feature list",
+      .summary = "Show the level of millrace.version and other features",
+      .details = "SUPPORTED is the highest level that all serving nodes have.",
+      .shape = {.fields = {{"name", FieldType::kString, "name of the feature"},
+                           {"level", FieldType::kInteger, "in force"},
+                           {"supported_level", FieldType::kInteger,
+                            "highest that all serving nodes have"}},
+                .columns = {{"FEATURE", "name"},
+                            {"LEVEL", "level"},
+                            {"SUPPORTED", "supported_level"}},
+                .name = "name"},
+      .examples = {{"millrace feature list", "is there a level to raise after the upgrade?"}},
+      .answer = or_failed<list_features>,
+  };
+}
+
+Command feature_raise_command() {
+  return {
+      .path = "feature raise",
+      .summary = "Raise the level of a feature, for good",
+      .details =
+          "A level never goes down again, and nodes that lack it cannot join any more. The cluster "
+          "refuses a level that one of its registered nodes lacks.",
+      .argument = {.name = "NAME[=LEVEL]",
+                   .text = "the feature; without a level, the highest that is supported",
+                   .min = 1,
+                   .max = 1},
+      .options = {{.names = "--dry-run",
+                   .text = "let the cluster check everything, change nothing",
+                   .kind = ValueKind::kFlag}},
+      .shape = {.fields = {{"name", FieldType::kString, "name of the feature"},
+                           {"before", FieldType::kInteger, "level until now"},
+                           {"level", FieldType::kInteger, "level from now on"},
+                           {"result", FieldType::kString, "raised, would raise or unchanged"}},
+                .columns = {{"FEATURE", "name"},
+                            {"BEFORE", "before"},
+                            {"LEVEL", "level"},
+                            {"RESULT", "result"}},
+                .name = "name"},
+      .examples = {{"millrace feature raise millrace.version",
+                    "when all nodes run the new release"}},
+      .answer = or_failed<raise_feature>,
+  };
+}
+
+}  // namespace millrace::cli

@@ -1,0 +1,64 @@
+#include "cli/commands/group_choice.h"
+
+#include <algorithm>
+#include <set>
+
+#include "proto/kafka/messages/list_groups.h"
+
+namespace millrace::cli {
+
+Outcome list_groups(Context& context) {
+  auto client = context.client();
+  if (!client) return Outcome::failed(client.error());
+  auto cluster = (*client)->cluster_metadata();
+  if (!cluster) return Outcome::failed(cluster.error());
+  Outcome outcome;
+  for (const auto& broker : cluster->brokers) {
+    const auto name = to_string(broker.node_id);
+    auto node = (*client)->advertised_node(*cluster, broker.node_id);
+    auto response = node ? (*node)->ask<kafka::ListGroupsResponse>(
+                               [](std::int16_t) { return kafka::ListGroupsRequest(); })
+                         : problem(std::move(node).error());
+    if (!response) {
+      outcome.errors.push_back(std::move(response).error());
+      continue;
+    }
+    if (response->error_code != kafka::KafkaError::kNone) {
+      outcome.errors.push_back(refused_by_node(response->error_code, "", name,
+                                               "cannot list all groups of node " + name));
+    }
+    for (const auto& group : response->groups) {
+      outcome.items.push_back({{"name", group.group_id},
+                               {"state", group.group_state},
+                               {"protocol_type", group.protocol_type},
+                               {"coordinator_id", broker.node_id.value()}});
+    }
+  }
+  std::sort(outcome.items.begin(), outcome.items.end(),
+            [](const Json& a, const Json& b) { return a["name"] < b["name"]; });
+  return outcome;
+}
+
+Option all_groups_option() {
+  return {.names = "--all", .text = "every group, instead of GROUP", .kind = ValueKind::kFlag};
+}
+
+Outcome answer_for_groups(Context& context, Outcome (*answer)(Context&)) {
+  const bool takes_all = context.invocation().has("--all");
+  if (takes_all != context.invocation().arguments().empty()) {
+    return Outcome::failed(usage_problem(
+        "GROUP", takes_all ? "GROUP and --all exclude each other" : "GROUP is missing",
+        "name groups, or give --all"));
+  }
+  if (!takes_all) return answer(context);
+  Outcome listed = list_groups(context);
+  if (listed.items.empty()) return listed;
+  std::set<std::string> names;
+  for (const Json& item : listed.items) names.insert(item["name"].get<std::string>());
+  context.set_arguments({names.begin(), names.end()});
+  Outcome outcome = answer(context);
+  outcome.errors.insert(outcome.errors.end(), listed.errors.begin(), listed.errors.end());
+  return outcome;
+}
+
+}  // namespace millrace::cli

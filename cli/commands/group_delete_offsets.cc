@@ -1,0 +1,103 @@
+#include <fmt/format.h>
+
+#include "cli/commands/commands.h"
+#include "cli/commands/topic_choice.h"
+#include "cli/confirmation.h"
+#include "proto/kafka/messages/offset_delete.h"
+
+namespace millrace::cli {
+namespace {
+
+Problem offsets_stay(kafka::KafkaError error, const std::string& group, const std::string& what) {
+  const bool is_read = error == kafka::KafkaError::kGroupSubscribedToTopic ||
+                       error == kafka::KafkaError::kNonEmptyGroup;
+  return refused_by_node(
+      error, is_read ? "members of the group read the topic; stop them first" : "", group,
+      fmt::format("cannot delete what group {} has committed for {}", group, what));
+}
+
+/// Takes those that stay out of `offsets`, and returns why they do. Requires: all are of one topic.
+Answer<std::vector<Problem>> delete_committed(NodeSession& coordinator, const std::string& group,
+                                              GroupOffsets& offsets) {
+  const std::string topic = offsets.begin()->first.first;
+  kafka::OffsetDeleteRequest request;
+  request.group_id = group;
+  request.topics.emplace_back().name = topic;
+  for (const auto& [id, offset] : offsets) request.topics.front().partitions.push_back({id.second});
+  CLI_LET(response, coordinator.ask<kafka::OffsetDeleteResponse>(
+                        [&](std::int16_t) { return request; }, true));
+  if (response.error_code != kafka::KafkaError::kNone)
+    return problem(offsets_stay(response.error_code, group, topic));
+  std::vector<Problem> problems;
+  for (const auto& each : response.topics.at(0).partitions) {
+    if (each.error_code == kafka::KafkaError::kNone) continue;
+    offsets.erase({topic, each.partition_index});
+    problems.push_back(
+        offsets_stay(each.error_code, group, partition_name({topic, each.partition_index})));
+  }
+  return problems;
+}
+
+Answer<Outcome> delete_offsets(Context& context) {
+  const auto& invocation = context.invocation();
+  const auto& group = invocation.arguments().at(0);
+  const auto& topic = invocation.arguments().at(1);
+  CLI_LET(client, context.client());
+  CLI_LET(metadata, named_topics(*client, {topic}));
+  CLI_LET(partitions, named_partitions(invocation, metadata.topics));
+  CLI_LET(coordinator, coordinator_of(*client, group));
+  CLI_LET(committed, committed_offsets(*client, coordinator, group));
+  GroupOffsets offsets;
+  for (const auto& id : partitions) offsets.insert(committed.extract(id));
+  if (offsets.empty()) {
+    return problem(
+        {ExitCode::kFailed, "NO_OFFSET", topic,
+         fmt::format("group {} has no committed offset in these partitions of {}", group, topic),
+         "millrace group describe " + group + " shows those that it has"});
+  }
+  Outcome outcome;
+  const bool is_dry = invocation.has("--dry-run");
+  if (!is_dry) {
+    CLI_TRY(confirm_deletion(context, fmt::format("offsets of group {} in {}", group, topic)));
+    CLI_LET(problems, delete_committed(*coordinator.session, group, offsets));
+    outcome.errors = std::move(problems);
+  }
+  for (const auto& [id, offset] : offsets)
+    outcome.items.push_back({{"topic", topic},
+                             {"partition", id.second.value()},
+                             {"offset", offset.value()},
+                             {"result", is_dry ? "would delete" : "deleted"}});
+  return outcome;
+}
+
+}  // namespace
+
+Command group_delete_offsets_command() {
+  return {
+      .path = "group delete-offsets",
+      .summary = "Delete what a group has committed for one topic",
+      .details =
+          "For a topic that the group no longer reads: its lag then leaves the metrics. The group "
+          "may have members, if none subscribes to the topic.",
+      .argument = {.name = "GROUP TOPIC", .text = "the group and the topic", .min = 2, .max = 2},
+      .options = {partitions_option(),
+                  yes_option(),
+                  {.names = "--dry-run",
+                   .text = "show what would be deleted, delete nothing",
+                   .kind = ValueKind::kFlag}},
+      .shape = {.fields = {{"topic", FieldType::kString, "topic"},
+                           {"partition", FieldType::kInteger, "partition"},
+                           {"offset", FieldType::kInteger, "that was committed"},
+                           {"result", FieldType::kString, "deleted or would delete"}},
+                .columns = {{"TOPIC", "topic"},
+                            {"PARTITION", "partition"},
+                            {"OFFSET", "offset"},
+                            {"RESULT", "result"}},
+                .name = "partition"},
+      .examples = {{"millrace group delete-offsets billing returns --yes",
+                    "billing no longer reads returns"}},
+      .answer = or_failed<delete_offsets>,
+  };
+}
+
+}  // namespace millrace::cli

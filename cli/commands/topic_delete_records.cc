@@ -1,0 +1,134 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "cli/commands/commands.h"
+#include "cli/commands/topic_choice.h"
+#include "cli/confirmation.h"
+#include "cli/offline/machine.h"
+#include "proto/kafka/messages/delete_records.h"
+
+namespace millrace::cli {
+namespace {
+
+struct LogCut {
+  Offset old_start;
+  Offset new_start;
+};
+using LogCuts = std::map<GroupPartition, LogCut>;
+
+/// Fixed offsets, so that what is written while a person is asked is not deleted.
+Answer<LogCuts> plan_cuts(Client& client, const std::vector<GroupPartition>& partitions,
+                          const OffsetSpec& before) {
+  using Kind = OffsetSpec::Kind;
+  CLI_LET(starts, offsets_at(client, partitions, {Kind::kStart}));
+  // The end first: where no record is as young as a time, all up to this end are older.
+  CLI_LET(ends, offsets_at(client, partitions, {Kind::kEnd}));
+  CLI_LET(found, offsets_at(client, partitions, before));
+  LogCuts cuts;
+  for (const auto& id : partitions) {
+    if (!starts.contains(id) || !ends.contains(id) || !found.contains(id))
+      return problem(no_offsets_of(id));
+    Offset wanted = found[id] == kNoOffset ? ends[id] : std::min(found[id], ends[id]);
+    if (before.kind == Kind::kAt) wanted = Offset(before.value);
+    if (before.kind == Kind::kBeforeEnd) wanted = ends[id] - before.value;
+    if (wanted > ends[id]) {
+      return problem(
+          {ExitCode::kFailed, "OFFSET_OUT_OF_RANGE", id.first,
+           fmt::format("{} ends at offset {}, before {}; nothing was deleted", partition_name(id),
+                       ends[id].value(), wanted.value()),
+           "choose partitions with --partition, or delete all records with --before end"});
+    }
+    cuts[id] = {starts[id], std::max(wanted, starts[id])};
+  }
+  return cuts;
+}
+
+Answer<void> cut_log(Client& client, const kafka::MetadataResponse& metadata,
+                     const GroupPartition& id, Offset start) {
+  const auto& partition =
+      metadata.topics.at(0).partitions.at(static_cast<std::size_t>(id.second.value()));
+  CLI_LET(leader, client.advertised_node(metadata, partition.leader_id));
+  kafka::DeleteRecordsRequest request;
+  request.topics = {{id.first, {{id.second, start}}}};
+  request.timeout_ms = client.node_timeout_ms();
+  CLI_LET(response,
+          leader->ask<kafka::DeleteRecordsResponse>([&](std::int16_t) { return request; }, true));
+  const auto error = response.topics.at(0).partitions.at(0).error_code;
+  if (error == kafka::KafkaError::kNone) return {};
+  const bool is_compacted = error == kafka::KafkaError::kPolicyViolation;
+  return problem(refused_by_node(error,
+                                 is_compacted ? "its cleanup.policy does not contain delete" : "",
+                                 id.first, "cannot delete records of " + partition_name(id)));
+}
+
+Answer<Outcome> delete_records(Context& context) {
+  const auto& invocation = context.invocation();
+  CLI_LET(before, parse_offset_spec(invocation.text_or("--before", ""), wall_now(), "--before"));
+  CLI_LET(client, context.client());
+  CLI_LET(metadata, named_topics(*client, invocation.arguments()));
+  CLI_LET(partitions, named_partitions(invocation, metadata.topics));
+  CLI_LET(cuts, plan_cuts(*client, partitions, before));
+  std::int64_t records = 0;
+  for (const auto& [id, cut] : cuts) records += cut.new_start - cut.old_start;
+  const bool is_dry = invocation.has("--dry-run");
+  if (!is_dry)
+    CLI_TRY(confirm_deletion(
+        context, fmt::format("{} records of {}", records, invocation.arguments().front())));
+  Outcome outcome;
+  for (const auto& [id, cut] : cuts) {
+    if (const auto done = is_dry ? Answer<void>() : cut_log(*client, metadata, id, cut.new_start);
+        !done) {
+      outcome.errors.push_back(done.error());
+      continue;
+    }
+    outcome.items.push_back({{"topic", id.first},
+                             {"partition", id.second.value()},
+                             {"records", cut.new_start - cut.old_start},
+                             {"log_start", cut.new_start.value()},
+                             {"result", is_dry ? "would delete" : "deleted"}});
+  }
+  return outcome;
+}
+
+}  // namespace
+
+Command topic_delete_records_command() {
+  return {
+      .path = "topic delete-records",
+      .summary = "Delete the oldest records of a topic",
+      .details =
+          "Moves the start of its partitions forward, on all replicas and for good. Asks first on "
+          "a terminal; elsewhere it needs --yes.",
+      .argument = {.name = "NAME", .text = "the topic", .min = 1, .max = 1, .is_topic = true},
+      .options = {{.names = "--before",
+                   .value = "OFFSET",
+                   .text = "the first record that stays: an offset, @TIME, -N to keep the last N, "
+                           "or end to keep none",
+                   .required = true},
+                  partitions_option(),
+                  yes_option(),
+                  {.names = "--dry-run",
+                   .text = "show what would be deleted, delete nothing",
+                   .kind = ValueKind::kFlag}},
+      .shape = {.fields = {{"topic", FieldType::kString, "topic"},
+                           {"partition", FieldType::kInteger, "partition"},
+                           {"records", FieldType::kInteger,
+                            "offsets between the old start and the new"},
+                           {"log_start", FieldType::kInteger, "the new start"},
+                           {"result", FieldType::kString, "deleted or would delete"}},
+                .columns = {{"TOPIC", "topic"},
+                            {"PARTITION", "partition"},
+                            {"RECORDS", "records"},
+                            {"START", "log_start"},
+                            {"RESULT", "result"}},
+                .name = "partition"},
+      .examples = {{"millrace topic delete-records orders --before @-7d --dry-run",
+                    "what is older than a week"},
+                   {"millrace topic delete-records orders -p 3 --before 1200 --yes",
+                    "offsets up to 1199 of one partition"}},
+      .answer = or_failed<delete_records>,
+  };
+}
+
+}  // namespace millrace::cli

@@ -1,0 +1,83 @@
+# What stack.yaml gets for each node: parameters, conditions, resources. Nothing here may depend on the number of nodes:
+# a launch template that changes replaces its instance.
+---
+  ExistingVolume@N@: {Type: String, Default: "", AllowedPattern: "(vol-[0-9a-f]+)?", Description: For node @N@ in place of the stack's own}
+---
+  MakesVolume@N@: !Equals [!Ref ExistingVolume@N@, ""]
+---
+
+  Volume@N@:
+    Type: AWS::EC2::Volume
+    Condition: MakesVolume@N@
+    DeletionPolicy: RetainExceptOnCreate
+    UpdateReplacePolicy: Retain
+    Properties:
+      AvailabilityZone: !Ref Zone@ZONE@
+      VolumeType: gp3
+      Encrypted: true
+      Size: !Ref VolumeGiB
+      Throughput: !Ref VolumeMiBps
+      Iops: !Ref VolumeIops
+      Tags:
+        - {Key: Name, Value: !Sub "${AWS::StackName}-@N@"}
+        - {Key: "millrace:cluster", Value: !Ref "AWS::StackName"}
+        - {Key: "millrace:node", Value: "@N@"}
+
+  Template@N@:
+    Type: AWS::EC2::LaunchTemplate
+    Properties:
+      LaunchTemplateData:
+        ImageId: !Ref ImageId
+        InstanceType: !Ref InstanceType
+        IamInstanceProfile: {Arn: !GetAtt Profile.Arn}
+        SecurityGroupIds: [!Ref NodeGroup]
+        MetadataOptions: {HttpTokens: required, HttpPutResponseHopLimit: 1}
+        BlockDeviceMappings:
+          - {DeviceName: /dev/xvda, Ebs: {VolumeType: gp3, VolumeSize: 16, Encrypted: true, DeleteOnTermination: true}}
+        UserData:
+          Fn::Base64: !Sub
+            - |
+              #!/bin/bash
+              cat >/etc/millrace-aws.conf <<END
+              export AWS_DEFAULT_REGION=${AWS::Region}
+              STACK=${AWS::StackName}
+              STACK_ID=${AWS::StackId}
+              NODE=@N@
+              VOLUME=${Volume}
+              HOSTED_ZONE=${Names}
+              DOMAIN=${DomainName}
+              AUTHORITY=${Authority}
+              ADMIN_SECRET=${AdminPassword}
+              END
+              . /etc/millrace-aws.conf
+              export DEBIAN_FRONTEND=noninteractive
+              systemctl mask millrace.service
+              until apt-get update && apt-get install -y awscli curl e2fsprogs jq openssl &&
+                aws s3 cp ${PackageUrl} /var/cache/millrace.deb && apt-get install -y /var/cache/millrace.deb; do
+                echo "millrace: cannot install ${PackageUrl}; the reason is above; trying again in 30 s" >&2
+                sleep 30
+              done
+              exec /usr/lib/millrace/aws-node enable
+            - Volume: !If [MakesVolume@N@, !Ref Volume@N@, !Ref ExistingVolume@N@]
+
+  Node@N@:
+    Type: AWS::AutoScaling::AutoScalingGroup
+    DependsOn: @PREVIOUS@
+    Properties:
+      MinSize: "1"
+      MaxSize: "1"
+      VPCZoneIdentifier: [!Ref Subnet@ZONE@]
+      HealthCheckType: EC2
+      InstanceMaintenancePolicy: {MinHealthyPercentage: 0, MaxHealthyPercentage: 100}
+      LaunchTemplate: {LaunchTemplateId: !Ref Template@N@, Version: !GetAtt Template@N@.LatestVersionNumber}
+      Tags:
+        - {Key: Name, Value: !Sub "${AWS::StackName}-@N@", PropagateAtLaunch: true}
+        - {Key: "millrace:cluster", Value: !Ref "AWS::StackName", PropagateAtLaunch: true}
+        - {Key: "millrace:node", Value: "@N@", PropagateAtLaunch: true}
+    UpdatePolicy:
+      AutoScalingRollingUpdate:
+        MinInstancesInService: 0
+        MaxBatchSize: 1
+        WaitOnResourceSignals: true
+        PauseTime: PT1H
+        SuspendProcesses: [HealthCheck, ReplaceUnhealthy, AZRebalance, AlarmNotification, ScheduledActions]

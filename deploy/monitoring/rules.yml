@@ -1,0 +1,263 @@
+# Alerts for Millrace. docs/operations/alerts.md has a section for each: what it means, what to look at, how to mend it.
+# They need a label "cluster" on every target, and a job for /metrics whose name ends in "millrace".
+groups:
+  - name: millrace-availability
+    rules:
+      - alert: NodeDown
+        expr: up{job=~".*millrace"} == 0
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer"
+          runbook: docs/operations/alerts.md#nodedown
+
+      - alert: NoController
+        expr: sum by (cluster) (kafka_controller_kafkacontroller_activecontrollercount or 0 * up{job=~".*millrace"}) != 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "The metadata quorum has no leader"
+          runbook: docs/operations/alerts.md#nocontroller
+
+      - alert: NodeCutOff
+        expr: |
+          kafka_server_raftmetrics_current_leader == -1
+          and on (cluster) kafka_controller_kafkacontroller_activecontrollercount == 1
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} runs, and does not reach the quorum"
+          runbook: docs/operations/alerts.md#nodecutoff
+
+      - alert: PartitionsOffline
+        expr: max by (cluster) (millrace_replicated_partitions_offline) > 0
+        for: 30s
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $value }} replicated partitions have no leader"
+          runbook: docs/operations/alerts.md#partitionsoffline
+
+      - alert: UnreplicatedPartitionsOffline
+        expr: max by (cluster) (kafka_controller_kafkacontroller_offlinepartitionscount - millrace_replicated_partitions_offline) > 0
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $value }} partitions with one replica have no leader"
+          runbook: docs/operations/alerts.md#unreplicatedpartitionsoffline
+
+      - alert: WritesRefused
+        expr: sum by (cluster) (kafka_server_replicamanager_underminisrpartitioncount) > 0
+        for: 30s
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $value }} partitions refuse writes with acks=all"
+          runbook: docs/operations/alerts.md#writesrefused
+
+      - alert: IsrBelowTarget
+        expr: count by (cluster) (min by (cluster, topic) (millrace_topic_isr_margin) < 1)
+        for: 15m
+        labels: {severity: page}
+        annotations:
+          summary: "One more failure stops writes to {{ $value }} topics"
+          runbook: docs/operations/alerts.md#isrbelowtarget
+
+      - alert: UncleanElection
+        expr: sum by (cluster) (increase(kafka_controller_controllerstats_uncleanleaderelections_total[10m])) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "A replica that may lack records was made leader"
+          runbook: docs/operations/alerts.md#uncleanelection
+
+      - alert: LogDirectoryOffline
+        expr: kafka_log_logmanager_offlinelogdirectorycount > 0
+        for: 30s
+        labels: {severity: page}
+        annotations:
+          summary: "The data directory of {{ $labels.instance }} has failed"
+          runbook: docs/operations/alerts.md#logdirectoryoffline
+
+      - alert: ReplicasOutOfSync
+        expr: |
+          sum by (cluster) (kafka_server_replicamanager_underreplicatedpartitions)
+          > max by (cluster) (millrace_partitions_moving)
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value }} partitions have a replica that is not in sync"
+          runbook: docs/operations/alerts.md#replicasoutofsync
+
+      - alert: ReplicasOffline
+        expr: kafka_server_replicamanager_offlinereplicacount > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has damaged or lost replicas"
+          runbook: docs/operations/alerts.md#replicasoffline
+
+      - alert: IsrFlapping
+        expr: |
+          max by (cluster) (changes(kafka_server_replicamanager_isrshrinks_total[30m]))
+          > 10 + max by (cluster) (kafka_brokers)
+        labels: {severity: ticket}
+        annotations:
+          summary: "Replicas leave the ISR again and again"
+          runbook: docs/operations/alerts.md#isrflapping
+
+      - alert: NodeFenced
+        expr: max by (cluster) (kafka_controller_kafkacontroller_fencedbrokercount) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value }} registered nodes do not serve"
+          runbook: docs/operations/alerts.md#nodefenced
+
+      - alert: NodeRestartsOften
+        expr: changes(process_start_time_seconds{job=~".*millrace"}[30m]) > 3
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} keeps restarting"
+          runbook: docs/operations/alerts.md#noderestartsoften
+
+      - alert: NotSafeForZoneLoss
+        expr: |
+          min by (cluster, az) (millrace_az_loss_safe) == 0
+          and on (cluster) count by (cluster, instance) (millrace_az_loss_safe) > 1
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Losing zone {{ $labels.az }} would stop writes or the quorum"
+          runbook: docs/operations/alerts.md#notsafeforzoneloss
+
+      - alert: QuorumUnstable
+        expr: sum by (cluster) (increase(millrace_quorum_unplanned_elections_total[15m])) > 3
+        labels: {severity: ticket}
+        annotations:
+          summary: "The quorum keeps losing its leader"
+          runbook: docs/operations/alerts.md#quorumunstable
+
+      - alert: MetadataBehind
+        expr: |
+          max by (cluster) (kafka_controller_kafkacontroller_lastappliedrecordoffset)
+          - on (cluster) group_right kafka_controller_kafkacontroller_lastappliedrecordoffset > 1000
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} serves old metadata"
+          runbook: docs/operations/alerts.md#metadatabehind
+
+  - name: millrace-consumers
+    rules:
+      - alert: UnreadRecordsExpireSoon
+        expr: |
+          min by (cluster, consumergroup, topic) (
+            millrace_group_unread_time_to_deletion_seconds{consumergroup!~"console-consumer-.*"}
+          ) < clamp_max(max by (cluster, consumergroup, topic) (millrace_group_lag_seconds), 6 * 3600)
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.consumergroup }} has {{ $value | humanizeDuration }} to read records of {{ $labels.topic }} before they are deleted"
+          runbook: docs/operations/alerts.md#unreadrecordsexpiresoon
+
+      - alert: UnreadRecordsLost
+        expr: |
+          max by (cluster, consumergroup, topic) (millrace_group_unread_deleted_records{consumergroup!~"console-consumer-.*"}) > 0
+          or
+          sum by (cluster, consumergroup, topic) (increase(millrace_group_records_lost_total{consumergroup!~"console-consumer-.*"}[10m])) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "Records of {{ $labels.topic }} were deleted before {{ $labels.consumergroup }} had read them"
+          runbook: docs/operations/alerts.md#unreadrecordslost
+
+      - alert: ConsumerLagging
+        expr: |
+          max by (cluster, consumergroup, topic) (millrace_group_lag_seconds) > 900
+          and on (cluster, consumergroup) kafka_consumergroup_members > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.consumergroup }} is {{ $value | humanizeDuration }} behind on {{ $labels.topic }}"
+          runbook: docs/operations/alerts.md#consumerlagging
+
+  - name: millrace-capacity
+    rules:
+      - alert: DiskFullSoon
+        expr: |
+          millrace_disk_time_to_full_seconds < 86400
+          and predict_linear(millrace_disk_free_bytes[1h], 86400) < 0
+        for: 30m
+        labels: {severity: page}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is full in {{ $value | humanizeDuration }}"
+          runbook: docs/operations/alerts.md#diskfullsoon
+
+      - alert: DiskAlmostFull
+        expr: millrace_disk_free_bytes / millrace_disk_total_bytes < 0.05
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is almost full"
+          runbook: docs/operations/alerts.md#diskalmostfull
+
+      - alert: DiskAbove80Percent
+        expr: millrace_disk_free_bytes / millrace_disk_total_bytes < 0.2
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is more than 80 % full"
+          runbook: docs/operations/alerts.md#diskabove80percent
+
+      - alert: CapacityAbove80Percent
+        expr: millrace_capacity_used_ratio > 0.8
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} uses more than 80 % of its {{ $labels.resource }}"
+          runbook: docs/operations/alerts.md#capacityabove80percent
+
+      - alert: ProduceSlow
+        expr: kafka_network_requestmetrics_totaltimems{request="Produce", quantile="0.99"} > 500
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "One write in a hundred takes more than 500 ms on {{ $labels.instance }}"
+          runbook: docs/operations/alerts.md#produceslow
+
+      - alert: CompactionFails
+        expr: kafka_log_logcleanermanager_uncleanable_partitions_count > 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot compact some partitions"
+          runbook: docs/operations/alerts.md#compactionfails
+
+  - name: millrace-certificates
+    rules:
+      - alert: CertificateExpiresSoon
+        expr: |
+          min by (cluster, instance) (
+            millrace_peer_certificate_expires_at_timestamp_seconds or millrace_tls_certificate_expiry_seconds
+          ) - time() < 2 * 86400
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} expires within two days"
+          runbook: docs/operations/alerts.md#certificateexpiressoon
+
+      - alert: CertificateDueForRenewal
+        expr: |
+          min by (cluster, instance) (
+            millrace_peer_certificate_expires_at_timestamp_seconds or millrace_tls_certificate_expiry_seconds
+          ) - time() < 14 * 86400
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} expires within 14 days"
+          runbook: docs/operations/alerts.md#certificatedueforrenewal
+
+      - alert: CertificateFilesBad
+        expr: millrace_peer_certificate_files_bad == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The certificate files of {{ $labels.instance }} are not in order"
+          runbook: docs/operations/alerts.md#certificatefilesbad

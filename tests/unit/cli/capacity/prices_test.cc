@@ -1,0 +1,24 @@
+#include "cli/capacity/prices.h"
+
+#include "cli/shipped_file.h"
+#include "tests/support/catch.h"
+#include "tests/unit/cli/support/run_cli.h"
+
+namespace millrace::cli {
+
+TEST_CASE("prices are read as editors save them, and a mistake is named") {
+  const auto text = shipped_file("aws/prices.properties");
+  const auto saved =
+      parse_prices("\xEF\xBB\xBF" + test::replaced(text, "\n", " \r\n"), "f").value();
+  REQUIRE(saved.cross_az_gb == 0.02);
+  REQUIRE(saved.instances.at("m7g.large").ebs_mb_per_second == 78.75);
+  const auto why = [&](const std::string& from, const std::string& to) {
+    return parse_prices(test::replaced(text, from, to), "f").error().message;
+  };
+  REQUIRE(why("date=", "#") == "f lacks date");
+  REQUIRE(why("gib_month=0.08", "gib_month=0,08").starts_with("f:7: gp3.gib_month is '0,08'"));
+  REQUIRE(why("=78.75", "=0").find("not a number above 0") != std::string::npos);
+  REQUIRE(why("region=", "tax=1\nregion=") == "f:4: there is no price called tax");
+}
+
+}  // namespace millrace::cli
