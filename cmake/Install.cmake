@@ -4,9 +4,12 @@ include(GNUInstallDirs)
 
 install(TARGETS millraced millrace RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 install(DIRECTORY docs/operations docs/reference DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/millrace)
+install(DIRECTORY deploy/monitoring DESTINATION ${CMAKE_INSTALL_DATADIR}/millrace)
+install(PROGRAMS deploy/aws/aws-node DESTINATION lib/millrace)
+install(DIRECTORY deploy/aws/boot/ DESTINATION lib/millrace/aws)
 install(FILES deploy/systemd/sysusers.conf DESTINATION lib/sysusers.d RENAME millrace.conf)
 install(CODE "
   set(MILLRACE_SOURCE \"${CMAKE_SOURCE_DIR}\")
   set(MILLRACE_VERSION \"${PROJECT_VERSION}\")
-  set(MILLRACE_COMMAND \"$<TARGET_FILE:millrace>\")
+  set(MILLRACE_COMMAND ${CMAKE_CROSSCOMPILING_EMULATOR} \"$<TARGET_FILE:millrace>\")
   include(\"${CMAKE_SOURCE_DIR}/cmake/install_prefixed.cmake\")")

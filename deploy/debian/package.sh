@@ -1,24 +1,28 @@
-# Sourced by ./dev: makes a Debian package, for the release that runs or in a root of another one.
+# Sourced by ./dev: makes a Debian package, for the release and processor that run, or in a root for others.
 # shellcheck shell=bash
 
 packages=.local/package
 
-# package [--release NAME] [--version V] [--try]: prints where the package is.
+# package [--release NAME] [--arch A] [--version V] [--try]: prints where the package is.
 package() {
-  local release='' version='' trial=''
+  local release='' version='' trial='' native arch
+  native=$(dpkg --print-architecture)
+  arch=$native # the functions below read these two
   while [ $# -gt 0 ]; do
     case $1 in
-      --release | --version)
+      --release | --arch | --version)
         [ -n "${2:-}" ] || fail "$1 takes a value"
-        if [ "$1" = --release ]; then release=$2; else version=$2; fi
+        printf -v "${1#--}" %s "$2"
         shift
         ;;
       --try) trial=yes ;;
-      *) fail "package does not take '$1'; it takes --release NAME, --version V and --try" ;;
+      *) fail "package does not take '$1'; it takes --release NAME, --arch A, --version V and --try" ;;
     esac
     shift
   done
   [[ $release =~ ^[a-z]*$ ]] || fail "--release $release: name a release of Debian, such as trixie"
+  [ "$arch" = "$native" ] || [ "$arch" = arm64 ] || fail "--arch $arch: this machine builds for $native, and cross-builds for arm64 only"
+  [ "$arch" = "$native" ] || [ -z "$trial" ] || fail "--try installs the package, which takes a machine with $arch"
   release=${release:-$(codename)}
   version=${version:-$(source_version)}
   [[ $version =~ ^[0-9][A-Za-z0-9.+~]*$ ]] || fail "--version $version: it begins with a digit, and has letters, digits, . + and ~"
@@ -38,19 +42,26 @@ try_package() {
 }
 
 # made RELEASE VERSION: the file.
-made() { ls "$PWD/$packages/$1/millrace_$2+deb"*.deb; }
+made() { ls "$PWD/$packages/$1/millrace_$2+deb"*"_$arch.deb"; }
 
+# Libraries of another processor would push out those of this machine, so a cross build gets a root, too.
 make_package() {
+  local root=$1-$arch
   mkdir -p "$packages/$1"
-  if [ "$1" = "$(codename)" ]; then
-    set_up_package
-    build release millraced millrace
-    pack "$1" "$2+deb$(debian_release)"
-  else
-    make_root "$1"
-    in_root "$1" /millrace/dev package --version "$2" >/dev/null
-    as_root mv "$packages/$1/local/package/$1/"*.deb "$packages/$1/"
+  if [ -z "${MILLRACE_PACKAGE_ROOT:-}" ] && [ "$root" != "$(codename)-$native" ]; then
+    make_root "$root"
+    in_root "$root" MILLRACE_PACKAGE_ROOT=yes /millrace/dev package --arch "$arch" --version "$2" >/dev/null
+    as_root mv "$packages/$root/local/package/$1/"*.deb "$packages/$1/"
+    return
   fi
+  if [ "$arch" = "$native" ]; then
+    set_up_package
+  else
+    set_up_cross_package "$arch"
+    export CMAKE_TOOLCHAIN_FILE=$PWD/cmake/$arch.cmake
+  fi
+  build release millraced millrace
+  pack "$1" "$2+deb$(debian_release)"
 }
 
 codename() {
@@ -84,25 +95,25 @@ millrace ($2) $1; urgency=medium
 TEXT
   say "packing millrace $2"
   # debhelper packs what is built already, so what else a build takes is not asked for.
-  (cd "$staging" && MILLRACE_BUILD=$OLDPWD/build/release dpkg-buildpackage -b --no-sign --no-check-builddeps) >"$log" 2>&1 ||
+  (cd "$staging" && MILLRACE_BUILD=$OLDPWD/build/release dpkg-buildpackage -b --host-arch "$arch" --no-sign --no-check-builddeps) >"$log" 2>&1 ||
     { tail -20 "$log" >&2; fail "packing failed; see $log"; }
   rm -rf "$staging" "$packages/$1"/*.buildinfo "$packages/$1"/*.changes
 }
 
-# make_root RELEASE: a bare root with nothing of this machine, in which the sources are at /millrace.
+# make_root RELEASE-ARCH: a bare root with nothing of this machine, in which the sources are at /millrace.
 make_root() {
   local base=$packages/$1
   mkdir -p "$base/build" "$base/local" build
   [ ! -e "$base/root/millrace" ] || return 0
   install_packages debootstrap
-  say "making a root of Debian $1 in $base/root"
+  say "making a root of Debian ${1%-*} in $base/root"
   as_root rm -rf "$base/root"
-  as_root debootstrap --variant=minbase "$1" "$PWD/$base/root" >"$(log_of "root-$1")" 2>&1 ||
+  as_root debootstrap --variant=minbase "${1%-*}" "$PWD/$base/root" >"$(log_of "root-$1")" 2>&1 ||
     fail "debootstrap failed; see $(log_of "root-$1")"
   as_root mkdir "$base/root/millrace"
 }
 
-# in_root RELEASE COMMAND...: build/ and .local/ are the root's own there. The mounts end with the command.
+# in_root RELEASE-ARCH COMMAND...: build/ and .local/ are the root's own there. The mounts end with the command.
 in_root() {
   # shellcheck disable=SC2016
   as_root unshare --mount --pid --fork --kill-child bash -euc '

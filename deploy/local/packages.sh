@@ -22,7 +22,7 @@ bench_commands=(java:default-jre-headless mvn:maven)
 test_packages=(
   clang-19 libclang-rt-19-dev clang-format-19 clang-tidy-19 shellcheck
   kcat python3-kafka python3-snappy python3-lz4 python3-zstandard python3-pip python3-yaml
-  debhelper mandoc systemd btrfs-progs openssl
+  debhelper mandoc systemd btrfs-progs openssl prometheus e2fsprogs iproute2 jq
 )
 test_commands=(javac:default-jdk-headless node:nodejs npm:npm go:golang-go)
 
@@ -81,6 +81,21 @@ package_packages=(debhelper dpkg-dev)
 set_up_build() { install_packages "${build_packages[@]}" "$(boost_package)"; }
 
 set_up_package() { install_packages "${build_packages[@]}" "$(boost_package)" "${package_packages[@]}"; }
+
+# set_up_cross_package ARCH: tools for this processor, libraries for that one.
+set_up_cross_package() {
+  local name wanted=("crossbuild-essential-$1" qemu-user "${package_packages[@]}")
+  for name in "${build_packages[@]}" "$(boost_package)"; do
+    case $name in
+      libcli11-dev | libexpected-dev | nlohmann-json3-dev) wanted+=("$name") ;; # headers only
+      catch2) if [ "$(debian_release)" = 12 ]; then wanted+=("catch2:$1"); else wanted+=("libcatch2-dev:$1"); fi ;;
+      *-dev) wanted+=("$name:$1") ;;
+      *) wanted+=("$name") ;;
+    esac
+  done
+  as_root dpkg --add-architecture "$1"
+  install_packages "${wanted[@]}"
+}
 
 # set_up_commands COMMAND:PACKAGE... -- PACKAGE...: what a build needs, the packages, and those of missing commands.
 set_up_commands() {

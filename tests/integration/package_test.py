@@ -16,6 +16,8 @@ INSTALLED = {
     "usr/lib/sysusers.d/millrace.conf", "usr/share/man/man1/millrace.1", "usr/share/man/man8/millraced.8",
     "usr/share/bash-completion/completions/millrace", "usr/share/zsh/vendor-completions/_millrace",
     "usr/share/fish/vendor_completions.d/millrace.fish", "usr/share/doc/millrace/operations/formation.md",
+    "usr/share/millrace/monitoring/rules.yml", "usr/share/millrace/monitoring/dashboard.json", "usr/share/millrace/monitoring/prometheus.yml",
+    "usr/lib/millrace/aws-node", *(f"usr/lib/millrace/aws/{each.name}" for each in (harness.ROOT / "deploy/aws/boot").iterdir()),
 }
 
 

@@ -1,0 +1,58 @@
+# Part of aws-node: how it reports, and how it talks to AWS.
+# shellcheck shell=bash
+
+export AWS_PAGER='' AWS_RETRY_MODE=standard AWS_MAX_ATTEMPTS=8
+
+# One line in the journal and in the instance's console log.
+say() { printf 'millrace: %s\n' "$(tr -s '\n ' ' ' <<<"$*" | sed 's/ $//')" >&2; }
+fail() {
+  say "$*"
+  exit 1
+}
+refuse() {
+  say "refused: $*"
+  exit 2
+}
+
+instance_fact() {
+  local url=http://169.254.169.254/latest token options=(--fail --silent --show-error --noproxy '*' --max-time 5 --retry 5)
+  token=$(curl "${options[@]}" -X PUT -H 'X-aws-ec2-metadata-token-ttl-seconds: 60' "$url/api/token")
+  curl "${options[@]}" -H "X-aws-ec2-metadata-token: $token" "$url/meta-data/$1"
+}
+
+# try_aws ERRORS SERVICE OPERATION ARGUMENT...: prints the answer, or nothing after an error that the pattern ERRORS
+# matches. Any other error ends the script, so that "no answer" is never taken for "not there".
+try_aws() {
+  local error action
+  aws "${@:2}" 2>"$SCRATCH/aws-error" && return
+  error=$(<"$SCRATCH/aws-error")
+  [[ -n $1 && $error =~ \(($1)\) ]] && return
+  action=$2:$(sed -E 's/(^|-)(.)/\U\2/g' <<<"$3")
+  case $error in
+    *AccessDenied* | *UnauthorizedOperation*)
+      refuse "this instance lacks the right $action; compare its role with millrace aws template, and look for policies of the account that deny it"
+      ;;
+    *) fail "$action failed: $error" ;;
+  esac
+}
+call_aws() { try_aws '' "$@"; }
+
+# Nothing where it is not there.
+parameter() { try_aws ParameterNotFound ssm get-parameter --name "/millrace/$STACK/$1" --query Parameter.Value --output text; }
+# The first writer wins.
+put_once() { try_aws ParameterAlreadyExists ssm put-parameter --name "/millrace/$STACK/$1" --type String --no-overwrite --value="$2" >/dev/null; }
+
+publish_name() {
+  local change
+  ADDRESS=$(instance_fact local-ipv4)
+  change=$(jq -nc --arg name "$NAME" --arg address "$ADDRESS" \
+    '{Changes: [{Action: "UPSERT", ResourceRecordSet: {Name: $name, Type: "A", TTL: 10, ResourceRecords: [{Value: $address}]}}]}')
+  call_aws route53 change-resource-record-sets --hosted-zone-id "$HOSTED_ZONE" --change-batch "$change" >/dev/null
+}
+
+# Outside an update CloudFormation answers with a ValidationError.
+send_signal() {
+  trap 'rm -rf "$SCRATCH"' EXIT
+  try_aws ValidationError cloudformation signal-resource --stack-name "$STACK_ID" --logical-resource-id "Node$NODE" \
+    --unique-id "$INSTANCE" --status "$1"
+}

@@ -1,0 +1,153 @@
+# Part of aws-node: the node's place in the cluster. Nodes 1 to 3 form it; the parameter $FORMED says that they have,
+# and holds its id.
+# shellcheck shell=bash
+
+id_of_hex() { tr -d - <<<"${1^^}" | basenc -d --base16 | basenc --base64url | tr -d =; }
+# first_nodes PORT
+first_nodes() { echo "b1.$DOMAIN:$1,b2.$DOMAIN:$1,b3.$DOMAIN:$1"; }
+# ask_cluster ADDRESSES ARGUMENT...
+ask_cluster() { millrace --command-config "$CLIENT_CONFIG" -b "$@" -o json 2>/dev/null || true; }
+
+choose_cluster_id() {
+  local of_stack
+  of_stack=$(id_of_hex "${STACK_ID##*/}")
+  if [ -f "$DATA/meta.properties" ]; then
+    CLUSTER_ID=$(on_disk cluster.id)
+    # The volumes of an earlier stack: no empty one may form a new cluster beside them.
+    [ "$CLUSTER_ID" = "$of_stack" ] || put_once "$FORMED" "$CLUSTER_ID"
+  fi
+  FORMED_ID=$(parameter "$FORMED")
+  while [ -z "$FORMED_ID" ] && [ "$NODE" -gt 3 ]; do
+    [ "$SECONDS" -lt "$SIGNAL_SECONDS" ] || refuse "nodes 1 to 3 have not formed the cluster; their console logs say why"
+    sleep "$PAUSE_SECONDS"
+    FORMED_ID=$(parameter "$FORMED")
+  done
+  CLUSTER_ID=${FORMED_ID:-$of_stack}
+  if [ -f "$DATA/meta.properties" ] && [ "$(on_disk cluster.id)" != "$CLUSTER_ID" ]; then
+    refuse "volume $VOLUME holds data of cluster $(on_disk cluster.id), and this is cluster $CLUSTER_ID; give node $NODE its own volume"
+  fi
+}
+
+# Everything with which this instance can ask the cluster.
+prepare_identity() {
+  choose_cluster_id
+  fetch_authority
+  renew_certificate
+  cat >"$CLIENT_CONFIG" <<END
+# For root on this node: millrace --command-config $CLIENT_CONFIG cluster health
+bootstrap.servers=$(first_nodes 9094)
+security.protocol=SSL
+ssl.ca.location=$TLS/ca.crt
+ssl.certificate.location=$TLS/node.pem
+ssl.key.location=$TLS/node.pem
+END
+}
+
+# Before anything is formatted. A new cluster needs its first password. In one that exists, a voter that comes back empty
+# has forgotten its votes and its records: taking its vote away says that this is meant.
+prepare_empty_start() {
+  local voters
+  prepare_identity
+  if [ -z "$FORMED_ID" ]; then
+    ADMIN_PASSWORD=$(call_aws secretsmanager get-secret-value --secret-id "$ADMIN_SECRET" --query SecretString --output text)
+    return
+  fi
+  voters=$(ask_cluster "$(first_nodes 9094)" quorum describe | jq -r '.items[].voters[].node_id')
+  [ -n "$voters" ] || fail "volume $VOLUME is empty, and the cluster does not answer whether node $NODE votes; nothing was formatted"
+  if grep -qx "$NODE" <<<"$voters"; then
+    refuse "node $NODE votes, and its volume $VOLUME is empty; nothing was formatted; if its data is lost for good," \
+      "run millrace quorum remove-voter --node $NODE --force"
+  fi
+}
+
+write_settings() {
+  local zone_id mibps votes=false
+  zone_id=$(instance_fact placement/availability-zone-id)
+  mibps=$(volume_fact .Throughput)
+  [ "$NODE" -gt 3 ] || votes=true
+  cat >"$CONFIG" <<END
+# Written by $SELF at each boot. What millrace config set changes goes before this file.
+node.id=$NODE
+broker.rack=$zone_id
+log.dirs=$DATA
+default.replication.factor=3
+min.insync.replicas=2
+replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector
+millrace.http.listener=$ADDRESS:9644
+millrace.capacity.disk.bytes.per.second=$((${mibps:-0} * 1048576))
+
+listeners=CLIENTS://:9092,CONTROLLER://:9093,NODES://:9094
+advertised.listeners=CLIENTS://$NAME:9092,CONTROLLER://$NAME:9093,NODES://$NAME:9094
+listener.security.protocol.map=CLIENTS:SASL_SSL,CONTROLLER:SSL,NODES:SSL
+controller.listener.names=CONTROLLER
+controller.quorum.bootstrap.servers=$(first_nodes 9093)
+controller.quorum.auto.join.enable=$votes
+millrace.peer.tls.certificate.file=$TLS/node.pem
+millrace.peer.tls.key.file=$TLS/node.pem
+millrace.peer.tls.ca.file=$TLS/ca.crt
+
+ssl.keystore.location=$TLS/node.pem
+sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512
+listener.name.nodes.ssl.client.auth=required
+listener.name.nodes.ssl.truststore.location=$TLS/ca.crt
+ssl.principal.mapping.rules=RULE:^CN=millrace node [0-9]+\$/millrace-node/
+authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+super.users=User:admin;User:millrace-node
+END
+}
+
+format_storage() {
+  local error
+  error=$(runuser -u millrace -- millrace storage format --cluster-id="$CLUSTER_ID" -c "$CONFIG" "$@" 2>&1 >/dev/null) || refuse "${error#millrace: }"
+}
+
+format_as_first_voter() {
+  local number digest list=''
+  for number in 1 2 3; do
+    digest=$(printf '%s/%s' "$CLUSTER_ID" "$number" | md5sum)
+    list+=,$number@b$number.$DOMAIN:9093:$(id_of_hex "${digest%% *}")
+  done
+  format_storage --initial-controllers "${list#,}" --add-scram 'SCRAM-SHA-256=[name=admin]' --password-file - <<<"$ADMIN_PASSWORD"
+}
+
+format_if_new() {
+  if [ ! -f "$DATA/meta.properties" ]; then
+    prepare_empty_start
+    if [ -z "$FORMED_ID" ]; then format_as_first_voter; else format_storage --no-initial-controllers; fi
+  fi
+  [ -n "$VOLUME_NODE" ] || put_once "volumes/$VOLUME" "$NODE"
+}
+
+start_node() {
+  local error
+  # Refuses, among other things, a program that is older than the data.
+  error=$(runuser -u millrace -- millraced --config "$CONFIG" --check 2>&1) || refuse "${error#millraced: }"
+  systemctl --quiet unmask millrace.service
+  systemctl --quiet disable millrace.service # at the next boot, too, it has to wait for its volume
+  systemctl start --no-block millrace.service
+}
+
+# Nothing when this node serves in a healthy cluster.
+what_is_missing() {
+  local answer
+  if ! answer=$(curl --silent --show-error --fail-with-body --noproxy '*' --max-time 5 "http://$ADDRESS:9644/readyz" 2>&1); then
+    echo "node $NODE is not ready: $answer"
+  # For its first seconds, a quorum counts a voter that never started as heard of.
+  elif [ "$(ask_cluster "$NAME:9094" node list | jq '[.items[] | select(.node_id <= 3 and .fenced == false)] | length')" != 3 ]; then
+    echo "nodes 1 to 3 do not all serve"
+  else
+    answer=$(ask_cluster "$NAME:9094" cluster health)
+    jq -r 'select(.items[0].healthy != true) | .items[0].reasons[0].message // .errors[0].message // "no answer"' <<<"${answer:-null}"
+  fi
+}
+
+# The signal lets an update end the next instance.
+wait_for_health() {
+  local missing
+  for (( ; ; )); do
+    missing=$(what_is_missing)
+    [ -n "$missing" ] || return 0
+    [ "$SECONDS" -lt "$SIGNAL_SECONDS" ] || refuse "the cluster is not healthy, so no update may go on to the next node: $missing"
+    sleep "$PAUSE_SECONDS"
+  done
+}

@@ -1,0 +1,93 @@
+# Part of aws-node: the node's volume. Nothing is detached, and only a volume that never held data is formatted. The
+# parameter volumes/VOLUME says that it did, and for which node.
+# shellcheck shell=bash
+
+readonly LOST_VOLUME='see "A volume is lost" in /usr/share/doc/millrace/operations/aws.md'
+
+read_volume() {
+  VOLUME_JSON=$(try_aws InvalidVolume.NotFound ec2 describe-volumes --volume-ids "$VOLUME" --output json)
+  [ -n "$VOLUME_JSON" ] || refuse "volume $VOLUME of node $NODE does not exist; $LOST_VOLUME"
+}
+volume_fact() { jq -r ".Volumes[0] | $1 // empty" <<<"$VOLUME_JSON"; }
+volume_tag() { volume_fact "(.Tags[]? | select(.Key == \"millrace:$1\") | .Value)"; }
+
+check_volume_is_own() {
+  local zone
+  if [ "$(volume_tag cluster)/$(volume_tag node)" != "$STACK/$NODE" ]; then
+    refuse "volume $VOLUME has the tags millrace:cluster=$(volume_tag cluster) and millrace:node=$(volume_tag node)," \
+      "and this is node $NODE of $STACK; give each node a volume of its own, with its tags"
+  fi
+  VOLUME_NODE=$(parameter "volumes/$VOLUME")
+  [ "${VOLUME_NODE:-$NODE}" = "$NODE" ] || refuse "volume $VOLUME holds the data of node $VOLUME_NODE, and this is node $NODE; give it its own volume"
+  zone=$(instance_fact placement/availability-zone)
+  if [ "$zone" != "$(volume_fact .AvailabilityZone)" ]; then
+    refuse "this instance is in $zone, and volume $VOLUME of node $NODE in $(volume_fact .AvailabilityZone); give the node a subnet in the zone of its volume"
+  fi
+}
+
+# The instance that this one replaces may hold the volume for minutes while it shuts down.
+attach_volume() {
+  local deadline=$((SECONDS + ATTACH_SECONDS)) holder told=''
+  read_volume
+  check_volume_is_own
+  until [ -b "$DEVICE" ]; do
+    holder=$(volume_fact "([.Attachments[]? | select(.State != \"detached\") | .InstanceId] | first)")
+    if [ -n "$holder" ] && [ "$holder" != "$INSTANCE" ]; then
+      [ "$SECONDS" -lt "$deadline" ] || refuse "volume $VOLUME is still attached to $holder; stop or terminate that instance"
+      [ "$told" = "$holder" ] || say "waiting for $holder to release volume $VOLUME"
+      told=$holder
+    elif [ "$SECONDS" -ge "$deadline" ]; then
+      refuse "volume $VOLUME is $(volume_fact .State), and $DEVICE does not appear; the instance type needs the Nitro system"
+    elif [ -z "$holder" ]; then
+      try_aws 'VolumeInUse|IncorrectState|IncorrectInstanceState' ec2 attach-volume --volume-id "$VOLUME" --instance-id "$INSTANCE" --device /dev/sdf >/dev/null
+    fi
+    sleep "$PAUSE_SECONDS"
+    read_volume
+  done
+}
+
+# Its bytes cannot tell: a new encrypted volume need not read as zeros.
+held_data() { [ -n "$VOLUME_NODE" ] || [ -n "$(volume_fact .SnapshotId)" ]; }
+
+ensure_file_system() {
+  local found status=0
+  # blkid answers "nothing found" for a device that it cannot read, too.
+  head -c 1M "$DEVICE" >/dev/null || fail "volume $VOLUME cannot be read"
+  found=$(blkid --probe --output export "$DEVICE") || status=$?
+  if [ "$status" -eq 2 ]; then
+    ! held_data || refuse "volume $VOLUME held data, and has no file system now; nothing was formatted; $LOST_VOLUME"
+    prepare_empty_start
+    say "making a file system on the new volume $VOLUME"
+    mkfs.ext4 -q -m 0 -i 65536 -L millrace "$DEVICE"
+  elif ! grep -qx LABEL=millrace <<<"$found"; then
+    refuse "volume $VOLUME holds something that Millrace did not make; nothing was formatted; give node $NODE an empty volume"
+  fi
+}
+
+mount_volume() {
+  local error
+  if ! mountpoint -q "$MOUNT"; then
+    ensure_file_system
+    mkdir -p "$MOUNT"
+    error=$(mount -t ext4 -o noatime,nodev,nosuid "$DEVICE" "$MOUNT" 2>&1) || refuse "volume $VOLUME cannot be mounted ($error); $LOST_VOLUME"
+  fi
+  [ "$(mountpoint -d "$MOUNT")" = "$(mountpoint -x "$DEVICE")" ] || refuse "$MOUNT is another disk than volume $VOLUME; unmount it"
+}
+
+grow_file_system() {
+  local output
+  output=$(resize2fs "$DEVICE" 2>&1) || say "the file system does not grow with volume $VOLUME: $output"
+}
+
+on_disk() { sed -n "s/^$1=//p" "$DATA/meta.properties"; }
+
+check_volume_content() {
+  if [ -f "$DATA/meta.properties" ]; then
+    [ "$(on_disk node.id)" = "$NODE" ] || refuse "volume $VOLUME holds the data of node $(on_disk node.id), and this is node $NODE; give it its own volume"
+  elif held_data; then
+    refuse "volume $VOLUME held data, and has no $DATA/meta.properties now; nothing was formatted; $LOST_VOLUME"
+  fi
+  grow_file_system
+  # Another image may give the user another number. chown comes to the top directory last.
+  [ "$(stat -c %U:%G "$MOUNT")" = millrace:millrace ] || chown -R millrace:millrace "$MOUNT"
+}

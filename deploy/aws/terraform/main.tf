@@ -1,0 +1,40 @@
+# The CloudFormation stack of millrace aws template as a Terraform or OpenTofu module: docs/operations/aws.md.
+# CloudFormation stays in charge, because it replaces the nodes one by one and waits for each.
+
+terraform {
+  required_providers {
+    aws = { source = "hashicorp/aws", version = ">= 5.0" }
+  }
+}
+
+variable "name" {
+  description = "Name of the stack"
+  type        = string
+}
+
+variable "template_file" {
+  description = "What millrace aws template has printed, for up to 4 nodes in a zone"
+  type        = string
+}
+
+variable "parameters" {
+  description = "Parameters of the template, by its names"
+  type        = map(string)
+}
+
+resource "aws_cloudformation_stack" "millrace" {
+  name          = var.name
+  template_body = file(var.template_file)
+  parameters    = var.parameters
+  capabilities  = ["CAPABILITY_IAM"]
+
+  # An update may wait an hour for each node.
+  timeouts {
+    update = "12h"
+  }
+}
+
+output "outputs" {
+  description = "BootstrapServers, AuthorityParameter, AdminPasswordSecret, HostedZoneId and NodeSecurityGroupId"
+  value       = aws_cloudformation_stack.millrace.outputs
+}
