@@ -7,6 +7,7 @@ add_subdirectory(scenario/raft)
 add_subdirectory(sim)
 add_subdirectory(fuzz)
 add_subdirectory(integration)
+add_subdirectory(aws)
 
 # What `./dev check` runs. `all` is what CI runs; the programs with planted bugs and the explorer are soak_programs.
 add_custom_target(check_programs

@@ -1,6 +1,7 @@
 """A process test that runs itself in namespaces of its own (network, mounts, processes): whatever happens, nothing of it
 is left when it has ended."""
 
+import contextlib
 import os
 import subprocess
 import sys
@@ -30,3 +31,12 @@ def run_inside(test, path, name):
     done = subprocess.run([*OWN_NAMESPACES, sys.executable, os.path.abspath(path), "-v", name],
                           stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=200, env={**os.environ, INSIDE: "1"})
     test.assertEqual(done.returncode, 0, done.stderr)
+
+
+def main():
+    """In place of unittest.main(), for a file whose tests all run inside, and skip themselves elsewhere."""
+    if not is_inside():
+        with contextlib.suppress(unittest.SkipTest):
+            require_namespaces()
+            os.execvpe("unshare", [*OWN_NAMESPACES, sys.executable, *sys.argv], {**os.environ, INSIDE: "1"})
+    unittest.main()

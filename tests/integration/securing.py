@@ -31,7 +31,7 @@ class SecuredCluster:
 
     def create_users(self):
         """While every client may still do everything."""
-        harness.java_tool("FeatureCommand", "--bootstrap-server", self.cluster.address, "upgrade", "--feature", "millrace.version=3")
+        self.cluster.millrace(self.cluster.address, "feature", "raise", "millrace.version")
         for _, user, password in (self.admin.login, self.app.login):
             self.cluster.nodes[0].millrace("user", "create", user, "--password-file", "-", stdin=password)
 

@@ -1,0 +1,208 @@
+"""An AWS account for the tests, which run in namespaces of their own and reach no network.
+
+An instance is a network and a mount namespace with private layers over /etc, /usr and /var. It runs the template's user
+data, which installs the real package, and then the real boot step. A volume is a loop device.
+"""
+
+import contextlib
+import itertools
+import json
+import os
+import pathlib
+import signal
+import subprocess
+import tempfile
+import uuid
+
+import fake_tools
+import packages
+import stack_template
+from stack_template import harness
+from tls_files import Security
+
+DOMAIN = "millrace.test"
+PASSWORD = "firstPassword0123"
+STACK = "events"
+BOOT_SECONDS = 120
+MOUNTS = """
+for top in etc usr var; do
+  mkdir -p $1/$top $1/work-$top
+  mount -t overlay -o lowerdir=/$top,upperdir=$1/$top,workdir=$1/work-$top none /$top
+done
+mount --bind $1/../hosts /etc/hosts
+mount -t tmpfs none /run
+mkdir -p $1/dev/disk/by-id
+cp -an /dev/null /dev/zero /dev/urandom /dev/random /dev/stdin /dev/fd /dev/loop* $1/dev || true
+mount --bind $1/dev /dev
+echo mounted
+exec cat
+"""
+
+
+def zone_of(node):
+    return "test-1" + "abc"[(node - 1) % 3]
+
+
+class Instance:
+    numbers = itertools.count(10)
+
+    def __init__(self, account, node, volume, zone):
+        self.account, self.node, self.volume, self.number = account, node, volume, next(self.numbers)
+        self.id, self.address = f"i-{self.number}", f"10.78.0.{self.number}"
+        self.directory = account.directory / self.id
+        self.directory.mkdir()
+        self.holder = self.booting = None
+        with account.state() as state:
+            state["instances"][self.id] = {"instance-id": self.id, "local-ipv4": self.address, "placement/availability-zone": zone,
+                                           "placement/availability-zone-id": zone.replace("-1", "-az")}
+
+    def power_on(self):
+        self.holder = subprocess.Popen(["unshare", "--mount", "--net", "sh", "-euc", MOUNTS, "sh", self.directory],
+                                       stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        assert self.holder.stdout.readline() == "mounted\n"
+        harness.run(["ip", "link", "add", self.id, "type", "veth", "peer", "name", "eth0", "address", f"02:00:00:00:00:{self.number:02x}", "netns", str(self.holder.pid)])
+        harness.run(["ip", "link", "set", self.id, "master", "vpc", "up"])
+        self.run(f"ip link set lo up; ip addr add {self.address}/24 dev eth0; ip link set eth0 up")
+
+    def _inside(self, script):
+        return ["nsenter", f"--target={self.holder.pid}", "--mount", "--net", "env", "-i", f"FAKE_ACCOUNT={self.account.directory}", f"FAKE_INSTANCE={self.id}",
+                f"PATH={self.account.directory}/bin:/usr/sbin:/usr/bin:/sbin:/bin", "bash", "-c", script]
+
+    def run(self, script):
+        return harness.run(self._inside(script)).stdout
+
+    def path(self, name):
+        return pathlib.Path(f"/proc/{self.holder.pid}/root{name}")
+
+    def boot(self, **settings):
+        """What systemd runs at each boot, and again after a failure. `settings` replace those of the user data."""
+        with open(self.path("/etc/millrace-aws.conf"), "a") as file:
+            defaults = {"PAUSE_SECONDS": 0.3, "ATTACH_SECONDS": 90, "SIGNAL_SECONDS": 100, "VOLUME": self.volume}
+            file.writelines(f"{name}={value}\n" for name, value in {**defaults, **settings}.items())
+        with self.account.state() as state:
+            state["signals"].pop(self.id, None)
+        with open(self.directory / "console", "w") as console:
+            self.booting = subprocess.Popen(self._inside("exec $(sed -n s/^ExecStart=//p /etc/systemd/system/multi-user.target.wants/millrace-aws.service)"),
+                                            stdin=subprocess.DEVNULL, stdout=console, stderr=console)
+        return self
+
+    def console(self):
+        return (self.directory / "console").read_text()
+
+    def outcome(self):
+        """Exit code of the boot step, and its signal."""
+        code = self.booting.wait(BOOT_SECONDS)
+        with self.account.state() as state:
+            return code, state["signals"].get(self.id)
+
+    def wait_until_healthy(self):
+        logs = self.directory.glob("node.log")
+        assert self.outcome() == (0, [f"Node{self.node}", "SUCCESS"]), self.console() + "".join(log.read_text()[-3000:] for log in logs)
+        return self
+
+    def stop_node(self, how=signal.SIGTERM):
+        with contextlib.suppress(FileNotFoundError):
+            pid = int(self.path("/run/millraced.pid").read_text())
+            os.kill(pid, how)
+            os.waitpid(pid, 0)  # the test is process 1 of its namespace
+            self.path("/run/millraced.pid").unlink()
+
+    def power_off(self, how=signal.SIGTERM):
+        if self.holder is None:
+            return
+        if self.booting is not None:
+            self.booting.kill()
+            self.booting.wait()
+        self.stop_node(how)
+        self.run("! mountpoint -q /var/lib/millrace || umount --lazy /var/lib/millrace")
+        harness.run(["ip", "link", "del", self.id])
+        self.holder.communicate()
+        self.holder = None
+
+    def terminate(self, how=signal.SIGTERM):
+        self.power_off(how)
+        with self.account.state() as state:
+            for volume in state["volumes"].values():
+                volume["Attachments"] = [each for each in volume["Attachments"] if each["InstanceId"] != self.id]
+
+
+class Account:
+    address = ",".join(f"b{node}.{DOMAIN}:9092" for node in (1, 2, 3))
+
+    def __init__(self, test):
+        self.test = test
+        self.template = stack_template.load(2)
+        self.directory = pathlib.Path(test.enterContext(tempfile.TemporaryDirectory(prefix="millrace-aws-", dir="/tmp")))
+        self._mount("-t", "tmpfs", "none", self.directory)
+        (self.directory / "state.json").write_text(json.dumps({
+            "volumes": {}, "instances": {}, "parameters": {}, "names": {}, "signals": {}, "secrets": {"secret": PASSWORD}, "updates": False, "outages": [],
+            "rights": stack_template.allowed_actions(self.template), "objects": {f"s3://bucket/{name}.deb": path for name, path in packages.built().items()}}))
+        (self.directory / "bin").mkdir()
+        for tool in ("aws", "curl", "systemctl", "apt-get"):
+            (self.directory / "bin" / tool).symlink_to(fake_tools.__file__)
+        (self.directory / "hosts").touch(0o644)
+        self._mount("--bind", self.directory / "hosts", "/etc/hosts")
+        harness.run(["sh", "-ec", "ip link set lo up; ip link add vpc address 02:00:00:00:00:01 type bridge; ip addr add 10.78.0.1/24 dev vpc; ip link set vpc up"])
+        test.addCleanup(harness.run, ["ip", "link", "del", "vpc"])
+        self.volumes = {}  # by node
+        self.new_stack()
+
+    def _mount(self, *arguments):
+        harness.run(["mount", *arguments])
+        self.test.addCleanup(harness.run, ["umount", "--lazy", arguments[-1]])
+
+    def state(self):
+        return fake_tools.account_state(self.directory)
+
+    def new_stack(self):
+        self.stack_id, self.authority = f"arn:aws:cloudformation:test-1:1:stack/{STACK}/{uuid.uuid4()}", str(uuid.uuid4())
+        harness.run(["openssl", "genpkey", "-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256", "-out", self.directory / self.authority])
+
+    def create_volume(self, node, **facts):
+        volume = f"vol-{uuid.uuid4().hex[:17]}"
+        harness.run(["truncate", "-s", "1G", self.directory / volume])
+        loop = harness.run(["losetup", "--find", "--show", self.directory / volume]).stdout.strip()
+        # Detached while it is open, it goes with this process, however that ends.
+        self.test.enterContext(open(loop, "rb"))
+        harness.run(["losetup", "--detach", loop])
+        for devices in self.directory.glob("i-*/dev"):
+            harness.run(["cp", "-a", "--remove-destination", loop, devices])
+        tags = [{"Key": "millrace:cluster", "Value": STACK}, {"Key": "millrace:node", "Value": str(node)}]
+        with self.state() as state:
+            state["volumes"][volume] = {"AvailabilityZone": zone_of(node), "Attachments": [], "SnapshotId": "", "Throughput": 125, "Tags": tags, "loop": loop, **facts}
+        return volume
+
+    def device(self, volume):
+        with self.state() as state:
+            return state["volumes"][volume]["loop"]
+
+    def launch(self, node, package="current", zone=None, image=":"):
+        """An instance that has run its user data; `image` is a script that runs before."""
+        if node not in self.volumes:
+            self.volumes[node] = self.create_volume(node)
+        instance = Instance(self, node, self.volumes[node], zone or zone_of(node))
+        self.test.addCleanup(instance.terminate, signal.SIGKILL)
+        instance.power_on()
+        instance.run(image)
+        instance.run(stack_template.user_data(self.template, node, {
+            "AWS::Region": "test-1", "AWS::StackName": STACK, "AWS::StackId": self.stack_id, "Volume": instance.volume, "Names": "Z1", "DomainName": DOMAIN,
+            "Authority": self.authority, "AdminPassword": "secret", "PackageUrl": f"s3://bucket/{package}.deb"}))
+        return instance
+
+    def start_nodes(self, *nodes):
+        instances = [self.launch(node).boot() for node in nodes]
+        return {instance.node: instance.wait_until_healthy() for instance in instances}
+
+    def admin(self, password=PASSWORD):
+        name = self.template["Outputs"]["AuthorityParameter"]["Value"]["Sub"].replace("${AWS::StackName}", STACK).replace("${Authority}", self.authority)
+        path = self.directory / f"{self.authority}.crt"
+        with self.state() as state:
+            if not path.exists():
+                path.write_text(state["parameters"][name])
+        return Security(str(path), login=("SCRAM-SHA-256", "admin", password))
+
+    def millrace(self, *arguments, password=PASSWORD, **options):
+        return harness.run([harness.BIN / "millrace", "-b", self.address, *self.admin(password).flags(), *arguments], **options)
+
+    def items(self, *arguments):
+        return json.loads(self.millrace(*arguments, "-o", "json").stdout)["items"]

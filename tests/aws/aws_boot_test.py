@@ -1,0 +1,161 @@
+#!/usr/bin/python3
+"""The boot step on loop devices, against a fake aws: first boot, reboot, replacement, renewal, and all that it refuses."""
+
+import hashlib
+import os
+import ssl
+import unittest
+
+from account import DOMAIN, STACK, Account
+from packages import NEWER_VERSION
+from stack_template import harness
+
+import namespaces  # found through stack_template
+
+
+@unittest.skipUnless(namespaces.is_inside(), "runs in namespaces of its own")
+class BootTest(unittest.TestCase):
+    def setUp(self):
+        self.account = Account(self)
+
+    def form(self):
+        self.nodes = self.account.start_nodes(1, 2, 3)
+        self.account.millrace("topic", "create", "orders")
+        self.account.millrace("produce", "orders", stdin="a book\n")
+
+    def check_records(self):
+        self.assertEqual(self.account.millrace("consume", "orders", "--exit-at-end").stdout, "a book\n")
+
+    def check_refused(self, instance, sentence, **settings):
+        self.assertEqual(instance.boot(**settings).outcome(), (2, [f"Node{instance.node}", "FAILURE"]), instance.console())
+        lines = instance.console().splitlines()
+        self.assertEqual([line for line in lines if "refused" in line or not line.startswith("millrace: ")], lines[-1:])
+        self.assertRegex(lines[-1], sentence)
+
+    def check_untouched(self, instance, volume, sentence, **settings):
+        def content():
+            with open(self.account.device(volume), "rb") as device:
+                return hashlib.sha256(device.read(4 << 20)).digest()
+        before = content()
+        self.check_refused(instance, sentence, VOLUME=volume, **settings)
+        self.assertEqual(content(), before)
+        self.assertFalse(instance.path("/run/millraced.pid").exists())
+
+    def test_first_boot_reboot_and_replacement(self):
+        self.form()
+        self.assertEqual([node["rack"] for node in self.account.items("node", "list")], ["test-aza", "test-azb", "test-azc"])
+        self.assertNotEqual(self.account.millrace("topic", "list", password="wrong", check=False).returncode, 0)
+        without_login = [harness.BIN / "millrace", "topic", "list", "--timeout", "2s", "-X", "security.protocol=ssl", "-X", "enable.ssl.certificate.verification=false"]
+        for port in (9092, 9094):
+            self.assertNotEqual(harness.run([*without_login, "-b", f"b1.{DOMAIN}:{port}"], check=False).returncode, 0)
+        first = self.nodes[1]
+        self.assertEqual(first.run("systemd-analyze verify --man=no /usr/lib/millrace/aws/millrace-* 2>&1 | grep millrace || true"), "")
+        self.assertEqual(first.run("cd /etc/systemd/system; ls *.wants/millrace*").split(),
+                         ["multi-user.target.wants/millrace-aws.service", "timers.target.wants/millrace-aws-maintain.timer"])
+
+        first.power_off()
+        first.power_on()
+        self.assertEqual(first.boot().wait_until_healthy().console(), "millrace: node 1 serves, and the cluster is healthy\n")
+
+        self.account.millrace("user", "passwd", "admin", "--password-file", "-", stdin="changed")
+        successor = self.account.launch(1, image="useradd --system --user-group --uid 321 millrace").boot()
+        harness.wait_until(lambda: f"waiting for {first.id}" in successor.console(), "the new instance to wait for the volume")
+        with self.account.state() as state:
+            self.assertEqual(state["names"][f"b1.{DOMAIN}"], first.address)
+        first.terminate()
+        self.assertNotIn("making a file system", successor.wait_until_healthy().console())
+        self.assertEqual(self.account.millrace("consume", "orders", "--exit-at-end", password="changed").stdout, "a book\n")
+        self.check_upkeep(successor)
+
+    def check_upkeep(self, instance):
+        def shown():
+            return ssl.get_server_certificate((instance.address, 9092))
+        maintain = "$(sed -n s/^ExecStart=//p /etc/systemd/system/millrace-aws-maintain.service) 2>&1"
+        self.assertEqual(instance.run(maintain), "")
+        instance.run(f"""cd /etc/millrace/tls; cluster=$(sed -n s/^cluster.id=//p /var/lib/millrace/data/meta.properties)
+            millrace tls issue --node 1 --cluster-id=$cluster --host b1.{DOMAIN} --days 29 --dir . --sign-with '/usr/lib/millrace/aws-node sign' &&
+            cat node-1.key node-1.crt >node.pem""")
+        old = instance.path("/etc/millrace/tls/node-1.crt").read_text()
+        harness.wait_until(lambda: shown() == old, "the node to show a certificate that is due")
+        os.truncate(self.account.directory / instance.volume, 2 << 30)
+        harness.run(["losetup", "--set-capacity", self.account.device(instance.volume)])
+        said = instance.run(maintain)
+        self.assertIn("has a new certificate", said)
+        harness.wait_until(lambda: shown() != old, "the node to show the new certificate")
+        if "Permission denied to resize" in said:
+            print("\nnot checked: the growth of a mounted file system takes CAP_SYS_RESOURCE")
+            return
+        space = os.statvfs(instance.path("/var/lib/millrace"))
+        self.assertGreater(space.f_blocks * space.f_frsize, 1 << 30, said)
+
+    def test_volumes_that_are_not_its_own(self):
+        account = self.account
+        instance = account.launch(1)
+        self.check_untouched(instance, account.create_volume(4), "millrace:node=4, and this is node 1")
+        self.check_untouched(instance, account.create_volume(1, AvailabilityZone="test-1b"), "this instance is in test-1a, and volume .* in test-1b")
+        held = account.create_volume(1, Attachments=[{"InstanceId": "i-other", "State": "attached"}])
+        self.check_untouched(instance, held, "still attached to i-other", ATTACH_SECONDS=1)
+        self.check_untouched(instance, account.create_volume(1, SnapshotId="snap-1"), "held data, and has no file system")
+        self.check_refused(instance, "does not exist", VOLUME="vol-0")
+        harness.run(["mkfs.ext4", "-q", account.device(instance.volume)])
+        self.check_untouched(instance, instance.volume, "something that Millrace did not make")
+        with account.state() as state:
+            state["parameters"][f"/millrace/{STACK}/volumes/{instance.volume}"] = "4"
+        self.check_untouched(instance, instance.volume, "holds the data of node 4")
+
+    def test_missing_rights_and_a_service_that_is_down(self):
+        instance = self.account.launch(1)
+        with self.account.state() as state:
+            state["outages"] = ["ssm:GetParameter"]
+            rights = state["rights"]
+        self.assertEqual(instance.boot().outcome(), (1, None))
+        self.assertRegex(instance.console(), r"\Amillrace: ssm:GetParameter failed: .*InternalFailure.*\n\Z")
+        for right in ("ec2:DescribeVolumes", "ssm:GetParameter", "ec2:AttachVolume", "route53:ChangeResourceRecordSets", "kms:GetPublicKey",
+                      "kms:Sign", "ssm:PutParameter", "secretsmanager:GetSecretValue"):
+            with self.account.state() as state:
+                state.update(outages=[], rights=[each for each in rights if each != right])
+            self.check_untouched(instance, instance.volume, f"lacks the right {right};")
+
+    def test_a_first_voter_that_comes_late_still_forms_the_cluster(self):
+        first, second, third, fourth = (self.account.launch(node) for node in (1, 2, 3, 4))
+        waiting = [first.boot(), fourth.boot()]
+        self.check_refused(second, "the cluster is not healthy", SIGNAL_SECONDS=8)
+        for instance in [third.boot(), *waiting]:
+            instance.wait_until_healthy()
+
+    def test_updates_that_must_not_go_on(self):
+        self.form()
+        self.nodes[1].terminate()
+        self.nodes[3].stop_node()
+        newer = self.account.launch(1, "newer")
+        self.check_refused(newer, "the cluster is not healthy, so no update may go on", SIGNAL_SECONDS=8)
+        self.nodes[3].boot().wait_until_healthy()
+        newer.terminate()
+        older = self.account.launch(1)
+        self.check_refused(older, f"install {NEWER_VERSION} or newer")
+        self.assertIn(f"install {NEWER_VERSION} or newer", older.run("! millraced --config /etc/millrace/millrace.properties 2>&1"))
+        self.check_records()
+
+    def test_a_lost_volume_and_a_lost_stack(self):
+        self.form()
+        third = self.nodes[3]
+        third.stop_node()
+        third.run("rm -r /var/lib/millrace/data")
+        self.check_refused(third, "held data, and has no .*meta.properties")
+        third.run(f"umount /var/lib/millrace && wipefs --all {self.account.device(third.volume)}")
+        self.check_untouched(third, third.volume, "held data, and has no file system")
+        third.volume = self.account.volumes[3] = self.account.create_volume(3)
+        self.check_untouched(third, third.volume, "node 3 votes, and its volume .* is empty")
+        self.account.millrace("quorum", "remove-voter", "--node", "3", "--force")
+        third.boot().wait_until_healthy()
+        self.assertEqual(len(self.account.items("quorum", "describe")[0]["voters"]), 3)
+
+        for instance in self.nodes.values():
+            instance.terminate()
+        self.account.new_stack()
+        self.account.start_nodes(1, 2, 3)
+        self.check_records()
+
+
+if __name__ == "__main__":
+    namespaces.main()

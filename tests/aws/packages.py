@@ -1,0 +1,31 @@
+"""The Debian package of this tree, and the same as a later release would be."""
+
+import atexit
+import functools
+import os
+import pathlib
+import shutil
+import tempfile
+
+from stack_template import harness
+
+NEWER_VERSION = "99.0.0"  # of millraced_newer: CMakeLists.txt
+
+
+@functools.cache
+def built():
+    """Paths by "current" and "newer". MILLRACE_PACKAGE names a package that is there already."""
+    directory = pathlib.Path(tempfile.mkdtemp(prefix="millrace-packages-"))
+    atexit.register(shutil.rmtree, directory)
+    tree = directory / "tree"
+    package = os.environ.get("MILLRACE_PACKAGE")
+    if not package:
+        made = harness.run([harness.ROOT / "dev", "package", "--version", "0.0.1+aws"], env={**os.environ, "DEB_BUILD_OPTIONS": "noautodbgsym"}, seconds=1800)
+        package = shutil.move(made.stdout.strip(), directory)
+    harness.run(["dpkg-deb", "--raw-extract", package, tree])
+    harness.run(["dpkg-deb", "-Znone", "--build", tree, directory / "current.deb"])  # it is unpacked many times
+    for program in ("millrace", "millraced"):
+        harness.run(["strip", "-o", tree / "usr" / "bin" / program, harness.BIN / f"{program}_newer"])
+    harness.run(["sed", "-i", f"s/^Version: .*/Version: {NEWER_VERSION}/", tree / "DEBIAN" / "control"])
+    harness.run(["dpkg-deb", "-Znone", "--build", tree, directory / "newer.deb"])
+    return {name: str(directory / f"{name}.deb") for name in ("current", "newer")}

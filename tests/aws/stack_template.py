@@ -1,0 +1,39 @@
+"""The template of `millrace aws template`, read as CloudFormation would."""
+
+import pathlib
+import re
+import sys
+
+import yaml
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
+import harness  # noqa: E402  (the path above makes it importable)
+
+
+class Loader(yaml.SafeLoader):
+    """!Sub X becomes {"Sub": X}."""
+
+    def function(self, name, node):
+        return {name: self.construct_scalar(node) if isinstance(node, yaml.ScalarNode) else self.construct_sequence(node, deep=True)}
+
+
+Loader.add_multi_constructor("!", Loader.function)
+
+
+def printed(nodes_per_az):
+    return harness.run([harness.BIN / "millrace", "aws", "template", "--nodes-per-az", str(nodes_per_az)]).stdout
+
+
+def load(nodes_per_az):
+    return yaml.load(printed(nodes_per_az), Loader)
+
+
+def user_data(template, node, values):
+    text = template["Resources"][f"Template{node}"]["Properties"]["LaunchTemplateData"]["UserData"]["Fn::Base64"]["Sub"][0]
+    return re.sub(r"\$\{(.*?)\}", lambda found: values[found[1]], text)
+
+
+def allowed_actions(template):
+    [policy] = template["Resources"]["Role"]["Properties"]["Policies"]
+    actions = [each["Action"] for each in policy["PolicyDocument"]["Statement"] if each["Effect"] == "Allow"]
+    return [name for each in actions for name in ([each] if isinstance(each, str) else each)]

@@ -1,0 +1,105 @@
+#!/usr/bin/python3
+"""promtool test rules: each rule fires for the samples of its fault, not before its wait is over, and not for near misses."""
+
+import pathlib
+import re
+import tempfile
+import unittest
+
+import harness
+import prometheus
+import yaml
+
+CONTROLLER = "kafka_controller_kafkacontroller_"
+REPLICAS = "kafka_server_replicamanager_"
+GROUP = 'consumergroup="g",topic="t"'
+OTHER_NODE = 'instance="b"'
+MINUTES = 120
+
+# For each alert, its series: name, labels, samples that fire, samples that nearly do. A+B grows by B each minute.
+CASES = [
+    ("NodeDown", [("up", "", 0, 1), ("up", 'job="other"', 1, 0)]),
+    ("NoController", [(CONTROLLER + "activecontrollercount", "", 0, 1), ("up", "", 1, 1)]),
+    ("NoController", [("up", "", 0, None)]),
+    ("NodeCutOff", [("kafka_server_raftmetrics_current_leader", "", -1, -1), (CONTROLLER + "activecontrollercount", OTHER_NODE, 1, 0)]),
+    ("PartitionsOffline", [("millrace_replicated_partitions_offline", "", 1, 0)]),
+    ("UnreplicatedPartitionsOffline", [(CONTROLLER + "offlinepartitionscount", "", 1, 1), ("millrace_replicated_partitions_offline", "", 0, 1)]),
+    ("WritesRefused", [(REPLICAS + "underminisrpartitioncount", "", 1, 0)]),
+    ("IsrBelowTarget", [("millrace_topic_isr_margin", 'topic="t"', 0, 1)]),
+    ("UncleanElection", [("kafka_controller_controllerstats_uncleanleaderelections_total", "", "0+1", 5)]),
+    ("LogDirectoryOffline", [("kafka_log_logmanager_offlinelogdirectorycount", "", 1, 0)]),
+    ("ReplicasOutOfSync", [(REPLICAS + "underreplicatedpartitions", "", 2, 2), ("millrace_partitions_moving", "", 1, 2)]),
+    ("ReplicasOffline", [(REPLICAS + "offlinereplicacount", "", 1, 0)]),
+    ("IsrFlapping", [(REPLICAS + "isrshrinks_total", "", "0+1", "0x110 500x2 1000x2 0x3"), ("kafka_brokers", "", 3, 3)]),
+    ("NodeFenced", [(CONTROLLER + "fencedbrokercount", "", 1, 0)]),
+    ("NodeRestartsOften", [("process_start_time_seconds", "", "0+60", "0x110 6600x9")]),
+    ("NotSafeForZoneLoss", [("millrace_az_loss_safe", 'az="a"', 0, 1), ("millrace_az_loss_safe", 'az="b"', 1, 1)]),
+    ("NotSafeForZoneLoss", [("millrace_az_loss_safe", 'az="a"', 0, 0), ("millrace_az_loss_safe", 'az="b"', 1, None)]),
+    ("QuorumUnstable", [("millrace_quorum_unplanned_elections_total", "", "0+1", "9x110 0x4 1x4")]),
+    ("MetadataBehind", [(CONTROLLER + "lastappliedrecordoffset", "", 0, 1), (CONTROLLER + "lastappliedrecordoffset", OTHER_NODE, 1001, 1001)]),
+    ("UnreadRecordsExpireSoon", [("millrace_group_unread_time_to_deletion_seconds", GROUP, 21000, 22000), ("millrace_group_lag_seconds", GROUP, 500000, 500000)]),
+    ("UnreadRecordsExpireSoon", [("millrace_group_unread_time_to_deletion_seconds", GROUP, 1700, 3595), ("millrace_group_lag_seconds", GROUP, 1900, 5)]),
+    ("UnreadRecordsLost", [("millrace_group_unread_deleted_records", GROUP, 1, 0),
+                           ("millrace_group_unread_deleted_records", 'consumergroup="console-consumer-1"', 0, 1)]),
+    ("UnreadRecordsLost", [("millrace_group_records_lost_total", GROUP, "0+1", 7)]),
+    ("ConsumerLagging", [("millrace_group_lag_seconds", GROUP, 901, 901), ("kafka_consumergroup_members", 'consumergroup="g"', 1, 0)]),
+    ("DiskFullSoon", [("millrace_disk_time_to_full_seconds", "", 50000, 90000), ("millrace_disk_free_bytes", "", "1000-1", "1000-1")]),
+    ("DiskFullSoon", [("millrace_disk_time_to_full_seconds", "", 50000, 50000), ("millrace_disk_free_bytes", "", "1000-1", 1000)]),
+    ("DiskAlmostFull", [("millrace_disk_free_bytes", "", 4, 6), ("millrace_disk_total_bytes", "", 100, 100)]),
+    ("DiskAbove80Percent", [("millrace_disk_free_bytes", "", 19, 21), ("millrace_disk_total_bytes", "", 100, 100)]),
+    ("CapacityAbove80Percent", [("millrace_capacity_used_ratio", 'resource="disk"', 0.81, 0.79)]),
+    ("ProduceSlow", [("kafka_network_requestmetrics_totaltimems", 'request="Produce",quantile="0.99"', 501, 499)]),
+    ("CompactionFails", [("kafka_log_logcleanermanager_uncleanable_partitions_count", "", 1, 0)]),
+    ("CertificateExpiresSoon", [("millrace_peer_certificate_expires_at_timestamp_seconds", "", 86400, 3 * 86400)]),
+    ("CertificateExpiresSoon", [("millrace_peer_certificate_expires_at_timestamp_seconds", "", 99 * 86400, 99 * 86400),
+                                ("millrace_tls_certificate_expiry_seconds", 'listener="SSL"', 86400, 3 * 86400)]),
+    ("CertificateDueForRenewal", [("millrace_tls_certificate_expiry_seconds", 'listener="SSL"', 13 * 86400, 15 * 86400)]),
+    ("CertificateFilesBad", [("millrace_peer_certificate_files_bad", "", 1, 0)]),
+]
+
+
+def series(name, labels, samples):
+    labels = {"cluster": "c", "instance": "a", "job": "c-millrace", **dict(re.findall(r'(\w+)="(.*?)"', labels))}
+    if not isinstance(samples, str):
+        samples = f"{samples}+0"
+    return {"series": name + "{" + ",".join(f'{key}="{value}"' for key, value in labels.items()) + "}",
+            "values": re.sub(r"x", "+0x", samples) if "x" in samples else f"{samples}x{MINUTES}"}
+
+
+def expect(alert, seconds, fires):
+    return {"expr": f'count(ALERTS{{alertname="{alert}", alertstate="firing"}})', "eval_time": f"{seconds}s",
+            "exp_samples": [{"labels": "{}", "value": 1}] if fires else []}
+
+
+class AlertRulesTest(unittest.TestCase):
+    def test_each_rule(self):
+        rules = prometheus.rules()
+        self.assertEqual({alert for alert, _ in CASES}, set(rules))
+        tests = {alert: [] for alert in rules}
+        for alert, inputs in CASES:
+            wait = rules[alert].get("for")
+            early = [expect(alert, prometheus.seconds_of(wait) - 1, False)] if wait else []
+            for column, checks in ((2, [*early, expect(alert, 60 * MINUTES, True)]), (3, [expect(alert, 60 * MINUTES, False)])):
+                tests[alert].append({"interval": "1m", "promql_expr_test": checks,
+                                     "input_series": [series(*each[:2], each[column]) for each in inputs if each[column] is not None]})
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for alert, rule in rules.items():  # one by one: promtool evaluates every rule of a file for each test
+            (directory / f"{alert}.rule").write_text(yaml.safe_dump({"groups": [{"name": alert, "rules": [rule]}]}))
+            (directory / f"{alert}.test").write_text(yaml.safe_dump({"rule_files": [f"{alert}.rule"], "tests": tests[alert]}))
+        harness.run(["promtool", "test", "rules", *directory.glob("*.test")])
+
+    def test_each_rule_has_its_section_and_each_page_a_real_fault(self):
+        rules = prometheus.rules()
+        sections = re.findall(r"^### (\w+)\n\n(\w+), (?:at once|after (\d+) (\w))", (harness.ROOT / "docs/operations/alerts.md").read_text(), re.MULTILINE)
+        self.assertEqual([(name, severity.lower(), count + unit) for name, severity, count, unit in sections],
+                         [(name, rule["labels"]["severity"], rule.get("for", "")) for name, rule in rules.items()])
+        faults = " ".join(re.findall(r"self\.fault\((.*?)\)", (harness.ROOT / "tests/integration/alerts_test.py").read_text()))
+        self.assertEqual(set(re.findall(r"\w+", faults)), {name for name, rule in rules.items() if rule["labels"]["severity"] == "page"})
+
+    def test_the_command_prints_the_files_of_deploy_monitoring(self):
+        for command, name in (("rules", "rules.yml"), ("dashboards", "dashboard.json"), ("scrape-config", "prometheus.yml")):
+            self.assertEqual(prometheus.printed(command), (harness.ROOT / "deploy" / "monitoring" / name).read_text())
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,97 @@
+#!/usr/bin/python3
+"""What Prometheus sees of five nodes: sums that are right, the lag of every group, data for each rule and panel.
+
+MILLRACE_DASHBOARDS names a folder with the dashboards of others; their empty panels are printed.
+"""
+
+import json
+import os
+import pathlib
+import re
+import unittest
+
+import dashboards
+import harness
+import prometheus
+from light_load import LightLoad
+from quorum_cluster import QuorumCluster
+
+
+class MonitoringTest(unittest.TestCase):
+    def millrace(self, *arguments, stdin=None):
+        return self.cluster.nodes[0].millrace(*arguments, stdin=stdin)
+
+    def setUp(self):
+        self.cluster = QuorumCluster(self, 3)
+        for node in [*self.cluster.nodes, self.cluster.add(4), self.cluster.add(5)]:
+            store = node.directory / "listener.pem"
+            store.write_text("".join(pathlib.Path(f"{self.cluster.tls}/node-{node.number}.{part}").read_text() for part in ("key", "crt")))
+            node.settings["listeners"] += f",SSL://127.0.0.1:{harness.free_ports(1)[0]}"
+            node.settings["ssl.keystore.location"] = str(store)
+        self.cluster.start()
+        self.millrace("topic", "create", "orders", "live", "-p", "10", "-r", "3")
+        self.millrace("topic", "create", "single", "-p", "5", "-r", "1", "-c", "retention.ms=1d", "-c", "retention.bytes=1MiB")
+        for topic in ("orders", "single"):
+            self.millrace("produce", topic, "--key-delimiter", ":", stdin="".join(f"{n}:value\n" for n in range(500)))
+            self.millrace("group", "seek", "billing", topic, "--to", "3")
+        LightLoad(self, self.cluster.address, ["live"], "readers")
+        self.prometheus = prometheus.Prometheus(self, self.cluster.nodes)
+
+    def test_five_nodes(self):
+        self.check_sums()
+        self.check_unread_records()
+        self.check_names()
+        self.check_dashboards()
+        self.check_loss_of_the_majority()
+
+    def check_sums(self):
+        for name, value in {"kafka_topic_partitions": 10, "kafka_topic_partition_current_offset": 500, "kafka_topic_partition_replicas": 30,
+                            "kafka_cluster_partition_replicascount": 30, "kafka_topic_partition_in_sync_replica": 30,
+                            "kafka_topic_partition_leader_is_preferred": 10, "kafka_consumergroup_lag_sum": 470}.items():
+            self.prometheus.wait_for(f'sum({name}{{topic="orders"}}) == {value}')
+        self.prometheus.wait_for("count(kafka_broker_info) == 5 and min(millrace_az_loss_safe) == 1 and min(millrace_topic_isr_margin) == 1")
+        self.prometheus.wait_for('sum(millrace_topic_az_loss_unsafe_partitions{topic="single", reason="one_replica"}) == 5')
+        self.assertEqual(self.prometheus.query('kafka_server_brokertopicmetrics_bytesin_total{topic=""}'), [])
+
+    def check_unread_records(self):
+        """Of a topic that has most partitions on other nodes than the coordinator's."""
+        self.prometheus.wait_for('kafka_consumergroup_lag_sum{topic="single"} == 485')
+        self.prometheus.wait_for('millrace_group_lag_seconds{topic="single"} > 1 < 600')
+        self.prometheus.wait_for('millrace_group_unread_time_to_deletion_seconds{topic="single", limit="time"} > 85800 < 86400')
+        self.prometheus.wait_for('count(millrace_group_records_lost_total{topic="single"}) == 5')
+        self.millrace("produce", "single", "--key-delimiter", ":", stdin="".join(f"{n}:value\n" for n in range(500)))
+        self.millrace("topic", "delete-records", "single", "--before", "10", "--yes")
+        self.prometheus.wait_for('millrace_group_unread_time_to_deletion_seconds{topic="single", limit="size"} > 0')
+        self.prometheus.wait_for("sum(millrace_group_unread_deleted_records) == 35 and sum(millrace_group_records_lost_total) == 35")
+
+    def check_names(self):
+        """In the rules, the dashboard and the page about alerts."""
+        text = prometheus.printed("rules") + prometheus.printed("dashboards") + (harness.ROOT / "docs/operations/alerts.md").read_text()
+        used = set(re.findall(r"\b(?:kafka|millrace|process)_\w+", text))
+        self.assertGreater(len(used), 30)
+        self.assertEqual(used - set(self.prometheus.get("label/__name__/values")), set())
+        self.assertEqual(self.prometheus.broken_rules(), [])
+
+    def check_dashboards(self):
+        self.prometheus.wait_for('kafka_consumer_lag_millis{consumergroup="readers"}')
+        self.assertEqual(dashboards.empty_panels(json.loads(prometheus.printed("dashboards")), self.prometheus), [])
+        folder = os.environ.get("MILLRACE_DASHBOARDS")
+        for path in sorted(pathlib.Path(folder).glob("*.json")) if folder else []:
+            dashboard = json.loads(path.read_text())
+            empty = dashboards.empty_panels(dashboard, self.prometheus, any)
+            print(f"{path.name}: {len(empty)} of {len(list(dashboards.panels_of(dashboard)))} panels are empty: {empty}")
+
+    def check_loss_of_the_majority(self):
+        leader = self.cluster.node(self.cluster.leader())
+        leader.kill()
+        self.prometheus.wait_for("sum(millrace_quorum_unplanned_elections_total) >= 1 and sum(kafka_server_replicamanager_isrshrinks_total) >= 10")
+        leader.start()
+        self.prometheus.wait_for("sum(kafka_server_replicamanager_isrexpands_total) >= 10 and min(millrace_az_loss_safe) == 1")
+        for node in self.cluster.nodes[:2]:
+            node.kill()
+        self.prometheus.wait_for("max(millrace_az_loss_safe) == 0")
+        self.cluster.nodes[0].start()  # so that the group's member can leave
+
+
+if __name__ == "__main__":
+    unittest.main()
