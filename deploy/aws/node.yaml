@@ -1,8 +1,15 @@
 # What stack.yaml gets for each node: parameters, conditions, resources. Nothing here may depend on the number of nodes:
-# a launch template that changes replaces its instance.
+# a launch template that changes replaces its instance. cloud-init runs user data once, so it is a per-boot script, too,
+# until the package is installed.
 ---
   ExistingVolume@N@: {Type: String, Default: "", AllowedPattern: "(vol-[0-9a-f]+)?", Description: For node @N@ in place of the stack's own}
+  PackageUrl@N@: {Type: String, Default: "", AllowedPattern: "(s3://[A-Za-z0-9/_.+~-]+)?", Description: To mend node @N@ alone}
+  ImageId@N@: {Type: String, Default: "", AllowedPattern: "(ami-[0-9a-f]+)?", Description: To mend node @N@ alone}
+  InstanceType@N@: {Type: String, Default: "", Description: To mend node @N@ alone}
 ---
+  CommonPackage@N@: !Equals [!Ref PackageUrl@N@, ""]
+  CommonImage@N@: !Equals [!Ref ImageId@N@, ""]
+  CommonType@N@: !Equals [!Ref InstanceType@N@, ""]
   MakesVolume@N@: !Equals [!Ref ExistingVolume@N@, ""]
 ---
 
@@ -27,8 +34,8 @@
     Type: AWS::EC2::LaunchTemplate
     Properties:
       LaunchTemplateData:
-        ImageId: !Ref ImageId
-        InstanceType: !Ref InstanceType
+        ImageId: !If [CommonImage@N@, !Ref ImageId, !Ref ImageId@N@]
+        InstanceType: !If [CommonType@N@, !Ref InstanceType, !Ref InstanceType@N@]
         IamInstanceProfile: {Arn: !GetAtt Profile.Arn}
         SecurityGroupIds: [!Ref NodeGroup]
         MetadataOptions: {HttpTokens: required, HttpPutResponseHopLimit: 1}
@@ -52,13 +59,18 @@
               . /etc/millrace-aws.conf
               export DEBIAN_FRONTEND=noninteractive
               systemctl mask millrace.service
-              until apt-get update && apt-get install -y awscli curl e2fsprogs jq openssl &&
-                aws s3 cp ${PackageUrl} /var/cache/millrace.deb && apt-get install -y /var/cache/millrace.deb; do
-                echo "millrace: cannot install ${PackageUrl}; the reason is above; trying again in 30 s" >&2
+              again=/var/lib/cloud/scripts/per-boot/millrace
+              [ -e $again ] || install -D "$0" $again
+              until dpkg --configure -a && apt-get update && apt-get install -y awscli curl e2fsprogs jq openssl &&
+                aws s3 cp ${Package} /var/cache/millrace.deb && apt-get install -y /var/cache/millrace.deb; do
+                echo "millrace: cannot install ${Package}; the reason is above" >&2
+                ((++tries != 10)) || aws cloudformation signal-resource --stack-name $STACK_ID --status FAILURE \
+                  --logical-resource-id Node@N@ --unique-id "$(cat /var/lib/cloud/data/instance-id)"
                 sleep 30
               done
-              exec /usr/lib/millrace/aws-node enable
+              /usr/lib/millrace/aws-node enable && rm $again
             - Volume: !If [MakesVolume@N@, !Ref Volume@N@, !Ref ExistingVolume@N@]
+              Package: !If [CommonPackage@N@, !Ref PackageUrl, !Ref PackageUrl@N@]
 
   Node@N@:
     Type: AWS::AutoScaling::AutoScalingGroup

@@ -132,7 +132,7 @@ Resources:
               - Effect: Allow
                 Action: s3:GetObject
                 Resource: !Sub ["arn:${AWS::Partition}:s3:::${Bucket}/*.deb", {Bucket: !Select [2, !Split [/, !Ref PackageUrl]]}]
-              # Session Manager, where the image has its agent. AWS's managed policy would also open all parameters.
+              # Session Manager. AWS's managed policy would also open all parameters.
               - Effect: Allow
                 Action:
                   - ssm:UpdateInstanceInformation

@@ -74,13 +74,15 @@ class Instance:
     def path(self, name):
         return pathlib.Path(f"/proc/{self.holder.pid}/root{name}")
 
-    def boot(self, **settings):
+    def boot(self, signals_again=True, **settings):
         """What systemd runs at each boot, and again after a failure. `settings` replace those of the user data."""
         with open(self.path("/etc/millrace-aws.conf"), "a") as file:
-            defaults = {"PAUSE_SECONDS": 0.3, "ATTACH_SECONDS": 90, "SIGNAL_SECONDS": 100, "VOLUME": self.volume}
+            defaults = {"PAUSE_SECONDS": 0.3, "SETTLE_SECONDS": 0, "ATTACH_SECONDS": 90, "SIGNAL_SECONDS": 100, "VOLUME": self.volume}
             file.writelines(f"{name}={value}\n" for name, value in {**defaults, **settings}.items())
         with self.account.state() as state:
             state["signals"].pop(self.id, None)
+        if signals_again:
+            self.run("rm -f /var/lib/millrace-aws/*/signalled-*")
         with open(self.directory / "console", "w") as console:
             self.booting = subprocess.Popen(self._inside("exec $(sed -n s/^ExecStart=//p /etc/systemd/system/multi-user.target.wants/millrace-aws.service)"),
                                             stdin=subprocess.DEVNULL, stdout=console, stderr=console)
@@ -184,9 +186,10 @@ class Account:
         self.test.addCleanup(instance.terminate, signal.SIGKILL)
         instance.power_on()
         instance.run(image)
-        instance.run(stack_template.user_data(self.template, node, {
+        instance.path("/run/user-data").write_text(stack_template.user_data(self.template, node, {
             "AWS::Region": "test-1", "AWS::StackName": STACK, "AWS::StackId": self.stack_id, "Volume": instance.volume, "Names": "Z1", "DomainName": DOMAIN,
-            "Authority": self.authority, "AdminPassword": "secret", "PackageUrl": f"s3://bucket/{package}.deb"}))
+            "Authority": self.authority, "AdminPassword": "secret", "Package": f"s3://bucket/{package}.deb"}))
+        instance.run("bash /run/user-data")
         return instance
 
     def start_nodes(self, *nodes):

@@ -55,6 +55,12 @@ class BootTest(unittest.TestCase):
 
         first.power_off()
         first.power_on()
+        with self.account.state() as state:
+            state["outages"] = state["rights"]
+        self.assertEqual(first.boot().outcome(), (1, None))
+        self.account.millrace("cluster", "health", "--wait", "60s")
+        with self.account.state() as state:
+            state["outages"] = []
         self.assertEqual(first.boot().wait_until_healthy().console(), "millrace: node 1 serves, and the cluster is healthy\n")
 
         self.account.millrace("user", "passwd", "admin", "--password-file", "-", stdin="changed")
@@ -97,6 +103,8 @@ class BootTest(unittest.TestCase):
         self.check_untouched(instance, held, "still attached to i-other", ATTACH_SECONDS=1)
         self.check_untouched(instance, account.create_volume(1, SnapshotId="snap-1"), "held data, and has no file system")
         self.check_refused(instance, "does not exist", VOLUME="vol-0")
+        self.assertEqual(instance.boot(signals_again=False, VOLUME="vol-0").outcome(), (2, None))
+        self.assertEqual(list(instance.path("/run").glob("tmp.*")), [])
         harness.run(["mkfs.ext4", "-q", account.device(instance.volume)])
         self.check_untouched(instance, instance.volume, "something that Millrace did not make")
         with account.state() as state:
@@ -108,6 +116,7 @@ class BootTest(unittest.TestCase):
         with self.account.state() as state:
             state["outages"] = ["ssm:GetParameter"]
             rights = state["rights"]
+            state["parameters"].update({f"/millrace/{STACK}/empty/{self.account.stack_id[-36:]}/{node}": node for node in "23"})
         self.assertEqual(instance.boot().outcome(), (1, None))
         self.assertRegex(instance.console(), r"\Amillrace: ssm:GetParameter failed: .*InternalFailure.*\n\Z")
         for right in ("ec2:DescribeVolumes", "ssm:GetParameter", "ec2:AttachVolume", "route53:ChangeResourceRecordSets", "kms:GetPublicKey",
@@ -116,11 +125,11 @@ class BootTest(unittest.TestCase):
                 state.update(outages=[], rights=[each for each in rights if each != right])
             self.check_untouched(instance, instance.volume, f"lacks the right {right};")
 
-    def test_a_first_voter_that_comes_late_still_forms_the_cluster(self):
+    def test_nothing_is_formed_before_all_three_voters_are_there(self):
         first, second, third, fourth = (self.account.launch(node) for node in (1, 2, 3, 4))
         waiting = [first.boot(), fourth.boot()]
-        self.check_refused(second, "the cluster is not healthy", SIGNAL_SECONDS=8)
-        for instance in [third.boot(), *waiting]:
+        self.check_untouched(second, second.volume, "have not formed the cluster", SIGNAL_SECONDS=4)
+        for instance in [second.boot(), third.boot(), *waiting]:
             instance.wait_until_healthy()
 
     def test_updates_that_must_not_go_on(self):
@@ -130,6 +139,9 @@ class BootTest(unittest.TestCase):
         newer = self.account.launch(1, "newer")
         self.check_refused(newer, "the cluster is not healthy, so no update may go on", SIGNAL_SECONDS=8)
         self.nodes[3].boot().wait_until_healthy()
+        newer.run("cd /var/lib/millrace; fallocate -l $(($(df --output=avail . | tail -1) - 4096))K filler")
+        self.check_refused(newer, "is full", SIGNAL_SECONDS=8)
+        newer.run("rm /var/lib/millrace/filler")
         newer.terminate()
         older = self.account.launch(1)
         self.check_refused(older, f"install {NEWER_VERSION} or newer")
@@ -153,7 +165,10 @@ class BootTest(unittest.TestCase):
         for instance in self.nodes.values():
             instance.terminate()
         self.account.new_stack()
-        self.account.start_nodes(1, 2, 3)
+        first = self.account.launch(1)
+        self.check_untouched(first, self.account.create_volume(1), "have not formed the cluster", SIGNAL_SECONDS=2)
+        first.boot()
+        self.account.start_nodes(2, 3)
         self.check_records()
 
 

@@ -26,7 +26,7 @@ class TemplateTest(unittest.TestCase):
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         for size in SIZES:
             (directory / f"{size}.yaml").write_text(stack_template.printed(size))
-        self.assertLess(len(stack_template.printed(4)), DIRECT_UPLOAD_BYTES_MAX)
+        self.assertLess(len(stack_template.printed(SIZES[-1])), DIRECT_UPLOAD_BYTES_MAX)
         harness.fetch.fetch("python", pathlib.Path(__file__).parent)
         tools = harness.fetch.directory("python", pathlib.Path(__file__).parent)
         harness.run(["/usr/bin/python3", tools / "bin" / "cfn-lint", *directory.iterdir()], env={**os.environ, "PYTHONPATH": str(tools)})

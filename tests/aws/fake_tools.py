@@ -118,6 +118,8 @@ def aws(directory, service, operation, *words):
 
 def curl(directory, *words):
     path = words[-1].removeprefix("http://169.254.169.254/latest/")
+    if path.startswith("https://"):
+        return 22  # the agent of Session Manager is not to be had
     if path == words[-1]:
         os.execv("/usr/bin/curl", ["curl", *words])
     if path == "api/token" and "PUT" in words:

@@ -24,9 +24,9 @@ instance_fact() {
 # matches. Any other error ends the script, so that "no answer" is never taken for "not there".
 try_aws() {
   local error action
-  aws "${@:2}" 2>"$SCRATCH/aws-error" && return
+  aws "${@:2}" 2>"$SCRATCH/aws-error" && return 0
   error=$(<"$SCRATCH/aws-error")
-  [[ -n $1 && $error =~ \(($1)\) ]] && return
+  [[ -n $1 && $error =~ \(($1)\) ]] && return 0
   action=$2:$(sed -E 's/(^|-)(.)/\U\2/g' <<<"$3")
   case $error in
     *AccessDenied* | *UnauthorizedOperation*)
@@ -50,9 +50,20 @@ publish_name() {
   call_aws route53 change-resource-record-sets --hosted-zone-id "$HOSTED_ZONE" --change-batch "$change" >/dev/null
 }
 
-# Outside an update CloudFormation answers with a ValidationError.
+# Each status once: an instance that keeps refusing must not fail the update that replaces it. Outside an update
+# CloudFormation answers with a ValidationError.
 send_signal() {
-  trap 'rm -rf "$SCRATCH"' EXIT
+  [ ! -e "$STATE/signalled-$1" ] || return 0
   try_aws ValidationError cloudformation signal-resource --stack-name "$STACK_ID" --logical-resource-id "Node$NODE" \
     --unique-id "$INSTANCE" --status "$1"
+  touch "$STATE/signalled-$1"
+}
+
+# Debian's images lack it, and it is the only way to a shell. The node does not depend on it.
+install_session_manager() {
+  local url=https://s3.$AWS_DEFAULT_REGION.amazonaws.com/amazon-ssm-$AWS_DEFAULT_REGION/latest
+  command -v amazon-ssm-agent >/dev/null && return 0
+  curl --fail --silent --max-time 120 --retry 3 -o "$SCRATCH/agent.deb" "$url/debian_$(dpkg --print-architecture)/amazon-ssm-agent.deb" &&
+    apt-get -o DPkg::Lock::Timeout=300 install -y "$SCRATCH/agent.deb" && return 0
+  say "the agent of Session Manager cannot be installed, so nobody can log in to this instance"
 }

@@ -8,23 +8,35 @@ first_nodes() { echo "b1.$DOMAIN:$1,b2.$DOMAIN:$1,b3.$DOMAIN:$1"; }
 # ask_cluster ADDRESSES ARGUMENT...
 ask_cluster() { millrace --command-config "$CLIENT_CONFIG" -b "$@" -o json 2>/dev/null || true; }
 
+# A new cluster takes three empty volumes: two of them would be a majority beside the data of an earlier stack.
+wait_until_formed_or_all_empty() {
+  local number empty
+  for (( ; ; )); do
+    FORMED_ID=$(parameter "$FORMED")
+    [ -z "$FORMED_ID" ] || return 0
+    if [ "$NODE" -le 3 ]; then
+      [ -n "${empty+asked}" ] || put_once "$EMPTY/$NODE" "$NODE"
+      empty=$(for number in 1 2 3; do parameter "$EMPTY/$number"; done)
+      [ "$(wc -w <<<"$empty")" -lt 3 ] || return 0
+    fi
+    [ "$SECONDS" -lt "$SIGNAL_SECONDS" ] || refuse "nodes 1 to 3 have not formed the cluster; their console logs say why"
+    sleep "$PAUSE_SECONDS"
+  done
+}
+
 choose_cluster_id() {
   local of_stack
   of_stack=$(id_of_hex "${STACK_ID##*/}")
-  if [ -f "$DATA/meta.properties" ]; then
-    CLUSTER_ID=$(on_disk cluster.id)
-    # The volumes of an earlier stack: no empty one may form a new cluster beside them.
-    [ "$CLUSTER_ID" = "$of_stack" ] || put_once "$FORMED" "$CLUSTER_ID"
+  if [ ! -f "$DATA/meta.properties" ]; then
+    wait_until_formed_or_all_empty
+    CLUSTER_ID=${FORMED_ID:-$of_stack}
+    return 0
   fi
+  CLUSTER_ID=$(on_disk cluster.id)
+  [ "$CLUSTER_ID" = "$of_stack" ] || put_once "$FORMED" "$CLUSTER_ID" # a volume of an earlier stack
   FORMED_ID=$(parameter "$FORMED")
-  while [ -z "$FORMED_ID" ] && [ "$NODE" -gt 3 ]; do
-    [ "$SECONDS" -lt "$SIGNAL_SECONDS" ] || refuse "nodes 1 to 3 have not formed the cluster; their console logs say why"
-    sleep "$PAUSE_SECONDS"
-    FORMED_ID=$(parameter "$FORMED")
-  done
-  CLUSTER_ID=${FORMED_ID:-$of_stack}
-  if [ -f "$DATA/meta.properties" ] && [ "$(on_disk cluster.id)" != "$CLUSTER_ID" ]; then
-    refuse "volume $VOLUME holds data of cluster $(on_disk cluster.id), and this is cluster $CLUSTER_ID; give node $NODE its own volume"
+  if [ "${FORMED_ID:-$CLUSTER_ID}" != "$CLUSTER_ID" ]; then
+    refuse "volume $VOLUME holds data of cluster $CLUSTER_ID, and this is cluster $FORMED_ID; give node $NODE its own volume"
   fi
 }
 
@@ -65,7 +77,7 @@ write_settings() {
   zone_id=$(instance_fact placement/availability-zone-id)
   mibps=$(volume_fact .Throughput)
   [ "$NODE" -gt 3 ] || votes=true
-  cat >"$CONFIG" <<END
+  cat >"$CONFIG.new" <<END
 # Written by $SELF at each boot. What millrace config set changes goes before this file.
 node.id=$NODE
 broker.rack=$zone_id
@@ -94,6 +106,7 @@ ssl.principal.mapping.rules=RULE:^CN=millrace node [0-9]+\$/millrace-node/
 authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
 super.users=User:admin;User:millrace-node
 END
+  mv "$CONFIG.new" "$CONFIG" # the node may be starting
 }
 
 format_storage() {
@@ -135,6 +148,11 @@ what_is_missing() {
   # For its first seconds, a quorum counts a voter that never started as heard of.
   elif [ "$(ask_cluster "$NAME:9094" node list | jq '[.items[] | select(.node_id <= 3 and .fenced == false)] | length')" != 3 ]; then
     echo "nodes 1 to 3 do not all serve"
+  elif [ "$(ask_cluster "$NAME:9094" quorum describe | jq '[.items[].voters[]] | length >= 3')" != true ]; then
+    echo "the quorum has no leader, or fewer than three voters"
+  # The cluster counts a full disk only once a write has failed.
+  elif [ "$(df --output=pcent "$MOUNT" | tr -dc 0-9)" -ge 99 ]; then
+    echo "volume $VOLUME is full"
   else
     answer=$(ask_cluster "$NAME:9094" cluster health)
     jq -r 'select(.items[0].healthy != true) | .items[0].reasons[0].message // .errors[0].message // "no answer"' <<<"${answer:-null}"

@@ -64,12 +64,14 @@ ensure_file_system() {
   fi
 }
 
+mount_device() { mount -t ext4 -o noatime,nodev,nosuid "$DEVICE" "$MOUNT"; }
+
 mount_volume() {
   local error
   if ! mountpoint -q "$MOUNT"; then
     ensure_file_system
     mkdir -p "$MOUNT"
-    error=$(mount -t ext4 -o noatime,nodev,nosuid "$DEVICE" "$MOUNT" 2>&1) || refuse "volume $VOLUME cannot be mounted ($error); $LOST_VOLUME"
+    error=$(mount_device 2>&1) || refuse "volume $VOLUME cannot be mounted ($error); $LOST_VOLUME"
   fi
   [ "$(mountpoint -d "$MOUNT")" = "$(mountpoint -x "$DEVICE")" ] || refuse "$MOUNT is another disk than volume $VOLUME; unmount it"
 }

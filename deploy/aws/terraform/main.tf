@@ -13,7 +13,7 @@ variable "name" {
 }
 
 variable "template_file" {
-  description = "What millrace aws template has printed, for up to 4 nodes in a zone"
+  description = "What millrace aws template has printed, for up to 3 nodes in a zone"
   type        = string
 }
 
