@@ -119,6 +119,9 @@ Answer<Workload> measure_workload(Context& context, std::chrono::milliseconds wi
   CLI_LET(shares, shares_per_second(*client, partitions, window));
   const auto sizes = replica_sizes(*client, metadata);
   notes.insert(notes.end(), sizes.notes.begin(), sizes.notes.end());
+  notes.emplace_back(
+      "rates are means over --window, or since a partition's oldest record if that is younger; "
+      "give --peak");
   CLI_LET(groups, groups_by_partition(context, *client));
   CLI_LET(configs, topic_configs(*client, names));
   return workload_of(metadata.topics, {sizes, shares, groups, configs}, notes);

@@ -16,13 +16,11 @@ constexpr double kHoursAMonth = 730;
 constexpr double kOtherZones = (kZones - 1.0) / kZones;
 constexpr double kVolumeFillMax = 0.7;
 constexpr double kPageCacheShare = 0.75;
-// Of gp3: what its price includes, and its bounds.
+// Of gp3: what its price includes.
 constexpr std::int64_t kIncludedMibps = 125;
 constexpr std::int64_t kIncludedIops = 3000;
 constexpr std::int64_t kIopsPerMibps = 4;
-constexpr std::int64_t kVolumeMibpsMax = 2000;
 constexpr std::int64_t kVolumeGibMin = 20;
-constexpr std::int64_t kVolumeGibMax = 65'536;
 
 std::int64_t rounded_up(double value) {
   return std::llround(std::ceil(value));
@@ -80,6 +78,12 @@ MonthlyCost cost_of(const Workload& load, const CapacityPlan& plan, const Prices
                    (load.follower_fetch ? zones_without_replica / kZones : kOtherZones)};
 }
 
+/// The ingress that loads a node as much as the mean load and the copy of its volume together.
+double rebuild_ingress(const Workload& load, const PlanChoices& choices) {
+  if (choices.rebuild_seconds_max <= 0) return 0;
+  return load.bytes_per_second + load.retained_bytes / choices.rebuild_seconds_max;
+}
+
 void size_volume(const Workload& load, const PlanChoices& choices, CapacityPlan& plan) {
   // Retention deletes whole segments, so each replica holds up to one more, of 1 GiB.
   const double gib =
@@ -87,8 +91,9 @@ void size_volume(const Workload& load, const PlanChoices& choices, CapacityPlan&
   plan.needed_gib = rounded_up(gib * load.replication / plan.nodes);
   plan.volume_gib =
       choices.volume_gib.value_or(std::clamp(plan.needed_gib, kVolumeGibMin, kVolumeGibMax));
-  const double mibps = load.peak_bytes_per_second / kMiB * disk_amplification(load).zone_down /
-                       plan.nodes / choices.use_max;
+  const double ingress =
+      std::max(load.peak_bytes_per_second / choices.use_max, rebuild_ingress(load, choices));
+  const double mibps = ingress / kMiB * disk_amplification(load).zone_down / plan.nodes;
   plan.volume_mibps =
       choices.volume_mibps.value_or(std::clamp(rounded_up(mibps), kIncludedMibps, kVolumeMibpsMax));
   plan.volume_iops = std::max(kIncludedIops, plan.volume_mibps * kIopsPerMibps);
@@ -107,9 +112,11 @@ CapacityPlan completed(CapacityPlan plan, const Workload& load, const PlanChoice
        static_cast<double>(plan.needed_gib) / static_cast<double>(plan.volume_gib), share});
   plan.page_cache_seconds =
       type.memory_gib * kGiB * kPageCacheShare / (load.bytes_per_second * share);
-  const double spare =
-      std::min({plan.limits[0].normal, plan.limits[1].normal, plan.limits[2].normal}) -
-      load.bytes_per_second;
+  const double intake =
+      std::min({plan.limits[0].normal, plan.limits[1].normal, plan.limits[2].normal});
+  plan.rebuilds_too_slowly = rebuild_ingress(load, choices) > intake;
+  plan.strain = std::max(plan.strain, rebuild_ingress(load, choices) / intake);
+  const double spare = intake - load.bytes_per_second;
   if (spare >= 1 && load.replication > 1) plan.rebuild_seconds = load.retained_bytes / spare;
   plan.cost = cost_of(load, plan, prices);
   return plan;

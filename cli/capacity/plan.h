@@ -13,6 +13,9 @@ namespace millrace::cli {
 
 inline constexpr int kZones = 3;
 inline constexpr int kNodesPerZoneMax = 10;
+/// Of gp3. AWS raises them now and then, so a user may ask for more.
+inline constexpr std::int64_t kVolumeMibpsMax = 2000;
+inline constexpr std::int64_t kVolumeGibMax = 65'536;
 
 /// Bytes are counted once and as they are stored, after compression.
 struct Workload {
@@ -32,7 +35,8 @@ struct PlanChoices {
   std::optional<int> nodes_per_az;
   std::optional<std::int64_t> volume_gib;
   std::optional<std::int64_t> volume_mibps;
-  double use_max = 0.8;  // of each limit
+  double use_max = 0.8;            // of each limit
+  double rebuild_seconds_max = 0;  // 0: any
 };
 
 /// The most that producers can write to the cluster, as far as one resource goes.
@@ -70,6 +74,7 @@ struct CapacityPlan {
   double page_cache_seconds = 0;
   /// To copy all that a node holds beside the mean load; nothing where that leaves no room.
   std::optional<double> rebuild_seconds;
+  bool rebuilds_too_slowly = false;
   MonthlyCost cost;
 
   [[nodiscard]] bool fits() const { return strain <= 1 + 1e-9; }

@@ -94,6 +94,13 @@ std::vector<std::string> plan_warnings(const Workload& load, const CapacityPlan&
   if (std::round(seconds) < kConsumerOutageSeconds)
     warnings.push_back(fmt::format(
         "warning: a consumer that is down for more than {} loses records", rough_time(seconds)));
+  if (plan.rebuild_seconds > 86'400)
+    warnings.emplace_back(
+        "warning: after the loss of a volume a replica is missing for more than a day; "
+        "--rebuild-within 12h plans for less");
+  if (plan.volume_gib > kVolumeGibMax || plan.volume_mibps > kVolumeMibpsMax)
+    warnings.push_back(fmt::format("warning: gp3 is known to reach {} GiB and {} MiB/s only",
+                                   kVolumeGibMax, kVolumeMibpsMax));
   if (load.replication < kZones)
     warnings.emplace_back(
         "warning: with fewer than 3 replicas the loss of a zone stops writes, or leaves one copy");
@@ -106,13 +113,14 @@ std::vector<std::string> plan_warnings(const Workload& load, const CapacityPlan&
 Problem why_it_does_not_fit(const Workload& load, const CapacityPlan& plan) {
   auto why = fmt::format("the peak takes {:.0f} % of the limit {}", 100 * plan.binding().used,
                          plan.binding().name);
+  if (plan.rebuilds_too_slowly) why = "copying a lost volume takes longer than --rebuild-within";
   if (plan.needed_gib > plan.volume_gib)
     why = fmt::format("each volume needs {} GiB", plan.needed_gib);
   if (load.replication > plan.nodes)
     why = fmt::format("{} replicas need as many nodes", load.replication);
   return {ExitCode::kFailed, "DOES_NOT_FIT", plan.instance, "the workload does not fit: " + why,
-          "leave nodes, instance type and volume to the plan, add larger types with --prices, or "
-          "split the workload"};
+          "allow more or larger nodes (--prices adds types), compress, keep less, or use several "
+          "clusters"};
 }
 
 }  // namespace

@@ -26,7 +26,7 @@ Answer<double> quantity_of(const Invocation& invocation, const std::string& flag
       read(std::string_view(*text).substr(0, text->size() - (is_rate ? 2 : 0))).value_or(0);
   if (value > 0 && value <= kRetainedBytesMax) return value;
   return problem(usage_problem(
-      flag, fmt::format("{} {}: not an amount above 0 such as {}", flag, *text, example)));
+      flag, fmt::format("{} {}: write an amount above 0 like {}", flag, *text, example)));
 }
 
 std::optional<double> read_seconds(std::string_view text) {
@@ -47,6 +47,9 @@ Answer<Workload> base_workload(Context& context, std::vector<std::string>& notes
         "for example --messages 50000/s --size 2KB"));
   }
   if (measures) {
+    if (invocation.has("--compression"))
+      return problem(usage_problem("--compression", "--from-cluster measures compressed bytes",
+                                   "leave --compression out"));
     CLI_LET(window, parse_duration(invocation.text_or("--window", "24h"), "--window"));
     if (window < std::chrono::minutes(1))
       return problem(usage_problem("--window", "--window is shorter than 1m"));
@@ -90,6 +93,9 @@ Answer<Workload> planned_workload(Context& context, std::vector<std::string>& no
   CLI_LET(load, base_workload(context, notes));
   load.peak_bytes_per_second = peak > 0 ? peak : load.bytes_per_second;
   if (seconds > 0) load.retained_bytes = load.bytes_per_second * seconds;
+  // The busiest hour is on the disks, too; that matters where little else is.
+  const double peak_seconds = std::min(load.retained_bytes / load.bytes_per_second, 3600.0);
+  load.retained_bytes += (load.peak_bytes_per_second - load.bytes_per_second) * peak_seconds;
   for (double* amount : {&load.bytes_per_second, &load.peak_bytes_per_second, &load.retained_bytes})
     *amount /= std::max(ratio, 1.0);
   if (bytes > 0) load.retained_bytes = seconds > 0 ? std::min(bytes, load.retained_bytes) : bytes;
@@ -107,10 +113,14 @@ Answer<Workload> planned_workload(Context& context, std::vector<std::string>& no
 Answer<Outcome> show_plan(Context& context) {
   const auto& invocation = context.invocation();
   CLI_LET(prices, load_prices(invocation.text("--prices")));
+  CLI_LET(rebuild_seconds, quantity_of(invocation, "--rebuild-within", read_seconds, "12h"));
   const PlanChoices choices{
-      invocation.text("--instance"), invocation.integer("--nodes-per-az"),
-      invocation.integer("--volume-gib"), invocation.integer("--volume-mibps"),
-      1 - static_cast<double>(invocation.integer("--headroom").value_or(20)) / 100};
+      invocation.text("--instance"),
+      invocation.integer("--nodes-per-az"),
+      invocation.integer("--volume-gib"),
+      invocation.integer("--volume-mibps"),
+      1 - static_cast<double>(invocation.integer("--headroom").value_or(20)) / 100,
+      rebuild_seconds};
   if (choices.instance && !prices.instances.contains(*choices.instance)) {
     return problem(usage_problem(
         "--instance", fmt::format("the prices have no instance type '{}'", *choices.instance),
@@ -178,6 +188,9 @@ std::vector<Option> plan_options() {
                    1'000'000),
       count_option("--headroom", "percent of each limit that stays unused at the peak", "20", 0,
                    90),
+      {.names = "--rebuild-within",
+       .value = "DURATION",
+       .text = "how long it may take to copy a lost volume again, beside the mean load"},
       {.names = "--instance",
        .value = "TYPE",
        .text = "instance type",

@@ -247,8 +247,7 @@ Command cluster_health_command() {
       .path = "cluster health",
       .summary = "Tell whether anything is missing, and what to do about it",
       .details =
-          "Not healthy is a cluster with a voter that was not heard of for 10 s, fewer than three "
-          "voters on three or more nodes, a rack that holds "
+          "Not healthy is a cluster with a voter that was not heard of for 10 s, a rack that holds "
           "a majority of the voters and need not, a fenced broker, a node that leads partitions "
           "and does not answer or cannot start again with its certificate, a full disk, a node "
           "without the authorizer that others have, a "
@@ -266,8 +265,9 @@ Command cluster_health_command() {
                            {"racks", FieldType::kObjects, "whether each rack can be lost now",
                             false, rack_fields()},
                            {"warnings", FieldType::kObjects,
-                            "what will make it unhealthy: certificates that expire soon", false,
-                            reason_fields()}},
+                            "what will make it unhealthy: certificates that expire soon, fewer "
+                            "than three voters",
+                            false, reason_fields()}},
                 .columns = {{"KIND", "reasons.kind"},
                             {"SUBJECT", "reasons.subject"},
                             {"MESSAGE", "reasons.message"}},

@@ -35,9 +35,13 @@ Answer<std::vector<ConfigChange>> parse_config_changes(const std::vector<std::st
       return problem(usage_problem(
           "NAME=VALUE",
           fmt::format("'{}' is not of the form NAME=VALUE", without_password(argument)),
-          "write it without blanks around the ="));
+          "such as log.retention.ms=3d, or root=debug for a log level"));
     }
     const auto name = argument.substr(0, equals);
+    if (equals + 1 == argument.size()) {  // as from a shell variable that is not set
+      return problem(usage_problem(name, name + " is given no value",
+                                   "millrace config unset takes a setting back"));
+    }
     changes.push_back({name, setting_value(name, argument.substr(equals + 1))});
   }
   return changes;

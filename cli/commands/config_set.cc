@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/settings/secrets.h"
+#include "base/settings/settings_table.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/config_requests.h"
 #include "cli/commands/node_choice.h"
@@ -24,6 +25,13 @@ Answer<void> check_unset_names(NodeSession& node, NodeId id,
   return {};
 }
 
+bool has_no_effect(const std::string& name) {
+  if (const auto* spec = find_setting(name, SettingScope::kCluster))
+    return spec->effect == SettingEffect::kNoEffect;
+  const auto* family = find_family(name);
+  return family != nullptr && family->effect == SettingEffect::kNoEffect;
+}
+
 Answer<Outcome> apply_changes(Context& context, const std::vector<ConfigChange>& changes) {
   CLI_LET(nodes, chosen_nodes(context));
   const NodeId id = nodes.ids.front();
@@ -35,6 +43,9 @@ Answer<Outcome> apply_changes(Context& context, const std::vector<ConfigChange>&
       change_configs(*node, {kBrokerResource, is_of_node ? to_string(id) : ""}, changes, is_dry));
   Outcome outcome;
   for (const auto& [name, value] : changes) {
+    if (value && has_no_effect(name))
+      outcome.notes.push_back("warning: " + name +
+                              " has no effect in Millrace; see docs/reference/configuration.md");
     outcome.items.push_back(
         {{"name", name},
          {"node_id", is_of_node ? Json(id.value()) : Json()},

@@ -63,7 +63,7 @@ Answer<Outcome> show_settings(Context& context) {
   const auto& asked = invocation.arguments();
   CLI_LET(nodes, chosen_nodes(context));
   if (invocation.has("--topic")) nodes.ids.resize(1);
-  Outcome outcome;
+  Outcome outcome{.notes = nodes.notes};
   SettingItems items;
   for (const NodeId id : nodes.ids) {
     if (const auto read = read_settings(nodes, id, invocation.text("--topic"), items); !read)

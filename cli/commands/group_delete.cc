@@ -6,18 +6,22 @@
 namespace millrace::cli {
 namespace {
 
-Answer<void> delete_group(Client& client, const std::string& name) {
-  const auto coordinator = coordinator_of(client, name);
-  if (!coordinator) return problem(coordinator.error());
-  auto response = coordinator->session->ask<kafka::DeleteGroupsResponse>(
-      [&](std::int16_t) {
-        kafka::DeleteGroupsRequest request;
-        request.groups_names = {name};
-        return request;
-      },
-      true);
-  if (!response) return problem(std::move(response).error());
-  const auto error = response->results.at(0).error_code;
+/// What the coordinator answers, or would.
+Answer<kafka::KafkaError> ask_to_delete(Client& client, const std::string& name, bool is_dry) {
+  CLI_LET(coordinator, coordinator_of(client, name));
+  if (is_dry) {
+    CLI_LET(group, describe_group(coordinator, name));
+    return group.members.empty() ? kafka::KafkaError::kNone : kafka::KafkaError::kNonEmptyGroup;
+  }
+  kafka::DeleteGroupsRequest request;
+  request.groups_names = {name};
+  CLI_LET(response, coordinator.session->ask<kafka::DeleteGroupsResponse>(
+                        [&](std::int16_t) { return request; }, true));
+  return response.results.at(0).error_code;
+}
+
+Answer<void> delete_group(Client& client, const std::string& name, bool is_dry) {
+  CLI_LET(error, ask_to_delete(client, name, is_dry));
   if (error == kafka::KafkaError::kNone) return {};
   const bool has_members = error == kafka::KafkaError::kNonEmptyGroup;
   const bool is_unknown = error == kafka::KafkaError::kGroupIdNotFound;
@@ -30,7 +34,8 @@ Answer<void> delete_group(Client& client, const std::string& name) {
 
 Outcome delete_groups(Context& context) {
   const auto& invocation = context.invocation();
-  if (!invocation.has("--yes")) {
+  const bool is_dry = invocation.has("--dry-run");
+  if (!is_dry && !invocation.has("--yes")) {
     return Outcome::failed(usage_problem("--yes", "not deleting without --yes",
                                          "a deleted group begins anew where auto.offset.reset "
                                          "says; millrace group describe shows what it has read"));
@@ -39,10 +44,10 @@ Outcome delete_groups(Context& context) {
   if (!client) return Outcome::failed(client.error());
   Outcome outcome;
   for (const auto& name : invocation.arguments()) {
-    if (auto deleted = delete_group(**client, name); !deleted) {
+    if (auto deleted = delete_group(**client, name, is_dry); !deleted) {
       outcome.errors.push_back(std::move(deleted).error());
     } else {
-      outcome.items.push_back({{"name", name}, {"result", "deleted"}});
+      outcome.items.push_back({{"name", name}, {"result", is_dry ? "would delete" : "deleted"}});
     }
   }
   return outcome;
@@ -57,9 +62,12 @@ Command group_delete_command() {
       .details = "Refused while a group has members.",
       .argument = {.name = "GROUP", .text = "groups to delete", .max = -1},
       .options = {all_groups_option(),
+                  {.names = "--dry-run",
+                   .text = "show what would be deleted, delete nothing",
+                   .kind = ValueKind::kFlag},
                   {.names = "-y,--yes", .text = "delete them", .kind = ValueKind::kFlag}},
       .shape = {.fields = {{"name", FieldType::kString, "id of the group"},
-                           {"result", FieldType::kString, "deleted"}},
+                           {"result", FieldType::kString, "deleted or would delete"}},
                 .columns = {{"GROUP", "name"}, {"RESULT", "result"}},
                 .name = "name"},
       .examples = {{"millrace group delete billing --yes", "one group"}},

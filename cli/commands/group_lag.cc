@@ -45,17 +45,20 @@ Answer<std::vector<PartitionLag>> lags_of_group(Client& client, const std::strin
   for (const auto& [partition, offset] : *committed) partitions.push_back(partition);
   const auto ends = offsets_at(client, partitions, {.kind = OffsetSpec::Kind::kEnd});
   if (!ends) return problem(ends.error());
+  CLI_LET(starts, offsets_at(client, partitions, {.kind = OffsetSpec::Kind::kStart}));
   GroupOffsets behind;
   for (const auto& [partition, offset] : *committed) {
     const auto end = ends->find(partition);
     if (end != ends->end() && offset >= Offset(0) && offset < end->second)
-      behind[partition] = offset;
+      behind[partition] = std::max(offset, starts[partition]);
   }
   const auto unread = times_at(client, behind);
   if (!unread) return problem(unread.error());
   std::vector<PartitionLag> lags;
-  for (const auto& [partition, offset] : *committed)
+  for (const auto& [partition, offset] : *committed) {
     lags.push_back(lag_of(partition, offset, *ends, *unread, wall_now()));
+    if (behind.contains(partition)) lags.back().deleted = behind[partition] - offset;
+  }
   return lags;
 }
 
@@ -126,6 +129,11 @@ Outcome show_lag(Context& context) {
     outcome.items.push_back(group_json(name, *partitions, lag));
     for (auto& line : left_out(name, lag, partitions->size()))
       outcome.table_footer.push_back(std::move(line));
+    std::int64_t deleted = 0;
+    for (const auto& each : *partitions) deleted += each.deleted;
+    if (deleted > 0)
+      outcome.table_footer.push_back(
+          fmt::format("{}: {} unread records are deleted", name, deleted));
   }
   return outcome;
 }

@@ -14,6 +14,7 @@ struct PartitionLag {
   bool has_commit = false;
   std::optional<std::int64_t> records;
   std::optional<std::int64_t> seconds;
+  std::int64_t deleted = 0;  // of the records, those below the log start
 };
 
 /// How far a group is behind in all partitions whose lag is known.

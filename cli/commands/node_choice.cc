@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "cli/commands/node_items.h"
+
 namespace millrace::cli {
 
 Option node_option(std::string text) {
@@ -23,7 +25,13 @@ Answer<ChosenNodes> chosen_nodes(Context& context) {
                     "millrace node list shows the nodes"});
   }
   std::sort(ids.begin(), ids.end());
-  return ChosenNodes{client, std::move(cluster), std::move(ids)};
+  ChosenNodes chosen{client, std::move(cluster), std::move(ids)};
+  const Brokers registered = only ? Brokers() : registered_brokers(*client).value_or(Brokers());
+  for (const auto& node : registered.nodes) {
+    if (node.fenced.value_or(false))
+      chosen.notes.push_back("node " + to_string(node.id) + " does not serve, and is left out");
+  }
+  return chosen;
 }
 
 }  // namespace millrace::cli

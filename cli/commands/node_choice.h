@@ -10,7 +10,8 @@ namespace millrace::cli {
 struct ChosenNodes {
   Client* client = nullptr;
   kafka::MetadataResponse cluster;
-  std::vector<NodeId> ids;  // sorted
+  std::vector<NodeId> ids;         // sorted
+  std::vector<std::string> notes;  // of registered nodes that are left out
 };
 
 Option node_option(std::string text);

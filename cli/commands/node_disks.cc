@@ -31,7 +31,7 @@ Json disk_json(NodeId node, const kafka::DescribeLogDirsResponse::DescribeLogDir
 
 Answer<Outcome> show_disks(Context& context) {
   CLI_LET(nodes, chosen_nodes(context));
-  Outcome outcome;
+  Outcome outcome{.notes = nodes.notes};
   for (const NodeId id : nodes.ids) {
     const auto told = log_dirs_of(*nodes.client, nodes.cluster, id);
     if (!told) {

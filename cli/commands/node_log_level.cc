@@ -23,7 +23,7 @@ Answer<Outcome> set_log_levels(Context& context) {
     if (change.value == "DEFAULT") change.value.reset();
   }
   CLI_LET(nodes, chosen_nodes(context));
-  Outcome outcome;
+  Outcome outcome{.notes = nodes.notes};
   for (const NodeId id : nodes.ids) {
     const auto levels = levels_after(nodes, id, changes);
     if (!levels) {

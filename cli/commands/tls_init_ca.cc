@@ -28,6 +28,12 @@ Result<Identity> make_files(const std::string& directory, const Invocation& invo
                             "make a new one and issue every certificate anew",
                             directory));
   }
+  if (invocation.has("--sign-with") && read_key_file(directory + "/ca.key")) {
+    return fail(
+        ErrorCode::kAlreadyExists,
+        directory +
+            "/ca.key would stay beside a certificate that it does not fit; move it away first");
+  }
   ASSIGN_OR_RETURN(auto identity, new_authority(invocation));
   RETURN_IF_ERROR(write_identity(directory, kAuthorityName, identity));
   return identity;

@@ -4,8 +4,10 @@
 
 #include "cli/commands/commands.h"
 #include "cli/commands/topic_choice.h"
+#include "cli/commands/topic_configs.h"
 #include "cli/confirmation.h"
 #include "cli/offline/machine.h"
+#include "cli/text/moment.h"
 #include "proto/kafka/messages/delete_records.h"
 
 namespace millrace::cli {
@@ -56,18 +58,31 @@ Answer<void> cut_log(Client& client, const kafka::MetadataResponse& metadata,
           leader->ask<kafka::DeleteRecordsResponse>([&](std::int16_t) { return request; }, true));
   const auto error = response.topics.at(0).partitions.at(0).error_code;
   if (error == kafka::KafkaError::kNone) return {};
-  const bool is_compacted = error == kafka::KafkaError::kPolicyViolation;
-  return problem(refused_by_node(error,
-                                 is_compacted ? "its cleanup.policy does not contain delete" : "",
-                                 id.first, "cannot delete records of " + partition_name(id)));
+  return problem(
+      refused_by_node(error, "", id.first, "cannot delete records of " + partition_name(id)));
+}
+
+/// What the leaders would refuse, so that a dry run does too.
+Answer<void> check_cleanup_policy(Client& client, const std::string& topic) {
+  CLI_LET(configs, topic_configs(client, {topic}));
+  if (configs[topic].is_deleted) return {};
+  return problem(refused_by_node(kafka::KafkaError::kPolicyViolation,
+                                 "its cleanup.policy does not contain delete", topic,
+                                 "cannot delete records of " + topic));
 }
 
 Answer<Outcome> delete_records(Context& context) {
   const auto& invocation = context.invocation();
   CLI_LET(before, parse_offset_spec(invocation.text_or("--before", ""), wall_now(), "--before"));
+  if (before.kind == OffsetSpec::Kind::kMoment && TimestampMs(before.value) > wall_now()) {
+    return problem(
+        usage_problem("--before", moment_text(TimestampMs(before.value)) + " is in the future",
+                      "times are UTC unless they name a zone; --before end deletes all records"));
+  }
   CLI_LET(client, context.client());
   CLI_LET(metadata, named_topics(*client, invocation.arguments()));
   CLI_LET(partitions, named_partitions(invocation, metadata.topics));
+  CLI_TRY(check_cleanup_policy(*client, invocation.arguments().front()));
   CLI_LET(cuts, plan_cuts(*client, partitions, before));
   std::int64_t records = 0;
   for (const auto& [id, cut] : cuts) records += cut.new_start - cut.old_start;
@@ -76,6 +91,8 @@ Answer<Outcome> delete_records(Context& context) {
     CLI_TRY(confirm_deletion(
         context, fmt::format("{} records of {}", records, invocation.arguments().front())));
   Outcome outcome;
+  if (before.kind == OffsetSpec::Kind::kMoment)
+    outcome.notes.push_back("records before " + moment_text(TimestampMs(before.value)));
   for (const auto& [id, cut] : cuts) {
     if (const auto done = is_dry ? Answer<void>() : cut_log(*client, metadata, id, cut.new_start);
         !done) {

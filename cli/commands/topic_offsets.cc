@@ -23,6 +23,8 @@ Answer<Outcome> show_offsets(Context& context) {
                      : Answer<GroupOffsets>(starts));
   CLI_LET(ends, offsets_at(*client, partitions, {OffsetSpec::Kind::kEnd}));
   Outcome outcome;
+  if (by_time)
+    outcome.table_footer.push_back("AT is the first offset from " + moment_text(moment) + " on");
   for (const auto& id : partitions) {
     if (!starts.contains(id) || !ends.contains(id) || !found.contains(id)) {
       outcome.errors.push_back(no_offsets_of(id));

@@ -4,6 +4,7 @@
 #include <absl/time/time.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <charconv>
 #include <cstdint>
 
@@ -20,6 +21,8 @@ constexpr const char* kForms[] = {"%Y-%m-%d", "%Y-%m-%dT%H:%M", "%Y-%m-%dT%H:%M:
 
 Answer<TimestampMs> parse_moment(std::string_view text, TimestampMs now, std::string_view flag) {
   if (text.starts_with('-')) {
+    if (const auto ago = read_duration(text.substr(1)); ago && ago->count() <= now.value())
+      return now - ago->count();
     const auto ago = parse_duration(text.substr(1), flag);
     if (!ago) return problem(ago.error());
     return TimestampMs(now.value() - ago->count());
@@ -31,7 +34,8 @@ Answer<TimestampMs> parse_moment(std::string_view text, TimestampMs now, std::st
     absl::Time time;
     const absl::string_view input(text.data(), text.size());
     if (absl::ParseTime(form, input, absl::UTCTimeZone(), &time, nullptr)) {
-      return TimestampMs(absl::ToUnixMillis(time));
+      // Negative times mean "latest" and the like in Kafka's protocol.
+      return TimestampMs(std::max<std::int64_t>(absl::ToUnixMillis(time), 0));
     }
   }
   return problem(usage_problem(std::string(flag), fmt::format("{}: '{}' is not a time", flag, text),

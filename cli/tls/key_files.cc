@@ -40,7 +40,8 @@ tl::unexpected<Error> failed(const char* what, const std::string& path) {
   const auto code = code_of(error);
   const char* advice = "";
   if (code == ErrorCode::kPermission) advice = "; run it as a user who may, or elsewhere";
-  if (code == ErrorCode::kNotFound) advice = "; create the directory that it shall lie in first";
+  if (code == ErrorCode::kNotFound && std::string_view(what) != "read")
+    advice = "; create the directory that it shall lie in first";
   return fail(code, fmt::format("cannot {} {}: {}{}", what, path, std::strerror(error), advice));
 }
 

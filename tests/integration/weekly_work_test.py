@@ -48,7 +48,9 @@ class WeeklyWorkTest(unittest.TestCase):
         self.shows("config show retention.ms --topic orders", "value source", [("259200000", "cluster")])
         self.refused("config unset max.conections", 1, "max.connections")
         self.refused("config set max.conections=1", 1, "max.conections")
+        self.refused("config set log.cleanup.policy=", 2, "no value")
         self.refused("config set node.id=7", 1, "node.id")
+        self.refused("config set num.io.threads=16", 0, "has no effect")
         self.refused("config show --node 9", 1, "node 9")
 
         self.items("node log-level clients=debug --node 3")
@@ -76,7 +78,11 @@ class WeeklyWorkTest(unittest.TestCase):
 
         self.refused("topic delete-records orders --before end", 2, "not deleting 10 records")
         self.refused("topic delete-records orders --before 2 --yes", 1, "nothing was deleted")
-        for flags, start in (("end --dry-run", 0), ("2 -p 0", 2), ("@-330m", 5), ("1 -p 0", 5), ("-2", 8), ("@-1m", 10)):
+        self.refused("topic delete-records orders --before @2999-01-01 --yes", 2, "in the future")
+        self.items("topic create table -c cleanup.policy=compact")
+        self.refused("topic delete-records table --before end --dry-run", 1, "cleanup.policy")
+        for flags, start in (("end --dry-run", 0), ("@1969-12-31T23:59:59.999Z", 0), ("@-730d", 0), ("2 -p 0", 2),
+                             ("@-330m", 5), ("1 -p 0", 5), ("-2", 8), ("@-1m", 10)):
             self.items(f"topic delete-records orders --yes --before {flags}")
             self.assertEqual(self.items("topic offsets orders -p 0", "log_start"), [(start,)], flags)
 
@@ -92,7 +98,8 @@ class WeeklyWorkTest(unittest.TestCase):
         self.assertEqual(self.items("group delete-offsets first logs-b -p 0 --yes", "partition"), [(0,)])
         self.assertEqual([len(rows) for (rows,) in self.items("group describe --all", "partitions")], [5, 2])
         self.refused("group delete-offsets second logs-b --yes", 1, "no committed offset")
-        self.items("group delete --all --yes")
+        self.assertEqual(self.items("group delete --all --dry-run", "result"), [("would delete",)] * 2)
+        self.assertEqual(self.items("group delete --all --yes", "result"), [("deleted",)] * 2)
         self.assertEqual(self.items("group list"), [])
 
         self.items("topic alter --regex logs-.* -c retention.ms=1d")

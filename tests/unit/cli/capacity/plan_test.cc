@@ -37,6 +37,9 @@ TEST_CASE("a plan fits up to 80 % of its tightest limit") {
   REQUIRE_FALSE(plan_capacity(load, {"m7g.xlarge", 2}, prices).fits());
   REQUIRE(plan_capacity(load, {"m7g.xlarge"}, prices).nodes == 9);
   REQUIRE_FALSE(plan_capacity(load, {.volume_gib = 100}, prices).fits());
+  REQUIRE(plan_capacity(load, {}, prices).rebuild_seconds > 7200);
+  REQUIRE(plan_capacity(load, {.rebuild_seconds_max = 7200}, prices).rebuild_seconds.value() <=
+          7200);
   load.follower_fetch = true;
   REQUIRE(plan_capacity(load, {}, prices).cost.consumers == 0);
 }
@@ -50,6 +53,8 @@ TEST_CASE("capacity plan exits with 0, 1 when nothing fits, and 2 for a mistake"
   test::require_golden("capacity_plan", fits.out);
   REQUIRE(plan("--ingress 200MB/s --compression 4 --retention 3d --consumer-groups 2").out ==
           fits.out);
+  REQUIRE(plan("--ingress 1MiB/s --peak 3MiB/s --retention 1024s").out.find("3.0 GiB kept") !=
+          std::string::npos);
   REQUIRE(plan("--ingress 50GB/s").exit_code == 1);
   for (const char* flags :
        {"--messages 5", "--ingress 5", "--ingress 101GB/s", "--ingress 2MB/s --peak 1MB/s",

@@ -77,4 +77,25 @@ TEST_CASE("what keeps a certificate from being made is said in one sentence") {
   world.require("tls_issue_bad_authority", kIssue);
 }
 
+TEST_CASE("a command signs in place of ca.key, and nothing is written unless it does") {
+  World world;
+  REQUIRE(world.run("tls init-ca --dir DIR/ca").exit_code == 0);
+  REQUIRE(world.run("tls init-ca --dir DIR/other").exit_code == 0);
+  std::filesystem::rename(world.directory.path() + "/ca/ca.key", world.directory.path() + "/key");
+  const auto issue = [&](const std::string& flags) { return world.run(kIssue + flags); };
+  for (const auto& [flags, why] :
+       {std::pair("--force", "give --sign-with"),
+        {"--sign-with 'exit 3'", "ended with 3"},
+        {"--sign-with yes", "is no signature"},
+        {"--sign-with 'tail -f /dev/null' --timeout 50ms", "did not end within"},
+        {"--sign-with 'openssl pkeyutl -sign -inkey DIR/other/ca.key'", "is no signature"}}) {
+    CAPTURE(flags);
+    REQUIRE(issue(flags).err.find(why) != std::string::npos);
+    REQUIRE_FALSE(has_identity(world.directory.path() + "/ca", "node-2").value());
+  }
+  REQUIRE(issue("--sign-with 'openssl pkeyutl -sign -inkey DIR/key'").exit_code == 0);
+  REQUIRE(issue("--force --sign-with 'openssl pkeyutl -sign -inkey DIR/key | base64'").exit_code ==
+          0);
+}
+
 }  // namespace millrace::cli::test
