@@ -38,7 +38,8 @@ if(MILLRACE_WERROR)
 endif()
 
 if(MILLRACE_SANITIZER)
-  add_compile_options(-fsanitize=${MILLRACE_SANITIZER} -fno-sanitize-recover=all
+  # -O1: these builds take far longer than their tests.
+  add_compile_options(-O1 -fsanitize=${MILLRACE_SANITIZER} -fno-sanitize-recover=all
                       -fno-omit-frame-pointer)
   add_link_options(-fsanitize=${MILLRACE_SANITIZER})
   if(MILLRACE_SANITIZER MATCHES "address" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
