@@ -64,6 +64,7 @@ struct TopicCounters {
   std::uint64_t fetch_requests = 0;
   std::uint64_t failed_produce_requests = 0;
   std::uint64_t failed_fetch_requests = 0;
+  std::uint64_t fetches_out_of_range = 0;
 };
 struct RequestCounters {
   std::uint64_t requests = 0;
@@ -101,7 +102,7 @@ struct GroupLag {
   std::int64_t records = 0;
   std::int64_t lost_records = 0;        // of them, below the log start
   std::int64_t lost_records_total = 0;  // with those that the group has skipped since
-  std::int64_t age_ms = 0;              // of the first unread record, at least
+  std::int64_t age_ms = 0;              // of the first unread record
   storage::RecordForecast first_unread;
 };
 /// One group that this node coordinates.

@@ -10,10 +10,18 @@ constexpr double kUnbounded = std::numeric_limits<double>::infinity();
 /// What is further away counts as never.
 constexpr double kForecastMsMax = 100 * 365 * 86'400'000.0;
 
+TimestampMs interpolated_time(const LogSegment& segment, std::int64_t place) {
+  const std::int64_t steps = segment.end_offset - segment.files->base_offset - 1;
+  if (segment.first_timestamp < TimestampMs(0) || place >= steps) return youngest_time(segment);
+  const auto span = static_cast<double>(segment.max_timestamp - segment.first_timestamp);
+  return segment.first_timestamp +
+         static_cast<std::int64_t>(span * static_cast<double>(place) / static_cast<double>(steps));
+}
+
 TimestampMs written_by(const LogSegment& segment, Offset offset) {
   const std::int64_t place = offset - segment.files->base_offset;
   if (place <= 0 && segment.first_timestamp != kNoTimestamp) return segment.first_timestamp;
-  if (segment.index == nullptr) return youngest_time(segment);
+  if (segment.index == nullptr) return interpolated_time(segment, place);
   const auto& times = segment.index->times();
   const auto next = std::partition_point(
       times.begin(), times.end(), [&](const auto& entry) { return entry.relative_offset < place; });

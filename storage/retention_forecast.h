@@ -15,8 +15,8 @@ inline constexpr std::int64_t kNeverMs = INT64_MAX;
 
 /// How old one record is, and when retention deletes it if writing goes on as now.
 struct RecordForecast {
-  /// Not before its real timestamp: that of the next entry of the time index, or the newest of its
-  /// segment where the index is not in memory. kNoTimestamp where nobody knows.
+  /// That of the next entry of the time index. Where the index is not in memory, as if the segment
+  /// had been written evenly. kNoTimestamp where nobody knows.
   TimestampMs written_by = kNoTimestamp;
   std::int64_t deleted_by_time_in_ms = kNeverMs;
   std::int64_t deleted_by_size_in_ms = kNeverMs;

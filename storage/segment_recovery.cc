@@ -68,6 +68,11 @@ Result<bool> SegmentRecovery::trust(LogSegment& segment, Offset next_base) {
   } else if (last.max_timestamp != kNoTimestamp) {
     return false;
   }
+  // For the age of its records. Whoever reads the batch reports it if it is damaged.
+  if (const auto first = header_at(segment, 0).value_or(std::nullopt)) {
+    if (first->max_timestamp >= TimestampMs(0) && first->max_timestamp <= segment.max_timestamp)
+      segment.first_timestamp = first->max_timestamp;
+  }
   segment.end_offset = last.end_offset();
   segment.saved = true;
   return true;

@@ -50,10 +50,11 @@ void LagTracker::update(Position& position, const LagAnswer& answer,
                         storage::RecordForecast forecast, Now now) {
   const auto between = [](Offset from, Offset to) { return to > from ? to - from : 0; };
   GroupLag& lag = position.lag;
-  // Each answer is an upper bound for the time of the record, and the first is the closest.
+  // The first answer is the closest: later the index entry behind the record, or no index, speaks
+  // for it.
   const Offset first_unread = std::max(position.committed, answer.log_start);
   if (first_unread == position.first_unread && lag.first_unread.written_by != kNoTimestamp)
-    forecast.written_by = std::min(forecast.written_by, lag.first_unread.written_by);
+    forecast.written_by = lag.first_unread.written_by;
   lag.records = between(position.committed, answer.high_watermark);
   lag.lost_records = between(position.committed, answer.log_start);
   // What was lost before the first answer has been counted by the coordinator before this one.

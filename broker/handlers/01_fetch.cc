@@ -256,6 +256,7 @@ void Fetching::count(Desk& desk, const FetchSlot& slot,
   TopicCounters& counters = desk.topic_counters(slot.topic_name);
   ++counters.fetch_requests;
   if (data.error_code != KafkaError::kNone) ++counters.failed_fetch_requests;
+  if (data.error_code == KafkaError::kOffsetOutOfRange) ++counters.fetches_out_of_range;
   counters.bytes_out += data.records->size();
   const auto* self = desk.metadata().image().broker(desk.config().node_id);
   const bool is_known = !rack_.empty() && self != nullptr && !self->rack.empty();

@@ -147,11 +147,16 @@ groups:
 
   - name: millrace-consumers
     rules:
+      # The last part: a record has really waited for two minutes, whatever its timestamp says.
       - alert: UnreadRecordsExpireSoon
         expr: |
           min by (cluster, consumergroup, topic) (
             millrace_group_unread_time_to_deletion_seconds{consumergroup!~"console-consumer-.*"}
           ) < clamp_max(max by (cluster, consumergroup, topic) (millrace_group_lag_seconds), 6 * 3600)
+          and on (cluster, consumergroup, topic) (
+            kafka_consumergroup_current_offset < on (cluster, topic, partition) group_left
+            max by (cluster, topic, partition) (kafka_topic_partition_current_offset offset 2m)
+          )
         for: 5m
         labels: {severity: page}
         annotations:
@@ -168,10 +173,21 @@ groups:
           summary: "Records of {{ $labels.topic }} were deleted before {{ $labels.consumergroup }} had read them"
           runbook: docs/operations/alerts.md#unreadrecordslost
 
+      - alert: ConsumerOutOfRange
+        expr: sum by (cluster, topic) (increase(millrace_fetches_out_of_range_total[30m])) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "A consumer has asked for records that {{ $labels.topic }} does not have"
+          runbook: docs/operations/alerts.md#consumeroutofrange
+
       - alert: ConsumerLagging
         expr: |
           max by (cluster, consumergroup, topic) (millrace_group_lag_seconds) > 900
           and on (cluster, consumergroup) kafka_consumergroup_members > 0
+          and on (cluster, consumergroup, topic) (
+            kafka_consumergroup_current_offset < on (cluster, topic, partition) group_left
+            max by (cluster, topic, partition) (kafka_topic_partition_current_offset offset 2m)
+          )
         for: 15m
         labels: {severity: ticket}
         annotations:

@@ -45,6 +45,7 @@ void add_topics(MetricsText& text, const NodeSample& sample) {
   };
   const auto topics = sum_over_shards(sample, &broker::ShardCounters::topics,
                                       [](TopicCounters& sum, const TopicCounters& one) {
+                                        sum.fetches_out_of_range += one.fetches_out_of_range;
                                         for (const auto& each : kColumns) {
                                           sum.*each.value += one.*each.value;
                                         }
@@ -58,6 +59,11 @@ void add_topics(MetricsText& text, const NodeSample& sample) {
     }
     // The sample without a topic is the sum over all of them, as Kafka has it.
     text.counter(name, column.help, number(all));
+  }
+  for (const auto& [topic, counters] : topics) {
+    text.counter("millrace_fetches_out_of_range_total",
+                 "Fetches of offsets that the log does not have.",
+                 number(counters.fetches_out_of_range), {{"topic", topic}});
   }
   for (const std::string request : {"produce", "fetch"}) {
     text.counter("kafka_server_brokertopicmetrics_" + request + "messageconversions_total",

@@ -55,6 +55,7 @@ millrace_process_test(weekly_work TIMEOUT 120)
 millrace_process_test(monitoring TIMEOUT 300)
 millrace_process_test(alert_rules TIMEOUT 120)
 millrace_process_test(alerts TIMEOUT 600)
+set_tests_properties(alert_rules alerts PROPERTIES RUN_SERIAL OFF)  # they use no port of this machine
 # These build the released version first.
 millrace_process_test(upgrade TIMEOUT 3600 LABELS soak)
 millrace_process_test(upgrade_c4d48fc TIMEOUT 3600 LABELS soak)

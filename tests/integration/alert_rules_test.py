@@ -15,6 +15,9 @@ REPLICAS = "kafka_server_replicamanager_"
 GROUP = 'consumergroup="g",topic="t"'
 OTHER_NODE = 'instance="b"'
 MINUTES = 120
+END = ("kafka_topic_partition_current_offset", 'topic="t",partition="0"', "100+100", "100+100")
+STUCK = [END, ("kafka_consumergroup_current_offset", GROUP + ',partition="0"', 5, 5)]
+STUCK_OR_KEEPING_UP = [END, ("kafka_consumergroup_current_offset", GROUP + ',partition="0"', 5, "90+100")]
 
 # For each alert, its series: name, labels, samples that fire, samples that nearly do. A+B grows by B each minute.
 CASES = [
@@ -37,12 +40,17 @@ CASES = [
     ("NotSafeForZoneLoss", [("millrace_az_loss_safe", 'az="a"', 0, 0), ("millrace_az_loss_safe", 'az="b"', 1, None)]),
     ("QuorumUnstable", [("millrace_quorum_unplanned_elections_total", "", "0+1", "9x110 0x4 1x4")]),
     ("MetadataBehind", [(CONTROLLER + "lastappliedrecordoffset", "", 0, 1), (CONTROLLER + "lastappliedrecordoffset", OTHER_NODE, 1001, 1001)]),
-    ("UnreadRecordsExpireSoon", [("millrace_group_unread_time_to_deletion_seconds", GROUP, 21000, 22000), ("millrace_group_lag_seconds", GROUP, 500000, 500000)]),
-    ("UnreadRecordsExpireSoon", [("millrace_group_unread_time_to_deletion_seconds", GROUP, 1700, 3595), ("millrace_group_lag_seconds", GROUP, 1900, 5)]),
+    ("UnreadRecordsExpireSoon", [("millrace_group_unread_time_to_deletion_seconds", GROUP, 21000, 22000), *STUCK,
+                                 ("millrace_group_lag_seconds", GROUP, 500000, 500000)]),
+    ("UnreadRecordsExpireSoon", [("millrace_group_unread_time_to_deletion_seconds", GROUP, 1700, 3595), *STUCK,
+                                 ("millrace_group_lag_seconds", GROUP, 1900, 5)]),
+    ("UnreadRecordsExpireSoon", [("millrace_group_unread_time_to_deletion_seconds", GROUP, 1700, 1700), *STUCK_OR_KEEPING_UP,
+                                 ("millrace_group_lag_seconds", GROUP, 86400, 86400)]),
+    ("ConsumerOutOfRange", [("millrace_fetches_out_of_range_total", 'topic="t"', "0+1", 3)]),
     ("UnreadRecordsLost", [("millrace_group_unread_deleted_records", GROUP, 1, 0),
                            ("millrace_group_unread_deleted_records", 'consumergroup="console-consumer-1"', 0, 1)]),
     ("UnreadRecordsLost", [("millrace_group_records_lost_total", GROUP, "0+1", 7)]),
-    ("ConsumerLagging", [("millrace_group_lag_seconds", GROUP, 901, 901), ("kafka_consumergroup_members", 'consumergroup="g"', 1, 0)]),
+    ("ConsumerLagging", [("millrace_group_lag_seconds", GROUP, 901, 901), *STUCK, ("kafka_consumergroup_members", 'consumergroup="g"', 1, 0)]),
     ("DiskFullSoon", [("millrace_disk_time_to_full_seconds", "", 50000, 90000), ("millrace_disk_free_bytes", "", "1000-1", "1000-1")]),
     ("DiskFullSoon", [("millrace_disk_time_to_full_seconds", "", 50000, 50000), ("millrace_disk_free_bytes", "", "1000-1", 1000)]),
     ("DiskAlmostFull", [("millrace_disk_free_bytes", "", 4, 6), ("millrace_disk_total_bytes", "", 100, 100)]),

@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import re
+import time
 import unittest
 
 import dashboards
@@ -63,6 +64,9 @@ class MonitoringTest(unittest.TestCase):
         self.millrace("topic", "delete-records", "single", "--before", "10", "--yes")
         self.prometheus.wait_for('millrace_group_unread_time_to_deletion_seconds{topic="single", limit="size"} > 0')
         self.prometheus.wait_for("sum(millrace_group_unread_deleted_records) == 35 and sum(millrace_group_records_lost_total) == 35")
+        self.assertIn("billing: 35 unread records are deleted", self.millrace("group", "lag", "billing").stdout)
+        harness.run(["kcat", "-C", "-b", self.cluster.address, "-t", "single", "-p", "0", "-o", "3", "-e"])
+        self.prometheus.wait_for('sum(millrace_fetches_out_of_range_total{topic="single"}) > 0')
 
     def check_names(self):
         """In the rules, the dashboard and the page about alerts."""
@@ -91,6 +95,16 @@ class MonitoringTest(unittest.TestCase):
             node.kill()
         self.prometheus.wait_for("max(millrace_az_loss_safe) == 0")
         self.cluster.nodes[0].start()  # so that the group's member can leave
+
+
+class RestartTest(harness.NodeTest):
+    def test_a_full_segment_keeps_its_age(self):
+        self.node.create_topic("old", segment_bytes="1MiB")
+        for hours in (20, 1, 0):
+            self.node.millrace("produce", "old", "--format", "json", stdin=json.dumps({"value": "x" * 400_000, "timestamp": int(time.time() * 1000) - hours * 3_600_000}))
+        self.node.stop()
+        seconds = re.search(r'^millrace_topic_retention_actual_seconds{topic="old"} (.*)', self.node.start().metrics(), re.MULTILINE)[1]
+        self.assertEqual(float(seconds) // 3600, 20)
 
 
 if __name__ == "__main__":

@@ -30,7 +30,7 @@ def seconds_of(text):
 
 
 def faster(text, speed, least):
-    return re.sub(r"(for: |\[)(\d+[smh])\b", lambda found: f"{found[1]}{max(least, seconds_of(found[2]) // speed)}s", text)
+    return re.sub(r"(for: |offset |\[)(\d+[smh])\b", lambda found: f"{found[1]}{max(least, seconds_of(found[2]) // speed)}s", text)
 
 
 class Prometheus:

@@ -44,6 +44,17 @@ TEST_CASE("retention by size deletes a record when the forecast said") {
   REQUIRE(seconds == (forecast.deleted_by_size_in_ms + 999) / 1000);
 }
 
+TEST_CASE("without its index a record's time lies between those of its segment's ends") {
+  const LogSegment segment{
+      .files = std::make_shared<SegmentFiles>(SegmentFiles{"", Offset(100), nullptr}),
+      .end_offset = Offset(111),
+      .first_timestamp = TimestampMs(1'000),
+      .max_timestamp = TimestampMs(2'000)};
+  for (const int place : {0, 3, 10})
+    REQUIRE(forecast_record({&segment, 1}, {}, Offset(100 + place), {}).written_by ==
+            TimestampMs(1'000 + 100 * place));
+}
+
 TEST_CASE("a log stops growing one segment above its tighter retention") {
   LogConfig config{.segment_bytes = 100, .retention_ms = 60'000};
   REQUIRE(steady_log_bytes(config, 10) == 700);
