@@ -18,6 +18,9 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "tests" / "support"))
+import join_tests  # noqa: E402  (the path above makes it importable)
+
 BASE = "c4d48fc1609f67d0af04ae3c2c96da68f58caf10"
 BUILD = ROOT / "build" / "lint"
 INCLUDE = re.compile(rb'^\s*#\s*include\s*"([^"]+)"', re.MULTILINE)
@@ -87,6 +90,11 @@ def groups_of(sources, commands):
     return [each[first:first + GROUP_MAX] for each in alike.values() for first in range(0, len(each), GROUP_MAX)]
 
 
+def text_in_group(source):
+    """Test files share the names of their helpers: as in the build, each gets a namespace, or the group would fail."""
+    return join_tests.joined(ROOT / source) if source.endswith("_test.cc") else f'#include "{ROOT / source}"\n'
+
+
 def write_groups(groups, commands):
     """A source that includes those of a group, below the same checks, and a list of commands that knows it."""
     folder = BUILD / "once"
@@ -98,7 +106,7 @@ def write_groups(groups, commands):
         for above in pathlib.Path(group[0]).parents:
             if (ROOT / above / ".clang-tidy").is_file():
                 shutil.copyfile(ROOT / above / ".clang-tidy", folder / above / ".clang-tidy")
-        path.write_text("".join(f'#include "{ROOT / source}"\n' for source in group))
+        path.write_text("".join(map(text_in_group, group)))
         written[tuple(group)] = str(path)
         entries.append((path, flags_of(commands[group[0]], group[0])))
     entries += [(ROOT / source, flags_of(commands[source], source)) for group in groups for source in group]
