@@ -218,17 +218,8 @@ class MovesTest(unittest.TestCase):
         wait_for_java(9000)
         self.assertGreater(self.fetched()["other"], 3_000_000)
 
-    def reassign(self, *arguments, check=True, bootstrap=None):
-        return harness.java_tool("reassign.ReassignPartitionsCommand", "--bootstrap-server", bootstrap or self.cluster.addresses(), *arguments, check=check)
-
-    def begin_move_to_paused(self, paused, other):
-        """False when the machine was too slow: the node is fenced by then, and goes on."""
-        paused.process.send_signal(signal.SIGSTOP)
-        begun = self.cluster.millrace(other.address, "partition", "move", TOPIC, "0", "--replicas", "1,2,3", "--timeout", "500ms", check=False)
-        if begun.returncode != 0:
-            paused.process.send_signal(signal.SIGCONT)
-            self.cluster.wait_for_replicas(TOPIC)
-        return begun.returncode == 0
+    def reassign(self, *arguments, bootstrap=None):
+        return harness.java_tool("reassign.ReassignPartitionsCommand", "--bootstrap-server", bootstrap or self.cluster.addresses(), *arguments)
 
     def write(self, name, value):
         path = pathlib.Path(self.cluster.directory) / name
@@ -260,17 +251,19 @@ class MovesTest(unittest.TestCase):
         back = self.write("back.json", {"version": 1, "partitions": [{"topic": TOPIC, "partition": 0, "replicas": [1, 2, 3]}]})
         paused = self.cluster.node(missing)
         other = next(node for node in self.cluster.nodes if node is not paused)
-        harness.wait_until(lambda: self.begin_move_to_paused(paused, other), "a move to begin before its node is fenced", 60)
+        paused.process.send_signal(signal.SIGSTOP)
         try:
-            # Kafka's client would wait for the node as long as it is told of it.
+            # Once the node is fenced, the quorum has a leader that answers, and Kafka's client does not wait for the node.
             admin = AdminClient({"bootstrap.servers": other.address})
             harness.wait_until(lambda: missing not in admin.list_topics(timeout=10).brokers, "the paused node to be fenced")
-            cancelled = self.reassign("--cancel", "--reassignment-json-file", back, check=False, bootstrap=other.address)
+            self.cluster.millrace(other.address, "partition", "move", TOPIC, "0", "--replicas", "1,2,3")
+            cancelled = self.reassign("--cancel", "--preserve-throttles", "--reassignment-json-file", back, bootstrap=other.address)
             self.assertIn("Successfully cancelled", cancelled.stdout, cancelled.stderr)
         finally:
             paused.process.send_signal(signal.SIGCONT)
         self.cluster.wait_for_replicas(TOPIC)
         self.assertEqual(self.items("partition", "moves"), [])
+        self.assertCountEqual(self.cluster.partitions(TOPIC)[0]["replicas"], others[0]["replicas"])
 
         elected = harness.java_tool("LeaderElectionCommand", "--bootstrap-server", self.cluster.addresses(), "--election-type", "preferred",
                                     "--all-topic-partitions")
