@@ -224,7 +224,7 @@ void append_as_leader(State& state, std::variant<LeaderChange, Command, VoterSet
   save_entries(state, std::nullopt, {std::move(entry)});
   know_voters(state);
   send_to_all(state);
-  if (planted(Bug::kCountedBeforeDurable)) settle(state);
+  if (planted(Bug::kCountedBeforeDurable)) advance_leader(state);
 }
 
 void send_to_all(State& state) {
@@ -250,10 +250,10 @@ void tick_leader(State& state) {
 }
 
 void on_leader_saved(State& state) {
-  if (std::holds_alternative<Leader>(state.role)) settle(state);
+  if (std::holds_alternative<Leader>(state.role)) advance_leader(state);
 }
 
-void settle(State& state) {
+void advance_leader(State& state) {
   know_voters(state);
   advance_committed(state);
   const bool is_news = take_committed(state);
@@ -290,7 +290,7 @@ void on_append_reply(State& state, const Replica& from, const AppendReply& m) {
     on_mismatch(state, *progress, m);
   }
   send_to(state, from, *progress, false);
-  settle(state);
+  advance_leader(state);
 }
 
 void on_hello(State& state, const Replica& from, const Hello& m) {

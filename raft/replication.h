@@ -29,6 +29,6 @@ void on_entries_read(State& state, const EntriesRead& read);
 /// it.
 Progress* note_heard(State& state, const Replica& from, Term term, std::uint64_t round);
 /// What may have changed after an answer: commits, reads, a transfer, removed voters.
-void settle(State& state);
+void advance_leader(State& state);
 
 }  // namespace millrace::raft

@@ -95,7 +95,7 @@ void on_snapshot_reply(State& state, const Replica& from, const SnapshotReply& m
       ask_for_chunk(state, from, sending);
     }
   }
-  settle(state);
+  advance_leader(state);
 }
 
 void on_snapshot_chunk(State& state, const Replica& from, const SnapshotChunk& m) {

@@ -306,11 +306,11 @@ std::unique_ptr<Checkpoint> DirectoryWriter::start_checkpoint() {
 void DirectoryWriter::finish_checkpoint(std::unique_ptr<Checkpoint> done) {
   checkpoint_out_ = false;
   ++counters_.checkpoints;
-  settle(static_cast<CheckpointJob&>(*done));
+  complete_checkpoint(static_cast<CheckpointJob&>(*done));
   change_files();
 }
 
-void DirectoryWriter::settle(CheckpointJob& job) {
+void DirectoryWriter::complete_checkpoint(CheckpointJob& job) {
   if (!job.status) {
     if (job.status.error().code != ErrorCode::kNoSpace) return fence(job.status.error());
     return take_back(job);

@@ -198,7 +198,7 @@ class DirectoryWriter {
   void want_round(const TopicPartitionId& id, LogState& log, const LogRef& ref);
   void take_everything(const TopicPartitionId& id, LogState& log, Round& round);
   void give_back(Round& round);
-  void settle(CheckpointJob& job);
+  void complete_checkpoint(CheckpointJob& job);
   void take_back(CheckpointJob& job);
   void fence(const Error& error);
   bool check(const Status& status);

@@ -4,7 +4,7 @@
 
 #include "storage/log.h"
 
-/// How a log rolls, shrinks and is put to rest.
+/// How a log rolls, saves its state and is closed.
 namespace millrace::storage {
 
 void Log::roll() {
@@ -82,67 +82,6 @@ void Log::flush() {
 
 void Log::expire_producers(TimestampMs now) {
   state_.producers.expire(now, config_.producer_expiry_ms);
-}
-
-void Log::delete_records(Offset offset) {
-  CHECK(offset <= log_end());
-  offset = std::min(offset, written_end_);
-  if (offset <= log_start()) return;
-  // The active segment goes too when nothing in it is left, and takes its space with it.
-  if (offset == log_end() && !state_.damage && !refusal_) roll();
-  remove_segments_below(offset);
-}
-
-void Log::remove_segments_below(Offset offset) {
-  state_.log_start = offset;
-  state_.epochs.cut_start(offset);
-  durable_end_ = std::max(durable_end_, offset);
-  DeleteSegmentsOp op{ref(), {}, offset, {}};
-  // Compaction reads them, or is about to replace them: they go when it is over.
-  while (!pass_ && !replacing_ && state_.segments.size() > 1 &&
-         state_.segments.front().end_offset <= offset) {
-    op.segments.push_back(state_.segments.front().files);
-    std::erase(loaded_, state_.segments.front().files->base_offset);
-    state_.segments.erase(state_.segments.begin());
-  }
-  op.stale_files = forget_snapshots();
-  ops_.push_back(std::move(op));
-}
-
-/// `newer_bytes` is what the log has behind the segment.
-bool Log::waits_for_readers(const LogSegment& segment, std::uint64_t newer_bytes, Offset read_end,
-                            TimestampMs now) const {
-  const std::int64_t age_max = config_.retention_groups_max_ms;
-  const std::int64_t bytes_max = config_.retention_groups_max_bytes;
-  const TimestampMs time = youngest_time(segment);
-  const bool is_young = age_max < 0 || time == kNoTimestamp || now - time <= age_max;
-  const bool fits = bytes_max < 0 || newer_bytes < static_cast<std::uint64_t>(bytes_max);
-  return segment.end_offset > read_end && is_young && fits;
-}
-
-bool Log::apply_retention(TimestampMs now, Offset high_watermark, Offset read_end) {
-  if (!config_.delete_by_retention || state_.damage || refusal_ || truncating_) return false;
-  Offset keep_from = log_start();
-  std::uint64_t left = bytes();
-  for (const LogSegment& segment : state_.segments) {
-    left -= segment.bytes;
-    const bool may_go = segment.bytes > 0 && segment.end_offset <= high_watermark &&
-                        !waits_for_readers(segment, left, read_end, now);
-    if (!may_go) break;
-    const TimestampMs time = youngest_time(segment);
-    const bool is_old =
-        config_.retention_ms >= 0 && time != kNoTimestamp && now - time > config_.retention_ms;
-    const bool is_too_much =
-        config_.retention_bytes >= 0 && left >= static_cast<std::uint64_t>(config_.retention_bytes);
-    if (is_old || is_too_much) {
-      keep_from = segment.end_offset;
-    } else if (!config_.compacts || segment.max_timestamp != kNoTimestamp) {
-      break;
-    }  // else compaction has left no record in it: it goes with the next one
-  }
-  if (keep_from <= log_start()) return false;
-  delete_records(keep_from);
-  return true;
 }
 
 }  // namespace millrace::storage

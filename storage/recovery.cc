@@ -164,7 +164,7 @@ class Recovery {
       ASSIGN_OR_RETURN(ScanEnd end, segment_.read(segment, from, state_.epochs));
       if (!end.fault) judge_neighbour(i, end);
       if (end.fault) return end_at(i, end);
-      RETURN_IF_ERROR(segment_.settle(segment));
+      RETURN_IF_ERROR(segment_.make_durable(segment));
       const bool last = i + 1 == state_.segments.size();
       if (last) return segment_.drop_stale_index(segment, end);
       RETURN_IF_ERROR(segment_.save_index(segment));
@@ -213,7 +213,7 @@ class Recovery {
       state_.segments.pop_back();
     }
     RETURN_IF_ERROR(segment_.cut(segment, end));
-    return segment_.settle(segment);
+    return segment_.make_durable(segment);
   }
 
   void note_damage(const LogSegment& segment, std::uint64_t position, Offset first,

@@ -154,7 +154,7 @@ Status SegmentRecovery::note_first_times(LogSegment& segment) const {
   return {};
 }
 
-Status SegmentRecovery::settle(const LogSegment& segment) {
+Status SegmentRecovery::make_durable(const LogSegment& segment) {
   RETURN_IF_ERROR(segment.files->log->sync());
   const std::string path = segment.files->path(".sum");
   const Bytes wanted = encode_sums(segment.index->sums());

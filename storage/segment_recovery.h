@@ -27,12 +27,12 @@ class SegmentRecovery {
 
   /// Makes sure that what read() found good is durable, with its sums and nothing beside them:
   /// everything that a log holds after recovery counts as durable.
-  Status settle(const LogSegment& segment);
+  Status make_durable(const LogSegment& segment);
 
   /// Writes the index files of a segment that is sealed, if they are not right.
   Status save_index(LogSegment& segment);
 
-  /// Cuts a segment after what read() found good; settle() makes that durable.
+  /// Cuts a segment after what read() found good; make_durable() makes that durable.
   Status cut(LogSegment& segment, const ScanEnd& end);
   /// Removes index files that reach beyond `end`.
   Status drop_stale_index(const LogSegment& segment, const ScanEnd& end);

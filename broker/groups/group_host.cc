@@ -87,14 +87,14 @@ void GroupHost::notice_deleted_topics(const controller::ImagePtr& image) {
     if (!led.is_loaded) continue;
     led.groups->begin(now_);
     led.groups->forget_topics(is_there, Duration(0));
-    settle(id, led);
+    pass_on_actions(id, led);
   }
 }
 
 void GroupHost::resign(const TopicPartitionId& id, Led& led) {
   led.groups->begin(now_);
   led.groups->resign();
-  settle(id, led);
+  pass_on_actions(id, led);
 }
 
 // --- Loading ---
@@ -165,7 +165,7 @@ void GroupHost::read_on(const TopicPartitionId& id, Led& led) {
     led.groups->begin(now_);
     led.groups->on_loaded();
     led.groups->forget_topics(is_topic_there(), Duration(0));
-    return settle(id, led);
+    return pass_on_actions(id, led);
   }
   FetchAsk ask;
   ask.asker = ask_about(id, led);
@@ -229,7 +229,7 @@ void GroupHost::on_ask(const GroupAsk& ask) {
   Led& led = found->second;
   led.groups->begin(now_);
   led.groups->on_request(from, ask.client, ask.version, ask.request);
-  settle(ask.id, led);
+  pass_on_actions(ask.id, led);
 }
 
 void GroupHost::on_ask(const ListGroupsAsk& ask) {
@@ -244,7 +244,7 @@ void GroupHost::on_ask(const ListGroupsAsk& ask) {
   messages_.emplace_back(ask.asker.shard, ShardMessage{std::move(answer)});
 }
 
-void GroupHost::settle(const TopicPartitionId& id, Led& led) {
+void GroupHost::pass_on_actions(const TopicPartitionId& id, Led& led) {
   GroupActions& actions = led.groups->actions();
   for (const auto& one : actions.take_appends()) append(id, led, one);
   for (auto& [to, response] : actions.take_answers()) {
@@ -291,7 +291,7 @@ void GroupHost::on(const AppendAnswer& answer) {
   if (led == nullptr) return;
   led->groups->begin(now_);
   led->groups->on_outcome(asked.append, error_of_store(answer.error));
-  settle(asked.id, *led);
+  pass_on_actions(asked.id, *led);
 }
 
 // --- Time ---
@@ -319,7 +319,7 @@ void GroupHost::on_tick() {
     if (led.is_loaded) {
       led.groups->begin(now_);
       led.groups->on_tick();
-      settle(id, led);
+      pass_on_actions(id, led);
       if (led.next_expiry <= now_.mono) look_for_old_offsets(id, led);
     } else if (led.ask_again && *led.ask_again <= now_.mono) {
       ask_end(id, led);

@@ -105,7 +105,7 @@ class GroupHost {
   void begin_anew(Led& led, Offset from);
   void resign(const TopicPartitionId& id, Led& led);
   /// Passes on what the groups of a partition want done.
-  void settle(const TopicPartitionId& id, Led& led);
+  void pass_on_actions(const TopicPartitionId& id, Led& led);
   void append(const TopicPartitionId& id, const Led& led, const GroupActions::Append& append);
   void tell_progress();
   void notice_deleted_topics(const controller::ImagePtr& image);

@@ -30,7 +30,7 @@ void GroupHost::look_for_old_offsets(const TopicPartitionId& id, Led& led) {
   led.groups->begin(now_);
   led.groups->delete_idle_groups();
   led.groups->forget_topics(is_topic_there(), kNewTopicKnown);
-  settle(id, led);
+  pass_on_actions(id, led);
   std::map<NamedPartition, std::vector<OldOffset>> by_partition;
   for (OldOffset& old : led.groups->old_offsets())
     by_partition[old.partition].push_back(std::move(old));
@@ -65,7 +65,7 @@ void GroupHost::forget_if_read(const Asked& asked, Led& led, const OffsetAnswer&
                       [&](const OldOffset& old) { return old.offset >= end.found.offset; });
   led.groups->begin(now_);
   led.groups->forget(read);
-  settle(asked.id, led);
+  pass_on_actions(asked.id, led);
   if (others.empty()) return;
   FetchAsk ask;  // of no records
   ask.asker = ask_about_old(asked.id, led, asked.about, std::move(others));
@@ -83,7 +83,7 @@ void GroupHost::forget_if_deleted(const Asked& asked, Led& led, const FetchedPar
                [&](const OldOffset& old) { return old.offset < part.log_start; });
   led.groups->begin(now_);
   led.groups->forget(deleted);
-  settle(asked.id, led);
+  pass_on_actions(asked.id, led);
 }
 
 }  // namespace millrace::broker

@@ -20,8 +20,8 @@
 #include "broker/partition/partition_role.h"
 #include "broker/partition/produce_waiters.h"
 #include "broker/partition/replica_set.h"
-#include "broker/replication/follower_session.h"
 #include "broker/replication/followers.h"
+#include "broker/replication/session_with_leader.h"
 #include "broker/shard_config.h"
 #include "storage/log.h"
 
@@ -269,8 +269,8 @@ class Partition {
   bool has_new_leader_ = false;
   /// Of followers that know a newer epoch than this replica: answered when it has that, too.
   std::map<NodeId, AttachReplica> early_attaches_;
-  Followers followers_;        // as leader
-  FollowerSession following_;  // as follower
+  Followers followers_;          // as leader
+  SessionWithLeader following_;  // as follower
   Offset leader_log_start_{0};
   Offset high_watermark_{0};
   std::pair<Offset, Offset> moved_ends_;  // log start, high watermark at take_moved_ends()

@@ -26,7 +26,7 @@ void PartitionHost::tell(const std::vector<Asker>& askers) {
 }
 
 /// After anything that happened to a partition: passes on what it wants done.
-void PartitionHost::settle(Partition& partition) {
+void PartitionHost::publish_changes(Partition& partition) {
   if (partition.take_leader_change()) tell(watches_.on_change(partition.id()));
   for (auto& op : partition.take_ops()) outbox_.writes.push_back(std::move(op));
   if (const std::uint64_t growth = partition.take_growth(); growth > 0) {
@@ -75,7 +75,7 @@ void PartitionHost::set_isolated(bool is_isolated) {
   if (!is_isolated) return;
   for (auto& [id, partition] : partitions_) {
     partition->on_isolated(outbox_);
-    settle(*partition);
+    publish_changes(*partition);
     tell(watches_.on_change(id));
   }
 }
@@ -113,7 +113,7 @@ void PartitionHost::on_metadata(const std::vector<HostedPartition>& assigned,
                                               replication_.around());
     }
     partition->on_role(hosted.role, hosted.config, now_, outbox_);
-    settle(*partition);
+    publish_changes(*partition);
   }
   publish_offline();
 }
@@ -136,7 +136,7 @@ void PartitionHost::remove(const TopicPartitionId& id) {
   Partition& partition = *partitions_.at(id);
   partition.retire({ErrorCode::kUnknownTopicOrPartition, "the partition was deleted or moved away"},
                    outbox_);
-  settle(partition);
+  publish_changes(partition);
   tell(watches_.on_change(id));
   unwritten_bytes_ -= partition.unwritten_bytes();
   unwritten_.erase(id);
@@ -175,7 +175,7 @@ void PartitionHost::on_ask(AppendAsk ask) {
     return;
   }
   partition->append(std::move(ask), now_, outbox_);
-  settle(*partition);
+  publish_changes(*partition);
 }
 
 void PartitionHost::on_ask(FetchAsk ask) {
@@ -253,7 +253,7 @@ void PartitionHost::on_ask(DeleteRecordsAsk ask) {
     return;
   }
   partition->delete_records(ask, outbox_);
-  settle(*partition);
+  publish_changes(*partition);
 }
 
 void PartitionHost::on_ask(SizeAsk ask) {
@@ -282,7 +282,7 @@ void PartitionHost::on_report(const WriterReport& report) {
             Partition* const partition = find(one.log.id);
             if (partition == nullptr || partition->log() == nullptr) return;  // deleted meanwhile
             partition->on_event(one, now_, outbox_);
-            settle(*partition);
+            publish_changes(*partition);
           }
         },
         event);
@@ -292,7 +292,7 @@ void PartitionHost::on_report(const WriterReport& report) {
 void PartitionHost::fence(const storage::DirectoryFenced& event) {
   for (auto& [id, partition] : partitions_) {
     partition->on_event(event, now_, outbox_);
-    settle(*partition);
+    publish_changes(*partition);
     tell(watches_.on_change(id));
   }
   publish_offline();
@@ -318,7 +318,7 @@ void PartitionHost::on_cold_done(ColdDone done) {
     Partition* const partition = find(cutting->id);
     if (partition == nullptr) return;  // deleted meanwhile
     partition->on_cut(std::move(std::get<Result<storage::Cut>>(done.result)), now_, outbox_);
-    settle(*partition);
+    publish_changes(*partition);
     return;
   }
   finish(std::move(std::get<OffsetSearch>(waiting)),
@@ -328,7 +328,7 @@ void PartitionHost::on_cold_done(ColdDone done) {
 void PartitionHost::on_compaction_done(CompactionDone done) {
   Partition* const partition = find(done.job.pass->id());
   compaction_.on_done(std::move(done), partition, now_, outbox_);
-  if (partition != nullptr) settle(*partition);
+  if (partition != nullptr) publish_changes(*partition);
 }
 
 void PartitionHost::finish(OffsetSearch search, Result<storage::FoundRecord> found) {
@@ -364,21 +364,21 @@ void PartitionHost::on_tick() {
   for (const TopicPartitionId& id : waiting) {
     Partition& partition = *find(id);
     partition.expire_waiters(now.mono, outbox_);
-    settle(partition);
+    publish_changes(partition);
   }
   if (now.mono >= next_space_retry_) {
     next_space_retry_ = now.mono + kNoSpaceRetry;
     for (auto& [id, partition] : partitions_) {
       partition->retry_after_no_space();
       partition->measure_write_rate(now.mono);
-      settle(*partition);
+      publish_changes(*partition);
     }
   }
   if (now.mono >= next_retention_) {
     next_retention_ = now.mono + retention_interval_;
     for (auto& [id, partition] : partitions_) {
       partition->maintain(now);
-      settle(*partition);
+      publish_changes(*partition);
     }
   }
   compaction_.on_tick(partitions_, now, outbox_);
@@ -387,9 +387,9 @@ void PartitionHost::on_tick() {
 void PartitionHost::close() {
   for (auto& [id, partition] : partitions_) {
     partition->close();
-    settle(*partition);
+    publish_changes(*partition);
     partition->fail_waiters({ErrorCode::kNotLeaderOrFollower, "the node stops"}, outbox_);
-    settle(*partition);
+    publish_changes(*partition);
   }
 }
 

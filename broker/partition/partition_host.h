@@ -49,8 +49,8 @@ class PartitionHost {
         read_memory_(read_memory),
         unwritten_bytes_max_(unwritten_bytes_max),
         replication_(
-            node, finder(), [this](Partition& partition) { settle(partition); }, read_memory,
-            replica_lag_max),
+            node, finder(), [this](Partition& partition) { publish_changes(partition); },
+            read_memory, replica_lag_max),
         compaction_(compaction) {}
 
   /// As they are from now on.
@@ -125,7 +125,7 @@ class PartitionHost {
 
   Partition* find(const TopicPartitionId& id);
   [[nodiscard]] FetchJob::Find finder();
-  void settle(Partition& partition);
+  void publish_changes(Partition& partition);
   void tell(const std::vector<Asker>& askers);
   void remove_unassigned(const std::set<TopicPartitionId>& kept,
                          const RoleElsewhere& role_elsewhere);

@@ -68,7 +68,7 @@ std::optional<storage::ReadPlan> Partition::begin_feed(NodeId follower, std::siz
   if (!is_leader() || !log_ || fenced_) return std::nullopt;
   const auto found = followers_.sessions().find(follower);
   if (found == followers_.sessions().end()) return std::nullopt;
-  LeaderSession& session = found->second;
+  FollowerProgress& session = found->second;
   if (!session.wants_data(log_->written_end())) return std::nullopt;
   const bool lacks_deletions =
       session.lacks_deletions(log_->compaction().marks) && !planted(Bug::kDeletionsNotMissed);
@@ -89,7 +89,7 @@ Offset Partition::feed_start() const {
 }
 
 void Partition::reset(NodeId follower, Offset to, Outbox& outbox) {
-  LeaderSession& session = followers_.sessions().at(follower);
+  FollowerProgress& session = followers_.sessions().at(follower);
   outbox.replica_messages.emplace_back(
       follower, AttachAnswer{id_, role_.leader_epoch, session.number(), AttachOutcome::kReset, to,
                              kNoLeaderEpoch});
@@ -97,7 +97,7 @@ void Partition::reset(NodeId follower, Offset to, Outbox& outbox) {
 }
 
 bool Partition::send_data(NodeId follower, const storage::ReadResult& read, Outbox& outbox) {
-  LeaderSession& session = followers_.sessions().at(follower);
+  FollowerProgress& session = followers_.sessions().at(follower);
   std::vector<std::uint8_t> flat;
   const ByteView run = one_run(read.bytes, flat);
   const Offset base(load_be<std::int64_t>(run.data()));

@@ -20,7 +20,7 @@ void ShardReplication::on_received(const ReplicaMessages& received, Now now, Out
             return;  // for the coordinators of groups
           } else if (Partition* const partition = find_(one.id)) {
             partition->on_replica(received.from, one, now, outbox);
-            settle_(*partition);
+            publish_changes_(*partition);
           } else if constexpr (std::is_same_v<Message, AttachReplica>) {
             outbox.replica_messages.emplace_back(
                 received.from, AttachAnswer{one.id, one.leader_epoch, one.session,
@@ -43,7 +43,7 @@ void ShardReplication::on_stream(const ReplicaStreamChanged& changed,
   for (const TopicPartitionId& id : ids) {
     Partition* const partition = find_(id);
     partition->on_stream(changed, now, outbox);
-    settle_(*partition);
+    publish_changes_(*partition);
   }
 }
 
@@ -82,7 +82,7 @@ void ShardReplication::on_tick(Now now, Outbox& outbox) {
   for (const TopicPartitionId& id : waiting) {
     Partition* const partition = find_(id);
     partition->on_tick(now, outbox);
-    settle_(*partition);
+    publish_changes_(*partition);
   }
   if (now.mono < next_isr_check_) return;
   next_isr_check_ = now.mono + kIsrCheckInterval;
@@ -103,7 +103,7 @@ void ShardReplication::on_isr_done(const controller::CommandResult& result) {
     Partition* const partition = find_(answer.id);
     if (partition == nullptr) continue;
     partition->on_isr_answer(answer);
-    settle_(*partition);
+    publish_changes_(*partition);
   }
 }
 

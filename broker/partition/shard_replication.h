@@ -16,14 +16,17 @@ namespace millrace::broker {
 
 /// What the partitions of one shard share in replication: brings them what other nodes say, sends
 /// their followers what they lack, and asks the controller for other in-sync replicas. Owned by the
-/// PartitionHost; `settle` is its function that passes on what a partition wants done.
+/// PartitionHost; `publish_changes` is its function that passes on what a partition wants done.
 class ShardReplication {
  public:
-  using Settle = std::function<void(Partition&)>;
+  using PublishChanges = std::function<void(Partition&)>;
 
-  ShardReplication(NodeId self, ReplicaFeed::Find find, Settle settle, storage::ReadMemory& memory,
-                   Duration lag_max)
-      : self_(self), find_(find), settle_(std::move(settle)), feed_(std::move(find), memory) {
+  ShardReplication(NodeId self, ReplicaFeed::Find find, PublishChanges publish_changes,
+                   storage::ReadMemory& memory, Duration lag_max)
+      : self_(self),
+        find_(find),
+        publish_changes_(std::move(publish_changes)),
+        feed_(std::move(find), memory) {
     around_.isr_limits = {lag_max, kReplicaStallMax};
   }
 
@@ -52,7 +55,7 @@ class ShardReplication {
 
   const NodeId self_;
   const ReplicaFeed::Find find_;
-  const Settle settle_;
+  const PublishChanges publish_changes_;
   ReplicaSurroundings around_;
   ReplicaFeed feed_;
   IsrRequests isr_requests_;

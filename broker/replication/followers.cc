@@ -21,7 +21,7 @@ BrokerStanding standing_of(const BrokerStandings& brokers, NodeId node) {
 Followers::Followers(NodeId self, const PartitionRole& role, MonotonicTime now)
     : self_(self), role_(role), replicas_(role.replicas, role.isr, role.min_insync_replicas) {
   for (const NodeId node : role.replicas) {
-    if (node != self) sessions_.emplace(node, LeaderSession(now));
+    if (node != self) sessions_.emplace(node, FollowerProgress(now));
   }
 }
 
@@ -81,7 +81,7 @@ std::vector<FollowerStanding> Followers::standings(const BrokerStandings& broker
   std::vector<FollowerStanding> standings;
   for (const NodeId node : role_.replicas) {  // in order of preference
     if (node == self_) continue;
-    const LeaderSession& session = sessions_.at(node);
+    const FollowerProgress& session = sessions_.at(node);
     const BrokerStanding broker = standing_of(brokers, node);
     const bool is_there = !broker.is_fenced && (broker.epoch == session.broker_epoch() ||
                                                 planted(Bug::kOldIncarnationCounted));

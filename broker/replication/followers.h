@@ -7,8 +7,8 @@
 
 #include "broker/partition/partition_role.h"
 #include "broker/partition/replica_set.h"
+#include "broker/replication/follower_progress.h"
 #include "broker/replication/isr_changes.h"
-#include "broker/replication/leader_session.h"
 #include "broker/replication/messages.h"
 #include "controller/metadata/command.h"
 
@@ -77,8 +77,8 @@ class Followers {
   void on_answer(const IsrAnswer& answer);
 
   [[nodiscard]] const ReplicaSet& replicas() const { return replicas_; }
-  [[nodiscard]] std::map<NodeId, LeaderSession>& sessions() { return sessions_; }
-  [[nodiscard]] const std::map<NodeId, LeaderSession>& sessions() const { return sessions_; }
+  [[nodiscard]] std::map<NodeId, FollowerProgress>& sessions() { return sessions_; }
+  [[nodiscard]] const std::map<NodeId, FollowerProgress>& sessions() const { return sessions_; }
   [[nodiscard]] DataClass class_of(NodeId node) const;
   /// Whether every other in-sync replica follows this leader now. If not, another may lead already.
   [[nodiscard]] bool is_followed() const;
@@ -101,8 +101,8 @@ class Followers {
   NodeId self_ = kNoNode;
   PartitionRole role_;
   ReplicaSet replicas_;
-  std::map<NodeId, LeaderSession> sessions_;   // of every other replica
-  std::optional<PartitionEpoch> proposed_in_;  // while a proposal is under way
+  std::map<NodeId, FollowerProgress> sessions_;  // of every other replica
+  std::optional<PartitionEpoch> proposed_in_;    // while a proposal is under way
   /// An earlier proposal may still be carried out: what it would add stays counted.
   bool is_outcome_unknown_ = false;
 };

@@ -77,7 +77,8 @@ std::optional<Leadership> handed_over(const Partition& partition, NodeId leader,
   return Leadership{{}, next, partition.isr};
 }
 
-std::optional<Leadership> given_back(const Partition& partition, const IsAlive& is_alive) {
+std::optional<Leadership> preferred_leadership(const Partition& partition,
+                                               const IsAlive& is_alive) {
   if (partition.leader == kNoNode || partition.leader == partition.replicas.front())
     return std::nullopt;
   const auto first = partition.replicas.front();

@@ -43,6 +43,6 @@ std::optional<Leadership> handed_over(const Partition& partition, NodeId leader,
 
 /// The leadership of the first replica of the assignment. Nothing when it leads already, or is not
 /// alive, or not in the ISR, and where nobody leads. The index is the caller's, as above.
-std::optional<Leadership> given_back(const Partition& partition, const IsAlive& is_alive);
+std::optional<Leadership> preferred_leadership(const Partition& partition, const IsAlive& is_alive);
 
 }  // namespace millrace::controller

@@ -15,7 +15,7 @@ void ServingTimes::run(const MetadataImage& image, MonotonicTime now) {
 }
 
 std::optional<ServingTimes::Steady> ServingTimes::take_steady(MonotonicTime now) {
-  if (last_look_ && now - *last_look_ < kGiveBackInterval) return std::nullopt;
+  if (last_look_ && now - *last_look_ < kPreferredElectionInterval) return std::nullopt;
   last_look_ = now;
   Steady steady;
   for (auto& [id, serving] : serving_) {

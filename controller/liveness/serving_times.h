@@ -13,7 +13,7 @@ namespace millrace::controller {
 /// goes would take its partitions along each time.
 inline constexpr Duration kSteadyAfter = std::chrono::seconds(10);
 /// Between two looks for leaderships that go back.
-inline constexpr Duration kGiveBackInterval = std::chrono::seconds(5);
+inline constexpr Duration kPreferredElectionInterval = std::chrono::seconds(5);
 
 /// Since when each broker serves, as the active controller has seen it. A value without a clock, in
 /// no log: for a new active controller all begin anew.

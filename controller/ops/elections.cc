@@ -14,7 +14,7 @@ Result<Partition> elect_preferred(const Partition& state, const IsAlive& is_aliv
   const auto first = state.replicas.front();
   if (state.leader == first)
     return fail(ErrorCode::kElectionNotNeeded, "the preferred replica leads already");
-  const auto now = given_back(state, is_alive);
+  const auto now = preferred_leadership(state, is_alive);
   if (!now) {
     return fail(ErrorCode::kPreferredLeaderNotAvailable,
                 fmt::format("broker {} is preferred, and not in sync or not alive", first.value()));

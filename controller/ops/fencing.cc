@@ -170,14 +170,16 @@ MetadataTransaction hand_over(const MetadataImage& image, NodeId id) {
   return moved > kHandOverMax ? moves : fence(image, {id});
 }
 
-MetadataTransaction give_back(const MetadataImage& image, const std::set<NodeId>& steady,
-                              const UnreadableReplicas& unreadable) {
+MetadataTransaction elect_preferred_leaders(const MetadataImage& image,
+                                            const std::set<NodeId>& steady,
+                                            const UnreadableReplicas& unreadable) {
   std::size_t moved = 0;
   return changes(image, [&](const TopicPartitionId& id, const Partition& state) {
     const auto may_lead = [&](NodeId node) {
       return steady.count(node) != 0 && !unreadable.contains(id, node);
     };
-    auto now = moved < kGiveBackMax ? given_back(state, may_lead) : std::nullopt;
+    auto now =
+        moved < kPreferredElectionsMax ? preferred_leadership(state, may_lead) : std::nullopt;
     if (now) ++moved;
     return now;
   });

@@ -14,7 +14,7 @@ namespace millrace::controller {
 inline constexpr std::size_t kHandOverMax = 10'000;
 
 /// Leaderships that one transaction gives back: their clients look for the new leader at once.
-inline constexpr std::size_t kGiveBackMax = 1'000;
+inline constexpr std::size_t kPreferredElectionsMax = 1'000;
 
 /// Those that are not fenced.
 std::set<NodeId> alive_in(const MetadataImage& image);
@@ -60,9 +60,11 @@ MetadataTransaction unfence(const MetadataImage& image, NodeId id);
 /// ISR; with the last of them the broker is fenced. What only it has does not hold it back.
 MetadataTransaction hand_over(const MetadataImage& image, NodeId id);
 
-/// Leaderships, at most kGiveBackMax, that go back to the first replica of the assignment: where it
-/// is in the ISR, can read its records, and is one of `steady`, all of which are alive.
-MetadataTransaction give_back(const MetadataImage& image, const std::set<NodeId>& steady,
-                              const UnreadableReplicas& unreadable = {});
+/// Leaderships, at most kPreferredElectionsMax, that go back to the first replica of the
+/// assignment: where it is in the ISR, can read its records, and is one of `steady`, all of which
+/// are alive.
+MetadataTransaction elect_preferred_leaders(const MetadataImage& image,
+                                            const std::set<NodeId>& steady,
+                                            const UnreadableReplicas& unreadable = {});
 
 }  // namespace millrace::controller

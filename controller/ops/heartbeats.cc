@@ -58,7 +58,7 @@ MetadataTransaction tidy_up(const Context& context) {
       return raised;
   }
   context.unreadable.forget_outside(context.image);
-  return give_back(context.image, steady->brokers, context.unreadable);
+  return elect_preferred_leaders(context.image, steady->brokers, context.unreadable);
 }
 
 }  // namespace

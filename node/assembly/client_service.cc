@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "controller/metadata/effective_settings.h"
+#include "node/assembly/drain.h"
 #include "node/assembly/foundation.h"
-#include "node/assembly/settle.h"
 #include "node/log/log.h"
 #include "node/peer/certificate_state.h"
 #include "node/tls/listener_tls.h"
@@ -268,7 +268,7 @@ void ClientService::tell_silence(bool is_silent) {
 
 void ClientService::accept(std::vector<BoundListener> clients) {
   listener_->start(std::move(clients));
-  for (auto& each : loops_) settle(*each);
+  for (auto& each : loops_) drain(*each);
 }
 
 /// Those that neither a shard nor the controller reads. On the metadata loop, or before it runs.
@@ -365,7 +365,7 @@ void ClientService::close() {
   }
   // Twice: what a shard wants written leaves at the end of its turn.
   for (int i = 0; i < 2; ++i) {
-    for (auto& each : loops_) settle(*each);
+    for (auto& each : loops_) drain(*each);
   }
 }
 

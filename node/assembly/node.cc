@@ -4,10 +4,10 @@
 
 #include "node/assembly/client_service.h"
 #include "node/assembly/cluster_member.h"
+#include "node/assembly/drain.h"
 #include "node/assembly/foundation.h"
 #include "node/assembly/node_pages.h"
 #include "node/assembly/service_manager.h"
-#include "node/assembly/settle.h"
 #include "node/config/descriptors.h"
 #include "node/loops/system_clock.h"
 #include "node/loops/threads.h"
@@ -245,7 +245,7 @@ bool Node::Impl::stop() {
     log_info("stopping", {{"connections", service->connections()}});
     member->leave();
     service->close();
-    settle(metadata_loop);
+    drain(metadata_loop);
     finished = service->finish();
   }
   stop_threads();

@@ -55,7 +55,7 @@ QuorumHost::QuorumHost(Loop& loop, const Clock& clock, raft::Config config,
                  [this](std::vector<raft::Entry> entries) {
                    reading_ = false;
                    deliver(feed_.take_read(std::move(entries), core_.committed_end()));
-                   settle();
+                   handle_output();
                  },
              .installed =
                  [this](controller::ImagePtr image) {
@@ -93,7 +93,7 @@ void QuorumHost::stop_disk() {
 
 void QuorumHost::tick() {
   core_.tick(clock_.now());
-  settle();
+  handle_output();
   look_for_leader();
   maybe_yield();
   describer_.observe();
@@ -135,14 +135,14 @@ void QuorumHost::introduce(const raft::Replica& replica) {
 void QuorumHost::step(const raft::Input& input) {
   if (std::holds_alternative<raft::SnapshotTaken>(input)) snapshotting_ = false;
   core_.step(input, clock_.now());
-  settle();
+  handle_output();
 }
 
 // --- After every step ---
 
 /// The order matters: a leader that was replaced says so before anybody else's entries are applied,
 /// and one that leads says so after all of them are.
-void QuorumHost::settle() {
+void QuorumHost::handle_output() {
   auto output = core_.take_output();
   for (const auto& save : output.saves) {
     feed_.on_save(save);
@@ -238,28 +238,28 @@ Result<Offset> QuorumHost::propose(SharedBytes command) {
   const auto now = clock_.now();
   auto offset = core_.propose(std::move(command), now);
   if (offset) meter_.on_proposed(core_.term(), *offset, now);
-  settle_later();
+  handle_output_later();
   return offset;
 }
 
 /// Whoever proposes may do so while something is being applied: what follows from it comes next.
-void QuorumHost::settle_later() {
-  if (std::exchange(settle_scheduled_, true)) return;
+void QuorumHost::handle_output_later() {
+  if (std::exchange(is_output_scheduled_, true)) return;
   loop_.post([this] {
-    settle_scheduled_ = false;
-    settle();
+    is_output_scheduled_ = false;
+    handle_output();
   });
 }
 
 Result<Offset> QuorumHost::add_voter(const raft::Replica& replica) {
   auto offset = core_.add_voter(replica, clock_.now());
-  settle_later();
+  handle_output_later();
   return offset;
 }
 
 Result<Offset> QuorumHost::remove_voter(const raft::Replica& replica) {
   auto offset = core_.remove_voter(replica, clock_.now());
-  settle_later();
+  handle_output_later();
   return offset;
 }
 
@@ -289,7 +289,7 @@ void QuorumHost::answer_changes() {
 
 Status QuorumHost::transfer(NodeId to) {
   auto begun = core_.transfer(to, clock_.now());
-  settle_later();
+  handle_output_later();
   return begun;
 }
 
@@ -316,7 +316,7 @@ void QuorumHost::confirm_lead(Done done) {
   const auto asked = core_.read(token, clock_.now());
   if (!asked) return std::move(done)(fail(asked.error()));
   reads_.emplace(token, std::move(done));
-  settle_later();
+  handle_output_later();
 }
 
 void QuorumHost::answer_reads(const raft::Output& output) {

@@ -92,8 +92,8 @@ class QuorumHost final : public QuorumPort {
 
   void step(const raft::Input& input);
   void tick();
-  void settle();
-  void settle_later();
+  void handle_output();
+  void handle_output_later();
   void look_for_leader();
   void maybe_yield();
   void introduce(const raft::Replica& replica);
@@ -120,7 +120,7 @@ class QuorumHost final : public QuorumPort {
   std::optional<raft::Term> leading_;  // told leads() in this term
   std::optional<NodeId> leader_;       // told last
   bool reading_ = false;               // committed entries, from disk
-  bool settle_scheduled_ = false;
+  bool is_output_scheduled_ = false;
   bool disk_full_ = false;
   bool snapshotting_ = false;
   std::size_t applied_bytes_ = 0;  // since the last snapshot

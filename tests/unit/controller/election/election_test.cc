@@ -131,13 +131,13 @@ TEST_CASE("leadership is handed over to another member only") {
 }
 
 TEST_CASE("leadership goes back to the first replica alone") {
-  const auto back = given_back(state({1, 2, 3}, {1, 3}, 3), alive({1, 3}));
+  const auto back = preferred_leadership(state({1, 2, 3}, {1, 3}, 3), alive({1, 3}));
   REQUIRE(back->leader == NodeId(1));
   REQUIRE(back->isr == ids({1, 3}));
-  REQUIRE(!given_back(state({1, 2, 3}, {1, 3}, 1), alive({1, 3})));
-  REQUIRE(!given_back(state({1, 2, 3}, {1, 3}, 3), alive({2, 3})));
-  REQUIRE(!given_back(state({1, 2, 3}, {2, 3}, 3), alive({1, 2, 3})));
-  REQUIRE(!given_back(state({1, 2, 3}, {1, 3}, -1), alive({1, 3})));
+  REQUIRE(!preferred_leadership(state({1, 2, 3}, {1, 3}, 1), alive({1, 3})));
+  REQUIRE(!preferred_leadership(state({1, 2, 3}, {1, 3}, 3), alive({2, 3})));
+  REQUIRE(!preferred_leadership(state({1, 2, 3}, {2, 3}, 3), alive({1, 2, 3})));
+  REQUIRE(!preferred_leadership(state({1, 2, 3}, {1, 3}, -1), alive({1, 3})));
 }
 
 /// Records are numbers; a commit takes those in the ISR, at least min_isr of them.

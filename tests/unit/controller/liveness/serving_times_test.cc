@@ -45,8 +45,8 @@ TEST_CASE("there is time between two looks") {
   ServingTimes times;
   const MonotonicTime start{std::chrono::seconds(50)};
   REQUIRE(times.take_steady(start).has_value());
-  REQUIRE(!times.take_steady(start + kGiveBackInterval - Duration(1)).has_value());
-  REQUIRE(times.take_steady(start + kGiveBackInterval).has_value());
+  REQUIRE(!times.take_steady(start + kPreferredElectionInterval - Duration(1)).has_value());
+  REQUIRE(times.take_steady(start + kPreferredElectionInterval).has_value());
 }
 
 }  // namespace millrace::controller

@@ -39,10 +39,11 @@ TEST_CASE("a restart changes what the broker held, and nothing else") {
 }
 
 TEST_CASE("only so many leaderships go back at a time, and only to the steady") {
-  constexpr auto kPartitions = static_cast<std::int32_t>(3 * (kGiveBackMax + 5));
+  constexpr auto kPartitions = static_cast<std::int32_t>(3 * (kPreferredElectionsMax + 5));
   const auto image = ThreeBrokers::image(kPartitions);
   const auto moved = apply_records(*image, fence(*image, {NodeId(1)})).value();
-  REQUIRE(give_back(*moved, {NodeId(1), NodeId(2), NodeId(3)}).empty());  // not in sync
+  REQUIRE(
+      elect_preferred_leaders(*moved, {NodeId(1), NodeId(2), NodeId(3)}).empty());  // not in sync
   MetadataTransaction joined;
   for (std::int32_t i = 0; i < kPartitions; ++i) {
     auto state = *moved->partition(partition(i));
@@ -50,13 +51,14 @@ TEST_CASE("only so many leaderships go back at a time, and only to the steady") 
     joined.push_back(PartitionRecord{partition(i), state});
   }
   const auto back = apply_records(*moved, joined).value();
-  REQUIRE(give_back(*back, {NodeId(2), NodeId(3)}).empty());
-  const auto records = give_back(*back, {NodeId(1)});
+  REQUIRE(elect_preferred_leaders(*back, {NodeId(2), NodeId(3)}).empty());
+  const auto records = elect_preferred_leaders(*back, {NodeId(1)});
   REQUIRE(records.size() == 1);
-  REQUIRE(std::get<LeadershipRecord>(records.front()).changes.size() == kGiveBackMax);
+  REQUIRE(std::get<LeadershipRecord>(records.front()).changes.size() == kPreferredElectionsMax);
   const auto first = apply_records(*back, records).value();
   REQUIRE(first->partition(partition(0))->leader == NodeId(1));
-  REQUIRE(std::get<LeadershipRecord>(give_back(*first, {NodeId(1)}).front()).changes.size() == 5);
+  REQUIRE(std::get<LeadershipRecord>(elect_preferred_leaders(*first, {NodeId(1)}).front())
+              .changes.size() == 5);
 }
 
 TEST_CASE("handing over ends with the fence") {

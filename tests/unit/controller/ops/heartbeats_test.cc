@@ -155,7 +155,7 @@ TEST_CASE("leadership goes back to the first replica when it has served for a wh
   f.pass(kSteadyAfter * 2, {1, 2, 3});
   REQUIRE(f.state(0).leader == NodeId(2));  // it is not in sync
   join(0, 1);
-  f.pass(kGiveBackInterval, {1, 2, 3});
+  f.pass(kPreferredElectionInterval, {1, 2, 3});
   REQUIRE(f.state(0).leader == NodeId(1));
 
   f.pass(kSession, {2, 3});
@@ -163,7 +163,7 @@ TEST_CASE("leadership goes back to the first replica when it has served for a wh
   join(0, 1);
   f.pass(kSteadyAfter - std::chrono::seconds(1), {1, 2, 3});
   REQUIRE(f.state(0).leader == NodeId(2));  // it may go again
-  f.pass(kGiveBackInterval + std::chrono::seconds(2), {1, 2, 3});
+  f.pass(kPreferredElectionInterval + std::chrono::seconds(2), {1, 2, 3});
   REQUIRE(f.state(0).leader == NodeId(1));
   REQUIRE(f.state(0).isr.size() == 3);
 }

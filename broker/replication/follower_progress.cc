@@ -1,4 +1,4 @@
-#include "broker/replication/leader_session.h"
+#include "broker/replication/follower_progress.h"
 
 #include <fmt/format.h>
 
@@ -9,8 +9,8 @@
 
 namespace millrace::broker {
 
-void LeaderSession::attach(const AttachReplica& ask, Offset log_end, MonotonicTime now,
-                           Offset purged_end) {
+void FollowerProgress::attach(const AttachReplica& ask, Offset log_end, MonotonicTime now,
+                              Offset purged_end) {
   if (ask.broker_epoch != broker_epoch_) {
     hold_off_ = Duration(0);
     hold_off_until_ = {};
@@ -33,7 +33,7 @@ void LeaderSession::attach(const AttachReplica& ask, Offset log_end, MonotonicTi
   log_end_at_last_ack_ = log_end;
 }
 
-bool LeaderSession::on_ack(const AckReplica& ack, Offset log_end, MonotonicTime now) {
+bool FollowerProgress::on_ack(const AckReplica& ack, Offset log_end, MonotonicTime now) {
   if (!is_attached_ || ack.session != number_ || ack.acked_end > next_) return false;
   acked_end_ = std::max(acked_end_, ack.acked_end);
   log_start_ = std::max(log_start_, ack.log_start);
@@ -49,28 +49,28 @@ bool LeaderSession::on_ack(const AckReplica& ack, Offset log_end, MonotonicTime 
   return true;
 }
 
-void LeaderSession::on_append(Offset log_end, MonotonicTime now) {
+void FollowerProgress::on_append(Offset log_end, MonotonicTime now) {
   if (acked_end_ >= log_end) caught_up_at_ = now;
 }
 
-void LeaderSession::on_sent(Offset next, Offset high_watermark, Offset log_start) {
+void FollowerProgress::on_sent(Offset next, Offset high_watermark, Offset log_start) {
   next_ = next;
   told_high_watermark_ = high_watermark;
   told_log_start_ = log_start;
 }
 
-void LeaderSession::hold_off(MonotonicTime now) {
+void FollowerProgress::hold_off(MonotonicTime now) {
   // It has kept up for longer than it had to wait: what was is forgiven.
   if (now - hold_off_until_ > hold_off_) hold_off_ = Duration(0);
   hold_off_ = std::clamp<Duration>(hold_off_ * 2, kRejoinDelayMin, kRejoinDelayMax);
   hold_off_until_ = now + hold_off_;
 }
 
-Duration LeaderSession::behind(Offset log_end, MonotonicTime now) const {
+Duration FollowerProgress::behind(Offset log_end, MonotonicTime now) const {
   return acked_end_ >= log_end ? Duration(0) : now - caught_up_at_;
 }
 
-std::string LeaderSession::describe() const {
+std::string FollowerProgress::describe() const {
   if (!is_attached_) return fmt::format("detached acked={}", acked_end_.value());
   return fmt::format("session={} next={} acked={}{}", number_.value(), next_.value(),
                      acked_end_.value(), has_room_ ? "" : " full");

@@ -1,4 +1,4 @@
-#include "broker/replication/leader_session.h"
+#include "broker/replication/follower_progress.h"
 
 #include "broker/limits.h"
 #include "tests/support/catch.h"
@@ -27,7 +27,7 @@ AckReplica ack(std::uint64_t session, int acked_end) {
 }
 
 TEST_CASE("an ack counts for its attachment, and only for what was sent") {
-  LeaderSession session(kBegin);
+  FollowerProgress session(kBegin);
   session.attach(attachment(1, 10), Offset(30), kBegin);
   session.on_sent(Offset(20), Offset(0), Offset(0));
   REQUIRE(session.on_ack(ack(1, 15), Offset(30), kBegin));
@@ -40,7 +40,7 @@ TEST_CASE("an ack counts for its attachment, and only for what was sent") {
 }
 
 TEST_CASE("the lag clock counts from when the oldest missing record came") {
-  LeaderSession session(kBegin);
+  FollowerProgress session(kBegin);
   session.attach(attachment(1, 10), Offset(10), kBegin);
   REQUIRE(session.behind(Offset(10), kBegin + std::chrono::hours(1)) == Duration(0));
   const auto appended = kBegin + std::chrono::hours(1);
@@ -49,7 +49,7 @@ TEST_CASE("the lag clock counts from when the oldest missing record came") {
 }
 
 TEST_CASE("a follower that is always a little behind a busy leader does not lag") {
-  LeaderSession session(kBegin);
+  FollowerProgress session(kBegin);
   session.attach(attachment(1, 0), Offset(0), kBegin);
   auto now = kBegin;
   session.on_append(Offset(0), now);
@@ -62,7 +62,7 @@ TEST_CASE("a follower that is always a little behind a busy leader does not lag"
 }
 
 TEST_CASE("one without room is sent ends and no data") {
-  LeaderSession session(kBegin);
+  FollowerProgress session(kBegin);
   auto ask = attachment(1, 10);
   ask.has_room = false;
   session.attach(ask, Offset(30), kBegin);
@@ -73,7 +73,7 @@ TEST_CASE("one without room is sent ends and no data") {
 }
 
 TEST_CASE("the wait before joining again doubles up to its limit, and ends with the incarnation") {
-  LeaderSession session(kBegin);
+  FollowerProgress session(kBegin);
   session.attach(attachment(1, 0), Offset(0), kBegin);
   auto now = kBegin;
   Duration expected = kRejoinDelayMin;

@@ -37,7 +37,7 @@ inline AckReplica given_back(const ReplicaData& data) {
 ///  3. An attachment begins when nothing is on its way to the disk that a cut could meet, and after
 ///     a cut is durable.
 ///  4. Every byte of data that arrives is given back to the leader's window once.
-class FollowerSession {
+class SessionWithLeader {
  public:
   /// What the leader said of its log.
   struct LeaderState {
@@ -51,7 +51,7 @@ class FollowerSession {
     bool is_connected = false;
   };
 
-  explicit FollowerSession(TopicPartitionId id) : id_(id) {}
+  explicit SessionWithLeader(TopicPartitionId id) : id_(id) {}
 
   /// From now on it is `leader` that is followed, by this node's incarnation `self`. What was under
   /// way of the leader before is over.

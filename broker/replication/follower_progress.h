@@ -15,9 +15,9 @@ namespace millrace::broker {
 /// Invariants:
 ///  1. What is sent begins where the last of it ended; a new attachment begins anew.
 ///  2. An end counts for the attachment that told it: an older one's is passed over.
-class LeaderSession {
+class FollowerProgress {
  public:
-  explicit LeaderSession(MonotonicTime now) : caught_up_at_(now) {}
+  explicit FollowerProgress(MonotonicTime now) : caught_up_at_(now) {}
 
   /// The follower's log is a prefix of ours up to `ask.log_end`. `purged_end`: deletions below may
   /// be gone in ours.

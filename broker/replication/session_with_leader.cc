@@ -1,4 +1,4 @@
-#include "broker/replication/follower_session.h"
+#include "broker/replication/session_with_leader.h"
 
 #include <fmt/format.h>
 
@@ -25,7 +25,7 @@ LeaderEpoch last_epoch(const storage::Log& log) {
 
 }  // namespace
 
-void FollowerSession::follow(const Leader& leader, BrokerEpoch self, Outbox& outbox) {
+void SessionWithLeader::follow(const Leader& leader, BrokerEpoch self, Outbox& outbox) {
   take_arrived_below(Offset(INT64_MAX));
   give_back(outbox);
   taken_ = {};  // what could not be sent was lost with the stream
@@ -34,7 +34,7 @@ void FollowerSession::follow(const Leader& leader, BrokerEpoch self, Outbox& out
   wait({});
 }
 
-void FollowerSession::on_stream(bool is_connected) {
+void SessionWithLeader::on_stream(bool is_connected) {
   leader_.is_connected = is_connected;
   if (is_connected) retry_at_ = {};
   if (state_ == State::kFollowing || state_ == State::kAttaching) wait({});
@@ -42,21 +42,21 @@ void FollowerSession::on_stream(bool is_connected) {
   taken_ = {};
 }
 
-void FollowerSession::wait(MonotonicTime until) {
+void SessionWithLeader::wait(MonotonicTime until) {
   state_ = State::kWaiting;
   retry_at_ = until;
   cut_at_.reset();
 }
 
-void FollowerSession::advance(storage::Log& log, Offset acked_end, Now now, Outbox& outbox) {
+void SessionWithLeader::advance(storage::Log& log, Offset acked_end, Now now, Outbox& outbox) {
   report(log, acked_end, outbox);
   if (state_ == State::kAttaching && now.mono >= retry_at_) wait({});  // no answer came
   if (state_ == State::kWaiting) maybe_attach(log, acked_end, now.mono, outbox);
   if (state_ == State::kTruncating) maybe_plan_cut(log, now.wall, outbox);
 }
 
-void FollowerSession::maybe_attach(storage::Log& log, Offset acked_end, MonotonicTime now,
-                                   Outbox& outbox) {
+void SessionWithLeader::maybe_attach(storage::Log& log, Offset acked_end, MonotonicTime now,
+                                     Outbox& outbox) {
   const bool is_settled =
       log.written_end() == log.log_end() && (!log.truncating() || planted(Bug::kCutNotAwaited));
   if (leader_.node == kNoNode || !is_settled || now < retry_at_) return;
@@ -85,7 +85,7 @@ void FollowerSession::maybe_attach(storage::Log& log, Offset acked_end, Monotoni
 }
 
 /// What was damaged is fetched again.
-void FollowerSession::maybe_drop_damage(storage::Log& log) {
+void SessionWithLeader::maybe_drop_damage(storage::Log& log) {
   if (!is_expendable_) return;
   const Offset first = log.damage()->first_offset;
   if (first > log.log_start() && first < log.log_end()) {
@@ -97,8 +97,8 @@ void FollowerSession::maybe_drop_damage(storage::Log& log) {
   }
 }
 
-void FollowerSession::on_answer(const AttachAnswer& answer, storage::Log& log,
-                                Offset high_watermark, MonotonicTime now, Outbox& outbox) {
+void SessionWithLeader::on_answer(const AttachAnswer& answer, storage::Log& log,
+                                  Offset high_watermark, MonotonicTime now, Outbox& outbox) {
   if (!is_of_this_session(answer.leader_epoch, answer.session)) return;
   // The leader's log start may pass a follower that catches up.
   const bool is_expected = state_ == State::kAttaching ||
@@ -129,8 +129,8 @@ void FollowerSession::on_answer(const AttachAnswer& answer, storage::Log& log,
 
 /// Committed records are cut only where this replica is neither in sync nor eligible: an operator
 /// has let another lead that lacked them.
-void FollowerSession::on_diverged(const AttachAnswer& answer, storage::Log& log,
-                                  Offset high_watermark, MonotonicTime now, Outbox& outbox) {
+void SessionWithLeader::on_diverged(const AttachAnswer& answer, storage::Log& log,
+                                    Offset high_watermark, MonotonicTime now, Outbox& outbox) {
   const Offset end = truncation_point(log.epochs(), log.log_end(), answer.epoch, answer.offset);
   if (is_expendable_ && end < log.log_start()) {
     if (log.written_end() != log.log_end()) return wait(now);  // told again when all is written
@@ -149,8 +149,8 @@ void FollowerSession::on_diverged(const AttachAnswer& answer, storage::Log& log,
   state_ = State::kTruncating;
 }
 
-void FollowerSession::on_reset(const AttachAnswer& answer, storage::Log& log, MonotonicTime now,
-                               Outbox& outbox) {
+void SessionWithLeader::on_reset(const AttachAnswer& answer, storage::Log& log, MonotonicTime now,
+                                 Outbox& outbox) {
   if (answer.offset < Offset(0)) return refuse("begins before all offsets", now, outbox);
   // Nobody whose records are needed is told to drop them. Metadata that says otherwise may be on
   // its way here.
@@ -163,14 +163,15 @@ void FollowerSession::on_reset(const AttachAnswer& answer, storage::Log& log, Mo
   state_ = State::kRestarting;
 }
 
-void FollowerSession::maybe_plan_cut(storage::Log& log, TimestampMs wall, Outbox& outbox) {
+void SessionWithLeader::maybe_plan_cut(storage::Log& log, TimestampMs wall, Outbox& outbox) {
   if (locating_ || log.truncating() || log.written_end() != log.log_end()) return;
   if (*cut_at_ >= log.log_end()) return wait({});  // what was to go is gone
   locating_ = cut_at_;
   outbox.cuts.push_back({id_, log.plan_truncate(*cut_at_, wall)});
 }
 
-void FollowerSession::on_cut(Result<storage::Cut> cut, storage::Log& log, Now now, Outbox& outbox) {
+void SessionWithLeader::on_cut(Result<storage::Cut> cut, storage::Log& log, Now now,
+                               Outbox& outbox) {
   const auto located = std::exchange(locating_, std::nullopt);
   if (state_ != State::kTruncating || located != cut_at_) return;  // another leader has come
   if (!cut && is_expendable_ && log.damage()) {                    // more of it than was known
@@ -184,11 +185,11 @@ void FollowerSession::on_cut(Result<storage::Cut> cut, storage::Log& log, Now no
   if (is_settled && cut->end < log.log_end()) static_cast<void>(log.truncate(*cut));
 }
 
-void FollowerSession::on_truncated() {
+void SessionWithLeader::on_truncated() {
   if (state_ == State::kTruncating || state_ == State::kRestarting) wait({});
 }
 
-Status FollowerSession::append(const ReplicaData& data, storage::Log& log, TimestampMs wall) {
+Status SessionWithLeader::append(const ReplicaData& data, storage::Log& log, TimestampMs wall) {
   if (data.batches.empty()) return {};
   const SharedBytes run = as_one(data.batches);
   if (run_checksum(id_, run.view()) != data.checksum)
@@ -202,9 +203,9 @@ Status FollowerSession::append(const ReplicaData& data, storage::Log& log, Times
   return {};
 }
 
-std::optional<FollowerSession::LeaderState> FollowerSession::on_data(const ReplicaData& data,
-                                                                     storage::Log& log, Now now,
-                                                                     Outbox& outbox) {
+std::optional<SessionWithLeader::LeaderState> SessionWithLeader::on_data(const ReplicaData& data,
+                                                                         storage::Log& log, Now now,
+                                                                         Outbox& outbox) {
   const bool fits = is_of_this_session(data.leader_epoch, data.session) &&
                     state_ == State::kFollowing && data.from == log.log_end();
   Status stored;
@@ -221,7 +222,7 @@ std::optional<FollowerSession::LeaderState> FollowerSession::on_data(const Repli
   return std::nullopt;
 }
 
-void FollowerSession::report(const storage::Log& log, Offset acked_end, Outbox& outbox) {
+void SessionWithLeader::report(const storage::Log& log, Offset acked_end, Outbox& outbox) {
   take_arrived_below(log.written_end());
   const bool has_news = acked_end > reported_end_ || log.log_start() > reported_start_;
   if (state_ == State::kFollowing && has_news) {
@@ -233,19 +234,19 @@ void FollowerSession::report(const storage::Log& log, Offset acked_end, Outbox& 
   }
 }
 
-void FollowerSession::on_write_failed(Outbox& outbox) {
+void SessionWithLeader::on_write_failed(Outbox& outbox) {
   has_room_ = false;
   take_arrived_below(Offset(INT64_MAX));
   give_back(outbox);
   if (state_ == State::kFollowing || state_ == State::kAttaching) wait({});
 }
 
-void FollowerSession::on_room() {
+void SessionWithLeader::on_room() {
   has_room_ = true;
   if (!told_room_ && (state_ == State::kFollowing || state_ == State::kAttaching)) wait({});
 }
 
-void FollowerSession::refuse(const std::string& what, MonotonicTime now, Outbox& outbox) {
+void SessionWithLeader::refuse(const std::string& what, MonotonicTime now, Outbox& outbox) {
   outbox.refused.push_back(
       {ErrorCode::kCorrupt,
        fmt::format("what node {} says of partition {} of topic {} {}", leader_.node.value(),
@@ -253,17 +254,17 @@ void FollowerSession::refuse(const std::string& what, MonotonicTime now, Outbox&
   wait(now + kAttachPatience);
 }
 
-void FollowerSession::take(DataClass data_class, std::uint64_t bytes) {
+void SessionWithLeader::take(DataClass data_class, std::uint64_t bytes) {
   taken_[static_cast<std::size_t>(data_class)] += bytes;
 }
 
-void FollowerSession::take_arrived_below(Offset end) {
+void SessionWithLeader::take_arrived_below(Offset end) {
   for (; !arrived_.empty() && arrived_.front().end_offset <= end; arrived_.pop_front())
     take(arrived_.front().data_class, arrived_.front().bytes);
 }
 
 /// One for each class that has something to give back; at least one when there is news.
-void FollowerSession::send_acks(bool has_news, Outbox& outbox) {
+void SessionWithLeader::send_acks(bool has_news, Outbox& outbox) {
   for (const DataClass data_class : {DataClass::kInSync, DataClass::kCatchUp}) {
     auto& bytes = taken_[static_cast<std::size_t>(data_class)];
     if (bytes == 0 && !has_news) continue;
@@ -277,7 +278,7 @@ void FollowerSession::send_acks(bool has_news, Outbox& outbox) {
   }
 }
 
-std::string FollowerSession::describe() const {
+std::string SessionWithLeader::describe() const {
   static constexpr std::array kNames{"waiting", "attaching", "following", "truncating",
                                      "restarting"};
   return fmt::format("{} leader={} epoch={} session={} acked={}{}{}",
