@@ -73,18 +73,18 @@ inline constexpr std::chrono::seconds kNoSpaceRetry{1};
 /// Ids of groups and static members, names of protocols: what fits a record's string.
 inline constexpr std::size_t kGroupNameBytesMax = 32'000;
 /// What one request may store of a group: its members with subscriptions and assignments.
-inline constexpr std::size_t kGroupBatchBytesMax = 32 << 20;
+inline constexpr std::size_t kCoordinatorBatchBytesMax = 32 << 20;
 /// Retention times and intervals of groups, from settings and commits: longer ones count as this.
 /// People write the largest number for "never".
 inline constexpr std::chrono::milliseconds kGroupTimeMax = std::chrono::years{100};
 /// When a client is told that nobody knows whether its records are committed: Kafka's
 /// offsets.commit.timeout.ms.
-inline constexpr std::chrono::seconds kGroupStoreTimeMax{5};
-/// Records of one partition of __consumer_offsets that are neither committed nor refused. Above it
+inline constexpr std::chrono::seconds kCoordinatorStoreTimeMax{5};
+/// Records of one coordinator that are neither committed nor refused. Above it
 /// nothing more is stored, and clients get COORDINATOR_NOT_AVAILABLE at once.
-inline constexpr std::size_t kUndecidedGroupBytesMax = 16 << 20;
-/// What is read of __consumer_offsets at a time.
-inline constexpr std::size_t kGroupReadBytes = 1 << 20;
+inline constexpr std::size_t kUndecidedBytesMax = 16 << 20;
+/// What is read of an internal topic at a time.
+inline constexpr std::size_t kCoordinatorReadBytes = 1 << 20;
 /// How far the store of groups may be behind its partitions, which a new coordinator has to read.
 inline constexpr std::chrono::seconds kGroupArchiveInterval{1};
 /// When a store that failed is tried again.

@@ -117,8 +117,17 @@ class Shard::Impl {
   template <class Answer>
     requires requires(Running& running, Desk& desk, Answer& answer) { running.on(desk, answer); }
   void on(Answer& answer) {
-    if constexpr (requires { groups_.on(answer); }) {
-      if (GroupHost::is_own(answer.token)) return groups_.on(answer);
+    const auto offer = [&](auto& owner) {
+      if constexpr (requires { owner.on(answer); }) owner.on(answer);
+    };
+    switch (owner_of_token(answer.token)) {
+      case TokenOwner::kGroups:
+      case TokenOwner::kGroupArchive:
+        return offer(groups_);
+      case TokenOwner::kGroupLogs:
+        return offer(groups_.logs());
+      case TokenOwner::kDesk:
+        break;
     }
     desk_.on_answer(answer.token, answer);
   }
@@ -150,7 +159,7 @@ class Shard::Impl {
     if (std::exchange(is_isolated_, is_isolated) == is_isolated) return;
     metadata_.set_isolated(is_isolated);
     host_.set_isolated(is_isolated);
-    groups_.set_isolated(is_isolated);
+    groups_.logs().set_isolated(is_isolated);
   }
   void on(MetadataPublished& published) {
     if (metadata_.take(std::move(published.image))) take_settings(metadata_.settings());

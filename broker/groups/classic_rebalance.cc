@@ -111,7 +111,7 @@ void ClassicRebalance::store_assignment(const SyncGroupRequest& request) {
   }
   GroupState state = group_.state();
   for (MemberRecord& member : state.members) member.assignment = assigned[member.id];
-  std::vector<GroupRecord> records{encode(GroupStateRecord{group_.id, std::move(state)})};
+  std::vector<KeyedRecord> records{encode(GroupStateRecord{group_.id, std::move(state)})};
   if (planted(Bug::kAssignmentToldTooEarly)) {
     begin_reading();
     return actions_.store(std::move(records), [](KafkaError) {});

@@ -7,14 +7,14 @@ namespace millrace::broker {
 
 using kafka::KafkaError;
 
-void GroupActions::store(std::vector<GroupRecord> records, Told told, Decided decided) {
+void GroupActions::store(std::vector<KeyedRecord> records, Told told, Decided decided) {
   std::size_t bytes = 0;
-  for (const GroupRecord& record : records)
+  for (const KeyedRecord& record : records)
     bytes += record.key.size() + (record.value ? record.value->size() : 0);
   ++last_;
   appends_.push_back({last_, std::move(records), undecided_bytes_});
   undecided_.emplace(last_, Undecided{bytes, std::move(decided)});
-  waiting_.emplace(last_, Waiting{now.mono + kGroupStoreTimeMax, std::move(told)});
+  waiting_.emplace(last_, Waiting{now.mono + kCoordinatorStoreTimeMax, std::move(told)});
   undecided_bytes_ += bytes;
 }
 

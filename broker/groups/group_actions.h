@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/random.h"
+#include "broker/coordination/coordinator_logs.h"
 #include "broker/groups/group.h"
 #include "broker/groups/group_config.h"
 #include "broker/ports.h"
@@ -21,9 +22,9 @@ namespace millrace::broker {
 /// GroupCoordinator.
 ///
 /// Story of an append: its records are committed, or refused, mostly within milliseconds. While
-/// followers are silent nobody knows: then whoever waits is told so after kGroupStoreTimeMax, and
-/// the records may still be committed. What they change is applied when that happens, as the next
-/// coordinator would, and never when another node takes over first.
+/// followers are silent nobody knows: then whoever waits is told so after kCoordinatorStoreTimeMax,
+/// and the records may still be committed. What they change is applied when that happens, as the
+/// next coordinator would, and never when another node takes over first.
 class GroupActions {
  public:
   /// For whoever waits, called once: without an error when the records are committed; with one when
@@ -31,11 +32,7 @@ class GroupActions {
   using Told = absl::AnyInvocable<void(kafka::KafkaError) &&>;
   /// For what the records change, called once when the outcome is known, before Told.
   using Decided = absl::AnyInvocable<void(bool is_committed) &&>;
-  struct Append {
-    std::uint64_t number = 0;
-    std::vector<GroupRecord> records;
-    std::size_t bytes_before = 0;  // of earlier appends whose outcome is not known
-  };
+  using Append = CoordinatorLogs::Append;
 
   GroupActions(const GroupConfig& settings, Random random) : config(settings), random_(random) {}
 
@@ -46,7 +43,7 @@ class GroupActions {
     answers_.emplace_back(to, std::move(response));
   }
   /// Every record is stored, or none.
-  void store(std::vector<GroupRecord> records, Told told, Decided decided = nullptr);
+  void store(std::vector<KeyedRecord> records, Told told, Decided decided = nullptr);
   /// The outcome of an append: without an error the records are committed, otherwise they are not
   /// and will not be while this node coordinates.
   void on_outcome(std::uint64_t number, kafka::KafkaError error);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/coordination/log_reading.h"
 #include "broker/limits.h"
 
 namespace millrace::broker {
@@ -15,7 +16,7 @@ constexpr std::chrono::seconds kLookInterval{10};
 void GroupArchive::on_hosted(const std::set<TopicPartitionId>& hosted) {
   std::erase_if(kept_, [&](const auto& each) {
     const bool is_gone = !hosted.contains(each.first);
-    if (is_gone) jobs_.push_back({kTokens, each.first, GroupStoreJob::Forget()});
+    if (is_gone) jobs_.push_back({tokens_.next(), each.first, GroupStoreJob::Forget()});
     return is_gone;
   });
   for (const TopicPartitionId& id : hosted) kept_.try_emplace(id);
@@ -33,7 +34,7 @@ void GroupArchive::on_tick(MonotonicTime now) {
 }
 
 std::uint64_t GroupArchive::ask_about(const TopicPartitionId& id, Kept& kept) {
-  const std::uint64_t token = kTokens | ++last_token_;
+  const std::uint64_t token = tokens_.next();
   asked_[token] = id;
   kept.is_busy = true;
   return token;
@@ -44,12 +45,7 @@ void GroupArchive::run(const TopicPartitionId& id, Kept& kept, decltype(GroupSto
 }
 
 void GroupArchive::fetch(const TopicPartitionId& id, Kept& kept) {
-  FetchAsk ask;
-  ask.asker = {self_, ask_about(id, kept)};
-  ask.parts.push_back(
-      {0, id, kNoLeaderEpoch, kept.stored->epoch, kept.stored->end, kGroupReadBytes});
-  ask.max_bytes = kGroupReadBytes;
-  ask.first_batch_bytes_max = SIZE_MAX;
+  FetchAsk ask = fetch_after({self_, ask_about(id, kept)}, id, kNoLeaderEpoch, *kept.stored);
   ask.from_follower = true;
   messages_.emplace_back(self_, ShardMessage{std::move(ask)});
 }
@@ -71,14 +67,9 @@ void GroupArchive::on(const FetchAnswer& answer, MonotonicTime now) {
   if (kept == nullptr || !kept->stored) return;
   const FetchedPart& part = answer.parts.front();
   kept->next = now + kGroupArchiveInterval;
-  const bool has_nothing = kept->stored->epoch == kNoLeaderEpoch;
-  const bool is_outside = part.error ? part.error->code == ErrorCode::kOffsetOutOfRange
-                                     : has_nothing && part.log_start < kept->stored->end;
-  if (kept->stored->end <= part.log_start) kept->purged_end = part.compaction.purged_end;
-  // Their keys would stay for ever.
-  const bool lacks_deletions =
-      part.compaction.has_lost_deletions_for(kept->stored->end, kept->purged_end);
-  if (part.diverging || is_outside || lacks_deletions) {
+  const bool begins_too_late =
+      !part.error && kept->stored->epoch == kNoLeaderEpoch && part.log_start < kept->stored->end;
+  if (must_read_anew(part, kept->stored->end, kept->purged_end) || begins_too_late) {
     kept->stored.reset();
     kept->begin = std::max(Offset(0), part.log_start);
     return run(id, *kept, GroupStoreJob::Forget());

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/coordination/tokens.h"
 #include "broker/groups/group_store.h"
 #include "broker/messages.h"
 #include "broker/ports.h"
@@ -25,8 +26,6 @@ class GroupArchive {
   void on_hosted(const std::set<TopicPartitionId>& hosted);
   void on_tick(MonotonicTime now);
 
-  /// Whether an answer with this token is for the archive.
-  [[nodiscard]] static bool is_own(std::uint64_t token) { return (token & kTokens) != 0; }
   void on(const FetchAnswer& answer, MonotonicTime now);
   void on(const GroupStoreDone& done, MonotonicTime now);
 
@@ -34,8 +33,6 @@ class GroupArchive {
   std::vector<GroupStoreJob> take_jobs() { return std::exchange(jobs_, {}); }
 
  private:
-  static constexpr std::uint64_t kTokens = std::uint64_t{1} << 61;
-
   struct Kept {
     std::optional<StoredEnd> stored;  // as the store said last; not set: to be looked up
     MonotonicTime look_next;          // when that is looked up again
@@ -53,7 +50,7 @@ class GroupArchive {
   const ShardIndex self_;
   std::map<TopicPartitionId, Kept> kept_;
   std::map<std::uint64_t, TopicPartitionId> asked_;
-  std::uint64_t last_token_ = 0;
+  Tokens tokens_{TokenOwner::kGroupArchive};
   std::vector<std::pair<ShardIndex, ShardMessage>> messages_;
   std::vector<GroupStoreJob> jobs_;
 };

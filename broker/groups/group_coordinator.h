@@ -86,7 +86,7 @@ class GroupCoordinator {
   void handle(const GroupAsker& from, const DeleteOffsets& request);
   void handle(const GroupAsker& from, const DeleteGroup& request);
   [[nodiscard]] kafka::KafkaError check_commit(const CommitOffsets& request);
-  static std::vector<GroupRecord> begin_deletion(Group& group,
+  static std::vector<KeyedRecord> begin_deletion(Group& group,
                                                  const std::vector<NamedPartition>& partitions);
   static void end_deletion(Group& group, const std::vector<NamedPartition>& partitions,
                            bool is_committed);

@@ -9,7 +9,7 @@ namespace millrace::broker {
 void GroupHost::ask_for_lags() {
   Led* next = nullptr;
   for (auto& [id, led] : led_) {
-    const bool is_due = led.is_loaded && led.next_lags <= now_.mono;
+    const bool is_due = logs_.is_loaded(id) && led.next_lags <= now_.mono;
     if (is_due && (next == nullptr || led.next_lags < next->next_lags)) next = &led;
   }
   if (next != nullptr) ask_for_lags(*next);
@@ -42,7 +42,7 @@ std::vector<GroupStats> GroupHost::stats() const {
   std::vector<GroupStats> stats;
   for (const auto& [id, led] : led_) {
     const std::size_t first = stats.size();
-    if (led.is_loaded) led.groups->add_stats(stats);
+    if (logs_.is_loaded(id)) led.groups->add_stats(stats);
     for (GroupStats& group : std::span(stats).subspan(first)) {
       for (auto& committed : group.offsets) {
         if (const auto* const topic = image_->topic(std::string_view(committed.topic)))

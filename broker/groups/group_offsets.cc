@@ -35,7 +35,7 @@ void GroupCoordinator::handle(const GroupAsker& from, const CommitOffsets& reque
   const KafkaError error = check_commit(request);
   if (error != KafkaError::kNone) return actions_.answer(from, refusal(request, error));
   OffsetErrors answer;
-  std::vector<GroupRecord> records;
+  std::vector<KeyedRecord> records;
   std::vector<std::pair<NamedPartition, CommittedOffset>> accepted;
   for (const auto& [partition, offset] : request.offsets) {
     const bool fits = java_length(offset.metadata) <= actions_.config.metadata_length_max;
@@ -114,9 +114,9 @@ void GroupCoordinator::handle(const GroupAsker& from, const DeleteOffsets& reque
 // --- Deletions ---
 
 /// The records that delete them, which are stored next.
-std::vector<GroupRecord> GroupCoordinator::begin_deletion(
+std::vector<KeyedRecord> GroupCoordinator::begin_deletion(
     Group& group, const std::vector<NamedPartition>& partitions) {
-  std::vector<GroupRecord> records;
+  std::vector<KeyedRecord> records;
   records.reserve(partitions.size() + 1);
   for (const NamedPartition& partition : partitions) {
     group.begin_storing(partition);
@@ -159,7 +159,7 @@ void GroupCoordinator::delete_group(const std::string& id, GroupActions::Told to
   for (const auto& [partition, count] : group.storing) {
     if (!group.offsets.contains(partition)) partitions.push_back(partition);
   }
-  std::vector<GroupRecord> records = begin_deletion(group, partitions);
+  std::vector<KeyedRecord> records = begin_deletion(group, partitions);
   records.push_back(encode(GroupStateRecord{id, std::nullopt}));
   actions_.store(std::move(records), std::move(told),
                  [this, id, partitions = std::move(partitions)](bool is_committed) {

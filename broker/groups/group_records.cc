@@ -100,13 +100,13 @@ void write_member(Writer& writer, const MemberRecord& member) {
 
 }  // namespace
 
-GroupRecord encode(const OffsetRecord& record) {
+KeyedRecord encode(const OffsetRecord& record) {
   Writer key;
   key.int16(kOffsetKey);
   key.string(kFixed, record.group_id, "group");
   key.string(kFixed, record.partition.first, "topic");
   key.int32(record.partition.second.value());
-  GroupRecord encoded{finish(key), std::nullopt};
+  KeyedRecord encoded{finish(key), std::nullopt};
   if (!record.committed) return encoded;
   const CommittedOffset& committed = *record.committed;
   Writer value;
@@ -124,11 +124,11 @@ GroupRecord encode(const OffsetRecord& record) {
   return encoded;
 }
 
-GroupRecord encode(const GroupStateRecord& record) {
+KeyedRecord encode(const GroupStateRecord& record) {
   Writer key;
   key.int16(kGroupKey);
   key.string(kFixed, record.group_id, "group");
-  GroupRecord encoded{finish(key), std::nullopt};
+  KeyedRecord encoded{finish(key), std::nullopt};
   if (!record.state) return encoded;
   const GroupState& state = *record.state;
   Writer value;

@@ -8,18 +8,13 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "broker/coordination/log_records.h"
 #include "broker/groups/group_requests.h"
 
 /// The records of __consumer_offsets, as Kafka's own tools read them: groups and offsets with
 /// values of version 3, offsets with a retention time of their own with version 1. Layout:
 /// docs/formats/consumer_offsets.md.
 namespace millrace::broker {
-
-/// A key and its value; without one it is forgotten.
-struct GroupRecord {
-  SharedBytes key;
-  std::optional<SharedBytes> value;
-};
 
 struct OffsetRecord {
   std::string group_id;
@@ -58,8 +53,8 @@ struct GroupStateRecord {
   friend bool operator==(const GroupStateRecord&, const GroupStateRecord&) = default;
 };
 
-GroupRecord encode(const OffsetRecord& record);
-GroupRecord encode(const GroupStateRecord& record);
+KeyedRecord encode(const OffsetRecord& record);
+KeyedRecord encode(const GroupStateRecord& record);
 
 /// Nothing for keys of other kinds, which newer releases of Kafka write. Errors: kMalformed.
 using AnyGroupRecord = std::variant<std::monostate, OffsetRecord, GroupStateRecord>;

@@ -3,8 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "proto/kafka/records/compression.h"
-#include "proto/kafka/records/record_reader.h"
+#include "base/check.h"
 
 namespace millrace::broker {
 
@@ -77,28 +76,6 @@ Result<StoredEnd> apply(KeyValueStore& store, const std::string& prefix,
 }
 
 }  // namespace
-
-Result<StoredEnd> visit_records(const BytesChain& batches, Offset from, const VisitRecord& visit) {
-  StoredEnd end{from, kNoLeaderEpoch};
-  const std::vector<std::uint8_t> bytes = batches.flatten();
-  for (ByteView rest(bytes); !rest.empty();) {
-    ASSIGN_OR_RETURN(const auto header, kafka::parse_batch_header(rest));
-    std::vector<std::uint8_t> storage;
-    ASSIGN_OR_RETURN(const ByteView body,
-                     kafka::batch_body(header, rest.first(header.total_bytes()),
-                                       kafka::kDecompressedBytesMax, storage));
-    kafka::RecordReader reader(header, body);
-    kafka::RecordView record;
-    while (!header.is_control()) {
-      ASSIGN_OR_RETURN(const bool is_there, reader.next(record));
-      if (!is_there) break;
-      if (record.offset >= from && record.key) visit(*record.key, record.value);
-    }
-    end = {std::max(end.end, header.end_offset()), header.leader_epoch};
-    rest = rest.subspan(header.total_bytes());
-  }
-  return end;
-}
 
 bool GroupStoreDone::is_store_broken() const {
   if (!error) return false;

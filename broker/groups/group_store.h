@@ -9,20 +9,13 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/result.h"
+#include "broker/coordination/log_records.h"
 #include "storage/key_value_store.h"
 
 /// What a node keeps of the partitions of __consumer_offsets beside their logs: the last record of
 /// each key, so that a coordinator need not read the whole log. Layout:
 /// docs/formats/group_store.md.
 namespace millrace::broker {
-
-/// How far a partition's log is in the store: everything below `end`, whose last batch is of
-/// `epoch`. Without an epoch the store has nothing of it.
-struct StoredEnd {
-  Offset end{0};
-  LeaderEpoch epoch = kNoLeaderEpoch;
-  friend bool operator==(const StoredEnd&, const StoredEnd&) = default;
-};
 
 /// Work for whoever has the store; it blocks. Answered by GroupStoreDone, in order.
 struct GroupStoreJob {
@@ -51,10 +44,5 @@ struct GroupStoreDone {
 };
 
 GroupStoreDone run_store_job(storage::KeyValueStore& store, const GroupStoreJob& job);
-
-/// Calls `visit(key, value)` for each record at or after `from`, in order; control records and
-/// those without a key are passed over. Returns the end of the last batch and its epoch.
-using VisitRecord = std::function<void(ByteView key, std::optional<ByteView> value)>;
-Result<StoredEnd> visit_records(const BytesChain& batches, Offset from, const VisitRecord& visit);
 
 }  // namespace millrace::broker

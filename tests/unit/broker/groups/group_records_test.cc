@@ -13,7 +13,7 @@ TEST_CASE("an offset is written as Kafka's tools read it") {
   const OffsetRecord record{"g",
                             {"t", PartitionIndex(3)},
                             CommittedOffset{Offset(7), LeaderEpoch(2), "m", TimestampMs(9)}};
-  const GroupRecord encoded = encode(record);
+  const KeyedRecord encoded = encode(record);
   REQUIRE(as_text(encoded.key.view()) == std::string_view("\0\1\0\1g\0\1t\0\0\0\3", 12));
   REQUIRE(as_text(encoded.value->view()) ==
           std::string_view("\0\3\0\0\0\0\0\0\0\7\0\0\0\2\0\1m\0\0\0\0\0\0\0\11", 25));
@@ -30,7 +30,7 @@ TEST_CASE("an offset with a retention time of its own is written as Kafka's tool
                       {"t", PartitionIndex(3)},
                       CommittedOffset{Offset(7), kNoLeaderEpoch, "m", TimestampMs(9),
                                       TopicId(Uuid({1, 2, 3})), std::chrono::milliseconds(4)}};
-  const GroupRecord encoded = encode(record);
+  const KeyedRecord encoded = encode(record);
   REQUIRE(as_text(encoded.value->view())
               .starts_with(std::string_view(
                   "\0\1\0\0\0\0\0\0\0\7\0\1m\0\0\0\0\0\0\0\11\0\0\0\0\0\0\0\15", 29)));
@@ -53,7 +53,7 @@ TEST_CASE("a group comes back with its members") {
                       TimestampMs(5),
                       {{"m1", std::nullopt, "c", "h", 300, 200, bytes("s"), bytes("a")},
                        {"m2", "static", "", "", 1, 2, {}, {}}}}};
-  const GroupRecord encoded = encode(record);
+  const KeyedRecord encoded = encode(record);
   const auto decoded = decode_group_record(encoded.key.view(), encoded.value->view());
   REQUIRE_OK(decoded);
   REQUIRE(std::get<GroupStateRecord>(*decoded) == record);
@@ -63,8 +63,8 @@ TEST_CASE("the topic's id stands behind what Kafka's readers look at") {
   const OffsetRecord plain{"g", {"t", PartitionIndex(1)}, CommittedOffset{Offset(7)}};
   OffsetRecord known = plain;
   known.committed->topic_id = TopicId(Uuid({1, 2, 3}));
-  const GroupRecord with_id = encode(known);
-  const GroupRecord without = encode(plain);
+  const KeyedRecord with_id = encode(known);
+  const KeyedRecord without = encode(plain);
   REQUIRE(as_text(with_id.value->view()).starts_with(as_text(without.value->view())));
   REQUIRE(std::get<OffsetRecord>(
               decode_group_record(with_id.key.view(), with_id.value->view()).value()) == known);
@@ -76,7 +76,7 @@ TEST_CASE("records of other kinds are passed over, broken ones are refused") {
   REQUIRE(std::holds_alternative<std::monostate>(*other));
   REQUIRE_ERROR(decode_group_record(as_bytes(std::string_view("\0\1\0\5g", 5)), std::nullopt),
                 ErrorCode::kMalformed);
-  const GroupRecord good = encode(OffsetRecord{"g", {"t", PartitionIndex(0)}, CommittedOffset()});
+  const KeyedRecord good = encode(OffsetRecord{"g", {"t", PartitionIndex(0)}, CommittedOffset()});
   for (std::size_t size = 0; size < good.value->size(); ++size)
     REQUIRE_FALSE(decode_group_record(good.key.view(), good.value->view().first(size)).has_value());
 }

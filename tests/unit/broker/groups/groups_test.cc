@@ -301,7 +301,7 @@ TEST_CASE("a group takes so many members, and assignments of so many bytes") {
   Member member(f.broker);
   member.begin_join();
   while (!member.end_join()) f.broker.pass(milliseconds(100));
-  member.begin_sync({{member.id, std::string(kGroupBatchBytesMax + 1, 'a')}});
+  member.begin_sync({{member.id, std::string(kCoordinatorBatchBytesMax + 1, 'a')}});
   REQUIRE(member.end_sync().error_code == KafkaError::kInvalidCommitOffsetSize);
   REQUIRE(member.heartbeat() == KafkaError::kRebalanceInProgress);
 }

@@ -119,14 +119,14 @@ TEST_CASE("only so many bytes wait for silent replicas") {
     topic.partitions.push_back({PartitionIndex(1), Offset(i), kNoLeaderEpoch, metadata, {}});
   std::size_t taken = 0;
   std::optional<Reply> refused;
-  while (!refused && taken < 2 * kUndecidedGroupBytesMax) {
+  while (!refused && taken < 2 * kUndecidedBytesMax) {
     const RequestId sent = f.broker.send(f.broker.connect(), kCommitVersion, request);
     f.broker.settle();
     refused = f.broker.take_reply(sent);
     if (!refused) taken += topic.partitions.size() * metadata.size();
   }
   REQUIRE(refused);
-  REQUIRE(taken > kUndecidedGroupBytesMax);
+  REQUIRE(taken > kUndecidedBytesMax);
   REQUIRE(f.broker.decode<kafka::OffsetCommitResponse>(*refused, kCommitVersion)
               .topics.at(0)
               .partitions.at(0)

@@ -1,0 +1,198 @@
+#include "broker/coordination/coordinator_logs.h"
+
+#include <algorithm>
+
+#include "broker/coordination/log_reading.h"
+#include "broker/limits.h"
+#include "broker/partition/partition_role.h"
+#include "broker/planted.h"
+#include "proto/kafka/records/batch_builder.h"
+
+namespace millrace::broker {
+
+namespace {
+
+constexpr std::int64_t kCommittedEnd = -1;
+constexpr std::chrono::milliseconds kLoadRetry{50};
+
+}  // namespace
+
+// --- Which partitions are led here ---
+
+std::optional<LeaderEpoch> CoordinatorLogs::led_in(const TopicPartitionId& id) const {
+  const controller::Partition* const state = image_->partition(id);
+  if (state == nullptr || state->leader != node_) return std::nullopt;
+  return state->leader_epoch;
+}
+
+std::set<TopicPartitionId> CoordinatorLogs::hosted() const {
+  std::set<TopicPartitionId> hosted;
+  const controller::Topic* const topic = image_->topic(topic_);
+  for (std::size_t i = 0; topic != nullptr && i < topic->partitions.size(); ++i) {
+    const TopicPartitionId id{topic->id, PartitionIndex(static_cast<std::int32_t>(i))};
+    if (contains(topic->partitions[i].replicas, node_) && shard_of(id, shard_count_) == self_)
+      hosted.insert(id);
+  }
+  return hosted;
+}
+
+void CoordinatorLogs::on_metadata(controller::ImagePtr image, NodeId node) {
+  image_ = std::move(image);
+  node_ = node;
+  for (auto at = led_.begin(); at != led_.end();) {
+    const bool is_same = led_in(at->first) == at->second.epoch || planted(Bug::kGroupsKept);
+    if (!is_same) host_.on_resigned(at->first);
+    at = is_same ? std::next(at) : led_.erase(at);
+  }
+  for (const TopicPartitionId& id : hosted()) {
+    const auto epoch = led_in(id);
+    if (!epoch || led_.contains(id)) continue;
+    Led& led = led_[id];
+    led.epoch = *epoch;
+    host_.on_reset(id, led.epoch);
+    ask_end(id, led);
+  }
+}
+
+bool CoordinatorLogs::is_loaded(const TopicPartitionId& id) const {
+  const auto found = led_.find(id);
+  return found != led_.end() && found->second.is_loaded;
+}
+
+std::size_t CoordinatorLogs::loading_count() const {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(led_, [](const auto& each) { return !each.second.is_loaded; }));
+}
+
+kafka::KafkaError CoordinatorLogs::refusal(const TopicPartitionId& id) const {
+  if (!led_.contains(id)) return kafka::KafkaError::kNotCoordinator;
+  const controller::Partition* const state = image_->partition(id);
+  if (is_isolated_ && state != nullptr && has_other_candidate(state->isr, state->elr, node_))
+    return kafka::KafkaError::kNotCoordinator;  // another node may be it by now
+  return is_loaded(id) ? kafka::KafkaError::kNone : kafka::KafkaError::kCoordinatorLoadInProgress;
+}
+
+// --- Loading ---
+
+Asker CoordinatorLogs::ask_about(const TopicPartitionId& id, const Led& led, std::uint64_t append) {
+  const std::uint64_t token = tokens_.next();
+  asked_[token] = {id, led.epoch, append};
+  return {self_, token};
+}
+
+CoordinatorLogs::Led* CoordinatorLogs::led_by(std::uint64_t token, Asked& asked) {
+  const auto known = asked_.extract(token);
+  if (known.empty()) return nullptr;
+  asked = known.mapped();
+  const auto found = led_.find(asked.id);
+  const bool is_current = found != led_.end() && found->second.epoch == asked.epoch;
+  return is_current ? &found->second : nullptr;
+}
+
+void CoordinatorLogs::ask_end(const TopicPartitionId& id, Led& led) {
+  led.ask_again.reset();
+  messages_.push_back({OffsetAsk{ask_about(id, led), 0, id, led.epoch, kCommittedEnd, false}});
+}
+
+void CoordinatorLogs::on(const OffsetAnswer& answer) {
+  Asked asked;
+  Led* const led = led_by(answer.token, asked);
+  if (led == nullptr) return;
+  if (answer.error) {
+    led->ask_again = now_.mono + kLoadRetry;
+    return;
+  }
+  led->end = answer.found.offset;
+  begin_anew(asked.id, *led, Offset(0));
+  host_.on_end_known(asked.id);
+}
+
+void CoordinatorLogs::read_from(const TopicPartitionId& id, const StoredEnd& saved) {
+  Led& led = led_.at(id);
+  led.read = saved;
+  // One question at least, which tells whether the log has that end in that epoch.
+  led.fits_log = saved == StoredEnd();
+  if (led.read.end > led.end) begin_anew(id, led, Offset(0));
+  read_on(id, led);
+}
+
+void CoordinatorLogs::begin_anew(const TopicPartitionId& id, Led& led, Offset from) {
+  led.read = {from, kNoLeaderEpoch};
+  led.fits_log = true;
+  host_.on_reset(id, led.epoch);
+}
+
+void CoordinatorLogs::read_on(const TopicPartitionId& id, Led& led) {
+  const bool is_whole = led.read.end >= led.end && led.fits_log;
+  if (is_whole || planted(Bug::kGroupsNotLoaded)) {
+    led.is_loaded = true;
+    return host_.on_loaded(id);
+  }
+  messages_.push_back({fetch_after(ask_about(id, led), id, led.epoch, led.read)});
+}
+
+void CoordinatorLogs::on(const FetchAnswer& answer) {
+  Asked asked;
+  Led* const led = led_by(answer.token, asked);
+  if (led == nullptr) return;
+  const FetchedPart& part = answer.parts.front();
+  const Offset from = led->read.end;
+  if (must_read_anew(part, from, led->purged_end)) {
+    begin_anew(asked.id, *led, part.log_start);
+    return read_on(asked.id, *led);
+  }
+  const auto replay = [&](const kafka::BatchHeader& header, ByteView batch) {
+    return host_.on_batch(asked.id, header, batch, from);
+  };
+  const auto read =
+      part.error ? Result<StoredEnd>(fail(*part.error)) : visit_batches(part.records, from, replay);
+  if (!read) {
+    led->ask_again = now_.mono + kLoadRetry;
+    return;
+  }
+  // An empty answer has no epoch of its own.
+  led->read = part.records.empty() ? StoredEnd{read->end, led->read.epoch} : *read;
+  led->fits_log = true;
+  read_on(asked.id, *led);
+}
+
+void CoordinatorLogs::on_tick() {
+  for (auto& [id, led] : led_) {
+    if (led.ask_again && *led.ask_again <= now_.mono) ask_end(id, led);
+  }
+}
+
+// --- Appending ---
+
+void CoordinatorLogs::append(const TopicPartitionId& id, const Append& append) {
+  kafka::BatchBuilder builder;
+  for (const KeyedRecord& record : append.records) {
+    builder.add(now_.wall, record.key.view(),
+                record.value ? std::optional(record.value->view()) : std::nullopt);
+  }
+  AppendAsk ask;
+  ask.asker = ask_about(id, led_.at(id), append.number);
+  const auto refuse = [&](ErrorCode code, const char* why) {
+    AppendAnswer refused;
+    refused.token = ask.asker.token;
+    refused.error = Error{code, why};
+    messages_.push_back({std::move(refused)});
+  };
+  if (builder.body_bytes() > kCoordinatorBatchBytesMax)
+    return refuse(ErrorCode::kMessageTooLarge, "more than one batch of a coordinator may have");
+  if (append.bytes_before > kUndecidedBytesMax)
+    return refuse(ErrorCode::kLimitReached, "too many records wait for their replicas");
+  const SharedBytes bytes = builder.build();
+  ask.id = id;
+  ask.batch = {kafka::read_batch_header(bytes.view()), bytes};
+  ask.deadline = kUntilDecided;
+  messages_.push_back({std::move(ask)});
+}
+
+void CoordinatorLogs::on(const AppendAnswer& answer) {
+  Asked asked;
+  if (led_by(answer.token, asked) != nullptr)
+    host_.on_outcome(asked.id, asked.append, answer.error);
+}
+
+}  // namespace millrace::broker
