@@ -217,6 +217,12 @@ EpochAnswer Partition::end_of_epoch(const EpochAsk& ask) const {
   const Status allowed = check_leader(ask.current_leader_epoch);
   if (!allowed) {
     answer.error = allowed.error();
+  } else if (ask.epoch > role_.leader_epoch && (!check_contact() || !followers_.is_followed())) {
+    // The client may have read from this leader's successor, and would take "no such epoch" for a
+    // log that was cut.
+    answer.error = Error{
+        ErrorCode::kUnknownLeaderEpoch,
+        fmt::format("node {} has not heard of leader epoch {}", self_.value(), ask.epoch.value())};
   } else if (ask.epoch == role_.leader_epoch) {
     answer.end = {ask.epoch, log_->log_end()};  // also before the first record of this epoch
   } else {

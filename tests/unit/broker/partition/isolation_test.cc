@@ -38,6 +38,22 @@ TEST_CASE("an isolated leader takes no records, and serves those that are commit
   REQUIRE(group.values(kOne) == "ax");
 }
 
+TEST_CASE("a leader that may be replaced does not deny an epoch that a client has read") {
+  ReplicaGroup group;
+  group.append("a");
+  group.settle();
+  const EpochAsk later{
+      {}, 0, ReplicaGroup::id(), kNoLeaderEpoch, LeaderEpoch(group.role.leader_epoch.value() + 1)};
+  REQUIRE_FALSE(group.replica(kOne).end_of_epoch(later).error);
+  if (GENERATE(false, true)) {
+    group.set_isolated(kOne, true);
+  } else {
+    group.set_connected(kOne, kTwo, false);
+  }
+  REQUIRE_SAME_CODE(group.replica(kOne).end_of_epoch(later).error->code,
+                    ErrorCode::kUnknownLeaderEpoch);
+}
+
 TEST_CASE("an isolated leader goes on with partitions that no other replica can lead") {
   ReplicaGroup group(3, 1);
   group.stop(kTwo, false);
