@@ -1,5 +1,6 @@
 #include "base/settings/settings.h"
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/numbers.h>
 #include <fmt/format.h>
 
@@ -53,6 +54,18 @@ std::string range_text(const SettingSpec& spec) {
   return fmt::format("{} from {} to {}", what, bound_text(range.min), bound_text(range.max));
 }
 
+/// For a number with a unit that nobody has turned into a plain one.
+std::string_view units_text(const SettingSpec& spec, std::string_view value) {
+  const bool has_unit = !value.empty() &&
+                        absl::ascii_isdigit(static_cast<unsigned char>(value.front())) &&
+                        absl::ascii_isalpha(static_cast<unsigned char>(value.back()));
+  if (has_unit && spec.name.ends_with(".bytes"))
+    return "; the millrace command also takes KiB, MiB, GiB and TiB";
+  if (has_unit && spec.name.ends_with(".ms"))
+    return "; the millrace command also takes ms, s, m, h and d, as in 1h30m";
+  return "";
+}
+
 Result<std::string> check_number(const SettingSpec& spec, std::string_view value) {
   if (value.empty() && spec.fallback.empty()) return std::string();
   const absl::string_view text(value.data(), value.size());
@@ -65,8 +78,10 @@ Result<std::string> check_number(const SettingSpec& spec, std::string_view value
     std::int64_t whole = 0;
     const bool fits = absl::SimpleAtoi(text, &whole);
     constexpr std::int64_t kIntMax = std::numeric_limits<std::int32_t>::max();
-    if (!fits || (spec.type == SettingType::kInt && (whole > kIntMax || whole < -kIntMax - 1))) {
-      return invalid(spec, value, range_text(spec));
+    if (!fits) return invalid(spec, value, range_text(spec).append(units_text(spec, value)));
+    if (spec.type == SettingType::kInt && (whole > kIntMax || whole < -kIntMax - 1)) {
+      return invalid(spec, value,
+                     range_text(spec) + (std::isinf(spec.range.max) ? ", within 32 bits" : ""));
     }
     number = static_cast<double>(whole);
   }
