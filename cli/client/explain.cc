@@ -44,6 +44,9 @@ std::string next_step(const ConnectionError& error, const AddressOrigin& origin)
       if (error.detail.find(" alert ") != std::string::npos)
         return "the node refused the handshake, and its log says why; this client's certificate is "
                "set with -X ssl.certificate.location=FILE -X ssl.key.location=FILE";
+      if (error.detail.find("mismatch") != std::string::npos)
+        return "the certificate is trusted, but not for this address: connect by a name that it "
+               "has, or issue it anew with this one";
       return "the certificates to trust are set with -X ssl.ca.location=FILE; -X list names more";
     default:
       break;

@@ -1,5 +1,7 @@
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "cli/commands/commands.h"
 #include "cli/commands/topic_choice.h"
 #include "cli/confirmation.h"
@@ -57,7 +59,14 @@ Answer<Outcome> delete_offsets(Context& context) {
   }
   Outcome outcome;
   const bool is_dry = invocation.has("--dry-run");
-  if (!is_dry) {
+  if (is_dry) {
+    CLI_LET(described, describe_group(coordinator, group));
+    for (const auto& member : described.members) {
+      const auto is_of_topic = [&](const GroupPartition& id) { return id.first == topic; };
+      if (std::ranges::any_of(assigned_partitions(member.member_assignment), is_of_topic))
+        return problem(offsets_stay(kafka::KafkaError::kGroupSubscribedToTopic, group, topic));
+    }
+  } else {
     CLI_TRY(confirm_deletion(context, fmt::format("offsets of group {} in {}", group, topic)));
     CLI_LET(problems, delete_committed(*coordinator.session, group, offsets));
     outcome.errors = std::move(problems);

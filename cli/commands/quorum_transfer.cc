@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <thread>
 
@@ -44,6 +45,20 @@ Answer<void> ask_to_transfer(Client& client, NodeId to) {
                                  fmt::format("cannot hand the lead to node {}", id)));
 }
 
+Answer<void> check_may_lead(const QuorumView& quorum, NodeId to) {
+  const auto id = to_string(to);
+  const auto voter = std::ranges::find(quorum.voters, to, &QuorumReplica::node);
+  if (voter == quorum.voters.end()) {
+    return problem({ExitCode::kFailed, "VOTER_NOT_FOUND", id,
+                    fmt::format("cannot hand the lead to node {}: it is no voter", id),
+                    "millrace quorum describe shows the voters"});
+  }
+  if (!voter->last_fetch_ms_ago || !voter->is_silent()) return {};
+  return problem({ExitCode::kFailed, "VOTER_MISSING", id,
+                  fmt::format("cannot hand the lead to node {}: the leader does not hear it", id),
+                  "start it, or choose another voter"});
+}
+
 // The lead is handed over by an election, which takes a moment and may go another way.
 Answer<QuorumView> wait_for_leader(Client& client, NodeId to) {
   const auto deadline = std::chrono::steady_clock::now() + client.timeout();
@@ -67,7 +82,10 @@ Outcome transfer(Context& context) {
   const NodeId to(static_cast<std::int32_t>(context.invocation().integer("--to").value_or(0)));
   if (auto able = check_can_transfer(**client); !able) return Outcome::failed(able.error());
   Outcome outcome;
-  if (const auto now = describe_quorum(**client); now && now->leader == to) {
+  const auto now = describe_quorum(**client);
+  if (const auto able = now ? check_may_lead(*now, to) : Answer<void>(); !able)
+    return Outcome::failed(able.error());
+  if (now && now->leader == to) {
     outcome.notes.push_back(fmt::format("node {} leads already", to_string(to)));
   } else if (auto asked = ask_to_transfer(**client, to); !asked) {
     return Outcome::failed(asked.error());

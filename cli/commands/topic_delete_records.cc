@@ -65,7 +65,7 @@ Answer<void> cut_log(Client& client, const kafka::MetadataResponse& metadata,
 /// What the leaders would refuse, so that a dry run does too.
 Answer<void> check_cleanup_policy(Client& client, const std::string& topic) {
   CLI_LET(configs, topic_configs(client, {topic}));
-  if (configs[topic].is_deleted) return {};
+  if (configs[topic].is_deleted || !configs[topic].is_compacted) return {};
   return problem(refused_by_node(kafka::KafkaError::kPolicyViolation,
                                  "its cleanup.policy does not contain delete", topic,
                                  "cannot delete records of " + topic));
