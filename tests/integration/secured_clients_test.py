@@ -4,6 +4,7 @@
 import json
 import os
 import pathlib
+import shlex
 import subprocess
 import unittest
 
@@ -148,6 +149,26 @@ class SecuredClientsTest(harness.NodeTest):
         self.node.millrace("user", "delete", "reader", "--yes")
         self.assertEqual(reader.wait(), 1)
         self.assertIn("wrong user name or password", (self.node.directory / "reader").read_text())
+
+    def test_acl_check_names_the_rule_that_decides_or_the_one_to_add(self):
+        def check(*question):
+            done = self.node.millrace("acl", "check", "zoe", *question, "-o", "json", check=False)
+            [verdict] = json.loads(done.stdout)["items"]
+            self.assertEqual(done.returncode, 0 if verdict["allowed"] else 1)
+            return verdict
+
+        self.node.millrace("acl", "create", "--allow-principal", "zoe", "--operation", "read", "--topic", "z", "--resource-pattern-type", "prefixed")
+        self.node.millrace("acl", "create", "--deny-principal", "zoe", "--deny-host", "127.0.0.9", "--topic", "zoo")
+        allowed = check("read", "topic", "zoo", "--host", "127.0.0.8")
+        self.assertTrue(allowed["allowed"])
+        self.assertRegex(allowed["rule"], "(?i)allow.*zoe")
+        denied = check("read", "topic", "zoo", "--host", "127.0.0.9")
+        self.assertFalse(denied["allowed"])
+        self.assertIn("127.0.0.9", denied["rule"])
+        self.assertIsNone(check("write", "topic", "zebra")["rule"])
+        advice = self.node.millrace("acl", "check", "zoe", "write", "topic", "zebra", check=False).stderr
+        self.node.millrace(*shlex.split(advice.partition("this would allow it: millrace ")[2].splitlines()[0]))
+        self.assertTrue(check("write", "topic", "zebra")["allowed"])
 
     def test_acl_commands_heed_every_flag(self):
         def acl(line):
