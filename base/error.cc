@@ -98,6 +98,8 @@ std::string_view name_of(ErrorCode code) {
       return "UnknownProducerId";
     case ErrorCode::kInvalidProducerIdMapping:
       return "InvalidProducerIdMapping";
+    case ErrorCode::kTransactionCoordinatorFenced:
+      return "TransactionCoordinatorFenced";
     case ErrorCode::kInvalidTxnState:
       return "InvalidTxnState";
     case ErrorCode::kFetchSessionIdNotFound:

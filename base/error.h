@@ -67,6 +67,7 @@ enum class ErrorCode {
   kUnknownProducerId,
   kInvalidProducerIdMapping,
   kInvalidTxnState,
+  kTransactionCoordinatorFenced,  // a marker of a coordinator that was replaced
 
   // Fetch sessions
   kFetchSessionIdNotFound,

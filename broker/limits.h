@@ -103,4 +103,29 @@ inline constexpr std::chrono::minutes kWriteRateMemory{10};
 /// Committed offsets of one partition of __consumer_offsets that are forgotten at a time.
 inline constexpr std::size_t kOldOffsetsMax = 10'000;
 
+/// A transactional id: what fits a record's string.
+inline constexpr std::size_t kTransactionalIdBytesMax = 32'000;
+/// Transactional ids of one partition of __transaction_state, and their lengths together. A new one
+/// beyond is refused.
+inline constexpr std::size_t kTransactionalIdsMax = 100'000;
+inline constexpr std::size_t kTransactionalIdsBytesMax = 16 << 20;
+/// Partitions of one transaction.
+inline constexpr std::size_t kTransactionPartitionsMax = 50'000;
+/// Requests that wait for the previous change of their transactional id, and for how long. The
+/// others get CONCURRENT_TRANSACTIONS.
+inline constexpr std::size_t kQueuedTransactionRequestsMax = 10'000;
+inline constexpr std::chrono::seconds kTransactionQueueTimeMax{1};
+/// When a coordinator tries again whose record or marker was refused.
+inline constexpr std::chrono::milliseconds kTransactionRetry{50};
+/// When a marker without an answer is sent again: doubles each time.
+inline constexpr std::chrono::seconds kMarkerPatienceMin{1};
+inline constexpr std::chrono::seconds kMarkerPatienceMax{8};
+/// Batches of one partition that wait for their coordinators' confirmation, and for how long.
+inline constexpr std::size_t kUnverifiedBytesMax = 64 << 20;
+inline constexpr std::chrono::seconds kVerificationTimeMax{2};
+/// How long a partition remembers the sequence of a new producer's first batch that it has refused.
+inline constexpr std::chrono::minutes kRefusedSequenceMemory{2};
+/// A transaction is late when it is open for this much longer than transaction.max.timeout.ms.
+inline constexpr std::chrono::seconds kLateTransactionMargin{10};
+
 }  // namespace millrace::broker

@@ -15,6 +15,8 @@
 #include "broker/ports.h"
 #include "broker/sasl/password_check.h"
 #include "broker/shard_config.h"
+#include "broker/transactions/transaction.h"
+#include "broker/transactions/transaction_claim.h"
 #include "proto/kafka/records/validate.h"
 #include "storage/log.h"
 #include "storage/read_plan.h"
@@ -48,7 +50,10 @@ struct AppendAsk {
   kafka::ValidatedBatch batch;
   std::int16_t acks = -1;
   bool stamp_append_time = false;
-  MonotonicTime deadline;  // when waiting for all replicas ends with kTimedOut
+  MonotonicTime deadline;                     // when waiting for all replicas ends with kTimedOut
+  LeaderEpoch leader_epoch = kNoLeaderEpoch;  // -1: do not check
+  std::optional<TransactionClaim> transaction{};  // of a transactional batch
+  std::optional<WriteMarker> marker{};            // of a control batch: what it says
 };
 struct AppendAnswer {
   std::uint64_t token = 0;
@@ -87,6 +92,7 @@ struct FetchedPart {
   BytesChain records;
   bool has_more = false;  // records follow that could be read now, in another answer
   storage::CompactionMarks compaction{};
+  std::vector<storage::AbortedTransaction> aborted{};  // of `records`, with read_committed
 };
 struct FetchAnswer {
   std::uint64_t token = 0;
@@ -176,6 +182,7 @@ struct SizeAnswer {
   std::optional<Error> error;
   std::uint64_t bytes = 0;
   std::optional<CompactionStats> compaction;
+  std::optional<OpenTransaction> oldest_transaction{};
 };
 
 /// A request about one group, for the shard that has its partition of __consumer_offsets.
@@ -203,6 +210,63 @@ struct ListGroupsAnswer {
   std::uint32_t slot = 0;
   kafka::KafkaError error = kafka::KafkaError::kNone;
   std::vector<kafka::ListGroupsResponse::ListedGroup> groups;
+};
+
+/// A request about one transactional id, for the shard that has its partition of
+/// __transaction_state.
+struct TransactionAsk {
+  Asker asker;
+  TopicPartitionId id;
+  std::string transactional_id;
+  TransactionRequest request;
+  std::optional<ConnectionId> connection;  // see TransactionCoordinator::on_request
+};
+struct TransactionOutcome {
+  kafka::KafkaError error = kafka::KafkaError::kNone;
+  kafka::ProducerIdAndEpoch producer{};  // that the client goes on with
+  bool is_late = false;                  // the client has used a newer connection since
+};
+struct TransactionAnswer {
+  std::uint64_t token = 0;
+  TransactionOutcome outcome;
+};
+struct DescribeTransactionAsk {
+  Asker asker;
+  std::uint32_t slot = 0;
+  TopicPartitionId id;
+  std::string transactional_id;
+};
+struct DescribeTransactionAnswer {
+  std::uint64_t token = 0;
+  std::uint32_t slot = 0;
+  kafka::KafkaError error = kafka::KafkaError::kNone;
+  Transaction transaction;
+};
+/// The transactional ids that a shard coordinates.
+struct ListTransactionsAsk {
+  Asker asker;
+  std::uint32_t slot = 0;
+};
+struct ListedTransaction {
+  std::string transactional_id;
+  ProducerId producer_id;
+  TransactionState state;
+  TimestampMs started_at;
+};
+struct ListTransactionsAnswer {
+  std::uint64_t token = 0;
+  std::uint32_t slot = 0;
+  bool is_loading = false;  // some are missing
+  std::vector<ListedTransaction> transactions;
+};
+/// An operator's abort marker for one partition. Answered by AppendAnswer.
+struct AbortAsk {
+  Asker asker;
+  std::uint32_t slot = 0;
+  TopicPartitionId id;
+  LeaderEpoch leader_epoch;
+  kafka::ProducerIdAndEpoch producer;
+  LeaderEpoch coordinator_epoch;
 };
 
 /// Which partitions of the sender cannot be served from its disk: damaged, lost, or in a directory
@@ -265,7 +329,9 @@ struct ShardMessage {
                DeleteRecordsAsk, DeleteRecordsAnswer, SizeAsk, SizeAnswer, GroupAsk, GroupAnswer,
                ListGroupsAsk, ListGroupsAnswer, GroupStoreDone, OfflineChanged, ColdDone,
                CompactionDone, CommandDone, PasswordChecked, MetadataPublished, ControllerSilence,
-               WriterReport, ReplicaMessages, ReplicaStreamChanged, LagAnswer>
+               WriterReport, ReplicaMessages, ReplicaStreamChanged, LagAnswer, TransactionAsk,
+               TransactionAnswer, DescribeTransactionAsk, DescribeTransactionAnswer,
+               ListTransactionsAsk, ListTransactionsAnswer, AbortAsk>
       body;
 };
 

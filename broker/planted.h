@@ -36,6 +36,13 @@ enum class Bug {
   kAssignmentToldTooEarly,   // members hear of an assignment before it is stored
   kSilentMembersKept,        // a member's session never ends
   kGroupsKept,               // who leads a partition no more goes on coordinating its groups
+  kMarkersNotResumed,        // a new coordinator takes ending transactions for complete
+  kDecisionNotAwaited,       // EndTxn is answered before its decision is stored
+  kLateEndTaken,             // a delayed EndTxn ends the next transaction
+  kLateBatchUnverified,      // a batch opens a transaction that its coordinator does not know
+  kAbortedNotListed,         // a fetch does not tell of aborted transactions
+  kOpenRead,                 // read_committed reads up to the high watermark
+  kPendingOverlooked,        // OffsetFetch ignores offsets that wait for their marker
 };
 
 struct NamedBug {
@@ -70,6 +77,13 @@ inline constexpr std::array kBugs{
     NamedBug{Bug::kAssignmentToldTooEarly, "assignment-told-too-early"},
     NamedBug{Bug::kSilentMembersKept, "silent-members-kept"},
     NamedBug{Bug::kGroupsKept, "groups-kept"},
+    NamedBug{Bug::kMarkersNotResumed, "markers-not-resumed"},
+    NamedBug{Bug::kDecisionNotAwaited, "decision-not-awaited"},
+    NamedBug{Bug::kLateEndTaken, "late-end-taken"},
+    NamedBug{Bug::kLateBatchUnverified, "late-batch-unverified"},
+    NamedBug{Bug::kAbortedNotListed, "aborted-not-listed"},
+    NamedBug{Bug::kOpenRead, "open-read"},
+    NamedBug{Bug::kPendingOverlooked, "pending-overlooked"},
 };
 
 #ifdef MILLRACE_PLANTED_BUGS

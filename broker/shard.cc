@@ -9,6 +9,9 @@
 #include "broker/handlers/desk.h"
 #include "broker/metadata_view.h"
 #include "broker/partition/partition_host.h"
+#include "broker/transactions/late_transaction.h"
+#include "broker/transactions/marker_writer.h"
+#include "broker/transactions/transaction_host.h"
 
 namespace millrace::broker {
 
@@ -21,10 +24,10 @@ constexpr std::uint64_t kDamageToken = UINT64_MAX - 1;
 
 }  // namespace
 
-/// Joins the request side (Desk), the partitions (PartitionHost) and the groups (GroupHost). What
-/// one of them tells the other on this shard goes through `mail_`, which is empty whenever a call
-/// returns: no call comes back into an object that is still busy, and the order is that of a
-/// mailbox without its cost.
+/// Joins the request side (Desk), the partitions (PartitionHost) and the coordinators of groups and
+/// transactions. What one of them tells the other on this shard goes through `mail_`, which is
+/// empty whenever a call returns: no call comes back into an object that is still busy, and the
+/// order is that of a mailbox without its cost.
 class Shard::Impl {
  public:
   Impl(ShardIndex index, ShardConfig config, ShardPorts& ports)
@@ -37,7 +40,11 @@ class Shard::Impl {
               std::chrono::milliseconds(config_.settings->get_long("replica.lag.time.max.ms")),
               CompactionLimits::from(*config_.settings)),
         groups_(index, config_.shard_count, GroupConfig::from(*config_.settings),
-                Random(config_.seed + 1)) {}
+                Random(config_.seed + 1)),
+        transactions_(index, config_.shard_count,
+                      std::chrono::milliseconds(
+                          config_.settings->get_long("transactional.id.expiration.ms"))),
+        markers_(index, groups_) {}
 
   template <class Action>
   void handle(Now now, Action action) {
@@ -45,6 +52,8 @@ class Shard::Impl {
     desk_.begin(now);
     host_.begin(now);
     groups_.begin(now);
+    transactions_.begin(now);
+    markers_.begin(now);
     action();
     pass_on();
     while (!mail_.empty()) {
@@ -60,6 +69,7 @@ class Shard::Impl {
   Desk& desk() { return desk_; }
   PartitionHost& host() { return host_; }
   GroupHost& groups() { return groups_; }
+  TransactionHost& transactions() { return transactions_; }
   void close() { host_.close(); }
   [[nodiscard]] bool awaits_followers() const { return host_.awaits_followers(); }
 
@@ -76,7 +86,11 @@ class Shard::Impl {
 
   std::vector<PartitionStats> partition_stats() const {
     std::vector<PartitionStats> stats;
-    for (const auto& [id, partition] : host_.partitions()) stats.push_back(partition->stats());
+    for (const auto& [id, partition] : host_.partitions()) {
+      PartitionStats& added = stats.emplace_back(partition->stats());
+      added.has_late_transaction =
+          is_late(added.oldest_transaction, metadata_.settings(), now_.wall);
+    }
     std::sort(stats.begin(), stats.end(), [](const auto& a, const auto& b) {
       return std::tie(a.topic, a.id.partition) < std::tie(b.topic, b.id.partition);
     });
@@ -84,8 +98,8 @@ class Shard::Impl {
   }
 
   std::string describe() const {
-    return fmt::format("shard {}: {}, {}\n{}", index_.value(), desk_.describe(), groups_.describe(),
-                       host_.describe());
+    return fmt::format("shard {}: {}, {}, {}\n{}", index_.value(), desk_.describe(),
+                       groups_.describe(), transactions_.describe(), host_.describe());
   }
 
  private:
@@ -101,6 +115,8 @@ class Shard::Impl {
   void on(ReplicaMessages& received) {
     host_.on_replicas(received);
     for (auto& message : received.messages) {
+      if (const auto* const transaction = std::get_if<TransactionMessage>(&message))
+        on_transaction_message(received.from, *transaction);
       auto* const answer = std::get_if<LagAnswer>(&message);
       // One for an earlier process of this node may name a shard that is not there.
       if (answer == nullptr || answer->session.value() >= config_.shard_count) continue;
@@ -110,6 +126,7 @@ class Shard::Impl {
   }
   void on(ReplicaStreamChanged& changed) {
     host_.on_stream(changed);
+    transactions_.on_stream(changed);
     update_isolation();
   }
 
@@ -126,6 +143,10 @@ class Shard::Impl {
         return offer(groups_);
       case TokenOwner::kGroupLogs:
         return offer(groups_.logs());
+      case TokenOwner::kTransactionLogs:
+        return offer(transactions_.logs());
+      case TokenOwner::kMarkers:
+        return offer(markers_);
       case TokenOwner::kDesk:
         break;
     }
@@ -137,6 +158,18 @@ class Shard::Impl {
   void on(ListGroupsAsk& ask) { groups_.on_ask(ask); }
   void on(GroupStoreDone& done) { groups_.on(done); }
   void on(LagAnswer& answer) { groups_.on(answer); }
+
+  // For transactions.
+  void on(TransactionAsk& ask) { transactions_.on_ask(std::move(ask)); }
+  void on(DescribeTransactionAsk& ask) { transactions_.on_ask(ask); }
+  void on(ListTransactionsAsk& ask) { transactions_.on_ask(ask); }
+  void on(AbortAsk& ask) { markers_.on_ask(ask); }
+  void on_transaction_message(NodeId from, const TransactionMessage& message) {
+    if (std::holds_alternative<WriteMarker>(message.body))
+      return markers_.on_message(from, message);
+    transactions_.on_message(from, message);
+  }
+
   void on(CommandDone& done) {
     if (done.token == kIsrToken) {
       host_.on_isr_done(*done.result);
@@ -160,6 +193,7 @@ class Shard::Impl {
     metadata_.set_isolated(is_isolated);
     host_.set_isolated(is_isolated);
     groups_.logs().set_isolated(is_isolated);
+    transactions_.logs().set_isolated(is_isolated);
   }
   void on(MetadataPublished& published) {
     if (metadata_.take(std::move(published.image))) take_settings(metadata_.settings());
@@ -167,6 +201,7 @@ class Shard::Impl {
                       std::move(published.opened), metadata_.broker_standings(),
                       [this](const TopicPartitionId& id) { return role_elsewhere(id); });
     groups_.on_metadata(metadata_, config_.node_id);
+    transactions_.on_metadata(metadata_.shared_image(), config_.node_id);
     desk_.on_metadata();
   }
 
@@ -197,6 +232,7 @@ class Shard::Impl {
     for (auto& job : groups_.take_jobs()) ports_.run_store(std::move(job));
     for (auto& [to, message] : groups_.take_for_leaders()) replicate(to, std::move(message));
     for (const auto& rebalance : groups_.take_rebalances()) ports_.on_rebalance(rebalance);
+    pass_on_transactions();
     Outbox from_host = host_.take_outbox();
     for (auto& op : from_host.writes) ports_.write(std::move(op));
     for (auto& job : from_host.cold_jobs) ports_.run_cold(std::move(job));
@@ -214,6 +250,14 @@ class Shard::Impl {
       ports_.submit(kIsrToken, controller::Command{std::move(*from_host.alter_partitions)});
   }
 
+  void pass_on_transactions() {
+    for (auto& message : transactions_.logs().take_messages()) post(std::move(message));
+    for (auto& [to, message] : transactions_.take_messages()) send(to, std::move(message));
+    for (auto& [to, message] : transactions_.take_for_leaders()) replicate(to, std::move(message));
+    for (auto& [to, message] : markers_.take_messages()) send(to, std::move(message));
+    for (auto& [to, message] : markers_.take_answers()) replicate(to, std::move(message));
+  }
+
   void report_damaged(const std::vector<DamagedReplica>& damaged) {
     const auto* const self = metadata_.image().broker(config_.node_id);
     if (self == nullptr || self->fenced) return;  // asked again later
@@ -225,7 +269,7 @@ class Shard::Impl {
     ports_.submit(kDamageToken, controller::Command{std::move(command)});
   }
 
-  /// A coordinator of groups may be on the node that leads the partition.
+  /// A coordinator may be on the node that leads the partition.
   void replicate(NodeId to, ReplicaMessage&& message) {
     if (to != config_.node_id) return ports_.replicate(to, std::move(message));
     const auto id = std::visit([](const auto& each) { return each.id; }, message);
@@ -248,6 +292,8 @@ class Shard::Impl {
   Desk desk_;
   PartitionHost host_;
   GroupHost groups_;
+  TransactionHost transactions_;
+  MarkerWriter markers_;
   std::deque<ShardMessage> mail_;
   bool is_controller_silent_ = false;
   bool is_isolated_ = false;
@@ -274,6 +320,7 @@ void Shard::on_tick(Now now) {
   impl_->handle(now, [&] {
     impl_->host().on_tick();
     impl_->groups().on_tick();
+    impl_->transactions().on_tick();
     impl_->desk().on_tick();
   });
 }

@@ -135,6 +135,12 @@ struct RetentionStats {
   double bytes_per_second = 0;
   double steady_bytes = 0;  // see storage::steady_log_bytes
 };
+/// A transaction that has records in a partition and no marker yet.
+struct OpenTransaction {
+  ProducerId producer;
+  Offset first_offset;
+  TimestampMs since;  // or since the node started
+};
 struct PartitionStats {
   std::string topic;
   TopicPartitionId id;
@@ -151,6 +157,9 @@ struct PartitionStats {
   std::int32_t min_insync_replicas = 1;
   std::optional<CompactionStats> compaction;  // of a compacted topic
   RetentionStats retention;
+  Offset last_stable_offset{0};
+  std::optional<OpenTransaction> oldest_transaction{};
+  bool has_late_transaction = false;  // that one is open for longer than any may be
 };
 
 }  // namespace millrace::broker

@@ -32,6 +32,12 @@ void Log::note_high_watermark(Offset high_watermark) {
   // Of a log that restarts higher up nothing may be said while a power cut can still bring back the
   // old one.
   if (!truncating_) high_watermark_ = std::min(high_watermark, written_end_);
+  state_.producers.note_committed(high_watermark);
+}
+
+Offset Log::last_stable_offset(Offset high_watermark) const {
+  return std::max(state_.producers.last_stable_offset(high_watermark),
+                  std::min(log_start(), high_watermark));
 }
 
 std::vector<WriteOp> Log::take_ops() {
@@ -81,7 +87,7 @@ Result<AppendResult> Log::append(kafka::ValidatedBatch batch, LeaderEpoch epoch,
   if (is_full_for(batch.header, now)) roll();
   note_epoch(epoch, first);
   AppendOp op = begin_append(now);
-  enter(op, batch.header, header.view(), now);
+  enter(op, batch.header, header.view(), batch.bytes.view(), now);
   op.bytes = BytesChain(header);
   op.bytes.append(batch.bytes.slice(kafka::kBatchHeaderBytes));
   ops_.push_back(std::move(op));
@@ -103,15 +109,16 @@ AppendOp Log::begin_append(TimestampMs now) {
 
 /// Everything that the log knows of a batch, but its bytes.
 void Log::enter(AppendOp& op, const kafka::BatchHeader& header, ByteView header_bytes,
-                TimestampMs now) {
+                ByteView batch, TimestampMs now) {
   LogSegment& segment = active();
   op.sums.push_back({static_cast<std::uint32_t>(segment.bytes), sum_of(state_.id, header_bytes)});
   op.epoch = header.leader_epoch;
   op.end_offset = header.end_offset();
   index_batch(segment, header, op.sums.back().crc, config_.index_interval_bytes);
   if (header.producer_id != kNoProducerId) {
-    pending_.back().producers_before.emplace_back(header.producer_id,
-                                                  state_.producers.update(header, now));
+    pending_.back().producers_before.emplace_back(
+        header.producer_id,
+        state_.producers.update(header, now, kafka::read_marker(header, batch)));
   }
   segment.bytes += header.total_bytes();
   appended_bytes_ += header.total_bytes();
@@ -223,6 +230,7 @@ void Log::rewind(Offset end) {
     segment.max_timestamp = last.max_timestamp;
     segment.max_timestamp_offset = last.max_timestamp_offset;
   }
+  state_.producers.undo_markers(end);
   segment.end_offset = end;
   segment.index->cut(static_cast<std::uint32_t>(end - segment.files->base_offset), segment.bytes);
   restore_first_times(segment);

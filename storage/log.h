@@ -95,6 +95,13 @@ class Log {
   [[nodiscard]] std::uint64_t appended_bytes() const { return appended_bytes_; }
   [[nodiscard]] const LeaderEpochCache& epochs() const { return state_.epochs; }
   [[nodiscard]] const ProducerState& producers() const { return state_.producers; }
+  /// Below it every transaction has a committed marker; within [log_start, high_watermark].
+  [[nodiscard]] Offset last_stable_offset(Offset high_watermark) const;
+  /// The aborted transactions that have records in these whole batches of the log, by first offset.
+  /// One without any is left out, because its marker may be gone: a client would then drop all that
+  /// the producer has written since.
+  [[nodiscard]] std::vector<AbortedTransaction> aborted_in(const ReadPlan& plan,
+                                                           const ReadResult& read) const;
   [[nodiscard]] const std::optional<Damage>& damage() const { return state_.damage; }
   [[nodiscard]] const LogConfig& config() const { return config_; }
   /// Takes effect from the next append or retention on.
@@ -103,8 +110,9 @@ class Log {
   /// Appends one validated batch: gives it offsets and the leader's epoch. With `append_time` the
   /// batch is stamped with it. Requires: batch.bytes fit the configured segment.
   ///
-  /// Errors: kInvalidProducerEpoch, kOutOfOrderSequence (nothing stored), kNoSpace while the disk
-  /// is full (see resume), kStorageError when the log is damaged or fenced, kFencedLeaderEpoch.
+  /// Errors: kInvalidProducerEpoch, kOutOfOrderSequence, kInvalidTxnState (nothing stored),
+  /// kNoSpace while the disk is full (see resume), kStorageError when the log is damaged or fenced,
+  /// kFencedLeaderEpoch.
   Result<AppendResult> append(kafka::ValidatedBatch batch, LeaderEpoch epoch,
                               std::optional<TimestampMs> append_time, TimestampMs now);
 
@@ -184,8 +192,8 @@ class Log {
   /// damage yet.
   void mark_damaged(Offset offset, const std::string& what);
 
-  /// What compaction could do below `high_watermark`; nothing while it may do nothing. Segments
-  /// that are not saved have to wait.
+  /// What compaction could do below `high_watermark` and all open transactions; nothing while it
+  /// may do nothing. Segments that are not saved have to wait.
   [[nodiscard]] Compactable compactable(TimestampMs now, Offset high_watermark) const;
   /// Has full segments saved now, not with some later checkpoint, if compaction is due with them.
   /// False when there is nothing to wait for.
@@ -281,7 +289,7 @@ class Log {
   [[nodiscard]] Status check_writable() const;
   Status check_append(const kafka::ValidatedBatch& batch, LeaderEpoch epoch) const;
   AppendOp begin_append(TimestampMs now);
-  void enter(AppendOp& op, const kafka::BatchHeader& header, ByteView header_bytes,
+  void enter(AppendOp& op, const kafka::BatchHeader& header, ByteView header_bytes, ByteView batch,
              TimestampMs now);
   std::size_t append_to_active(const SharedBytes& run, std::span<const ReplicatedBatch> batches,
                                TimestampMs now);
@@ -294,6 +302,7 @@ class Log {
   [[nodiscard]] bool may_compact() const;
   void snapshot_producers();
   std::vector<std::string> forget_snapshots();
+  void forget_aborted_below(Offset offset, std::vector<std::string>& stale_files);
   void note_epoch(LeaderEpoch epoch, Offset start);
   void rewind(Offset end);
   void write_epochs();
@@ -322,6 +331,7 @@ class Log {
   std::optional<std::uint64_t> pass_;
   std::optional<Replacing> replacing_;
   std::uint64_t next_compaction_ = 1;
+  Offset aborted_start_{0};     // aborted transactions with a marker below may be forgotten
   Offset high_watermark_;       // as noted ...
   Offset high_watermark_told_;  // ... and as the writer knows it
   std::vector<WriteOp> ops_;

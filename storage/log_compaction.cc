@@ -14,13 +14,14 @@ Compactable Log::compactable(TimestampMs now, Offset high_watermark) const {
   const auto first_unsaved = std::find_if(state_.segments.begin(), state_.segments.end() - 1,
                                           [](const LogSegment& segment) { return !segment.saved; });
   return find_compactable({state_.segments.begin(), first_unsaved + 1},
-                          state_.compaction.compacted_end(), high_watermark, config_, now);
+                          state_.compaction.compacted_end(), last_stable_offset(high_watermark),
+                          config_, now);
 }
 
 bool Log::save_for_compaction(TimestampMs now, Offset high_watermark) {
   if (!may_compact()) return false;
   const Compactable what = find_compactable(state_.segments, state_.compaction.compacted_end(),
-                                            high_watermark, config_, now);
+                                            last_stable_offset(high_watermark), config_, now);
   if (!what.is_due(config_)) return false;
   for (std::size_t i = what.segments; i-- > 0;) {
     if (state_.segments[i].saved) continue;
@@ -51,11 +52,21 @@ CompactionPlan Log::plan_compaction(const Compactable& what, Offset purge_limit,
   plan.compacted_end = state_.compaction.compacted_end();
   plan.purge_end = std::min({state_.compaction.purge_end(now, config_.delete_retention_ms),
                              plan.compacted_end, purge_limit});
+  const Offset next_mark = std::max(plan.purge_end, state_.compaction.marks.purged_end + 1);
+  if (next_mark <= std::min(plan.compacted_end, purge_limit))
+    plan.purged_end_after_marker = next_mark;
   for (const auto& [id, producer] : state_.producers.producers()) {
     for (const ProducerBatch& batch : producer.batches)
       plan.remembered.push_back(batch.last_offset);
+    if (producer.coordinator_epoch != kNoLeaderEpoch) plan.last_markers[id] = producer.last_marker;
   }
   std::sort(plan.remembered.begin(), plan.remembered.end());
+  // An earlier pass has removed their records.
+  DeleteSegmentsOp forget{ref(), {}, log_start(), {}};
+  forget_aborted_below(plan.purge_end, forget.stale_files);
+  if (!forget.stale_files.empty()) ops_.push_back(std::move(forget));
+  plan.aborted = state_.producers.aborted().overlapping(plan.segments.front().files->base_offset,
+                                                        plan.segments.back().end_offset);
   plan.config = config_;
   pass_ = plan.first_number = next_compaction_;
   next_compaction_ += what.segments;

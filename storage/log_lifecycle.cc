@@ -36,6 +36,8 @@ void Log::open_segment(Offset base) {
 
 void Log::snapshot_producers() {
   if (!state_.snapshots.empty() && state_.snapshots.back() == log_end()) return;
+  for (auto& [file, bytes] : state_.producers.aborted().take_full_files())
+    ops_.push_back(ReplaceFileOp{ref(), file.path(state_.directory), std::move(bytes)});
   ops_.push_back(ReplaceFileOp{ref(), snapshot_path(state_.directory, log_end()),
                                encode_producer_snapshot(state_.producers)});
   state_.snapshots.push_back(log_end());

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "storage/log.h"
 
@@ -71,10 +72,32 @@ ReadPlan Log::plan_for(std::size_t number, Offset from, Offset limit, std::size_
 
 bool Log::outdated(const ReadPlan& plan) const {
   if (plan.generation != generation_ || plan.from < log_start()) return true;
-  if (plan.index) return false;
-  // Its index was to be read from files that may be another segment's by now: see replace().
+  // Records that compaction has removed since may be of a transaction that is forgotten.
+  if (plan.index && plan.from >= aborted_start_) return false;
   const LogSegment& segment = state_.segments[segment_holding(plan.files->base_offset)];
+  if (plan.index) return segment.files != plan.files;
+  // Its index was to be read from files that may be another segment's by now: see replace().
   return segment.files != plan.files || (replacing_ && segment.index);
+}
+
+std::vector<AbortedTransaction> Log::aborted_in(const ReadPlan& plan,
+                                                const ReadResult& read) const {
+  const auto candidates = state_.producers.aborted().overlapping(plan.from, read.next);
+  std::vector<AbortedTransaction> found;
+  if (candidates.empty()) return found;
+  const AbortedBatches aborted(candidates);
+  std::set<Offset> markers;
+  for (const SharedBytes& piece : read.bytes.pieces()) {
+    for (ByteView rest = piece.view(); !rest.empty();) {
+      const kafka::BatchHeader header = kafka::read_batch_header(rest);
+      const AbortedTransaction* const of = aborted.transaction_of(header);
+      if (of != nullptr && header.record_count > 0 && markers.insert(of->marker_offset).second)
+        found.push_back(*of);
+      rest = rest.subspan(header.total_bytes());
+    }
+  }
+  std::ranges::sort(found, {}, &AbortedTransaction::first_offset);
+  return found;
 }
 
 std::vector<ReadPlan> Log::plan_find_by_time(TimestampMs timestamp, Offset limit) {

@@ -36,7 +36,8 @@ std::size_t Log::append_to_active(const SharedBytes& run, std::span<const Replic
   for (const ReplicatedBatch& batch : batches) {
     const kafka::BatchHeader& header = batch.header;
     if (taken > 0 && is_full_for(header, now)) break;
-    enter(op, header, run.view().subspan(batch.position, kafka::kBatchHeaderBytes), now);
+    const ByteView whole = run.view().subspan(batch.position, header.total_bytes());
+    enter(op, header, whole.first(kafka::kBatchHeaderBytes), whole, now);
     bytes += header.total_bytes();
     ++taken;
   }

@@ -5,6 +5,7 @@
 
 #include <optional>
 
+#include "storage/aborted_index.h"
 #include "storage/compaction/compaction_state.h"
 #include "storage/compaction/segment_rewrite.h"
 #include "storage/segment_name.h"
@@ -20,7 +21,8 @@ constexpr std::string_view kAsideMark = ".damaged-";
 
 /// The offset that a file of the log begins its name with; nothing for other files.
 std::optional<Offset> offset_of(std::string_view name) {
-  for (const char* suffix : {".log", ".sum", ".index", ".timeindex", ".snapshot"}) {
+  for (const char* suffix :
+       {".log", ".sum", ".index", ".timeindex", ".snapshot", kAbortedFileSuffix}) {
     if (const auto offset = offset_in(name, suffix)) return offset;
   }
   return std::nullopt;

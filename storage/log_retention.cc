@@ -27,7 +27,15 @@ void Log::remove_segments_below(Offset offset) {
     state_.segments.erase(state_.segments.begin());
   }
   op.stale_files = forget_snapshots();
+  forget_aborted_below(offset, op.stale_files);
   ops_.push_back(std::move(op));
+}
+
+void Log::forget_aborted_below(Offset offset, std::vector<std::string>& stale_files) {
+  if (state_.producers.aborted().empty()) return;
+  aborted_start_ = std::max(aborted_start_, offset);
+  for (const AbortedFile& file : state_.producers.aborted().cut_start(offset))
+    stale_files.push_back(file.path(state_.directory));
 }
 
 /// `newer_bytes` is what the log has behind the segment.

@@ -10,9 +10,16 @@ TruncationPlan Log::plan_truncate(Offset end, TimestampMs now) {
   CHECK_MSG(!state_.damage || end <= state_.damage->first_offset, describe());
   constexpr std::size_t kHeadersAtATime = std::size_t{64} << 10;
   const std::size_t number = segment_holding(end);
-  TruncationPlan plan{
-      plan_for(number, end, log_end(), kHeadersAtATime),
-      {state_.directory, state_.snapshots, {}, log_start(), end, config_.producers_max, now}};
+  TruncationPlan plan{plan_for(number, end, log_end(), kHeadersAtATime),
+                      {state_.directory,
+                       state_.snapshots,
+                       {},
+                       log_start(),
+                       end,
+                       config_.producers_max,
+                       now,
+                       state_.compaction.marks.purged_end,
+                       state_.compaction.compacted_end()}};
   if (const auto& index = state_.segments[number].index)
     plan.read.index = std::make_shared<const SegmentIndex>(*index);
   for (std::size_t i = 0; i <= number; ++i) {
@@ -101,6 +108,7 @@ void Log::restart_at(Offset offset) {
   fresh.log_start = fresh.high_watermark = durable_end_ = offset;
   fresh.producers = ProducerState(config_.producers_max);
   state_ = std::move(fresh);
+  aborted_start_ = Offset(0);
   pending_.clear();
   loaded_.clear();
   replacing_.reset();

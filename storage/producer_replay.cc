@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/crc32c.h"
 #include "proto/kafka/records/batch_header.h"
 #include "storage/read_ahead.h"
 #include "storage/whole_file.h"
@@ -11,6 +12,29 @@
 namespace millrace::storage {
 
 namespace {
+
+/// Nothing when a file that it needs is missing, or is not the one that the snapshot means.
+Result<std::optional<AbortedIndex>> load_aborted(FileSystem& files, const ProducerReplay& replay,
+                                                 const ProducerSnapshot& snapshot) {
+  const std::optional<AbortedIndex> unusable;
+  AbortedIndex index;
+  for (const AbortedFile& file : snapshot.aborted_files) {
+    if (file.last_marker < replay.log_start) continue;
+    ASSIGN_OR_RETURN(const auto bytes, read_whole_file(files, file.path(replay.directory)));
+    if (!bytes && file.last_marker < replay.compacted_end) continue;
+    if (!bytes || crc32c(*bytes) != file.crc) return unusable;
+    const auto entries = decode_aborted(*bytes);
+    if (!entries || entries->size() != kAbortedFileEntries) return unusable;
+    index.restore(file, *entries);
+  }
+  for (const AbortedTransaction& aborted : snapshot.aborted) index.add(aborted);
+  return std::optional(std::move(index));
+}
+
+bool has_open_transaction(const ProducerSnapshot& snapshot) {
+  return std::ranges::any_of(snapshot.producers,
+                             [](const auto& each) { return each.second.is_in_transaction(); });
+}
 
 /// The newest readable snapshot at or below `end`; its offset, or the log's start without one.
 Result<Offset> load_snapshot(FileSystem& files, const ProducerReplay& replay,
@@ -20,9 +44,13 @@ Result<Offset> load_snapshot(FileSystem& files, const ProducerReplay& replay,
     ASSIGN_OR_RETURN(const auto bytes,
                      read_whole_file(files, snapshot_path(replay.directory, *at)));
     if (!bytes) continue;
-    const auto entries = decode_producer_snapshot(*bytes);
-    if (!entries) continue;
-    for (const auto& [id, entry] : *entries) state.restore(id, entry, replay.now);
+    const auto snapshot = decode_producer_snapshot(*bytes);
+    // A transaction whose marker is gone would stay open for ever.
+    if (!snapshot || (*at < replay.purged_end && has_open_transaction(*snapshot))) continue;
+    ASSIGN_OR_RETURN(auto aborted, load_aborted(files, replay, *snapshot));
+    if (!aborted) continue;
+    state.aborted() = std::move(*aborted);
+    for (const auto& [id, entry] : snapshot->producers) state.restore(id, entry, replay.now);
     return *at;
   }
   return replay.log_start;
@@ -54,7 +82,15 @@ ReplayStart find_start(const std::vector<ReplaySegment>& segments, Offset from) 
   return {number, index ? index->entry_at_or_before(position) : 0};
 }
 
-/// Reads batch headers alone.
+Result<std::optional<kafka::TransactionMarker>> marker_at(File& file, std::uint64_t position,
+                                                          const kafka::BatchHeader& header) {
+  if (!header.is_control()) return std::optional<kafka::TransactionMarker>();
+  std::vector<std::uint8_t> batch(std::min(header.total_bytes(), kafka::kMarkerBytes));
+  ASSIGN_OR_RETURN(const auto got, file.read_at(position, batch));
+  return kafka::read_marker(header, ByteView(batch).first(got));
+}
+
+/// Reads batch headers and markers alone.
 Status replay_segment(const ReplaySegment& segment, std::uint64_t position, Offset from,
                       const ProducerReplay& replay, ProducerState& state) {
   std::vector<std::uint8_t> bytes(kafka::kBatchHeaderBytes);
@@ -69,7 +105,8 @@ Status replay_segment(const ReplaySegment& segment, std::uint64_t position, Offs
     if (header.batch_length < 0 || header.base_offset >= replay.end) break;
     if (header.producer_id != kNoProducerId) {
       if (header.end_offset() > from) {
-        state.update(header, replay.now);
+        ASSIGN_OR_RETURN(const auto marker, marker_at(*segment.files->log, position, header));
+        state.update(header, replay.now, marker);
       } else {
         state.recall(header);
       }

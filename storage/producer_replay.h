@@ -29,15 +29,17 @@ struct ProducerReplay {
   Offset log_start;
   Offset end;  // the state below this
   std::uint32_t producers_max = 0;
-  TimestampMs now;  // when the producers are taken to have been seen last
+  TimestampMs now;          // when the producers are taken to have been seen last
+  Offset purged_end{0};     // compaction may have removed markers below it
+  Offset compacted_end{0};  // ... and has removed the aborted records
 };
 
 /// A snapshot knows the last batch of each producer alone. So much of the log before it is read as
 /// well, to know again the batches that clients may still have in flight.
 inline constexpr std::uint64_t kReplayLookBackBytes = 4 << 20;
 
-/// A snapshot that is missing or broken is passed over for an older one, at last for the whole log.
-/// Stops at what is not a batch. Errors: kIo.
+/// A snapshot that is missing or broken, or one of whose files is, is passed over for an older one,
+/// at last for the whole log. Stops at what is not a batch. Errors: kIo.
 Result<ProducerState> replay_producers(FileSystem& files, const ProducerReplay& replay);
 
 }  // namespace millrace::storage

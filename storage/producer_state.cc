@@ -20,6 +20,11 @@ Sequence last_sequence_of(const kafka::BatchHeader& header) {
   return advance(header.base_sequence, header.last_offset_delta);
 }
 
+/// Markers and the batches of coordinators have none.
+bool has_sequence(const kafka::BatchHeader& header) {
+  return header.base_sequence != kNoSequence && !header.is_control();
+}
+
 }  // namespace
 
 Sequence ProducerBatch::first_sequence() const {
@@ -28,8 +33,7 @@ Sequence ProducerBatch::first_sequence() const {
 
 Result<std::optional<ProducerBatch>> ProducerState::check(const kafka::BatchHeader& header) const {
   const auto found = producers_.find(header.producer_id);
-  if (found == producers_.end() || found->second.batches.empty())
-    return std::optional<ProducerBatch>();
+  if (found == producers_.end() || header.is_control()) return std::optional<ProducerBatch>();
   const ProducerEntry& entry = found->second;
   if (header.producer_epoch < entry.epoch) {
     return fail(ErrorCode::kInvalidProducerEpoch,
@@ -37,7 +41,14 @@ Result<std::optional<ProducerBatch>> ProducerState::check(const kafka::BatchHead
                             header.producer_id.value(), header.producer_epoch.value(),
                             entry.epoch.value()));
   }
-  const Sequence expected = header.producer_epoch > entry.epoch
+  if (entry.is_in_transaction() && !header.is_transactional()) {
+    return fail(ErrorCode::kInvalidTxnState,
+                fmt::format("producer {} appends outside of its transaction, which is open from "
+                            "offset {}",
+                            header.producer_id.value(), entry.open_from.value()));
+  }
+  if (!has_sequence(header)) return std::optional<ProducerBatch>();
+  const Sequence expected = header.producer_epoch > entry.epoch || entry.batches.empty()
                                 ? Sequence(0)
                                 : advance(entry.batches.back().last_sequence, 1);
   if (header.producer_epoch == entry.epoch) {
@@ -57,50 +68,103 @@ Result<std::optional<ProducerBatch>> ProducerState::check(const kafka::BatchHead
   return std::optional<ProducerBatch>();
 }
 
-ProducerEntry& ProducerState::touch(ProducerId producer, TimestampMs now) {
+const ProducerEntry* ProducerState::find(ProducerId producer) const {
+  const auto found = producers_.find(producer);
+  return found == producers_.end() ? nullptr : &found->second;
+}
+
+ProducerEntry& ProducerState::unlist(ProducerId producer) {
   auto found = producers_.find(producer);
   if (found == producers_.end()) {
-    if (producers_.size() >= producers_max_) forget(producers_.find(by_silence_.begin()->second));
-    found = producers_.try_emplace(producer).first;
-  } else {
-    by_silence_.erase({found->second.last_seen, producer});
+    if (producers_.size() >= producers_max_ && !by_silence_.empty())
+      forget(producers_.find(by_silence_.begin()->second));
+    return producers_[producer];
   }
-  found->second.last_seen = now;
-  by_silence_.insert({now, producer});
+  by_silence_.erase({found->second.last_seen, producer});
+  open_.erase({found->second.open_from, producer});
   return found->second;
 }
 
+void ProducerState::enlist(ProducerId producer, const ProducerEntry& entry) {
+  if (entry.is_in_transaction()) {
+    open_.emplace(entry.open_from, producer);
+  } else {
+    by_silence_.emplace(entry.last_seen, producer);
+  }
+}
+
 void ProducerState::forget(std::map<ProducerId, ProducerEntry>::iterator at) {
-  by_silence_.erase({at->second.last_seen, at->first});
+  unlist(at->first);
   producers_.erase(at);
 }
 
-std::optional<ProducerEntry> ProducerState::update(const kafka::BatchHeader& header,
-                                                   TimestampMs now) {
+std::optional<ProducerEntry> ProducerState::update(
+    const kafka::BatchHeader& header, TimestampMs now,
+    const std::optional<kafka::TransactionMarker>& marker) {
   std::optional<ProducerEntry> before;
-  if (const auto found = producers_.find(header.producer_id); found != producers_.end())
-    before = found->second;
-  ProducerEntry& entry = touch(header.producer_id, now);
+  if (const ProducerEntry* const known = find(header.producer_id)) before = *known;
+  ProducerEntry& entry = unlist(header.producer_id);
+  entry.last_seen = now;
   if (entry.epoch != header.producer_epoch) entry.batches.clear();
   entry.epoch = header.producer_epoch;
-  if (entry.batches.size() == kBatchesRemembered) entry.batches.erase(entry.batches.begin());
-  entry.batches.push_back({last_sequence_of(header), header.last_offset(), header.last_offset_delta,
-                           header.max_timestamp});
+  if (has_sequence(header)) {
+    if (entry.batches.size() == kBatchesRemembered) entry.batches.erase(entry.batches.begin());
+    entry.batches.push_back({last_sequence_of(header), header.last_offset(),
+                             header.last_offset_delta, header.max_timestamp});
+  }
+  // The marker of a batch that compaction has emptied may be gone.
+  const bool opens = header.is_transactional() && !header.is_control() && header.record_count > 0;
+  if (opens && !entry.is_in_transaction()) {
+    entry.open_from = header.base_offset;
+    entry.open_since = now;
+  }
+  if (marker) close_transaction(entry, *marker, header.base_offset);
+  enlist(header.producer_id, entry);
   return before;
+}
+
+void ProducerState::close_transaction(ProducerEntry& entry, const kafka::TransactionMarker& marker,
+                                      Offset at) {
+  entry.coordinator_epoch = marker.coordinator_epoch;
+  entry.last_marker = at;
+  if (!entry.is_in_transaction()) return;
+  const Offset first = std::exchange(entry.open_from, kNoOffset);
+  entry.open_since = kNoTimestamp;
+  if (closing_.size() == kClosingTransactionsMax) closing_.pop_front();
+  closing_.push_back({first, at});
+  if (!marker.is_commit)
+    aborted_.add({marker.producer.id, first, at, open_.empty() ? at + 1 : open_.begin()->first});
 }
 
 void ProducerState::undo(ProducerId producer, std::optional<ProducerEntry> before) {
   if (before) {
-    ProducerEntry& entry = touch(producer, before->last_seen);
-    entry = std::move(*before);
+    enlist(producer, unlist(producer) = std::move(*before));
   } else if (const auto found = producers_.find(producer); found != producers_.end()) {
     forget(found);
   }
 }
 
+void ProducerState::undo_markers(Offset end) {
+  while (!closing_.empty() && closing_.back().marker_offset >= end) closing_.pop_back();
+  aborted_.cut_end(end);
+}
+
+Offset ProducerState::last_stable_offset(Offset high_watermark) const {
+  Offset stable = open_.empty() ? high_watermark : std::min(high_watermark, open_.begin()->first);
+  for (auto at = closing_.rbegin(); at != closing_.rend() && at->marker_offset >= high_watermark;
+       ++at)
+    stable = std::min(stable, at->first_offset);
+  return stable;
+}
+
+void ProducerState::note_committed(Offset high_watermark) {
+  while (!closing_.empty() && closing_.front().marker_offset < high_watermark) closing_.pop_front();
+}
+
 void ProducerState::recall(const kafka::BatchHeader& header) {
   const auto found = producers_.find(header.producer_id);
   if (found == producers_.end() || found->second.epoch != header.producer_epoch) return;
+  if (!has_sequence(header)) return;
   auto& batches = found->second.batches;
   if (batches.empty() || header.last_offset() >= batches.back().last_offset) return;
   batches.insert(std::prev(batches.end()), {last_sequence_of(header), header.last_offset(),
@@ -116,7 +180,8 @@ void ProducerState::expire(TimestampMs now, std::int64_t expiry_ms) {
 
 void ProducerState::restore(ProducerId producer, ProducerEntry entry, TimestampMs now) {
   entry.last_seen = now;
-  touch(producer, now) = std::move(entry);
+  if (entry.is_in_transaction()) entry.open_since = now;
+  enlist(producer, unlist(producer) = std::move(entry));
 }
 
 }  // namespace millrace::storage

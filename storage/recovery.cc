@@ -78,6 +78,8 @@ class Recovery {
         bases_.push_back(*base);
       } else if (const auto at = offset_in(name, ".snapshot")) {
         state_.snapshots.push_back(*at);
+      } else if (const auto marker = offset_in(name, kAbortedFileSuffix)) {
+        aborted_files_.push_back(*marker);
       }
     }
     std::sort(bases_.begin(), bases_.end());
@@ -282,12 +284,28 @@ class Recovery {
   }
 
   Status rebuild_producers(Offset end) {
-    ProducerReplay replay{
-        input_.directory, state_.snapshots, {}, state_.log_start, end, input_.config.producers_max,
-        input_.now};
+    ProducerReplay replay{input_.directory,
+                          state_.snapshots,
+                          {},
+                          state_.log_start,
+                          end,
+                          input_.config.producers_max,
+                          input_.now,
+                          state_.compaction.marks.purged_end,
+                          state_.compaction.compacted_end()};
     for (const LogSegment& segment : state_.segments)
       replay.segments.push_back({segment.files, segment.bytes, segment.index});
     ASSIGN_OR_RETURN(state_.producers, replay_producers(files_, replay));
+    return remove_unused_aborted_files();
+  }
+
+  /// Left by a truncation, or written before the snapshot that would have named them.
+  Status remove_unused_aborted_files() {
+    const auto& used = state_.producers.aborted().files();
+    for (const Offset at : aborted_files_) {
+      if (std::ranges::binary_search(used, at, {}, &AbortedFile::first_marker)) continue;
+      RETURN_IF_ERROR(files_.remove_file(AbortedFile{at, at}.path(input_.directory)));
+    }
     return {};
   }
 
@@ -297,6 +315,7 @@ class Recovery {
   const Offset log_start_;
   SegmentRecovery segment_;
   std::vector<Offset> bases_;
+  std::vector<Offset> aborted_files_;
   bool is_compaction_lost_ = false;
   LogState state_;
 };

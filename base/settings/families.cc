@@ -122,13 +122,11 @@ constexpr SettingFamily kFamilies[] = {
    kNoEffect, "share groups do not exist yet"},
   {
    "add.partitions.to.txn.retry.backoff.max.ms add.partitions.to.txn.retry.backoff.ms "
-   "transaction.abort.timed.out.transaction.cleanup.interval.ms transaction.max.timeout.ms "
+   "transaction.abort.timed.out.transaction.cleanup.interval.ms "
    "transaction.partition.verification.enable "
    "transaction.remove.expired.transaction.cleanup.interval.ms "
-   "transaction.state.log.load.buffer.size transaction.state.log.num.partitions "
-   "transaction.state.log.segment.bytes transaction.two.phase.commit.enable "
-   "transactional.id.expiration.ms",
-   kNoEffect, "transactions do not exist yet"},
+   "transaction.state.log.load.buffer.size transaction.two.phase.commit.enable",
+   kNoEffect, "partitions of transactions are always verified, timeouts are kept on time, and there is no two-phase commit"},
   {
    "alter.log.dirs.replication.quota.window.num alter.log.dirs.replication.quota.window.size.seconds "
    "controlled.shutdown.max.retries controlled.shutdown.retry.backoff.ms "

@@ -123,9 +123,13 @@ constexpr SettingSpec kSettings[] = {
   {"group.min.session.timeout.ms", kInt, "6000", kNode, kWorks, "Shortest session.timeout.ms of a member.", kFromZero},
   {"group.max.session.timeout.ms", kInt, "1800000", kNode, kWorks, "Longest session.timeout.ms of a member.", kFromZero},
   {"group.max.size", kInt, "10000", kNode, kWorks, "Members of a group; more are refused.", kFromOne, "", "2147483647"},
-  // Transactions, which do not exist yet, have a family below; these are in every file
-  {"transaction.state.log.replication.factor", kInt, "1", kNode, kNoEffect, "Replicas of the topic of transactions.", kFromOne, "", "3"},
-  {"transaction.state.log.min.isr", kInt, "1", kNode, kNoEffect, "Replicas in sync of the topic of transactions.", kFromOne, "", "2"},
+  // Transactions
+  {"transaction.max.timeout.ms", kInt, "900000", kNode, kWorks, "Longest transaction.timeout.ms of a producer.", kFromOne},
+  {"transactional.id.expiration.ms", kInt, "604800000", kNode, kWorks, "A transactional id without a transaction for this long is forgotten.", kFromOne},
+  {"transaction.state.log.replication.factor", kInt, "3", kNode, kWorks, "Replicas of the topic of transactions when it is made, or as many as there are nodes.", {1, 32767}},
+  {"transaction.state.log.min.isr", kInt, "2", kNode, kWorks, "min.insync.replicas of the topic of transactions when it is made.", kFromOne},
+  {"transaction.state.log.num.partitions", kInt, "50", kNode, kWorks, "Partitions of the topic of transactions when it is made.", {1, 10000}},
+  {"transaction.state.log.segment.bytes", kInt, "104857600", kNode, kWorks, "Size of a segment of the topic of transactions when it is made.", {14, kIntMax}},
   // Security
   {"authorizer.class.name", kString, "", kNode, kWorks, "org.apache.kafka.metadata.authorizer.StandardAuthorizer: the cluster's ACLs decide what clients may do. Empty: everybody may do everything."},
   {"super.users", kString, "", kNode, kWorks, "Principals that may do everything, whatever the ACLs say, separated by semicolons: User:admin;User:ops."},

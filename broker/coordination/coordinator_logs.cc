@@ -165,7 +165,13 @@ void CoordinatorLogs::on_tick() {
 // --- Appending ---
 
 void CoordinatorLogs::append(const TopicPartitionId& id, const Append& append) {
-  kafka::BatchBuilder builder;
+  kafka::BatchOptions options;
+  if (append.transaction) {
+    options.producer_id = append.transaction->producer.id;
+    options.producer_epoch = append.transaction->producer.epoch;
+    options.transactional = true;
+  }
+  kafka::BatchBuilder builder(options);
   for (const KeyedRecord& record : append.records) {
     builder.add(now_.wall, record.key.view(),
                 record.value ? std::optional(record.value->view()) : std::nullopt);
@@ -186,6 +192,7 @@ void CoordinatorLogs::append(const TopicPartitionId& id, const Append& append) {
   ask.id = id;
   ask.batch = {kafka::read_batch_header(bytes.view()), bytes};
   ask.deadline = kUntilDecided;
+  if (append.transaction) ask.transaction = append.transaction->claim;
   messages_.push_back({std::move(ask)});
 }
 

@@ -54,6 +54,8 @@ class CoordinatorLogs {
     std::uint64_t number = 0;  // for Host::on_outcome
     std::vector<KeyedRecord> records;
     std::size_t bytes_before = 0;  // of earlier appends whose outcome is not known
+    /// The transaction whose marker decides whether the records count.
+    std::optional<TransactionalWrite> transaction{};
   };
 
   /// `topic` and `host` outlive it.
@@ -79,6 +81,9 @@ class CoordinatorLogs {
   /// What a request for this partition's coordinator is refused with; kNone: it may be answered.
   [[nodiscard]] kafka::KafkaError refusal(const TopicPartitionId& id) const;
   [[nodiscard]] bool is_loaded(const TopicPartitionId& id) const;
+  [[nodiscard]] bool is_loading(const TopicPartitionId& id) const {
+    return led_.contains(id) && !is_loaded(id);
+  }
   [[nodiscard]] std::size_t loading_count() const;
   /// The partitions that have a replica on this shard, whether it leads or not.
   [[nodiscard]] std::set<TopicPartitionId> hosted() const;

@@ -11,6 +11,8 @@ enum class TokenOwner : std::uint8_t {
   kGroups,
   kGroupLogs,
   kGroupArchive,
+  kTransactionLogs,
+  kMarkers,
 };
 
 inline constexpr int kTokenOwnerShift = 56;

@@ -99,9 +99,18 @@ void Group::end_storing(const NamedPartition& partition) {
   if (--found->second == 0) storing.erase(found);
 }
 
+void Group::set_offset(const NamedPartition& partition, std::optional<CommittedOffset> committed) {
+  pending.supersede(partition);
+  if (committed) {
+    offsets[partition] = std::move(*committed);
+  } else {
+    offsets.erase(partition);
+  }
+}
+
 bool Group::is_idle() const {
   return phase == Phase::kEmpty && members.empty() && expected.empty() && offsets.empty() &&
-         storing.empty();
+         storing.empty() && pending.empty();
 }
 
 const char* Group::phase_name() const {

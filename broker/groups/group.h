@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "base/clock.h"
 #include "broker/groups/group_records.h"
 #include "broker/groups/group_requests.h"
+#include "broker/groups/pending_offsets.h"
 
 namespace millrace::broker {
 
@@ -70,6 +72,8 @@ struct Group {
   std::map<NamedPartition, CommittedOffset> offsets;
   /// Commits and deletions of offsets whose outcome is not known, by partition.
   std::map<NamedPartition, int> storing;
+  std::multiset<NamedPartition> storing_in_transactions;  // those of them that will be pending
+  PendingOffsets pending;
   TimestampMs changed_at = kNoTimestamp;
   /// When kPreparingRebalance ends without those who are missing.
   MonotonicTime phase_end;
@@ -86,6 +90,12 @@ struct Group {
   void restore(const GroupState& state, MonotonicTime now);
   void begin_storing(const NamedPartition& partition) { ++storing[partition]; }
   void end_storing(const NamedPartition& partition);
+  /// A commit or deletion outside of any transaction is in the log.
+  void set_offset(const NamedPartition& partition, std::optional<CommittedOffset> committed);
+  /// Whether a commit or deletion is under way, in a transaction or not.
+  [[nodiscard]] bool is_changing(const NamedPartition& partition) const {
+    return storing.contains(partition) || pending.contains(partition);
+  }
   /// Whether its members are Kafka's consumers, and not for instance workers of Kafka Connect.
   [[nodiscard]] bool has_consumers() const { return protocol_type == "consumer"; }
   /// Nobody is in it or about to be, and it has nothing to remember.

@@ -7,12 +7,13 @@ namespace millrace::broker {
 
 using kafka::KafkaError;
 
-void GroupActions::store(std::vector<KeyedRecord> records, Told told, Decided decided) {
+void GroupActions::store(std::vector<KeyedRecord> records, Told told, Decided decided,
+                         std::optional<TransactionalWrite> transaction) {
   std::size_t bytes = 0;
   for (const KeyedRecord& record : records)
     bytes += record.key.size() + (record.value ? record.value->size() : 0);
   ++last_;
-  appends_.push_back({last_, std::move(records), undecided_bytes_});
+  appends_.push_back({last_, std::move(records), undecided_bytes_, std::move(transaction)});
   undecided_.emplace(last_, Undecided{bytes, std::move(decided)});
   waiting_.emplace(last_, Waiting{now.mono + kCoordinatorStoreTimeMax, std::move(told)});
   undecided_bytes_ += bytes;

@@ -43,7 +43,8 @@ class GroupActions {
     answers_.emplace_back(to, std::move(response));
   }
   /// Every record is stored, or none.
-  void store(std::vector<KeyedRecord> records, Told told, Decided decided = nullptr);
+  void store(std::vector<KeyedRecord> records, Told told, Decided decided = nullptr,
+             std::optional<TransactionalWrite> transaction = std::nullopt);
   /// The outcome of an append: without an error the records are committed, otherwise they are not
   /// and will not be while this node coordinates.
   void on_outcome(std::uint64_t number, kafka::KafkaError error);

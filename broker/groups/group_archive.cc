@@ -47,6 +47,7 @@ void GroupArchive::run(const TopicPartitionId& id, Kept& kept, decltype(GroupSto
 void GroupArchive::fetch(const TopicPartitionId& id, Kept& kept) {
   FetchAsk ask = fetch_after({self_, ask_about(id, kept)}, id, kNoLeaderEpoch, *kept.stored);
   ask.from_follower = true;
+  ask.read_committed = true;
   messages_.emplace_back(self_, ShardMessage{std::move(ask)});
 }
 
@@ -76,7 +77,7 @@ void GroupArchive::on(const FetchAnswer& answer, MonotonicTime now) {
   }
   if (part.error || part.records.empty()) return;
   if (part.has_more) kept->next = now;
-  run(id, *kept, GroupStoreJob::Apply{*kept->stored, part.records});
+  run(id, *kept, GroupStoreJob::Apply{*kept->stored, part.records, part.aborted});
 }
 
 void GroupArchive::on(const GroupStoreDone& done, MonotonicTime now) {

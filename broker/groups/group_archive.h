@@ -14,9 +14,10 @@
 namespace millrace::broker {
 
 /// Brings the node's store of groups up to the partitions of __consumer_offsets that have a replica
-/// on this shard, whether they lead or follow, so that a new leader reads little. The log is the
-/// truth: where the store says something else, it begins anew. The store may be made anew at any
-/// time, after damage or on a full disk, and says so only when asked. Owned by the GroupHost.
+/// on this shard, whether they lead or follow, so that a new leader reads little. It ends below
+/// open transactions, and has no offsets of aborted ones. The log is the truth: where the store
+/// says something else, it begins anew. The store may be made anew at any time, after damage or on
+/// a full disk, and says so only when asked. Owned by the GroupHost.
 ///
 /// Invariant: at most one question or job is under way for a partition.
 class GroupArchive {

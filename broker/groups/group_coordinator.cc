@@ -29,13 +29,15 @@ Group& GroupCoordinator::make(const std::string& id) {
 
 // --- Loading ---
 
-Status GroupCoordinator::replay(ByteView key, std::optional<ByteView> value) {
+Status GroupCoordinator::replay(ByteView key, std::optional<ByteView> value, ProducerId producer) {
   ASSIGN_OR_RETURN(auto record, decode_group_record(key, value));
   if (auto* const offset = std::get_if<OffsetRecord>(&record)) {
-    if (offset->committed) {
-      make(offset->group_id).offsets[offset->partition] = std::move(*offset->committed);
-    } else if (Group* const group = find(offset->group_id)) {
-      group->offsets.erase(offset->partition);
+    if (offset->committed && producer != kNoProducerId) {
+      add_pending(make(offset->group_id), producer, offset->partition,
+                  std::move(*offset->committed));
+    } else if (Group* const group =
+                   offset->committed ? &make(offset->group_id) : find(offset->group_id)) {
+      group->set_offset(offset->partition, std::move(offset->committed));
     }
   } else if (auto* const group = std::get_if<GroupStateRecord>(&record)) {
     if (group->state) {
@@ -45,7 +47,8 @@ Status GroupCoordinator::replay(ByteView key, std::optional<ByteView> value) {
       restored_.erase(group->group_id);
       // Offsets go by records of their own.
       const auto left = groups_.find(group->group_id);
-      if (left != groups_.end() && left->second.offsets.empty()) groups_.erase(left);
+      if (left != groups_.end() && left->second.offsets.empty() && left->second.pending.empty())
+        groups_.erase(left);
     }
   }
   return {};

@@ -30,8 +30,11 @@ class GroupCoordinator {
 
   void begin(Now now) { actions_.now = now; }
 
-  /// One record of the partition, in order, before on_loaded(). Errors: kMalformed.
-  Status replay(ByteView key, std::optional<ByteView> value);
+  /// One record of the partition, in order, before on_loaded(). `producer`: in whose transaction it
+  /// was written. Errors: kMalformed.
+  Status replay(ByteView key, std::optional<ByteView> value, ProducerId producer = kNoProducerId);
+  /// A marker is committed in the partition; before on_loaded() or after.
+  void on_marker(const kafka::TransactionMarker& marker);
   /// Members that were there get a full session.
   void on_loaded();
 
@@ -86,6 +89,11 @@ class GroupCoordinator {
   void handle(const GroupAsker& from, const DeleteOffsets& request);
   void handle(const GroupAsker& from, const DeleteGroup& request);
   [[nodiscard]] kafka::KafkaError check_commit(const CommitOffsets& request);
+  using Offsets = std::vector<std::pair<NamedPartition, CommittedOffset>>;
+  void end_commit(const std::string& group_id, Offsets offsets, ProducerId producer,
+                  bool is_stored);
+  void add_pending(Group& group, ProducerId producer, const NamedPartition& partition,
+                   CommittedOffset offset);
   static std::vector<KeyedRecord> begin_deletion(Group& group,
                                                  const std::vector<NamedPartition>& partitions);
   static void end_deletion(Group& group, const std::vector<NamedPartition>& partitions,
@@ -98,8 +106,9 @@ class GroupCoordinator {
 
   GroupActions actions_;
   std::map<std::string, Group> groups_;
-  std::map<std::string, GroupState> restored_;  // while the partition is read
-  std::string next_old_group_;                  // where old_offsets() goes on
+  std::map<ProducerId, std::set<std::string>> awaiting_marker_;  // groups with pending offsets
+  std::map<std::string, GroupState> restored_;                   // while the partition is read
+  std::string next_old_group_;                                   // where old_offsets() goes on
   const ClassicRebalance::Find find_ = [this](const std::string& id) { return find(id); };
 };
 

@@ -22,6 +22,12 @@ KafkaError error_of_store(const std::optional<Error>& error) {
       return KafkaError::kNotCoordinator;
     case ErrorCode::kMessageTooLarge:
       return KafkaError::kInvalidCommitOffsetSize;
+    case ErrorCode::kInvalidProducerEpoch:
+      return KafkaError::kInvalidProducerEpoch;
+    case ErrorCode::kInvalidProducerIdMapping:
+      return KafkaError::kInvalidProducerIdMapping;
+    case ErrorCode::kInvalidTxnState:
+      return KafkaError::kInvalidTxnState;
     default:
       return KafkaError::kCoordinatorNotAvailable;
   }
@@ -129,9 +135,17 @@ void GroupHost::on(const GroupStoreDone& done) {
 Status GroupHost::on_batch(const TopicPartitionId& id, const kafka::BatchHeader& header,
                            ByteView batch, Offset from) {
   GroupCoordinator& groups = *led_.at(id).groups;
+  if (const auto marker = kafka::read_marker(header, batch)) groups.on_marker(*marker);
+  const ProducerId producer = header.is_transactional() ? header.producer_id : kNoProducerId;
   return visit_records(header, batch, from, [&](ByteView key, std::optional<ByteView> value) {
-    static_cast<void>(groups.replay(key, value));
+    static_cast<void>(groups.replay(key, value, producer));
   });
+}
+
+void GroupHost::on_marker(const TopicPartitionId& id, LeaderEpoch epoch,
+                          const kafka::TransactionMarker& marker) {
+  const auto found = led_.find(id);
+  if (found != led_.end() && found->second.epoch == epoch) found->second.groups->on_marker(marker);
 }
 
 void GroupHost::on_loaded(const TopicPartitionId& id) {

@@ -46,6 +46,12 @@ class GroupHost final : private CoordinatorLogs::Host {
   void on_ask(const GroupAsk& ask);
   void on_ask(const ListGroupsAsk& ask);
 
+  /// See CoordinatorLogs::is_loading(); false for partitions of other topics.
+  [[nodiscard]] bool is_loading(const TopicPartitionId& id) const { return logs_.is_loading(id); }
+  /// A marker that was appended to any partition in this leader epoch is committed.
+  void on_marker(const TopicPartitionId& id, LeaderEpoch epoch,
+                 const kafka::TransactionMarker& marker);
+
   void on(const OffsetAnswer& answer);
   void on(const FetchAnswer& answer);
   void on(const GroupStoreDone& done);

@@ -24,7 +24,8 @@ GroupCoordinator::IsTopicThere GroupHost::is_topic_there() const {
   };
 }
 
-/// Asks the partitions that old offsets are about for their ends.
+/// Asks the partitions that old offsets are about for their ends. Without an in-sync replica on
+/// this node, what the leader last said for the metrics decides.
 void GroupHost::look_for_old_offsets(const TopicPartitionId& id, Led& led) {
   led.next_expiry = now_.mono + config_.retention_check;
   led.groups->begin(now_);
@@ -38,6 +39,15 @@ void GroupHost::look_for_old_offsets(const TopicPartitionId& id, Led& led) {
     const controller::Topic* const topic = image_->topic(std::string_view(partition.first));
     if (topic == nullptr) continue;
     const TopicPartitionId about{topic->id, partition.second};
+    const controller::Partition* const state = image_->partition(about);
+    if (state != nullptr && !contains(state->isr, node_)) {
+      std::erase_if(old, [&](const OldOffset& each) {
+        return !led.lags.cannot_read_on(each.group_id, about, each.offset, now_.mono);
+      });
+      led.groups->forget(old);
+      pass_on_actions(id, led);
+      continue;
+    }
     const Asker asker = ask_about_old(id, led, about, std::move(old));
     messages_.emplace_back(
         shard_of(about, shard_count_),
@@ -54,7 +64,7 @@ Asker GroupHost::ask_about_old(const TopicPartitionId& id, const Led& led,
   return asker;
 }
 
-/// Where no replica is on this node, or it cannot tell, the offsets stay. The partition is asked
+/// Where the replica cannot tell, the offsets stay. The partition is asked
 /// for its start if something lies behind some of them.
 void GroupHost::forget_if_read(const Asked& asked, Led& led, const OffsetAnswer& end) {
   if (end.error) return;

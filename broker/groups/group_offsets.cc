@@ -13,6 +13,21 @@ namespace {
 using kafka::KafkaError;
 using Phase = Group::Phase;
 
+/// A producer may name its consumer's member and generation, so that a member that was replaced is
+/// fenced (KIP-447). A rebalance does not stop it: the next reader waits for its marker.
+KafkaError check_transactional_commit(Group& group, const CommitOffsets& request) {
+  if (request.generation < 0 && request.member_id.empty() && !request.instance_id)
+    return KafkaError::kNone;
+  if (request.instance_id) {
+    const auto known = group.instances.find(*request.instance_id);
+    if (known == group.instances.end()) return KafkaError::kUnknownMemberId;
+    if (known->second != request.member_id) return KafkaError::kFencedInstanceId;
+  }
+  if (group.member(request.member_id) == nullptr) return KafkaError::kUnknownMemberId;
+  return request.generation == group.generation ? KafkaError::kNone
+                                                : KafkaError::kIllegalGeneration;
+}
+
 }  // namespace
 
 KafkaError GroupCoordinator::check_commit(const CommitOffsets& request) {
@@ -21,6 +36,7 @@ KafkaError GroupCoordinator::check_commit(const CommitOffsets& request) {
   if (group == nullptr)
     return request.generation < 0 ? KafkaError::kNone : KafkaError::kIllegalGeneration;
   if (request.generation < 0 && group->members.empty()) return KafkaError::kNone;
+  if (request.transaction) return check_transactional_commit(*group, request);
   const KafkaError known =
       members_of(*group).check_member(request.member_id, request.instance_id, request.generation);
   if (known != KafkaError::kNone) return known;
@@ -48,7 +64,12 @@ void GroupCoordinator::handle(const GroupAsker& from, const CommitOffsets& reque
   }
   if (records.empty()) return actions_.answer(from, std::move(answer));
   Group& committing = make(request.group_id);
-  for (const auto& [partition, offset] : accepted) committing.begin_storing(partition);
+  const ProducerId producer =
+      request.transaction ? request.transaction->producer.id : kNoProducerId;
+  for (const auto& [partition, offset] : accepted) {
+    committing.begin_storing(partition);
+    if (request.transaction) committing.storing_in_transactions.insert(partition);
+  }
   if (planted(Bug::kCommitToldTooEarly)) {
     for (auto& [partition, offset] : accepted) committing.offsets[partition] = offset;
     actions_.answer(from, std::move(answer));
@@ -62,13 +83,40 @@ void GroupCoordinator::handle(const GroupAsker& from, const CommitOffsets& reque
         }
         actions_.answer(from, std::move(answer));
       },
-      [this, id = request.group_id, accepted = std::move(accepted)](bool is_committed) mutable {
-        Group& group = make(id);
-        for (auto& [partition, offset] : accepted) {
-          group.end_storing(partition);
-          if (is_committed) group.offsets[partition] = std::move(offset);
-        }
-      });
+      [this, id = request.group_id, producer, accepted = std::move(accepted)](
+          bool is_stored) mutable { end_commit(id, std::move(accepted), producer, is_stored); },
+      request.transaction);
+}
+
+void GroupCoordinator::end_commit(const std::string& group_id, Offsets offsets, ProducerId producer,
+                                  bool is_stored) {
+  Group& group = make(group_id);
+  for (auto& [partition, offset] : offsets) {
+    group.end_storing(partition);
+    if (producer == kNoProducerId) {
+      if (is_stored) group.set_offset(partition, std::move(offset));
+      continue;
+    }
+    group.storing_in_transactions.erase(group.storing_in_transactions.find(partition));
+    if (is_stored) add_pending(group, producer, partition, std::move(offset));
+  }
+}
+
+void GroupCoordinator::add_pending(Group& group, ProducerId producer,
+                                   const NamedPartition& partition, CommittedOffset offset) {
+  group.pending.add(producer, partition, std::move(offset));
+  awaiting_marker_[producer].insert(group.id);
+}
+
+void GroupCoordinator::on_marker(const kafka::TransactionMarker& marker) {
+  const auto awaiting = awaiting_marker_.extract(marker.producer.id);
+  if (awaiting.empty()) return;
+  for (const std::string& id : awaiting.mapped()) {
+    Group* const group = find(id);
+    if (group == nullptr) continue;
+    for (auto& [partition, offset] : group->pending.end(marker.producer.id, marker.is_commit))
+      group->offsets[partition] = std::move(offset);
+  }
 }
 
 void GroupCoordinator::handle(const GroupAsker& from, const FetchOffsets& request) {
@@ -84,6 +132,12 @@ void GroupCoordinator::handle(const GroupAsker& from, const FetchOffsets& reques
       if (found != group->offsets.end()) committed = found->second;
     }
     fetched.offsets.emplace_back(partition, std::move(committed));
+  }
+  if (request.requires_stable && group != nullptr && !planted(Bug::kPendingOverlooked)) {
+    for (const auto& [partition, committed] : fetched.offsets) {
+      if (group->pending.contains(partition) || group->storing_in_transactions.contains(partition))
+        fetched.unstable.insert(partition);
+    }
   }
   actions_.answer(from, std::move(fetched));
 }
@@ -101,7 +155,7 @@ void GroupCoordinator::handle(const GroupAsker& from, const DeleteOffsets& reque
     const bool may_be_read = !subscribed || subscribed->contains(partition.first);
     answer.errors.push_back(may_be_read ? KafkaError::kGroupSubscribedToTopic : KafkaError::kNone);
     // Also one whose commit is under way, which would take effect after the deletion.
-    const bool is_there = group->offsets.contains(partition) || group->storing.contains(partition);
+    const bool is_there = group->offsets.contains(partition) || group->is_changing(partition);
     if (!may_be_read && is_there) deleted.push_back(partition);
   }
   if (deleted.empty()) return actions_.answer(from, std::move(answer));
@@ -129,7 +183,7 @@ void GroupCoordinator::end_deletion(Group& group, const std::vector<NamedPartiti
                                     bool is_committed) {
   for (const NamedPartition& partition : partitions) {
     group.end_storing(partition);
-    if (is_committed) group.offsets.erase(partition);
+    if (is_committed) group.set_offset(partition, std::nullopt);
   }
 }
 
@@ -153,12 +207,11 @@ void GroupCoordinator::handle(const GroupAsker& from, const DeleteGroup& request
 void GroupCoordinator::delete_group(const std::string& id, GroupActions::Told told) {
   Group& group = groups_.at(id);
   // Also those of commits that are under way: they lie before the deletion.
-  std::vector<NamedPartition> partitions;
-  partitions.reserve(group.offsets.size() + group.storing.size());
+  std::vector<NamedPartition> partitions = group.pending.partitions();
   for (const auto& [partition, offset] : group.offsets) partitions.push_back(partition);
-  for (const auto& [partition, count] : group.storing) {
-    if (!group.offsets.contains(partition)) partitions.push_back(partition);
-  }
+  for (const auto& [partition, count] : group.storing) partitions.push_back(partition);
+  std::ranges::sort(partitions);
+  partitions.erase(std::unique(partitions.begin(), partitions.end()), partitions.end());
   std::vector<KeyedRecord> records = begin_deletion(group, partitions);
   records.push_back(encode(GroupStateRecord{id, std::nullopt}));
   actions_.store(std::move(records), std::move(told),

@@ -4,12 +4,14 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <variant>
 #include <vector>
 
 #include "base/ids.h"
+#include "broker/transactions/transaction_claim.h"
 #include "proto/kafka/messages/describe_groups.h"
 #include "proto/kafka/messages/heartbeat.h"
 #include "proto/kafka/messages/join_group.h"
@@ -49,6 +51,7 @@ struct CommitOffsets {
   std::string member_id;
   std::optional<std::string> instance_id;
   std::vector<std::pair<NamedPartition, CommittedOffset>> offsets;
+  std::optional<TransactionalWrite> transaction{};  // they count when it commits
 };
 /// By the place in the request.
 struct OffsetErrors {
@@ -59,10 +62,13 @@ struct OffsetErrors {
 struct FetchOffsets {
   std::string group_id;
   std::optional<std::vector<NamedPartition>> partitions;  // not set: all
+  bool requires_stable = false;
 };
 struct FetchedOffsets {
   kafka::KafkaError error = kafka::KafkaError::kNone;
   std::vector<std::pair<NamedPartition, CommittedOffset>> offsets;
+  /// With requires_stable: those of them that a transaction may be about to change.
+  std::set<NamedPartition> unstable{};
 };
 
 struct DeleteOffsets {

@@ -63,13 +63,17 @@ Result<StoredEnd> apply(KeyValueStore& store, const std::string& prefix,
       before == StoredEnd() ? work.after.epoch == kNoLeaderEpoch : before == work.after;
   if (!follows) return before;
   std::vector<KeyValueStore::Change> changes;
-  ASSIGN_OR_RETURN(
-      const StoredEnd stored,
-      visit_records(work.batches, work.after.end, [&](ByteView key, const auto& value) {
-        if (key.empty()) return;  // no record of a group, and the key of StoredEnd
-        changes.push_back({prefix + std::string(as_text(key)),
-                           value ? std::optional(std::string(as_text(*value))) : std::nullopt});
-      }));
+  const auto change = [&](ByteView key, std::optional<ByteView> value) {
+    if (key.empty()) return;  // no record of a group, and the key of StoredEnd
+    changes.push_back({prefix + std::string(as_text(key)),
+                       value ? std::optional(std::string(as_text(*value))) : std::nullopt});
+  };
+  const storage::AbortedBatches aborted(work.aborted);
+  const auto take = [&](const kafka::BatchHeader& header, ByteView batch) {
+    if (aborted.transaction_of(header) != nullptr) return Status();
+    return visit_records(header, batch, work.after.end, change);
+  };
+  ASSIGN_OR_RETURN(const StoredEnd stored, visit_batches(work.batches, work.after.end, take));
   changes.push_back({prefix, encode(stored)});
   RETURN_IF_ERROR(store.write(changes));
   return stored;

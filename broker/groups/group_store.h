@@ -10,6 +10,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "broker/coordination/log_records.h"
+#include "storage/aborted_index.h"
 #include "storage/key_value_store.h"
 
 /// What a node keeps of the partitions of __consumer_offsets beside their logs: the last record of
@@ -27,6 +28,7 @@ struct GroupStoreJob {
   struct Apply {
     StoredEnd after;
     BytesChain batches;
+    std::vector<storage::AbortedTransaction> aborted{};  // their batches are left out
   };
   struct Forget {};
   std::uint64_t token = 0;

@@ -68,6 +68,7 @@ void LagTracker::update(Position& position, const LagAnswer& answer,
   position.first_unread = first_unread;
   position.counted_start = std::max(position.counted_start, answer.log_start);
   position.answered_at = now.mono;
+  position.answered = position.committed;
 }
 
 std::optional<GroupLag> LagTracker::lag(const std::string& group, const TopicPartitionId& id,
@@ -79,6 +80,14 @@ std::optional<GroupLag> LagTracker::lag(const std::string& group, const TopicPar
   const Position& position = found->second;
   if (!position.answered_at || now - *position.answered_at > kLagAgeMax) return std::nullopt;
   return position.lag;
+}
+
+bool LagTracker::cannot_read_on(const std::string& group, const TopicPartitionId& id,
+                                Offset committed, MonotonicTime now) const {
+  if (committed < Offset(0)) return true;
+  const auto known = lag(group, id, now);
+  return known && positions_.at(id).at(group).answered == committed &&
+         (known->records == 0 || known->lost_records > 0);
 }
 
 }  // namespace millrace::broker

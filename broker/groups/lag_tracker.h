@@ -11,8 +11,8 @@
 namespace millrace::broker {
 
 /// What the leaders of partitions last said of the committed offsets of the groups in one partition
-/// of __consumer_offsets. For metrics only: a question or an answer may be lost. Owned by the
-/// GroupHost while it coordinates them; nothing survives that.
+/// of __consumer_offsets. For metrics and for the expiry of offsets: a question or an answer may be
+/// lost. Owned by the GroupHost while it coordinates them; nothing survives that.
 class LagTracker {
  public:
   /// Before each round, for every committed offset.
@@ -24,6 +24,10 @@ class LagTracker {
   /// Nothing without an answer in the last kLagAgeMax.
   [[nodiscard]] std::optional<GroupLag> lag(const std::string& group, const TopicPartitionId& id,
                                             MonotonicTime now) const;
+  /// Whether the leader has said lately that no record follows `committed`, or that the next one is
+  /// deleted.
+  [[nodiscard]] bool cannot_read_on(const std::string& group, const TopicPartitionId& id,
+                                    Offset committed, MonotonicTime now) const;
 
  private:
   struct Position {
@@ -31,6 +35,7 @@ class LagTracker {
     bool is_noted = false;
     bool is_asked = false;  // a later answer about `committed` is not about where the group is
     std::optional<MonotonicTime> answered_at;
+    Offset answered = kNoOffset;      // what was committed then
     Offset first_unread = kNoOffset;  // that `lag` is about
     Offset counted_start{0};          // losses below are in lost_records_total
     GroupLag lag;

@@ -45,8 +45,7 @@ void GroupCoordinator::forget_topics(const IsTopicThere& is_there, Duration age_
     for (const auto& [partition, committed] : group.offsets) {
       const bool is_old = committed.committed_at + age <= actions_.now.wall;
       // A commit under way may be of a new topic with this name; the next check looks again.
-      if (is_old && !group.storing.contains(partition) &&
-          !is_there(partition.first, committed.topic_id))
+      if (is_old && !group.is_changing(partition) && !is_there(partition.first, committed.topic_id))
         gone[id].push_back(partition);
     }
   }
@@ -72,7 +71,7 @@ void GroupCoordinator::forget(const std::vector<OldOffset>& old) {
     // Somebody may have joined or committed meanwhile.
     const auto end = OffsetExpiry(*group, actions_.config.retention)
                          .end_of(each.partition.first, committed->second);
-    if (end && *end <= actions_.now.wall && !group->storing.contains(each.partition))
+    if (end && *end <= actions_.now.wall && !group->is_changing(each.partition))
       forgotten[each.group_id].push_back(each.partition);
   }
   for (const auto& [id, partitions] : forgotten)

@@ -4,6 +4,7 @@
 
 #include "broker/handlers/error_map.h"
 #include "broker/handlers/leader_hints.h"
+#include "broker/handlers/transaction_call.h"
 #include "proto/kafka/records/batch_header.h"
 
 /// Produce: checks each partition's batch against its topic, gives it to the partition's owner and
@@ -22,6 +23,17 @@ KafkaError to_produce_error(ErrorCode code) {
   return code == ErrorCode::kLimitReached ? KafkaError::kRequestTimedOut : to_kafka(code);
 }
 
+constexpr std::int16_t kProduceWithAbortable = 11;
+constexpr std::int16_t kProduceThatAdds = 12;
+constexpr std::int16_t kProduceByTopicId = 13;
+
+/// Why a topic or a batch is not taken.
+struct ProduceRefusal {
+  KafkaError error = KafkaError::kNone;
+  std::string message{};
+  std::vector<std::int32_t> record_indexes{};
+};
+
 /// One partition of the request, in request order.
 struct Part {
   std::size_t topic = 0;  // index in the response
@@ -30,36 +42,44 @@ struct Part {
   TopicPartitionId id;
   std::int64_t records = 0;
   std::uint64_t bytes = 0;
+  bool is_transactional = false;
+  bool is_refused = false;  // its owner was not asked
 };
 
 class Producing final : public Gathering<AppendAnswer> {
  public:
-  Producing(Call call, const ProduceRequest& request, std::vector<Part> parts,
-            ProduceResponse response)
-      : Gathering(std::move(call), parts.size()),
-        acks_(request.acks),
-        parts_(std::move(parts)),
-        response_(std::move(response)) {}
+  Producing(Call call, std::int16_t acks) : Gathering(std::move(call), 0), acks_(acks) {}
 
-  void refuse(std::size_t slot, KafkaError error, std::string message) {
-    auto& answer = answer_of(slot);
-    answer.error_code = error;
-    answer.base_offset = kNoOffset;
-    answer.error_message = std::move(message);
-    refused_.push_back(slot);
+  void add_topic(const ProduceRequest::TopicProduceData& asked) {
+    auto& answer = response_.responses.emplace_back();
+    answer.name = asked.name;
+    answer.topic_id = asked.topic_id;
   }
-  void refuse(std::size_t slot, const kafka::ValidationFailure& failure) {
-    refuse(slot, to_produce_error(failure.error.code), failure.error.message);
-    for (const std::int32_t index : failure.record_indexes) {
-      answer_of(slot).record_errors.push_back({index, failure.error.message, {}});
-    }
+  /// Of the topic that was added last. Returns its slot.
+  std::uint32_t add_partition(PartitionIndex index, Part part) {
+    auto& partitions = response_.responses.back().partition_responses;
+    part.topic = response_.responses.size() - 1;
+    part.partition = partitions.size();
+    partitions.emplace_back().index = index;
+    parts_.push_back(std::move(part));
+    answers_.emplace_back();
+    return static_cast<std::uint32_t>(parts_.size() - 1);
+  }
+  void refuse(std::size_t slot, const ProduceRefusal& refusal) {
+    parts_[slot].is_refused = true;
+    auto& answer = answer_of(slot);
+    answer.error_code = refusal.error;
+    answer.base_offset = kNoOffset;
+    answer.error_message = refusal.message;
+    for (const std::int32_t index : refusal.record_indexes)
+      answer.record_errors.push_back({index, refusal.message, {}});
   }
 
   void finish(Desk& desk) override {
     bool is_isolated = false;
     bool has_stored = false;
     for (std::size_t slot = 0; slot < parts_.size(); ++slot) {
-      if (std::find(refused_.begin(), refused_.end(), slot) == refused_.end()) fill(slot);
+      if (!parts_[slot].is_refused) fill(slot);
       count(desk, slot);
       has_stored = has_stored || answer_of(slot).error_code == KafkaError::kNone;
       is_isolated = is_isolated || has_to_ask_elsewhere(desk.metadata(), parts_[slot].id,
@@ -93,6 +113,9 @@ class Producing final : public Gathering<AppendAnswer> {
     to.log_start_offset = from.log_start;
     if (from.error) {
       to.error_code = to_produce_error(from.error->code);
+      if (to.error_code == KafkaError::kInvalidTxnState && parts_[slot].is_transactional &&
+          call_.version >= kProduceWithAbortable)
+        to.error_code = KafkaError::kTransactionAbortable;
       to.error_message = from.error->message;
       to.base_offset = kNoOffset;
       return;
@@ -125,8 +148,7 @@ class Producing final : public Gathering<AppendAnswer> {
   }
 
   const std::int16_t acks_;
-  const std::vector<Part> parts_;
-  std::vector<std::size_t> refused_;
+  std::vector<Part> parts_;
   ProduceResponse response_;
 };
 
@@ -136,175 +158,138 @@ SharedBytes whole(const std::optional<BytesChain>& records) {
   return SharedBytes::own(records->flatten());
 }
 
-bool is_transactional(const SharedBytes& records) {
-  return records.size() >= kafka::kBatchHeaderBytes &&
-         kafka::read_batch_header(records.view()).is_transactional();
+template <class T>
+using OrRefusal = tl::expected<T, ProduceRefusal>;
+
+tl::unexpected<ProduceRefusal> refuse_batch(KafkaError error, std::string message) {
+  return tl::unexpected(ProduceRefusal{error, std::move(message)});
 }
 
-/// Whether a partition of the request may be looked at, and the topic it means.
+/// Decides what of one request may be appended.
 class Gate {
  public:
   Gate(Desk& desk, const Call& call, const ProduceRequest& request)
-      : desk_(desk), access_(desk.access(call)), call_(call), request_(request) {}
+      : desk_(desk),
+        access_(desk.access(call)),
+        call_(call),
+        request_(request),
+        may_use_id_(request.transactional_id &&
+                    access_.transactional_id(Operation::kWrite, *request.transactional_id)) {}
 
-  /// The topic, when it exists and may be written to. Sets `failure` otherwise.
-  const controller::Topic* topic(const ProduceRequest::TopicProduceData& asked) {
-    failure = KafkaError::kNone;
+  /// The topic, when it exists and may be written to.
+  [[nodiscard]] OrRefusal<const controller::Topic*> topic(
+      const ProduceRequest::TopicProduceData& asked) const {
+    if (request_.transactional_id && !may_use_id_) {
+      return refuse_batch(KafkaError::kTransactionalIdAuthorizationFailed,
+                          "not allowed to write with the transactional id");
+    }
     const auto& image = desk_.metadata().image();
-    const controller::Topic* topic = nullptr;
-    if (call_.version >= 13) {
-      topic = image.topic(asked.topic_id);
-      if (topic == nullptr) {
-        return fail(KafkaError::kUnknownTopicId, "no topic has this id");
-      }
-    } else {
-      topic = image.topic(asked.name);
-    }
+    const bool is_by_id = call_.version >= kProduceByTopicId;
+    const auto* const topic = is_by_id ? image.topic(asked.topic_id) : image.topic(asked.name);
+    if (is_by_id && topic == nullptr)
+      return refuse_batch(KafkaError::kUnknownTopicId, "no topic has this id");
     const std::string& name = topic != nullptr ? topic->name : asked.name;
-    if (!access_.topic(Operation::kWrite, name)) {
-      return fail(KafkaError::kTopicAuthorizationFailed, "not allowed to write to the topic");
-    }
-    if (topic == nullptr) {
-      return fail(KafkaError::kUnknownTopicOrPartition,
-                  fmt::format("there is no topic '{}'", asked.name));
-    }
-    if (is_internal_topic(name)) {
-      return fail(KafkaError::kInvalidTopicException,
-                  fmt::format("{} is written by the cluster alone", name));
-    }
+    if (!access_.topic(Operation::kWrite, name))
+      return refuse_batch(KafkaError::kTopicAuthorizationFailed,
+                          "not allowed to write to the topic");
+    if (topic == nullptr)
+      return refuse_batch(KafkaError::kUnknownTopicOrPartition,
+                          fmt::format("there is no topic '{}'", name));
+    if (is_internal_topic(name))
+      return refuse_batch(KafkaError::kInvalidTopicException,
+                          fmt::format("{} is written by the cluster alone", name));
     return topic;
   }
 
-  /// False, and `failure` set, when the batch belongs to a transaction: those are not served yet.
-  bool admits(const SharedBytes& records) {
-    if (!request_.transactional_id && !is_transactional(records)) return true;
-    if (!access_.transactional_id(Operation::kWrite, request_.transactional_id.value_or(""))) {
-      fail(KafkaError::kTransactionalIdAuthorizationFailed,
-           "not allowed to write with the transactional id");
-    } else {
-      fail(KafkaError::kInvalidTxnState, "transactions are not there yet; nothing was stored");
+  /// The append to ask the partition's owner for. Notes in `part` what is known of it.
+  [[nodiscard]] OrRefusal<AppendAsk> append(const controller::Topic& topic,
+                                            const ProduceRequest::PartitionProduceData& asked,
+                                            Part& part) const {
+    if (asked.index.value() < 0 || asked.index.value() >= std::ssize(topic.partitions)) {
+      return refuse_batch(
+          KafkaError::kUnknownTopicOrPartition,
+          fmt::format("topic '{}' has no partition {}", topic.name, asked.index.value()));
     }
-    return false;
+    part.topic_name = topic.name;
+    part.id = {topic.id, asked.index};
+    if (request_.acks < -1 || request_.acks > 1)
+      return refuse_batch(KafkaError::kInvalidRequiredAcks, "acks must be -1, 0 or 1");
+    const TopicTraits& traits = desk_.metadata().traits(topic);
+    kafka::ValidateOptions options = traits.validate;
+    options.produce_version = call_.version;
+    auto batch = kafka::validate_for_append(whole(asked.records), desk_.now().wall, options);
+    if (!batch) {
+      auto& [error, indexes] = batch.error();
+      return tl::unexpected(ProduceRefusal{to_produce_error(error.code), std::move(error.message),
+                                           std::move(indexes)});
+    }
+    part.records = batch->header.record_count;
+    part.is_transactional = batch->header.is_transactional();
+    AppendAsk ask;
+    if (part.is_transactional) {
+      auto claimed = claim();
+      if (!claimed) return tl::unexpected(std::move(claimed).error());
+      ask.transaction = std::move(*claimed);
+    }
+    ask.id = part.id;
+    ask.batch = std::move(*batch);
+    ask.acks = request_.acks;
+    ask.stamp_append_time = traits.stamps_append_time;
+    ask.deadline = desk_.now().mono + std::chrono::milliseconds(std::max(0, request_.timeout_ms));
+    return ask;
   }
 
-  KafkaError failure = KafkaError::kNone;
-  std::string message;
-
  private:
-  const controller::Topic* fail(KafkaError error, std::string why) {
-    failure = error;
-    message = std::move(why);
-    return nullptr;
+  [[nodiscard]] OrRefusal<TransactionClaim> claim() const {
+    if (!may_use_id_) {
+      return refuse_batch(KafkaError::kTransactionalIdAuthorizationFailed,
+                          "a transactional batch needs its transactional id in the request");
+    }
+    const TransactionPlace place = find_transaction(desk_.metadata(), *request_.transactional_id);
+    if (place.error == KafkaError::kCoordinatorNotAvailable)
+      return refuse_batch(KafkaError::kNotEnoughReplicas,
+                          "the transaction has no coordinator now; nothing was stored");
+    if (place.error != KafkaError::kNone)
+      return refuse_batch(KafkaError::kInvalidTxnState,
+                          "no transaction has this id; nothing was stored");
+    return TransactionClaim{*request_.transactional_id, place.id, place.leader,
+                            call_.version >= kProduceThatAdds};
   }
 
   Desk& desk_;
   const Access access_;
   const Call& call_;
   const ProduceRequest& request_;
+  const bool may_use_id_;
 };
-
-std::vector<Part> list_parts(const ProduceRequest& request, ProduceResponse& response) {
-  std::vector<Part> parts;
-  for (const auto& topic : request.topic_data) {
-    auto& answer = response.responses.emplace_back();
-    answer.name = topic.name;
-    answer.topic_id = topic.topic_id;
-    for (const auto& partition : topic.partition_data) {
-      answer.partition_responses.emplace_back().index = partition.index;
-      Part& part = parts.emplace_back();
-      part.topic = response.responses.size() - 1;
-      part.partition = answer.partition_responses.size() - 1;
-      part.bytes = partition.records ? partition.records->size() : 0;
-    }
-  }
-  return parts;
-}
-
-/// Checks one partition. The append to ask its owner for, or nothing and the refusal is noted.
-std::optional<AppendAsk> check(Desk& desk, Gate& gate, const Call& call,
-                               const ProduceRequest& request, const controller::Topic& topic,
-                               const ProduceRequest::PartitionProduceData& asked, std::size_t slot,
-                               Producing& producing) {
-  const SharedBytes records = whole(asked.records);
-  if (!gate.admits(records)) {
-    producing.refuse(slot, gate.failure, gate.message);
-    return std::nullopt;
-  }
-  if (request.acks < -1 || request.acks > 1) {
-    producing.refuse(slot, KafkaError::kInvalidRequiredAcks, "acks must be -1, 0 or 1");
-    return std::nullopt;
-  }
-  const TopicTraits& traits = desk.metadata().traits(topic);
-  kafka::ValidateOptions options = traits.validate;
-  options.produce_version = call.version;
-  auto batch = kafka::validate_for_append(records, desk.now().wall, options);
-  if (!batch) {
-    producing.refuse(slot, batch.error());
-    return std::nullopt;
-  }
-  AppendAsk ask;
-  ask.slot = static_cast<std::uint32_t>(slot);
-  ask.id = {topic.id, asked.index};
-  ask.batch = std::move(*batch);
-  ask.acks = request.acks;
-  ask.stamp_append_time = traits.stamps_append_time;
-  ask.deadline = desk.now().mono + std::chrono::milliseconds(std::max(0, request.timeout_ms));
-  return ask;
-}
-
-bool has_partition(const controller::Topic& topic, PartitionIndex index) {
-  return index.value() >= 0 && static_cast<std::size_t>(index.value()) < topic.partitions.size();
-}
 
 }  // namespace
 
 void start_produce(Desk& desk, Call call, ProduceRequest request) {
-  ProduceResponse response;
-  std::vector<Part> parts = list_parts(request, response);
-  Gate gate(desk, call, request);
-  // First who is meant, because Producing keeps it; then what is wrong with it.
-  std::vector<const controller::Topic*> topics;
-  std::vector<std::pair<KafkaError, std::string>> failures;
-  std::size_t slot = 0;
-  for (const auto& asked : request.topic_data) {
-    topics.push_back(gate.topic(asked));
-    failures.emplace_back(gate.failure, gate.message);
-    for (const auto& partition : asked.partition_data) {
-      Part& part = parts[slot++];
-      if (topics.back() == nullptr || !has_partition(*topics.back(), partition.index)) continue;
-      part.topic_name = topics.back()->name;
-      part.id = {topics.back()->id, partition.index};
-      if (partition.records && partition.records->size() >= kafka::kBatchHeaderBytes) {
-        part.records = kafka::read_batch_header(whole(partition.records).view()).record_count;
-      }
-    }
-  }
   const Token token = desk.next_token();
-  auto producing =
-      std::make_unique<Producing>(call, request, std::move(parts), std::move(response));
-  slot = 0;
-  for (std::size_t index = 0; index < request.topic_data.size(); ++index) {
-    for (const auto& partition : request.topic_data[index].partition_data) {
-      const std::size_t here = slot++;
-      if (topics[index] == nullptr) {
-        producing->refuse(here, failures[index].first, failures[index].second);
-      } else if (!has_partition(*topics[index], partition.index)) {
-        producing->refuse(here, KafkaError::kUnknownTopicOrPartition,
-                          fmt::format("topic '{}' has no partition {}", topics[index]->name,
-                                      partition.index.value()));
-      } else if (auto ask = check(desk, gate, call, request, *topics[index], partition, here,
-                                  *producing)) {
-        ask->asker = desk.asker(token);
-        producing->expect();
-        desk.ask(desk.owner_of(ask->id), std::move(*ask));
+  auto producing = std::make_unique<Producing>(std::move(call), request.acks);
+  const Gate gate(desk, producing->call(), request);
+  for (const auto& asked : request.topic_data) {
+    producing->add_topic(asked);
+    const auto topic = gate.topic(asked);
+    for (const auto& partition : asked.partition_data) {
+      Part part;
+      part.bytes = partition.records ? partition.records->size() : 0;
+      auto ask = topic ? gate.append(**topic, partition, part) : tl::unexpected(topic.error());
+      const std::uint32_t slot = producing->add_partition(partition.index, std::move(part));
+      if (!ask) {
+        producing->refuse(slot, ask.error());
+        continue;
       }
+      ask->asker = desk.asker(token);
+      ask->slot = slot;
+      producing->expect();
+      const ShardIndex owner = desk.owner_of(ask->id);
+      desk.ask(owner, std::move(*ask));
     }
   }
-  if (producing->is_complete()) {
-    producing->finish(desk);
-  } else {
-    desk.keep(token, std::move(producing));
-  }
+  if (producing->is_complete()) return producing->finish(desk);
+  desk.keep(token, std::move(producing));
 }
 
 }  // namespace millrace::broker

@@ -172,6 +172,7 @@ class Fetching final : public Running {
       if (part.records.empty()) continue;
       if (bytes > 0 && bytes + part.records.size() > bytes_max_) {
         part.records = {};
+        part.aborted.clear();
         part.has_more = true;
       }
       bytes += part.records.size();
@@ -185,6 +186,7 @@ class Fetching final : public Running {
     for (std::size_t slot = 0; slot < answers_.size(); ++slot) {
       bytes += answers_[slot].records.size();
       answers_[slot].records = {};  // read again when there is more
+      answers_[slot].aborted.clear();
       watches[desk.owner_of(scope_.slots[slot].id)].parts.emplace_back(
           scope_.slots[slot].id, answers_[slot].high_watermark);
     }
@@ -239,8 +241,11 @@ FetchResponse::PartitionData Fetching::answer_of(std::size_t slot) {
   data.high_watermark = part.high_watermark;
   data.last_stable_offset = part.last_stable_offset;
   data.log_start_offset = part.log_start;
-  // Without transactions none was aborted; who reads uncommitted is not told at all.
-  if (read_committed_) data.aborted_transactions.emplace();
+  if (read_committed_) {
+    data.aborted_transactions.emplace();
+    for (const storage::AbortedTransaction& aborted : part.aborted)
+      data.aborted_transactions->push_back({aborted.producer, aborted.first_offset, {}});
+  }
   if (part.diverging && call_.version >= 12) {
     data.diverging_epoch.epoch = part.diverging->epoch;
     data.diverging_epoch.end_offset = part.diverging->end_offset;

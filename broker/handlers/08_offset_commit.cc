@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/utf8.h"
-#include "broker/handlers/group_call.h"
+#include "broker/handlers/committing.h"
 #include "broker/handlers/lookup.h"
 #include "broker/limits.h"
 
@@ -22,27 +22,6 @@ std::optional<std::chrono::milliseconds> retention_of(const OffsetCommitRequest&
   if (request.retention_time_ms < 0) return std::nullopt;
   return std::min(std::chrono::milliseconds(request.retention_time_ms), kGroupTimeMax);
 }
-
-class Committing final : public Running {
- public:
-  using Running::on;
-  using Running::Running;
-
-  OffsetCommitResponse response;
-  /// What the coordinator is asked for: topic and partition in the response.
-  std::vector<std::pair<std::size_t, std::size_t>> places;
-
-  bool on(Desk& desk, GroupAnswer& answer) override {
-    finish(desk, std::get<OffsetErrors>(answer.response).errors);
-    return true;
-  }
-
-  void finish(Desk& desk, const std::vector<KafkaError>& errors) {
-    for (std::size_t i = 0; i < places.size(); ++i)
-      response.topics[places[i].first].partitions[places[i].second].error_code = errors[i];
-    desk.reply(call_, response);
-  }
-};
 
 /// The topic's name, or why its offsets are not taken.
 KafkaError resolve(Desk& desk, const Call& call,
@@ -70,7 +49,7 @@ void start_offset_commit(Desk& desk, Call call, OffsetCommitRequest request) {
                        request.member_id,
                        request.group_instance_id,
                        {}};
-  auto committing = std::make_unique<Committing>(call);
+  auto committing = std::make_unique<Committing<OffsetCommitResponse>>(call);
   for (const auto& asked : request.topics) {
     if (asked.partitions.empty()) continue;
     auto& topic = committing->response.topics.emplace_back();
@@ -89,21 +68,14 @@ void start_offset_commit(Desk& desk, Call call, OffsetCommitRequest request) {
         answer.error_code = KafkaError::kUnknownTopicOrPartition;
         continue;
       }
-      committing->places.emplace_back(committing->response.topics.size() - 1,
-                                      topic.partitions.size() - 1);
+      committing->expect_last();
       commit.offsets.push_back({{name, partition.partition_index},
                                 {partition.committed_offset, partition.committed_leader_epoch,
                                  as_utf8(partition.committed_metadata.value_or("")), kNoTimestamp,
                                  known->id, retention_of(request)}});
     }
   }
-  if (place.error != KafkaError::kNone || commit.offsets.empty()) {
-    committing->finish(desk, std::vector(commit.offsets.size(), place.error));
-    return;
-  }
-  const Token token = desk.next_token();
-  ask_group(desk, call, token, 0, place.id, std::move(commit));
-  desk.keep(token, std::move(committing));
+  commit_offsets(desk, place, std::move(commit), std::move(committing));
 }
 
 }  // namespace millrace::broker

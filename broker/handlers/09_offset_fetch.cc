@@ -107,12 +107,18 @@ class FetchingOffsets final : public Running {
         const controller::Topic* const known = image.topic(std::string_view(name));
         if (known != nullptr) topic.topic_id = known->id;
       }
-      row.topics[place->second].partitions.push_back({index,
-                                                      committed.offset,
-                                                      committed.leader_epoch,
-                                                      committed.metadata,
-                                                      KafkaError::kNone,
-                                                      {}});
+      auto& partitions = row.topics[place->second].partitions;
+      if (fetched.unstable.contains(partition)) {
+        partitions.push_back(
+            {index, kNoOffset, kNoLeaderEpoch, "", KafkaError::kUnstableOffsetCommit, {}});
+      } else {
+        partitions.push_back({index,
+                              committed.offset,
+                              committed.leader_epoch,
+                              committed.metadata,
+                              KafkaError::kNone,
+                              {}});
+      }
     }
   }
 };
@@ -150,6 +156,7 @@ FetchOffsets asked_of(Desk& desk, const Call& call, const GroupPart& group, Grou
 }  // namespace
 
 void start_offset_fetch(Desk& desk, Call call, OffsetFetchRequest request) {
+  const bool requires_stable = request.require_stable;
   const std::vector<GroupPart> groups = groups_of(std::move(request), call.version);
   const Token token = desk.next_token();
   auto fetching = std::make_unique<FetchingOffsets>(call);
@@ -161,8 +168,9 @@ void start_offset_fetch(Desk& desk, Call call, OffsetFetchRequest request) {
     const GroupPlace place = find_group(desk, call, Operation::kDescribe, row.group_id);
     row.error_code = place.error;
     if (place.error != KafkaError::kNone) continue;
-    ask_group(desk, call, token, static_cast<std::uint32_t>(slot), place.id,
-              asked_of(desk, call, groups[slot], row));
+    FetchOffsets fetch = asked_of(desk, call, groups[slot], row);
+    fetch.requires_stable = requires_stable;
+    ask_group(desk, call, token, static_cast<std::uint32_t>(slot), place.id, std::move(fetch));
     ++fetching->outstanding;
   }
   if (fetching->outstanding == 0) return fetching->finish(desk);

@@ -4,10 +4,13 @@
 
 #include "broker/groups/group_host.h"
 #include "broker/handlers/commanding.h"
+#include "broker/handlers/internal_topics.h"
+#include "broker/handlers/transaction_call.h"
+#include "broker/transactions/transaction_host.h"
 
-/// FindCoordinator: the node that leads a group's partition of __consumer_offsets. The first who
-/// asks for a group makes the topic. There are no transactions and share groups yet, and the answer
-/// is final, or clients would ask for ever.
+/// FindCoordinator: the node that leads the key's partition of __consumer_offsets or
+/// __transaction_state. The first who asks makes the topic. There are no share groups yet, and the
+/// answer is final, or clients would ask for ever.
 namespace millrace::broker {
 
 namespace {
@@ -31,21 +34,41 @@ Coordinator refused(KafkaError error, std::string message) {
   return coordinator;
 }
 
-Coordinator find_group_coordinator(Desk& desk, const Call& call, const std::string& group_id,
-                                   const std::string& why_no_topic) {
+/// Where one kind of coordinator keeps its keys.
+struct CoordinatorTopic {
+  const char* name;
+  const char* holds;
+  PartitionIndex (*partition_of)(const std::string& key, std::int32_t partitions);
+  controller::CreateTopics (*create)(const MetadataView& metadata);
+
+  [[nodiscard]] const controller::Topic* in(const MetadataView& metadata) const {
+    return metadata.image().topic(std::string_view(name));
+  }
+  [[nodiscard]] std::size_t index_of(const controller::Topic& topic, const std::string& key) const {
+    return static_cast<std::size_t>(
+        partition_of(key, static_cast<std::int32_t>(topic.partitions.size())).value());
+  }
+};
+constexpr CoordinatorTopic kOfGroups{kOffsetsTopic, "offsets", offsets_partition_of, offsets_topic};
+constexpr CoordinatorTopic kOfTransactions{kTransactionsTopic, "transactions",
+                                           transactions_partition_of, transactions_topic};
+
+Coordinator find_leader_of(Desk& desk, const Call& call, const CoordinatorTopic& kind,
+                           const std::string& key, const std::string& why_no_topic) {
   const MetadataView& metadata = desk.metadata();
-  const auto* const topic = metadata.image().topic(std::string_view(kOffsetsTopic));
-  if (topic == nullptr)
-    return refused(KafkaError::kCoordinatorNotAvailable,
-                   why_no_topic.empty() ? "the topic of offsets is being made"
-                                        : "the topic of offsets cannot be made: " + why_no_topic);
-  const PartitionIndex index =
-      offsets_partition_of(group_id, static_cast<std::int32_t>(topic->partitions.size()));
-  const NodeId leader = topic->partitions[static_cast<std::size_t>(index.value())].leader;
+  const auto* const topic = kind.in(metadata);
+  if (topic == nullptr) {
+    return refused(
+        KafkaError::kCoordinatorNotAvailable,
+        fmt::format("the topic of {} {}{}", kind.holds,
+                    why_no_topic.empty() ? "is being made" : "cannot be made: ", why_no_topic));
+  }
+  const std::size_t index = kind.index_of(*topic, key);
+  const NodeId leader = topic->partitions[index].leader;
   const controller::Endpoint* const at = metadata.endpoint(leader, call.context.listener);
   if (at == nullptr) {
     return refused(KafkaError::kCoordinatorNotAvailable,
-                   fmt::format("{}-{} has no leader now", kOffsetsTopic, index.value()));
+                   fmt::format("{}-{} has no leader now", kind.name, index));
   }
   Coordinator coordinator;
   coordinator.node_id = leader;
@@ -61,18 +84,20 @@ Coordinator find(Desk& desk, const Call& call, std::int8_t key_type, const std::
     case kGroup:
       if (!access.group(Operation::kDescribe, key))
         return refused(KafkaError::kGroupAuthorizationFailed, "not allowed to use the group");
-      return find_group_coordinator(desk, call, key, why_no_topic);
+      return find_leader_of(desk, call, kOfGroups, key, why_no_topic);
     case kTransactionalId:
       if (!access.transactional_id(Operation::kDescribe, key)) {
         return refused(KafkaError::kTransactionalIdAuthorizationFailed,
                        "not allowed to use the transactional id");
       }
+      if (has_transactions(desk.metadata()))
+        return find_leader_of(desk, call, kOfTransactions, key, why_no_topic);
       // librdkafka, which speaks the older versions, asks again after any error but this one; Java
       // shows the message with any error but this one.
       return refused(call.version < kFirstWithKeys ? KafkaError::kTransactionalIdAuthorizationFailed
                                                    : KafkaError::kInvalidRequest,
-                     "transactions are not there yet in this version of Millrace; produce without "
-                     "transactional.id");
+                     "transactions need millrace.version 3; when all nodes are upgraded, run: "
+                     "millrace feature raise millrace.version");
     case kShareGroup:
       if (!access.cluster(Operation::kClusterAction))
         return refused(KafkaError::kClusterAuthorizationFailed, "not allowed to act as a broker");
@@ -106,10 +131,10 @@ void answer(Desk& desk, const Call& call, const FindCoordinatorRequest& request,
   desk.reply(call, response);
 }
 
-/// Waits until the topic of offsets is there, whoever made it.
-class MakingOffsetsTopic final : public Commanding {
+/// Waits until the coordinators' topic is there, whoever made it.
+class MakingCoordinatorTopic final : public Commanding {
  public:
-  MakingOffsetsTopic(Call call, FindCoordinatorRequest request)
+  MakingCoordinatorTopic(Call call, FindCoordinatorRequest request)
       : Commanding(std::move(call)), request_(std::move(request)) {}
 
   void finish(Desk& desk, const controller::CommandResult& result) override {
@@ -122,57 +147,42 @@ class MakingOffsetsTopic final : public Commanding {
   const FindCoordinatorRequest request_;
 };
 
-controller::CreateTopics offsets_topic(const MetadataView& metadata) {
-  const Settings& settings = metadata.settings();
-  const auto nodes = static_cast<std::int64_t>(metadata.image().brokers().size());
-  controller::CreateTopics create;
-  auto& topic = create.topics.emplace_back();
-  topic.name = kOffsetsTopic;
-  topic.partitions = static_cast<std::int32_t>(settings.get_long("offsets.topic.num.partitions"));
-  topic.replication_factor = static_cast<std::int16_t>(
-      std::min(nodes, settings.get_long("offsets.topic.replication.factor")));
-  // Retention would forget how far a group has read that does not read for a while.
-  topic.configs = {{"cleanup.policy", "compact"},
-                   {"segment.bytes", settings.text("offsets.topic.segment.bytes")}};
-  return create;
+/// Null where there are no such coordinators.
+const CoordinatorTopic* topic_for(const MetadataView& metadata, std::int8_t key_type) {
+  if (key_type == kGroup) return &kOfGroups;
+  return key_type == kTransactionalId && has_transactions(metadata) ? &kOfTransactions : nullptr;
 }
 
-bool may_use_a_group(Desk& desk, const Call& call, const FindCoordinatorRequest& request) {
-  if (request.key_type != kGroup) return false;
-  const Access access = desk.access(call).unaudited();
-  if (call.version < kFirstWithKeys) return access.group(Operation::kDescribe, request.key);
-  return std::any_of(request.coordinator_keys.begin(), request.coordinator_keys.end(),
-                     [&](const auto& key) { return access.group(Operation::kDescribe, key); });
-}
-
-/// Whether another node may coordinate one of the groups by now, and this one cannot know.
-bool may_be_elsewhere(const MetadataView& metadata, const Call& call,
-                      const FindCoordinatorRequest& request) {
-  const auto* const topic = metadata.image().topic(std::string_view(kOffsetsTopic));
-  if (topic == nullptr || request.key_type != kGroup) return false;
-  const auto is_elsewhere = [&](const std::string& group) {
-    const auto index =
-        offsets_partition_of(group, static_cast<std::int32_t>(topic->partitions.size()));
-    return metadata.may_be_replaced(topic->partitions[static_cast<std::size_t>(index.value())]);
-  };
-  if (call.version < kFirstWithKeys) return is_elsewhere(request.key);
-  return std::any_of(request.coordinator_keys.begin(), request.coordinator_keys.end(),
-                     is_elsewhere);
+template <class Predicate>
+bool any_key(const Call& call, const FindCoordinatorRequest& request, Predicate holds) {
+  if (call.version < kFirstWithKeys) return holds(request.key);
+  return std::any_of(request.coordinator_keys.begin(), request.coordinator_keys.end(), holds);
 }
 
 }  // namespace
 
 void start_find_coordinator(Desk& desk, Call call, FindCoordinatorRequest request) {
-  const controller::MetadataImage& image = desk.metadata().image();
-  const bool is_there = image.topic(std::string_view(kOffsetsTopic)) != nullptr;
+  const MetadataView& metadata = desk.metadata();
+  const CoordinatorTopic* const kind = topic_for(metadata, request.key_type);
+  if (kind == nullptr) return answer(desk, call, request);
+  const controller::Topic* const topic = kind->in(metadata);
+  const auto may_be_elsewhere = [&](const std::string& key) {
+    return metadata.may_be_replaced(topic->partitions[kind->index_of(*topic, key)]);
+  };
   // As long as the connection is open, the client would go on asking here.
-  if (may_be_elsewhere(desk.metadata(), call, request)) {
+  if (topic != nullptr && any_key(call, request, may_be_elsewhere)) {
     return desk.close(
-        call, "the controller does not answer this node, and another one may coordinate the group");
+        call, "the controller does not answer this node, and another one may be the coordinator");
   }
-  if (is_there || !may_use_a_group(desk, call, request)) return answer(desk, call, request);
-  submit_and_keep(desk, std::make_unique<MakingOffsetsTopic>(std::move(call), std::move(request)),
-                  controller::Command{offsets_topic(desk.metadata())}, kCommandTimeoutMs);
+  const auto is_allowed = [&](const std::string& key) {
+    const Access access = desk.access(call).unaudited();
+    return request.key_type == kGroup ? access.group(Operation::kDescribe, key)
+                                      : access.transactional_id(Operation::kDescribe, key);
+  };
+  if (topic != nullptr || !any_key(call, request, is_allowed)) return answer(desk, call, request);
+  submit_and_keep(desk,
+                  std::make_unique<MakingCoordinatorTopic>(std::move(call), std::move(request)),
+                  controller::Command{kind->create(metadata)}, kCommandTimeoutMs);
 }
 
 }  // namespace millrace::broker

@@ -32,20 +32,25 @@ kafka::ApiVersionsResponse list_apis(std::string_view software_name) {
   return response;
 }
 
-/// millrace.version alone: transaction.version would switch clients to transactions of the second
-/// kind, group.version to the new group protocol. Java clients cannot read a minimum of 0 in
-/// version 3 (KAFKA-17011); ours is 1.
-void add_features(const MetadataView& metadata, kafka::ApiVersionsResponse& response) {
-  const std::string name(controller::kVersionFeature);
-  response.supported_features.push_back(
-      {name, 1, static_cast<std::int16_t>(controller::kMetadataVersion), {}});
+/// Java clients cannot read a minimum of 0 in version 3 (KAFKA-17011), so they are not told what
+/// transaction.version may be there; they act on the finalised level alone.
+void add_features(const MetadataView& metadata, std::int16_t version,
+                  kafka::ApiVersionsResponse& response) {
+  constexpr std::int16_t kFirstWithLevelZero = 4;
+  response.supported_features.push_back({std::string(controller::kVersionFeature),
+                                         1,
+                                         static_cast<std::int16_t>(controller::kMetadataVersion),
+                                         {}});
+  if (version >= kFirstWithLevelZero) {
+    response.supported_features.push_back(
+        {std::string(controller::kTransactionFeature), 0, controller::kTransactionLevelMax, {}});
+  }
   if (!metadata.is_there()) return;
   const auto& image = metadata.image();
   // As Kafka has it: the offset of the newest entry, -1 before the first one.
   response.finalized_features_epoch = image.end_offset().value() - 1;
-  if (!image.features().contains(name)) return;  // the cluster is not formed
-  const auto level = image.version_level();
-  response.finalized_features.push_back({name, level, level, {}});
+  for (const auto& [name, level] : image.features())
+    response.finalized_features.push_back({name, level, level, {}});
 }
 
 }  // namespace
@@ -68,7 +73,7 @@ void start_api_versions(Desk& desk, Call call, kafka::ApiVersionsRequest request
     return;
   }
   kafka::ApiVersionsResponse response = list_apis(desk.software(call.id.connection).name);
-  add_features(desk.metadata(), response);
+  add_features(desk.metadata(), call.version, response);
   desk.reply(call, response);
 }
 

@@ -2,6 +2,7 @@
 
 #include "broker/handlers/error_map.h"
 #include "broker/handlers/producer_ids.h"
+#include "broker/handlers/transaction_call.h"
 
 namespace millrace::broker {
 
@@ -46,18 +47,41 @@ class AwaitingId final : public Running {
   }
 };
 
+void reply_to_init(Desk& desk, const Call& call, const TransactionOutcome& outcome) {
+  constexpr std::int16_t kFirstWithFenced = 4;
+  InitProducerIdResponse response;
+  response.error_code = fenced_as_known(outcome.error, call, kFirstWithFenced);
+  response.producer_id = outcome.producer.id;
+  response.producer_epoch = outcome.producer.epoch;
+  desk.reply(call, response);
+}
+
+KafkaError check_transactional(Desk& desk, const Call& call,
+                               const kafka::InitProducerIdRequest& request) {
+  if (!desk.access(call).transactional_id(Operation::kWrite, *request.transactional_id))
+    return KafkaError::kTransactionalIdAuthorizationFailed;
+  if ((request.producer_id == kNoProducerId) != (request.producer_epoch == kNoProducerEpoch))
+    return KafkaError::kInvalidRequest;
+  const std::int64_t timeout_max =
+      desk.metadata().settings().get_long("transaction.max.timeout.ms");
+  const bool is_in_range =
+      request.transaction_timeout_ms > 0 && request.transaction_timeout_ms <= timeout_max;
+  return is_in_range ? KafkaError::kNone : KafkaError::kInvalidTransactionTimeout;
+}
+
 }  // namespace
 
 void start_init_producer_id(Desk& desk, Call call, kafka::InitProducerIdRequest request) {
-  const Access access = desk.access(call);
   if (request.transactional_id) {
-    const bool allowed = access.transactional_id(Operation::kWrite, *request.transactional_id);
-    // Final in every client. FindCoordinator, which comes first, says in words what is missing.
-    desk.reply(call, refusal(allowed ? KafkaError::kUnsupportedVersion
-                                     : KafkaError::kTransactionalIdAuthorizationFailed));
-    return;
+    if (const KafkaError error = check_transactional(desk, call, request);
+        error != KafkaError::kNone)
+      return desk.reply(call, refusal(error));
+    const InitProducer init{{request.producer_id, request.producer_epoch},
+                            request.transaction_timeout_ms};
+    return ask_transaction(desk, std::move(call), std::move(*request.transactional_id), init,
+                           reply_to_init);
   }
-  if (!may_be_idempotent(access)) {
+  if (!may_be_idempotent(desk.access(call))) {
     desk.reply(call, refusal(KafkaError::kClusterAuthorizationFailed));
     return;
   }

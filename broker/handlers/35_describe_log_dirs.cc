@@ -4,6 +4,7 @@
 #include <set>
 
 #include "broker/handlers/error_map.h"
+#include "broker/transactions/late_transaction.h"
 
 namespace millrace::broker {
 
@@ -73,6 +74,11 @@ class Measuring final : public Gathering<SizeAnswer> {
         partition.compacted_end = compaction->end;
         partition.dirty_ratio = compaction->dirty_ratio;
         partition.compaction_error = compaction->error;
+      }
+      const auto& open = answers_[slot].oldest_transaction;
+      if (is_late(open, desk.metadata().settings(), desk.now().wall)) {
+        partition.late_producer_id = open->producer;
+        partition.late_transaction_offset = open->first_offset;
       }
     }
     desk.reply(call_, response);

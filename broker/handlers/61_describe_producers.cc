@@ -22,7 +22,9 @@ class FindingProducers final
       auto& producer = to.active_producers.emplace_back();
       producer.producer_id = id;
       producer.producer_epoch = entry.epoch.value();
-      producer.coordinator_epoch = -1;  // of transactions
+      producer.coordinator_epoch = entry.coordinator_epoch.value();
+      producer.current_txn_start_offset = entry.open_from;
+      producer.last_timestamp = entry.last_seen.value();
       if (entry.batches.empty()) continue;
       producer.last_sequence = entry.batches.back().last_sequence.value();
       producer.last_timestamp = entry.batches.back().timestamp.value();

@@ -107,6 +107,8 @@ KafkaError to_kafka(ErrorCode code) {
       return KafkaError::kUnknownProducerId;
     case ErrorCode::kInvalidProducerIdMapping:
       return KafkaError::kInvalidProducerIdMapping;
+    case ErrorCode::kTransactionCoordinatorFenced:
+      return KafkaError::kTransactionCoordinatorFenced;
     case ErrorCode::kInvalidTxnState:
       return KafkaError::kInvalidTxnState;
 

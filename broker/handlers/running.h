@@ -30,6 +30,9 @@ class Running {
   virtual bool on(Desk& /*desk*/, SizeAnswer& /*answer*/) { return false; }
   virtual bool on(Desk& /*desk*/, GroupAnswer& /*answer*/) { return false; }
   virtual bool on(Desk& /*desk*/, ListGroupsAnswer& /*answer*/) { return false; }
+  virtual bool on(Desk& /*desk*/, TransactionAnswer& /*answer*/) { return false; }
+  virtual bool on(Desk& /*desk*/, DescribeTransactionAnswer& /*answer*/) { return false; }
+  virtual bool on(Desk& /*desk*/, ListTransactionsAnswer& /*answer*/) { return false; }
   virtual bool on(Desk& /*desk*/, CommandDone& /*answer*/) { return false; }
   virtual bool on(Desk& /*desk*/, PasswordChecked& /*answer*/) { return false; }
   /// A newer image is there; only for those that asked Desk::await_metadata.

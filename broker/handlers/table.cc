@@ -24,6 +24,11 @@
 #include "broker/handlers/21_delete_records.h"
 #include "broker/handlers/22_init_producer_id.h"
 #include "broker/handlers/23_offset_for_leader_epoch.h"
+#include "broker/handlers/24_add_partitions_to_txn.h"
+#include "broker/handlers/25_add_offsets_to_txn.h"
+#include "broker/handlers/26_end_txn.h"
+#include "broker/handlers/27_write_txn_markers.h"
+#include "broker/handlers/28_txn_offset_commit.h"
 #include "broker/handlers/29_describe_acls.h"
 #include "broker/handlers/30_create_acls.h"
 #include "broker/handlers/31_delete_acls.h"
@@ -48,6 +53,8 @@
 #include "broker/handlers/60_describe_cluster.h"
 #include "broker/handlers/61_describe_producers.h"
 #include "broker/handlers/64_unregister_broker.h"
+#include "broker/handlers/65_describe_transactions.h"
+#include "broker/handlers/66_list_transactions.h"
 #include "broker/handlers/74_list_config_resources.h"
 #include "broker/handlers/75_describe_topic_partitions.h"
 #include "broker/handlers/80_add_raft_voter.h"
@@ -71,7 +78,7 @@ constexpr std::array kTable{
     entry<kafka::ProduceRequest, start_produce>(
         kTopics,
         "versions 0 to 2 are advertised, because old librdkafka looks for them before it "
-        "compresses, and refused, as in Kafka 4; transactional batches are refused"),
+        "compresses, and refused, as in Kafka 4"),
     entry<kafka::FetchRequest, start_fetch>(
         kTopics, "consumers only: nodes replicate over a port of their own"),
     entry<kafka::ListOffsetsRequest, start_list_offsets>(
@@ -80,8 +87,7 @@ constexpr std::array kTable{
     entry<kafka::OffsetCommitRequest, start_offset_commit>(kGroupsAndTopics),
     entry<kafka::OffsetFetchRequest, start_offset_fetch>(kGroupsAndTopics),
     entry<kafka::FindCoordinatorRequest, start_find_coordinator>(
-        kCoordinatorKeys,
-        "of groups; refuses transactions and share groups, which are not there yet"),
+        kCoordinatorKeys, "refuses share groups, which are not there yet"),
     entry<kafka::JoinGroupRequest, start_join_group>(kGroups),
     entry<kafka::HeartbeatRequest, start_heartbeat>(kGroups),
     entry<kafka::LeaveGroupRequest, start_leave_group>(kGroups),
@@ -94,9 +100,15 @@ constexpr std::array kTable{
     entry<kafka::CreateTopicsRequest, start_create_topics>(kTopicsOrCluster),
     entry<kafka::DeleteTopicsRequest, start_delete_topics>(kTopicsOrCluster),
     entry<kafka::DeleteRecordsRequest, start_delete_records>(kTopics),
-    entry<kafka::InitProducerIdRequest, start_init_producer_id>(
-        kProducer, "with a transactional id it answers UNSUPPORTED_VERSION"),
+    entry<kafka::InitProducerIdRequest, start_init_producer_id>(kProducer),
     entry<kafka::OffsetForLeaderEpochRequest, start_offset_for_leader_epoch>(kTopics),
+    entry<kafka::AddPartitionsToTxnRequest, start_add_partitions_to_txn>(
+        kTransactionAndTopics, "versions 4 and 5 are between Kafka's brokers"),
+    entry<kafka::AddOffsetsToTxnRequest, start_add_offsets_to_txn>(kTransactionAndGroup),
+    entry<kafka::EndTxnRequest, start_end_txn>(kTransactionalIds),
+    entry<kafka::WriteTxnMarkersRequest, start_write_txn_markers>(kCluster,
+                                                                  "aborts only, for operators"),
+    entry<kafka::TxnOffsetCommitRequest, start_txn_offset_commit>(kTransactionGroupAndTopics),
     entry<kafka::DescribeAclsRequest, start_describe_acls>(kCluster),
     entry<kafka::CreateAclsRequest, start_create_acls>(kCluster, "10,000 ACLs in one request"),
     entry<kafka::DeleteAclsRequest, start_delete_acls>(
@@ -129,6 +141,8 @@ constexpr std::array kTable{
     entry<kafka::DescribeProducersRequest, start_describe_producers>(kTopics),
     entry<kafka::UnregisterBrokerRequest, start_unregister_broker>(
         kCluster, "refused while the broker lives or holds replicas"),
+    entry<kafka::DescribeTransactionsRequest, start_describe_transactions>(kTransactionAndTopics),
+    entry<kafka::ListTransactionsRequest, start_list_transactions>(kTransactionalIds),
     entry<kafka::ListConfigResourcesRequest, start_list_config_resources>(kCluster),
     entry<kafka::DescribeTopicPartitionsRequest, start_describe_topic_partitions>(kTopics),
     entry<kafka::AddRaftVoterRequest, start_add_raft_voter>(
@@ -177,6 +191,14 @@ std::string_view name_of(AuthorizedBy kind) {
       return "groups";
     case kGroupsAndTopics:
       return "groups, topics";
+    case kTransactionalIds:
+      return "transactional ids";
+    case kTransactionAndTopics:
+      return "transactional ids, topics";
+    case kTransactionAndGroup:
+      return "the transactional id, the group";
+    case kTransactionGroupAndTopics:
+      return "the transactional id, the group, topics";
     case kProducer:
       return "the transactional id, else the cluster or any topic";
   }

@@ -27,6 +27,10 @@ enum class AuthorizedBy : std::uint8_t {
   kGroups,           // every group it names
   kGroupsAndTopics,  // ... and every topic
   kProducer,         // the transactional id, else the cluster or any topic
+  kTransactionalIds,
+  kTransactionAndTopics,
+  kTransactionAndGroup,
+  kTransactionGroupAndTopics,
 };
 std::string_view name_of(AuthorizedBy kind);
 

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "broker/planted.h"
+
 namespace millrace::broker {
 
 namespace {
@@ -79,6 +81,8 @@ void FetchJob::take(const Partition& partition, Partition::ReadStart start,
     // Nothing, though there was a plan: the next batch does not fit.
     full_ = bytes_ > 0 && (read->bytes.empty() || left() < ask_.max_bytes / kFullParts);
     part.has_more = read->next < start.plan->limit;
+    if (ask_.read_committed && !planted(Bug::kAbortedNotListed))
+      part.aborted = partition.log()->aborted_in(*start.plan, *read);
     part.records = std::move(read->bytes);
   }
   answer_.parts.push_back(std::move(part));

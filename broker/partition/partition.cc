@@ -67,15 +67,15 @@ void Partition::on_isolated(Outbox& outbox) {
 }
 
 /// Whether the partition takes records from clients now: this is decided nowhere else.
-Status Partition::check_append(std::int16_t acks) const {
-  RETURN_IF_ERROR(check_leader(kNoLeaderEpoch));
+Status Partition::check_append(const AppendAsk& ask) const {
+  RETURN_IF_ERROR(check_leader(ask.leader_epoch));
   RETURN_IF_ERROR(check_contact());
   if (hand_over_) {
     return fail(ErrorCode::kNotLeaderOrFollower,
                 fmt::format("node {} is about to lead {}-{}; nothing was stored",
                             hand_over_->next.leader.value(), topic_, id_.partition.value()));
   }
-  if (acks == -1 && !followers_.replicas().has_min_isr()) {
+  if (ask.acks == -1 && !followers_.replicas().has_min_isr()) {
     std::vector<std::int32_t> missing;
     for (const NodeId node : followers_.out_of_sync()) missing.push_back(node.value());
     return fail(ErrorCode::kNotEnoughReplicas,
@@ -84,34 +84,41 @@ Status Partition::check_append(std::int16_t acks) const {
                             role_.isr.size(), role_.min_insync_replicas, topic_,
                             id_.partition.value(), fmt::join(missing, ", ")));
   }
-  return {};
+  return ask.marker ? check_marker(*ask.marker) : Status();
+}
+
+void Partition::refuse(const AppendAsk& ask, Error error, Outbox& outbox) const {
+  // A leader that was replaced lacks what its producers have sent to the new one since.
+  if (error.code == ErrorCode::kOutOfOrderSequence && !followers_.is_followed())
+    error.code = ErrorCode::kNotLeaderOrFollower;
+  outbox.send(ask.asker.shard, AppendAnswer{ask.asker.token, ask.slot, std::move(error), kNoOffset,
+                                            kNoTimestamp, log_ ? log_->log_start() : kNoOffset});
 }
 
 void Partition::append(AppendAsk ask, Now now, Outbox& outbox) {
-  AppendAnswer answer{ask.asker.token, ask.slot, {}, kNoOffset, kNoTimestamp, kNoOffset};
-  Status allowed = check_append(ask.acks);
+  if (ask.transaction && check_append(ask) && needs_verification(ask.batch.header))
+    return park(std::move(ask), now, outbox);
+  store(std::move(ask), now, outbox);
+}
+
+void Partition::store(AppendAsk ask, Now now, Outbox& outbox) {
+  if (Status allowed = check_append(ask); !allowed)
+    return refuse(ask, std::move(allowed).error(), outbox);
   const std::uint64_t bytes = ask.batch.bytes.size();
-  const bool is_idempotent = ask.batch.header.producer_id != kNoProducerId;
+  const bool is_idempotent = ask.batch.header.base_sequence != kNoSequence &&
+                             ask.batch.header.producer_id != kNoProducerId;
   const auto append_time =
       ask.stamp_append_time ? std::optional(now.wall) : std::optional<TimestampMs>();
-  Result<storage::AppendResult> stored = fail(ErrorCode::kStorageError, "");
-  if (allowed) {
-    followers_.on_append(log_->log_end(), now.mono);
-    stored = log_->append(std::move(ask.batch), role_.leader_epoch, append_time, now.wall);
-  } else {
-    stored = fail(std::move(allowed).error());
+  followers_.on_append(log_->log_end(), now.mono);
+  auto stored = log_->append(std::move(ask.batch), role_.leader_epoch, append_time, now.wall);
+  if (!stored) return refuse(ask, std::move(stored).error(), outbox);
+  if (ask.marker) {
+    // A confirmation that is under way may be of the transaction that has ended now.
+    verification_.ask_again(ask.marker->marker.producer.id);
+    ask_coordinators(outbox);
   }
-  if (log_) answer.log_start = log_->log_start();
-  if (!stored) {
-    answer.error = std::move(stored).error();
-    // A leader that was replaced lacks what its producers have sent to the new one since.
-    if (answer.error->code == ErrorCode::kOutOfOrderSequence && !followers_.is_followed())
-      answer.error->code = ErrorCode::kNotLeaderOrFollower;
-    outbox.send(ask.asker.shard, std::move(answer));
-    return;
-  }
-  answer.base_offset = stored->first_offset;
-  answer.append_time = stored->append_time;
+  AppendAnswer answer{ask.asker.token,     ask.slot,         {}, stored->first_offset,
+                      stored->append_time, log_->log_start()};
   const Offset end = stored->last_offset + 1;
   if (!stored->duplicate) {
     unwritten_.push_back({end, bytes});
@@ -317,9 +324,12 @@ void Partition::advance(Now now, Outbox& outbox) {
 
 void Partition::maybe_advance_high_watermark() {
   const Offset before = high_watermark_;
+  const Offset stable_before = last_stable_offset();
   high_watermark_ = followers_.replicas().high_watermark(before);
   CHECK_MSG(high_watermark_ >= before && high_watermark_ <= log_->log_end(), describe());
   growth_ += pop_below(uncommitted_, high_watermark_);
+  // A marker shows its whole transaction to readers that wait for many bytes: they have to look.
+  if (stable_before < before && last_stable_offset() > stable_before) growth_ += INT32_MAX;
 }
 
 /// Not only when the high watermark moved: acks 0 and 1 do not wait for it.
@@ -389,6 +399,7 @@ void Partition::on_event(const storage::DirectoryFenced& event, Now /*now*/, Out
 void Partition::fail_waiters(const Error& error, Outbox& outbox) {
   waiters_.fail_all(error, answers(outbox));
   deletions_.fail_all(error, outbox);
+  fail_parked(error, outbox);
 }
 
 void Partition::retire(const Error& error, Outbox& outbox) {
@@ -399,6 +410,7 @@ void Partition::retire(const Error& error, Outbox& outbox) {
 void Partition::expire_waiters(MonotonicTime now, Outbox& outbox) {
   waiters_.expire(now, answers(outbox));
   deletions_.expire(now, outbox);
+  refuse_parked(verification_.take_expired(now), kafka::KafkaError::kRequestTimedOut, now, outbox);
 }
 
 void Partition::maintain(Now now) {

@@ -20,6 +20,7 @@
 #include "broker/partition/partition_role.h"
 #include "broker/partition/produce_waiters.h"
 #include "broker/partition/replica_set.h"
+#include "broker/partition/verification.h"
 #include "broker/replication/followers.h"
 #include "broker/replication/session_with_leader.h"
 #include "broker/shard_config.h"
@@ -128,6 +129,14 @@ class Partition {
   std::optional<controller::IsrChange> propose_isr(MonotonicTime now);
   void on_isr_answer(const IsrAnswer& answer) { followers_.on_answer(answer); }
 
+  // Transactions: partition_transactions.cc.
+
+  /// Passes over the bodies that are not for a partition.
+  void on_replica(NodeId from, const TransactionMessage& message, Now now, Outbox& outbox);
+  /// Below it every transaction is committed or aborted: the end for read_committed.
+  [[nodiscard]] Offset last_stable_offset() const;
+  [[nodiscard]] std::optional<OpenTransaction> oldest_transaction() const;
+
   // Compaction: partition_compaction.cc.
 
   /// What is due now.
@@ -195,15 +204,15 @@ class Partition {
   [[nodiscard]] bool needs_ticks() const {
     return hand_over_.has_value() || (!is_leader() && following_.waits());
   }
-  [[nodiscard]] bool has_waiters() const { return !waiters_.empty() || !deletions_.empty(); }
+  [[nodiscard]] bool has_waiters() const {
+    return !waiters_.empty() || !deletions_.empty() || !verification_.empty();
+  }
   [[nodiscard]] std::size_t waiter_count() const { return waiters_.size(); }
   /// Damaged, lost, or in a directory that is out of use.
   [[nodiscard]] bool is_offline() const;
   /// Why the log directory is out of use, once it is.
   [[nodiscard]] const std::optional<Error>& fenced() const { return fenced_; }
   [[nodiscard]] Offset high_watermark() const { return high_watermark_; }
-  /// Without transactions everything below the high watermark is decided.
-  [[nodiscard]] Offset last_stable_offset() const { return high_watermark_; }
   [[nodiscard]] std::uint64_t bytes() const { return log_ ? log_->bytes() : 0; }
   [[nodiscard]] const storage::Log* log() const { return log_.get(); }
   /// Nothing for a topic that is not compacted.
@@ -230,7 +239,17 @@ class Partition {
   [[nodiscard]] Status check_leader(LeaderEpoch asked) const;
   /// ... or, for the node itself, whether a follower has a log to tell of.
   [[nodiscard]] Status check_reader(LeaderEpoch asked, bool from_follower) const;
-  [[nodiscard]] Status check_append(std::int16_t acks) const;
+  [[nodiscard]] Status check_append(const AppendAsk& ask) const;
+  void store(AppendAsk ask, Now now, Outbox& outbox);
+  void refuse(const AppendAsk& ask, Error error, Outbox& outbox) const;
+  [[nodiscard]] bool needs_verification(const kafka::BatchHeader& header) const;
+  [[nodiscard]] Status check_parking(const AppendAsk& ask) const;
+  void park(AppendAsk ask, Now now, Outbox& outbox);
+  void ask_coordinators(Outbox& outbox);
+  void refuse_parked(const std::vector<AppendAsk>& parked, kafka::KafkaError why, MonotonicTime now,
+                     Outbox& outbox);
+  void fail_parked(const Error& error, Outbox& outbox);
+  [[nodiscard]] Status check_marker(const WriteMarker& write) const;
   /// Nothing where no other replica can lead.
   [[nodiscard]] Status check_contact() const;
   [[nodiscard]] Status check_deletion(Offset asked, Offset upto) const;
@@ -284,6 +303,7 @@ class Partition {
   KnownReaders readers_;  // as leader
   ProduceWaiters waiters_;
   DeletionWaiters deletions_;
+  Verification verification_;
   std::deque<Appended> unwritten_;
   std::deque<Appended> uncommitted_;  // not below the high watermark yet
   /// While it follows: since the high watermark moved last, about as much as it will move by.

@@ -266,6 +266,7 @@ void PartitionHost::on_ask(SizeAsk ask) {
   } else {
     answer.bytes = partition->bytes();
     answer.compaction = partition->compaction_stats();
+    answer.oldest_transaction = partition->oldest_transaction();
   }
   outbox_.send(ask.asker.shard, std::move(answer));
 }

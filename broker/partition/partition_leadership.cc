@@ -109,6 +109,8 @@ void Partition::become_leader(Now now, Outbox& outbox) {
   following_.follow({}, own_epoch(), outbox);
   followers_ = Followers(self_, role_, now.mono);
   readers_.forget();
+  // The group coordinator of this epoch would not know of offsets that the last one wanted stored.
+  fail_parked({ErrorCode::kNotLeaderOrFollower, "the leader epoch has changed"}, outbox);
   uncommitted_.clear();
   if (!log_) return;
   epoch_start_ = log_->log_end();

@@ -60,6 +60,8 @@ PartitionStats Partition::stats() const {
   stats.isr_count = role_.isr.size();
   stats.min_insync_replicas = role_.min_insync_replicas;
   stats.compaction = compaction_stats();
+  stats.last_stable_offset = last_stable_offset();
+  stats.oldest_transaction = oldest_transaction();
   return stats;
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/ids.h"
+#include "broker/transactions/transaction_messages.h"
 #include "storage/retention_forecast.h"
 #include "storage/write_op.h"
 
@@ -143,8 +144,27 @@ struct ReplicaData {
   friend bool operator==(const ReplicaData&, const ReplicaData&) = default;
 };
 
+// --- Between leaders ---
+
+/// A request or an answer from the leader of one partition to the leader of another, on any node.
+/// Both travel on the sender's own stream, in order, and may be lost. `session` numbers the
+/// request.
+struct TransactionMessage {
+  TopicPartitionId id;
+  LeaderEpoch leader_epoch;  // that the sender knows of
+  SessionNumber session;
+  TopicPartitionId sender;
+  LeaderEpoch sender_epoch;
+  TransactionBody body;
+
+  [[nodiscard]] TransactionMessage reply(TransactionBody answer) const {
+    return {sender, sender_epoch, session, id, leader_epoch, std::move(answer)};
+  }
+  friend bool operator==(const TransactionMessage&, const TransactionMessage&) = default;
+};
+
 using ReplicaMessage = std::variant<AttachReplica, AckReplica, AttachAnswer, ReplicaData,
-                                    GroupProgress, LagAsk, LagAnswer>;
+                                    GroupProgress, LagAsk, LagAnswer, TransactionMessage>;
 
 /// Messages from one node for partitions of one shard, in order.
 struct ReplicaMessages {
@@ -164,7 +184,9 @@ struct ReplicaStreamChanged {
 [[nodiscard]] inline bool is_for_leader(const ReplicaMessage& message) {
   return std::holds_alternative<AttachReplica>(message) ||
          std::holds_alternative<AckReplica>(message) ||
-         std::holds_alternative<GroupProgress>(message) || std::holds_alternative<LagAsk>(message);
+         std::holds_alternative<GroupProgress>(message) ||
+         std::holds_alternative<LagAsk>(message) ||
+         std::holds_alternative<TransactionMessage>(message);
 }
 
 }  // namespace millrace::broker

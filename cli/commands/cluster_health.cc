@@ -102,6 +102,7 @@ Answer<void> look_at_topics(Client& client, Health& health, const Nodes& known) 
   append(health.reasons, bad_certificates(conditions));
   append(health.warnings, expiring_certificates(conditions));
   append(health.reasons, missing_authorizers(conditions));
+  append(health.reasons, late_transactions(ask_late_transactions(client, *metadata, conditions)));
   append(health.reasons, unreachable_nodes(logs.unreachable));
   std::vector<std::string> names;
   for (const auto& topic : metadata->topics) names.push_back(topic.name.value_or(""));
@@ -157,14 +158,25 @@ Answer<Health> look_until_healthy(Context& context, Milliseconds patience) {
   const auto deadline = Clock::now() + patience;
   auto timeout = context.globals().timeout;
   if (patience > Milliseconds(0)) timeout = std::min(timeout, patience);
+  const Milliseconds first_timeout = timeout;
   std::string told;
+  std::optional<Answer<Health>> before;
   while (true) {
     auto health = look(context, timeout);
+    // A look that had only the rest of the time says less than the one before.
+    const bool is_cut_short =
+        before && timeout < first_timeout && !health && health.error().exit == ExitCode::kTimedOut;
+    if (is_cut_short) return *std::move(before);
+    // Once it may be of a user that the node has not heard of yet.
+    const bool is_refused = !health && health.error().code == "SASL_AUTHENTICATION_FAILED";
+    if (is_refused && before && !*before && before->error().code == health.error().code)
+      return health;
     if (!may_change(health) || Clock::now() + kLookAgain > deadline) return health;
     if (auto text = summary(health); context.io().interactive && text != told) {
       context.io().err << "waiting: " << text << std::endl;
       told = std::move(text);
     }
+    before = std::move(health);
     std::this_thread::sleep_for(kLookAgain);
     const auto left = std::chrono::duration_cast<Milliseconds>(deadline - Clock::now());
     timeout = std::clamp(left, Milliseconds(1), timeout);
@@ -228,7 +240,7 @@ std::vector<Field> reason_fields() {
   return {{"kind", FieldType::kString,
            "no_quorum_leader, voter_missing, few_voters, rack_decides, broker_fenced, no_leader, "
            "log_offline, node_unreachable, disk_full, certificate, no_authorizer, writes_refused, "
-           "no_margin or under_replicated"},
+           "late_transaction, no_margin or under_replicated"},
           {"subject", FieldType::kString, "the node or topic that it is about"},
           {"message", FieldType::kString, "what is wrong and what to do"}};
 }
@@ -250,7 +262,8 @@ Command cluster_health_command() {
           "Not healthy is a cluster with a voter that was not heard of for 10 s, a rack that holds "
           "a majority of the voters and need not, a fenced broker, a node that leads partitions "
           "and does not answer or cannot start again with its certificate, a full disk, a node "
-          "without the authorizer that others have, a "
+          "without the authorizer that others have, a transaction that has outlived every timeout, "
+          "a "
           "partition without a leader, "
           "whose leader cannot use its log, or with a replica that is not in sync, or without a "
           "leader of the metadata quorum. Exits with 0 when healthy, with 1 when not. The table "

@@ -6,9 +6,9 @@
 #include <chrono>
 #include <thread>
 
+#include "cli/commands/coordinator_lookup.h"
 #include "proto/kafka/codec/reader.h"
 #include "proto/kafka/messages/fetch.h"
-#include "proto/kafka/messages/find_coordinator.h"
 #include "proto/kafka/messages/list_offsets.h"
 #include "proto/kafka/messages/offset_fetch.h"
 #include "proto/kafka/records/record_reader.h"
@@ -21,16 +21,10 @@ using kafka::KafkaError;
 constexpr std::chrono::milliseconds kAskAgain{100};
 /// Another node coordinates the groups of one that died within this.
 constexpr std::chrono::seconds kTakeOverTime{5};
-constexpr std::int16_t kFirstWithManyKeys = 4;     // of FindCoordinator
 constexpr std::int16_t kFirstWithManyGroups = 8;   // of OffsetFetch
 constexpr std::size_t kBatchBytesMax = 256 << 20;  // decompressed
 constexpr std::int64_t kLatest = -1;
 constexpr std::int64_t kEarliest = -2;
-
-bool may_pass(KafkaError error) {
-  return error == KafkaError::kCoordinatorNotAvailable ||
-         error == KafkaError::kCoordinatorLoadInProgress || error == KafkaError::kNotCoordinator;
-}
 
 bool is_loading(const Problem& problem) {
   return problem.code == "COORDINATOR_LOAD_IN_PROGRESS" || problem.code == "NOT_COORDINATOR" ||
@@ -39,29 +33,6 @@ bool is_loading(const Problem& problem) {
 
 std::string attempt(const std::string& group) {
   return "cannot look at group " + group;
-}
-
-struct Found {
-  KafkaError error;
-  std::string message;
-  NodeId node;
-};
-
-Answer<Found> find_coordinator(Client& client, const std::string& group) {
-  auto response = client.ask<kafka::FindCoordinatorResponse>([&](std::int16_t version) {
-    kafka::FindCoordinatorRequest request;
-    if (version >= kFirstWithManyKeys) {
-      request.coordinator_keys = {group};
-    } else {
-      request.key = group;
-    }
-    return request;
-  });
-  if (!response) return problem(std::move(response).error());
-  if (response->coordinators.empty())
-    return Found{response->error_code, response->error_message.value_or(""), response->node_id};
-  const auto& found = response->coordinators.front();
-  return Found{found.error_code, found.error_message.value_or(""), found.node_id};
 }
 
 /// The newest version tells the ids of topics alone.
@@ -125,7 +96,7 @@ Answer<GroupCoordinator> coordinator_of(Client& client, const std::string& group
     return std::chrono::steady_clock::now() + kAskAgain > begin + patience;
   };
   for (;;) {
-    auto found = find_coordinator(client, group);
+    auto found = find_coordinator(client, CoordinatorKind::kGroup, group);
     if (!found) return problem(std::move(found).error());
     if (found->error == KafkaError::kNone) {
       auto cluster = client.cluster_metadata();
@@ -140,7 +111,7 @@ Answer<GroupCoordinator> coordinator_of(Client& client, const std::string& group
         const auto loaded = describe_group(coordinator, group);
         if (loaded || !is_loading(loaded.error()) || is_over(client.timeout())) return coordinator;
       }
-    } else if (!may_pass(found->error) || is_over(client.timeout())) {
+    } else if (!is_coordinator_changing(found->error) || is_over(client.timeout())) {
       return problem(refused_by_node(found->error, found->message, group, attempt(group)));
     }
     std::this_thread::sleep_for(kAskAgain);

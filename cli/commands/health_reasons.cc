@@ -257,6 +257,22 @@ HealthReasons missing_authorizers(const std::map<NodeId, NodeCondition>& nodes) 
   return reasons;
 }
 
+HealthReasons late_transactions(const std::vector<LateTransaction>& late) {
+  HealthReasons reasons;
+  for (const auto& [topic, partition, producer, first_offset] : late) {
+    reasons.push_back(
+        {"late_transaction", "topic " + topic,
+         fmt::format("producer {0} has a transaction open in {1}-{2} for longer than "
+                     "transaction.max.timeout.ms, so that "
+                     "read_committed stops at offset {3}; if millrace transaction list --open does "
+                     "not show it, run "
+                     "millrace transaction abort --topic {1} --producer-id {0}",
+                     producer.value(), topic, partition.value(), first_offset.value()),
+         1});
+  }
+  return reasons;
+}
+
 HealthReasons take_refusing(std::vector<MetadataTopic>& topics,
                             const std::map<std::string, TopicConfigs>& configs) {
   HealthReasons reasons;

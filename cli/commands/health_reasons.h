@@ -55,6 +55,8 @@ HealthReasons bad_certificates(const std::map<NodeId, NodeCondition>& nodes);
 HealthReasons expiring_certificates(const std::map<NodeId, NodeCondition>& nodes);
 /// no_authorizer: nodes where everybody may do everything, while others have an authorizer.
 HealthReasons missing_authorizers(const std::map<NodeId, NodeCondition>& nodes);
+/// late_transaction: one reason a partition.
+HealthReasons late_transactions(const std::vector<LateTransaction>& late);
 /// writes_refused: partitions that refuse acks=all because replicas are out of sync, one reason a
 /// topic. They are taken out of `topics`, so that nothing else is said of them.
 HealthReasons take_refusing(std::vector<MetadataTopic>& topics,

@@ -17,7 +17,46 @@ DescribeLogDirsRequest about_no_topic(std::int16_t /*version*/) {
   return request;
 }
 
+DescribeLogDirsRequest about_led_partitions(const kafka::MetadataResponse& metadata,
+                                            NodeId leader) {
+  DescribeLogDirsRequest request;
+  request.topics.emplace();
+  for (const auto& topic : metadata.topics) {
+    std::vector<PartitionIndex> led;
+    for (const auto& partition : topic.partitions) {
+      if (partition.leader_id == leader) led.push_back(partition.partition_index);
+    }
+    if (!led.empty()) request.topics->push_back({topic.name.value_or(""), std::move(led)});
+  }
+  return request;
+}
+
 }  // namespace
+
+std::vector<LateTransaction> ask_late_transactions(Client& client,
+                                                   const kafka::MetadataResponse& metadata,
+                                                   const std::map<NodeId, NodeCondition>& nodes) {
+  std::vector<LateTransaction> late;
+  const auto is_of_transactions = [](const auto& topic) {
+    return topic.name == "__transaction_state";
+  };
+  if (std::ranges::none_of(metadata.topics, is_of_transactions)) return late;
+  for (const auto& each : nodes) {
+    const auto node = client.advertised_node(metadata, each.first);
+    if (!node) continue;
+    const auto told = (*node)->ask<DescribeLogDirsResponse>(
+        [&](std::int16_t) { return about_led_partitions(metadata, each.first); });
+    if (!told || told->results.empty()) continue;
+    for (const auto& topic : told->results.front().topics) {
+      for (const auto& partition : topic.partitions) {
+        if (partition.late_producer_id != kNoProducerId)
+          late.push_back({topic.name, partition.partition_index, partition.late_producer_id,
+                          partition.late_transaction_offset});
+      }
+    }
+  }
+  return late;
+}
 
 Answer<void> check_sees_all_topics(Client& client) {
   const auto node = client.any_node();

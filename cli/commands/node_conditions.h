@@ -32,6 +32,18 @@ struct NodeCondition {
 std::map<NodeId, NodeCondition> ask_conditions(Client& client,
                                                const kafka::MetadataResponse& metadata);
 
+/// A transaction that is open in a partition for longer than any may be.
+struct LateTransaction {
+  std::string topic;
+  PartitionIndex partition;
+  ProducerId producer;
+  Offset first_offset;
+};
+/// Asks the leaders among `nodes`, where the cluster has ever had a transaction.
+std::vector<LateTransaction> ask_late_transactions(Client& client,
+                                                   const kafka::MetadataResponse& metadata,
+                                                   const std::map<NodeId, NodeCondition>& nodes);
+
 /// For commands whose answer is about all topics: a problem where ACLs hide some from this client.
 Answer<void> check_sees_all_topics(Client& client);
 

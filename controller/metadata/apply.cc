@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "controller/metadata/codec.h"
 #include "controller/metadata/item_hash.h"
 #include "controller/metadata/leadership.h"
 #include "controller/metadata/reassignment.h"
@@ -197,7 +198,8 @@ class ImageBuilder {
   Status apply_one(const FeatureRecord& record) {
     const auto old = image_->features_.find(record.name);
     const bool had = old != image_->features_.end();
-    if (record.level < (had ? old->second : 1)) return misfit(record.name + " runs backwards");
+    const bool may_fall = !had || record.name == kTransactionFeature;
+    if (record.level < (may_fall ? 1 : old->second)) return misfit(record.name + " runs backwards");
     replace(had ? hash_of_feature(record.name, old->second) : 0,
             hash_of_feature(record.name, record.level));
     image_->features_.insert_or_assign(record.name, record.level);

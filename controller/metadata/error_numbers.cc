@@ -81,6 +81,8 @@ constexpr Row kRows[] = {
     {63, ErrorCode::kPreferredLeaderNotAvailable},
     {64, ErrorCode::kEligibleLeadersNotAvailable},
     {65, ErrorCode::kElectionNotNeeded},
+    // Never the result of a command:
+    {66, ErrorCode::kTransactionCoordinatorFenced},
 };
 
 }  // namespace

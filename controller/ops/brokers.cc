@@ -122,7 +122,8 @@ Plan plan(const Context& context, const FormCluster& command) {
                                                          context.image.cluster_id().to_string()));
   }
   return {{ClusterRecord{command.cluster_id},
-           FeatureRecord{std::string(kVersionFeature), std::int16_t{kMetadataVersion}}},
+           FeatureRecord{std::string(kVersionFeature), std::int16_t{kMetadataVersion}},
+           FeatureRecord{std::string(kTransactionFeature), kTransactionLevelMax}},
           {}};
 }
 

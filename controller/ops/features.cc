@@ -9,11 +9,41 @@
 
 namespace millrace::controller {
 
+namespace {
+
+std::int16_t finalised_level(const MetadataImage& image, const std::string& feature) {
+  if (feature == kVersionFeature) return image.version_level();
+  const auto found = image.features().find(feature);
+  return found == image.features().end() ? std::int16_t{0} : found->second;
+}
+
+Status check_transaction_feature(const MetadataImage& image, const FeatureChange& change) {
+  const std::int16_t now = finalised_level(image, change.name);
+  if (change.level == now) return {};
+  if (image.version_level() < kTransactionsVersion) {
+    return fail(ErrorCode::kUnsupportedVersion,
+                fmt::format("{} needs {} {}; raise that first", change.name, kVersionFeature,
+                            kTransactionsVersion));
+  }
+  if (change.level < 1 || change.level > kTransactionLevelMax) {
+    return fail(ErrorCode::kUnsupportedVersion,
+                fmt::format("{} can be set to 1, which clients treat as 0, or to {}; not to {}",
+                            change.name, kTransactionLevelMax, change.level));
+  }
+  if (change.level > now || change.kind != FeatureUpgrade::kUpgrade) return {};
+  return fail(
+      ErrorCode::kInvalidRequest,
+      fmt::format("{} is {}; ask for a downgrade to set it to {}", change.name, now, change.level));
+}
+
+}  // namespace
+
 Status check_feature(const MetadataImage& image, const FeatureChange& change, std::int16_t newest) {
+  if (change.name == kTransactionFeature) return check_transaction_feature(image, change);
   if (change.name != kVersionFeature) {
-    return fail(
-        ErrorCode::kInvalidRequest,
-        fmt::format("there is no feature '{}'; the only one is {}", change.name, kVersionFeature));
+    return fail(ErrorCode::kInvalidRequest,
+                fmt::format("there is no feature '{}'; there are {} and {}", change.name,
+                            kVersionFeature, kTransactionFeature));
   }
   const auto now = image.version_level();
   if (change.level < now) {
@@ -49,7 +79,8 @@ Plan plan(const Context& context, const UpdateFeatures& command) {
     }
     if (!checked) {
       item.error = checked.error();
-    } else if (!command.validate_only && change.level > context.image.version_level()) {
+    } else if (!command.validate_only &&
+               change.level != finalised_level(context.image, change.name)) {
       plan.records.push_back(FeatureRecord{change.name, change.level});
     }
     plan.result.items.push_back(std::move(item));

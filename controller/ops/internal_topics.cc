@@ -15,9 +15,13 @@ namespace {
 struct InternalTopic {
   std::string_view name;
   std::string_view factor;  // the setting
+  std::string_view holds;
 };
 constexpr InternalTopic kInternalTopics[] = {
-    {"__consumer_offsets", "offsets.topic.replication.factor"},
+    {"__consumer_offsets", "offsets.topic.replication.factor",
+     "what consumer groups have committed"},
+    {"__transaction_state", "transaction.state.log.replication.factor",
+     "the state of transactions"},
 };
 
 bool is_short_of(const Partition& partition, std::size_t factor) {
@@ -51,18 +55,15 @@ MetadataTransaction raise(const Context& context, const std::set<NodeId>& broker
 Status keep_compacted(std::string_view topic, const SettingMap& before, SettingMap& after) {
   constexpr std::string_view kCleanup = "cleanup.policy";
   constexpr std::string_view kCompact = "compact";
-  const bool is_internal =
-      std::any_of(std::begin(kInternalTopics), std::end(kInternalTopics),
-                  [&](const InternalTopic& each) { return each.name == topic; });
-  if (!is_internal) return {};
+  const auto* const internal = std::ranges::find(kInternalTopics, topic, &InternalTopic::name);
+  if (internal == std::end(kInternalTopics)) return {};
   const auto wanted = after.find(kCleanup);
   if (wanted != after.end() && wanted->second != kCompact) {
     const auto old = before.find(kCleanup);
     if (old == before.end() || old->second != wanted->second) {
       return fail(ErrorCode::kInvalidConfig,
-                  fmt::format("{} of {} is always {}: anything else would delete what consumer "
-                              "groups have committed",
-                              kCleanup, topic, kCompact));
+                  fmt::format("{} of {} is always {}: anything else would delete {}", kCleanup,
+                              topic, kCompact, internal->holds));
     }
   }
   after[std::string(kCleanup)] = kCompact;
@@ -71,7 +72,7 @@ Status keep_compacted(std::string_view topic, const SettingMap& before, SettingM
 
 MetadataTransaction raise_internal_topics(const Context& context, const std::set<NodeId>& brokers) {
   if (context.image.version_level() < kReplicationVersion) return {};
-  for (const auto& [name, setting] : kInternalTopics) {
+  for (const auto& [name, setting, holds] : kInternalTopics) {
     const auto* topic = context.image.topic(name);
     if (topic == nullptr) continue;
     const auto factor = static_cast<std::size_t>(std::min<std::int64_t>(

@@ -57,6 +57,26 @@ void add_replicas(MetricsText& text, const NodeSample& sample) {
                "Times that replicas joined the ISR of a partition led here.", number(expands));
 }
 
+void add_late_transactions(MetricsText& text, const NodeSample& sample) {
+  const auto is_late = [](const broker::PartitionStats& each) {
+    return each.is_leader && each.has_late_transaction;
+  };
+  text.gauge("kafka_server_replicamanager_partitionswithlatetransactionscount",
+             "Partitions led here with a transaction that is open for longer than any may be.",
+             count_if(sample, is_late));
+  for (const auto& shard : sample.shards) {
+    for (const auto& each : shard.partitions) {
+      if (!is_late(each)) continue;
+      text.gauge("millrace_late_transaction_first_offset",
+                 "Where a late transaction holds up read_committed.",
+                 number(each.oldest_transaction->first_offset),
+                 {{"topic", each.topic},
+                  {"partition", to_string(each.id.partition)},
+                  {"producer_id", to_string(each.oldest_transaction->producer)}});
+    }
+  }
+}
+
 void add_compaction(MetricsText& text, const NodeSample& sample) {
   using broker::PartitionStats;
   double most = 0;
@@ -118,6 +138,9 @@ void add_leadership(const PartitionGauges& add, const broker::PartitionStats& ea
       leads && is_under_min_isr(each));
   add("kafka_cluster_partition_atminisr", "1 when at min.insync.replicas.",
       leads && is_at_min_isr(each));
+  add("kafka_cluster_partition_laststableoffsetlag",
+      "Records that open transactions hide from read_committed.",
+      leads ? each.high_watermark - each.last_stable_offset : 0);
   if (!leads) return;
   add("kafka_topic_partition_current_offset", "End of what consumers may read.",
       each.high_watermark);
@@ -138,6 +161,7 @@ void add_assignment(const PartitionGauges& add, const controller::Partition& sta
 
 void add_replica_metrics(MetricsText& text, const NodeSample& sample) {
   add_replicas(text, sample);
+  add_late_transactions(text, sample);
   add_compaction(text, sample);
 }
 

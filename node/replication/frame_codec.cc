@@ -29,6 +29,30 @@ std::uint32_t number_of(DataClass data_class) {
 
 // --- Writing ---
 
+struct PutTransactionBody {
+  wire::Transaction* to;
+
+  void operator()(const broker::WriteMarker& from) const {
+    auto* into = to->mutable_write_marker();
+    into->set_producer_id(from.marker.producer.id.value());
+    into->set_producer_epoch(from.marker.producer.epoch.value());
+    into->set_is_commit(from.marker.is_commit);
+    into->set_coordinator_epoch(from.marker.coordinator_epoch.value());
+    into->set_has_new_epoch(from.has_new_epoch);
+  }
+  void operator()(const broker::MarkerWritten& from) const { to->set_marker_written(from.is_done); }
+  void operator()(const broker::VerifyPartition& from) const {
+    auto* into = to->mutable_verify_partition();
+    into->set_transactional_id(from.transactional_id);
+    into->set_producer_id(from.producer.id.value());
+    into->set_producer_epoch(from.producer.epoch.value());
+    into->set_adds(from.adds);
+  }
+  void operator()(const broker::PartitionVerified& from) const {
+    to->set_partition_verified(static_cast<std::int16_t>(from.error));
+  }
+};
+
 struct PutBody {
   wire::Part* to;
 
@@ -74,6 +98,14 @@ struct PutBody {
       if (forecast.deleted_by_size_in_ms != storage::kNeverMs)
         unread->set_deleted_by_size_in_ms(forecast.deleted_by_size_in_ms);
     }
+  }
+  void operator()(const broker::TransactionMessage& from) const {
+    auto* into = to->mutable_transaction();
+    const auto topic = as_text(from.sender.topic_id.uuid().bytes());
+    into->set_sender_topic_id(topic.data(), topic.size());
+    into->set_sender_partition(from.sender.partition.value());
+    into->set_sender_epoch(from.sender_epoch.value());
+    std::visit(PutTransactionBody{into}, from.body);
   }
   void operator()(const broker::AttachAnswer& from) const {
     auto* into = to->mutable_attach_answer();
@@ -129,6 +161,16 @@ class Reader {
   LeaderEpoch epoch(std::int32_t value) {
     ok_ = ok_ && value >= kNoLeaderEpoch.value();
     return LeaderEpoch(value);
+  }
+  TopicPartitionId partition(const std::string& topic_id, std::int32_t index) {
+    std::array<std::uint8_t, Uuid::kBytes> topic{};
+    require(topic_id.size() == topic.size() && index >= 0);
+    if (ok_) std::copy(topic_id.begin(), topic_id.end(), topic.begin());
+    return {TopicId(Uuid(topic)), PartitionIndex(index)};
+  }
+  kafka::ProducerIdAndEpoch producer(std::int64_t id, std::int32_t epoch) {
+    require(id >= 0 && epoch >= 0 && epoch <= INT16_MAX);
+    return {ProducerId(id), ProducerEpoch(static_cast<std::int16_t>(epoch))};
   }
   template <class Enum>
   Enum one_of(std::uint32_t value, Enum last) {
@@ -216,14 +258,45 @@ broker::ReplicaData body_of(const wire::Data& from, Reader& read) {
   return data;
 }
 
+broker::TransactionBody transaction_body_of(const wire::Transaction& from, Reader& read) {
+  switch (from.body_case()) {
+    case wire::Transaction::kWriteMarker: {
+      const auto& write = from.write_marker();
+      return broker::WriteMarker{{read.producer(write.producer_id(), write.producer_epoch()),
+                                  write.is_commit(), read.epoch(write.coordinator_epoch())},
+                                 write.has_new_epoch()};
+    }
+    case wire::Transaction::kMarkerWritten:
+      return broker::MarkerWritten{from.marker_written()};
+    case wire::Transaction::kVerifyPartition: {
+      const auto& verify = from.verify_partition();
+      read.require(verify.transactional_id().size() <= broker::kTransactionalIdBytesMax);
+      return broker::VerifyPartition{verify.transactional_id(),
+                                     read.producer(verify.producer_id(), verify.producer_epoch()),
+                                     verify.adds()};
+    }
+    case wire::Transaction::kPartitionVerified:
+      read.require(from.partition_verified() >= -1 && from.partition_verified() <= INT16_MAX);
+      return broker::PartitionVerified{static_cast<kafka::KafkaError>(from.partition_verified())};
+    case wire::Transaction::BODY_NOT_SET:
+      break;
+  }
+  read.require(false);
+  return {};
+}
+
+broker::TransactionMessage body_of(const wire::Transaction& from, Reader& read) {
+  broker::TransactionMessage message;
+  message.sender = read.partition(from.sender_topic_id(), from.sender_partition());
+  message.sender_epoch = read.epoch(from.sender_epoch());
+  message.body = transaction_body_of(from, read);
+  return message;
+}
+
 template <class Body>
 broker::ReplicaMessage message_of(const wire::Part& part, const Body& from, Reader& read) {
   auto message = body_of(from, read);
-  std::array<std::uint8_t, Uuid::kBytes> topic{};
-  read.require(part.topic_id().size() == topic.size() && part.partition() >= 0);
-  if (!read.ok()) return message;
-  std::copy(part.topic_id().begin(), part.topic_id().end(), topic.begin());
-  message.id = {TopicId(Uuid(topic)), PartitionIndex(part.partition())};
+  message.id = read.partition(part.topic_id(), part.partition());
   message.leader_epoch = read.epoch(part.leader_epoch());
   message.session = broker::SessionNumber(part.session());
   return message;
@@ -259,6 +332,9 @@ Result<broker::ReplicaMessage> take_part(const wire::Part& part, SharedBytes& re
       break;
     case wire::Part::kLagAnswer:
       message = message_of(part, part.lag_answer(), read);
+      break;
+    case wire::Part::kTransaction:
+      message = message_of(part, part.transaction(), read);
       break;
     case wire::Part::BODY_NOT_SET:
       return malformed("a part of no kind that this version knows");

@@ -16,6 +16,10 @@ DataClass class_of(const broker::ReplicaMessage& message) {
 std::size_t cost_of(const broker::ReplicaMessage& message) {
   if (const auto* progress = std::get_if<broker::GroupProgress>(&message))
     return sizeof message + progress->group.size();
+  if (const auto* transaction = std::get_if<broker::TransactionMessage>(&message)) {
+    const auto* verify = std::get_if<broker::VerifyPartition>(&transaction->body);
+    return sizeof message + (verify == nullptr ? 0 : verify->transactional_id.size());
+  }
   constexpr std::size_t kLagBytesPerOffset = 48;
   if (const auto* ask = std::get_if<broker::LagAsk>(&message))
     return sizeof message + ask->committed.size() * kLagBytesPerOffset;

@@ -28,6 +28,7 @@ Error located(const Error& error, const CompactionPlan::Source& source, std::uin
 
 Compaction::Compaction(CompactionPlan plan, std::size_t key_map_bytes)
     : plan_(std::move(plan)),
+      aborted_(plan_.aborted),
       key_map_bytes_(std::max(key_map_bytes, KeyMap::kBytesMin)),
       end_(plan_.segments.back().end_offset),
       number_(plan_.first_number) {}
@@ -101,6 +102,7 @@ Status Compaction::read_keys(FileSystem& files, Pace& pace) {
   for (auto source = first_dirty; source != plan_.segments.end() && !is_full; ++source) {
     ASSIGN_OR_RETURN(const auto index, load_index(files, *source->files, source->bytes));
     const auto note = [&](const kafka::BatchHeader& header, ByteView batch) -> Result<bool> {
+      if (header.is_control() || aborted_.transaction_of(header) != nullptr) return true;
       ASSIGN_OR_RETURN(const ByteView body,
                        kafka::batch_body(header, batch, kafka::kDecompressedBytesMax, storage));
       kafka::RecordReader reader(header, body);
@@ -187,15 +189,27 @@ Status Compaction::add(const kafka::BatchHeader& header, ByteView batch, Segment
     RETURN_IF_ERROR(spend(pace, bytes.size()));
     return into.add(what, bytes);
   };
-  if (header.is_control() || header.record_count == 0) {
-    if (header.is_control() || tells_something(header)) return write(header, batch);
+  if (header.is_control() && header.record_count > 0) {
+    if (marker_stays(header)) return write(header, batch);
+    purged_end_ = std::max(purged_end_, plan_.purged_end_after_marker);
+    has_changed_ = true;
+    last_dropped_ = header;
+    return {};
+  }
+  if (header.record_count == 0) {
+    if (tells_something(header)) return write(header, batch);
     // It may stand where the segment ends, and comes back then.
     has_changed_ = has_changed_ || last_dropped_;
     last_dropped_ = header;
     return {};
   }
-  ASSIGN_OR_RETURN(const SurvivingRecords left,
-                   keep_records(header, batch, [&](const auto& record) { return stays(record); }));
+  SurvivingRecords left;
+  if (aborted_.transaction_of(header) == nullptr) {
+    ASSIGN_OR_RETURN(
+        left, keep_records(header, batch, [&](const auto& record) { return stays(record); }));
+  }
+  // Also when they go now: a replica may have copied them during this pass.
+  if (header.is_transactional()) awaiting_marker_.insert(header.producer_id);
   if (left.count == header.record_count) return write(header, batch);
   has_changed_ = true;
   if (left.count > 0) return write(kafka::read_batch_header(left.batch), left.batch);
@@ -214,6 +228,14 @@ bool Compaction::stays(const kafka::RecordView& record) {
   if (record.value || record.offset >= plan_.purge_end) return true;
   purged_end_ = std::max(purged_end_, record.offset + 1);
   return false;
+}
+
+bool Compaction::marker_stays(const kafka::BatchHeader& header) {
+  const bool ends_records = awaiting_marker_.erase(header.producer_id) > 0;
+  const auto last = plan_.last_markers.find(header.producer_id);
+  return ends_records || !header.is_transactional() || header.base_offset >= plan_.purge_end ||
+         plan_.purged_end_after_marker == kNoOffset || tells_something(header) ||
+         (last != plan_.last_markers.end() && header.base_offset >= last->second);
 }
 
 bool Compaction::tells_something(const kafka::BatchHeader& header) const {

@@ -3,8 +3,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,6 +14,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "proto/kafka/records/record_reader.h"
+#include "storage/aborted_index.h"
 #include "storage/compaction/key_map.h"
 #include "storage/compaction/segment_rewrite.h"
 #include "storage/file_system.h"
@@ -25,6 +28,9 @@
 /// What never changes: offsets, and the end of a segment. A batch without a record stays where it
 /// tells something that its neighbours do not: where a segment ends, where a leader epoch begins,
 /// or what a producer has sent.
+///
+/// Records of aborted transactions go, and are never the last of their key. A marker goes like a
+/// deletion, once no record of its transaction is left.
 namespace millrace::storage {
 
 struct CompactionPlan {
@@ -43,6 +49,12 @@ struct CompactionPlan {
   std::vector<Offset> remembered;  // last offsets of batches that producers may send again; sorted
   LogConfig config;
   std::uint64_t first_number;  // see compacted_suffix
+  std::vector<AbortedTransaction> aborted{};
+  /// Of each known producer: its markers from here on stay, because they tell its epochs.
+  std::map<ProducerId, Offset> last_markers{};
+  /// CompactionMarks::purged_end once a marker is removed; kNoOffset: all stay. Markers do not go
+  /// in the order of their offsets, so this is above the log's mark, or a copy would not notice.
+  Offset purged_end_after_marker = kNoOffset;
 };
 
 /// A segment that may take the place of others.
@@ -104,9 +116,12 @@ class Compaction {
               const std::shared_ptr<const SegmentIndex>& index, SegmentRewrite& into, Pace& pace);
   Status add(const kafka::BatchHeader& header, ByteView batch, SegmentRewrite& into, Pace& pace);
   [[nodiscard]] bool stays(const kafka::RecordView& record);
+  [[nodiscard]] bool marker_stays(const kafka::BatchHeader& header);
   [[nodiscard]] bool tells_something(const kafka::BatchHeader& header) const;
 
   CompactionPlan plan_;
+  const AbortedBatches aborted_;
+  std::set<ProducerId> awaiting_marker_;  // the pass has met records of their transactions
   const std::size_t key_map_bytes_;
   std::optional<KeyMap> keys_;
   bool has_keys_ = false;  // all that the pass covers

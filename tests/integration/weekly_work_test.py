@@ -59,7 +59,7 @@ class WeeklyWorkTest(unittest.TestCase):
         self.assertEqual(set(self.items("node log-level clients=default", "level")), {("info",)})
         self.refused("node log-level clients=loud", 1, "LOUD")
 
-        self.assertEqual(self.items("feature list", "name", "level", "supported_level"), [("millrace.version", 3, 3)])
+        self.assertEqual(self.items("feature list", "name", "level", "supported_level"), [("millrace.version", 3, 3), ("transaction.version", 2, 2)])
         self.assertEqual(self.items("feature raise millrace.version", "result"), [("unchanged",)])
         self.refused("feature raise millrace.version=2", 1, "cannot raise")
         self.refused("feature raise millrace.version=99", 1, "cannot raise")
@@ -114,7 +114,7 @@ class WeeklyWorkTest(unittest.TestCase):
 class PagesTest(unittest.TestCase):
     def test_the_operations_pages_call_no_java_tool(self):
         for page in (harness.ROOT / "docs" / "operations").glob("*.md"):
-            self.assertEqual(re.findall(r"kafka-[a-z-]+\.sh\s+-.*", page.read_text()), [], page.name)
+            self.assertEqual(re.findall(r"kafka-[a-z-]+\.sh +[-a-z].*", page.read_text()), [], page.name)
 
 
 if __name__ == "__main__":

@@ -47,7 +47,7 @@ LIBRARIES = {
     r"google/protobuf/.*|.*\.pb\.h": ["controller/metadata/codec.cc", "controller/metadata/command_codec.cc",
                                        "controller/metadata/commands", "node/peer", "node/replication/frame_codec.cc"],
     r"grpc(pp)?/.*": ["node/peer", "tests/unit/node/peer"],
-    r"re2/.*": ["node/tls", "cli/commands/topic_choice.cc"],
+    r"re2/.*": ["node/tls", "cli/commands/topic_choice.cc", "broker/handlers/66_list_transactions.cc"],
     r"rocksdb/.*": ["storage/kv"],
     r"prometheus/.*": ["node/http", "tests"],
     r"spdlog/.*": ["node/log"],

@@ -85,10 +85,6 @@ Status check_kind(const BatchHeader& header, const ValidateOptions& options) {
     return fail(ErrorCode::kInvalidRecord, "clients may not write control batches");
   }
   RETURN_IF_ERROR(check_producer(header));
-  if (header.is_transactional()) {
-    return fail(ErrorCode::kInvalidTxnState,
-                "transactions are not supported yet by this node; nothing was stored");
-  }
   return check_codec(header, options);
 }
 

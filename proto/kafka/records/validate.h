@@ -52,7 +52,7 @@ struct ValidationFailure {
 /// kInvalidRecord (not exactly one whole batch, format 0 and 1, counts, base offset, producer
 /// fields, control batches, records, missing key), kCorruptMessage (length, magic, CRC, compressed
 /// data), kMessageTooLarge, kRecordListTooLarge, kInvalidTimestamp, kUnsupportedCompression (also
-/// zstd before Produce 7), kInvalidTxnState (transactional: not served yet).
+/// zstd before Produce 7).
 tl::expected<ValidatedBatch, ValidationFailure> validate_for_append(const SharedBytes& records,
                                                                     TimestampMs now,
                                                                     const ValidateOptions& options);

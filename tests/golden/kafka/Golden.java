@@ -38,7 +38,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
  */
 public class Golden {
     static final int[] KEYS = {
-        0, 1, 2, 3, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 29, 30, 31, 32, 33, 34, 35, 36, 37, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 55, 57, 60, 61, 64, 74, 75, 80, 81
+        0, 1, 2, 3, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33, 34, 35, 36, 37, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 55, 57, 60, 61, 64, 65, 66, 74, 75, 80, 81
     };
     /** What our schemas mark as secret. */
     static final Set<String> SECRETS = Set.of("AlterableConfig.value", "ScramCredentialUpsertion.salt",
@@ -54,7 +54,7 @@ public class Golden {
         }
         for (int key : KEYS) {
             ApiMessageType api = ApiMessageType.fromApiKey((short) key);
-            short last = api.highestSupportedVersion(false);
+            short last = api == ApiMessageType.ADD_PARTITIONS_TO_TXN ? 3 : api.highestSupportedVersion(false);
             for (short v = api.lowestSupportedVersion(); v <= last; v++) {
                 emit(api.newRequest().getClass(), api.requestSchemas()[v], v);
                 emit(api.newResponse().getClass(), api.responseSchemas()[v], v);
@@ -178,7 +178,7 @@ public class Golden {
         if (type == short.class) return same((short) (258 * n));
         if (wire == Type.UINT16) return same((int) (258 * n));
         if (type == int.class || type == Integer.class) return same((int) (n * 16909060));
-        if (type == long.class) return same(n * 72623859790382856L);
+        if (type == long.class || type == Long.class) return same(n * 72623859790382856L);
         if (type == double.class) return same(n + 0.5);
         if (type == String.class) return Map.entry("text " + n, "\"text " + n + "\"");
         if (type == Uuid.class) return same(new Uuid(n * 72623859790382856L, -n));

@@ -100,6 +100,10 @@ class ClusterClient {
   /// Asks somebody. Nothing when nobody leads, or it could not be learned.
   void find_leader(PartitionIndex partition, absl::AnyInvocable<void(std::optional<Leader>)> done);
 
+  [[nodiscard]] bool is_connected(NodeId to) const {
+    const auto found = connections_.find(to);
+    return found != connections_.end() && found->second->is_open();
+  }
   [[nodiscard]] const ClientSurroundings& around() const { return around_; }
   [[nodiscard]] Random& random() { return random_; }
 

@@ -51,6 +51,7 @@ ClusterPlan ClusterPlan::draw(Random& random) {
     weigh(static_cast<std::size_t>(ClusterTrouble::kIsolate));
     random = before;
   }
+  plan.has_transactions = Random(random).fork().chance(1, 4);
   return plan;
 }
 

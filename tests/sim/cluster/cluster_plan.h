@@ -90,6 +90,7 @@ struct ClusterPlan {
   Duration delay_max{};    // of messages between replicas
   std::uint32_t lost = 0;  // of 1,000 questions to the quorum
   bool has_group = false;  // of consumers
+  bool has_transactions = false;
   /// In the end only as many brokers come back as min.insync.replicas asks for.
   bool heals_few = false;
   /// Nothing breaks. Brokers stop in order, one after the other, and leaders change, but only when

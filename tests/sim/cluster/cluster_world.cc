@@ -39,6 +39,8 @@ Settings broker_settings() {
   Settings settings;
   for (const auto& [name, value] : {std::pair("offsets.topic.num.partitions", "1"),
                                     std::pair("offsets.topic.segment.bytes", "5000"),
+                                    std::pair("transaction.state.log.num.partitions", "1"),
+                                    std::pair("transaction.state.log.segment.bytes", "5000"),
                                     std::pair("log.cleaner.backoff.ms", "200"),
                                     std::pair("log.cleaner.min.cleanable.ratio", "0.1"),
                                     std::pair("log.cleaner.delete.retention.ms", "1500"),
@@ -62,7 +64,8 @@ ClusterWorld::ClusterWorld(std::uint64_t seed, const TroubleNames& without,
                                                  if (is_traced_) say(describe_partitions());
                                                })),
       network_(scheduler_, random_.fork()),
-      group_oracle_([this](const std::string& what) { oracle_.violate(what); }) {
+      group_oracle_([this](const std::string& what) { oracle_.violate(what); }),
+      transaction_oracle_([this](const std::string& what) { oracle_.violate(what); }) {
   for (int i = 1; i <= plan_.brokers; ++i) {
     const NodeId id(i);
     Machine& machine = brokers_[id].machine;
@@ -175,7 +178,7 @@ void ClusterWorld::form() {
                       }),
             describe());
   controller::CreateTopics create;
-  create.topics.reserve(2);
+  create.topics.reserve(3);
   auto& wanted = create.topics.emplace_back();
   wanted.name = kTopic;
   wanted.partitions = plan_.partitions;
@@ -191,6 +194,15 @@ void ClusterWorld::form() {
     shared.name = GroupMember::kTopic;
     shared.partitions = kGroupPartitions;
     shared.replication_factor = kReplicas;
+  }
+  if (plan_.has_transactions) {
+    auto& transactional = create.topics.emplace_back();
+    transactional.name = kTransactionalTopic;
+    transactional.partitions = kTransactionalPartitions;
+    transactional.replication_factor = kReplicas;
+    transactional.configs = {{"segment.bytes", "2000"},
+                             {"retention.ms", "-1"},
+                             {"cleanup.policy", plan_.is_compacted ? "compact" : "delete"}};
   }
   command({std::move(create)});
   CHECK(run_until(kFormTime, [&] { return topic() != nullptr; }));
@@ -219,6 +231,7 @@ void ClusterWorld::start_clients() {
         plan_.is_orderly ? plan_.producer_pause / 4 : 4 * plan_.producer_pause));
     consumers_.push_back(std::make_unique<Consumer>(*clients_, random_.fork(), id.partition));
   }
+  if (plan_.has_transactions) start_transactions();
   if (!plan_.has_group) return;
   for (int number = 1; number <= kMembers; ++number) {
     members_.push_back(std::make_unique<GroupMember>(*clients_, random_.fork(), group_oracle_,
@@ -228,7 +241,8 @@ void ClusterWorld::start_clients() {
 }
 
 bool ClusterWorld::is_compacted(const std::string& name) const {
-  return name == kTopic ? plan_.is_compacted : name == broker::kOffsetsTopic;
+  return name == kTopic || name == kTransactionalTopic ? plan_.is_compacted
+                                                       : broker::is_internal_topic(name);
 }
 
 void ClusterWorld::compare_replicas_later() {
@@ -256,6 +270,7 @@ ClusterRun ClusterWorld::run() {
       run_until(kEnoughTime, [&] { return oracle_.acked_records() >= kAckedRecordsMin; });
   if (!has_enough) oracle_.violate("L1: too few records were acknowledged");
   check_group();
+  check_transactions();
   check_reads();
   check_offsets();
   run_.commits = group_oracle_.commits();
@@ -361,6 +376,8 @@ std::string ClusterWorld::describe() const {
   }
   for (const auto& each : producers_) text += each->describe() + "\n";
   for (const auto& each : consumers_) text += each->describe() + "\n";
+  for (const auto& each : transactors_) text += each->describe() + "\n";
+  for (const auto& each : committed_readers_) text += each->describe() + "\n";
   for (const auto& each : members_) text += each->describe() + "\n";
   return text;
 }

@@ -14,6 +14,7 @@
 #include "tests/sim/cluster/cluster_client.h"
 #include "tests/sim/cluster/cluster_oracle.h"
 #include "tests/sim/cluster/cluster_plan.h"
+#include "tests/sim/cluster/committed_reader.h"
 #include "tests/sim/cluster/consumer.h"
 #include "tests/sim/cluster/group_member.h"
 #include "tests/sim/cluster/group_operator.h"
@@ -21,6 +22,7 @@
 #include "tests/sim/cluster/producers.h"
 #include "tests/sim/cluster/replica_network.h"
 #include "tests/sim/cluster/scheduler.h"
+#include "tests/sim/cluster/transactional_producer.h"
 
 namespace millrace::sim {
 
@@ -30,7 +32,8 @@ struct ClusterRun {
   Duration simulated{};
   std::uint64_t acked_records = 0;
   std::uint64_t leader_changes = 0;
-  std::uint64_t commits = 0;  // of the group
+  std::uint64_t commits = 0;       // of the group
+  std::uint64_t transactions = 0;  // that were committed
   TroubleCounts troubles{};
   std::uint64_t hash = 0;
 };
@@ -124,6 +127,12 @@ class ClusterWorld {
   // group_check.cc
   void check_offsets();
 
+  // transaction_check.cc
+  void start_transactions();
+  void start_committed_readers();
+  [[nodiscard]] bool has_open_transaction() const;
+  void check_transactions();
+
   // replica_check.cc
   void compare_replicas();
   /// Whether every replica on a broker that runs has what its leader has.
@@ -146,6 +155,9 @@ class ClusterWorld {
   GroupOracle group_oracle_;
   std::vector<std::unique_ptr<GroupMember>> members_;
   std::unique_ptr<GroupOperator> group_operator_;
+  TransactionOracle transaction_oracle_;
+  std::vector<std::unique_ptr<TransactionalProducer>> transactors_;
+  std::vector<std::unique_ptr<CommittedReader>> committed_readers_;
   std::vector<std::unique_ptr<Consumer>> past_consumers_;  // answers may still come for them
   ClusterRun run_;
   bool has_trouble_ = false;

@@ -18,7 +18,7 @@ GroupOffsets stored_offsets(SimFileSystem& disk, Offset end) {
     const auto decoded = broker::decode_group_record(key, value);
     CHECK_MSG(decoded, to_string(decoded.error()));
     const auto* const record = std::get_if<broker::OffsetRecord>(&*decoded);
-    if (record == nullptr) return;
+    if (record == nullptr || record->partition.first == kTransactionalTopic) return;
     if (record->committed) {
       offsets[record->group_id][record->partition] = record->committed->offset;
     } else {

@@ -117,6 +117,7 @@ void add(ClusterRun& all, const ClusterRun& run) {
   all.acked_records += run.acked_records;
   all.leader_changes += run.leader_changes;
   all.commits += run.commits;
+  all.transactions += run.transactions;
   for (std::size_t i = 0; i < run.troubles.size(); ++i) all.troubles[i] += run.troubles[i];
 }
 
@@ -143,9 +144,9 @@ int explore(const Exploration& wanted) {
   const bool has_all = tell_kinds(all.troubles);
   fmt::print(
       "{} seeds from {}, {} failed; {} events, {} records acknowledged, {} changes of leaders, "
-      "{} commits of groups, {:.1f} h simulated, {:.0f} times real time\n",
+      "{} commits of groups, {} transactions, {:.1f} h simulated, {:.0f} times real time\n",
       done, wanted.from, failures, all.events, all.acked_records, all.leader_changes, all.commits,
-      seconds_of(all.simulated) / 3600, seconds_of(all.simulated) / elapsed());
+      all.transactions, seconds_of(all.simulated) / 3600, seconds_of(all.simulated) / elapsed());
   return failures == 0 && (has_all || !wanted.every_kind) ? 0 : 1;
 }
 

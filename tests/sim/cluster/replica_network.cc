@@ -30,6 +30,12 @@ std::string describe(const broker::LagAsk& ask) {
 std::string describe(const broker::LagAnswer& answer) {
   return fmt::format("lag in [{}, {})", answer.log_start.value(), answer.high_watermark.value());
 }
+std::string describe(const broker::TransactionMessage& message) {
+  constexpr std::array kBodies{"write marker", "marker written", "verify", "verified"};
+  return fmt::format("{} number={} epoch={} sender epoch={}", kBodies.at(message.body.index()),
+                     message.session.value(), message.leader_epoch.value(),
+                     message.sender_epoch.value());
+}
 std::string describe(const broker::AckReplica& ack) {
   return fmt::format("ack epoch={} session={} acked={}", ack.leader_epoch.value(),
                      ack.session.value(), ack.acked_end.value());

@@ -113,7 +113,13 @@ void BrokerHarness::start() {
 
 void BrokerHarness::form_cluster() {
   const Uuid cluster = Uuid::parse(directory_->identity().cluster_id).value();
-  CHECK(!run_command({controller::FormCluster{cluster}}).error);
+  if (options_.older_version) {
+    apply({controller::ClusterRecord{cluster},
+           controller::FeatureRecord{std::string(controller::kVersionFeature),
+                                     *options_.older_version}});
+  } else {
+    CHECK(!run_command({controller::FormCluster{cluster}}).error);
+  }
   controller::RegisterBroker registration;
   registration.cluster_id = cluster;
   registration.broker.id = kNode;
@@ -211,12 +217,16 @@ TopicId BrokerHarness::create_topic(const std::string& name, std::int32_t partit
   return result.items.at(0).id;
 }
 
-void BrokerHarness::commit(const controller::MetadataTransaction& records) {
+void BrokerHarness::apply(const controller::MetadataTransaction& records) {
   auto image = controller::apply_records(*controller_->committed(), records);
   CHECK_MSG(image, to_string(image.error()));
   controller_ = std::make_unique<controller::Controller>(*image, settings_,
                                                          Random(options_.seed + 1 + mail_.size()));
   controller_->become_active(now_.mono);
+}
+
+void BrokerHarness::commit(const controller::MetadataTransaction& records) {
+  apply(records);
   publish();
   settle();
 }

@@ -30,6 +30,7 @@ struct BrokerOptions {
   std::uint64_t seed = 1;
   broker::Loggers* loggers = nullptr;
   const broker::SaslConfig* sasl = nullptr;
+  std::optional<std::int16_t> older_version{};  // millrace.version of a cluster not yet upgraded
 };
 
 class BrokerHarness {
@@ -146,6 +147,7 @@ class BrokerHarness {
 
   void start();
   void form_cluster();
+  void apply(const controller::MetadataTransaction& records);
   controller::CommandResult run_request(const controller::Request& request);
   controller::CommandResult run_command(const controller::Command& command);
   void publish();

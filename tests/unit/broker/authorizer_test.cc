@@ -3,6 +3,8 @@
 #include <functional>
 
 #include "broker/handlers/table.h"
+#include "proto/kafka/messages/add_offsets_to_txn.h"
+#include "proto/kafka/messages/add_partitions_to_txn.h"
 #include "proto/kafka/messages/add_raft_voter.h"
 #include "proto/kafka/messages/alter_client_quotas.h"
 #include "proto/kafka/messages/alter_configs.h"
@@ -25,13 +27,16 @@
 #include "proto/kafka/messages/describe_producers.h"
 #include "proto/kafka/messages/describe_quorum.h"
 #include "proto/kafka/messages/describe_topic_partitions.h"
+#include "proto/kafka/messages/describe_transactions.h"
 #include "proto/kafka/messages/describe_user_scram_credentials.h"
 #include "proto/kafka/messages/elect_leaders.h"
+#include "proto/kafka/messages/end_txn.h"
 #include "proto/kafka/messages/find_coordinator.h"
 #include "proto/kafka/messages/incremental_alter_configs.h"
 #include "proto/kafka/messages/init_producer_id.h"
 #include "proto/kafka/messages/list_config_resources.h"
 #include "proto/kafka/messages/list_partition_reassignments.h"
+#include "proto/kafka/messages/list_transactions.h"
 #include "proto/kafka/messages/metadata.h"
 #include "proto/kafka/messages/offset_commit.h"
 #include "proto/kafka/messages/offset_delete.h"
@@ -41,8 +46,10 @@
 #include "proto/kafka/messages/sasl_authenticate.h"
 #include "proto/kafka/messages/sasl_handshake.h"
 #include "proto/kafka/messages/transfer_quorum_leadership.h"
+#include "proto/kafka/messages/txn_offset_commit.h"
 #include "proto/kafka/messages/unregister_broker.h"
 #include "proto/kafka/messages/update_features.h"
+#include "proto/kafka/messages/write_txn_markers.h"
 #include "tests/unit/broker/guarded_node.h"
 
 /// What every API of the table does for a client that may do nothing, or only some things. A new
@@ -521,7 +528,69 @@ void refuse_sasl_authenticate(GuardedNode& node) {
       });
 }
 
+template <class Request, class Response>
+void deny_transactional_id(GuardedNode& node) {
+  node.ask_all<Response>(Request{"tx"}, [](const auto& response) {
+    REQUIRE(response.error_code == kNoTransactionalId);
+  });
+}
+
+void deny_add_partitions(GuardedNode& node) {
+  const kafka::AddPartitionsToTxnRequest request{"tx", {}, {}, {{"t", {PartitionIndex(0)}}}};
+  node.ask_all<kafka::AddPartitionsToTxnResponse>(request, [](const auto& response) {
+    REQUIRE(response.results_by_topic_v3_and_below.at(0)
+                .results_by_partition.at(0)
+                .partition_error_code == kNoTransactionalId);
+  });
+}
+
+void deny_txn_offset_commit(GuardedNode& node) {
+  kafka::TxnOffsetCommitRequest request{"tx"};
+  request.topics = {{"t", {{PartitionIndex(0)}}}};
+  node.ask_all<kafka::TxnOffsetCommitResponse>(request, [](const auto& response) {
+    REQUIRE(response.topics.at(0).partitions.at(0).error_code == kNoTransactionalId);
+  });
+}
+
+void deny_write_markers(GuardedNode& node) {
+  const kafka::WriteTxnMarkersRequest request{{{{}, {}, false, {{"t", {PartitionIndex(0)}}}}}};
+  node.ask_all<kafka::WriteTxnMarkersResponse>(request, [](const auto& response) {
+    REQUIRE(response.markers.at(0).topics.at(0).partitions.at(0).error_code == kNoCluster);
+  });
+}
+
+void deny_describe_transactions(GuardedNode& node) {
+  node.ask_all<kafka::DescribeTransactionsResponse>(
+      kafka::DescribeTransactionsRequest{{"tx"}}, [](const auto& response) {
+        REQUIRE(response.transaction_states.at(0).error_code == kNoTransactionalId);
+      });
+}
+
+void filter_list_transactions(GuardedNode& node) {
+  node.rules.rule = ClientRules::all;
+  kafka::FindCoordinatorRequest find;
+  find.key = "tx";
+  find.key_type = 1;
+  node.broker.ask<kafka::FindCoordinatorResponse>(3, find);
+  REQUIRE(
+      node.broker.ask<kafka::InitProducerIdResponse>(5, kafka::InitProducerIdRequest{"tx", 1'000})
+          .error_code == KafkaError::kNone);
+  node.rules.rule = ClientRules::none;
+  node.rules.asked.clear();
+  node.ask_all<kafka::ListTransactionsResponse>(
+      kafka::ListTransactionsRequest(),
+      [](const auto& response) { REQUIRE(response.transaction_states.empty()); });
+}
+
 const std::map<ApiKey, std::function<void(GuardedNode&)>> kCases{
+    {ApiKey::kAddPartitionsToTxn, deny_add_partitions},
+    {ApiKey::kAddOffsetsToTxn,
+     deny_transactional_id<kafka::AddOffsetsToTxnRequest, kafka::AddOffsetsToTxnResponse>},
+    {ApiKey::kEndTxn, deny_transactional_id<kafka::EndTxnRequest, kafka::EndTxnResponse>},
+    {ApiKey::kWriteTxnMarkers, deny_write_markers},
+    {ApiKey::kTxnOffsetCommit, deny_txn_offset_commit},
+    {ApiKey::kDescribeTransactions, deny_describe_transactions},
+    {ApiKey::kListTransactions, filter_list_transactions},
     {ApiKey::kDescribeAcls, deny_describe_acls},
     {ApiKey::kCreateAcls, deny_create_acls},
     {ApiKey::kDeleteAcls, deny_delete_acls},
@@ -588,12 +657,15 @@ TEST_CASE("authorizer: who may do nothing gets nothing of any API, and changes n
     GuardedNode node;
     const Offset metadata = node.broker.image().end_offset();
     found->second(node);
-    REQUIRE(node.broker.image().end_offset() == metadata);
-    REQUIRE(node.broker.commands_seen() == 0);
-    const auto stats = node.broker.shard(0).partition_stats();
-    REQUIRE(stats.size() == 1);
-    REQUIRE(stats[0].log_start == Offset(0));
-    REQUIRE(stats[0].log_end == Offset(3));
+    const bool needs_something_to_hide = api.key == ApiKey::kListTransactions;
+    if (!needs_something_to_hide) {
+      REQUIRE(node.broker.image().end_offset() == metadata);
+      REQUIRE(node.broker.commands_seen() == 0);
+      const auto stats = node.broker.shard(0).partition_stats();
+      REQUIRE(stats.size() == 1);
+      REQUIRE(stats[0].log_start == Offset(0));
+      REQUIRE(stats[0].log_end == Offset(3));
+    }
     // The authorizer was asked, for the client and nobody else.
     if (api.before_authentication) {
       REQUIRE(node.rules.asked.empty());
@@ -619,7 +691,17 @@ TEST_CASE("authorizer: each API asks for the operation that it is") {
   const auto about_group = [](Operation operation) {
     return Asked{operation, ResourceType::kGroup, "mine"};
   };
+  const auto about_id = [](Operation operation) {
+    return Asked{operation, ResourceType::kTransactionalId, "tx"};
+  };
   const std::map<ApiKey, Asked> needed{
+      {ApiKey::kAddPartitionsToTxn, about_id(kWrite)},
+      {ApiKey::kAddOffsetsToTxn, about_id(kWrite)},
+      {ApiKey::kEndTxn, about_id(kWrite)},
+      {ApiKey::kWriteTxnMarkers, about_cluster(kAlter)},
+      {ApiKey::kTxnOffsetCommit, about_id(kWrite)},
+      {ApiKey::kDescribeTransactions, about_id(kDescribe)},
+      {ApiKey::kListTransactions, about_id(kDescribe)},
       {ApiKey::kOffsetCommit, about_group(kRead)},
       {ApiKey::kOffsetFetch, about_group(kDescribe)},
       {ApiKey::kJoinGroup, about_group(kRead)},

@@ -163,11 +163,11 @@ TEST_CASE("producer snapshots: Kafka's bytes, there and back") {
   REQUIRE(std::vector<std::uint8_t>(bytes.begin() + 6, bytes.end()) == after_crc);
   const auto entries = decode_producer_snapshot(bytes);
   REQUIRE_OK(entries);
-  REQUIRE(entries->size() == 1);
-  REQUIRE((*entries)[0].first == ProducerId(0x0102030405060708));
-  REQUIRE((*entries)[0].second.batches == state.producers().begin()->second.batches);
+  REQUIRE(entries->producers.size() == 1);
+  REQUIRE(entries->producers[0].first == ProducerId(0x0102030405060708));
+  REQUIRE(entries->producers[0].second.batches == state.producers().begin()->second.batches);
 
-  REQUIRE(decode_producer_snapshot(encode_producer_snapshot(ProducerState(1)))->empty());
+  REQUIRE(decode_producer_snapshot(encode_producer_snapshot(ProducerState(1)))->producers.empty());
   for (std::size_t i = 0; i < bytes.size(); ++i) {
     CAPTURE(i);
     auto flipped = bytes;

@@ -32,6 +32,21 @@ struct Rounds {
 
 }  // namespace
 
+TEST_CASE("an offset may expire when its leader has nothing behind it, or not the next record") {
+  Rounds rounds;
+  const auto may_expire = [&](int committed) {
+    return rounds.tracker.cannot_read_on("g", {}, Offset(committed), rounds.now.mono);
+  };
+  REQUIRE_FALSE(may_expire(100));
+  rounds.ask({.committed = 100});
+  REQUIRE(may_expire(100));
+  REQUIRE_FALSE(may_expire(30));  // committed since
+  rounds.ask({.committed = 30, .log_start = 30});
+  REQUIRE_FALSE(may_expire(30));
+  rounds.ask({.committed = 30, .log_start = 31});
+  REQUIRE(may_expire(30));
+}
+
 TEST_CASE("the first unread record ages while the group stands still") {
   Rounds rounds;
   REQUIRE(rounds.ask({.committed = 30}).records == 70);

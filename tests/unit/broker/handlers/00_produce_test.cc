@@ -180,7 +180,7 @@ TEST_CASE("produce: one reason a time for not storing a batch") {
     REQUIRE(answer.record_errors[0].batch_index == 1);
     REQUIRE(answer.record_errors[0].batch_index_error_message);
   }
-  SECTION("a transactional batch, with and without the id") {
+  SECTION("a transactional batch without the transactional id") {
     kafka::BatchOptions options;
     options.producer_id = ProducerId(1);
     options.producer_epoch = ProducerEpoch(0);
@@ -188,12 +188,7 @@ TEST_CASE("produce: one reason a time for not storing a batch") {
     options.transactional = true;
     kafka::BatchBuilder builder(options);
     builder.add(TimestampMs(1), std::nullopt, as_bytes("v"));
-    REQUIRE(ask({}, builder.build()).error_code == KafkaError::kInvalidTxnState);
-    auto request = produce_request({}, 12, batch({}));
-    request.transactional_id = "tx";
-    const auto response = broker.ask<ProduceResponse>(12, request);
-    REQUIRE(response.responses.at(0).partition_responses.at(0).error_code ==
-            KafkaError::kInvalidTxnState);
+    REQUIRE(ask({}, builder.build()).error_code == KafkaError::kTransactionalIdAuthorizationFailed);
   }
   SECTION("a control batch") {
     kafka::BatchOptions options;

@@ -1,5 +1,6 @@
 #include "broker/handlers/10_find_coordinator.h"
 
+#include "controller/metadata/codec.h"
 #include "tests/support/broker_harness/broker_harness.h"
 #include "tests/support/catch.h"
 
@@ -14,8 +15,10 @@ using sim::BrokerHarness;
 constexpr std::int16_t kLastWithOneKey = 3;
 constexpr std::int16_t kVersion = 6;
 
-TEST_CASE("find coordinator: of transactions none, refused at once and finally, in words") {
-  BrokerHarness broker;
+TEST_CASE("find coordinator: transactions are refused for good until the version is raised") {
+  sim::BrokerOptions options;
+  options.older_version = controller::kTransactionsVersion - 1;
+  BrokerHarness broker(options);
   for (std::int16_t version = 1; version <= kLastWithOneKey; ++version) {
     {
       FindCoordinatorRequest request;
@@ -28,7 +31,7 @@ TEST_CASE("find coordinator: of transactions none, refused at once and finally, 
       REQUIRE(response.host.empty());
       REQUIRE(response.port == -1);
       REQUIRE(response.error_message);
-      REQUIRE(response.error_message->find("transactions are not there yet") != std::string::npos);
+      REQUIRE(response.error_message->find("millrace feature raise") != std::string::npos);
     }
   }
 }
@@ -36,7 +39,7 @@ TEST_CASE("find coordinator: of transactions none, refused at once and finally, 
 TEST_CASE("find coordinator: each of several keys is answered") {
   BrokerHarness broker;
   for (std::int16_t version = kLastWithOneKey + 1; version <= kVersion; ++version) {
-    for (const std::int8_t type : {1, 2, 3, -1}) {
+    for (const std::int8_t type : {2, 3, -1}) {
       FindCoordinatorRequest request;
       request.coordinator_keys = {"b", "a"};
       request.key_type = type;

@@ -43,7 +43,8 @@ std::map<std::int16_t, Range> ranges_in(const ApiVersionsResponse& response) {
   return ranges;
 }
 
-/// As Kafka 4.3 has them, but for version 0 of ListOffsets.
+/// As Kafka 4.3 has them, but for version 0 of ListOffsets and those of AddPartitionsToTxn that
+/// are between brokers.
 const std::map<std::int16_t, Range> kRanges{
     {0, {0, 13}}, {1, {4, 18}}, {2, {0, 11}}, {3, {0, 13}}, {8, {2, 10}}, {9, {1, 10}},
     {10, {0, 6}}, {11, {0, 9}}, {12, {0, 4}}, {13, {0, 5}}, {14, {0, 5}}, {15, {0, 6}},
@@ -52,7 +53,9 @@ const std::map<std::int16_t, Range> kRanges{
     {35, {1, 5}}, {37, {0, 3}}, {43, {0, 2}}, {44, {0, 1}}, {45, {0, 1}}, {46, {0, 0}},
     {55, {0, 2}}, {57, {0, 2}}, {60, {0, 2}}, {64, {0, 0}}, {74, {0, 1}}, {75, {0, 0}},
     {80, {0, 1}}, {81, {0, 0}}, {29, {1, 3}}, {30, {1, 3}}, {31, {1, 3}}, {34, {1, 2}},
-    {48, {0, 1}}, {49, {0, 1}}, {61, {0, 0}}, {50, {0, 0}}, {51, {0, 0}}, {36, {0, 2}}};
+    {48, {0, 1}}, {49, {0, 1}}, {61, {0, 0}}, {50, {0, 0}}, {51, {0, 0}}, {36, {0, 2}},
+    {24, {0, 3}}, {25, {0, 4}}, {26, {0, 5}}, {27, {1, 2}}, {28, {0, 5}}, {65, {0, 0}},
+    {66, {0, 2}}};
 
 TEST_CASE("api versions: the same list in every version") {
   BrokerHarness broker;
@@ -122,17 +125,19 @@ TEST_CASE("api versions: the response's header never has tags") {
   }
 }
 
-TEST_CASE("api versions: millrace.version is the only feature, supported and finalised") {
+TEST_CASE("api versions: millrace.version and transaction.version are supported and finalised") {
   BrokerHarness broker;
   for (const std::int16_t version : {3, 4}) {
     const auto response = broker.ask<ApiVersionsResponse>(version, request_of());
-    // transaction.version or group.version would switch clients to what is not there.
-    REQUIRE(response.supported_features.size() == 1);
+    // A minimum of 0, as transaction.version has it, is left out of version 3.
+    REQUIRE(response.supported_features.size() == (version == 3 ? 1 : 2));
     const auto& supported = response.supported_features[0];
     REQUIRE(supported.name == "millrace.version");
     REQUIRE(supported.min_version == 1);  // never 0: KAFKA-17011
     REQUIRE(supported.max_version == static_cast<std::int16_t>(controller::kMetadataVersion));
-    REQUIRE(response.finalized_features.size() == 1);
+    REQUIRE(response.finalized_features.size() == 2);
+    REQUIRE(response.finalized_features[1].name == "transaction.version");
+    REQUIRE(response.finalized_features[1].max_version_level == 2);
     const auto& finalized = response.finalized_features[0];
     REQUIRE(finalized.name == "millrace.version");
     REQUIRE(finalized.min_version_level == broker.image().version_level());

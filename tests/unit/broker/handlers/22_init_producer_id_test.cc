@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "controller/metadata/codec.h"
 #include "controller/metadata/command.h"
 #include "tests/support/broker_harness/requests.h"
 #include "tests/support/catch.h"
@@ -87,16 +88,16 @@ TEST_CASE("init producer id: a client that went away does not get one") {
   next_id(broker);
 }
 
-TEST_CASE("init producer id: transactional ids are refused at once and finally") {
-  BrokerHarness broker;
+TEST_CASE("init producer id: transactional ids are refused until the version is raised") {
+  sim::BrokerOptions options;
+  options.older_version = controller::kTransactionsVersion - 1;
+  BrokerHarness broker(options);
   broker.controller_runs = false;
   for (std::int16_t version = 0; version <= kVersion; ++version) {
-    for (const char* const id : {"tx", ""}) {
-      const auto response = broker.ask<InitProducerIdResponse>(version, request_of(id));
-      REQUIRE(response.error_code == KafkaError::kUnsupportedVersion);
-      REQUIRE(response.producer_id == kNoProducerId);
-      REQUIRE(response.producer_epoch == kNoProducerEpoch);
-    }
+    const auto response = broker.ask<InitProducerIdResponse>(version, request_of("tx"));
+    REQUIRE(response.error_code == KafkaError::kUnsupportedVersion);
+    REQUIRE(response.producer_id == kNoProducerId);
+    REQUIRE(response.producer_epoch == kNoProducerEpoch);
   }
   REQUIRE(broker.commands_seen() == 0);
 }

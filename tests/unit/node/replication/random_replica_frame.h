@@ -1,5 +1,7 @@
 #pragma once
 
+#include <array>
+
 #include "base/random.h"
 #include "node/replication/frame_codec.h"
 
@@ -25,7 +27,19 @@ inline broker::ReplicaMessage random_replica_message(Random& random) {
   const TopicPartitionId id{TopicId(Uuid::random(random)),
                             PartitionIndex(static_cast<std::int32_t>(random.below(100)))};
   const broker::SessionNumber session(random.next());
-  switch (random.below(7)) {
+  switch (random.below(8)) {
+    case 7: {
+      const kafka::ProducerIdAndEpoch producer{ProducerId(number()), ProducerEpoch(INT16_MAX)};
+      const std::array<broker::TransactionBody, 4> bodies{
+          broker::WriteMarker{{producer, random.chance(1, 2), epoch()}, random.chance(1, 2)},
+          broker::MarkerWritten{random.chance(1, 2)},
+          broker::VerifyPartition{std::string(random.below(40), 't'), producer,
+                                  random.chance(1, 2)},
+          broker::PartitionVerified{kafka::KafkaError::kProducerFenced}};
+      return broker::TransactionMessage{id,      epoch(),
+                                        session, {TopicId(Uuid({3})), PartitionIndex(9)},
+                                        epoch(), bodies.at(random.below(bodies.size()))};
+    }
     case 5:
       return broker::LagAsk{id, epoch(), session, {offset(), offset()}};
     case 6: {

@@ -126,7 +126,7 @@ def another_range(old):
 
 
 # Version 0 of ListOffsets, which Kafka 4 has dropped, is there for older clients; the states of disks, compaction and
-# certificates are our own.
+# certificates are our own; AddPartitionsToTxn above 3 is between Kafka's brokers.
 INTENDED_DIFFERENCES = [
     "ListOffsetsRequest: versions is 1-11 upstream, 0-11 here",
     "ListOffsetsRequest.Topics.Partitions: the list of fields is ['partition_index', 'current_leader_epoch', 'timestamp']"
@@ -135,6 +135,8 @@ INTENDED_DIFFERENCES = [
     "ListOffsetsResponse.Topics.Partitions: the list of fields is ['partition_index', 'error_code', 'timestamp', 'offset',"
     " 'leader_epoch'] upstream, ['partition_index', 'error_code', 'old_style_offsets', 'timestamp', 'offset',"
     " 'leader_epoch'] here",
+    "AddPartitionsToTxnRequest: versions is 0-5 upstream, 0-3 here",
+    "AddPartitionsToTxnResponse: versions is 0-5 upstream, 0-3 here",
     "DescribeLogDirsResponse: the list of fields is ['throttle_time_ms', 'error_code', 'results'] upstream,"
     " ['throttle_time_ms', 'error_code', 'results', 'certificate_state', 'certificate_problem', 'has_authorizer', 'hides_topics'] here",
     "DescribeLogDirsResponse.Results: the list of fields is ['error_code', 'log_dir', 'topics', 'total_bytes',"
@@ -142,7 +144,7 @@ INTENDED_DIFFERENCES = [
     " 'usable_bytes', 'is_cordoned'] here",
     "DescribeLogDirsResponse.Results.Topics.Partitions: the list of fields is ['partition_index', 'partition_size',"
     " 'offset_lag', 'is_future_key'] upstream, ['partition_index', 'partition_size', 'offset_lag', 'is_future_key',"
-    " 'compacted_end', 'dirty_ratio', 'compaction_error'] here",
+    " 'compacted_end', 'dirty_ratio', 'compaction_error', 'late_producer_id', 'late_transaction_offset'] here",
 ]
 
 

@@ -55,14 +55,6 @@ TEST_CASE("every reason to refuse a batch by its header") {
       {"control", [](BatchHeader& h) { h.attributes |= 0x20; }, ErrorCode::kInvalidRecord},
       {"transactional without producer", [](BatchHeader& h) { h.attributes |= 0x10; },
        ErrorCode::kInvalidRecord},
-      {"transactional",
-       [](BatchHeader& h) {
-         h.attributes |= 0x10;
-         h.producer_id = ProducerId(1);
-         h.producer_epoch = ProducerEpoch(0);
-         h.base_sequence = Sequence(0);
-       },
-       ErrorCode::kInvalidTxnState},
       {"append time by the producer", [](BatchHeader& h) { h.attributes |= 0x08; },
        ErrorCode::kInvalidTimestamp},
       {"unknown codec", [](BatchHeader& h) { h.attributes |= 0x05; },

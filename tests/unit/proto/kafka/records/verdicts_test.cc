@@ -38,7 +38,6 @@ const Difference kDifferences[] = {
     {"trailing-byte", ErrorCode::kInvalidRecord, "Kafka drops what follows without a word"},
     {"producer-without-epoch", ErrorCode::kInvalidRecord, "sequences need an epoch"},
     {"producer-id-minus-two", ErrorCode::kInvalidRecord, "only -1 means that there is none"},
-    {"transactional", ErrorCode::kInvalidTxnState, "transactions are not served yet"},
     {"transactional-without-producer", ErrorCode::kInvalidRecord, "it could never be committed"},
     {"append-time-bit", ErrorCode::kInvalidTimestamp, "Kafka takes the time back silently"},
     {"base-timestamp-minus-two", ErrorCode::kInvalidTimestamp, "negative times have meanings"},

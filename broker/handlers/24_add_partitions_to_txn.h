@@ -1,0 +1,11 @@
+#pragma once
+
+#include "broker/handlers/desk.h"
+#include "proto/kafka/messages/add_partitions_to_txn.h"
+
+namespace millrace::broker {
+
+/// All partitions are added, or none.
+void start_add_partitions_to_txn(Desk& desk, Call call, kafka::AddPartitionsToTxnRequest request);
+
+}  // namespace millrace::broker

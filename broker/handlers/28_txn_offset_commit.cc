@@ -1,0 +1,71 @@
+#include "broker/handlers/28_txn_offset_commit.h"
+
+#include "base/utf8.h"
+#include "broker/handlers/committing.h"
+#include "broker/handlers/lookup.h"
+#include "broker/handlers/transaction_call.h"
+
+namespace millrace::broker {
+
+using kafka::KafkaError;
+
+namespace {
+
+constexpr std::int16_t kTxnCommitWithLoading = 2;
+constexpr std::int16_t kTxnCommitWithAbortable = 4;
+constexpr std::int16_t kTxnCommitThatAdds = 5;
+
+KafkaError commit_error_as_known(KafkaError error, std::int16_t version) {
+  if (error == KafkaError::kCoordinatorLoadInProgress && version < kTxnCommitWithLoading)
+    return KafkaError::kCoordinatorNotAvailable;
+  if (error == KafkaError::kInvalidTxnState && version >= kTxnCommitWithAbortable)
+    return KafkaError::kTransactionAbortable;
+  return error;
+}
+
+}  // namespace
+
+void start_txn_offset_commit(Desk& desk, Call call, kafka::TxnOffsetCommitRequest request) {
+  const Access access = desk.access(call);
+  GroupPlace place{KafkaError::kTransactionalIdAuthorizationFailed, {}};
+  if (access.transactional_id(Operation::kWrite, request.transactional_id))
+    place = find_group(desk, call, Operation::kRead, request.group_id);
+  const bool is_denied = place.error == KafkaError::kTransactionalIdAuthorizationFailed ||
+                         place.error == KafkaError::kGroupAuthorizationFailed;
+  const TransactionPlace coordinator = find_transaction(desk.metadata(), request.transactional_id);
+  if (place.error == KafkaError::kNone) place.error = coordinator.error;
+  const bool is_producer =
+      request.producer_id >= ProducerId(0) && request.producer_epoch >= ProducerEpoch(0);
+  if (place.error == KafkaError::kNone && !is_producer)
+    place.error = KafkaError::kInvalidProducerIdMapping;
+  CommitOffsets commit{
+      request.group_id,
+      request.generation_id,
+      request.member_id,
+      request.group_instance_id,
+      {},
+      TransactionalWrite{{request.producer_id, request.producer_epoch},
+                         {request.transactional_id, coordinator.id, coordinator.leader,
+                          call.version >= kTxnCommitThatAdds}}};
+  auto committing =
+      std::make_unique<Committing<kafka::TxnOffsetCommitResponse>>(call, commit_error_as_known);
+  for (const auto& asked : request.topics) {
+    auto& topic = committing->response.topics.emplace_back();
+    topic.name = asked.name;
+    for (const auto& partition : asked.partitions) {
+      const Lookup found = is_denied ? Lookup{place.error, nullptr, {}}
+                                     : find_partition(desk, access, Operation::kRead, asked.name,
+                                                      partition.partition_index);
+      topic.partitions.push_back({partition.partition_index, found.error, {}});
+      if (found.error != KafkaError::kNone) continue;
+      committing->expect_last();
+      commit.offsets.push_back(
+          {{asked.name, partition.partition_index},
+           {partition.committed_offset, partition.committed_leader_epoch,
+            as_utf8(partition.committed_metadata.value_or("")), kNoTimestamp, found.id.topic_id}});
+    }
+  }
+  commit_offsets(desk, place, std::move(commit), std::move(committing));
+}
+
+}  // namespace millrace::broker

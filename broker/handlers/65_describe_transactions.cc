@@ -1,0 +1,74 @@
+#include "broker/handlers/65_describe_transactions.h"
+
+#include "broker/handlers/transaction_call.h"
+
+namespace millrace::broker {
+
+using kafka::KafkaError;
+
+namespace {
+
+class DescribingTransactions final : public Gathering<DescribeTransactionAnswer> {
+ public:
+  DescribingTransactions(Call call, std::vector<std::string> ids)
+      : Gathering(std::move(call), ids.size()), ids_(std::move(ids)) {}
+
+  void refuse(std::size_t slot, KafkaError error) { answers_[slot].error = error; }
+
+  void finish(Desk& desk) override {
+    kafka::DescribeTransactionsResponse response;
+    for (std::size_t slot = 0; slot < ids_.size(); ++slot) {
+      auto& row = response.transaction_states.emplace_back();
+      row.transactional_id = ids_[slot];
+      row.error_code = answers_[slot].error;
+      if (row.error_code == KafkaError::kNone) fill(desk, answers_[slot].transaction, row);
+    }
+    desk.reply(call_, response);
+  }
+
+ private:
+  void fill(Desk& desk, const Transaction& transaction,
+            kafka::DescribeTransactionsResponse::TransactionState& row) const {
+    row.transaction_state = name_of(transaction.state);
+    row.transaction_timeout_ms = transaction.timeout_ms;
+    row.transaction_start_time_ms = transaction.started_at;
+    row.producer_id = transaction.producer.id;
+    row.producer_epoch = transaction.producer.epoch;
+    const Access access = desk.access(call_).unaudited();
+    for (const auto& [id, topic] : transaction.partitions) {
+      if (!access.topic(Operation::kDescribe, topic)) continue;
+      if (row.topics.empty() || row.topics.back().topic != topic)
+        row.topics.emplace_back().topic = topic;
+      row.topics.back().partitions.push_back(id.partition);
+    }
+  }
+
+  const std::vector<std::string> ids_;
+};
+
+}  // namespace
+
+void start_describe_transactions(Desk& desk, Call call,
+                                 kafka::DescribeTransactionsRequest request) {
+  const Token token = desk.next_token();
+  auto describing =
+      std::make_unique<DescribingTransactions>(std::move(call), request.transactional_ids);
+  const Access access = desk.access(describing->call());
+  for (std::uint32_t slot = 0; slot < request.transactional_ids.size(); ++slot) {
+    std::string& id = request.transactional_ids[slot];
+    const TransactionPlace place = find_transaction(desk.metadata(), id);
+    if (!access.transactional_id(Operation::kDescribe, id)) {
+      describing->refuse(slot, KafkaError::kTransactionalIdAuthorizationFailed);
+    } else if (place.error != KafkaError::kNone) {
+      describing->refuse(slot, place.error);
+    } else {
+      describing->expect();
+      desk.ask(desk.owner_of(place.id),
+               DescribeTransactionAsk{desk.asker(token), slot, place.id, std::move(id)});
+    }
+  }
+  if (describing->is_complete()) return describing->finish(desk);
+  desk.keep(token, std::move(describing));
+}
+
+}  // namespace millrace::broker

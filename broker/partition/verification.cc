@@ -1,0 +1,80 @@
+#include "broker/partition/verification.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "broker/limits.h"
+
+namespace millrace::broker {
+
+bool Verification::has_room() const {
+  return parked_bytes_ < kUnverifiedBytesMax;
+}
+
+void Verification::ask(Line& line) {
+  const AppendAsk& first = line.parked.front();
+  line.question = SessionNumber(++last_question_);
+  questions_.push_back({line.question,
+                        *first.transaction,
+                        {first.batch.header.producer_id, first.batch.header.producer_epoch}});
+}
+
+void Verification::park(AppendAsk batch, MonotonicTime now) {
+  Line& line = lines_[batch.batch.header.producer_id];
+  parked_bytes_ += batch.batch.bytes.size();
+  line.parked.push_back(std::move(batch));
+  if (line.parked.size() > 1) return;
+  line.deadline = now + kVerificationTimeMax;
+  ask(line);
+}
+
+void Verification::ask_again(ProducerId producer) {
+  if (const auto found = lines_.find(producer); found != lines_.end()) ask(found->second);
+}
+
+std::vector<AppendAsk> Verification::take_answered(SessionNumber number, MonotonicTime now) {
+  const auto found =
+      std::ranges::find(lines_, number, [](const auto& each) { return each.second.question; });
+  if (found == lines_.end()) return {};
+  auto& parked = found->second.parked;
+  const ProducerEpoch epoch = parked.front().batch.header.producer_epoch;
+  const auto others = std::ranges::find_if(
+      parked, [&](const AppendAsk& each) { return each.batch.header.producer_epoch != epoch; });
+  std::vector<AppendAsk> answered(std::make_move_iterator(parked.begin()),
+                                  std::make_move_iterator(others));
+  parked.erase(parked.begin(), others);
+  for (const AppendAsk& each : answered) parked_bytes_ -= each.batch.bytes.size();
+  if (parked.empty()) {
+    lines_.erase(found);
+  } else {
+    found->second.deadline = now + kVerificationTimeMax;
+    ask(found->second);
+  }
+  return answered;
+}
+
+std::vector<AppendAsk> Verification::take_expired(MonotonicTime now) {
+  std::erase_if(refused_, [&](const auto& each) { return each.second.until <= now; });
+  std::vector<AppendAsk> expired;
+  for (auto at = lines_.begin(); at != lines_.end();) {
+    const bool is_expired = at->second.deadline <= now;
+    if (is_expired) std::ranges::move(at->second.parked, std::back_inserter(expired));
+    at = is_expired ? lines_.erase(at) : std::next(at);
+  }
+  for (const AppendAsk& each : expired) parked_bytes_ -= each.batch.bytes.size();
+  return expired;
+}
+
+void Verification::note_refused(const kafka::BatchHeader& header, MonotonicTime now) {
+  if (overtakes_refused(header)) return;
+  refused_[header.producer_id] = {header.producer_epoch, header.base_sequence,
+                                  now + kRefusedSequenceMemory};
+}
+
+bool Verification::overtakes_refused(const kafka::BatchHeader& header) const {
+  const auto found = refused_.find(header.producer_id);
+  return found != refused_.end() && found->second.epoch == header.producer_epoch &&
+         found->second.sequence < header.base_sequence;
+}
+
+}  // namespace millrace::broker

@@ -1,0 +1,66 @@
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/clock.h"
+#include "broker/replication/messages.h"
+#include "broker/transactions/transaction.h"
+#include "controller/metadata/image.h"
+
+namespace millrace::broker {
+
+/// Brings the markers of one coordinator's ending transactions to the leaders of their partitions,
+/// until each is committed. Owned by the TransactionHost, beside that coordinator.
+///
+/// Only the answer to the last copy of a marker counts. Copies arrive in order, so none is under
+/// way any more when the next transaction begins, which it would end.
+class MarkerSender {
+ public:
+  /// The coordinator's partition and leader epoch.
+  MarkerSender(const TopicPartitionId& id, LeaderEpoch epoch) : id_(id), epoch_(epoch) {}
+
+  /// Requires: the transaction is ending.
+  void add(const std::string& transactional_id, const Transaction& transaction,
+           const controller::MetadataImage& image, MonotonicTime now);
+  void on_answer(SessionNumber number, const MarkerWritten& answer, MonotonicTime now);
+  /// Markers for this node, or their answers, may be lost.
+  void on_stream_changed(NodeId node);
+  /// Sends those again whose time has come or whose leader has changed.
+  void resend(const controller::MetadataImage& image, MonotonicTime now);
+
+  std::vector<std::pair<NodeId, TransactionMessage>> take_messages() {
+    return std::exchange(messages_, {});
+  }
+  /// The transactional ids that have all their markers.
+  std::vector<std::string> take_done() { return std::exchange(done_, {}); }
+  [[nodiscard]] std::size_t size() const { return sent_.size(); }
+
+ private:
+  using Missing = std::map<std::string, std::size_t>;
+  struct Marker {
+    Missing::iterator transaction;
+    TopicPartitionId partition;
+    WriteMarker write;
+    Duration patience;
+    NodeId leader = kNoNode;
+    LeaderEpoch leader_epoch = kNoLeaderEpoch;
+    MonotonicTime resend_at{};
+  };
+
+  void send(Marker marker, const controller::MetadataImage& image, MonotonicTime now);
+  void count_done(Missing::iterator transaction);
+
+  TopicPartitionId id_;
+  LeaderEpoch epoch_;
+  Missing missing_;                       // markers, by transactional id
+  std::map<SessionNumber, Marker> sent_;  // by the number of the last copy
+  std::uint64_t last_number_ = 0;
+  std::vector<std::pair<NodeId, TransactionMessage>> messages_;
+  std::vector<std::string> done_;
+};
+
+}  // namespace millrace::broker

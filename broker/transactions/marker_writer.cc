@@ -1,0 +1,55 @@
+#include "broker/transactions/marker_writer.h"
+
+#include "broker/groups/group_host.h"
+
+namespace millrace::broker {
+
+void MarkerWriter::on_message(NodeId from, const TransactionMessage& message) {
+  write({message.id, message.leader_epoch, std::get<WriteMarker>(message.body),
+         FromCoordinator(from, message)});
+}
+
+void MarkerWriter::on_ask(const AbortAsk& ask) {
+  write({ask.id, ask.leader_epoch, {{ask.producer, false, ask.coordinator_epoch}, false}, ask});
+}
+
+void MarkerWriter::write(Writing writing) {
+  // A coordinator that loads reads up to an end that this marker would lie behind.
+  if (groups_.is_loading(writing.id)) {
+    AppendAnswer refusal;
+    refusal.error = Error{ErrorCode::kNotLeaderOrFollower, "the groups are being loaded"};
+    return answer(writing, std::move(refusal));
+  }
+  const SharedBytes bytes = kafka::build_marker(writing.write.marker, now_.wall);
+  AppendAsk ask;
+  ask.asker = {self_, tokens_.next()};
+  ask.id = writing.id;
+  ask.batch = {kafka::read_batch_header(bytes.view()), bytes};
+  ask.deadline = kUntilDecided;
+  ask.leader_epoch = writing.leader_epoch;
+  ask.marker = writing.write;
+  writing_.emplace(ask.asker.token, std::move(writing));
+  messages_.emplace_back(self_, ShardMessage{std::move(ask)});
+}
+
+void MarkerWriter::on(const AppendAnswer& outcome) {
+  const auto known = writing_.extract(outcome.token);
+  const Writing& writing = known.mapped();
+  if (!outcome.error) groups_.on_marker(writing.id, writing.leader_epoch, writing.write.marker);
+  answer(writing, outcome);
+}
+
+void MarkerWriter::answer(const Writing& writing, AppendAnswer outcome) {
+  if (const auto* const ask = std::get_if<AbortAsk>(&writing.asked)) {
+    outcome.token = ask->asker.token;
+    outcome.slot = ask->slot;
+    messages_.emplace_back(ask->asker.shard, ShardMessage{std::move(outcome)});
+    return;
+  }
+  // A partition that has seen a later epoch of the producer has had this marker.
+  const bool is_done = !outcome.error || outcome.error->code == ErrorCode::kInvalidProducerEpoch;
+  const auto& [node, message] = std::get<FromCoordinator>(writing.asked);
+  answers_.emplace_back(node, message.reply(MarkerWritten{is_done}));
+}
+
+}  // namespace millrace::broker

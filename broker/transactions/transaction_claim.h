@@ -1,0 +1,24 @@
+#pragma once
+
+#include <string>
+
+#include "base/ids.h"
+#include "proto/kafka/records/transaction_marker.h"
+
+namespace millrace::broker {
+
+/// The transaction that a batch says it is of, and who can confirm that.
+struct TransactionClaim {
+  std::string transactional_id;
+  TopicPartitionId coordinator;  // of __transaction_state
+  NodeId coordinator_node = kNoNode;
+  bool adds_partition = false;  // transaction version 2: the client has not added it
+};
+
+/// Records that a coordinator writes for a producer.
+struct TransactionalWrite {
+  kafka::ProducerIdAndEpoch producer;
+  TransactionClaim claim;
+};
+
+}  // namespace millrace::broker

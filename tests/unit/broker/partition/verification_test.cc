@@ -1,0 +1,56 @@
+#include "broker/partition/verification.h"
+
+#include "broker/limits.h"
+#include "tests/support/catch.h"
+#include "tests/support/log_driver.h"
+
+namespace millrace::broker {
+namespace {
+
+AppendAsk batch(std::int16_t epoch, std::int32_t sequence, std::size_t bytes = 10) {
+  AppendAsk ask;
+  ask.batch =
+      sim::make_batch({.value_bytes = bytes, .producer = 7, .epoch = epoch, .sequence = sequence});
+  ask.transaction.emplace();
+  return ask;
+}
+
+TEST_CASE("an answer releases the batches of the epoch that it is about, in order") {
+  Verification verification;
+  for (const auto& ask : {batch(1, 0), batch(1, 1), batch(2, 0)}) verification.park(ask, {});
+  const auto first = verification.take_questions();
+  REQUIRE(first.size() == 1);
+  const auto released = verification.take_answered(first[0].number, {});
+  REQUIRE(released.size() == 2);
+  REQUIRE(released[1].batch.header.base_sequence == Sequence(1));
+  const auto second = verification.take_questions().at(0);
+  REQUIRE(second.producer.epoch == ProducerEpoch(2));
+  verification.ask_again(ProducerId(7));
+  REQUIRE(verification.take_answered(second.number, {}).empty());
+  REQUIRE(verification.take_answered(verification.take_questions().at(0).number, {}).size() == 1);
+  REQUIRE(verification.empty());
+}
+
+TEST_CASE("parked batches are bounded in bytes and time") {
+  Verification verification;
+  const AppendAsk large = batch(1, 0, 1 << 19);
+  while (verification.has_room()) verification.park(large, {});
+  const MonotonicTime end = MonotonicTime() + kVerificationTimeMax;
+  REQUIRE(verification.take_expired(end - Duration(1)).empty());
+  REQUIRE(verification.take_expired(end).size() == kUnverifiedBytesMax >> 19);
+  REQUIRE(verification.has_room());
+}
+
+TEST_CASE("a batch does not overtake a new producer's first one that was refused") {
+  Verification verification;
+  for (const std::int32_t sequence : {4, 5})
+    verification.note_refused(batch(1, sequence).batch.header, {});
+  REQUIRE(verification.overtakes_refused(batch(1, 5).batch.header));
+  REQUIRE_FALSE(verification.overtakes_refused(batch(1, 4).batch.header));
+  REQUIRE_FALSE(verification.overtakes_refused(batch(2, 5).batch.header));
+  verification.take_expired(MonotonicTime() + kRefusedSequenceMemory);
+  REQUIRE(verification.empty());
+}
+
+}  // namespace
+}  // namespace millrace::broker

@@ -1,0 +1,76 @@
+#include "broker/transactions/transaction_coordinator.h"
+
+#include "broker/limits.h"
+#include "tests/support/catch.h"
+
+namespace millrace::broker {
+namespace {
+
+using kafka::KafkaError;
+
+struct Coordinating {
+  void ask(const std::string& id, TransactionRequest request) {
+    coordinator.on_request(id, std::move(request), std::nullopt,
+                           [this](const TransactionOutcome& outcome) { ++answers[outcome.error]; });
+  }
+  /// Returns how many records that were.
+  std::size_t store(bool is_committed = true) {
+    const auto appends = coordinator.take_appends();
+    for (const auto& append : appends) coordinator.on_outcome(append.number, is_committed);
+    return appends.size();
+  }
+  void init(const std::string& id) { ask(id, InitProducer{{}, 1'000, ProducerId(7)}); }
+  void add(std::int32_t partition) {
+    ask("tx", AddPartitions{{ProducerId(7), ProducerEpoch(0)},
+                            {{{TopicId(Uuid({1})), PartitionIndex(partition)}, "t"}}});
+  }
+
+  TransactionCoordinator coordinator{std::chrono::hours(1)};
+  std::map<KafkaError, std::size_t> answers;
+};
+
+TEST_CASE("partitions that wait for one record go into the next one together") {
+  Coordinating c;
+  c.init("tx");
+  c.store();
+  for (std::int32_t partition = 0; partition < 20; ++partition) c.add(partition);
+  REQUIRE(c.store() == 1);
+  REQUIRE(c.store() == 1);
+  REQUIRE(c.answers[KafkaError::kNone] == 21);
+  REQUIRE(c.coordinator.find("tx")->partitions.size() == 20);
+}
+
+TEST_CASE("a record that is refused changes nothing") {
+  Coordinating c;
+  c.init("tx");
+  c.store(false);
+  REQUIRE(c.answers[KafkaError::kCoordinatorNotAvailable] == 1);
+  REQUIRE(c.coordinator.id_count() == 0);
+}
+
+TEST_CASE("a coordinator bounds its ids and the requests that wait") {
+  Coordinating c;
+  c.init("tx");
+  for (std::size_t i = 0; i <= kQueuedTransactionRequestsMax; ++i) c.add(0);
+  REQUIRE(c.answers[KafkaError::kConcurrentTransactions] == 1);
+  for (std::size_t i = 0; i < kTransactionalIdsMax; ++i) c.init(std::to_string(i));
+  REQUIRE(c.answers[KafkaError::kPolicyViolation] == 1);
+  REQUIRE(c.store() == kTransactionalIdsMax);
+}
+
+TEST_CASE("a coordinator bounds the bytes of its ids, and forgotten ones make room") {
+  Coordinating c;
+  constexpr std::size_t kFitting = kTransactionalIdsBytesMax / kTransactionalIdBytesMax;
+  for (const bool is_committed : {false, true}) {
+    for (std::size_t i = 0; i <= kFitting; ++i) {
+      std::string id = std::to_string(i);
+      id.resize(kTransactionalIdBytesMax, '-');
+      c.init(id);
+    }
+    REQUIRE(c.store(is_committed) == kFitting);
+  }
+  REQUIRE(c.answers[KafkaError::kPolicyViolation] == 2);
+}
+
+}  // namespace
+}  // namespace millrace::broker
