@@ -22,7 +22,7 @@ PINS = {
     "java": ["pom.xml", "jars.sha256"],
     "python": ["requirements.txt"],
     "node": ["package.json", "package-lock.json"],
-    "go": ["go.mod", "go.sum", "secured_peer.go"],
+    "go": ["go.mod", "go.sum", "secured_peer.go", "copy_peer/main.go"],
 }
 COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 # By its full name: when nothing can be fetched, Maven then says why, and not that it knows no such plugin.
@@ -76,7 +76,7 @@ def fetch_node(into, pins):
 
 
 def fetch_go(into, pins):
-    run(["go", "build", "-mod=readonly", "-buildvcs=false", "-o", str(into / "secured_peer"), "."], pins)
+    run(["go", "build", "-mod=readonly", "-buildvcs=false", "-o", f"{into}/", "./..."], pins)
 
 
 def fetch(client, pins=HERE):

@@ -18,6 +18,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 PROGRAMS = {
     "connect": "Kafka Connect, standalone and distributed: a file's lines by way of a topic into another file",
     "streams": "Kafka Streams: counts of words, restored after the program was killed and its state deleted",
+    "exactly_once": "Kafka Streams with exactly_once_v2 and an exactly-once source of Connect, while they and the node are killed",
+    "flink": "Flink's exactly-once sink: each number once, although the job fails between two checkpoints",
     "mirror": "MirrorMaker 2, from Apache Kafka and back: records, settings of topics, offsets of groups",
     "registry": "Apicurio Registry, with its schemas in Kafka's topics: versions of a schema outlive the registry",
     "admin": "the calls by which kafka-ui and AKHQ manage a cluster; prints those that fail",
@@ -45,7 +47,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(
         prog="./dev ecosystem",
         description="Runs programs that stand on Kafka against a local Millrace node. The first run downloads them; all take minutes.",
-        epilog="\n".join(f"{name:10}{what}" for name, what in PROGRAMS.items())
+        epilog="\n".join(f"{name:14}{what}" for name, what in PROGRAMS.items())
         + "\n\nMILLRACE_BIN=FOLDER takes the programs of Millrace from there and builds nothing.",
         formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("name", nargs="*", help="which to run; all without one")

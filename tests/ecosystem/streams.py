@@ -16,7 +16,7 @@ def check(run: Run) -> None:
     run.node.create_topic("lines", 2)
     run.node.create_topic("counts", 2)
     state = run.directory / "state"
-    program = run.program("word-count", java("WordCount.java", run.node.address, state))
+    program = run.program("word-count", java("WordCount.java", run.node.address, state, "at_least_once"))
 
     def count_once_more(times: int) -> None:
         """Every word is counted, and what was read is committed: a killed program would count it again."""

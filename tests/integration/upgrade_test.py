@@ -15,6 +15,7 @@ import groups_test
 import harness
 import released
 from acked_writers import AckedWriters
+from copiers import Copiers
 from quorum_cluster import QuorumCluster
 from securing import secure_under_load
 from topic_writer import TopicWriter
@@ -76,7 +77,20 @@ class UpgradeTest(unittest.TestCase):
               f"{len(topics.created)} topics; none lost")
         early = self.cluster.nodes[0].millrace("user", "create", "ann", "--password-file", "-", stdin="pencil", check=False)
         self.assertIn("need millrace.version 3, the cluster is at 2", early.stderr)
+        self.check_transactions()
         print(f"secured afterwards: {secure_under_load(self, self.cluster)} acknowledged records, none lost")
+
+    def check_transactions(self):
+        """They are refused until millrace.version is raised; transaction.version is raised while they run."""
+        with self.assertRaisesRegex(confluent_kafka.KafkaException, "millrace.version 3"):
+            confluent_kafka.Producer({"bootstrap.servers": self.cluster.address, "transactional.id": "early", "log_level": 0}).init_transactions(10)
+        self.cluster.millrace(self.cluster.address, "feature", "raise", "millrace.version")
+        copiers = Copiers(self, self.cluster, ("java", "confluent-newest"))
+        copiers.write(RECORDS)
+        copiers.wait_for(1)
+        self.cluster.millrace(self.cluster.address, "feature", "raise", "transaction.version")
+        copiers.write(RECORDS)
+        copiers.check()
 
     def check_group(self, members, written):
         """Every record was read, and the group's offsets are at the end of each partition."""

@@ -1,0 +1,50 @@
+"""Copies the topic `in` to the topic NAME exactly once, and aborts every fifth transaction:  copy_peer.py ADDRESS NAME
+
+It ends at any error; whoever runs it starts it again.
+"""
+
+import itertools
+import signal
+import sys
+
+from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Producer
+
+
+def rewind(consumer):
+    for partition in consumer.committed(consumer.assignment(), 30):
+        partition.offset = partition.offset if partition.offset >= 0 else OFFSET_BEGINNING
+        consumer.seek(partition)
+
+
+def main(address, name):
+    common = {"bootstrap.servers": address, "reconnect.backoff.max.ms": 500, "topic.metadata.refresh.interval.ms": 2000}
+    producer = Producer({**common, "transactional.id": name, "transaction.timeout.ms": 10_000})
+    producer.init_transactions(30)
+    consumer = Consumer({**common, "group.id": name, "group.instance.id": name, "auto.offset.reset": "earliest",
+                         "enable.auto.commit": False, "session.timeout.ms": 6000})
+    consumer.subscribe(["in"])
+    for number in itertools.count(1):
+        while (message := consumer.poll(1)) is None:
+            pass
+        producer.begin_transaction()
+        for left in range(50, -1, -1):
+            if message.error():
+                raise KafkaException(message.error())
+            producer.produce(name, message.value(), partition=message.partition())
+            if left == 0 or (message := consumer.poll(0)) is None:
+                break
+        positions = [each for each in consumer.position(consumer.assignment()) if each.offset >= 0]
+        # The call ignores its timeout, and can hang when the coordinator's node is gone: librdkafka's issues 5456 and 5511.
+        signal.alarm(15)
+        producer.send_offsets_to_transaction(positions, consumer.consumer_group_metadata(), 30)
+        signal.alarm(0)
+        if number % 5:
+            producer.commit_transaction(30)
+        else:
+            producer.flush(30)
+            producer.abort_transaction(30)
+            rewind(consumer)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

@@ -1,0 +1,100 @@
+#!/usr/bin/python3
+"""Transactions of stock clients on three nodes, and the commands of operators."""
+
+import json
+import unittest
+
+import confluent_kafka
+import harness
+from copiers import Copiers
+from quorum_cluster import QuorumCluster
+
+ROUND = 3000  # records
+
+
+class ExactlyOnceTest(unittest.TestCase):
+    def test_records_are_copied_once_while_nodes_and_programs_are_killed(self):
+        cluster = QuorumCluster(self, 3)
+        cluster.start()
+        copiers = Copiers(self, cluster)
+        copiers.write(ROUND // 10)
+        copiers.wait_for(copiers.written)
+        self.assertEqual(sum(copiers.failures.values()), 0, "without any fault")
+
+        def in_the_middle_of_a_round():
+            copiers.write(ROUND)
+            copiers.wait_for(copiers.written - ROUND + 1)
+
+        for node in cluster.nodes:
+            in_the_middle_of_a_round()
+            node.kill()
+            in_the_middle_of_a_round()
+            node.start()
+            cluster.millrace(cluster.addresses(), "cluster", "health", "--wait", "60s")
+        in_the_middle_of_a_round()
+        copiers.crash()
+        in_the_middle_of_a_round()
+        cluster.millrace(cluster.addresses(), "topic", "alter", "java", "--replication-factor", "2", "--wait", "60s")
+        cluster.millrace(cluster.addresses(), "topic", "alter", "java", "--replication-factor", "3", "--wait", "60s")
+        in_the_middle_of_a_round()
+        cluster.kill()
+        cluster.start()
+        copiers.check()
+        print(f"\ntransactions: {copiers.written} records copied exactly once by each client; programs that ended at an error: {copiers.failures}")
+
+
+class OperatorTest(harness.NodeTest):
+    def begin(self, name):
+        self.node.create_topic(name)
+        producer = confluent_kafka.Producer({"bootstrap.servers": self.node.address, "transactional.id": name, "log_level": 0})
+        producer.init_transactions(30)
+        producer.begin_transaction()
+        producer.produce(name, "hidden")
+        self.assertEqual(producer.flush(30), 0)
+        self.node.millrace("produce", name, stdin="behind it\n")
+        self.assertEqual(self.consume(name), "")
+        return producer
+
+    def items(self, *arguments):
+        return json.loads(self.node.millrace(*arguments, "-o", "json").stdout)["items"]
+
+    def consume(self, topic):
+        return self.node.millrace("consume", topic, "--exit-at-end").stdout
+
+    def kafka_tool(self, *arguments):
+        return harness.java_tool("TransactionsCommand", "--bootstrap-server", self.node.address, *arguments).stdout
+
+    def test_our_commands(self):
+        producer = self.begin("ours")
+        self.assertIn("ours", [each["name"] for each in self.items("transaction", "list", "--open")])
+        [described] = self.items("transaction", "describe", "ours")
+        self.assertEqual((described["state"], described["partitions"]), ("Ongoing", [{"topic": "ours", "partition": 0}]))
+        self.assertEqual(self.items("transaction", "abort", "ours", "--yes")[0]["result"], "aborted")
+        self.assertEqual(self.consume("ours"), "behind it\n")
+        with self.assertRaisesRegex(confluent_kafka.KafkaException, "FENCED"):
+            producer.commit_transaction(30)
+        self.assertEqual(self.items("transaction", "abort", "ours", "--yes")[0]["result"], "not open")
+        self.assertIn("there is no transactional id 'nope'", self.node.millrace("transaction", "describe", "nope", check=False).stderr)
+
+    def test_an_abort_past_the_coordinator(self):
+        self.begin("past")
+        producer_id = self.items("transaction", "describe", "past")[0]["producer_id"]
+        [aborted] = self.items("transaction", "abort", "--topic", "past", "--producer-id", str(producer_id), "--yes")
+        self.assertEqual((aborted["name"], aborted["result"]), ("past-0", "aborted"))
+        self.assertEqual(self.consume("past"), "behind it\n")
+
+    def test_kafkas_tool(self):
+        self.begin("theirs")
+        self.assertRegex(self.kafka_tool("list"), r"theirs\s+1\s+\d+\s+Ongoing")
+        self.assertIn("theirs-0", self.kafka_tool("describe", "--transactional-id", "theirs"))
+        self.assertNotIn("theirs", self.kafka_tool("find-hanging", "--topic", "theirs", "--max-transaction-timeout", "0"))
+        self.kafka_tool("abort", "--topic", "theirs", "--partition", "0", "--start-offset", "0")
+        self.assertEqual(self.consume("theirs"), "behind it\n")
+        states = harness.java_tool("consumer.ConsoleConsumer", "--bootstrap-server", self.node.address, "--topic", "__transaction_state",
+                                   "--from-beginning", "--timeout-ms", "3000", "--formatter",
+                                   "org.apache.kafka.tools.consumer.TransactionLogMessageFormatter").stdout
+        self.assertRegex(states, r'"transactionalId":"theirs".*"topic":"theirs"')
+
+
+if __name__ == "__main__":
+    unittest.main()
