@@ -40,6 +40,7 @@ FIGURES = {
     "topics_s": ("topics/s", True),
     "ready_ms": ("ms", False),
     "commits_s": ("commits/s", True),
+    "commits_per_cpu_s": ("commits/CPU-s", True),
     "settled_ms": ("ms until settled", False),
     "stall_p50_ms": ("ms p50 without an ack", False),
     "stall_max_ms": ("ms at worst without an ack", False),
