@@ -75,18 +75,7 @@ kafka::KafkaError CoordinatorLogs::refusal(const TopicPartitionId& id) const {
 // --- Loading ---
 
 Asker CoordinatorLogs::ask_about(const TopicPartitionId& id, const Led& led, std::uint64_t append) {
-  const std::uint64_t token = tokens_.next();
-  asked_[token] = {id, led.epoch, append};
-  return {self_, token};
-}
-
-CoordinatorLogs::Led* CoordinatorLogs::led_by(std::uint64_t token, Asked& asked) {
-  const auto known = asked_.extract(token);
-  if (known.empty()) return nullptr;
-  asked = known.mapped();
-  const auto found = led_.find(asked.id);
-  const bool is_current = found != led_.end() && found->second.epoch == asked.epoch;
-  return is_current ? &found->second : nullptr;
+  return {self_, questions_.add({id, led.epoch, append})};
 }
 
 void CoordinatorLogs::ask_end(const TopicPartitionId& id, Led& led) {
@@ -96,7 +85,7 @@ void CoordinatorLogs::ask_end(const TopicPartitionId& id, Led& led) {
 
 void CoordinatorLogs::on(const OffsetAnswer& answer) {
   Asked asked;
-  Led* const led = led_by(answer.token, asked);
+  Led* const led = questions_.take(answer.token, led_, asked);
   if (led == nullptr) return;
   if (answer.error) {
     led->ask_again = now_.mono + kLoadRetry;
@@ -133,7 +122,7 @@ void CoordinatorLogs::read_on(const TopicPartitionId& id, Led& led) {
 
 void CoordinatorLogs::on(const FetchAnswer& answer) {
   Asked asked;
-  Led* const led = led_by(answer.token, asked);
+  Led* const led = questions_.take(answer.token, led_, asked);
   if (led == nullptr) return;
   const FetchedPart& part = answer.parts.front();
   const Offset from = led->read.end;
@@ -198,7 +187,7 @@ void CoordinatorLogs::append(const TopicPartitionId& id, const Append& append) {
 
 void CoordinatorLogs::on(const AppendAnswer& answer) {
   Asked asked;
-  if (led_by(answer.token, asked) != nullptr)
+  if (questions_.take(answer.token, led_, asked) != nullptr)
     host_.on_outcome(asked.id, asked.append, answer.error);
 }
 

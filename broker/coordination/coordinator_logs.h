@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "broker/coordination/log_records.h"
-#include "broker/coordination/tokens.h"
+#include "broker/coordination/questions.h"
 #include "broker/messages.h"
 #include "controller/metadata/image.h"
 #include "proto/kafka/errors/kafka_error.h"
@@ -61,7 +61,7 @@ class CoordinatorLogs {
   /// `topic` and `host` outlive it.
   CoordinatorLogs(std::string_view topic, ShardIndex self, std::size_t shard_count,
                   TokenOwner tokens, Host& host)
-      : topic_(topic), self_(self), shard_count_(shard_count), tokens_(tokens), host_(host) {}
+      : topic_(topic), self_(self), shard_count_(shard_count), questions_(tokens), host_(host) {}
 
   void begin(Now now) { now_ = now; }
   void on_metadata(controller::ImagePtr image, NodeId node);
@@ -110,8 +110,6 @@ class CoordinatorLogs {
 
   [[nodiscard]] std::optional<LeaderEpoch> led_in(const TopicPartitionId& id) const;
   Asker ask_about(const TopicPartitionId& id, const Led& led, std::uint64_t append = 0);
-  /// Null when it is of an earlier leadership.
-  Led* led_by(std::uint64_t token, Asked& asked);
   void ask_end(const TopicPartitionId& id, Led& led);
   void begin_anew(const TopicPartitionId& id, Led& led, Offset from);
   void read_on(const TopicPartitionId& id, Led& led);
@@ -119,14 +117,13 @@ class CoordinatorLogs {
   const std::string_view topic_;
   const ShardIndex self_;
   const std::size_t shard_count_;
-  Tokens tokens_;
+  Questions<Asked> questions_;
   Host& host_;
   Now now_{};
   controller::ImagePtr image_;
   NodeId node_ = kNoNode;
   bool is_isolated_ = false;
   std::map<TopicPartitionId, Led> led_;
-  std::map<std::uint64_t, Asked> asked_;
   std::vector<ShardMessage> messages_;
 };
 

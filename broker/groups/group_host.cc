@@ -79,31 +79,17 @@ void GroupHost::on_resigned(const TopicPartitionId& id) {
 
 // --- Answers of partitions ---
 
-Asker GroupHost::ask_about(const TopicPartitionId& id, const Led& led) {
-  const std::uint64_t token = tokens_.next();
-  asked_[token] = {id, led.epoch};
-  return {self_, token};
-}
-
-GroupHost::Led* GroupHost::led_by(std::uint64_t token, Asked& asked) {
-  const auto known = asked_.extract(token);
-  if (known.empty()) return nullptr;
-  asked = known.mapped();
-  const auto found = led_.find(asked.id);
-  const bool is_current = found != led_.end() && found->second.epoch == asked.epoch;
-  return is_current ? &found->second : nullptr;
-}
-
 void GroupHost::on(const OffsetAnswer& answer) {
   Asked asked;
-  if (Led* const led = led_by(answer.token, asked)) forget_if_read(asked, *led, answer);
+  if (Led* const led = questions_.take(answer.token, led_, asked))
+    forget_if_read(asked, *led, answer);
 }
 
 void GroupHost::on(const FetchAnswer& answer) {
   if (owner_of_token(answer.token) == TokenOwner::kGroupArchive)
     return archive_.on(answer, now_.mono);
   Asked asked;
-  if (Led* const led = led_by(answer.token, asked))
+  if (Led* const led = questions_.take(answer.token, led_, asked))
     forget_if_deleted(asked, *led, answer.parts.front());
 }
 
@@ -116,13 +102,13 @@ void GroupHost::on_reset(const TopicPartitionId& id, LeaderEpoch epoch) {
 }
 
 void GroupHost::on_end_known(const TopicPartitionId& id) {
-  jobs_.push_back({ask_about(id, led_.at(id)).token, id, GroupStoreJob::Load()});
+  jobs_.push_back({questions_.add({id, led_.at(id).epoch}), id, GroupStoreJob::Load()});
 }
 
 void GroupHost::on(const GroupStoreDone& done) {
   if (owner_of_token(done.token) == TokenOwner::kGroupArchive) return archive_.on(done, now_.mono);
   Asked asked;
-  Led* const led = led_by(done.token, asked);
+  Led* const led = questions_.take(done.token, led_, asked);
   if (led == nullptr) return;
   if (done.error) return logs_.read_from(asked.id, StoredEnd());
   for (const auto& [key, value] : done.records)

@@ -98,9 +98,6 @@ class GroupHost final : private CoordinatorLogs::Host {
                   const std::optional<Error>& error) override;
   void on_resigned(const TopicPartitionId& id) override;
 
-  Asker ask_about(const TopicPartitionId& id, const Led& led);
-  /// Null when it is of an earlier leadership.
-  Led* led_by(std::uint64_t token, Asked& asked);
   /// Passes on what the groups of a partition want done.
   void pass_on_actions(const TopicPartitionId& id, Led& led);
   void tell_progress();
@@ -124,8 +121,7 @@ class GroupHost final : private CoordinatorLogs::Host {
   Random random_;
   Now now_{};
   std::map<TopicPartitionId, Led> led_;
-  std::map<std::uint64_t, Asked> asked_;
-  Tokens tokens_{TokenOwner::kGroups};
+  Questions<Asked> questions_{TokenOwner::kGroups};
   controller::ImagePtr image_;  // seen last, to notice which topics go
   std::vector<std::pair<ShardIndex, ShardMessage>> messages_;
   std::vector<GroupStoreJob> jobs_;

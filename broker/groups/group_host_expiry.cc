@@ -57,11 +57,7 @@ void GroupHost::look_for_old_offsets(const TopicPartitionId& id, Led& led) {
 
 Asker GroupHost::ask_about_old(const TopicPartitionId& id, const Led& led,
                                const TopicPartitionId& about, std::vector<OldOffset> old) {
-  const Asker asker = ask_about(id, led);
-  Asked& asked = asked_.at(asker.token);
-  asked.about = about;
-  asked.old = std::move(old);
-  return asker;
+  return {self_, questions_.add({id, led.epoch, about, std::move(old)})};
 }
 
 /// Where the replica cannot tell, the offsets stay. The partition is asked
