@@ -117,6 +117,9 @@ inline constexpr std::size_t kQueuedTransactionRequestsMax = 10'000;
 inline constexpr std::chrono::seconds kTransactionQueueTimeMax{1};
 /// When a coordinator tries again whose record or marker was refused.
 inline constexpr std::chrono::milliseconds kTransactionRetry{50};
+/// How long the completion of a transaction waits for the next one, whose first record takes it
+/// along. A new coordinator writes the markers of so long ago again.
+inline constexpr std::chrono::milliseconds kTransactionCompletionDelay{500};
 /// When a marker without an answer is sent again: doubles each time.
 inline constexpr std::chrono::seconds kMarkerPatienceMin{1};
 inline constexpr std::chrono::seconds kMarkerPatienceMax{8};

@@ -110,7 +110,7 @@ void TransactionCoordinator::on_request(const std::string& id, TransactionReques
 
 void TransactionCoordinator::on_markers_written(const std::string& id) {
   const auto at = entries_.find(id);
-  set_due(id, at->second, now_.mono);
+  set_due(id, at->second, now_.mono + kTransactionCompletionDelay);
   advance(at);
 }
 
@@ -119,7 +119,8 @@ void TransactionCoordinator::advance(Entries::iterator at) {
   while (!entry.storing) {
     const bool is_due = entry.stored && entry.due <= now_.mono;
     if (entry.stored && entry.stored->is_ending()) {
-      if (is_due) store(id, entry, completed(*entry.stored, now_.wall), {});
+      if (is_due || (entry.has_all_markers() && !entry.queue.empty()))
+        store(id, entry, completed(*entry.stored, now_.wall), {});
       break;
     }
     if (is_due && entry.stored->is_ongoing()) {
@@ -223,11 +224,16 @@ const Transaction* TransactionCoordinator::find(const std::string& id) const {
   return found == entries_.end() || !found->second.stored ? nullptr : &*found->second.stored;
 }
 
+std::optional<Transaction> TransactionCoordinator::describe(const std::string& id) const {
+  const Transaction* const stored = find(id);
+  if (stored == nullptr) return std::nullopt;
+  return entries_.at(id).has_all_markers() ? completed(*stored, stored->changed_at) : *stored;
+}
+
 void TransactionCoordinator::list(std::vector<ListedTransaction>& into) const {
   for (const auto& [id, entry] : entries_) {
-    if (entry.stored)
-      into.push_back(
-          {id, entry.stored->producer.id, entry.stored->state, entry.stored->started_at});
+    if (const auto shown = describe(id))
+      into.push_back({id, shown->producer.id, shown->state, shown->started_at});
   }
 }
 

@@ -46,7 +46,8 @@ class TransactionCoordinator {
                   std::optional<ConnectionId> connection, Answer answer);
   /// See CoordinatorLogs::Host::on_outcome().
   void on_outcome(std::uint64_t number, bool is_committed);
-  /// All markers of the ending transaction are committed.
+  /// All markers of the ending transaction are committed. Its completion is stored with the next
+  /// request about the id, or after kTransactionCompletionDelay.
   void on_markers_written(const std::string& id);
   void on_tick();
   /// Another node coordinates these ids now.
@@ -54,6 +55,8 @@ class TransactionCoordinator {
 
   /// What is committed; null for an unknown id.
   [[nodiscard]] const Transaction* find(const std::string& id) const;
+  /// For operators, here and in list(): with all its markers written a transaction is complete.
+  [[nodiscard]] std::optional<Transaction> describe(const std::string& id) const;
   void list(std::vector<ListedTransaction>& into) const;
   [[nodiscard]] std::size_t id_count() const { return entries_.size(); }
 
@@ -81,6 +84,10 @@ class TransactionCoordinator {
     /// When it times out, is completed or expires, by its state.
     MonotonicTime due = MonotonicTime::max();
     ConnectionId last_adding{0};  // the connection that added partitions last
+
+    [[nodiscard]] bool has_all_markers() const {
+      return stored->is_ending() && due != MonotonicTime::max();
+    }
   };
   using Entries = std::map<std::string, Entry>;
 

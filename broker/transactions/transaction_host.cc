@@ -95,8 +95,8 @@ void TransactionHost::on_ask(TransactionAsk ask) {
 void TransactionHost::on_ask(const DescribeTransactionAsk& ask) {
   DescribeTransactionAnswer answer{ask.asker.token, ask.slot, logs_.refusal(ask.id), {}};
   if (answer.error == KafkaError::kNone) {
-    if (const Transaction* const found = led_.at(ask.id).coordinator.find(ask.transactional_id)) {
-      answer.transaction = *found;
+    if (auto found = led_.at(ask.id).coordinator.describe(ask.transactional_id)) {
+      answer.transaction = std::move(*found);
     } else {
       answer.error = KafkaError::kTransactionalIdNotFound;
     }
