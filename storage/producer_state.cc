@@ -157,6 +157,12 @@ Offset ProducerState::last_stable_offset(Offset high_watermark) const {
   return stable;
 }
 
+bool ProducerState::has_closing_marker(Offset from, Offset end) const {
+  const auto first = std::ranges::partition_point(
+      closing_, [from](const auto& each) { return each.marker_offset < from; });
+  return first != closing_.end() && first->marker_offset < end;
+}
+
 void ProducerState::note_committed(Offset high_watermark) {
   while (!closing_.empty() && closing_.front().marker_offset < high_watermark) closing_.pop_front();
 }

@@ -102,6 +102,9 @@ class ProducerState {
 
   /// Every transaction with records below it has a marker below `high_watermark`.
   [[nodiscard]] Offset last_stable_offset(Offset high_watermark) const;
+  /// Whether a marker in [from, end) ends a transaction. Requires: note_committed() has not passed
+  /// `from`.
+  [[nodiscard]] bool has_closing_marker(Offset from, Offset end) const;
   /// Markers below it will not be taken back.
   void note_committed(Offset high_watermark);
   /// First offsets and producers, oldest first.

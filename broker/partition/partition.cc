@@ -96,14 +96,15 @@ void Partition::refuse(const AppendAsk& ask, Error error, Outbox& outbox) const 
 }
 
 void Partition::append(AppendAsk ask, Now now, Outbox& outbox) {
-  if (ask.transaction && check_append(ask) && needs_verification(ask.batch.header))
+  if (Status allowed = check_append(ask); !allowed)
+    return refuse(ask, std::move(allowed).error(), outbox);
+  if (ask.transaction && needs_verification(ask.batch.header))
     return park(std::move(ask), now, outbox);
   store(std::move(ask), now, outbox);
 }
 
+/// Requires: check_append() allows it.
 void Partition::store(AppendAsk ask, Now now, Outbox& outbox) {
-  if (Status allowed = check_append(ask); !allowed)
-    return refuse(ask, std::move(allowed).error(), outbox);
   const std::uint64_t bytes = ask.batch.bytes.size();
   const bool is_idempotent = ask.batch.header.base_sequence != kNoSequence &&
                              ask.batch.header.producer_id != kNoProducerId;
@@ -324,12 +325,10 @@ void Partition::advance(Now now, Outbox& outbox) {
 
 void Partition::maybe_advance_high_watermark() {
   const Offset before = high_watermark_;
-  const Offset stable_before = last_stable_offset();
   high_watermark_ = followers_.replicas().high_watermark(before);
   CHECK_MSG(high_watermark_ >= before && high_watermark_ <= log_->log_end(), describe());
   growth_ += pop_below(uncommitted_, high_watermark_);
-  // A marker shows its whole transaction to readers that wait for many bytes: they have to look.
-  if (stable_before < before && last_stable_offset() > stable_before) growth_ += INT32_MAX;
+  if (log_->producers().has_closing_marker(before, high_watermark_)) has_ended_transaction_ = true;
 }
 
 /// Not only when the high watermark moved: acks 0 and 1 do not wait for it.

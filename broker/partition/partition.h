@@ -193,6 +193,9 @@ class Partition {
   bool take_moved_ends();
   /// Bytes that the high watermark has passed since the last call.
   std::uint64_t take_growth() { return std::exchange(growth_, 0); }
+  /// Whether a marker was committed since the last call. It can release a whole transaction to
+  /// read_committed, however few bytes the log has grown by.
+  bool take_transaction_end() { return std::exchange(has_ended_transaction_, false); }
   /// Bytes appended and not written yet.
   [[nodiscard]] std::uint64_t unwritten_bytes() const { return unwritten_bytes_; }
 
@@ -310,6 +313,7 @@ class Partition {
   std::uint64_t received_bytes_ = 0;
   std::uint64_t unwritten_bytes_ = 0;
   std::uint64_t growth_ = 0;
+  bool has_ended_transaction_ = false;
   RecentRate write_rate_{kWriteRateMemory};
   std::optional<Error> fenced_;
   std::optional<Error> compaction_error_;  // of the last pass

@@ -28,6 +28,7 @@ void PartitionHost::tell(const std::vector<Asker>& askers) {
 /// After anything that happened to a partition: passes on what it wants done.
 void PartitionHost::publish_changes(Partition& partition) {
   if (partition.take_leader_change()) tell(watches_.on_change(partition.id()));
+  if (partition.take_transaction_end()) tell(watches_.on_change(partition.id()));
   for (auto& op : partition.take_ops()) outbox_.writes.push_back(std::move(op));
   if (const std::uint64_t growth = partition.take_growth(); growth > 0) {
     tell(watches_.on_growth(partition.id(), growth));

@@ -97,7 +97,13 @@ void Partition::on_replica(NodeId /*from*/, const TransactionMessage& message, N
   const bool is_replaced = known != nullptr && message.sender_epoch < known->coordinator_epoch;
   const auto error = is_replaced ? kafka::KafkaError::kNotCoordinator : verified->error;
   if (error == kafka::KafkaError::kNone) {
-    for (AppendAsk& ask : answered) store(std::move(ask), now, outbox);
+    for (AppendAsk& ask : answered) {
+      if (Status allowed = check_append(ask); !allowed) {
+        refuse(ask, std::move(allowed).error(), outbox);
+      } else {
+        store(std::move(ask), now, outbox);
+      }
+    }
   } else {
     refuse_parked(answered, error, now.mono, outbox);
   }
