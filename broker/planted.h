@@ -43,6 +43,8 @@ enum class Bug {
   kAbortedNotListed,         // a fetch does not tell of aborted transactions
   kOpenRead,                 // read_committed reads up to the high watermark
   kPendingOverlooked,        // OffsetFetch ignores offsets that wait for their marker
+  kFencedEpochVerified,      // a coordinator confirms a partition to a producer that it has fenced
+  kOldEpochUnverified,       // harmless alone: only the log refuses a batch of an older epoch
 };
 
 struct NamedBug {
@@ -84,6 +86,7 @@ inline constexpr std::array kBugs{
     NamedBug{Bug::kAbortedNotListed, "aborted-not-listed"},
     NamedBug{Bug::kOpenRead, "open-read"},
     NamedBug{Bug::kPendingOverlooked, "pending-overlooked"},
+    NamedBug{Bug::kFencedEpochVerified, "fenced-epoch-verified"},
 };
 
 #ifdef MILLRACE_PLANTED_BUGS

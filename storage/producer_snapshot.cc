@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include "base/crc32c.h"
+#include "storage/planted.h"
 #include "storage/producer_state.h"
 
 namespace millrace::storage {
@@ -30,7 +31,7 @@ void write_entry(std::uint8_t* at, ProducerId id, const ProducerEntry& entry) {
   store_be(at + 22, last.offset_delta);
   store_be(at + 26, last.timestamp.value());
   store_be(at + 34, entry.coordinator_epoch.value());
-  store_be(at + 38, entry.open_from.value());
+  store_be(at + 38, (planted(Bug::kOpenNotSaved) ? kNoOffset : entry.open_from).value());
 }
 
 std::pair<ProducerId, ProducerEntry> read_entry(const std::uint8_t* at) {

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "storage/planted.h"
+
 namespace millrace::storage {
 
 namespace {
@@ -35,7 +37,8 @@ Result<std::optional<ProducerBatch>> ProducerState::check(const kafka::BatchHead
   const auto found = producers_.find(header.producer_id);
   if (found == producers_.end() || header.is_control()) return std::optional<ProducerBatch>();
   const ProducerEntry& entry = found->second;
-  if (header.producer_epoch < entry.epoch) {
+  if (header.producer_epoch < entry.epoch &&
+      !(planted(Bug::kEmptyProducerUnfenced) && entry.batches.empty())) {
     return fail(ErrorCode::kInvalidProducerEpoch,
                 fmt::format("producer {} appends with epoch {}, and epoch {} was seen",
                             header.producer_id.value(), header.producer_epoch.value(),

@@ -49,6 +49,8 @@ bool Partition::needs_verification(const kafka::BatchHeader& header) const {
   const storage::ProducerEntry* const known = log_->producers().find(header.producer_id);
   if (known != nullptr && known->is_in_transaction() && known->epoch == header.producer_epoch)
     return false;
+  if (planted(Bug::kOldEpochUnverified) && known != nullptr && header.producer_epoch < known->epoch)
+    return false;
   const auto duplicate = log_->producers().check(header);
   return duplicate && !*duplicate;
 }

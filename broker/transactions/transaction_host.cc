@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include "broker/groups/java_text.h"
+#include "broker/planted.h"
 
 namespace millrace::broker {
 
@@ -142,7 +143,9 @@ void TransactionHost::verify(NodeId from, const TransactionMessage& message,
       request.transactional_id,
       AddPartitions{request.producer, {{message.sender, topic}}, !request.adds}, std::nullopt,
       [this, from, reply = std::move(reply)](const TransactionOutcome& outcome) mutable {
-        reply.body = PartitionVerified{outcome.error};
+        const bool is_overlooked =
+            planted(Bug::kFencedEpochVerified) && outcome.error == KafkaError::kProducerFenced;
+        reply.body = PartitionVerified{is_overlooked ? KafkaError::kNone : outcome.error};
         for_leaders_.emplace_back(from, std::move(reply));
       });
   pass_on(message.id, led);

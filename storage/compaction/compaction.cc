@@ -6,6 +6,7 @@
 
 #include "proto/kafka/records/compression.h"
 #include "storage/compaction/surviving_records.h"
+#include "storage/planted.h"
 #include "storage/read_plan.h"
 #include "storage/segment_reader.h"
 
@@ -102,7 +103,9 @@ Status Compaction::read_keys(FileSystem& files, Pace& pace) {
   for (auto source = first_dirty; source != plan_.segments.end() && !is_full; ++source) {
     ASSIGN_OR_RETURN(const auto index, load_index(files, *source->files, source->bytes));
     const auto note = [&](const kafka::BatchHeader& header, ByteView batch) -> Result<bool> {
-      if (header.is_control() || aborted_.transaction_of(header) != nullptr) return true;
+      if (header.is_control()) return true;
+      if (aborted_.transaction_of(header) != nullptr && !planted(Bug::kAbortedKeyCounted))
+        return true;
       ASSIGN_OR_RETURN(const ByteView body,
                        kafka::batch_body(header, batch, kafka::kDecompressedBytesMax, storage));
       kafka::RecordReader reader(header, body);
@@ -209,7 +212,8 @@ Status Compaction::add(const kafka::BatchHeader& header, ByteView batch, Segment
         left, keep_records(header, batch, [&](const auto& record) { return stays(record); }));
   }
   // Also when they go now: a replica may have copied them during this pass.
-  if (header.is_transactional()) awaiting_marker_.insert(header.producer_id);
+  if (header.is_transactional() && !planted(Bug::kMarkerPurgedEarly))
+    awaiting_marker_.insert(header.producer_id);
   if (left.count == header.record_count) return write(header, batch);
   has_changed_ = true;
   if (left.count > 0) return write(kafka::read_batch_header(left.batch), left.batch);

@@ -14,9 +14,12 @@ set_tests_properties(sim_cluster_quick PROPERTIES TIMEOUT 120 LABELS quick)
 add_test(NAME sim_cluster_failed_once COMMAND sim_cluster --list ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
 set_tests_properties(sim_cluster_failed_once PROPERTIES TIMEOUT 120 LABELS "sim;quick")
 
-# The same with the bugs of broker/planted.h and controller/planted.h.
-file(GLOB_RECURSE planted CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/broker/*.cc ${CMAKE_SOURCE_DIR}/controller/*.cc)
-add_library(millrace_planted_brokers STATIC EXCLUDE_FROM_ALL ${planted} planted/planted_bugs.cc)
+# The same with the bugs of broker/planted.h, controller/planted.h and storage/planted.h. Objects, so that the linker
+# takes nothing from the storage library that the simulator's helpers bring along.
+file(GLOB_RECURSE planted CONFIGURE_DEPENDS
+  ${CMAKE_SOURCE_DIR}/broker/*.cc ${CMAKE_SOURCE_DIR}/controller/*.cc ${CMAKE_SOURCE_DIR}/storage/*.cc)
+list(FILTER planted EXCLUDE REGEX "^${CMAKE_SOURCE_DIR}/storage/kv/")
+add_library(millrace_planted_brokers OBJECT EXCLUDE_FROM_ALL ${planted} planted/planted_bugs.cc)
 target_compile_definitions(millrace_planted_brokers PUBLIC MILLRACE_PLANTED_BUGS)
 target_link_libraries(millrace_planted_brokers
   PUBLIC millrace_storage millrace_kafka millrace_metadata_proto absl::flat_hash_map absl::inlined_vector

@@ -248,6 +248,7 @@ bool ClusterWorld::is_compacted(const std::string& name) const {
 void ClusterWorld::compare_replicas_later() {
   scheduler_.after(kCompareInterval, [this] {
     compare_replicas();
+    if (plan_.has_transactions) compare_open_transactions();
     compare_replicas_later();
   });
 }

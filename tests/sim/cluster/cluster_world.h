@@ -131,6 +131,7 @@ class ClusterWorld {
   void start_transactions();
   void start_committed_readers();
   [[nodiscard]] bool has_open_transaction() const;
+  void compare_open_transactions();
   void check_transactions();
 
   // replica_check.cc

@@ -13,6 +13,7 @@
 
 #include "broker/planted.h"
 #include "controller/planted.h"
+#include "storage/planted.h"
 
 namespace millrace::sim {
 
@@ -26,6 +27,7 @@ struct Mutant {
   std::string_view name;
   broker::Bug broker = broker::Bug::kNone;
   controller::Bug controller = controller::Bug::kNone;
+  storage::Bug storage = storage::Bug::kNone;
 };
 
 /// Those of the controller that decide about replicas; tests/sim/main.cc has the others.
@@ -52,6 +54,14 @@ std::vector<Mutant> all_mutants() {
     if (std::find(kOfReplicas.begin(), kOfReplicas.end(), bug) != kOfReplicas.end())
       mutants.push_back({.name = name, .controller = bug});
   }
+  for (const auto& [bug, name] : storage::kBugs) {
+    // Log and coordinator both compare the epoch of a transaction's first batch.
+    const bool has_second_look = bug == storage::Bug::kEmptyProducerUnfenced;
+    mutants.push_back(
+        {.name = name,
+         .broker = has_second_look ? broker::Bug::kOldEpochUnverified : broker::Bug::kNone,
+         .storage = bug});
+  }
   return mutants;
 }
 
@@ -63,6 +73,7 @@ pid_t begin_to_try(const Mutant& mutant, std::uint64_t seed,
   if (child != 0) return child;
   broker::the_planted_bug = mutant.broker;
   controller::the_planted_bug = mutant.controller;
+  storage::the_planted_bug = mutant.storage;
   if (std::freopen("/dev/null", "w", stderr) == nullptr ||
       std::freopen("/dev/null", "w", stdout) == nullptr)
     _exit(0);

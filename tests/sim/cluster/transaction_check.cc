@@ -1,4 +1,7 @@
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <map>
 #include <span>
 
 #include "tests/sim/cluster/cluster_world.h"
@@ -35,6 +38,26 @@ bool ClusterWorld::has_open_transaction() const {
              return stats.is_leader && stats.oldest_transaction;
            });
   });
+}
+
+/// T9: the same records give the same open transactions, whether a replica has appended them,
+/// copied them from a compacted log, or read them after a restart.
+void ClusterWorld::compare_open_transactions() {
+  std::map<std::pair<TopicPartitionId, Offset>, Offset> stable_by_end;
+  for (const auto& [id, broker] : brokers_) {
+    if (!broker.process) continue;
+    for (const auto& stats : broker.process->partition_stats()) {
+      if (stats.is_offline || !stats.is_in_sync || stats.high_watermark != stats.log_end) continue;
+      const Offset stable =
+          stable_by_end.try_emplace({stats.id, stats.log_end}, stats.last_stable_offset)
+              .first->second;
+      if (stable == stats.last_stable_offset) continue;
+      oracle_.violate(fmt::format(
+          "T9: {}-{} ends at {} with last stable offset {} on node {}, and {} on another one",
+          stats.topic, stats.id.partition.value(), stats.log_end.value(),
+          stats.last_stable_offset.value(), id.value(), stable.value()));
+    }
+  }
 }
 
 void ClusterWorld::check_transactions() {

@@ -68,7 +68,8 @@ void TransactionalProducer::plan_transaction() {
   if (!has_new_epochs_) steps_.emplace_back([this] { add_offsets(); });
   steps_.emplace_back([this] { commit_offset(); });
   const std::uint64_t ending = random_.below(20);
-  if (ending < 17) return steps_.push_back([this, ending] { end(ending < 13); });
+  will_commit_ = ending < 13;
+  if (ending < 17) return steps_.push_back([this] { end(will_commit_); });
   // It crashes with a batch on its way, and is back at once or after the timeout.
   steps_.emplace_back([this, ending] {
     late_batch_ = batch_for(PartitionIndex(0));
@@ -175,7 +176,8 @@ kafka::ProduceRequest TransactionalProducer::batch_for(PartitionIndex partition)
        .base_sequence = Sequence(sequence == sequences_.end() ? 0 : sequence->second),
        .transactional = true});
   const std::string value = std::to_string(*transaction_);
-  for (const std::string& key : {"once " + value, std::to_string(number_)})
+  const TransactionNumber owner = will_commit_ ? *transaction_ : last_committed_;
+  for (const std::string& key : {fmt::format("once {}", owner), std::to_string(number_)})
     builder.add(TimestampMs(1), as_bytes(key), as_bytes(value));
   kafka::ProduceRequest request;
   request.transactional_id = name_;
@@ -236,7 +238,10 @@ void TransactionalProducer::end(bool is_commit) {
                               [this, request](const auto& response) {
                                 if (response.error_code != KafkaError::kNone)
                                   return response.error_code;
-                                if (request.committed) oracle_.on_committed(*transaction_);
+                                if (request.committed) {
+                                  oracle_.on_committed(*transaction_);
+                                  last_committed_ = *transaction_;
+                                }
                                 late_end_.emplace(end_version(), request);
                                 if (has_new_epochs_) {
                                   producer_ = {response.producer_id, response.producer_epoch};

@@ -23,8 +23,9 @@ inline constexpr std::int32_t kTransactionalPartitions = 2;
 /// crashes. Requests of a transaction arrive late, in the middle of the next one.
 ///
 /// Each batch has two records with the transaction's number as their value: one with a key of its
-/// own, one with the producer's. It tries nodes until one answers, so it also meets those that
-/// were replaced and do not know.
+/// own, one with the producer's. A transaction that will abort takes the key of the last committed
+/// one instead, which compaction has to keep. It tries nodes until one answers, so it also meets
+/// those that were replaced and do not know.
 class TransactionalProducer {
  public:
   TransactionalProducer(const ClientSurroundings& around, Random random, TransactionOracle& oracle,
@@ -77,6 +78,8 @@ class TransactionalProducer {
   kafka::ProducerIdAndEpoch producer_;
   std::map<PartitionIndex, std::int32_t> sequences_;
   std::optional<TransactionNumber> transaction_;
+  bool will_commit_ = false;
+  TransactionNumber last_committed_ = -1;
   std::optional<kafka::ProduceRequest> late_batch_;
   std::optional<std::pair<std::int16_t, kafka::EndTxnRequest>> late_end_;  // with its version
   kafka::KafkaError last_error_ = kafka::KafkaError::kNone;

@@ -1,5 +1,6 @@
 #include "broker/planted.h"
 #include "controller/planted.h"
+#include "storage/planted.h"
 
 namespace millrace::broker {
 
@@ -12,3 +13,9 @@ namespace millrace::controller {
 Bug the_planted_bug = Bug::kNone;
 
 }  // namespace millrace::controller
+
+namespace millrace::storage {
+
+Bug the_planted_bug = Bug::kNone;
+
+}  // namespace millrace::storage
