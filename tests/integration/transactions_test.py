@@ -6,6 +6,7 @@ import unittest
 
 import confluent_kafka
 import harness
+import overwriter
 from copiers import Copiers
 from quorum_cluster import QuorumCluster
 
@@ -15,8 +16,11 @@ ROUND = 3000  # records
 class ExactlyOnceTest(unittest.TestCase):
     def test_records_are_copied_once_while_nodes_and_programs_are_killed(self):
         cluster = QuorumCluster(self, 3)
+        for node in cluster.nodes:
+            node.settings.update(overwriter.SETTINGS)
         cluster.start()
         copiers = Copiers(self, cluster)
+        compacted = overwriter.Overwriter(self, cluster)
         copiers.write(ROUND // 10)
         copiers.wait_for(copiers.written)
         self.assertEqual(sum(copiers.failures.values()), 0, "without any fault")
@@ -34,13 +38,16 @@ class ExactlyOnceTest(unittest.TestCase):
         in_the_middle_of_a_round()
         copiers.crash()
         in_the_middle_of_a_round()
-        cluster.millrace(cluster.addresses(), "topic", "alter", "java", "--replication-factor", "2", "--wait", "60s")
-        cluster.millrace(cluster.addresses(), "topic", "alter", "java", "--replication-factor", "3", "--wait", "60s")
+        for replicas in ("2", "3"):
+            for topic in ("java", overwriter.TOPIC):
+                cluster.millrace(cluster.addresses(), "topic", "alter", topic, "--replication-factor", replicas, "--wait", "60s")
         in_the_middle_of_a_round()
         cluster.kill()
         cluster.start()
+        compacted.check()
         copiers.check()
-        print(f"\ntransactions: {copiers.written} records copied exactly once by each client; programs that ended at an error: {copiers.failures}")
+        print(f"\ntransactions: {copiers.written} records copied exactly once by each client; programs that ended at an error: {copiers.failures}; "
+              f"{compacted.committed} commits and as many aborts in a compacted topic")
 
 
 class OperatorTest(harness.NodeTest):
