@@ -133,6 +133,7 @@ class Comparison:
         self.options, self.sizes, self.found, self.volume = options, sizes, found, volume
         # --quick has no figures that would be worth the time.
         self.cache = page_cache.PageCache(found.path.parent, 0 if options.quick else machine.meminfo()["MemTotal"])
+        self.cache_left_alone = page_cache.PageCache(found.path.parent, 0)
         self.turns = list(turns_of(todo, options.repeats or found.header["repeats"], found.count))
         self.failures = 0
 
@@ -140,7 +141,7 @@ class Comparison:
         if not self.turns:
             say("nothing is left to do")
             return
-        if self.cache.pieces:
+        if self.cache.pieces and any(workload.needs_full_cache for workload, _ in self.turns):
             say("filling the page cache first; up to minutes where a host has to give the memory")
             self.cache.fill()
         begin = time.monotonic()
@@ -148,7 +149,8 @@ class Comparison:
             left = (time.monotonic() - begin) / number * (len(self.turns) - number) / 60 if number else None
             say(f"[{number + 1}/{len(self.turns)}{f', {left:.0f} min left' if left else ''}] {workload.name} {system.name}: ", end="")
             try:
-                figures, notes = measure(workload, system, self.sizes, self.volume, self.cache, self.options.perf)
+                cache = self.cache if workload.needs_full_cache else self.cache_left_alone
+                figures, notes = measure(workload, system, self.sizes, self.volume, cache, self.options.perf)
                 self.found.add(workload, system, figures, notes)
                 say(summary(figures) + "".join(f"; not clean: {note}" for note in notes))
             except (systems.NodeDied, clients.ClientFailed, OSError, subprocess.SubprocessError, ArithmeticError, ValueError) as error:

@@ -91,6 +91,7 @@ class Workload:
     waits_for: str = ""  # what Millrace does not have yet; until then Kafka is measured alone
     in_quick: bool = True
     nodes: int = 1
+    needs_full_cache: bool = True  # else keeping the page cache full would disturb it more than fresh pages do
 
 
 class Usage:
