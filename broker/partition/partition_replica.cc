@@ -172,6 +172,8 @@ void Partition::on_replica(NodeId from, const ReplicaData& data, Now now, Outbox
     received_bytes_ += data.batches.size();
     if (high_watermark_ > before)
       growth_ += std::max<std::uint64_t>(1, std::exchange(received_bytes_, 0));
+    if (log_->producers().has_closing_marker(before, high_watermark_))
+      has_ended_transaction_ = true;
     leader_log_start_ = leader->log_start;
   }
   advance(now, outbox);

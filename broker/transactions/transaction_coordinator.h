@@ -85,6 +85,7 @@ class TransactionCoordinator {
     MonotonicTime due = MonotonicTime::max();
     ConnectionId last_adding{0};  // the connection that added partitions last
 
+    /// An ending transaction is due at no time until then. Requires: `stored`.
     [[nodiscard]] bool has_all_markers() const {
       return stored->is_ending() && due != MonotonicTime::max();
     }

@@ -23,8 +23,8 @@ inline constexpr std::int32_t kTransactionalPartitions = 2;
 /// crashes. Requests of a transaction arrive late, in the middle of the next one.
 ///
 /// Each batch has two records with the transaction's number as their value: one with a key of its
-/// own, one with the producer's. A transaction that will abort takes the key of the last committed
-/// one instead, which compaction has to keep. It tries nodes until one answers, so it also meets
+/// own, one with the producer's. One that will abort replaces its own key with that of the last
+/// committed one, which compaction has to keep. It tries nodes until one answers, so it also meets
 /// those that were replaced and do not know.
 class TransactionalProducer {
  public:
