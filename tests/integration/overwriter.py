@@ -1,7 +1,8 @@
-"""Transactions that overwrite the keys of a compacted topic, and a reader with read_committed beside them."""
+"""Transactions that overwrite the keys of a compacted topic, and readers with read_committed beside them."""
 
 import concurrent.futures
 import threading
+import time
 import unittest
 
 import confluent_kafka
@@ -15,6 +16,7 @@ ABORTED = -1
 SETTINGS = {"log.cleaner.backoff.ms": "200"}
 CONFIGS = ("cleanup.policy=compact", "segment.ms=500", "min.cleanable.dirty.ratio=0.01", "delete.retention.ms=1000")
 PAUSE_SECONDS = 0.05
+REPEAT_SECONDS = 2
 WAIT_SECONDS = 60
 
 
@@ -31,7 +33,10 @@ class Overwriter:
         threads = concurrent.futures.ThreadPoolExecutor()
         test.addCleanup(threads.shutdown)
         test.addCleanup(self.stopping.set)
-        self.writer, self.reader = threads.submit(self.write), threads.submit(self.read)
+        # The highest value that each reader has seen. One follows the end; the other reads the log again and again, as
+        # compaction has left it.
+        self.seen = {"following": 0, "repeating": 0}
+        self.running = [threads.submit(self.write), *(threads.submit(self.read, name) for name in self.seen)]
 
     def write(self) -> None:
         while not self.stopping.is_set():
@@ -62,19 +67,28 @@ class Overwriter:
         self.send(producer, range(KEYS), ABORTED)
         producer.abort_transaction(WAIT_SECONDS)
 
-    def read(self) -> int:
-        """Returns the highest value that it has seen."""
+    def read(self, name: str) -> None:
         consumer = confluent_kafka.Consumer({**self.common, "group.id": TOPIC, "enable.auto.commit": False, "isolation.level": "read_committed"})
-        consumer.assign([confluent_kafka.TopicPartition(TOPIC, partition, 0) for partition in range(3)])
-        highest = 0
+        again_at = 0.0
         while not self.stopping.is_set():
+            if time.monotonic() > again_at:
+                consumer.assign([confluent_kafka.TopicPartition(TOPIC, partition, 0) for partition in range(3)])
+                again_at = time.monotonic() + REPEAT_SECONDS if name == "repeating" else float("inf")
             if (message := consumer.poll(0.1)) is not None and not message.error():
                 value = int(message.value())
                 self.test.assertNotEqual(value, ABORTED, f"an aborted record at {message.partition()}:{message.offset()}")
                 self.test.assertLessEqual(value, self.asked, f"an open record at {message.partition()}:{message.offset()}")
-                highest = max(highest, value)
+                self.seen[name] = max(self.seen[name], value)
         consumer.close()
-        return highest
+
+    def wait_for_readers(self) -> None:
+        """Both see a transaction that has not begun yet."""
+        wanted = max(self.committed + 2, KEYS)
+        harness.wait_until(lambda: min(self.seen.values()) >= wanted or any(each.done() for each in self.running),
+                           f"both readers to see transaction {wanted}", WAIT_SECONDS)
+        for each in self.running:
+            if each.done():
+                each.result()
 
     def records(self, isolation: str) -> list[tuple[int, int]]:
         printed = harness.run(["kcat", "-C", "-b", self.cluster.addresses(), "-t", TOPIC, "-e", "-q", "-f", "%k %s\n",
@@ -83,11 +97,10 @@ class Overwriter:
 
     def check(self) -> None:
         """Compaction has removed the aborted records, and every key still has its last committed value."""
-        before = self.committed
-        harness.wait_until(lambda: self.committed >= max(before + 2, 2 * KEYS) or self.writer.done(), "more commits", WAIT_SECONDS)
+        self.wait_for_readers()
         self.stopping.set()
-        self.writer.result()
-        self.test.assertGreater(self.reader.result(), KEYS)
+        for each in self.running:
+            each.result()
         harness.wait_until(lambda: all(value != ABORTED for _, value in self.records("read_uncommitted")),
                            "compaction to remove the aborted records", WAIT_SECONDS)
         last = range(self.committed - KEYS + 1, self.committed + 1)

@@ -41,6 +41,7 @@ class ExactlyOnceTest(unittest.TestCase):
         for replicas in ("2", "3"):
             for topic in ("java", overwriter.TOPIC):
                 cluster.millrace(cluster.addresses(), "topic", "alter", topic, "--replication-factor", replicas, "--wait", "60s")
+        compacted.wait_for_readers()
         in_the_middle_of_a_round()
         cluster.kill()
         cluster.start()
