@@ -44,10 +44,9 @@ def word_count(current: run.Run, system: systems.Kafka | systems.Millrace) -> di
     with current.node(system) as cluster:
         for topic in ("lines", "counts"):
             cluster.create_topic(topic, workloads.PARTITIONS)
-        producer = confluent_kafka.Producer({"bootstrap.servers": cluster.address, "enable.idempotence": True,
-                                             "queue.buffering.max.messages": lines})
-        reader = confluent_kafka.Consumer({"bootstrap.servers": cluster.address, "group.id": "reader", "enable.auto.commit": False,
-                                           "isolation.level": "read_committed"})
+        common = {"bootstrap.servers": cluster.address, "log_level": 0}
+        producer = confluent_kafka.Producer({**common, "enable.idempotence": True, "queue.buffering.max.messages": lines})
+        reader = confluent_kafka.Consumer({**common, "group.id": "reader", "enable.auto.commit": False, "isolation.level": "read_committed"})
         reader.assign([confluent_kafka.TopicPartition("counts", partition, 0) for partition in range(workloads.PARTITIONS)])
         counts: dict[bytes, int] = {}
 
@@ -59,8 +58,8 @@ def word_count(current: run.Run, system: systems.Kafka | systems.Millrace) -> di
             producer.flush(COUNT_SECONDS)
             while sum(counts.values()) < wanted and time.monotonic() < begin + COUNT_SECONDS:
                 counts.update((each.key(), int(each.value())) for each in reader.consume(WORDS, 0.02) if not each.error())
-            if sum(counts.values()) != wanted:
-                raise clients.ClientFailed(f"WordCount.java counted {sum(counts.values())} of {wanted} words")
+            if set(counts.values()) != {wanted // WORDS} or len(counts) != WORDS:
+                raise clients.ClientFailed(f"WordCount.java has not counted each of {WORDS} words {wanted // WORDS} times")
             return time.monotonic() - begin
 
         with contextlib.closing(reader), clients.started([*clients.TOOL_JVM, "-cp", systems.fetch.directory("java", ECOSYSTEM) / "*",
