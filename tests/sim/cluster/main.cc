@@ -99,6 +99,15 @@ struct Exploration {
   std::uint64_t seeds = 100;
   std::optional<double> minutes;
   bool every_kind = false;  // of trouble has to happen
+  bool transactions_only = false;
+
+  /// The first seed from this one on that is wanted.
+  [[nodiscard]] std::uint64_t next(std::uint64_t seed) const {
+    for (;; ++seed) {
+      Random random(seed);
+      if (!transactions_only || ClusterPlan::draw(random).has_transactions) return seed;
+    }
+  }
 };
 
 /// False when a kind of trouble never happened that has to.
@@ -127,8 +136,9 @@ int explore(const Exploration& wanted) {
   ClusterRun all;
   std::uint64_t done = 0;
   std::uint64_t failures = 0;
-  for (; wanted.minutes ? elapsed() < *wanted.minutes * 60 : done < wanted.seeds; ++done) {
-    const auto seed = wanted.from + done;
+  for (auto seed = wanted.next(wanted.from);
+       wanted.minutes ? elapsed() < *wanted.minutes * 60 : done < wanted.seeds;
+       ++done, seed = wanted.next(seed + 1)) {
     if (isatty(STDERR_FILENO) != 0) fmt::print(stderr, "\rseed {} ", seed);
     const auto run = try_seed(seed);
     if (!run) {
@@ -164,6 +174,7 @@ int main_of(int argc, char** argv) {
   app.add_option("--seeds", wanted.seeds, "how many");
   app.add_option("--minutes", wanted.minutes, "or for how long");
   app.add_flag("--every-kind", wanted.every_kind, "each kind of trouble has to happen in them");
+  app.add_flag("--transactions", wanted.transactions_only, "skip seeds that have no transactions");
   app.add_option("--without", without, "kinds of trouble that do not happen, by name");
   app.add_option("--list", list, "replay the seeds in this file");
   app.add_flag("--mutants", mutants, "which planted bugs ordinary seeds find");
