@@ -53,7 +53,7 @@
 #include "tests/unit/broker/guarded_node.h"
 
 /// What every API of the table does for a client that may do nothing, or only some things. A new
-/// API without a case here fails the first test.
+/// API without a case here fails the test.
 namespace millrace::broker {
 namespace {
 
@@ -566,7 +566,7 @@ void deny_describe_transactions(GuardedNode& node) {
       });
 }
 
-void filter_list_transactions(GuardedNode& node) {
+void begin_transactional_id(GuardedNode& node) {
   node.rules.rule = ClientRules::all;
   kafka::FindCoordinatorRequest find;
   find.key = "tx";
@@ -577,106 +577,16 @@ void filter_list_transactions(GuardedNode& node) {
           .error_code == KafkaError::kNone);
   node.rules.rule = ClientRules::none;
   node.rules.asked.clear();
+}
+
+void filter_list_transactions(GuardedNode& node) {
   node.ask_all<kafka::ListTransactionsResponse>(
       kafka::ListTransactionsRequest(),
       [](const auto& response) { REQUIRE(response.transaction_states.empty()); });
 }
 
-const std::map<ApiKey, std::function<void(GuardedNode&)>> kCases{
-    {ApiKey::kAddPartitionsToTxn, deny_add_partitions},
-    {ApiKey::kAddOffsetsToTxn,
-     deny_transactional_id<kafka::AddOffsetsToTxnRequest, kafka::AddOffsetsToTxnResponse>},
-    {ApiKey::kEndTxn, deny_transactional_id<kafka::EndTxnRequest, kafka::EndTxnResponse>},
-    {ApiKey::kWriteTxnMarkers, deny_write_markers},
-    {ApiKey::kTxnOffsetCommit, deny_txn_offset_commit},
-    {ApiKey::kDescribeTransactions, deny_describe_transactions},
-    {ApiKey::kListTransactions, filter_list_transactions},
-    {ApiKey::kDescribeAcls, deny_describe_acls},
-    {ApiKey::kCreateAcls, deny_create_acls},
-    {ApiKey::kDeleteAcls, deny_delete_acls},
-    {ApiKey::kAlterReplicaLogDirs, deny_alter_replica_log_dirs},
-    {ApiKey::kDescribeClientQuotas, deny_describe_client_quotas},
-    {ApiKey::kAlterClientQuotas, deny_alter_client_quotas},
-    {ApiKey::kDescribeUserScramCredentials, deny_describe_users},
-    {ApiKey::kAlterUserScramCredentials, deny_alter_users},
-    {ApiKey::kDescribeProducers, deny_describe_producers},
-    {ApiKey::kElectLeaders, deny_elect_leaders},
-    {ApiKey::kAlterPartitionReassignments, deny_moves},
-    {ApiKey::kListPartitionReassignments, deny_list_of_moves},
-    {ApiKey::kOffsetCommit, deny_offset_commit},
-    {ApiKey::kOffsetFetch, deny_offset_fetch},
-    {ApiKey::kJoinGroup, deny_group<kafka::JoinGroupRequest, kafka::JoinGroupResponse>},
-    {ApiKey::kHeartbeat, deny_group<kafka::HeartbeatRequest, kafka::HeartbeatResponse>},
-    {ApiKey::kLeaveGroup, deny_group<kafka::LeaveGroupRequest, kafka::LeaveGroupResponse>},
-    {ApiKey::kSyncGroup, deny_group<kafka::SyncGroupRequest, kafka::SyncGroupResponse>},
-    {ApiKey::kDescribeGroups, deny_describe_groups},
-    {ApiKey::kListGroups, filter_list_groups},
-    {ApiKey::kDeleteGroups, deny_delete_groups},
-    {ApiKey::kOffsetDelete, deny_group<kafka::OffsetDeleteRequest, kafka::OffsetDeleteResponse>},
-    {ApiKey::kProduce, deny_produce},
-    {ApiKey::kFetch, deny_fetch},
-    {ApiKey::kListOffsets, deny_list_offsets},
-    {ApiKey::kMetadata, deny_metadata},
-    {ApiKey::kFindCoordinator, deny_find_coordinator},
-    {ApiKey::kApiVersions, answer_api_versions},
-    {ApiKey::kSaslHandshake, refuse_sasl_handshake},
-    {ApiKey::kSaslAuthenticate, refuse_sasl_authenticate},
-    {ApiKey::kCreateTopics, deny_create_topics},
-    {ApiKey::kDeleteTopics, deny_delete_topics},
-    {ApiKey::kDeleteRecords, deny_delete_records},
-    {ApiKey::kInitProducerId, deny_init_producer_id},
-    {ApiKey::kOffsetForLeaderEpoch, deny_offset_for_leader_epoch},
-    {ApiKey::kDescribeConfigs, deny_describe_configs},
-    {ApiKey::kAlterConfigs, deny_altering<kafka::AlterConfigsRequest, kafka::AlterConfigsResponse>},
-    {ApiKey::kDescribeLogDirs, deny_describe_log_dirs},
-    {ApiKey::kCreatePartitions, deny_create_partitions},
-    {ApiKey::kIncrementalAlterConfigs,
-     deny_altering<kafka::IncrementalAlterConfigsRequest, kafka::IncrementalAlterConfigsResponse>},
-    {ApiKey::kDescribeCluster, filter_describe_cluster},
-    {ApiKey::kListConfigResources, deny_list_config_resources},
-    {ApiKey::kDescribeTopicPartitions, deny_describe_topic_partitions},
-    {ApiKey::kDescribeQuorum, deny_describe_quorum},
-    {ApiKey::kUpdateFeatures,
-     deny_altering_the_cluster<kafka::UpdateFeaturesRequest, kafka::UpdateFeaturesResponse>},
-    {ApiKey::kUnregisterBroker,
-     deny_altering_the_cluster<kafka::UnregisterBrokerRequest, kafka::UnregisterBrokerResponse>},
-    {ApiKey::kAddRaftVoter,
-     deny_altering_the_cluster<kafka::AddRaftVoterRequest, kafka::AddRaftVoterResponse>},
-    {ApiKey::kRemoveRaftVoter,
-     deny_altering_the_cluster<kafka::RemoveRaftVoterRequest, kafka::RemoveRaftVoterResponse>},
-    {ApiKey::kTransferQuorumLeadership,
-     deny_altering_the_cluster<kafka::TransferQuorumLeadershipRequest,
-                               kafka::TransferQuorumLeadershipResponse>},
-};
-
-TEST_CASE("authorizer: who may do nothing gets nothing of any API, and changes nothing") {
-  for (const ApiEntry& api : api_table()) {
-    CAPTURE(std::string(api.info().name));
-    const auto found = kCases.find(api.key);
-    REQUIRE(found != kCases.end());
-    GuardedNode node;
-    const Offset metadata = node.broker.image().end_offset();
-    found->second(node);
-    const bool needs_something_to_hide = api.key == ApiKey::kListTransactions;
-    if (!needs_something_to_hide) {
-      REQUIRE(node.broker.image().end_offset() == metadata);
-      REQUIRE(node.broker.commands_seen() == 0);
-      const auto stats = node.broker.shard(0).partition_stats();
-      REQUIRE(stats.size() == 1);
-      REQUIRE(stats[0].log_start == Offset(0));
-      REQUIRE(stats[0].log_end == Offset(3));
-    }
-    // The authorizer was asked, for the client and nobody else.
-    if (api.before_authentication) {
-      REQUIRE(node.rules.asked.empty());
-    } else {
-      REQUIRE_FALSE(node.rules.asked.empty());
-      REQUIRE(node.rules.principal == "User:nobody");
-    }
-  }
-}
-
 using Asked = std::tuple<Operation, ResourceType, std::string>;
+using enum Operation;
 
 Asked about_topic(Operation operation) {
   return {operation, ResourceType::kTopic, "t"};
@@ -684,78 +594,126 @@ Asked about_topic(Operation operation) {
 Asked about_cluster(Operation operation) {
   return {operation, ResourceType::kCluster, "kafka-cluster"};
 }
+Asked about_group(Operation operation) {
+  return {operation, ResourceType::kGroup, "mine"};
+}
+Asked about_id(Operation operation) {
+  return {operation, ResourceType::kTransactionalId, "tx"};
+}
 
-/// Which right each request needs, as Kafka documents them.
-TEST_CASE("authorizer: each API asks for the operation that it is") {
-  using enum Operation;
-  const auto about_group = [](Operation operation) {
-    return Asked{operation, ResourceType::kGroup, "mine"};
-  };
-  const auto about_id = [](Operation operation) {
-    return Asked{operation, ResourceType::kTransactionalId, "tx"};
-  };
-  const std::map<ApiKey, Asked> needed{
-      {ApiKey::kAddPartitionsToTxn, about_id(kWrite)},
-      {ApiKey::kAddOffsetsToTxn, about_id(kWrite)},
-      {ApiKey::kEndTxn, about_id(kWrite)},
-      {ApiKey::kWriteTxnMarkers, about_cluster(kAlter)},
-      {ApiKey::kTxnOffsetCommit, about_id(kWrite)},
-      {ApiKey::kDescribeTransactions, about_id(kDescribe)},
-      {ApiKey::kListTransactions, about_id(kDescribe)},
-      {ApiKey::kOffsetCommit, about_group(kRead)},
-      {ApiKey::kOffsetFetch, about_group(kDescribe)},
-      {ApiKey::kJoinGroup, about_group(kRead)},
-      {ApiKey::kHeartbeat, about_group(kRead)},
-      {ApiKey::kLeaveGroup, about_group(kRead)},
-      {ApiKey::kSyncGroup, about_group(kRead)},
-      {ApiKey::kDescribeGroups, about_group(kDescribe)},
-      {ApiKey::kListGroups, about_cluster(kDescribe)},
-      {ApiKey::kDeleteGroups, about_group(kDelete)},
-      {ApiKey::kOffsetDelete, about_group(kDelete)},
-      {ApiKey::kProduce, about_topic(kWrite)},
-      {ApiKey::kFetch, about_topic(kRead)},
-      {ApiKey::kListOffsets, about_topic(kDescribe)},
-      {ApiKey::kMetadata, about_topic(kDescribe)},
-      {ApiKey::kFindCoordinator, {kDescribe, ResourceType::kGroup, "mine"}},
-      {ApiKey::kCreateTopics, about_topic(kCreate)},
-      {ApiKey::kDeleteTopics, about_topic(kDelete)},
-      {ApiKey::kDeleteRecords, about_topic(kDelete)},
-      {ApiKey::kInitProducerId, about_cluster(kIdempotentWrite)},
-      {ApiKey::kOffsetForLeaderEpoch, about_topic(kDescribe)},
-      {ApiKey::kDescribeAcls, about_cluster(kDescribe)},
-      {ApiKey::kCreateAcls, about_cluster(kAlter)},
-      {ApiKey::kDeleteAcls, about_cluster(kAlter)},
-      {ApiKey::kAlterReplicaLogDirs, about_cluster(kAlter)},
-      {ApiKey::kDescribeClientQuotas, about_cluster(kDescribeConfigs)},
-      {ApiKey::kAlterClientQuotas, about_cluster(kAlterConfigs)},
-      {ApiKey::kDescribeUserScramCredentials, about_cluster(kDescribe)},
-      {ApiKey::kAlterUserScramCredentials, about_cluster(kAlter)},
-      {ApiKey::kDescribeProducers, about_topic(kRead)},
-      {ApiKey::kDescribeConfigs, about_topic(kDescribeConfigs)},
-      {ApiKey::kAlterConfigs, about_topic(kAlterConfigs)},
-      {ApiKey::kDescribeLogDirs, about_cluster(kDescribe)},
-      {ApiKey::kCreatePartitions, about_topic(kAlter)},
-      {ApiKey::kIncrementalAlterConfigs, about_topic(kAlterConfigs)},
-      {ApiKey::kDescribeCluster, about_cluster(kDescribe)},
-      {ApiKey::kListConfigResources, about_cluster(kDescribeConfigs)},
-      {ApiKey::kDescribeTopicPartitions, about_topic(kDescribe)},
-      {ApiKey::kDescribeQuorum, about_cluster(kDescribe)},
-      {ApiKey::kElectLeaders, about_cluster(kAlter)},
-      {ApiKey::kAlterPartitionReassignments, about_cluster(kAlter)},
-      {ApiKey::kListPartitionReassignments, about_cluster(kDescribe)},
-      {ApiKey::kUpdateFeatures, about_cluster(kAlter)},
-      {ApiKey::kUnregisterBroker, about_cluster(kAlter)},
-      {ApiKey::kAddRaftVoter, about_cluster(kAlter)},
-      {ApiKey::kRemoveRaftVoter, about_cluster(kAlter)},
-      {ApiKey::kTransferQuorumLeadership, about_cluster(kAlter)},
-  };
+struct Case {
+  std::optional<Asked> right;  // as Kafka documents it; none before authentication
+  std::function<void(GuardedNode&)> ask;
+  std::function<void(GuardedNode&)> prepare = [](GuardedNode& /*node*/) {};
+};
+
+const std::map<ApiKey, Case> kCases{
+    {ApiKey::kAddPartitionsToTxn, {about_id(kWrite), deny_add_partitions}},
+    {ApiKey::kAddOffsetsToTxn,
+     {about_id(kWrite),
+      deny_transactional_id<kafka::AddOffsetsToTxnRequest, kafka::AddOffsetsToTxnResponse>}},
+    {ApiKey::kEndTxn,
+     {about_id(kWrite), deny_transactional_id<kafka::EndTxnRequest, kafka::EndTxnResponse>}},
+    {ApiKey::kWriteTxnMarkers, {about_cluster(kAlter), deny_write_markers}},
+    {ApiKey::kTxnOffsetCommit, {about_id(kWrite), deny_txn_offset_commit}},
+    {ApiKey::kDescribeTransactions, {about_id(kDescribe), deny_describe_transactions}},
+    {ApiKey::kListTransactions,
+     {about_id(kDescribe), filter_list_transactions, begin_transactional_id}},
+    {ApiKey::kDescribeAcls, {about_cluster(kDescribe), deny_describe_acls}},
+    {ApiKey::kCreateAcls, {about_cluster(kAlter), deny_create_acls}},
+    {ApiKey::kDeleteAcls, {about_cluster(kAlter), deny_delete_acls}},
+    {ApiKey::kAlterReplicaLogDirs, {about_cluster(kAlter), deny_alter_replica_log_dirs}},
+    {ApiKey::kDescribeClientQuotas, {about_cluster(kDescribeConfigs), deny_describe_client_quotas}},
+    {ApiKey::kAlterClientQuotas, {about_cluster(kAlterConfigs), deny_alter_client_quotas}},
+    {ApiKey::kDescribeUserScramCredentials, {about_cluster(kDescribe), deny_describe_users}},
+    {ApiKey::kAlterUserScramCredentials, {about_cluster(kAlter), deny_alter_users}},
+    {ApiKey::kDescribeProducers, {about_topic(kRead), deny_describe_producers}},
+    {ApiKey::kElectLeaders, {about_cluster(kAlter), deny_elect_leaders}},
+    {ApiKey::kAlterPartitionReassignments, {about_cluster(kAlter), deny_moves}},
+    {ApiKey::kListPartitionReassignments, {about_cluster(kDescribe), deny_list_of_moves}},
+    {ApiKey::kOffsetCommit, {about_group(kRead), deny_offset_commit}},
+    {ApiKey::kOffsetFetch, {about_group(kDescribe), deny_offset_fetch}},
+    {ApiKey::kJoinGroup,
+     {about_group(kRead), deny_group<kafka::JoinGroupRequest, kafka::JoinGroupResponse>}},
+    {ApiKey::kHeartbeat,
+     {about_group(kRead), deny_group<kafka::HeartbeatRequest, kafka::HeartbeatResponse>}},
+    {ApiKey::kLeaveGroup,
+     {about_group(kRead), deny_group<kafka::LeaveGroupRequest, kafka::LeaveGroupResponse>}},
+    {ApiKey::kSyncGroup,
+     {about_group(kRead), deny_group<kafka::SyncGroupRequest, kafka::SyncGroupResponse>}},
+    {ApiKey::kDescribeGroups, {about_group(kDescribe), deny_describe_groups}},
+    {ApiKey::kListGroups, {about_cluster(kDescribe), filter_list_groups}},
+    {ApiKey::kDeleteGroups, {about_group(kDelete), deny_delete_groups}},
+    {ApiKey::kOffsetDelete,
+     {about_group(kDelete), deny_group<kafka::OffsetDeleteRequest, kafka::OffsetDeleteResponse>}},
+    {ApiKey::kProduce, {about_topic(kWrite), deny_produce}},
+    {ApiKey::kFetch, {about_topic(kRead), deny_fetch}},
+    {ApiKey::kListOffsets, {about_topic(kDescribe), deny_list_offsets}},
+    {ApiKey::kMetadata, {about_topic(kDescribe), deny_metadata}},
+    {ApiKey::kFindCoordinator, {about_group(kDescribe), deny_find_coordinator}},
+    {ApiKey::kApiVersions, {std::nullopt, answer_api_versions}},
+    {ApiKey::kSaslHandshake, {std::nullopt, refuse_sasl_handshake}},
+    {ApiKey::kSaslAuthenticate, {std::nullopt, refuse_sasl_authenticate}},
+    {ApiKey::kCreateTopics, {about_topic(kCreate), deny_create_topics}},
+    {ApiKey::kDeleteTopics, {about_topic(kDelete), deny_delete_topics}},
+    {ApiKey::kDeleteRecords, {about_topic(kDelete), deny_delete_records}},
+    {ApiKey::kInitProducerId, {about_cluster(kIdempotentWrite), deny_init_producer_id}},
+    {ApiKey::kOffsetForLeaderEpoch, {about_topic(kDescribe), deny_offset_for_leader_epoch}},
+    {ApiKey::kDescribeConfigs, {about_topic(kDescribeConfigs), deny_describe_configs}},
+    {ApiKey::kAlterConfigs,
+     {about_topic(kAlterConfigs),
+      deny_altering<kafka::AlterConfigsRequest, kafka::AlterConfigsResponse>}},
+    {ApiKey::kDescribeLogDirs, {about_cluster(kDescribe), deny_describe_log_dirs}},
+    {ApiKey::kCreatePartitions, {about_topic(kAlter), deny_create_partitions}},
+    {ApiKey::kIncrementalAlterConfigs,
+     {about_topic(kAlterConfigs), deny_altering<kafka::IncrementalAlterConfigsRequest,
+                                                kafka::IncrementalAlterConfigsResponse>}},
+    {ApiKey::kDescribeCluster, {about_cluster(kDescribe), filter_describe_cluster}},
+    {ApiKey::kListConfigResources, {about_cluster(kDescribeConfigs), deny_list_config_resources}},
+    {ApiKey::kDescribeTopicPartitions, {about_topic(kDescribe), deny_describe_topic_partitions}},
+    {ApiKey::kDescribeQuorum, {about_cluster(kDescribe), deny_describe_quorum}},
+    {ApiKey::kUpdateFeatures,
+     {about_cluster(kAlter),
+      deny_altering_the_cluster<kafka::UpdateFeaturesRequest, kafka::UpdateFeaturesResponse>}},
+    {ApiKey::kUnregisterBroker,
+     {about_cluster(kAlter),
+      deny_altering_the_cluster<kafka::UnregisterBrokerRequest, kafka::UnregisterBrokerResponse>}},
+    {ApiKey::kAddRaftVoter,
+     {about_cluster(kAlter),
+      deny_altering_the_cluster<kafka::AddRaftVoterRequest, kafka::AddRaftVoterResponse>}},
+    {ApiKey::kRemoveRaftVoter,
+     {about_cluster(kAlter),
+      deny_altering_the_cluster<kafka::RemoveRaftVoterRequest, kafka::RemoveRaftVoterResponse>}},
+    {ApiKey::kTransferQuorumLeadership,
+     {about_cluster(kAlter), deny_altering_the_cluster<kafka::TransferQuorumLeadershipRequest,
+                                                       kafka::TransferQuorumLeadershipResponse>}},
+};
+
+/// Whatever a request could change.
+auto state_of(GuardedNode& node) {
+  std::map<TopicPartitionId, std::pair<Offset, Offset>> logs;
+  for (const auto& stats : node.broker.shard(0).partition_stats())
+    logs[stats.id] = {stats.log_start, stats.log_end};
+  return std::tuple(node.broker.image().end_offset(), node.broker.commands_seen(), logs);
+}
+
+TEST_CASE("authorizer: each API asks for its right, and without it tells and changes nothing") {
   for (const ApiEntry& api : api_table()) {
-    if (api.before_authentication) continue;
     CAPTURE(std::string(api.info().name));
-    REQUIRE(needed.contains(api.key));
+    REQUIRE(kCases.contains(api.key));
+    const Case& each = kCases.at(api.key);
     GuardedNode node;
-    kCases.at(api.key)(node);
-    REQUIRE(node.rules.asked.contains(needed.at(api.key)));
+    each.prepare(node);
+    const auto before = state_of(node);
+    each.ask(node);
+    REQUIRE(state_of(node) == before);
+    if (api.before_authentication) {
+      REQUIRE(node.rules.asked.empty());
+    } else {
+      REQUIRE(each.right);
+      REQUIRE(node.rules.asked.contains(*each.right));
+      REQUIRE(node.rules.principal == "User:nobody");
+    }
   }
 }
 
