@@ -40,6 +40,39 @@ TEST_CASE("partitions that wait for one record go into the next one together") {
   REQUIRE(c.coordinator.find("tx")->partitions.size() == 20);
 }
 
+TEST_CASE("a completion is stored with the next transaction, or alone after a delay") {
+  Coordinating c;
+  c.init("tx");
+  c.store();
+  c.add(0);
+  c.store();
+  c.ask("tx", EndTransaction{.producer = {ProducerId(7), ProducerEpoch(0)}, .is_commit = true});
+  c.store();
+  REQUIRE(c.coordinator.describe("tx").value().state == TransactionState::kPrepareCommit);
+  c.coordinator.on_markers_written("tx");
+  REQUIRE(c.store() == 0);
+  REQUIRE(c.coordinator.describe("tx").value().state == TransactionState::kCompleteCommit);
+  const bool has_next = GENERATE(false, true);
+  if (has_next) {
+    c.add(1);
+  } else {
+    c.coordinator.begin({.mono = MonotonicTime() + kTransactionCompletionDelay});
+    c.coordinator.on_tick();
+  }
+  if (GENERATE(false, true)) {
+    REQUIRE(c.store(false) == 1);
+    if (has_next) c.add(1);
+    c.coordinator.begin(
+        {.mono = MonotonicTime() + kTransactionCompletionDelay + kTransactionRetry});
+    c.coordinator.on_tick();
+  }
+  REQUIRE(c.store() == 1);
+  REQUIRE(c.store() == 0);
+  REQUIRE(c.coordinator.find("tx")->state ==
+          (has_next ? TransactionState::kOngoing : TransactionState::kCompleteCommit));
+  REQUIRE(c.coordinator.find("tx")->partitions.size() == (has_next ? 1 : 0));
+}
+
 TEST_CASE("a record that is refused changes nothing") {
   Coordinating c;
   c.init("tx");

@@ -133,6 +133,7 @@ TEST_CASE("read_committed stops at an open transaction, and is told of aborted o
   REQUIRE(sim::batches_in(read_committed(f).records).size() == 2);
   REQUIRE(t.describe().transaction_state == "Ongoing");
   REQUIRE(t.end(false) == kOk);
+  f.broker.pass(2 * kTransactionCompletionDelay);  // else a restart repeats the marker
   if (GENERATE(false, true)) f.broker.restart(true);
   const auto read = read_committed(f);
   REQUIRE(read.last_stable_offset == Offset(4));
@@ -140,6 +141,36 @@ TEST_CASE("read_committed stops at an open transaction, and is told of aborted o
   REQUIRE(read.aborted_transactions->front().first_offset == Offset(2));
   REQUIRE(sim::batches_in(read.records).back().total_bytes() == kafka::kMarkerBytes);
   REQUIRE(read_committed(f, 4).aborted_transactions->empty());
+}
+
+TEST_CASE("a commit wakes a fetch that waits for more bytes than its marker has") {
+  Fixture f;
+  Transactor t(f, true);
+  for (int i = 0; i < 10; ++i) t.write();
+  auto request = sim::fetch_request({{.topic = "orders"}}, 12);
+  request.isolation_level = 1;
+  request.max_wait_ms = 5'000;
+  request.min_bytes = 4 * kafka::kMarkerBytes;
+  const auto waiting = f.broker.send(f.broker.connect(), 12, request);
+  f.broker.settle();
+  REQUIRE_FALSE(f.broker.take_reply(waiting));
+  REQUIRE(t.end(true) == kOk);
+  f.broker.settle();
+  REQUIRE(f.broker.take_reply(waiting));
+}
+
+TEST_CASE("a restart before the completion is stored repeats the marker, and nothing else") {
+  Fixture f;
+  Transactor t(f, GENERATE(false, true));
+  t.write();
+  REQUIRE(t.end(true) == kOk);
+  f.broker.restart(false);
+  t.write();
+  REQUIRE(read_committed(f).last_stable_offset == Offset(3));
+  REQUIRE(t.end(false) == kOk);
+  const auto read = read_committed(f);
+  REQUIRE(read.aborted_transactions->size() == 1);
+  REQUIRE(read.aborted_transactions->front().first_offset == Offset(3));
 }
 
 TEST_CASE("a new instance aborts what the old one has open, and fences it") {
