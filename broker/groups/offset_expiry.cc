@@ -41,13 +41,20 @@ std::vector<OldOffset> GroupCoordinator::old_offsets() {
 void GroupCoordinator::forget_topics(const IsTopicThere& is_there, Duration age_min) {
   const auto age = std::chrono::duration_cast<std::chrono::milliseconds>(age_min).count();
   std::map<std::string, std::vector<NamedPartition>> gone;
-  for (const auto& [id, group] : groups_) {
-    for (const auto& [partition, committed] : group.offsets) {
-      const bool is_old = committed.committed_at + age <= actions_.now.wall;
+  for (const auto& each : groups_) {
+    const Group& group = each.second;
+    const auto look_at = [&](const NamedPartition& partition, const CommittedOffset& newest) {
+      const bool is_old = newest.committed_at + age <= actions_.now.wall;
       // A commit under way may be of a new topic with this name; the next check looks again.
-      if (is_old && !group.is_changing(partition) && !is_there(partition.first, committed.topic_id))
-        gone[id].push_back(partition);
+      if (is_old && !group.storing.contains(partition) &&
+          !is_there(partition.first, newest.topic_id))
+        gone[group.id].push_back(partition);
+    };
+    for (const auto& [partition, committed] : group.offsets) {
+      if (!group.pending.contains(partition)) look_at(partition, committed);
     }
+    for (const NamedPartition& partition : group.pending.partitions())
+      look_at(partition, group.pending.newest(partition));
   }
   for (const auto& [id, partitions] : gone)
     delete_offsets(id, partitions, [](kafka::KafkaError) {});

@@ -23,6 +23,10 @@ class PendingOffsets {
     return pending_.contains(partition);
   }
   [[nodiscard]] std::vector<NamedPartition> partitions() const;
+  /// The one that was stored last. Requires: contains(partition).
+  [[nodiscard]] const CommittedOffset& newest(const NamedPartition& partition) const {
+    return pending_.at(partition).back().offset;
+  }
   [[nodiscard]] bool empty() const { return pending_.empty(); }
 
  private:

@@ -1,6 +1,7 @@
 #include "broker/limits.h"
 #include "proto/kafka/messages/add_offsets_to_txn.h"
 #include "proto/kafka/messages/add_partitions_to_txn.h"
+#include "proto/kafka/messages/delete_topics.h"
 #include "proto/kafka/messages/describe_log_dirs.h"
 #include "proto/kafka/messages/describe_transactions.h"
 #include "proto/kafka/messages/end_txn.h"
@@ -300,6 +301,22 @@ TEST_CASE("offsets count when their transaction commits, and are unstable until 
     f.broker.pass(seconds(2));
     f.broker.restart(true);
   }
+}
+
+TEST_CASE("an offset that waits for its marker is deleted with its topic") {
+  Fixture f;
+  Transactor t(f, GENERATE(false, true));
+  if (GENERATE(false, true)) REQUIRE(f.commit(1) == kOk);
+  REQUIRE(t.commit_offset(5) == kOk);
+  kafka::DeleteTopicsRequest request;
+  request.topic_names = {"orders"};
+  request.timeout_ms = 1'000;
+  REQUIRE(f.broker.ask<kafka::DeleteTopicsResponse>(5, request).responses.at(0).error_code == kOk);
+  f.broker.create_topic("orders", 2);
+  REQUIRE(t.end(true) == kOk);
+  REQUIRE(f.committed() == kNoOffset);
+  f.broker.restart(true);
+  REQUIRE(f.committed() == kNoOffset);
 }
 
 TEST_CASE("of two offsets the later one in the log holds, whichever commits first") {
