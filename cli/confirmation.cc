@@ -6,23 +6,43 @@
 #include <ostream>
 
 namespace millrace::cli {
+namespace {
+
+struct ConfirmationWords {
+  std::string_view imperative;
+  std::string_view gerund;
+  std::string_view participle;
+  std::string_view alternative;  // to --yes
+};
+
+Answer<void> confirm(Context& context, const std::string& what, const ConfirmationWords& words) {
+  if (context.invocation().has("--yes")) return {};
+  if (!context.io().interactive) {
+    return problem(usage_problem(
+        "--yes", fmt::format("not {} {} without --yes", words.gerund, what),
+        fmt::format("a terminal would be asked; elsewhere add --yes{}", words.alternative)));
+  }
+  context.io().err << fmt::format("{} {}? [y/N] ", words.imperative, what) << std::flush;
+  std::string answer;
+  std::getline(context.io().in, answer);
+  if (answer == "y" || answer == "Y" || answer == "yes") return {};
+  return problem({ExitCode::kFailed, "NOT_CONFIRMED", "",
+                  fmt::format("nothing was {}", words.participle), ""});
+}
+
+}  // namespace
 
 Option yes_option() {
   return {.names = "-y,--yes", .text = "do not ask", .kind = ValueKind::kFlag};
 }
 
 Answer<void> confirm_deletion(Context& context, const std::string& what) {
-  if (context.invocation().has("--yes")) return {};
-  if (!context.io().interactive) {
-    return problem(usage_problem("--yes", fmt::format("not deleting {} without --yes", what),
-                                 "a terminal would be asked; elsewhere add --yes, or see what "
-                                 "would happen with --dry-run"));
-  }
-  context.io().err << fmt::format("Delete {}? [y/N] ", what) << std::flush;
-  std::string answer;
-  std::getline(context.io().in, answer);
-  if (answer == "y" || answer == "Y" || answer == "yes") return {};
-  return problem({ExitCode::kFailed, "NOT_CONFIRMED", "", "nothing was deleted", ""});
+  return confirm(context, what,
+                 {"Delete", "deleting", "deleted", ", or see what would happen with --dry-run"});
+}
+
+Answer<void> confirm_abort(Context& context, const std::string& what) {
+  return confirm(context, what, {"Abort", "aborting", "aborted", ""});
 }
 
 }  // namespace millrace::cli

@@ -6,11 +6,13 @@
 
 namespace millrace::cli {
 
-/// The option that confirm_deletion() reads.
+/// The option that the functions below read.
 Option yes_option();
 
 /// Asks "Delete WHAT? [y/N]" where a person is there to answer. Problems: the answer is no, or
 /// nobody can be asked and --yes is missing.
 Answer<void> confirm_deletion(Context& context, const std::string& what);
+/// The same with "Abort WHAT?", for a command without --dry-run.
+Answer<void> confirm_abort(Context& context, const std::string& what);
 
 }  // namespace millrace::cli

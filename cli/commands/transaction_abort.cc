@@ -24,10 +24,12 @@ Answer<Outcome> abort_by_id(Context& context, Client& client, const std::string&
   CLI_LET(view, describe_transaction(client, id));
   const bool is_open = view.state.transaction_state == "Ongoing";
   if (is_open) {
-    CLI_TRY(confirm_deletion(context, "the open transaction of " + id));
+    CLI_TRY(confirm_abort(context, "the open transaction of " + id));
     kafka::InitProducerIdRequest request;
     request.transactional_id = id;
-    request.transaction_timeout_ms = view.state.transaction_timeout_ms;
+    // The producer's own may be above transaction.max.timeout.ms by now. Its successor sets
+    // another.
+    request.transaction_timeout_ms = 1;
     CLI_TRY(with_transaction_coordinator(
         client, id, "cannot abort the transaction of " + id,
         [&](NodeSession& coordinator) -> Answer<kafka::KafkaError> {
@@ -71,12 +73,42 @@ Answer<bool> abort_in_partition(NodeSession& leader, const std::string& topic,
   return true;
 }
 
+/// A transaction that its coordinator can still commit must not lose some of its partitions.
+Answer<void> check_unknown_to_coordinators(Context& context, ProducerId producer,
+                                           const std::vector<GroupPartition>& partitions) {
+  CLI_LET(nodes, chosen_nodes(context));
+  kafka::ListTransactionsRequest request;
+  request.producer_id_filters = {producer};
+  for (const NodeId node : nodes.ids) {
+    CLI_LET(listed, transactions_of(nodes, node, request));
+    for (const auto& each : listed.transaction_states) {
+      CLI_LET(view, describe_transaction(*nodes.client, each.transactional_id));
+      const auto is_added = [&](const GroupPartition& partition) {
+        return std::ranges::any_of(view.state.topics, [&](const auto& topic) {
+          return topic.topic == partition.first &&
+                 std::ranges::count(topic.partitions, partition.second) > 0;
+        });
+      };
+      if (std::ranges::none_of(partitions, is_added)) continue;
+      return problem(
+          {ExitCode::kFailed, "TRANSACTION_IS_ALIVE", each.transactional_id,
+           fmt::format("nothing was aborted: producer {} is in the transaction of '{}', whose "
+                       "other partitions could still commit",
+                       producer.value(), each.transactional_id),
+           "abort all of it by that id with millrace transaction abort ID, or add --force"});
+    }
+  }
+  return {};
+}
+
 Answer<Outcome> abort_by_producer(Context& context, Client& client, const std::string& topic,
                                   ProducerId producer) {
   CLI_LET(metadata, named_topics(client, {topic}));
   CLI_LET(partitions, named_partitions(context.invocation(), metadata.topics));
-  CLI_TRY(confirm_deletion(
-      context, fmt::format("what producer {} has open in {}", producer.value(), topic)));
+  if (!context.invocation().has("--force"))
+    CLI_TRY(check_unknown_to_coordinators(context, producer, partitions));
+  CLI_TRY(confirm_abort(context,
+                        fmt::format("what producer {} has open in {}", producer.value(), topic)));
   Outcome outcome;
   for (const auto& each : metadata.topics.front().partitions) {
     const GroupPartition id(topic, each.partition_index);
@@ -96,6 +128,9 @@ Answer<Outcome> abort_transaction(Context& context) {
   if (is_by_id ? topic || producer : !topic || !producer)
     return problem(usage_problem("ID", "name a transactional id, or --topic and --producer-id",
                                  "millrace transaction list --open shows the ids"));
+  if (is_by_id && (invocation.has("--partition") || invocation.has("--force")))
+    return problem(usage_problem("ID", "--partition and --force go with --topic and --producer-id",
+                                 "with an ID the transaction is aborted in all its partitions"));
   CLI_LET(client, context.client());
   if (is_by_id) return abort_by_id(context, *client, invocation.arguments().front());
   return abort_by_producer(context, *client, *topic, ProducerId(*producer));
@@ -109,19 +144,24 @@ Command transaction_abort_command() {
       .summary = "Abort an open transaction",
       .details =
           "With an ID the coordinator aborts it in all its partitions, and its producer is fenced. "
-          "--topic and --producer-id write abort markers past the coordinator: only for a late "
-          "transaction "
-          "whose producer is not in transaction list --open, because the rest of a living one "
-          "could still commit.",
+          "--topic and --producer-id write abort markers past the coordinator, for a late "
+          "transaction that it has lost. "
+          "That is refused while a transactional id that you may describe has the partition in its "
+          "transaction.",
       .argument = {.name = "ID", .text = "the transactional id", .min = 0, .max = 1},
-      .options = {{.names = "--topic", .value = "NAME", .text = "where a transaction hangs"},
-                  {.names = "--producer-id",
-                   .value = "NUMBER",
-                   .text = "whose it is, as cluster health says",
-                   .kind = ValueKind::kInteger,
-                   .max = INT64_MAX},
-                  partitions_option(),
-                  yes_option()},
+      .options =
+          {{.names = "--topic", .value = "NAME", .text = "where a transaction hangs"},
+           {.names = "--producer-id",
+            .value = "NUMBER",
+            .text = "whose it is, as cluster health says",
+            .kind = ValueKind::kInteger,
+            .max = INT64_MAX},
+           partitions_option(),
+           {.names = "--force",
+            .text =
+                "do not ask the coordinators; the transaction's other partitions may still commit",
+            .kind = ValueKind::kFlag},
+           yes_option()},
       .shape = {.fields = {{"name", FieldType::kString, "the transactional id, or the partition"},
                            {"producer_id", FieldType::kInteger, "as partitions know its producer"},
                            {"result", FieldType::kString, "aborted or not open"}},

@@ -1,29 +1,10 @@
 #include <algorithm>
 
 #include "cli/commands/commands.h"
-#include "cli/commands/node_choice.h"
 #include "cli/commands/transaction_view.h"
-#include "proto/kafka/messages/list_transactions.h"
 
 namespace millrace::cli {
 namespace {
-
-Answer<kafka::ListTransactionsResponse> transactions_of(
-    const ChosenNodes& nodes, NodeId id, const kafka::ListTransactionsRequest& request) {
-  const auto deadline = std::chrono::steady_clock::now() + nodes.client->timeout();
-  CLI_LET(node, nodes.client->advertised_node(nodes.cluster, id));
-  for (;;) {
-    CLI_LET(response,
-            node->ask<kafka::ListTransactionsResponse>([&](std::int16_t) { return request; }));
-    if (response.error_code == kafka::KafkaError::kNone) return response;
-    if (!is_coordinator_changing(response.error_code) ||
-        std::chrono::steady_clock::now() > deadline) {
-      return problem(refused_by_node(response.error_code, "", to_string(id),
-                                     "cannot list the transactions of node " + to_string(id)));
-    }
-    std::this_thread::sleep_for(kTransactionAskAgain);
-  }
-}
 
 Answer<Outcome> list_transactions(Context& context) {
   CLI_LET(nodes, chosen_nodes(context));
@@ -52,7 +33,9 @@ Command transaction_list_command() {
   return {
       .path = "transaction list",
       .summary = "List transactional ids",
-      .details = "Asks every node for the ids that it coordinates.",
+      .details =
+          "Asks every node for the ids that it coordinates. With ACLs it shows only those that you "
+          "may describe.",
       .options = {{.names = "--open",
                    .text = "only those whose transaction has not ended",
                    .kind = ValueKind::kFlag}},

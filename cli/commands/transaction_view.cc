@@ -2,6 +2,23 @@
 
 namespace millrace::cli {
 
+Answer<kafka::ListTransactionsResponse> transactions_of(
+    const ChosenNodes& nodes, NodeId id, const kafka::ListTransactionsRequest& request) {
+  const auto deadline = std::chrono::steady_clock::now() + nodes.client->timeout();
+  CLI_LET(node, nodes.client->advertised_node(nodes.cluster, id));
+  for (;;) {
+    CLI_LET(response,
+            node->ask<kafka::ListTransactionsResponse>([&](std::int16_t) { return request; }));
+    if (response.error_code == kafka::KafkaError::kNone) return response;
+    if (!is_coordinator_changing(response.error_code) ||
+        std::chrono::steady_clock::now() > deadline) {
+      return problem(refused_by_node(response.error_code, "", to_string(id),
+                                     "cannot list the transactions of node " + to_string(id)));
+    }
+    std::this_thread::sleep_for(kTransactionAskAgain);
+  }
+}
+
 Answer<TransactionView> describe_transaction(Client& client, const std::string& id) {
   TransactionView view;
   const auto describe = [&](NodeSession& coordinator) -> Answer<kafka::KafkaError> {

@@ -5,8 +5,10 @@
 #include <thread>
 
 #include "cli/commands/coordinator_lookup.h"
+#include "cli/commands/node_choice.h"
 #include "cli/context.h"
 #include "proto/kafka/messages/describe_transactions.h"
+#include "proto/kafka/messages/list_transactions.h"
 
 /// What the commands about transactions ask of the cluster.
 namespace millrace::cli {
@@ -36,6 +38,10 @@ Answer<NodeId> with_transaction_coordinator(Client& client, const std::string& i
     std::this_thread::sleep_for(kTransactionAskAgain);
   }
 }
+
+/// Those that one of the nodes coordinates.
+Answer<kafka::ListTransactionsResponse> transactions_of(
+    const ChosenNodes& nodes, NodeId id, const kafka::ListTransactionsRequest& request);
 
 struct TransactionView {
   NodeId coordinator;

@@ -72,11 +72,18 @@ class OperatorTest(harness.NodeTest):
     def kafka_tool(self, *arguments):
         return harness.java_tool("TransactionsCommand", "--bootstrap-server", self.node.address, *arguments).stdout
 
+    def restart_with_longest_timeout(self, milliseconds):
+        self.node.kill()
+        self.node.settings["transaction.max.timeout.ms"] = str(milliseconds)
+        self.node.start()
+
     def test_our_commands(self):
         producer = self.begin("ours")
         self.assertIn("ours", [each["name"] for each in self.items("transaction", "list", "--open")])
         [described] = self.items("transaction", "describe", "ours")
         self.assertEqual((described["state"], described["partitions"]), ("Ongoing", [{"topic": "ours", "partition": 0}]))
+        self.assertRegex(self.node.millrace("transaction", "abort", "ours", check=False).stderr, r"(?s)not aborting .* add --yes\s*$")
+        self.assertEqual(self.node.millrace("transaction", "abort", "ours", "-p", "7", "--yes", check=False).returncode, 2)
         self.assertEqual(self.items("transaction", "abort", "ours", "--yes")[0]["result"], "aborted")
         self.assertEqual(self.consume("ours"), "behind it\n")
         with self.assertRaisesRegex(confluent_kafka.KafkaException, "FENCED"):
@@ -87,9 +94,18 @@ class OperatorTest(harness.NodeTest):
     def test_an_abort_past_the_coordinator(self):
         self.begin("past")
         producer_id = self.items("transaction", "describe", "past")[0]["producer_id"]
-        [aborted] = self.items("transaction", "abort", "--topic", "past", "--producer-id", str(producer_id), "--yes")
+        abort = ("transaction", "abort", "--topic", "past", "--producer-id", str(producer_id), "--yes")
+        self.assertIn("is in the transaction of 'past'", self.node.millrace(*abort, check=False).stderr)
+        self.assertEqual(self.consume("past"), "")
+        [aborted] = self.items(*abort, "--force")
         self.assertEqual((aborted["name"], aborted["result"]), ("past-0", "aborted"))
         self.assertEqual(self.consume("past"), "behind it\n")
+
+    def test_an_abort_after_the_longest_timeout_was_lowered(self):
+        self.begin("long")
+        self.addCleanup(self.restart_with_longest_timeout, 900_000)
+        self.restart_with_longest_timeout(5000)
+        self.assertEqual(self.items("transaction", "abort", "long", "--yes")[0]["result"], "aborted")
 
     def test_kafkas_tool(self):
         self.begin("theirs")
