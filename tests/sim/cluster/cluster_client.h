@@ -34,6 +34,8 @@ struct ClientSurroundings {
   TopicId topic_id;
   bool is_compacted = false;  // the topic: records have keys
   bool is_orderly = false;    // see ClusterPlan: what acks=1 has acknowledged stays
+  /// By the committed metadata, which no client can know: only for judging answers.
+  std::function<NodeId(std::string_view topic, PartitionIndex)> leader_of;
 };
 
 /// One connection of a client to one broker: requests arrive in order, and answers too. When it

@@ -218,7 +218,13 @@ void ClusterWorld::start_clients() {
                          kTopic,
                          topic()->id,
                          plan_.is_compacted,
-                         plan_.is_orderly});
+                         plan_.is_orderly,
+                         [this](std::string_view name, PartitionIndex index) {
+                           return quorum_->committed()
+                               ->topic(name)
+                               ->partitions[static_cast<std::size_t>(index.value())]
+                               .leader;
+                         }});
   for (const auto& [id, broker] : brokers_) clients_->brokers.push_back(id);
   for (const auto& id : partitions()) {
     if (plan_.is_compacted) oracle_.allow_compaction(id);

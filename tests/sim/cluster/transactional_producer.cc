@@ -189,15 +189,20 @@ kafka::ProduceRequest TransactionalProducer::batch_for(PartitionIndex partition)
 }
 
 void TransactionalProducer::produce(PartitionIndex partition) {
-  call<kafka::ProduceResponse>(partition.value(), produce_version(), batch_for(partition),
-                               [this, partition](const auto& response) {
-                                 const KafkaError error =
-                                     response.responses.at(0).partition_responses.at(0).error_code;
-                                 if (error != KafkaError::kNone) return error;
-                                 sequences_[partition] += 2;
-                                 oracle_.on_stored(*transaction_, partition);
-                                 return error;
-                               });
+  call<kafka::ProduceResponse>(
+      partition.value(), produce_version(), batch_for(partition),
+      [this, partition](const auto& response) {
+        const KafkaError error = response.responses.at(0).partition_responses.at(0).error_code;
+        // A leader that was replaced while it stood still lacks the
+        // batches since, and cannot know.
+        if (error == KafkaError::kOutOfOrderSequenceNumber &&
+            nodes_.at(partition.value()) != around_.leader_of(kTransactionalTopic, partition))
+          return KafkaError::kNotLeaderOrFollower;
+        if (error != KafkaError::kNone) return error;
+        sequences_[partition] += 2;
+        oracle_.on_stored(*transaction_, partition);
+        return error;
+      });
 }
 
 void TransactionalProducer::add_offsets() {
