@@ -70,7 +70,8 @@ class Partition {
   /// Whether leader or epoch have changed since the last call: watchers have to look.
   bool take_leader_change() { return std::exchange(has_new_leader_, false); }
   [[nodiscard]] bool is_handing_over() const { return hand_over_.has_value(); }
-  /// Whether in-sync followers lack records that this replica has taken as their leader.
+  /// Whether in-sync followers lack records that this replica has taken as their leader, or
+  /// is about to take over from the last leader.
   [[nodiscard]] bool awaits_followers() const;
 
   /// Answers through the outbox, at once or when its acks are there.

@@ -147,6 +147,8 @@ BrokerEpoch Partition::own_epoch() const {
 }
 
 bool Partition::awaits_followers() const {
+  // The leader after this one waits for this one alone, which has to pass on what it still gets.
+  if (hand_over_ && hand_over_->next.leader == self_) return true;
   return is_leader() && log_ && !fenced_ && followers_.lack_records(log_->log_end());
 }
 
