@@ -1,6 +1,7 @@
 #include "node/loops/threads.h"
 
 #include <pthread.h>
+#include <sched.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -39,6 +40,12 @@ void lower_priority_of_this_thread() {
   const auto thread = syscall(SYS_gettid);
   static_cast<void>(setpriority(PRIO_PROCESS, static_cast<id_t>(thread), kLoweredNice));
   static_cast<void>(syscall(SYS_ioprio_set, kIoPriorityOfThread, thread, kLowestIoPriority));
+}
+
+void stop_preempting_on_wakeup() {
+  if (sched_getscheduler(0) != SCHED_OTHER) return;  // the operator has chosen a policy
+  const sched_param no_priority{};
+  static_cast<void>(sched_setscheduler(0, SCHED_BATCH, &no_priority));
 }
 
 bool raise_priority_of_this_thread() {

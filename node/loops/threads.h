@@ -16,6 +16,10 @@ void block_signals();
 /// For work that nobody waits for: it gets the processor and the disk when others leave them.
 void lower_priority_of_this_thread();
 
+/// For threads that pass work on. When woken on a busy core, the calling thread lets the running
+/// one finish its time slice, and so finds more to do at once. Its share of the processor stays.
+void stop_preempting_on_wakeup();
+
 /// Asks for a higher priority for the calling thread. False when not permitted; nothing depends on
 /// it.
 bool raise_priority_of_this_thread();
