@@ -42,4 +42,3 @@ find_library(MILLRACE_GRPC_CORE grpc REQUIRED)
 find_library(MILLRACE_GPR gpr REQUIRED)
 target_link_libraries(millrace::grpc INTERFACE ${MILLRACE_GRPC_CORE} ${MILLRACE_GPR}
   absl::status absl::statusor absl::strings absl::synchronization)
-find_program(MILLRACE_GRPC_PLUGIN grpc_cpp_plugin REQUIRED)

@@ -82,15 +82,12 @@ target_link_libraries(millrace_replication_proto PUBLIC protobuf::libprotobuf)
 # Frames between nodes; only node/peer includes the generated headers.
 add_custom_command(
   OUTPUT ${metadata_folder}/proto/peer.pb.h ${metadata_folder}/proto/peer.pb.cc
-         ${metadata_folder}/proto/peer.grpc.pb.h ${metadata_folder}/proto/peer.grpc.pb.cc
   COMMAND protobuf::protoc --proto_path=${CMAKE_SOURCE_DIR} --cpp_out=${metadata_folder}
-          --grpc_out=${metadata_folder} --plugin=protoc-gen-grpc=${MILLRACE_GRPC_PLUGIN}
           ${CMAKE_CURRENT_SOURCE_DIR}/peer.proto
   DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/peer.proto COMMENT "Generating peer.pb" VERBATIM)
-add_library(millrace_peer_proto STATIC
-  ${metadata_folder}/proto/peer.pb.cc ${metadata_folder}/proto/peer.grpc.pb.cc)
+add_library(millrace_peer_proto STATIC ${metadata_folder}/proto/peer.pb.cc)
 target_include_directories(millrace_peer_proto SYSTEM PUBLIC ${metadata_folder})
-target_link_libraries(millrace_peer_proto PUBLIC protobuf::libprotobuf millrace::grpc)
+target_link_libraries(millrace_peer_proto PUBLIC protobuf::libprotobuf)
 add_custom_target(protobuf_files DEPENDS ${metadata_folder}/proto/metadata.pb.h
   ${metadata_folder}/proto/command.pb.h ${metadata_folder}/proto/peer.pb.h ${metadata_folder}/proto/replication.pb.h)
 add_dependencies(generated_headers protobuf_files)

@@ -7,7 +7,7 @@ build_packages=(
   g++ cmake ninja-build ccache mold python3 git curl ca-certificates
   libabsl-dev libexpected-dev libfmt-dev libisal-dev
   libzstd-dev liblz4-dev libsnappy-dev zlib1g-dev libxxhash-dev
-  libprotobuf-dev protobuf-compiler libgrpc++-dev protobuf-compiler-grpc
+  libprotobuf-dev protobuf-compiler libgrpc++-dev
   prometheus-cpp-dev libssl-dev librdkafka-dev librocksdb-dev
   libcli11-dev libspdlog-dev nlohmann-json3-dev
   catch2 libbenchmark-dev

@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "node/peer/byte_buffers.h"
+#include "node/peer/completions.h"
 #include "node/peer/constants.h"
 
 namespace millrace::node {
@@ -16,6 +17,7 @@ struct Asks::Call {
   grpc::ClientContext context;
   grpc::ByteBuffer request;
   grpc::ByteBuffer response;
+  grpc::Status status;
   Peers::Answer done;
 };
 
@@ -97,16 +99,19 @@ void Asks::ask(NodeId to, SharedBytes request, Duration timeout, Peers::Answer d
 
 void Asks::begin(NodeId to, const std::shared_ptr<grpc::Channel>& channel, const CallPtr& call) {
   context_.calls->enter();
-  const auto done = [this, to, kept = call, gate = context_.gate,
-                     calls = context_.calls](const grpc::Status& status) mutable {
-    // The loop gets the last reference, and with it the channel: see Peers::Impl::stop().
-    gate->post([this, to, call = std::move(kept), status] {
-      on_done(to, call, outcome_of(to, status, call->response));
+  // The reader lives in the memory of the call, which its context keeps.
+  auto* const reader =
+      grpc::GenericStub(channel)
+          .PrepareUnaryCall(&call->context, kAskMethod, call->request, context_.queue)
+          .release();
+  reader->StartCall();
+  auto done = [this, to, kept = call, gate = context_.gate, calls = context_.calls](bool) mutable {
+    gate->post([this, to, call = std::move(kept)] {
+      on_done(to, call, outcome_of(to, call->status, call->response));
     });
     calls->leave();
   };
-  grpc::GenericStub(channel).UnaryCall(&call->context, kAskMethod, {}, &call->request,
-                                       &call->response, done);
+  reader->Finish(&call->response, &call->status, completion_tag(std::move(done)));
 }
 
 void Asks::on_done(NodeId to, const CallPtr& call, Result<SharedBytes> outcome) {

@@ -34,6 +34,10 @@ inline constexpr int kMetadataBytesMax = 8 << 10;
 /// Calls at one time on one connection: its stream and the questions.
 inline constexpr int kCallsPerConnectionMax = 1024;
 
+/// Threads that poll the connections between nodes and decrypt what arrives.
+inline constexpr unsigned kCoresPerGrpcThread = 2;
+inline constexpr unsigned kGrpcThreadsMax = 16;
+
 /// The largest entry of the metadata log (32 MiB) and what surrounds it.
 inline constexpr std::size_t kFrameBytesMax = 33 << 20;
 /// What a leader may send beyond the frame that its follower reads. gRPC would find out how much

@@ -4,10 +4,16 @@
 
 #include "base/random.h"
 #include "node/peer/credentials.h"
+#include "node/peer/frame_memory.h"
 #include "node/peer/frame_stream.h"
 #include "node/peer/handshake.h"
 #include "node/peer/host_lookup.h"
 #include "node/peer/peers.h"
+
+namespace grpc {
+class Channel;
+class CompletionQueue;
+}  // namespace grpc
 
 namespace millrace::node {
 
@@ -32,6 +38,8 @@ struct PeerContext {
   /// For large frames, which would cost fresh pages otherwise. May be null.
   FrameMemory memory = nullptr;
   std::shared_ptr<HostLookup> hosts = nullptr;
+  /// Of the PeerServer, for all calls. There once the node listens.
+  grpc::CompletionQueue* queue = nullptr;
 
   /// A channel of its own, never shared: with the constants of decision 4.
   [[nodiscard]] std::shared_ptr<grpc::Channel> open_channel(

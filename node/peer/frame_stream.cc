@@ -7,7 +7,7 @@ void FrameStream::post_read(std::shared_ptr<FrameStream> self, SharedBytes bytes
   if (is_first || kind_ == StreamKind::kQuorum) {
     return post_frame(std::move(self), decode_frame(bytes.view()), bytes.size());
   }
-  gate_->post([self = std::move(self), bytes = std::move(bytes)]() mutable {
+  gate_->dispatch([self = std::move(self), bytes = std::move(bytes)]() mutable {
     if (self->detached_) return;
     const auto events = self->events_;
     events->data(std::move(bytes));
@@ -24,11 +24,13 @@ void FrameStream::post_frame(std::shared_ptr<FrameStream> self, Result<Frame> fr
 }
 
 void FrameStream::post_written(std::shared_ptr<FrameStream> self) {
-  gate_->post([self = std::move(self)] {
+  Task tell = [self = std::move(self)] {
     if (self->detached_) return;
     const auto events = self->events_;
     events->written();
-  });
+  };
+  if (kind_ == StreamKind::kReplication) return gate_->dispatch(std::move(tell));
+  gate_->post(std::move(tell));
 }
 
 void FrameStream::post_closed(std::shared_ptr<FrameStream> self, std::string why) {

@@ -8,12 +8,7 @@
 #include <vector>
 
 #include "node/peer/convert.h"
-#include "node/peer/frame_memory.h"
 #include "node/peer/loop_gate.h"
-
-namespace grpc {
-class Channel;
-}
 
 namespace millrace::node {
 
@@ -23,8 +18,9 @@ enum class StreamKind {
   kReplication,  // bytes that mean nothing here
 };
 
-/// A stream of frames, whichever side began it. Hides gRPC's reactor: what happens on gRPC's
-/// threads is decoded there and posted to the loop.
+/// A stream of frames, whichever side began it. Hides gRPC's call: what happens on gRPC's threads
+/// is decoded there and posted to the loop. `data` and `written` of a replication stream are
+/// dispatched instead (LoopGate::dispatch), because every produce request waits for them.
 ///
 /// Owner: the loop, shared with gRPC until the call is over. Only on the loop, unless noted.
 /// 1. One frame is read at a time, and the next after read_next(): a loop that is busy holds the
@@ -85,7 +81,7 @@ struct OpenStream {
   bool is_writing = false;  // `written` is still to come
 };
 
-/// Counts calls that this node began and that gRPC has not let go of.
+/// Counts the calls that gRPC has not let go of.
 class CallTracker {
  public:
   void enter();
@@ -97,11 +93,5 @@ class CallTracker {
   CondVar changed_;
   int calls_ ABSL_GUARDED_BY(mutex_) = 0;
 };
-
-/// Dials with the first operation on it.
-std::shared_ptr<FrameStream> open_stream(StreamKind kind,
-                                         const std::shared_ptr<grpc::Channel>& channel,
-                                         std::shared_ptr<LoopGate> gate,
-                                         std::shared_ptr<CallTracker> calls, FrameMemory memory);
 
 }  // namespace millrace::node

@@ -1,5 +1,6 @@
 #include "node/peer/grpc_settings.h"
 
+#include <absl/synchronization/mutex.h>
 #include <grpc/support/log.h>
 #include <grpcpp/server_builder.h>
 #include <grpcpp/support/channel_arguments.h>
@@ -82,7 +83,9 @@ void apply_settings(grpc::ServerBuilder& builder) {
   for (const auto& [name, value] : server_settings()) builder.AddChannelArgument(name, value);
 }
 
-void redirect_grpc_log() {
+void set_up_grpc() {
+  // On in Debian's build of abseil, where every lock then updates a graph of all mutexes.
+  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   gpr_set_log_function(&log_line_of_grpc);
 }
 

@@ -25,8 +25,8 @@ std::vector<GrpcSetting> server_settings();
 void apply_settings(grpc::ChannelArguments& arguments, StreamKind kind);
 void apply_settings(grpc::ServerBuilder& builder);
 
-/// gRPC's own lines go to our log, at debug level: what matters is said by us, once and in a
-/// sentence.
-void redirect_grpc_log();
+/// For the whole process. gRPC's own lines go to our log, at debug level: what matters is said by
+/// us, once and in a sentence. Its mutexes do not record the order in which they are taken.
+void set_up_grpc();
 
 }  // namespace millrace::node

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "node/log/log.h"
 #include "node/peer/constants.h"
+#include "node/peer/outgoing_stream.h"
 
 namespace millrace::node {
 
@@ -91,8 +92,7 @@ void Link::on_slow_lookup() {
 
 void Link::connect() {
   route_ = {address_, known_hosts_};
-  stream_ = open_stream(kind_, context_.open_channel(route_, kind_), context_.gate, context_.calls,
-                        context_.memory);
+  stream_ = open_stream(kind_, route_, context_);
   stream_->set_events(stream_events());
   writing_ = true;
   stream_->write(encode(Frame(hello_of(context_.rules))));

@@ -6,9 +6,17 @@
 namespace millrace::node {
 
 void LoopGate::post(Task task) {
+  ++posted_;
   loop_.post([self = shared_from_this(), task = std::move(task)]() mutable {
     self->run(std::move(task));
+    --self->posted_;
   });
+}
+
+void LoopGate::dispatch(Task task) {
+  if (posted_ > 0 || !running_.try_lock()) return post(std::move(task));
+  if (open_) std::move(task)();
+  running_.unlock();
 }
 
 void LoopGate::run(Task task) {

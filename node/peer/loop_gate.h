@@ -20,6 +20,10 @@ class LoopGate : public std::enable_shared_from_this<LoopGate> {
   explicit LoopGate(Loop& loop) : loop_(loop) {}
 
   void post(Task task);
+  /// Runs `task` at once on the calling thread if no task of the gate runs or waits, which saves
+  /// waking the loop; else as post(). So tasks still run one at a time, and those of one thread in
+  /// order. Requires: not from a task of the gate; `task` touches only what the gate guards.
+  void dispatch(Task task);
   /// Requires: on the loop.
   void run(Task task);
   /// Runs `task` here, and none of the others meanwhile: the loop waits. For starting up.
@@ -30,7 +34,8 @@ class LoopGate : public std::enable_shared_from_this<LoopGate> {
  private:
   Loop& loop_;
   std::atomic<bool> open_{true};
-  Mutex running_;  // held by the loop while a task runs
+  std::atomic<std::size_t> posted_{0};  // tasks that have not finished
+  Mutex running_;                       // held while a task runs
 };
 
 /// One moment in the future, on a loop. Starting again forgets the earlier moment.

@@ -1,16 +1,15 @@
+#include "node/peer/outgoing_stream.h"
+
 #include <grpcpp/channel.h>
 #include <grpcpp/client_context.h>
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/support/byte_buffer.h>
-#include <grpcpp/support/client_callback.h>
 
 #include "node/peer/byte_buffers.h"
-#include "node/peer/frame_stream.h"
+#include "node/peer/completions.h"
 
 namespace millrace::node {
 namespace {
-
-using Reactor = grpc::ClientBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>;
 
 std::string reason_of(const grpc::Status& status) {
   if (status.ok()) return "the other side ended the stream";
@@ -21,42 +20,43 @@ std::string reason_of(const grpc::Status& status) {
 
 /// A stream that this node dialled.
 ///
-/// gRPC calls OnDone when nothing is under way any more. Reads and writes begin on the loop,
-/// outside of gRPC's callbacks, so a hold keeps the call until it is known to be over: `over_` and
-/// the hold go together, and nothing begins afterwards.
+/// Reads and writes begin outside of completions, so a hold keeps the call until it is known to be
+/// over: `over_` and the hold go together, and nothing begins afterwards.
 class OutgoingStream final : public FrameStream,
-                             public Reactor,
                              public std::enable_shared_from_this<OutgoingStream> {
  public:
-  OutgoingStream(std::shared_ptr<LoopGate> gate, StreamKind kind,
-                 std::shared_ptr<CallTracker> calls, FrameMemory memory)
-      : FrameStream(std::move(gate), kind), calls_(std::move(calls)), memory_(std::move(memory)) {}
+  OutgoingStream(std::shared_ptr<LoopGate> gate, StreamKind kind, FrameMemory memory)
+      : FrameStream(std::move(gate), kind), memory_(std::move(memory)) {}
 
-  void start(const std::shared_ptr<grpc::Channel>& channel, const char* method) {
-    self_ = shared_from_this();
-    calls_->enter();
-    grpc::GenericStub(channel).PrepareBidiStreamingCall(&context_, method, {}, this);
-    AddHold();
-    StartCall();
+  void start(const std::shared_ptr<grpc::Channel>& channel, const char* method,
+             grpc::CompletionQueue& queue, const std::shared_ptr<CallTracker>& calls) {
+    calls->enter();
+    pending_.on_none_left([this, self = shared_from_this(), calls]() mutable {
+      post_closed(std::move(self), reason_of(status_));
+      calls->leave();
+    });
+    pending_.hold();
+    // The headers leave with the first frame, so StartCall has no completion to wait for.
+    context_.set_initial_metadata_corked(true);
+    call_ = grpc::GenericStub(channel).PrepareCall(&context_, method, &queue);
+    call_->StartCall(nullptr);
+    call_->ReadInitialMetadata(pending_.tag([](bool) {}));
+    call_->Finish(&status_, pending_.tag([](bool) {}));
   }
 
   void write(BytesChain frame) override {
     const MutexLock lock(mutex_);
-    if (over_) return;
-    outgoing_ = to_buffer(std::move(frame));
-    StartWrite(&outgoing_);
+    if (!over_) call_->Write(to_buffer(std::move(frame)), write_tag());
   }
 
   void write_last(SharedBytes frame) override {
     const MutexLock lock(mutex_);
-    if (over_) return;
-    outgoing_ = to_buffer(std::move(frame));
-    StartWriteLast(&outgoing_, {});
+    if (!over_) call_->WriteLast(to_buffer(std::move(frame)), {}, write_tag());
   }
 
   void read_next() override {
     const MutexLock lock(mutex_);
-    if (!over_) StartRead(&incoming_);
+    if (!over_) call_->Read(&incoming_, pending_.tag([this](bool ok) { on_read(ok); }));
   }
 
   void close() override {
@@ -70,26 +70,22 @@ class OutgoingStream final : public FrameStream,
   }
 
  private:
-  void OnReadDone(bool ok) override {
+  void* write_tag() {
+    return pending_.tag([this](bool ok) { on_written(ok); });
+  }
+
+  void on_read(bool ok) {
     if (!ok) return end();
     auto bytes = to_bytes(incoming_, memory_);
     incoming_.Clear();
     post_read(shared_from_this(), std::move(bytes));
   }
 
-  void OnWriteDone(bool ok) override {
-    outgoing_.Clear();
+  void on_written(bool ok) {
     // Cancelled too: gRPC tells of the end only when the frames that it has are read, and nobody
     // reads any more.
     if (!ok) return close();
     post_written(shared_from_this());
-  }
-
-  void OnDone(const grpc::Status& status) override {
-    // The loop gets the last reference, and with it the channel: see Peers::Impl::stop().
-    const auto calls = calls_;
-    post_closed(std::move(self_), reason_of(status));
-    calls->leave();
   }
 
   void end() {
@@ -97,28 +93,27 @@ class OutgoingStream final : public FrameStream,
       const MutexLock lock(mutex_);
       if (std::exchange(over_, true)) return;
     }
-    RemoveHold();
+    pending_.release();
   }
 
-  const std::shared_ptr<CallTracker> calls_;
   const FrameMemory memory_;
-  std::shared_ptr<OutgoingStream> self_;  // while gRPC may call back
+  PendingOperations pending_;
   grpc::ClientContext context_;
+  std::unique_ptr<grpc::GenericClientAsyncReaderWriter> call_;
+  grpc::Status status_;
   grpc::ByteBuffer incoming_;
-  grpc::ByteBuffer outgoing_;
   Mutex mutex_;
   bool over_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace
 
-std::shared_ptr<FrameStream> open_stream(StreamKind kind,
-                                         const std::shared_ptr<grpc::Channel>& channel,
-                                         std::shared_ptr<LoopGate> gate,
-                                         std::shared_ptr<CallTracker> calls, FrameMemory memory) {
-  auto stream =
-      std::make_shared<OutgoingStream>(std::move(gate), kind, std::move(calls), std::move(memory));
-  stream->start(channel, kind == StreamKind::kQuorum ? kQuorumMethod : kReplicateMethod);
+std::shared_ptr<FrameStream> open_stream(StreamKind kind, const Route& route,
+                                         const PeerContext& context) {
+  auto stream = std::make_shared<OutgoingStream>(context.gate, kind, context.memory);
+  stream->start(context.open_channel(route, kind),
+                kind == StreamKind::kQuorum ? kQuorumMethod : kReplicateMethod, *context.queue,
+                context.calls);
   return stream;
 }
 

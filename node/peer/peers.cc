@@ -68,6 +68,7 @@ struct Peers::Impl {
         return;
       }
       server = std::move(*started);
+      context.queue = &server->queue();
       auto& advertised = context.rules.self.advertised;
       if (advertised.port == 0) advertised.port = server->port();
     });
@@ -106,10 +107,6 @@ struct Peers::Impl {
     asks.close();
     if (server) server->stop();
     context.calls->wait_for_none();
-    // gRPC 1.51 keeps its threads of callbacks while a channel or server lives. Whoever lets go of
-    // the last one joins them, so it must not be one of them: calls hand their channels to the loop
-    // when they are over, and the server is kept until they are.
-    if (server) server->release();
   }
 
   const std::unique_ptr<TlsCopies> tls;  // none: plaintext
@@ -126,7 +123,7 @@ struct Peers::Impl {
 
 Result<std::unique_ptr<Peers>> Peers::start(Loop& loop, Options options, Handlers handlers) {
   CHECK(handlers.admit && handlers.message && handlers.request);
-  redirect_grpc_log();
+  set_up_grpc();
   std::unique_ptr<TlsCopies> tls;
   if (options.tls) {
     ASSIGN_OR_RETURN(tls, TlsCopies::open(*options.tls, {options.cluster_id, options.self.node}));
@@ -172,7 +169,8 @@ std::unique_ptr<ReplicaStreams> Peers::open_replica_streams(Loop& loop,
                       std::make_shared<CallTracker>(),
                       Random(impl_->random_seed + 1),
                       std::move(memory),
-                      std::make_shared<HostLookup>(gate, impl_->look_up_host)};
+                      std::make_shared<HostLookup>(gate, impl_->look_up_host),
+                      ours.queue};
   return std::make_unique<ReplicaStreams>(std::move(context), *impl_->server, std::move(handlers));
 }
 

@@ -44,8 +44,9 @@ struct RegisteredNode {
 /// The streams that replicate partitions, between this node and every other. Moves bytes and knows
 /// who is at the other end. The streams: docs/formats/replication.md.
 ///
-/// Owner: node/replication. Lives on the loop given to Peers::open_replica_streams(), but for
-/// stop().
+/// Owner: node/replication. Used in tasks of gate(), but for stop(); so are the handlers run. Those
+/// run one at a time: on the loop given to Peers::open_replica_streams(), or where they are
+/// dispatched.
 /// 1. One stream in use for each ReplicaStreamId: the newest.
 /// 2. Both ends are processes that the metadata names: one that was replaced is not heard any more.
 /// 3. Nothing is dropped while a stream lives, and what was under way on a lost one is lost.
@@ -59,6 +60,9 @@ class ReplicaStreams {
   /// Idempotent, on any thread; no other call may be under way on another one. Afterwards no
   /// handler runs, and others are turned away.
   void stop();
+
+  /// Any thread.
+  [[nodiscard]] LoopGate& gate() const { return *context_.gate; }
 
   /// All the others: they are dialled, and may dial. Ends the streams of every other process.
   void set_nodes(std::map<NodeId, RegisteredNode> nodes);

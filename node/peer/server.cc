@@ -1,54 +1,70 @@
 #include "node/peer/server.h"
 
+#include <grpcpp/generic/async_generic_service.h>
 #include <grpcpp/security/server_credentials.h>
 #include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
 
+#include "node/peer/byte_buffers.h"
 #include "node/peer/grpc_settings.h"
+#include "node/peer/incoming_call.h"
 #include "node/peer/incoming_calls.h"
 #include "node/peer/intake.h"
-#include "proto/peer.grpc.pb.h"
 
 namespace millrace::node {
 namespace {
 
-namespace wire = peer::v1;
-
-/// Raw calls: bytes are decoded by convert.cc, which knows our limits and errors.
-class Service final
-    : public wire::Peer::WithRawCallbackMethod_Quorum<wire::Peer::WithRawCallbackMethod_Replicate<
-          wire::Peer::WithRawCallbackMethod_Ask<wire::Peer::Service>>> {
+/// The service Peer of proto/peer.proto, as raw calls: bytes are decoded by convert.cc, which knows
+/// our limits and errors.
+class Service {
  public:
   Service(const std::shared_ptr<LoopGate>& gate, PeerServer::Events events)
       : quorum_(std::make_shared<StreamSink>(StreamSink{gate, std::move(events.stream)})),
         questions_(std::make_shared<QuestionSink>(QuestionSink{gate, std::move(events.question)})) {
   }
 
+  void register_with(grpc::ServerBuilder& builder) { builder.RegisterAsyncGenericService(&calls_); }
+
+  /// Takes calls until the server stops.
+  void serve(grpc::ServerCompletionQueue& queue) {
+    tracker_.enter();
+    IncomingCall::request(
+        calls_, queue,
+        [this, &queue](std::shared_ptr<IncomingCall> call) {
+          if (!call) return;
+          serve(queue);
+          route(std::move(call));
+        },
+        [this] { tracker_.leave(); });
+  }
+
+  /// Requires: the server is shut down.
+  void wait_for_calls() { tracker_.wait_for_none(); }
+
   void set_replication(std::shared_ptr<StreamSink> to) {
     const MutexLock lock(mutex_);
     replication_ = std::move(to);
   }
 
-  StreamReactor* Quorum(grpc::CallbackServerContext* context) override {
-    return accept_stream(StreamKind::kQuorum, quorum_, context);
-  }
-  StreamReactor* Replicate(grpc::CallbackServerContext* context) override {
-    const auto to = replication();
-    if (!to) return turn_away("the node has not got its partitions yet");
-    return accept_stream(StreamKind::kReplication, to, context);
-  }
-  grpc::ServerUnaryReactor* Ask(grpc::CallbackServerContext* context,
-                                const grpc::ByteBuffer* request,
-                                grpc::ByteBuffer* response) override {
-    return accept_question(questions_, context, *request, response);
+ private:
+  void route(std::shared_ptr<IncomingCall> call) {
+    const std::string& method = call->method();
+    if (method == kAskMethod) return accept_question(questions_, call);
+    if (method == kQuorumMethod)
+      return accept_stream(StreamKind::kQuorum, quorum_, std::move(call));
+    if (method != kReplicateMethod) return call->finish({grpc::StatusCode::UNIMPLEMENTED, ""});
+    if (const auto to = replication())
+      return accept_stream(StreamKind::kReplication, to, std::move(call));
+    call->finish({grpc::StatusCode::UNAVAILABLE, "the node has not got its partitions yet"});
   }
 
- private:
   std::shared_ptr<StreamSink> replication() {
     const MutexLock lock(mutex_);
     return replication_;
   }
 
+  grpc::AsyncGenericService calls_;
+  CallTracker tracker_;
   const std::shared_ptr<StreamSink> quorum_;
   const std::shared_ptr<QuestionSink> questions_;
   Mutex mutex_;
@@ -59,6 +75,7 @@ class Service final
 
 struct PeerServer::Impl {
   std::unique_ptr<Service> service;
+  std::unique_ptr<CompletionThreads> threads;  // outlive the server, as gRPC demands of its queue
   /// Hands connections to the server. Harmless after the server's end: it closes them.
   std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> connections;
   std::unique_ptr<grpc::Server> server;
@@ -79,9 +96,13 @@ Result<std::unique_ptr<PeerServer>> PeerServer::start(
   using Kind = grpc::ServerBuilder::experimental_type::ExternalConnectionType;
   impl->connections =
       builder.experimental().AddExternalConnectionAcceptor(Kind::FROM_FD, credentials);
-  builder.RegisterService(impl->service.get());
+  impl->service->register_with(builder);
+  auto queue = builder.AddCompletionQueue();
+  auto& of_server = *queue;
   impl->server = builder.BuildAndStart();
+  impl->threads = std::make_unique<CompletionThreads>(std::move(queue));
   if (!impl->server) return fail(ErrorCode::kIo, "gRPC did not start; its log says why");
+  impl->service->serve(of_server);
   impl->intake = std::make_unique<Intake>(
       loop, std::move(gate), std::move(socket), [to = impl->connections.get()](int descriptor) {
         grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
@@ -95,22 +116,20 @@ PeerServer::PeerServer(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 PeerServer::~PeerServer() {
   stop();
-  release();
 }
 
 void PeerServer::stop() {
-  if (!impl_->server) return;
   impl_->intake->stop();
   impl_->server->Shutdown(std::chrono::system_clock::now());
-  impl_->server->Wait();
+  impl_->service->wait_for_calls();
 }
 
 void PeerServer::set_replication(std::shared_ptr<StreamSink> to) {
   impl_->service->set_replication(std::move(to));
 }
 
-void PeerServer::release() {
-  impl_->server.reset();
+grpc::CompletionQueue& PeerServer::queue() const {
+  return impl_->threads->queue();
 }
 
 std::uint16_t PeerServer::port() const {

@@ -7,8 +7,9 @@
 #include "node/peer/frame_stream.h"
 
 namespace grpc {
+class CompletionQueue;
 class ServerCredentials;
-}
+}  // namespace grpc
 
 namespace millrace::node {
 
@@ -44,8 +45,8 @@ class PeerServer {
 
   /// Cuts every call and frees the port. Idempotent.
   void stop();
-  /// After stop(): lets go of gRPC. Requires: not on a thread of gRPC.
-  void release();
+  /// Also for the calls that this node begins. All of them have to end before this object does.
+  [[nodiscard]] grpc::CompletionQueue& queue() const;
   [[nodiscard]] std::uint16_t port() const;
 
  private:

@@ -5,7 +5,25 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 
+#include "node/loops/threads.h"
+
 namespace millrace::node {
+namespace {
+
+/// Up to here a shard encrypts and sends its messages itself, which takes about as long as waking
+/// the replication thread. More would delay the shard's other partitions.
+constexpr std::size_t kDispatchedBytesMax = 64 << 10;
+
+std::size_t record_bytes(const std::vector<ReplicationHost::Addressed>& messages) {
+  std::size_t bytes = 0;
+  for (const auto& [to, message] : messages) {
+    if (const auto* data = std::get_if<broker::ReplicaData>(&message))
+      bytes += data->batches.size();
+  }
+  return bytes;
+}
+
+}  // namespace
 
 std::map<NodeId, RegisteredNode> nodes_that_replicate(const controller::MetadataImage& image) {
   std::map<NodeId, RegisteredNode> nodes;
@@ -34,8 +52,8 @@ void ReplicationHost::start(Peers& peers) {
        .written = [this](ReplicaStreamId id) { send_next(id); },
        .lost = [this](ReplicaStreamId id) { on_lost(id); }},
       [memory = memory_](std::size_t bytes) { return memory->block(bytes); });
-  loop_.post([this, nodes = nodes_] { streams_->set_nodes(nodes); });
-  loop_.start();
+  streams_->gate().post([this, nodes = nodes_] { streams_->set_nodes(nodes); });
+  loop_.start(&stop_preempting_on_wakeup);
   is_running_ = true;
 }
 
@@ -53,7 +71,7 @@ void ReplicationHost::on_image(const controller::MetadataImage& image) {
   auto nodes = nodes_that_replicate(image);
   if (nodes == nodes_) return;
   nodes_ = std::move(nodes);
-  if (is_running_) loop_.post([this, nodes = nodes_] { streams_->set_nodes(nodes); });
+  if (is_running_) streams_->gate().post([this, nodes = nodes_] { streams_->set_nodes(nodes); });
 }
 
 std::uint64_t& ReplicationHost::bytes_for(NodeId node, broker::BytesByRack& bytes) {
@@ -78,7 +96,7 @@ void ReplicationHost::ask_shards(ReplicaStreamId id, std::uint64_t number) {
     shard.loop->post([this, id, number, loop = shard.loop] {
       // Behind the end of the shard's turn, at which its messages leave.
       boost::asio::post(loop->context(), [this, id, number] {
-        loop_.post([this, id, number] { on_shard_ready(id, number); });
+        streams_->gate().post([this, id, number] { on_shard_ready(id, number); });
       });
     });
   }
@@ -154,7 +172,10 @@ void ReplicationHost::deliver(NodeId from, std::vector<broker::ReplicaMessage> m
 
 void ReplicationHost::send(std::vector<Addressed> messages) {
   if (!is_running_) return;
-  loop_.post([this, messages = std::move(messages)]() mutable { queue(std::move(messages)); });
+  const bool is_small = record_bytes(messages) <= kDispatchedBytesMax;
+  Task task = [this, messages = std::move(messages)]() mutable { queue(std::move(messages)); };
+  if (is_small) return streams_->gate().dispatch(std::move(task));
+  streams_->gate().post(std::move(task));
 }
 
 void ReplicationHost::queue(std::vector<Addressed> messages) {

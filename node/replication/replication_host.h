@@ -93,7 +93,7 @@ class ReplicationHost {
   std::map<NodeId, RegisteredNode> nodes_;  // as told last
   std::atomic<bool> is_running_ = false;
   Loop loop_{"replication"};
-  std::unique_ptr<ReplicaStreams> streams_;  // this and the next two on the loop
+  std::unique_ptr<ReplicaStreams> streams_;  // the next two in tasks of its gate
   std::map<ReplicaStreamId, Line> lines_;
   std::uint64_t last_number_ = 0;
   mutable Mutex mutex_;

@@ -33,6 +33,45 @@ TEST_CASE("a closed gate lets nothing through") {
   REQUIRE(ran == then);
 }
 
+TEST_CASE("an idle gate runs a dispatched task on the caller's thread, a closed one drops it") {
+  Loop loop("gate");  // never started
+  const auto gate = std::make_shared<LoopGate>(loop);
+  int ran = 0;
+  gate->dispatch([&] { ++ran; });
+  REQUIRE(ran == 1);
+  gate->close();
+  gate->dispatch([&] { ++ran; });
+  REQUIRE(ran == 1);
+}
+
+TEST_CASE("a dispatched task does not overtake a posted one") {
+  Loop loop("gate");
+  const auto gate = std::make_shared<LoopGate>(loop);
+  std::string order;
+  std::promise<void> done;
+  gate->post([&] { order += "posted"; });
+  gate->dispatch([&] {
+    order += ", dispatched";
+    done.set_value();
+  });
+  loop.start();
+  done.get_future().wait();
+  REQUIRE(order == "posted, dispatched");
+}
+
+TEST_CASE("a task that is dispatched while another runs waits for it on the loop") {
+  Loop loop("gate");
+  const auto gate = std::make_shared<LoopGate>(loop);
+  loop.start();
+  bool has_first_ended = false;
+  std::promise<bool> came_after;
+  gate->dispatch([&] {
+    std::thread([&] { gate->dispatch([&] { came_after.set_value(has_first_ended); }); }).join();
+    has_first_ended = true;
+  });
+  REQUIRE(came_after.get_future().get());
+}
+
 TEST_CASE("a gate may be closed by what runs behind it") {
   Loop loop("gate");
   const auto gate = std::make_shared<LoopGate>(loop);

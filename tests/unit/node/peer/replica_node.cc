@@ -44,7 +44,7 @@ void ReplicaNode::stop() {
 
 void ReplicaNode::on_loop(std::function<void()> call) {
   std::promise<void> done;
-  loop_.post([&] {
+  streams_->gate().post([&] {
     call();
     done.set_value();
   });

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <absl/functional/any_invocable.h>
+
+#include <atomic>
+#include <memory>
+#include <thread>
+#include <vector>
+
+namespace grpc {
+class CompletionQueue;
+}
+
+namespace millrace::node {
+
+/// Runs on a thread of CompletionThreads when an operation of gRPC has ended. Must not wait.
+using Completion = absl::AnyInvocable<void(bool ok) &&>;
+
+/// The tag for one operation on the queue of CompletionThreads. It is freed when it has run.
+[[nodiscard]] void* completion_tag(Completion completion);
+/// Frees a tag that gRPC will never return.
+void discard_tag(void* tag);
+
+/// The threads that poll gRPC's sockets, decrypt what arrives and run the completions of one queue.
+/// gRPC's callback API has at least two such threads, which wake each other for every event:
+/// docs/decisions/0022-few-thread-switches.md.
+///
+/// Owner: PeerServer. No operation may start once the destructor has; it waits for those under way.
+class CompletionThreads {
+ public:
+  explicit CompletionThreads(std::unique_ptr<grpc::CompletionQueue> queue);
+  ~CompletionThreads();
+
+  [[nodiscard]] grpc::CompletionQueue& queue() const { return *queue_; }
+
+ private:
+  void run();
+
+  const std::unique_ptr<grpc::CompletionQueue> queue_;
+  std::vector<std::thread> threads_;
+};
+
+/// Counts the operations of one call that are under way, to tell when the last has ended.
+///
+/// Any thread.
+class PendingOperations {
+ public:
+  /// `done` runs once, after the completion that leaves no operation and no hold. It keeps the
+  /// call alive until then, and may destroy this object. Requires: before the first operation.
+  void on_none_left(absl::AnyInvocable<void() &&> done) { done_ = std::move(done); }
+
+  /// The tag for a further operation. Requires: the first one, or another or a hold is left.
+  [[nodiscard]] void* tag(Completion completion);
+  /// Counts like an operation until release().
+  void hold() { ++count_; }
+  void release();
+
+ private:
+  std::atomic<int> count_ = 0;
+  absl::AnyInvocable<void() &&> done_;
+};
+
+}  // namespace millrace::node

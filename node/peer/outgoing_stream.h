@@ -1,0 +1,14 @@
+#pragma once
+
+#include <memory>
+
+#include "node/peer/context.h"
+#include "node/peer/frame_stream.h"
+
+namespace millrace::node {
+
+/// On a channel of its own. The other side hears of it with the first write.
+std::shared_ptr<FrameStream> open_stream(StreamKind kind, const Route& route,
+                                         const PeerContext& context);
+
+}  // namespace millrace::node
