@@ -6,7 +6,7 @@
 #include "storage/sum.h"
 #include "storage/whole_file.h"
 
-/// The two jobs that a DirectoryWriter gives to the I/O pool: commit rounds and checkpoints.
+/// The two jobs that a DirectoryWriter hands out to other threads: commit rounds and checkpoints.
 namespace millrace::storage {
 
 namespace {

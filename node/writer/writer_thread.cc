@@ -33,7 +33,7 @@ WriterThread::~WriterThread() {
 }
 
 void WriterThread::start() {
-  thread_ = std::thread([this] { run(); });
+  for (auto& thread : threads_) thread = std::thread([this] { run(); });
 }
 
 void WriterThread::submit(std::vector<storage::WriteOp> ops) {
@@ -54,8 +54,8 @@ void WriterThread::add(WriterTask task, std::vector<WriterTask> Inbox::* list) {
   {
     const MutexLock lock(mutex_);
     (inbox_.*list).push_back(std::move(task));
-    // It has been woken for the first one.
-    if (inbox_.tasks.size() + inbox_.quiet_tasks.size() > 1) return;
+    // A thread has been woken for the first one, or looks at the inbox when its turn ends.
+    if (is_in_turn_ || inbox_.tasks.size() + inbox_.quiet_tasks.size() > 1) return;
   }
   wake_.notify_one();
 }
@@ -63,24 +63,74 @@ void WriterThread::add(WriterTask task, std::vector<WriterTask> Inbox::* list) {
 void WriterThread::run() {
   name_this_thread(name_);
   block_signals();
-  while (true) {
-    auto inbox = wait_for_work();
-    std::move(inbox.quiet_tasks.begin(), inbox.quiet_tasks.end(), std::back_inserter(quiet_tasks_));
-    const bool may_end =
-        inbox.finishing && inbox.tasks.empty() && quiet_tasks_.empty() && is_quiet();
-    run_tasks(std::move(inbox.tasks));
-    if (round_without_space_) retry_round(inbox.finishing);
-    if (!round_out_) {
-      // The journal is the round's while one is out, so everything that looks at it comes first.
-      work_on_checkpoint(may_end);
-      begin_round();
-      // A round that finds the journal full asks for a checkpoint.
-      if (!round_out_) work_on_checkpoint(false);
-    }
-    deliver_events();
-    if (may_end && last_checkpoint_begun_ && is_quiet()) return;
-    if (may_end) last_checkpoint_begun_ = true;
+  while (auto inbox = begin_turn()) {
+    const bool is_last = take_turn(std::move(*inbox));
+    if (auto round = end_turn(is_last)) run_round(std::move(round));
   }
+}
+
+/// Waits for tasks, for the time to end, or for a while. Nothing after the last turn.
+std::optional<WriterThread::Inbox> WriterThread::begin_turn() {
+  const MutexLock lock(mutex_);
+  while (!has_ended_ && (is_in_turn_ || !has_work())) {
+    if (is_in_turn_) {
+      wake_.wait(mutex_);
+    } else if (const auto until = next_turn_at_; std::chrono::steady_clock::now() < until) {
+      wake_.wait_until(mutex_, until);
+    } else {
+      break;
+    }
+  }
+  if (has_ended_) return std::nullopt;
+  is_in_turn_ = true;
+  Inbox taken;
+  taken.finishing = inbox_.finishing;
+  std::swap(taken.tasks, inbox_.tasks);
+  std::swap(taken.quiet_tasks, inbox_.quiet_tasks);
+  return taken;
+}
+
+bool WriterThread::has_work() const {
+  return !inbox_.tasks.empty() || !inbox_.quiet_tasks.empty() || (inbox_.finishing && was_quiet_);
+}
+
+/// Returns whether it was the last one.
+bool WriterThread::take_turn(Inbox inbox) {
+  std::move(inbox.quiet_tasks.begin(), inbox.quiet_tasks.end(), std::back_inserter(quiet_tasks_));
+  const bool may_end = inbox.finishing && inbox.tasks.empty() && quiet_tasks_.empty() && is_quiet();
+  run_tasks(std::move(inbox.tasks));
+  if (round_without_space_) retry_round(inbox.finishing);
+  if (!round_out_) {
+    // The journal is the round's while one is out, so everything that looks at it comes first.
+    work_on_checkpoint(may_end);
+    begin_round();
+    // A round that finds the journal full asks for a checkpoint.
+    if (!round_out_) work_on_checkpoint(false);
+  }
+  deliver_events();
+  if (may_end && last_checkpoint_begun_ && is_quiet()) return true;
+  if (may_end) last_checkpoint_begun_ = true;
+  return false;
+}
+
+/// Returns the round that the turn has begun, if any.
+std::unique_ptr<storage::CommitRound> WriterThread::end_turn(bool is_last) {
+  auto round = std::move(round_to_run_);
+  const MutexLock lock(mutex_);
+  is_in_turn_ = false;
+  has_ended_ = is_last;
+  was_quiet_ = is_quiet();
+  next_turn_at_ = std::chrono::steady_clock::now() + pause();
+  counters_ = writer_->counters();
+  // Without a round this thread looks at the inbox next.
+  if (is_last || (round && has_work())) wake_.notify_one();
+  return round;
+}
+
+/// Until the next turn, where no task comes.
+std::chrono::milliseconds WriterThread::pause() const {
+  if (round_without_space_) return kRoundRetry;
+  return is_quiet() && writer_->wants_checkpoint() ? kCheckpointPause : kCheckpointInterval;
 }
 
 void WriterThread::run_tasks(std::vector<WriterTask> tasks) {
@@ -90,43 +140,31 @@ void WriterThread::run_tasks(std::vector<WriterTask> tasks) {
   }
 }
 
-/// Returns when there are tasks, when it is time to end, or after a while.
-WriterThread::Inbox WriterThread::wait_for_work() {
-  const MutexLock lock(mutex_);
-  counters_ = writer_->counters();
-  if (inbox_.tasks.empty() && inbox_.quiet_tasks.empty() && !(inbox_.finishing && is_quiet())) {
-    const bool soon = !round_out_ && !checkpoint_out_ && writer_->wants_checkpoint();
-    wake_.wait_for(mutex_, round_without_space_ ? kRoundRetry
-                           : soon               ? kCheckpointPause
-                                                : kCheckpointInterval);
-  }
-  Inbox taken;
-  taken.finishing = inbox_.finishing;
-  std::swap(taken.tasks, inbox_.tasks);
-  std::swap(taken.quiet_tasks, inbox_.quiet_tasks);
-  return taken;
-}
-
 void WriterThread::begin_round() {
-  if (auto round = writer_->start_round()) run_round(std::move(round));
+  round_to_run_ = writer_->start_round();
+  round_out_ = round_to_run_ != nullptr;
 }
 
+/// Outside of a turn.
 void WriterThread::run_round(std::unique_ptr<storage::CommitRound> round) {
-  round_out_ = true;
-  pool_.post([this, round = std::move(round)]() mutable {
-    round->run(run_all_);
-    post([this, round = std::move(round)](storage::DirectoryWriter& writer) mutable {
-      if (round->lacks_space()) {
-        warn_once("journal space " + name_,
-                  "no space left for the journal: nothing is acknowledged until some returns");
-        round_without_space_ = std::move(round);
-        retry_round_at_ = std::chrono::steady_clock::now() + kRoundRetry;
-        return;
-      }
-      round_out_ = false;
-      writer.finish_round(std::move(round));
-    });
+  round->run(run_all_);
+  const MutexLock lock(mutex_);
+  // No thread is woken: this one looks at the inbox next.
+  inbox_.tasks.emplace_back([this, round = std::move(round)](storage::DirectoryWriter&) mutable {
+    on_round_done(std::move(round));
   });
+}
+
+void WriterThread::on_round_done(std::unique_ptr<storage::CommitRound> round) {
+  if (round->lacks_space()) {
+    warn_once("journal space " + name_,
+              "no space left for the journal: nothing is acknowledged until some returns");
+    round_without_space_ = std::move(round);
+    retry_round_at_ = std::chrono::steady_clock::now() + kRoundRetry;
+    return;
+  }
+  round_out_ = false;
+  writer_->finish_round(std::move(round));
 }
 
 void WriterThread::retry_round(bool is_finishing) {
@@ -134,7 +172,7 @@ void WriterThread::retry_round(bool is_finishing) {
     round_out_ = false;
     writer_->finish_round(std::exchange(round_without_space_, nullptr));
   } else if (std::chrono::steady_clock::now() >= retry_round_at_) {
-    run_round(std::exchange(round_without_space_, nullptr));
+    round_to_run_ = std::exchange(round_without_space_, nullptr);
   }
 }
 
@@ -147,9 +185,9 @@ void WriterThread::work_on_checkpoint(bool last) {
   run_tasks(std::exchange(quiet_tasks_, {}));
   const auto since = std::chrono::steady_clock::now() - last_checkpoint_;
   const bool wanted = writer_->wants_checkpoint() && since >= kCheckpointPause;
-  const bool has_work =
+  const bool has_changes =
       writer_->counters().bytes_written != checkpointed_bytes_ || writer_->has_deferred_files();
-  const bool due = has_work && since >= kCheckpointInterval;
+  const bool due = has_changes && since >= kCheckpointInterval;
   if (wanted || due || (last && !last_checkpoint_begun_)) begin_checkpoint();
 }
 
@@ -173,13 +211,13 @@ void WriterThread::deliver_events() {
 }
 
 bool WriterThread::finish() {
-  if (thread_.joinable()) {
+  if (threads_.front().joinable()) {
     {
       const MutexLock lock(mutex_);
       inbox_.finishing = true;
     }
     wake_.notify_one();
-    thread_.join();
+    for (auto& thread : threads_) thread.join();
   }
   return !writer_->fenced().has_value();
 }

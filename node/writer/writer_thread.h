@@ -2,8 +2,10 @@
 
 #include <absl/functional/any_invocable.h>
 
+#include <array>
 #include <chrono>
 #include <memory>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -13,15 +15,18 @@
 
 namespace millrace::node {
 
-/// The thread of one log directory. It takes all operations that have gathered, lets the
-/// DirectoryWriter write them, begins a commit round whose syncs run on the I/O pool, and goes on
-/// writing meanwhile. Events go out in one batch per turn.
+/// Runs the DirectoryWriter of one log directory. A turn takes all operations that have gathered,
+/// lets the DirectoryWriter write them, and begins a commit round.
+///
+/// Two threads take turns, one at a time. The one that began a round syncs it, and finishes it in
+/// its next turn; the other is woken only if operations arrive meanwhile. An append to an idle
+/// directory therefore wakes one thread.
 ///
 /// Owner: the assembly. Any thread may call submit(), post() and counters(); operations of one
 /// caller are carried out in the order of its calls.
 class WriterThread {
  public:
-  /// Gets what happened, on the writer thread.
+  /// Gets what happened, in a turn.
   using Deliver = absl::AnyInvocable<void(std::vector<storage::WriterEvent>)>;
   using WriterTask = absl::AnyInvocable<void(storage::DirectoryWriter&) &&>;
 
@@ -33,13 +38,13 @@ class WriterThread {
 
   void start();
   void submit(std::vector<storage::WriteOp> ops);
-  /// Runs on the writer thread, in order with the caller's operations.
+  /// Runs in a turn, in order with the caller's operations.
   void post(WriterTask task);
   /// The same, once neither a round nor a checkpoint is out: for what takes files away that these
   /// may still sync. Order is kept among such tasks, and they come after what was posted before.
   void post_quiet(WriterTask task);
   /// Carries out and commits everything submitted so far, writes a last checkpoint and ends the
-  /// thread. Blocks. False when the directory is fenced. Idempotent.
+  /// threads. Blocks. False when the directory is fenced. Idempotent.
   bool finish();
 
   [[nodiscard]] storage::WriterCounters counters() const;
@@ -52,10 +57,15 @@ class WriterThread {
   };
 
   void run();
+  std::optional<Inbox> begin_turn();
+  [[nodiscard]] bool has_work() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool take_turn(Inbox inbox);
+  std::unique_ptr<storage::CommitRound> end_turn(bool is_last);
+  [[nodiscard]] std::chrono::milliseconds pause() const;
   void run_tasks(std::vector<WriterTask> tasks);
-  Inbox wait_for_work();
   void begin_round();
   void run_round(std::unique_ptr<storage::CommitRound> round);
+  void on_round_done(std::unique_ptr<storage::CommitRound> round);
   void retry_round(bool is_finishing);
   void work_on_checkpoint(bool last);
   void begin_checkpoint();
@@ -64,15 +74,16 @@ class WriterThread {
   void add(WriterTask task, std::vector<WriterTask> Inbox::* list);
 
   const std::string name_;
-  const std::unique_ptr<storage::DirectoryWriter> writer_;  // only on the thread, once started
+  const std::unique_ptr<storage::DirectoryWriter> writer_;  // only in a turn, once started
   IoPool& pool_;
   Deliver deliver_;
   storage::RunAll run_all_;
   storage::RunAll run_all_in_background_;
-  std::thread thread_;
-  // Only on the thread:
+  std::array<std::thread, 2> threads_;
+  // Only in a turn:
   std::vector<WriterTask> quiet_tasks_;
   bool round_out_ = false;
+  std::unique_ptr<storage::CommitRound> round_to_run_;  // out, and runs when the turn has ended
   std::unique_ptr<storage::CommitRound> round_without_space_;  // out, and waits to run again
   std::chrono::steady_clock::time_point retry_round_at_;
   bool checkpoint_out_ = false;
@@ -81,9 +92,14 @@ class WriterThread {
   std::chrono::steady_clock::time_point last_checkpoint_ = std::chrono::steady_clock::now();
   std::uint64_t checkpointed_bytes_ = 0;
 
-  mutable Mutex mutex_;  // guards inbox_ and counters_
+  mutable Mutex mutex_;  // guards all below
   CondVar wake_;
   Inbox inbox_ ABSL_GUARDED_BY(mutex_);
+  bool is_in_turn_ ABSL_GUARDED_BY(mutex_) = false;
+  bool has_ended_ ABSL_GUARDED_BY(mutex_) = false;
+  // These three as the last turn left them:
+  bool was_quiet_ ABSL_GUARDED_BY(mutex_) = true;
+  std::chrono::steady_clock::time_point next_turn_at_ ABSL_GUARDED_BY(mutex_);
   storage::WriterCounters counters_ ABSL_GUARDED_BY(mutex_);
 };
 

@@ -10,6 +10,7 @@
 #include "storage/posix/posix_file_system.h"
 #include "tests/support/catch.h"
 #include "tests/unit/node/metadata/one_node_cluster.h"
+#include "tests/unit/node/real_files.h"
 #include "tests/unit/node/temporary_directory.h"
 
 namespace millrace::node {
@@ -36,7 +37,7 @@ struct Cluster {
 };
 
 /// A disk that takes no new file while it is full.
-class FullFiles final : public storage::FileSystem {
+class FullFiles final : public RealFiles {
  public:
   bool full = false;
 
@@ -44,30 +45,8 @@ class FullFiles final : public storage::FileSystem {
                                               storage::OpenMode mode) override {
     if (full && mode == storage::OpenMode::kCreateReadWrite)
       return fail(ErrorCode::kNoSpace, "the test says so");
-    return files_->open(path, mode);
+    return RealFiles::open(path, mode);
   }
-  Result<bool> exists(const std::string& path) override { return files_->exists(path); }
-  Result<std::vector<std::string>> list(const std::string& path) override {
-    return files_->list(path);
-  }
-  Status create_directory(const std::string& path) override {
-    return files_->create_directory(path);
-  }
-  Status rename(const std::string& from, const std::string& to) override {
-    return files_->rename(from, to);
-  }
-  Status remove_file(const std::string& path) override { return files_->remove_file(path); }
-  Status remove_directory(const std::string& path) override {
-    return files_->remove_directory(path);
-  }
-  Status sync_directory(const std::string& path) override { return files_->sync_directory(path); }
-  Result<storage::Space> space(const std::string& path) override { return files_->space(path); }
-  Result<std::unique_ptr<storage::DirectoryLock>> lock(const std::string& path) override {
-    return files_->lock(path);
-  }
-
- private:
-  std::unique_ptr<storage::FileSystem> files_ = storage::make_posix_file_system();
 };
 
 /// One life of the directory.

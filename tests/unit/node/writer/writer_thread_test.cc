@@ -9,9 +9,9 @@
 #include "proto/kafka/records/batch_builder.h"
 #include "storage/log.h"
 #include "storage/log_directory.h"
-#include "storage/posix/posix_file_system.h"
 #include "storage/recovery.h"
 #include "tests/support/catch.h"
+#include "tests/unit/node/real_files.h"
 #include "tests/unit/node/temporary_directory.h"
 
 namespace millrace::node {
@@ -46,10 +46,28 @@ struct OwnedLog {
   }
 };
 
+/// Can hold up one sync of a directory.
+class SlowFiles final : public RealFiles {
+ public:
+  Status sync_directory(const std::string& path) override {
+    if (holds_next_sync.exchange(false)) {
+      is_syncing.set_value();
+      may_sync.get_future().wait();
+    }
+    return RealFiles::sync_directory(path);
+  }
+
+  std::atomic<bool> holds_next_sync = false;
+  std::promise<void> is_syncing;
+  std::promise<void> may_sync;
+};
+
 /// A directory with its writer, and its logs spread over two loops.
 struct Node {
-  Node(const std::string& path, std::int32_t partitions)
-      : files(storage::make_posix_file_system()), logs(static_cast<std::size_t>(partitions)) {
+  Node(const std::string& path, std::int32_t partitions, const storage::LogConfig& of_logs = {})
+      : config(of_logs),
+        files(std::make_unique<SlowFiles>()),
+        logs(static_cast<std::size_t>(partitions)) {
     if (!storage::LogDirectory::identity_of(*files, path).value()) {
       REQUIRE_OK(storage::LogDirectory::format(*files, path,
                                                {"cluster", NodeId(1), DirectoryId(Uuid({2}))}));
@@ -93,7 +111,7 @@ struct Node {
     REQUIRE_OK(state);
     REQUIRE_FALSE(state->damage.has_value());
     auto& owned = logs[static_cast<std::size_t>(index)];
-    owned.log = std::make_unique<storage::Log>(std::move(*state), storage::LogConfig{});
+    owned.log = std::make_unique<storage::Log>(std::move(*state), config);
     owned.acked = owned.log->durable_end().value();
     return {assigned.id, "t", input.directory, owned.log->durable_end(), owned.log->log_start()};
   }
@@ -126,7 +144,8 @@ struct Node {
     return answer.get_future().get();
   }
 
-  std::unique_ptr<storage::FileSystem> files;
+  const storage::LogConfig config;
+  std::unique_ptr<SlowFiles> files;
   std::unique_ptr<storage::LogDirectory> directory;
   std::vector<OwnedLog> logs;
   std::array<Loop, 2> loops = {Loop("loop-0"), Loop("loop-1")};
@@ -175,6 +194,28 @@ TEST_CASE("finish commits what was submitted before it") {
   }
   Node again(path, 2);
   REQUIRE(again.acked(0) == 50);
+}
+
+TEST_CASE("tasks are run while a commit round waits for the disk") {
+  const TemporaryDirectory temporary;
+  storage::LogConfig small_segments;
+  small_segments.segment_bytes = 200'000;
+  Node node(temporary.path() + "/data", 1, small_segments);
+  node.files->holds_next_sync = true;
+  // Too much for the journal and for one segment, so the round syncs the directory.
+  constexpr int kBatches = 4000;
+  node.append(0, kBatches);
+  node.files->is_syncing.get_future().wait();
+
+  node.append(0, 1);
+  const auto acked_meanwhile = node.acked(0);  // the loop has submitted by then
+  std::promise<void> ran;
+  node.writer->post([&](storage::DirectoryWriter&) { ran.set_value(); });
+  const auto outcome = ran.get_future().wait_for(std::chrono::seconds(60));
+  node.files->may_sync.set_value();
+  while (node.acked(0) <= kBatches) std::this_thread::yield();
+  REQUIRE(outcome == std::future_status::ready);
+  REQUIRE(acked_meanwhile == 0);
 }
 
 TEST_CASE("work is shared with a pool that has no thread to spare") {
