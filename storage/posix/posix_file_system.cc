@@ -17,6 +17,7 @@
 
 #include "storage/posix/descriptor_cache.h"
 #include "storage/posix/os_error.h"
+#include "storage/posix/zero_ahead.h"
 
 namespace millrace::storage {
 
@@ -53,6 +54,9 @@ class PosixFile final : public File {
 
   Status write_at(std::uint64_t position, std::span<const ByteView> pieces) override {
     ASSIGN_OR_RETURN(const auto descriptor, descriptor_.get());
+    std::uint64_t bytes = 0;
+    for (const ByteView piece : pieces) bytes += piece.size();
+    zero_ahead_.before_write(descriptor->fd(), position, bytes);
     std::array<iovec, kPiecesPerCall> vector;
     std::size_t first = 0;
     std::size_t skip = 0;  // bytes of pieces[first] that are written
@@ -131,6 +135,7 @@ class PosixFile final : public File {
 
   Status truncate(std::uint64_t size) override {
     ASSIGN_OR_RETURN(const auto descriptor, descriptor_.get());
+    zero_ahead_.reset(0);
     return checked("truncate", ::ftruncate(descriptor->fd(), static_cast<off_t>(size)));
   }
 
@@ -138,9 +143,12 @@ class PosixFile final : public File {
     ASSIGN_OR_RETURN(const auto descriptor, descriptor_.get());
     if (position == 0 && !keep_size) write_in_place(descriptor->fd());
     const int mode = keep_size ? FALLOC_FL_KEEP_SIZE : 0;
+    const bool is_whole_file = position == 0 && !keep_size && size().value_or(1) == 0;
     if (::fallocate(descriptor->fd(), mode, static_cast<off_t>(position),
-                    static_cast<off_t>(count)) == 0)
+                    static_cast<off_t>(count)) == 0) {
+      if (is_whole_file) zero_ahead_.reset(count);
       return {};
+    }
     if (errno != EOPNOTSUPP) return os_failure("allocate", descriptor_.path(), errno);
     if (keep_size) return {};  // a reservation is a courtesy where the file system cannot give it
     const int error = ::posix_fallocate(descriptor->fd(), static_cast<off_t>(position),
@@ -180,6 +188,7 @@ class PosixFile final : public File {
   }
 
   CachedDescriptor descriptor_;
+  ZeroAhead zero_ahead_;
 };
 
 class PosixLock final : public DirectoryLock {

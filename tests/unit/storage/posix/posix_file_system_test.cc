@@ -54,6 +54,25 @@ TEST_CASE("pieces are written one after the other, more of them than one call ta
   REQUIRE_OK((*file)->sync());
 }
 
+TEST_CASE("a write to a preallocated file keeps the bytes behind it, and the size") {
+  const Scratch scratch;
+  const auto files = make_posix_file_system();
+  const auto file = files->open(scratch.path + "/f", OpenMode::kCreateReadWrite).value();
+  const bool is_allocated_first = GENERATE(true, false);
+  if (is_allocated_first) REQUIRE_OK(file->allocate(0, 20'000, false));
+  REQUIRE_OK(write(*file, 10'000, "behind"));
+  if (!is_allocated_first) REQUIRE_OK(file->allocate(0, 20'000, false));
+  REQUIRE_OK(write(*file, 0, "front"));
+  REQUIRE(read(*file, 10'000, 6) == "behind");
+  REQUIRE(file->size().value() == 20'000);
+
+  REQUIRE_OK(file->truncate(0));
+  REQUIRE_OK(file->allocate(0, 1 << 20, false));
+  REQUIRE_OK(file->truncate(0));
+  REQUIRE_OK(write(*file, 0, "front"));
+  REQUIRE(file->size().value() == 5);
+}
+
 TEST_CASE("a file tells when it was written last") {
   const Scratch scratch;
   const auto files = make_posix_file_system();
