@@ -8,6 +8,7 @@
 
 #include <cstdarg>
 #include <filesystem>
+#include <map>
 
 #include "base/check.h"
 
@@ -108,10 +109,14 @@ Status RocksStore::destroy(const std::string& directory) {
 }
 
 Status RocksStore::write(const std::vector<Change>& changes) {
+  // Groups commit the same keys again and again. The memtable would keep every version, and it
+  // inserts fastest in the order of keys.
+  std::map<std::string_view, const Change*> last_changes;
+  for (const Change& change : changes) last_changes[change.key] = &change;
   rocksdb::WriteBatch batch;
-  for (const Change& change : changes) {
+  for (const auto& [key, change] : last_changes) {
     const auto done =
-        change.value ? batch.Put(change.key, *change.value) : batch.Delete(change.key);
+        change->value ? batch.Put(slice(key), *change->value) : batch.Delete(slice(key));
     RETURN_IF_ERROR(status_of(done));
   }
   return status_of(db_->Write(unlogged(), &batch));

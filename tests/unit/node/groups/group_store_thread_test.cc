@@ -53,6 +53,15 @@ TEST_CASE("the store of keys and values keeps what was flushed") {
   REQUIRE(all(*store) == Pairs{{"b", "z"}, {"\xFF\xFF", "last"}});
 }
 
+TEST_CASE("the last change of a key in one write counts") {
+  const Directory directory;
+  const auto store = std::move(storage::RocksStore::open(directory.path).value());
+  REQUIRE_OK(store->write({{"c", "old"}}));
+  REQUIRE_OK(store->write(
+      {{"b", "1"}, {"a", std::nullopt}, {"c", "1"}, {"b", "2"}, {"a", "3"}, {"c", std::nullopt}}));
+  REQUIRE(all(*store) == std::map<std::string, std::string>{{"a", "3"}, {"b", "2"}});
+}
+
 /// What the thread has answered.
 class Answers {
  public:
