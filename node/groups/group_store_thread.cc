@@ -24,6 +24,7 @@ GroupStoreThread::~GroupStoreThread() {
 void GroupStoreThread::start() {
   thread_ = std::thread([this] {
     name_this_thread("group-store");
+    stop_preempting_on_wakeup();
     run();
   });
 }

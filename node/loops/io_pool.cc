@@ -55,6 +55,7 @@ std::optional<IoPool::Taken> IoPool::take() {
 void IoPool::work(const std::string& name) {
   name_this_thread(name);
   block_signals();
+  stop_preempting_on_wakeup();
   while (auto taken = take()) {
     std::move(taken->task)();
     taken->task = nullptr;  // what it holds goes before anyone hears that it ended

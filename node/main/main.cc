@@ -9,6 +9,7 @@
 #include "node/assembly/node.h"
 #include "node/config/command_line.h"
 #include "node/log/log.h"
+#include "node/memory/allocator.h"
 
 namespace millrace::node {
 namespace {
@@ -65,6 +66,7 @@ int run(int argc, const char* const* argv) {
     return files ? 0 : refuse(files.error());
   }
 
+  keep_freed_memory();
   // Before the first thread, which inherits it.
   std::signal(SIGPIPE, SIG_IGN);
   const auto signals = stop_signals();

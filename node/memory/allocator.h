@@ -1,0 +1,10 @@
+#pragma once
+
+namespace millrace::node {
+
+/// Tells malloc to keep some freed memory of each arena. gRPC encrypts a frame of 1 MiB into slices
+/// of 8 KiB and frees them together; by default malloc then returns their pages to the kernel, and
+/// the next frame faults them in again. Requires: before the first thread.
+void keep_freed_memory();
+
+}  // namespace millrace::node
