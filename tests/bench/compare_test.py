@@ -22,7 +22,7 @@ import xml.dom.minidom
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE))
-from compare import clients, main, page_cache, plots, profiler, profiles, report, results, systems, workloads  # noqa: E402
+from compare import clients, main, page_cache, plots, profiler, profiles, replicated, report, results, systems, workloads  # noqa: E402
 
 HEADER = {"version": results.VERSION, "started": "2026-01-02T03:04:05+00:00", "machine": {"cores": 2, "cpu": "c", "memory_gb": 1, "file_system": "ext4", "kernel": "6"},
           "versions": {"kafka": "4", "millrace": "0", "java": "j", "librdkafka": "2"}, "commit": "abc", "quick": False, "nodes": 1, "profile": "on the bare disk"}
@@ -262,11 +262,13 @@ class ReportTest(unittest.TestCase):
         for file in files:
             self.assertGreater(file.stat().st_size, 1000)
 
-    def test_what_cannot_be_measured_yet_is_named(self):
+    def test_the_limits_of_the_method_are_named(self):
         self.fill()
-        page = report.markdown(self.found)
-        for text in ("except in the workloads named tls", "nothing measures them"):
-            self.assertIn(text, page)
+        self.assertIn("except in the workloads named tls", report.markdown(self.found))
+
+    def test_three_nodes_have_tls_between_them_where_millrace_is_measured_once(self):
+        stall = next(each for each in replicated.all_workloads(workloads.QUICK) if each.name == "client-stall")
+        self.assertEqual([system.name for system in main.systems_of(stall)], ["kafka", "durable-mtls"])
 
     def test_by_turns(self):
         todo = [workload("a"), dataclasses.replace(workload("b"), durability_matters=False)]

@@ -197,4 +197,4 @@ class Cluster:
 KAFKA = KafkaOfThree()
 DURABLE = MillraceOfThree("durable", "Millrace, durable")
 TLS = MillraceOfThree("durable-mtls", "Millrace, durable, mTLS between nodes", has_tls=True)
-SYSTEMS = (KAFKA, DURABLE, TLS)
+SYSTEMS = (KAFKA, TLS, DURABLE)

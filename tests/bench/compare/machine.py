@@ -4,6 +4,8 @@ import os
 import pathlib
 import platform
 import shutil
+import statistics
+import tempfile
 import time
 
 TICKS = os.sysconf("SC_CLK_TCK")
@@ -12,6 +14,7 @@ SETTLE_SECONDS = 120
 FOREIGN_CORES_MAX = 0.1
 STEAL_SHARE_MAX = 0.05
 KTHREADD = "2"
+SYNCS = 1000
 
 
 def describe(directory):
@@ -57,6 +60,22 @@ def drain():
             return [f"{dirty >> 20} MiB still waited for write-back"]
         time.sleep(0.1)
     return []
+
+
+def sync_ms(directory: pathlib.Path, record_bytes: int) -> float:
+    """The median time to write a record and fdatasync it, in a file whose blocks are written already: the least that a
+    durable acknowledgement takes."""
+    record, taken = os.urandom(record_bytes), []
+    with tempfile.TemporaryFile(dir=directory, buffering=0) as file:
+        for _ in range(SYNCS):
+            file.write(bytes(record_bytes))
+        os.fsync(file.fileno())
+        for number in range(SYNCS):
+            begin = time.perf_counter()
+            os.pwrite(file.fileno(), record, number * record_bytes)
+            os.fdatasync(file.fileno())
+            taken.append(time.perf_counter() - begin)
+    return statistics.median(taken) * 1000
 
 
 def free_bytes(directory):

@@ -43,6 +43,8 @@ def options_of(arguments):
     parser.add_argument("--resume", action="store_true", help="keep the runs that the JSON file has and do those that it lacks; with --only, these too")
     parser.add_argument("--profile", choices=["disk", "aws"], default="disk",
                         help="the bare disk, or a gp3 volume's 3,000 operations and 125 MB/s (root only)")
+    parser.add_argument("--no-cache-fill", action="store_true",
+                        help="do not keep the page cache full; for a host that takes idle pages back, where that costs more than it saves")
     parser.add_argument("--perf", action="store_true", help="profile Millrace meanwhile: .local/bench/profile-WORKLOAD-SYSTEM.svg")
     parser.add_argument("--nodes", type=int, choices=[1, 3], default=1, help="nodes of either system")
     options = parser.parse_args(arguments)
@@ -71,7 +73,7 @@ def chosen(options, sizes):
 
 
 def systems_of(workload):
-    """Where durability, or TLS between nodes, plays no part, Millrace is measured once."""
+    """Where durability, or TLS between nodes, plays no part, Millrace is measured once: as it is deployed."""
     every = systems.SYSTEMS if workload.nodes == 1 else clusters.SYSTEMS
     if workload.waits_for:
         return every[:1]
@@ -132,7 +134,7 @@ class Comparison:
     def __init__(self, options, sizes, todo, found, volume):
         self.options, self.sizes, self.found, self.volume = options, sizes, found, volume
         # --quick has no figures that would be worth the time.
-        self.cache = page_cache.PageCache(found.path.parent, 0 if options.quick else machine.meminfo()["MemTotal"])
+        self.cache = page_cache.PageCache(found.path.parent, 0 if options.quick or options.no_cache_fill else machine.meminfo()["MemTotal"])
         self.cache_left_alone = page_cache.PageCache(found.path.parent, 0)
         self.turns = list(turns_of(todo, options.repeats or found.header["repeats"], found.count))
         self.failures = 0
@@ -232,7 +234,8 @@ def commit():
 
 def header_of(options, directory):
     return {"version": results.VERSION, "started": datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="seconds"),
-            "machine": machine.describe(directory), "commit": commit(), "quick": options.quick, "nodes": options.nodes, "profile": profiles.TITLES[options.profile],
+            "machine": machine.describe(directory), "commit": commit(), "quick": options.quick, "nodes": options.nodes,
+            "profile": profiles.TITLES[options.profile] + ", page cache not filled" * options.no_cache_fill,
             "versions": {"kafka": systems.Kafka.version(), "millrace": systems.Millrace.version(), **systems.client_versions()}}
 
 

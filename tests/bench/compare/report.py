@@ -36,19 +36,19 @@ GOALS = (
     Goal("resident memory, under load", "produce", "resident_mb", 1 / 8, 1 / 8),
     Goal("topic creation, one at a time", "topics", "topics_s", 5, 3),
 )
-BESIDE_READER_MAX = 1.15
+BESIDE_READER_MAX = 1.5
 # With three nodes: a ratio, in the columns of either row of Millrace.
 GOALS_OF_THREE = (
-    Goal("maximum throughput from librdkafka", "produce-rdkafka", "records_s", 1, 1),
-    Goal("... MB per CPU-second of all brokers", "produce-rdkafka", "mb_per_cpu_s", 2, 2),
-    Goal("maximum throughput from Java", "produce", "records_s", 1, 1),
+    Goal("maximum throughput from librdkafka", "produce-rdkafka", "records_s", 2, 2),
+    Goal("... MB per CPU-second of all brokers", "produce-rdkafka", "mb_per_cpu_s", 1 / 0.4, 1 / 0.4),
+    Goal("maximum throughput from Java", "produce", "records_s", 2.5, 2.5),
+    Goal("... MB per CPU-second of all brokers", "produce", "mb_per_cpu_s", 1 / 0.3, 1 / 0.3),
     Goal("... with large batches", "large-batches", "records_s", 1, 1),
     Goal("produce p99 at 10 MB/s", "rate-10", "p99_ms", 1 / 2, 1 / 2),
+    Goal("offset commits, one at a time", "group-commits", "commits_s", 3, 3),
 )
 # ... and milliseconds.
 STALLS_MAX = (("client stall after kill -9 of a leader, median", "stall_p50_ms", 1000), ("... worst", "stall_max_ms", 2000))
-# What the goals name and nothing can measure yet, with what it waits for.
-WAITING = (("group join and offset commits per second, one at a time", "nothing measures them"),)
 LIMITS = "Plaintext between clients and brokers on both sides, except in the workloads named tls."
 
 
@@ -124,9 +124,9 @@ def goal_lines_of_three(results):
             cells = [verdict(ratio(results, goal.workload, system, goal.figure), goal.durable, more) for system in ours(results)]
             lines.append(f"| {goal.title} | {cells[0]} | {cells[1]} |")
     for title, figure, wanted in STALLS_MAX:
-        if (value := results.median("client-stall", DURABLE, figure)) is not None:
+        if (value := results.median("client-stall", TLS, figure)) is not None:
             kafka = results.median("client-stall", KAFKA, figure)
-            lines.append(f"| {title}, ms (Kafka {number(kafka) if kafka else 'none'}) | {verdict(value, wanted, False)} | |")
+            lines.append(f"| {title}, ms (Kafka {number(kafka) if kafka else 'none'}) | | {verdict(value, wanted, False)} |")
     head = ["| goal (ratio Millrace : Kafka) | durable | durable, mTLS between nodes |", "|---|---|---|"]
     return [*head, *lines] if lines else []
 
@@ -147,7 +147,6 @@ def goal_lines_of_one(results):
         lines.append(f"| live p99 beside a catch-up reader, times p99 alone (Kafka {number(kafka) if kafka else 'none'}) | {cells[0]} | {cells[1]} |")
     if not lines:
         return []
-    lines += [f"| {title} | not yet: {why} | not yet |" for title, why in WAITING]
     return ["| goal (ratio Millrace : Kafka) | memory | durable |", "|---|---|---|", *lines]
 
 

@@ -24,6 +24,7 @@ FIGURES = {
     "p50_ms": ("ms p50", False),
     "p99_ms": ("ms p99", False),
     "p999_ms": ("ms p99.9", False),
+    "sync_p50_ms": ("ms p50 of one fdatasync", False),
     "read_p50_ms": ("ms p50 until read", False),
     "read_p99_ms": ("ms p99 until read", False),
     "read_p999_ms": ("ms p99.9 until read", False),
@@ -250,7 +251,8 @@ def one_at_a_time(run, system):
         clients.rdkafka(node, "one-by-one", partitions=PARTITIONS, seconds=max(1, run.sizes.seconds / 5))
         usage = Usage(node)
         done = clients.rdkafka(node, "one-by-one", partitions=PARTITIONS, seconds=run.sizes.seconds)
-        return {"records_s": done["records"] / done["seconds"], **percentiles(done), **usage.per_record(done)}
+        return {"records_s": done["records"] / done["seconds"], **percentiles(done), **usage.per_record(done),
+                "sync_p50_ms": machine.sync_ms(node.directory, RECORD_BYTES)}
 
 
 def end_to_end(run, system):
