@@ -10,7 +10,7 @@
 namespace millrace::node {
 
 /// The questions of this node that wait for their answers. Each node gets a channel for them beside
-/// that of its stream: a long answer never delays a heartbeat.
+/// that of its stream: a heartbeat never waits in a socket behind a long answer.
 ///
 /// Owner: Peers. On the loop.
 class Asks {

@@ -17,11 +17,14 @@ void discard_tag(void* tag) {
   delete static_cast<Completion*>(tag);
 }
 
-CompletionThreads::CompletionThreads(std::unique_ptr<grpc::CompletionQueue> queue)
+std::size_t default_grpc_threads() {
+  return std::clamp(std::thread::hardware_concurrency() / kCoresPerGrpcThread, 1U, kGrpcThreadsMax);
+}
+
+CompletionThreads::CompletionThreads(std::unique_ptr<grpc::CompletionQueue> queue,
+                                     std::size_t count)
     : queue_(std::move(queue)) {
-  const unsigned count =
-      std::clamp(std::thread::hardware_concurrency() / kCoresPerGrpcThread, 1U, kGrpcThreadsMax);
-  for (unsigned i = 0; i < count; ++i) threads_.emplace_back([this] { run(); });
+  for (std::size_t i = 0; i < count; ++i) threads_.emplace_back([this] { run(); });
 }
 
 CompletionThreads::~CompletionThreads() {

@@ -21,6 +21,9 @@ using Completion = absl::AnyInvocable<void(bool ok) &&>;
 /// Frees a tag that gRPC will never return.
 void discard_tag(void* tag);
 
+/// By the number of cores.
+[[nodiscard]] std::size_t default_grpc_threads();
+
 /// The threads that poll gRPC's sockets, decrypt what arrives and run the completions of one queue.
 /// gRPC's callback API has at least two such threads, which wake each other for every event:
 /// docs/decisions/0022-few-thread-switches.md.
@@ -28,7 +31,7 @@ void discard_tag(void* tag);
 /// Owner: PeerServer. No operation may start once the destructor has; it waits for those under way.
 class CompletionThreads {
  public:
-  explicit CompletionThreads(std::unique_ptr<grpc::CompletionQueue> queue);
+  CompletionThreads(std::unique_ptr<grpc::CompletionQueue> queue, std::size_t count);
   ~CompletionThreads();
 
   [[nodiscard]] grpc::CompletionQueue& queue() const { return *queue_; }

@@ -25,7 +25,7 @@ struct Route {
   friend bool operator==(const Route&, const Route&) = default;
 };
 
-/// What those share that keep up connections on one loop. Lives there, but for the book of
+/// What those share that keep up connections on one loop. In tasks of `gate`, but for the book of
 /// counters.
 struct PeerContext {
   Loop& loop;

@@ -22,7 +22,7 @@ enum class StreamKind {
 /// is decoded there and posted to the loop. `data` and `written` of a replication stream are
 /// dispatched instead (LoopGate::dispatch), because every produce request waits for them.
 ///
-/// Owner: the loop, shared with gRPC until the call is over. Only on the loop, unless noted.
+/// Owner: the loop, shared with gRPC until the call is over. In tasks of the gate, unless noted.
 /// 1. One frame is read at a time, and the next after read_next(): a loop that is busy holds the
 ///    sender back, and nothing piles up here.
 /// 2. One write is outstanding at most.
@@ -70,7 +70,7 @@ class FrameStream {
   const std::shared_ptr<LoopGate> gate_;
   const StreamKind kind_;
   bool has_read_ = false;           // for gRPC's threads, which read one frame after the other
-  std::shared_ptr<Events> events_;  // this and the next on the loop
+  std::shared_ptr<Events> events_;  // this and the next in tasks of the gate
   bool detached_ = false;
 };
 

@@ -11,7 +11,8 @@ namespace millrace::node {
 
 /// Ends streams of other nodes that broke a rule, and says so, but not without end.
 ///
-/// On the loop. Their end is the same whoever began it: the stream tells that it is closed.
+/// In tasks of the gate. Their end is the same whoever began it: the stream tells that it is
+/// closed.
 class HangUp {
  public:
   explicit HangUp(PeerContext& context) : context_(context) {}
@@ -24,7 +25,7 @@ class HangUp {
 
 /// The streams that other nodes dialled, until both halves of the handshake are said.
 ///
-/// Owner: whoever the streams are for. On the loop.
+/// Owner: whoever the streams are for. In tasks of the gate.
 class Greeter {
  public:
   struct Events {

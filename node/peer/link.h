@@ -8,7 +8,7 @@ namespace millrace::node {
 
 /// One address that this node dials, again and again, and what waits to leave there.
 ///
-/// Owner: Dialer or ReplicaStreams, shared with its own events. On the loop.
+/// Owner: Dialer or ReplicaStreams, shared with its own events. In tasks of the gate.
 ///   waiting -> dialling -> connected -> waiting ...     asleep: nothing to do here
 /// A fresh channel for every attempt: the host name is looked up anew, and the back-off is ours.
 class Link : public std::enable_shared_from_this<Link> {

@@ -28,7 +28,8 @@ class LoopGate : public std::enable_shared_from_this<LoopGate> {
   void run(Task task);
   /// Runs `task` here, and none of the others meanwhile: the loop waits. For starting up.
   void hold_back(absl::FunctionRef<void()> task);
-  /// When it returns no task runs and none will, except the one that called it.
+  /// When it returns no task runs and none will, except the one that called it. Requires: not from
+  /// a dispatched task.
   void close();
 
  private:
@@ -40,7 +41,7 @@ class LoopGate : public std::enable_shared_from_this<LoopGate> {
 
 /// One moment in the future, on a loop. Starting again forgets the earlier moment.
 ///
-/// Owner: an object of the loop; only there.
+/// Owner: an object behind the gate; only in its tasks.
 class LoopTimer {
  public:
   LoopTimer(Loop& loop, std::shared_ptr<LoopGate> gate);

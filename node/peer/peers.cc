@@ -57,12 +57,12 @@ struct Peers::Impl {
         random_seed(options.random_seed),
         look_up_host(options.look_up_host) {}
 
-  Status listen(const Endpoint& bind) {
+  Status listen(const Endpoint& bind, std::size_t threads) {
     Status status;
     // Whoever dials at once is served when our own address is known, which our Hello tells.
     context.gate->hold_back([&] {
       auto started = PeerServer::start(context.loop, bind, context.credentials.server, context.gate,
-                                       server_events());
+                                       threads, server_events());
       if (!started) {
         status = fail(started.error());
         return;
@@ -130,7 +130,7 @@ Result<std::unique_ptr<Peers>> Peers::start(Loop& loop, Options options, Handler
     options.tls = tls->paths();
   }
   auto impl = std::make_unique<Impl>(loop, options, std::move(tls), std::move(handlers));
-  RETURN_IF_ERROR(impl->listen(options.bind));
+  RETURN_IF_ERROR(impl->listen(options.bind, options.grpc_threads));
   return std::unique_ptr<Peers>(new Peers(std::move(impl)));
 }
 

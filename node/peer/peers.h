@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "node/loops/loop.h"
+#include "node/peer/completions.h"
 #include "node/peer/frame_memory.h"
 #include "node/peer/host_lookup.h"
 #include "node/peer/identity.h"
@@ -51,6 +52,8 @@ class Peers {
     std::uint64_t random_seed = 1;
     /// Finds the addresses of the other nodes' hosts.
     HostLookup::Function look_up_host = &node::look_up_host;
+    /// That poll the connections and decrypt what arrives.
+    std::size_t grpc_threads = default_grpc_threads();
   };
 
   /// None may wait. All but the first, `message` and `request` may be empty.

@@ -57,8 +57,8 @@ class ReplicaStreams {
   ReplicaStreams(const ReplicaStreams&) = delete;
   ReplicaStreams& operator=(const ReplicaStreams&) = delete;
 
-  /// Idempotent, on any thread; no other call may be under way on another one. Afterwards no
-  /// handler runs, and others are turned away.
+  /// Idempotent, on any thread but not in a handler; no other call may be under way on another one.
+  /// Afterwards no handler runs, and others are turned away.
   void stop();
 
   /// Any thread.

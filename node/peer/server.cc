@@ -85,7 +85,7 @@ struct PeerServer::Impl {
 
 Result<std::unique_ptr<PeerServer>> PeerServer::start(
     Loop& loop, const Endpoint& bind, const std::shared_ptr<grpc::ServerCredentials>& credentials,
-    std::shared_ptr<LoopGate> gate, Events events) {
+    std::shared_ptr<LoopGate> gate, std::size_t threads, Events events) {
   ASSIGN_OR_RETURN(auto socket, ListeningSocket::open(bind));
   RETURN_IF_ERROR(socket.listen());
   auto impl = std::make_unique<Impl>();
@@ -100,7 +100,7 @@ Result<std::unique_ptr<PeerServer>> PeerServer::start(
   auto queue = builder.AddCompletionQueue();
   auto& of_server = *queue;
   impl->server = builder.BuildAndStart();
-  impl->threads = std::make_unique<CompletionThreads>(std::move(queue));
+  impl->threads = std::make_unique<CompletionThreads>(std::move(queue), threads);
   if (!impl->server) return fail(ErrorCode::kIo, "gRPC did not start; its log says why");
   impl->service->serve(of_server);
   impl->intake = std::make_unique<Intake>(

@@ -36,7 +36,7 @@ class PeerServer {
   /// `events` run on the loop. Errors: as ListeningSocket::open.
   static Result<std::unique_ptr<PeerServer>> start(
       Loop& loop, const Endpoint& bind, const std::shared_ptr<grpc::ServerCredentials>& credentials,
-      std::shared_ptr<LoopGate> gate, Events events);
+      std::shared_ptr<LoopGate> gate, std::size_t threads, Events events);
   ~PeerServer();
 
   /// Who takes streams of replication from now on. Null: they are turned away, as at first. Any

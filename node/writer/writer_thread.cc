@@ -91,7 +91,8 @@ std::optional<WriterThread::Inbox> WriterThread::begin_turn() {
 }
 
 bool WriterThread::has_work() const {
-  return !inbox_.tasks.empty() || !inbox_.quiet_tasks.empty() || (inbox_.finishing && was_quiet_);
+  return !inbox_.tasks.empty() || !inbox_.quiet_tasks.empty() ||
+         (inbox_.finishing && !awaits_disk_);
 }
 
 /// Returns whether it was the last one.
@@ -119,7 +120,7 @@ std::unique_ptr<storage::CommitRound> WriterThread::end_turn(bool is_last) {
   const MutexLock lock(mutex_);
   is_in_turn_ = false;
   has_ended_ = is_last;
-  was_quiet_ = is_quiet();
+  awaits_disk_ = (round_out_ && !round_without_space_) || checkpoint_out_;
   next_turn_at_ = std::chrono::steady_clock::now() + pause();
   counters_ = writer_->counters();
   // Without a round this thread looks at the inbox next.

@@ -18,8 +18,8 @@ namespace millrace::node {
 /// Runs the DirectoryWriter of one log directory. A turn takes all operations that have gathered,
 /// lets the DirectoryWriter write them, and begins a commit round.
 ///
-/// Two threads take turns, one at a time. The one that began a round syncs it, and finishes it in
-/// its next turn; the other is woken only if operations arrive meanwhile. An append to an idle
+/// Two threads take turns, one at a time. The one that began a round syncs it, and then takes
+/// the next turn; the other is woken only if operations arrive meanwhile. An append to an idle
 /// directory therefore wakes one thread.
 ///
 /// Owner: the assembly. Any thread may call submit(), post() and counters(); operations of one
@@ -98,7 +98,7 @@ class WriterThread {
   bool is_in_turn_ ABSL_GUARDED_BY(mutex_) = false;
   bool has_ended_ ABSL_GUARDED_BY(mutex_) = false;
   // These three as the last turn left them:
-  bool was_quiet_ ABSL_GUARDED_BY(mutex_) = true;
+  bool awaits_disk_ ABSL_GUARDED_BY(mutex_) = false;  // a round or a checkpoint will add a task
   std::chrono::steady_clock::time_point next_turn_at_ ABSL_GUARDED_BY(mutex_);
   storage::WriterCounters counters_ ABSL_GUARDED_BY(mutex_);
 };

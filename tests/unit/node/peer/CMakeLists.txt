@@ -3,7 +3,7 @@ target_link_libraries(millrace_peer_test_support PUBLIC millrace_peer)
 
 # Not labelled `threads`: Debian's gRPC is not built with ThreadSanitizer, which would report races
 # between gRPC's own threads that it cannot see the order of. What is ours and shared between threads
-# is in LoopGate, the streams, IncomingCall and CounterBook, each behind one mutex that clang's analysis checks.
+# is atomic or behind a mutex. clang's analysis checks those mutexes, but not what LoopGate guards.
 #
 # What replicates over real streams is tested here too, for the same reason.
 millrace_test(unit_peer DEPS millrace_peer millrace_peer_test_support millrace_metadata_log millrace_replication

@@ -41,7 +41,7 @@ class ReplicaNode {
   const IncarnationId incarnation_;
   Loop loop_{"replicas"};
   TestNode peers_;
-  std::map<ReplicaStreamId, std::deque<SharedBytes>> waiting_;  // on the loop
+  std::map<ReplicaStreamId, std::deque<SharedBytes>> waiting_;  // in tasks of the gate
   Mutex mutex_;
   CondVar changed_;
   std::map<ReplicaStreamId, StreamStory> stories_ ABSL_GUARDED_BY(mutex_);

@@ -6,7 +6,6 @@
 
 #include <future>
 
-#include "node/peer/byte_buffers.h"
 #include "tests/support/catch.h"
 #include "tests/unit/node/peer/test_node.h"
 
@@ -38,18 +37,22 @@ class SilentCall final : public grpc::ClientBidiReactor<grpc::ByteBuffer, grpc::
   std::promise<grpc::StatusCode> status_;
 };
 
-TEST_CASE("an unknown method is answered as unimplemented, by which a later release knows ours") {
+TEST_CASE("an unknown method is answered as unimplemented") {
   TestNode node(1);
   SilentCall call(node.peers().port(), "/millrace.peer.v1.Peer/Later");
   REQUIRE(call.end_writes_and_wait() == grpc::StatusCode::UNIMPLEMENTED);
 }
 
-TEST_CASE("a call that ends without a message is ended with an error") {
+TEST_CASE("each released method is known, and fails a call that has no message") {
   TestNode node(1);
-  REQUIRE(SilentCall(node.peers().port(), kAskMethod).end_writes_and_wait() ==
+  REQUIRE(SilentCall(node.peers().port(), "/millrace.peer.v1.Peer/Ask").end_writes_and_wait() ==
           grpc::StatusCode::INTERNAL);
-  REQUIRE(SilentCall(node.peers().port(), kQuorumMethod).end_writes_and_wait() ==
+  REQUIRE(SilentCall(node.peers().port(), "/millrace.peer.v1.Peer/Quorum").end_writes_and_wait() ==
           grpc::StatusCode::ABORTED);
+  // This node has no replication streams.
+  REQUIRE(
+      SilentCall(node.peers().port(), "/millrace.peer.v1.Peer/Replicate").end_writes_and_wait() ==
+      grpc::StatusCode::UNAVAILABLE);
 }
 
 }  // namespace

@@ -20,6 +20,7 @@ TestNode::TestNode(std::int32_t id, Wish wish) : id_(id), host_(wish.host), loop
   options.bind = {wish.host, wish.port};
   options.tls = wish.tls;
   options.look_up_host = wish.look_up_host;
+  options.grpc_threads = 3;  // as on a larger machine; the tests of processes have the default
   auto started = Peers::start(loop_, options, handlers(std::move(wish)));
   REQUIRE_OK(started);
   peers_ = std::move(*started);

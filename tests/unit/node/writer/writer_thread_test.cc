@@ -19,6 +19,11 @@ namespace {
 
 constexpr TimestampMs kNow{1'790'000'000'000};
 
+/// So many batches are too much for the journal and for one such segment, so their commit round
+/// syncs the directory.
+constexpr int kBatches = 4000;
+const storage::LogConfig kSmallSegments{.segment_bytes = 200'000};
+
 storage::AssignedPartition partition(std::int32_t index) {
   return {{TopicId(Uuid({1})), PartitionIndex(index)}, "t", 0};
 }
@@ -46,10 +51,11 @@ struct OwnedLog {
   }
 };
 
-/// Can hold up one sync of a directory.
+/// Can hold up one sync of a directory, or refuse it for lack of space.
 class SlowFiles final : public RealFiles {
  public:
   Status sync_directory(const std::string& path) override {
+    if (refuses_next_sync.exchange(false)) return fail(ErrorCode::kNoSpace, "the test says so");
     if (holds_next_sync.exchange(false)) {
       is_syncing.set_value();
       may_sync.get_future().wait();
@@ -57,6 +63,7 @@ class SlowFiles final : public RealFiles {
     return RealFiles::sync_directory(path);
   }
 
+  std::atomic<bool> refuses_next_sync = false;
   std::atomic<bool> holds_next_sync = false;
   std::promise<void> is_syncing;
   std::promise<void> may_sync;
@@ -198,12 +205,8 @@ TEST_CASE("finish commits what was submitted before it") {
 
 TEST_CASE("tasks are run while a commit round waits for the disk") {
   const TemporaryDirectory temporary;
-  storage::LogConfig small_segments;
-  small_segments.segment_bytes = 200'000;
-  Node node(temporary.path() + "/data", 1, small_segments);
+  Node node(temporary.path() + "/data", 1, kSmallSegments);
   node.files->holds_next_sync = true;
-  // Too much for the journal and for one segment, so the round syncs the directory.
-  constexpr int kBatches = 4000;
   node.append(0, kBatches);
   node.files->is_syncing.get_future().wait();
 
@@ -216,6 +219,16 @@ TEST_CASE("tasks are run while a commit round waits for the disk") {
   while (node.acked(0) <= kBatches) std::this_thread::yield();
   REQUIRE(outcome == std::future_status::ready);
   REQUIRE(acked_meanwhile == 0);
+}
+
+TEST_CASE("a commit round that lacked space is run again without a further operation") {
+  const TemporaryDirectory temporary;
+  Node node(temporary.path() + "/data", 1, kSmallSegments);
+  node.files->refuses_next_sync = true;
+  node.append(0, kBatches);
+  while (node.acked(0) < kBatches) std::this_thread::yield();
+  REQUIRE_FALSE(node.files->refuses_next_sync);
+  REQUIRE(node.writer->finish());
 }
 
 TEST_CASE("work is shared with a pool that has no thread to spare") {

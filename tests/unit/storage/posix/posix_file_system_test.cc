@@ -9,7 +9,9 @@
 #include <cerrno>
 #include <filesystem>
 
+#include "storage/posix/descriptor_cache.h"
 #include "storage/posix/os_error.h"
+#include "storage/posix/zero_ahead.h"
 #include "tests/support/catch.h"
 
 namespace millrace::storage {
@@ -71,6 +73,16 @@ TEST_CASE("a write to a preallocated file keeps the bytes behind it, and the siz
   REQUIRE_OK(file->truncate(0));
   REQUIRE_OK(write(*file, 0, "front"));
   REQUIRE(file->size().value() == 5);
+}
+
+TEST_CASE("a small write to a preallocated file leaves no hole right behind it") {
+  const Scratch scratch;
+  const std::string path = scratch.path + "/f";
+  const auto file = make_posix_file_system()->open(path, OpenMode::kCreateReadWrite).value();
+  REQUIRE_OK(file->allocate(0, 4 * ZeroAhead::kStepBytes, false));
+  REQUIRE_OK(write(*file, 0, "record"));
+  const Descriptor descriptor(::open(path.c_str(), O_RDONLY));
+  REQUIRE(::lseek(descriptor.fd(), 0, SEEK_HOLE) >= static_cast<off_t>(ZeroAhead::kStepBytes));
 }
 
 TEST_CASE("a file tells when it was written last") {
