@@ -69,9 +69,13 @@ bool Partition::still_hands_over(MonotonicTime now) {
   Offset progress = log_->log_end();
   if (is_leader()) {
     const auto next = followers_.sessions().find(hand_over_->next.leader);
-    if (next == followers_.sessions().end() || !next->second.is_attached()) return false;
+    if (next == followers_.sessions().end()) return false;
+    // Just after a new leader epoch it has yet to attach again, and is known to have what is
+    // committed.
+    const bool is_attached = next->second.is_attached();
+    if (!is_attached && !around_.leaders.contains(next->first)) return false;
     // Its own disk too: who waits for acks=1 would be told that nothing is certain.
-    progress = std::min(next->second.acked_end(), acked_end());
+    progress = std::min(is_attached ? next->second.acked_end() : high_watermark_, acked_end());
     if (progress >= log_->log_end()) return false;
   } else if (hand_over_->next.leader != self_ || !following_.is_connected() ||
              early_attaches_.contains(role_.leader)) {
