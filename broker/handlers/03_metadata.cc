@@ -70,7 +70,7 @@ class Answering {
     const bool has_id = !asked.topic_id.is_zero();
     if (call_.version < kFirstByTopicId && (has_id || !asked.name)) {
       refuse(asked.name, asked.topic_id, KafkaError::kInvalidRequest);
-    } else if (asked.name) {
+    } else if (asked.name && !(has_id && asked.name->empty())) {  // Java sends "" beside an id
       add_named(*asked.name);
     } else {
       add_by_id(asked.topic_id);

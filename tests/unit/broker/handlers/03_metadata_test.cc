@@ -144,6 +144,9 @@ TEST_CASE("metadata: by id") {
     const auto known = ask(broker, by_id(id), version);
     REQUIRE(known.topics.at(0).error_code == KafkaError::kNone);
     REQUIRE(known.topics.at(0).name == "t");
+    auto as_java = by_id(id);
+    as_java.topics->at(0).name = "";
+    REQUIRE(ask(broker, as_java, version).topics.at(0).name == "t");
     const auto unknown = ask(broker, by_id(other), version);
     REQUIRE(unknown.topics.at(0).error_code == KafkaError::kUnknownTopicId);
     REQUIRE(unknown.topics.at(0).topic_id == other);
