@@ -74,6 +74,25 @@ inline constexpr std::chrono::seconds kNoSpaceRetry{1};
 inline constexpr std::size_t kGroupNameBytesMax = 32'000;
 /// What one request may store of a group: its members with subscriptions and assignments.
 inline constexpr std::size_t kCoordinatorBatchBytesMax = 32 << 20;
+/// Ids and subscriptions of the members of a consumer group, with the topics that its patterns
+/// match. A batch may have all of them, and their partitions besides.
+inline constexpr std::size_t kConsumerGroupBytesMax = kCoordinatorBatchBytesMax / 2;
+/// Different subscriptions with a pattern in one consumer group: an assignment lists the topics of
+/// each.
+inline constexpr std::size_t kPatternSubscriptionsMax = 100;
+/// One pattern as text, which a shard parses on its loop, and when compiled.
+inline constexpr std::size_t kPatternBytesMax = 2'000;
+inline constexpr std::int64_t kPatternMemoryMax = 256 << 10;
+/// What one shard spends on patterns in a tick, in RE2 instructions times bytes of topic names: the
+/// bound of RE2's slowest engine.
+inline constexpr std::int64_t kPatternWorkPerTick = 1'000'000;
+/// Topic names in one ConsumerGroupHeartbeat, and partitions that it says the member owns.
+inline constexpr std::size_t kSubscribedTopicsMax = 100'000;
+inline constexpr std::size_t kOwnedPartitionsMax = 1'000'000;
+/// The heartbeat interval of a member that waits for partitions; longer in a large group, so that
+/// all its members together send one in kEarlyHeartbeatSpacing at most.
+inline constexpr std::chrono::milliseconds kEarlyHeartbeatInterval{100};
+inline constexpr std::chrono::microseconds kEarlyHeartbeatSpacing{500};
 /// Retention times and intervals of groups, from settings and commits: longer ones count as this.
 /// People write the largest number for "never".
 inline constexpr std::chrono::milliseconds kGroupTimeMax = std::chrono::years{100};

@@ -44,6 +44,11 @@ enum class Bug {
   kOpenRead,                 // read_committed reads up to the high watermark
   kPendingOverlooked,        // OffsetFetch ignores offsets that wait for their marker
   kFencedEpochVerified,      // a coordinator confirms a partition to a producer that it has fenced
+  kUnrevokedGivenAway,       // a partition is free as soon as its member is told to give it up
+  kStaleEpochCommits,        // a commit with an older member epoch is taken for any partition
+  kFreePartitionOverlooked,  // a member that lacks partitions gets them only with the next target
+  kEpochFromMemory,          // members are told epochs and partitions before they are stored
+  kConversionTorn,           // the batch that converts a classic group lacks its members
   kOldEpochUnverified,       // harmless alone: only the log refuses a batch of an older epoch
 };
 
@@ -87,6 +92,11 @@ inline constexpr std::array kBugs{
     NamedBug{Bug::kOpenRead, "open-read"},
     NamedBug{Bug::kPendingOverlooked, "pending-overlooked"},
     NamedBug{Bug::kFencedEpochVerified, "fenced-epoch-verified"},
+    NamedBug{Bug::kUnrevokedGivenAway, "unrevoked-given-away"},
+    NamedBug{Bug::kStaleEpochCommits, "stale-epoch-commits"},
+    NamedBug{Bug::kFreePartitionOverlooked, "free-partition-overlooked"},
+    NamedBug{Bug::kEpochFromMemory, "epoch-from-memory"},
+    NamedBug{Bug::kConversionTorn, "conversion-torn"},
 };
 
 #ifdef MILLRACE_PLANTED_BUGS

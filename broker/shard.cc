@@ -40,7 +40,7 @@ class Shard::Impl {
               std::chrono::milliseconds(config_.settings->get_long("replica.lag.time.max.ms")),
               CompactionLimits::from(*config_.settings)),
         groups_(index, config_.shard_count, GroupConfig::from(*config_.settings),
-                Random(config_.seed + 1)),
+                config_.authorizer, Random(config_.seed + 1)),
         transactions_(index, config_.shard_count,
                       std::chrono::milliseconds(
                           config_.settings->get_long("transactional.id.expiration.ms"))),

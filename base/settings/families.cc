@@ -80,13 +80,12 @@ constexpr SettingFamily kFamilies[] = {
    "metadata.max.idle.interval.ms metadata.max.retention.bytes metadata.max.retention.ms",
    kNoEffect, "the metadata log is kept otherwise here"},
   {
-   "group.consumer.assignment.interval.ms group.consumer.assignors "
-   "group.consumer.heartbeat.interval.ms group.consumer.max.assignment.interval.ms "
-   "group.consumer.max.heartbeat.interval.ms group.consumer.max.session.timeout.ms "
-   "group.consumer.max.size group.consumer.migration.policy "
-   "group.consumer.min.assignment.interval.ms group.consumer.min.heartbeat.interval.ms "
-   "group.consumer.min.session.timeout.ms group.consumer.regex.refresh.interval.ms "
-   "group.consumer.session.timeout.ms group.coordinator.append.linger.ms "
+   "group.consumer.max.assignment.interval.ms group.consumer.max.heartbeat.interval.ms "
+   "group.consumer.max.session.timeout.ms group.consumer.min.assignment.interval.ms "
+   "group.consumer.min.heartbeat.interval.ms group.consumer.min.session.timeout.ms",
+   kNoEffect, "whoever may alter the settings of a group may choose any value"},
+  {
+   "group.coordinator.append.linger.ms "
    "group.coordinator.background.threads group.coordinator.cached.buffer.max.bytes "
    "group.coordinator.rebalance.protocols group.coordinator.threads "
    "group.streams.assignment.interval.ms group.streams.heartbeat.interval.ms "
@@ -98,7 +97,7 @@ constexpr SettingFamily kFamilies[] = {
    "group.streams.session.timeout.ms offsets.commit.required.acks "
    "offsets.commit.timeout.ms offsets.load.buffer.size "
    "offsets.topic.compression.codec",
-   kNoEffect, "groups work by the classic protocol, and keep their offsets otherwise here"},
+   kNoEffect, "the coordinators of groups work otherwise here, and there are no Streams groups"},
   {
    "group.share.assignment.interval.ms group.share.assignors group.share.delivery.count.limit "
    "group.share.enable group.share.heartbeat.interval.ms group.share.initialize.retry.interval.ms "

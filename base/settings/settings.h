@@ -20,6 +20,7 @@ enum class SettingSource : std::int8_t {
   kFile = 4,
   kDefault = 5,
   kBrokerLogger = 6,
+  kGroup = 8,
 };
 
 struct SettingValue {

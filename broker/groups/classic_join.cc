@@ -52,13 +52,35 @@ bool is_storable(const std::string& name) {
 
 }  // namespace
 
+bool is_well_formed(const JoinGroupRequest& request) {
+  return !request.protocol_type.empty() && !request.protocols.empty() &&
+         is_storable(request.protocol_type) &&
+         is_storable(request.group_instance_id.value_or("")) &&
+         std::all_of(request.protocols.begin(), request.protocols.end(),
+                     [](const auto& protocol) { return is_storable(protocol.name); });
+}
+
+bool needs_member_id(const JoinGroupRequest& request, std::int16_t version) {
+  return request.member_id.empty() && !request.group_instance_id &&
+         version >= kFirstWithMemberIdRequired;
+}
+
+std::string member_id_prefix(const GroupClient& client, const JoinGroupRequest& request) {
+  return request.group_instance_id.value_or(client.id.substr(0, kGroupNameBytesMax));
+}
+
+void update_member(GroupMember& member, const GroupClient& client,
+                   const JoinGroupRequest& request) {
+  member.client = client;
+  member.session_timeout = milliseconds(request.session_timeout_ms);
+  // Before version 1 there is only one timeout.
+  member.rebalance_timeout = milliseconds(
+      request.rebalance_timeout_ms < 0 ? request.session_timeout_ms : request.rebalance_timeout_ms);
+  member.protocols = protocols_of(request);
+}
+
 bool ClassicRebalance::accepts(const JoinGroupRequest& request) const {
-  if (request.protocol_type.empty() || request.protocols.empty()) return false;
-  const bool are_storable =
-      is_storable(request.protocol_type) && is_storable(request.group_instance_id.value_or("")) &&
-      std::all_of(request.protocols.begin(), request.protocols.end(),
-                  [](const auto& protocol) { return is_storable(protocol.name); });
-  if (!are_storable) return false;
+  if (!is_well_formed(request)) return false;
   if (group_.members.empty()) return true;
   return request.protocol_type == group_.protocol_type &&
          std::any_of(request.protocols.begin(), request.protocols.end(),
@@ -80,9 +102,8 @@ void ClassicRebalance::join_new(const GroupAsker& from, const GroupClient& clien
     return replace_static(from, client, version, request);
   if (group_.members.size() + group_.expected.size() >= actions_.config.members_max)
     return refuse_join(from, KafkaError::kGroupMaxSizeReached, "");
-  const std::string id =
-      actions_.new_member_id(instance.value_or(client.id.substr(0, kGroupNameBytesMax)));
-  if (!instance && version >= kFirstWithMemberIdRequired) {
+  const std::string id = actions_.new_member_id(member_id_prefix(client, request));
+  if (needs_member_id(request, version)) {
     group_.expected[id] = actions_.now.mono + milliseconds(request.session_timeout_ms);
     return refuse_join(from, KafkaError::kMemberIdRequired, id);
   }
@@ -101,7 +122,7 @@ void ClassicRebalance::join_again(const GroupAsker& from, const GroupClient& cli
   // Its answer was lost, or it looks whether anything has changed.
   const bool has_joined = group_.phase == Phase::kCompletingRebalance ||
                           (group_.phase == Phase::kStable && group_.leader != member.id);
-  update(member, client, request);
+  update_member(member, client, request);
   if (is_same && has_joined) {
     renew_session(member);
     return answer_join(member, from);
@@ -119,7 +140,7 @@ void ClassicRebalance::add(const std::string& member_id, const GroupAsker& from,
   member.id = member_id;
   member.instance_id = request.group_instance_id;
   if (member.instance_id) group_.instances[*member.instance_id] = member_id;
-  update(member, client, request);
+  update_member(member, client, request);
   if (group_.members.size() == 1) group_.protocol_type = request.protocol_type;
   if (group_.leader.empty()) group_.leader = member_id;
   wait_to_join(member, from);
@@ -145,7 +166,7 @@ void ClassicRebalance::replace_static(const GroupAsker& from, const GroupClient&
   member.syncing.reset();
   member.id = actions_.new_member_id(instance);
   const std::string old_protocol = group_.protocol;
-  update(member, client, request);
+  update_member(member, client, request);
   const std::string id = group_.instances[instance] = member.id;
   const bool was_leader = group_.leader == old_id;
   if (was_leader) group_.leader = id;
@@ -180,16 +201,6 @@ void ClassicRebalance::replace_static(const GroupAsker& from, const GroupClient&
     if (response.skip_assignment) response.members = rows_of(*group);
     actions.answer(from, response);
   });
-}
-
-void ClassicRebalance::update(GroupMember& member, const GroupClient& client,
-                              const JoinGroupRequest& request) {
-  member.client = client;
-  member.session_timeout = milliseconds(request.session_timeout_ms);
-  // Before version 1 there is only one timeout.
-  member.rebalance_timeout = milliseconds(
-      request.rebalance_timeout_ms < 0 ? request.session_timeout_ms : request.rebalance_timeout_ms);
-  member.protocols = protocols_of(request);
 }
 
 void ClassicRebalance::refuse_join(const GroupAsker& from, KafkaError error,

@@ -233,10 +233,14 @@ void ClassicRebalance::on_tick() {
   now < group_.phase_end ? maybe_complete_join() : complete_join();
 }
 
-void ClassicRebalance::resign() {
+void ClassicRebalance::elect_missing_leader() {
+  if (!group_.members.empty() && group_.leader.empty()) prepare("it is a classic group again");
+}
+
+void ClassicRebalance::refuse_waiting(KafkaError error) {
   for (auto& [member_id, member] : group_.members) {
-    if (member.joining) refuse_join(*member.joining, KafkaError::kNotCoordinator, member_id);
-    if (member.syncing) answer_sync(member, *member.syncing, KafkaError::kNotCoordinator);
+    if (member.joining) refuse_join(*member.joining, error, member_id);
+    if (member.syncing) answer_sync(member, *member.syncing, error);
     member.joining.reset();
     member.syncing.reset();
   }

@@ -9,6 +9,14 @@
 
 namespace millrace::broker {
 
+/// Whether it has protocols, and names that fit into records.
+bool is_well_formed(const kafka::JoinGroupRequest& request);
+/// Whether the client has to join again with an id from the coordinator.
+bool needs_member_id(const kafka::JoinGroupRequest& request, std::int16_t version);
+std::string member_id_prefix(const GroupClient& client, const kafka::JoinGroupRequest& request);
+void update_member(GroupMember& member, const GroupClient& client,
+                   const kafka::JoinGroupRequest& request);
+
 /// Membership by JoinGroup, SyncGroup, Heartbeat and LeaveGroup: members join a generation, its
 /// leader assigns partitions, everybody hears of its own. A value for one event on one group; all
 /// state is in the Group.
@@ -37,8 +45,10 @@ class ClassicRebalance {
                                                const std::optional<std::string>& instance_id,
                                                std::int32_t generation) const;
   void on_tick();
-  /// Nobody coordinates the group here any more.
-  void resign();
+  /// Starts a rebalance if the group has come from the consumer protocol, which has no leader.
+  void elect_missing_leader();
+  /// Answers all requests that wait: the group has another coordinator or protocol now.
+  void refuse_waiting(kafka::KafkaError error);
 
  private:
   [[nodiscard]] bool accepts(const kafka::JoinGroupRequest& request) const;
@@ -50,8 +60,6 @@ class ClassicRebalance {
            const kafka::JoinGroupRequest& request);
   void replace_static(const GroupAsker& from, const GroupClient& client, std::int16_t version,
                       const kafka::JoinGroupRequest& request);
-  static void update(GroupMember& member, const GroupClient& client,
-                     const kafka::JoinGroupRequest& request);
   void refuse_join(const GroupAsker& from, kafka::KafkaError error, std::string member_id);
   void wait_to_join(GroupMember& member, const GroupAsker& from);
   void await_sync(GroupMember& member);

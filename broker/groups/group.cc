@@ -3,17 +3,9 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "broker/groups/group_config.h"
 
 namespace millrace::broker {
-
-namespace {
-
-std::int32_t ms_of(Duration time) {
-  return static_cast<std::int32_t>(
-      std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
-}
-
-}  // namespace
 
 const SharedBytes* GroupMember::subscription(const std::string& protocol) const {
   for (const auto& [name, subscription] : protocols) {
@@ -27,6 +19,20 @@ GroupMember* Group::member(const std::string& member_id) {
   return found == members.end() ? nullptr : &found->second;
 }
 
+void Group::become_consumer_group(std::unique_ptr<ConsumerGroup> converted) {
+  consumer = std::move(converted);
+  protocol_type = kConsumerProtocolType;
+  phase = Phase::kEmpty;
+  generation = 0;
+  protocol.clear();
+  leader.clear();
+  members.clear();
+  instances.clear();
+  expected.clear();
+  assigned.reset();
+  first_join_end.reset();
+}
+
 bool Group::all_know(const std::string& protocol_name) const {
   return std::all_of(members.begin(), members.end(), [&](const auto& each) {
     return each.second.subscription(protocol_name) != nullptr;
@@ -35,9 +41,12 @@ bool Group::all_know(const std::string& protocol_name) const {
 
 std::string Group::choose_protocol() const {
   std::map<std::string, int> votes;
+  std::map<std::string, bool> is_common;
   for (const auto& [member_id, member] : members) {
     for (const auto& [name, subscription] : member.protocols) {
-      if (!all_know(name)) continue;
+      const auto [known, is_new] = is_common.try_emplace(name);
+      if (is_new) known->second = all_know(name);
+      if (!known->second) continue;
       ++votes[name];
       break;
     }
@@ -62,7 +71,7 @@ GroupState Group::state() const {
   for (const auto& [member_id, member] : members) {
     const SharedBytes* const subscription = member.subscription(protocol);
     state.members.push_back({member.id, member.instance_id, member.client.id, member.client.host,
-                             ms_of(member.rebalance_timeout), ms_of(member.session_timeout),
+                             whole_ms(member.rebalance_timeout), whole_ms(member.session_timeout),
                              subscription == nullptr ? SharedBytes() : *subscription,
                              member.assignment});
   }
@@ -109,11 +118,12 @@ void Group::set_offset(const NamedPartition& partition, std::optional<CommittedO
 }
 
 bool Group::is_idle() const {
-  return phase == Phase::kEmpty && members.empty() && expected.empty() && offsets.empty() &&
+  return phase == Phase::kEmpty && member_count() == 0 && expected.empty() && offsets.empty() &&
          storing.empty() && pending.empty();
 }
 
-const char* Group::phase_name() const {
+const char* Group::state_name() const {
+  if (consumer) return consumer->state_name();
   switch (phase) {
     case Phase::kEmpty:
       return "Empty";

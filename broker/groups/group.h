@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -9,11 +10,15 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "broker/groups/consumer/consumer_group.h"
 #include "broker/groups/group_records.h"
 #include "broker/groups/group_requests.h"
 #include "broker/groups/pending_offsets.h"
 
 namespace millrace::broker {
+
+/// Of groups whose members are Kafka's consumers.
+inline constexpr const char* kConsumerProtocolType = "consumer";
 
 /// Whom to answer: a request that waits on some shard.
 struct GroupAsker {
@@ -22,7 +27,7 @@ struct GroupAsker {
   std::uint32_t slot = 0;
 };
 
-/// A consumer in a group.
+/// A member of a classic group.
 struct GroupMember {
   std::string id;
   std::optional<std::string> instance_id;  // of a static member
@@ -42,13 +47,14 @@ struct GroupMember {
   [[nodiscard]] const SharedBytes* subscription(const std::string& protocol) const;
 };
 
-/// One group as its coordinator keeps it: members, generation, offsets. Rules of the classic
-/// protocol are in ClassicRebalance.
+/// One group as its coordinator keeps it: its offsets, and its members by one of two protocols.
+/// Rules of the classic protocol are in ClassicRebalance, those of KIP-848 in ConsumerRebalance.
 ///
 /// Invariants:
 ///  1. The generation grows with every rebalance and never falls, also over a change of the
 ///     coordinator.
 ///  2. `instances` names exactly the static members.
+///  3. With `consumer`, it is kEmpty and has no classic members or generation of its own.
 struct Group {
   enum class Phase {
     kEmpty,
@@ -58,6 +64,7 @@ struct Group {
   };
 
   std::string id;
+  std::unique_ptr<ConsumerGroup> consumer;  // null: a classic group
   Phase phase = Phase::kEmpty;
   std::int32_t generation = 0;
   std::string protocol_type;
@@ -81,6 +88,11 @@ struct Group {
   std::optional<MonotonicTime> first_join_end;
 
   [[nodiscard]] GroupMember* member(const std::string& member_id);
+  [[nodiscard]] std::size_t member_count() const {
+    return consumer ? consumer->members().size() : members.size();
+  }
+  /// In place of its classic members. Requires: none of them waits for an answer.
+  void become_consumer_group(std::unique_ptr<ConsumerGroup> converted);
   /// Protocols that every member knows.
   [[nodiscard]] bool all_know(const std::string& protocol_name) const;
   /// The protocol that most members prefer among those that all know.
@@ -97,11 +109,11 @@ struct Group {
     return storing.contains(partition) || pending.contains(partition);
   }
   /// Whether its members are Kafka's consumers, and not for instance workers of Kafka Connect.
-  [[nodiscard]] bool has_consumers() const { return protocol_type == "consumer"; }
+  [[nodiscard]] bool has_consumers() const { return protocol_type == kConsumerProtocolType; }
   /// Nobody is in it or about to be, and it has nothing to remember.
   [[nodiscard]] bool is_idle() const;
   /// Kafka's name.
-  [[nodiscard]] const char* phase_name() const;
+  [[nodiscard]] const char* state_name() const;
 };
 
 }  // namespace millrace::broker

@@ -1,14 +1,34 @@
 #pragma once
 
-#include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <string>
+#include <vector>
 
 #include "base/clock.h"
 #include "base/settings/settings.h"
-#include "broker/limits.h"
 
 namespace millrace::broker {
+
+inline constexpr const char* kUniformAssignor = "uniform";
+inline constexpr const char* kRangeAssignor = "range";
+
+/// As Kafka's messages and records have times.
+inline std::int32_t whole_ms(Duration time) {
+  return static_cast<std::int32_t>(
+      std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
+}
+
+/// The times of a consumer group.
+struct ConsumerTimes {
+  Duration session{};
+  Duration heartbeat{};
+  Duration assignment{};  // between two target assignments, at least
+
+  /// With a group's own settings laid over them. A session has two heartbeats at least.
+  [[nodiscard]] ConsumerTimes with(const SettingMap& of_group) const;
+};
 
 /// What the node's settings say about groups.
 struct GroupConfig {
@@ -22,23 +42,15 @@ struct GroupConfig {
   Duration retention{};                 // of committed offsets that nobody needs
   Duration retention_check{};
 
-  static GroupConfig from(const Settings& settings) {
-    const auto ms = [&](const char* name, std::int64_t unit = 1) {
-      const std::int64_t most = kGroupTimeMax.count() / unit;
-      return std::chrono::milliseconds(unit * std::min(settings.get_long(name), most));
-    };
-    const auto count = [&](const char* name) {
-      return static_cast<std::size_t>(settings.get_long(name));
-    };
-    return {
-        ms("group.min.session.timeout.ms"),
-        ms("group.max.session.timeout.ms"),
-        ms("group.initial.rebalance.delay.ms"),
-        count("group.max.size"),
-        count("offset.metadata.max.bytes"),
-        ms("offsets.retention.minutes", std::chrono::milliseconds(std::chrono::minutes(1)).count()),
-        ms("offsets.retention.check.interval.ms")};
-  }
+  // Of consumer groups (KIP-848):
+  ConsumerTimes consumer_times{};
+  Duration pattern_refresh{};
+  std::size_t consumers_max = 0;
+  std::vector<std::string> assignors{};  // the default first; never empty
+  bool may_upgrade = false;              // a classic group with members
+  bool may_downgrade = false;
+
+  static GroupConfig from(const Settings& settings);
 };
 
 }  // namespace millrace::broker

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "broker/groups/consumer/classic_members.h"
+#include "broker/groups/consumer/consumer_description.h"
+
 namespace millrace::broker {
 
 namespace {
@@ -27,6 +30,11 @@ Group& GroupCoordinator::make(const std::string& id) {
   return group;
 }
 
+template <class Action>
+auto GroupCoordinator::with_classic_members(Group& group, Action action) {
+  return group.consumer ? action(ClassicMembers(group, around_)) : action(members_of(group));
+}
+
 // --- Loading ---
 
 Status GroupCoordinator::replay(ByteView key, std::optional<ByteView> value, ProducerId producer) {
@@ -50,16 +58,24 @@ Status GroupCoordinator::replay(ByteView key, std::optional<ByteView> value, Pro
       if (left != groups_.end() && left->second.offsets.empty() && left->second.pending.empty())
         groups_.erase(left);
     }
+  } else {
+    return replay_consumer_record(key, value, restored_consumers_);
   }
   return {};
 }
 
 void GroupCoordinator::on_loaded() {
-  for (const auto& [id, state] : std::exchange(restored_, {}))
-    make(id).restore(state, actions_.now.mono);
+  for (const auto& [id, state] : std::exchange(restored_, {})) {
+    Group& group = make(id);
+    group.restore(state, actions_.now.mono);
+    members_of(group).elect_missing_leader();
+  }
+  for (const auto& [id, stored] : std::exchange(restored_consumers_, {})) {
+    if (stored.exists) install(make(id), std::make_unique<ConsumerGroup>(id, stored));
+  }
   // Those whose offsets were all deleted.
   std::erase_if(groups_, [](const auto& each) {
-    return each.second.generation == 0 && each.second.is_idle();
+    return !each.second.consumer && each.second.generation == 0 && each.second.is_idle();
   });
 }
 
@@ -90,9 +106,11 @@ void GroupCoordinator::handle(const GroupAsker& from, const GroupClient& client,
   if (error == KafkaError::kNone && group == nullptr && !request.member_id.empty())
     error = KafkaError::kUnknownMemberId;
   if (error != KafkaError::kNone) return actions_.answer(from, refusal(request, error));
+  if (group != nullptr && group->consumer && group->member_count() == 0)
+    return handle_as_classic(*group, from, client, version, request);
   const bool is_new = group == nullptr;
   if (is_new) group = &make(request.group_id);
-  members_of(*group).join(from, client, version, request);
+  with_classic_members(*group, [&](auto members) { members.join(from, client, version, request); });
   if (is_new && group->is_idle()) groups_.erase(request.group_id);  // it was refused
 }
 
@@ -104,14 +122,16 @@ void GroupCoordinator::handle(const GroupAsker& from, std::int16_t version,
   Group* const group = find(request.group_id);
   if (group == nullptr)
     return actions_.answer(from, refusal(request, KafkaError::kUnknownMemberId));
-  members_of(*group).sync(from, request);
+  with_classic_members(*group, [&](auto members) { members.sync(from, request); });
 }
 
 void GroupCoordinator::handle(const GroupAsker& from, const kafka::HeartbeatRequest& request) {
   Group* const group = find(request.group_id);
   kafka::HeartbeatResponse response;
   response.error_code =
-      group == nullptr ? KafkaError::kUnknownMemberId : members_of(*group).heartbeat(request);
+      group == nullptr
+          ? KafkaError::kUnknownMemberId
+          : with_classic_members(*group, [&](auto members) { return members.heartbeat(request); });
   actions_.answer(from, response);
 }
 
@@ -121,8 +141,9 @@ void GroupCoordinator::handle(const GroupAsker& from, std::int16_t version,
   Group* const group = find(request.group_id);
   const auto leave = [&](const std::string& member_id, const std::optional<std::string>& instance,
                          const std::string& reason) {
-    return group == nullptr ? KafkaError::kUnknownMemberId
-                            : members_of(*group).leave(member_id, instance, reason);
+    if (group == nullptr) return KafkaError::kUnknownMemberId;
+    return with_classic_members(
+        *group, [&](auto members) { return members.leave(member_id, instance, reason); });
   };
   kafka::LeaveGroupResponse response;
   if (version < kFirstWithMembers) response.error_code = leave(request.member_id, std::nullopt, "");
@@ -150,8 +171,8 @@ void GroupCoordinator::add_stats(std::vector<GroupStats>& into) const {
   for (const auto& [id, group] : groups_) {
     GroupStats& stats = into.emplace_back();
     stats.id = id;
-    stats.state = group.phase_name();
-    stats.members = group.members.size();
+    stats.state = group.state_name();
+    stats.members = group.member_count();
     const OffsetExpiry expiry(group, actions_.config.retention);
     for (const auto& [partition, committed] : group.offsets) {
       auto& row = stats.offsets.emplace_back();
@@ -181,7 +202,10 @@ void GroupCoordinator::handle(const GroupAsker& from, std::int16_t version,
     }
     return actions_.answer(from, std::move(described));
   }
-  described.group_state = group->phase_name();
+  if (group->consumer)
+    return actions_.answer(
+        from, describe_as_classic(*group->consumer, actions_.config, around_.topics.image()));
+  described.group_state = group->state_name();
   described.protocol_type = group->protocol_type;
   const bool is_stable = group->phase == Phase::kStable;
   if (is_stable) described.protocol_data = group->protocol;
@@ -208,8 +232,9 @@ void GroupCoordinator::list(const std::vector<std::string>& states,
            });
   };
   for (const auto& [id, group] : groups_) {
-    if (is_wanted(group.phase_name()))
-      into.push_back({id, group.protocol_type, group.phase_name(), "classic", {}});
+    const char* const state = group.state_name();
+    if (is_wanted(state))
+      into.push_back({id, group.protocol_type, state, group.consumer ? "consumer" : "classic", {}});
   }
 }
 
@@ -218,14 +243,21 @@ void GroupCoordinator::list(const std::vector<std::string>& states,
 void GroupCoordinator::on_tick() {
   actions_.on_tick();
   for (auto& [id, group] : groups_) {
-    if (!group.members.empty() || !group.expected.empty() || group.phase != Phase::kEmpty)
+    if (group.consumer) {
+      ConsumerRebalance(*group.consumer, actions_, around_.topics).on_tick();
+      ConsumerWriter(group, around_).on_tick();
+    } else if (!group.members.empty() || !group.expected.empty() || group.phase != Phase::kEmpty) {
       members_of(group).on_tick();
+    }
   }
 }
 
 void GroupCoordinator::resign() {
   actions_.fail_all(KafkaError::kNotCoordinator);
-  for (auto& [id, group] : groups_) members_of(group).resign();
+  for (auto& [id, group] : groups_) {
+    members_of(group).refuse_waiting(KafkaError::kNotCoordinator);
+    if (group.consumer) ConsumerWriter(group, around_).resign();
+  }
   static_cast<void>(actions_.take_appends());  // the next coordinator may have begun already
 }
 

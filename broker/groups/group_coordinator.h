@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "broker/groups/classic_rebalance.h"
+#include "broker/groups/consumer/consumer_writer.h"
 #include "broker/groups/group.h"
 #include "broker/groups/group_actions.h"
 #include "broker/groups/offset_expiry.h"
@@ -24,7 +25,9 @@ namespace millrace::broker {
 ///  2. A request is answered once.
 class GroupCoordinator {
  public:
-  GroupCoordinator(const GroupConfig& config, Random random) : actions_(config, random) {}
+  /// `topics` outlives it.
+  GroupCoordinator(const GroupConfig& config, TopicCatalog& topics, Random random)
+      : actions_(config, random), around_{actions_, topics, find_} {}
   GroupCoordinator(const GroupCoordinator&) = delete;
   GroupCoordinator& operator=(const GroupCoordinator&) = delete;
 
@@ -74,6 +77,9 @@ class GroupCoordinator {
   Group* find(const std::string& id);
   Group& make(const std::string& id);
   ClassicRebalance members_of(Group& group) { return {group, actions_, find_}; }
+  /// Calls `action` with what serves classic requests in this group.
+  template <class Action>
+  auto with_classic_members(Group& group, Action action);
 
   void handle(const GroupAsker& from, const GroupClient& client, std::int16_t version,
               const kafka::JoinGroupRequest& request);
@@ -83,12 +89,21 @@ class GroupCoordinator {
               const kafka::LeaveGroupRequest& request);
   void handle(const GroupAsker& from, std::int16_t version, const DescribeGroup& request);
 
+  // consumer_requests.cc
+  void handle(const GroupAsker& from, const GroupClient& client, std::int16_t version,
+              const kafka::ConsumerGroupHeartbeatRequest& request);
+  void handle(const GroupAsker& from, const DescribeConsumerGroup& request);
+  /// Makes an empty consumer group a classic one, and then handles the request.
+  void handle_as_classic(Group& group, const GroupAsker& from, const GroupClient& client,
+                         std::int16_t version, GroupRequest request);
+  void install(Group& group, std::unique_ptr<ConsumerGroup> consumers);
+
   // group_offsets.cc
-  void handle(const GroupAsker& from, const CommitOffsets& request);
+  void handle(const GroupAsker& from, std::int16_t version, const CommitOffsets& request);
   void handle(const GroupAsker& from, const FetchOffsets& request);
   void handle(const GroupAsker& from, const DeleteOffsets& request);
   void handle(const GroupAsker& from, const DeleteGroup& request);
-  [[nodiscard]] kafka::KafkaError check_commit(const CommitOffsets& request);
+  [[nodiscard]] kafka::KafkaError check_commit(const CommitOffsets& request, std::int16_t version);
   using Offsets = std::vector<std::pair<NamedPartition, CommittedOffset>>;
   void end_commit(const std::string& group_id, Offsets offsets, ProducerId producer,
                   bool is_stored);
@@ -108,8 +123,10 @@ class GroupCoordinator {
   std::map<std::string, Group> groups_;
   std::map<ProducerId, std::set<std::string>> awaiting_marker_;  // groups with pending offsets
   std::map<std::string, GroupState> restored_;                   // while the partition is read
+  StoredConsumerGroups restored_consumers_;                      // likewise
   std::string next_old_group_;                                   // where old_offsets() goes on
   const ClassicRebalance::Find find_ = [this](const std::string& id) { return find(id); };
+  const ConsumerSurroundings around_;
 };
 
 }  // namespace millrace::broker

@@ -51,11 +51,13 @@ void GroupHost::on_metadata(const MetadataView& metadata, NodeId self) {
 
 void GroupHost::notice_deleted_topics(const controller::ImagePtr& image) {
   const controller::ImagePtr before = std::exchange(image_, image);
-  if (before == nullptr || led_.empty()) return;
   std::map<std::string, TopicId> deleted;
-  for (const auto* topic : before->topics()) {
-    if (image->topic(topic->id) == nullptr) deleted[topic->name] = topic->id;
+  if (before != nullptr && !led_.empty()) {
+    for (const auto* topic : before->topics()) {
+      if (image->topic(topic->id) == nullptr) deleted[topic->name] = topic->id;
+    }
   }
+  topics_.on_image(image, !deleted.empty());
   if (deleted.empty()) return;
   const auto is_there = [&](const std::string& name, const TopicId& id) {
     const auto found = deleted.find(name);
@@ -98,7 +100,7 @@ void GroupHost::on(const FetchAnswer& answer) {
 void GroupHost::on_reset(const TopicPartitionId& id, LeaderEpoch epoch) {
   Led& led = led_[id];
   led.epoch = epoch;
-  led.groups = std::make_unique<GroupCoordinator>(config_, random_.fork());
+  led.groups = std::make_unique<GroupCoordinator>(config_, topics_, random_.fork());
 }
 
 void GroupHost::on_end_known(const TopicPartitionId& id) {
@@ -213,6 +215,7 @@ void GroupHost::on_tick() {
   ask_for_lags();
   archive_.on_tick(now_.mono);
   logs_.on_tick();
+  topics_.on_tick();
   for (auto& [id, led] : led_) {
     if (!logs_.is_loaded(id)) continue;
     led.groups->begin(now_);

@@ -27,10 +27,12 @@ PartitionIndex offsets_partition_of(const std::string& group_id, std::int32_t pa
 /// and this node leads. A new one takes what its node's store has, and then the rest of the log.
 class GroupHost final : private CoordinatorLogs::Host {
  public:
-  GroupHost(ShardIndex self, std::size_t shard_count, const GroupConfig& config, Random random)
+  GroupHost(ShardIndex self, std::size_t shard_count, const GroupConfig& config,
+            const Authorizer* authorizer, Random random)
       : self_(self),
         shard_count_(shard_count),
         config_(config),
+        topics_(authorizer),
         random_(random),
         logs_(kOffsetsTopic, self, shard_count, TokenOwner::kGroupLogs, *this),
         archive_(self) {}
@@ -118,6 +120,7 @@ class GroupHost final : private CoordinatorLogs::Host {
   const ShardIndex self_;
   const std::size_t shard_count_;
   const GroupConfig config_;
+  TopicCatalog topics_;
   Random random_;
   Now now_{};
   std::map<TopicPartitionId, Led> led_;

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "broker/groups/consumer/member_commits.h"
 #include "broker/groups/group_coordinator.h"
 #include "broker/groups/java_text.h"
 #include "broker/groups/subscription.h"
@@ -30,11 +31,12 @@ KafkaError check_transactional_commit(Group& group, const CommitOffsets& request
 
 }  // namespace
 
-KafkaError GroupCoordinator::check_commit(const CommitOffsets& request) {
+KafkaError GroupCoordinator::check_commit(const CommitOffsets& request, std::int16_t version) {
   Group* const group = find(request.group_id);
   if (planted(Bug::kOldGenerationCommits)) return KafkaError::kNone;
   if (group == nullptr)
     return request.generation < 0 ? KafkaError::kNone : KafkaError::kIllegalGeneration;
+  if (group->consumer) return check_member_commit(*group->consumer, request, version);
   if (request.generation < 0 && group->members.empty()) return KafkaError::kNone;
   if (request.transaction) return check_transactional_commit(*group, request);
   const KafkaError known =
@@ -47,8 +49,9 @@ KafkaError GroupCoordinator::check_commit(const CommitOffsets& request) {
   return KafkaError::kNone;
 }
 
-void GroupCoordinator::handle(const GroupAsker& from, const CommitOffsets& request) {
-  const KafkaError error = check_commit(request);
+void GroupCoordinator::handle(const GroupAsker& from, std::int16_t version,
+                              const CommitOffsets& request) {
+  const KafkaError error = check_commit(request, version);
   if (error != KafkaError::kNone) return actions_.answer(from, refusal(request, error));
   OffsetErrors answer;
   std::vector<KeyedRecord> records;
@@ -122,6 +125,9 @@ void GroupCoordinator::on_marker(const kafka::TransactionMarker& marker) {
 void GroupCoordinator::handle(const GroupAsker& from, const FetchOffsets& request) {
   const Group* const group = find(request.group_id);
   FetchedOffsets fetched;
+  if (group != nullptr && group->consumer)
+    fetched.error = check_member_fetch(*group->consumer, request);
+  if (fetched.error != KafkaError::kNone) return actions_.answer(from, std::move(fetched));
   if (!request.partitions && group != nullptr)
     fetched.offsets.assign(group->offsets.begin(), group->offsets.end());
   for (const NamedPartition& partition :
@@ -197,9 +203,10 @@ void GroupCoordinator::delete_offsets(const std::string& group_id,
 }
 
 void GroupCoordinator::handle(const GroupAsker& from, const DeleteGroup& request) {
-  const Group* const group = find(request.group_id);
+  Group* const group = find(request.group_id);
   if (group == nullptr) return actions_.answer(from, KafkaError::kGroupIdNotFound);
-  if (!group->members.empty()) return actions_.answer(from, KafkaError::kNonEmptyGroup);
+  if (group->member_count() > 0) return actions_.answer(from, KafkaError::kNonEmptyGroup);
+  if (group->consumer) return handle_as_classic(*group, from, {}, 0, request);
   delete_group(request.group_id,
                [this, from](KafkaError stored) { actions_.answer(from, stored); });
 }
@@ -221,13 +228,18 @@ void GroupCoordinator::delete_group(const std::string& id, GroupActions::Told to
                    end_deletion(*left, partitions, is_committed);
                    // Somebody may have joined or committed meanwhile: that is stored behind the
                    // deletion.
-                   if (is_committed && left->is_idle()) groups_.erase(id);
+                   if (is_committed && left->is_idle() && !left->consumer) groups_.erase(id);
                  });
 }
 
 void GroupCoordinator::delete_if_idle(const std::string& id) {
-  const Group* const group = find(id);
+  Group* const group = find(id);
   if (group == nullptr || !group->is_idle()) return;
+  if (group->consumer) {
+    return ConsumerWriter(*group, around_).when_classic([this, id](KafkaError error) {
+      if (error == KafkaError::kNone) delete_if_idle(id);
+    });
+  }
   if (group->generation > 0) return delete_group(id, [](KafkaError) {});
   groups_.erase(id);  // it never had members, and no record
 }

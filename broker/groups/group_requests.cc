@@ -42,6 +42,17 @@ GroupResponse refused(const DescribeGroup& request, KafkaError error) {
   group.group_id = request.group_id;
   return group;
 }
+GroupResponse refused(const kafka::ConsumerGroupHeartbeatRequest& /*request*/, KafkaError error) {
+  kafka::ConsumerGroupHeartbeatResponse response;
+  response.error_code = error;
+  return response;
+}
+GroupResponse refused(const DescribeConsumerGroup& request, KafkaError error) {
+  kafka::ConsumerGroupDescribeResponse::DescribedGroup group;
+  group.error_code = error;
+  group.group_id = request.group_id;
+  return group;
+}
 GroupResponse refused(const DeleteGroup& /*request*/, KafkaError error) {
   return error;
 }

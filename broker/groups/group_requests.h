@@ -12,6 +12,8 @@
 
 #include "base/ids.h"
 #include "broker/transactions/transaction_claim.h"
+#include "proto/kafka/messages/consumer_group_describe.h"
+#include "proto/kafka/messages/consumer_group_heartbeat.h"
 #include "proto/kafka/messages/describe_groups.h"
 #include "proto/kafka/messages/heartbeat.h"
 #include "proto/kafka/messages/join_group.h"
@@ -27,6 +29,7 @@ namespace millrace::broker {
 struct GroupClient {
   std::string id;
   std::string host;
+  std::string principal{};
 };
 
 using NamedPartition = std::pair<std::string, PartitionIndex>;
@@ -47,7 +50,7 @@ struct CommittedOffset {
 
 struct CommitOffsets {
   std::string group_id;
-  std::int32_t generation = -1;  // -1: by somebody who is no member
+  std::int32_t generation = -1;  // or member epoch; -1: by somebody who is no member
   std::string member_id;
   std::optional<std::string> instance_id;
   std::vector<std::pair<NamedPartition, CommittedOffset>> offsets;
@@ -63,6 +66,8 @@ struct FetchOffsets {
   std::string group_id;
   std::optional<std::vector<NamedPartition>> partitions;  // not set: all
   bool requires_stable = false;
+  std::string member_id{};  // with member_epoch: of a member of a consumer group
+  std::int32_t member_epoch = -1;
 };
 struct FetchedOffsets {
   kafka::KafkaError error = kafka::KafkaError::kNone;
@@ -78,17 +83,23 @@ struct DeleteOffsets {
 struct DescribeGroup {
   std::string group_id;
 };
+struct DescribeConsumerGroup {
+  std::string group_id;
+};
 struct DeleteGroup {
   std::string group_id;
 };
 
 using GroupRequest = std::variant<kafka::JoinGroupRequest, kafka::SyncGroupRequest,
                                   kafka::HeartbeatRequest, kafka::LeaveGroupRequest, CommitOffsets,
-                                  FetchOffsets, DeleteOffsets, DescribeGroup, DeleteGroup>;
+                                  FetchOffsets, DeleteOffsets, DescribeGroup, DeleteGroup,
+                                  kafka::ConsumerGroupHeartbeatRequest, DescribeConsumerGroup>;
 using GroupResponse =
     std::variant<kafka::JoinGroupResponse, kafka::SyncGroupResponse, kafka::HeartbeatResponse,
                  kafka::LeaveGroupResponse, OffsetErrors, FetchedOffsets,
-                 kafka::DescribeGroupsResponse::DescribedGroup, kafka::KafkaError>;
+                 kafka::DescribeGroupsResponse::DescribedGroup, kafka::KafkaError,
+                 kafka::ConsumerGroupHeartbeatResponse,
+                 kafka::ConsumerGroupDescribeResponse::DescribedGroup>;
 
 /// The answer that says nothing but the error.
 GroupResponse refusal(const GroupRequest& request, kafka::KafkaError error);

@@ -11,14 +11,18 @@ namespace millrace::broker {
 
 OffsetExpiry::OffsetExpiry(const Group& group, Duration retention)
     : group_(group), retention_(std::chrono::duration_cast<std::chrono::milliseconds>(retention)) {
-  if (group.phase == Group::Phase::kStable) subscribed_ = subscribed_topics(group);
+  if (group.consumer || group.phase == Group::Phase::kStable)
+    subscribed_ = subscribed_topics(group);
 }
 
 std::optional<TimestampMs> OffsetExpiry::end_of(const std::string& topic,
                                                 const CommittedOffset& committed) const {
   const auto kept = committed.retention.value_or(retention_).count();
-  if (group_.phase == Group::Phase::kEmpty)
-    return std::max(group_.changed_at, committed.committed_at) + kept;
+  if (group_.phase == Group::Phase::kEmpty && group_.member_count() == 0) {
+    const TimestampMs emptied_at =
+        group_.consumer ? group_.consumer->epochs().target_at : group_.changed_at;
+    return std::max(emptied_at, committed.committed_at) + kept;
+  }
   if (!subscribed_ || subscribed_->contains(topic)) return std::nullopt;
   return committed.committed_at + kept;
 }

@@ -126,6 +126,8 @@ class FetchingOffsets final : public Running {
 /// The partitions asked for, by name; those of unknown and denied topics are answered here.
 FetchOffsets asked_of(Desk& desk, const Call& call, const GroupPart& group, GroupRow& row) {
   FetchOffsets fetch{group.group_id, std::nullopt};
+  fetch.member_id = group.member_id.value_or("");
+  fetch.member_epoch = group.member_epoch;
   if (!group.topics) return fetch;
   fetch.partitions.emplace();
   for (const auto& topic : *group.topics) {

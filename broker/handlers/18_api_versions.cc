@@ -33,7 +33,7 @@ kafka::ApiVersionsResponse list_apis(std::string_view software_name) {
 }
 
 /// Java clients cannot read a minimum of 0 in version 3 (KAFKA-17011), so they are not told what
-/// transaction.version may be there; they act on the finalised level alone.
+/// group.version and transaction.version may be there; they act on the finalised level alone.
 void add_features(const MetadataView& metadata, std::int16_t version,
                   kafka::ApiVersionsResponse& response) {
   constexpr std::int16_t kFirstWithLevelZero = 4;
@@ -42,6 +42,8 @@ void add_features(const MetadataView& metadata, std::int16_t version,
                                          static_cast<std::int16_t>(controller::kMetadataVersion),
                                          {}});
   if (version >= kFirstWithLevelZero) {
+    response.supported_features.push_back(
+        {std::string(controller::kGroupFeature), 0, controller::kGroupLevelMax, {}});
     response.supported_features.push_back(
         {std::string(controller::kTransactionFeature), 0, controller::kTransactionLevelMax, {}});
   }

@@ -46,10 +46,16 @@ std::vector<ConfigRow> rows_of(Desk& desk,
                                        desk.config().node_id.value(), asked.resource_name);
     return {};
   }
-  // Groups and client metrics have no settings of their own yet: none is the true answer.
-  if (asked.resource_type == kGroupResource || asked.resource_type == kClientMetricsResource) {
+  if (asked.resource_type == kGroupResource && asked.resource_name.empty()) {
+    result.error_code = KafkaError::kInvalidRequest;
+    result.error_message = "the id of the group is missing";
     return {};
   }
+  if (asked.resource_type == kGroupResource)
+    return group_config_rows(metadata.settings(),
+                             metadata.image().configs_of_group(asked.resource_name));
+  // Client metrics have no settings yet: none is the true answer.
+  if (asked.resource_type == kClientMetricsResource) return {};
   result.error_code = KafkaError::kInvalidRequest;
   result.error_message = fmt::format("resources of type {} have no settings", asked.resource_type);
   return {};

@@ -58,6 +58,8 @@ void start_list_config_resources(Desk& desk, Call call, kafka::ListConfigResourc
     listing.add(kBrokerResource, to_string(id));
     if (desk.config().loggers != nullptr) listing.add(kBrokerLoggerResource, to_string(id));
   }
+  for (const auto& [group, configs] : desk.metadata().image().group_configs())
+    listing.add(kGroupResource, group);
   desk.reply(call, listing.response);
 }
 

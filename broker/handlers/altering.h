@@ -37,15 +37,16 @@ class Altering final : public Commanding {
                                              const std::string& name) {
     if (!begin_answer(access, type, name)) return nullptr;
     auto& answer = response.responses.back();
-    if (type != kTopicResource && type != kBrokerResource) {
+    if (type != kTopicResource && type != kBrokerResource && type != kGroupResource) {
       answer.error_code = kafka::KafkaError::kInvalidRequest;
-      answer.error_message = "only settings of topics and brokers can be altered";
+      answer.error_message = "only settings of topics, brokers and groups can be altered";
       return nullptr;
     }
     places_.push_back(response.responses.size() - 1);
     auto& resource = command.resources.emplace_back();
-    resource.resource = type == kTopicResource ? controller::ConfigResource::kTopic
-                                               : controller::ConfigResource::kBroker;
+    resource.resource = type == kTopicResource   ? controller::ConfigResource::kTopic
+                        : type == kGroupResource ? controller::ConfigResource::kGroup
+                                                 : controller::ConfigResource::kBroker;
     resource.name = name;
     return &resource.changes;
   }

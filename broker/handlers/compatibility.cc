@@ -17,8 +17,8 @@ std::string compatibility_page() {
   }
   page +=
       "\nA request of another API, or of a version outside its range, closes the connection; only\n"
-      "ApiVersions answers it, with the list above and UNSUPPORTED_VERSION. The group\n"
-      "protocol of KIP-848 and share groups are not there yet.\n";
+      "ApiVersions answers it, with the list above and UNSUPPORTED_VERSION. Share groups\n"
+      "and Streams groups are not there yet.\n";
   return page;
 }
 

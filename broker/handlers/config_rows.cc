@@ -1,5 +1,6 @@
 #include "broker/handlers/config_rows.h"
 
+#include "controller/metadata/group_settings.h"
 #include "controller/metadata/replication.h"
 
 namespace millrace::broker {
@@ -68,6 +69,20 @@ std::vector<ConfigRow> broker_config_rows(const Settings& settings,
     if (const auto in_force = controller::default_in_force(settings, image, spec.name))
       values.front().text = std::to_string(*in_force);
     rows.push_back(make_row(spec, std::move(values)));
+  }
+  return rows;
+}
+
+std::vector<ConfigRow> group_config_rows(const Settings& settings, const SettingMap& overrides) {
+  std::vector<ConfigRow> rows;
+  for (const std::string_view name : controller::kGroupSettings) {
+    const SettingSpec& spec = *controller::default_of_group_setting(name);
+    auto values = settings.values(spec.name);
+    if (const auto own = overrides.find(name); own != overrides.end())
+      values.insert(values.begin(), {own->second, SettingSource::kGroup, name});
+    ConfigRow& row = rows.emplace_back(make_row(spec, std::move(values)));
+    row.name = name;
+    row.is_read_only = false;
   }
   return rows;
 }

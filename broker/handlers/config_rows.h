@@ -30,6 +30,8 @@ std::vector<ConfigRow> topic_config_rows(const Settings& settings, const Setting
 /// Every setting of the node; of those that nobody has set what new topics get now.
 std::vector<ConfigRow> broker_config_rows(const Settings& settings,
                                           const controller::MetadataImage& image);
+/// Every setting that a group has.
+std::vector<ConfigRow> group_config_rows(const Settings& settings, const SettingMap& overrides);
 /// The level of every logger.
 std::vector<ConfigRow> logger_rows(const Loggers& loggers);
 /// What was altered for the whole cluster, and nothing else.

@@ -24,10 +24,10 @@ GroupPlace find_group(Desk& desk, const Call& call, Operation operation,
 
 void ask_group(Desk& desk, const Call& call, Token token, std::uint32_t slot,
                const TopicPartitionId& id, GroupRequest request) {
-  desk.ask(desk.owner_of(id),
-           GroupAsk{desk.asker(token), slot, id,
-                    GroupClient{call.context.client_id, call.context.client_host}, call.version,
-                    std::move(request)});
+  desk.ask(desk.owner_of(id), GroupAsk{desk.asker(token), slot, id,
+                                       GroupClient{call.context.client_id, call.context.client_host,
+                                                   call.context.principal},
+                                       call.version, std::move(request)});
 }
 
 }  // namespace millrace::broker

@@ -55,6 +55,8 @@
 #include "broker/handlers/64_unregister_broker.h"
 #include "broker/handlers/65_describe_transactions.h"
 #include "broker/handlers/66_list_transactions.h"
+#include "broker/handlers/68_consumer_group_heartbeat.h"
+#include "broker/handlers/69_consumer_group_describe.h"
 #include "broker/handlers/74_list_config_resources.h"
 #include "broker/handlers/75_describe_topic_partitions.h"
 #include "broker/handlers/80_add_raft_voter.h"
@@ -92,7 +94,8 @@ constexpr std::array kTable{
     entry<kafka::HeartbeatRequest, start_heartbeat>(kGroups),
     entry<kafka::LeaveGroupRequest, start_leave_group>(kGroups),
     entry<kafka::SyncGroupRequest, start_sync_group>(kGroups),
-    entry<kafka::DescribeGroupsRequest, start_describe_groups>(kGroups),
+    entry<kafka::DescribeGroupsRequest, start_describe_groups>(
+        kGroups, "also describes groups of KIP-848, as classic ones"),
     entry<kafka::ListGroupsRequest, start_list_groups>(kGroups),
     entry<kafka::SaslHandshakeRequest, start_sasl_handshake>(
         kNothing, "SCRAM-SHA-256, SCRAM-SHA-512 and PLAIN", true),
@@ -143,6 +146,9 @@ constexpr std::array kTable{
         kCluster, "refused while the broker lives or holds replicas"),
     entry<kafka::DescribeTransactionsRequest, start_describe_transactions>(kTransactionAndTopics),
     entry<kafka::ListTransactionsRequest, start_list_transactions>(kTransactionalIds),
+    entry<kafka::ConsumerGroupHeartbeatRequest, start_consumer_group_heartbeat>(
+        kGroupsAndTopics, "needs the feature group.version"),
+    entry<kafka::ConsumerGroupDescribeRequest, start_consumer_group_describe>(kGroupsAndTopics),
     entry<kafka::ListConfigResourcesRequest, start_list_config_resources>(kCluster),
     entry<kafka::DescribeTopicPartitionsRequest, start_describe_topic_partitions>(kTopics),
     entry<kafka::AddRaftVoterRequest, start_add_raft_voter>(

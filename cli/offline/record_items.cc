@@ -69,6 +69,7 @@ Json json_of(const ConfigRecord& record) {
                {"name", record.name},
                {"value", record.value ? Json(*record.value) : Json()}};
   if (record.broker != kNoNode) json["node_id"] = record.broker.value();
+  if (!record.group.empty()) json["group"] = record.group;
   return json;
 }
 

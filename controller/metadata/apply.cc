@@ -139,7 +139,23 @@ class ImageBuilder {
     return {};
   }
 
+  void apply_to_group(const ConfigRecord& record) {
+    auto& groups = own(image_->group_configs_);
+    SettingMap& configs = groups[record.group];
+    if (const auto old = configs.extract(record.name))
+      replace(hash_of_group_config(record.group, record.name, old.mapped()), 0);
+    if (record.value) {
+      configs.emplace(record.name, *record.value);
+      replace(0, hash_of_group_config(record.group, record.name, *record.value));
+    }
+    if (configs.empty()) groups.erase(record.group);
+  }
+
   Status apply_one(const ConfigRecord& record) {
+    if (!record.group.empty()) {
+      apply_to_group(record);
+      return {};
+    }
     auto* configs = &image_->cluster_configs_;
     if (record.topic) {
       auto* topic = find(*record.topic);

@@ -76,6 +76,7 @@ void fill(const ConfigRecord& from, pb::Record& to) {
   config.set_name(from.name);
   if (from.value) config.set_value(*from.value);
   if (from.broker != kNoNode) config.set_broker(from.broker.value());
+  config.set_group(from.group);
 }
 
 void fill(const Endpoint& from, pb::Endpoint& to) {
@@ -148,6 +149,7 @@ std::uint32_t version_of(const MetadataRecord& record) {
   if (std::holds_alternative<AclRecord>(record) || std::holds_alternative<ScramRecord>(record))
     return kSecurityVersion;
   const auto* config = std::get_if<ConfigRecord>(&record);
+  if (config != nullptr && !config->group.empty()) return kConsumerGroupsVersion;
   if (config != nullptr && config->broker != kNoNode) return 2;
   const auto* partition = std::get_if<PartitionRecord>(&record);
   if (partition == nullptr) return 1;
@@ -354,6 +356,9 @@ Result<MetadataRecord> read(const pb::Config& from) {
     if (record.topic) return corrupt("a setting of a topic and a broker");
     ASSIGN_OR_RETURN(record.broker, number_of<NodeId>(from.broker(), "node"));
   }
+  record.group = from.group();
+  if (!record.group.empty() && (record.topic || from.has_broker()))
+    return corrupt("a setting of a group and of something else");
   return MetadataRecord(std::move(record));
 }
 

@@ -23,11 +23,16 @@ inline constexpr std::int16_t kSecurityVersion = 3;
 inline constexpr std::int16_t kLagVersion = 3;
 /// From this level on there are transactions.
 inline constexpr std::int16_t kTransactionsVersion = 3;
+/// From this level on there are consumer groups of KIP-848, and settings of single groups.
+inline constexpr std::int16_t kConsumerGroupsVersion = 3;
 
 /// Kafka's feature by which clients choose their protocol of transactions: at level 2 each
 /// transaction has a producer epoch of its own (KIP-890). Nodes serve both at any level.
 inline constexpr std::string_view kTransactionFeature = "transaction.version";
 inline constexpr std::int16_t kTransactionLevelMax = 2;
+/// Kafka's feature that allows the group protocol of KIP-848, at level 1.
+inline constexpr std::string_view kGroupFeature = "group.version";
+inline constexpr std::int16_t kGroupLevelMax = 1;
 
 /// The value of one entry's record. The same records give the same bytes, in every process.
 std::vector<std::uint8_t> encode(const MetadataTransaction& records);

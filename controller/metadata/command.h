@@ -61,7 +61,7 @@ struct ConfigChange {
   std::optional<std::string> value;
   friend bool operator==(const ConfigChange&, const ConfigChange&) = default;
 };
-enum class ConfigResource { kTopic, kBroker };
+enum class ConfigResource { kTopic, kBroker, kGroup };
 struct AlterConfig {
   ConfigResource resource = ConfigResource::kTopic;
   std::string name;  // of a broker: its number, or empty for the whole cluster

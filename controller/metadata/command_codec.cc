@@ -75,13 +75,20 @@ std::uint32_t version_of(const CommandResult& result) {
   return result.isr_outcomes.empty() ? 1 : 2;
 }
 
+bool alters_group(const Command& command) {
+  const auto* alter = std::get_if<AlterConfigs>(&command.body);
+  return alter != nullptr && std::ranges::any_of(alter->resources, [](const AlterConfig& each) {
+           return each.resource == ConfigResource::kGroup;
+         });
+}
+
 /// The lowest version that knows the request.
 std::uint32_t version_of(const Request& request) {
   const auto* command = std::get_if<Command>(&request);
   if (command == nullptr) return 1;
   if (std::holds_alternative<CreateAcls>(command->body) ||
       std::holds_alternative<DeleteAcls>(command->body) ||
-      std::holds_alternative<AlterScramCredentials>(command->body)) {
+      std::holds_alternative<AlterScramCredentials>(command->body) || alters_group(*command)) {
     return 3;
   }
   const auto* unfence = std::get_if<UnfenceBroker>(&command->body);

@@ -122,6 +122,12 @@ const Topic* MetadataImage::colliding_topic(std::string_view name) const {
   return nullptr;
 }
 
+const SettingMap& MetadataImage::configs_of_group(const std::string& group) const {
+  static const SettingMap none;
+  const auto found = group_configs_->find(group);
+  return found == group_configs_->end() ? none : found->second;
+}
+
 std::string MetadataImage::describe() const {
   auto text = fmt::format("metadata end {} hash {:016x} cluster {} next producer id {}\n",
                           end_offset_.value(), state_hash(), cluster_id_.to_string(),

@@ -47,6 +47,7 @@ struct Broker {
 /// The feature that gates records, frames between nodes and file formats.
 inline constexpr std::string_view kVersionFeature = "millrace.version";
 
+using GroupConfigs = std::map<std::string, SettingMap>;  // by group; none is empty
 using ScramCredentials = std::map<ScramId, ScramCredential>;
 
 class MetadataImage;
@@ -72,6 +73,9 @@ class MetadataImage {
   [[nodiscard]] const std::map<NodeId, SettingMap>& broker_configs() const {
     return broker_configs_;
   }
+  [[nodiscard]] const GroupConfigs& group_configs() const { return *group_configs_; }
+  /// What was altered for this group; mostly nothing.
+  [[nodiscard]] const SettingMap& configs_of_group(const std::string& group) const;
   [[nodiscard]] const std::map<NodeId, Broker>& brokers() const { return brokers_; }
   [[nodiscard]] const Broker* broker(NodeId id) const;
   /// Finalised levels by feature.
@@ -120,6 +124,7 @@ class MetadataImage {
   ProducerId next_producer_id_{0};
   SettingMap cluster_configs_;
   std::map<NodeId, SettingMap> broker_configs_;  // none is empty
+  std::shared_ptr<const GroupConfigs> group_configs_ = std::make_shared<const GroupConfigs>();
   std::map<NodeId, Broker> brokers_;
   std::map<std::string, std::int16_t, std::less<>> features_;
   std::shared_ptr<const Acls> acls_ = std::make_shared<const Acls>();

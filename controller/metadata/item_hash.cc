@@ -19,6 +19,8 @@ enum class Kind : std::uint8_t {
   kAcl = 9,
   kScramCredential = 10,
   kPastUsers = 11,
+  kGroupConfig = 12,
+  kTopicSize = 13,
 };
 
 /// FNV-1a of 64 bits over the bytes of the fields, then mixed: sums of plain FNV values of items
@@ -88,6 +90,15 @@ std::uint64_t hash_of_config(const TopicId& topic, std::string_view name, std::s
 
 std::uint64_t hash_of_broker_config(NodeId broker, std::string_view name, std::string_view value) {
   return ItemHash(Kind::kBrokerConfig).add(broker.value()).add(name).add(value).value();
+}
+
+std::uint64_t hash_of_group_config(std::string_view group, std::string_view name,
+                                   std::string_view value) {
+  return ItemHash(Kind::kGroupConfig).add(group).add(name).add(value).value();
+}
+
+std::uint64_t hash_of_topic_size(const TopicId& id, std::uint64_t partitions) {
+  return ItemHash(Kind::kTopicSize).add(id.uuid()).add(partitions).value();
 }
 
 std::uint64_t hash_of_feature(std::string_view name, std::int16_t level) {

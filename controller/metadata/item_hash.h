@@ -15,6 +15,8 @@ std::uint64_t hash_of_producer_ids(ProducerId next);
 /// `topic` is zero for a setting of the cluster.
 std::uint64_t hash_of_config(const TopicId& topic, std::string_view name, std::string_view value);
 std::uint64_t hash_of_broker_config(NodeId broker, std::string_view name, std::string_view value);
+std::uint64_t hash_of_group_config(std::string_view group, std::string_view name,
+                                   std::string_view value);
 std::uint64_t hash_of_feature(std::string_view name, std::int16_t level);
 std::uint64_t hash_of(const Acl& acl);
 std::uint64_t hash_of(const ScramId& id, const ScramCredential& credential);
@@ -23,6 +25,9 @@ std::uint64_t hash_of_past_users();
 std::uint64_t hash_of(const Broker& broker);
 std::uint64_t hash_of_topic(const TopicId& id, std::string_view name, Offset created_at);
 std::uint64_t hash_of(const TopicPartitionId& id, const Partition& state, Offset created_at);
+
+/// No part of an image's hash: consumer groups notice by it that a topic has changed.
+std::uint64_t hash_of_topic_size(const TopicId& id, std::uint64_t partitions);
 
 /// Of the topic, its settings and its partitions.
 std::uint64_t hash_of(const Topic& topic);

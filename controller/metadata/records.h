@@ -97,13 +97,14 @@ struct RemoveTopicRecord {
   TopicId id;
   friend bool operator==(const RemoveTopicRecord&, const RemoveTopicRecord&) = default;
 };
-/// One setting of a topic, of one broker, or of the cluster where neither is set; no value takes it
-/// back.
+/// One setting of a topic, of one broker, of a group, or of the cluster where none of them is set;
+/// no value takes it back.
 struct ConfigRecord {
   std::optional<TopicId> topic;
   std::string name;
   std::optional<std::string> value;
   NodeId broker = kNoNode;
+  std::string group{};
   friend bool operator==(const ConfigRecord&, const ConfigRecord&) = default;
 };
 /// A broker's new incarnation, fenced until it says that it is ready. Its epoch is the offset.

@@ -49,6 +49,10 @@ std::vector<MetadataTransaction> records_of(const MetadataImage& image) {
   for (const auto& [id, configs] : image.broker_configs()) {
     for (const auto& [name, value] : configs) out.add(ConfigRecord{std::nullopt, name, value, id});
   }
+  for (const auto& [group, configs] : image.group_configs()) {
+    for (const auto& [name, value] : configs)
+      out.add(ConfigRecord{std::nullopt, name, value, kNoNode, group});
+  }
   for (const auto& [name, level] : image.features()) out.add(FeatureRecord{name, level});
   for (const auto& acl : *image.acls()) out.add(AclRecord{acl});
   for (const auto& [id, credential] : *image.scram_credentials())
@@ -71,6 +75,9 @@ std::uint64_t computed_state_hash(const MetadataImage& image) {
   }
   for (const auto& [id, configs] : image.broker_configs()) {
     for (const auto& [name, value] : configs) hash += hash_of_broker_config(id, name, value);
+  }
+  for (const auto& [group, configs] : image.group_configs()) {
+    for (const auto& [name, value] : configs) hash += hash_of_group_config(group, name, value);
   }
   for (const auto& [name, level] : image.features()) hash += hash_of_feature(name, level);
   for (const auto& acl : *image.acls()) hash += hash_of(acl);

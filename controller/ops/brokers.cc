@@ -123,7 +123,8 @@ Plan plan(const Context& context, const FormCluster& command) {
   }
   return {{ClusterRecord{command.cluster_id},
            FeatureRecord{std::string(kVersionFeature), std::int16_t{kMetadataVersion}},
-           FeatureRecord{std::string(kTransactionFeature), kTransactionLevelMax}},
+           FeatureRecord{std::string(kTransactionFeature), kTransactionLevelMax},
+           FeatureRecord{std::string(kGroupFeature), kGroupLevelMax}},
           {}};
 }
 

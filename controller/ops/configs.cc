@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "controller/metadata/codec.h"
+#include "controller/metadata/group_settings.h"
 #include "controller/ops/internal_topics.h"
 #include "controller/ops/min_isr.h"
 #include "controller/ops/ops.h"
@@ -99,13 +100,13 @@ MetadataTransaction differences(const ConfigRecord& of, const SettingMap& before
   MetadataTransaction records;
   for (const auto& [name, value] : before) {
     if (after.find(name) == after.end()) {
-      records.push_back(ConfigRecord{of.topic, name, std::nullopt, of.broker});
+      records.push_back(ConfigRecord{of.topic, name, std::nullopt, of.broker, of.group});
     }
   }
   for (const auto& [name, value] : after) {
     const auto old = before.find(name);
     if (old == before.end() || old->second != value) {
-      records.push_back(ConfigRecord{of.topic, name, value, of.broker});
+      records.push_back(ConfigRecord{of.topic, name, value, of.broker, of.group});
     }
   }
   return records;
@@ -152,8 +153,63 @@ const SettingMap& configs_of(const MetadataImage& image, NodeId broker) {
   return found == image.broker_configs().end() ? none : found->second;
 }
 
+Status check_named_once(const std::string& name, std::set<std::string>& earlier) {
+  if (earlier.insert(name).second) return {};
+  return fail(ErrorCode::kInvalidRequest, name + " is named twice");
+}
+
+Status change_of_group(const ConfigChange& change, SettingMap& configs) {
+  const SettingSpec* const spec = default_of_group_setting(change.name);
+  if (spec == nullptr) {
+    return fail(ErrorCode::kInvalidConfig,
+                fmt::format("groups have no setting '{}'; they have {}", change.name,
+                            fmt::join(kGroupSettings, ", ")));
+  }
+  if (change.operation == ConfigOperation::kDelete) {
+    configs.erase(change.name);
+    return {};
+  }
+  if (change.operation != ConfigOperation::kSet || !change.value)
+    return fail(ErrorCode::kInvalidConfig, change.name + " can be set to a number, or deleted");
+  SettingSpec of_group = *spec;
+  of_group.name = change.name;
+  ASSIGN_OR_RETURN(configs[change.name], check_setting(of_group, *change.value));
+  return {};
+}
+
+/// `new_groups`: those that have got their first settings earlier in this command.
+Result<MetadataTransaction> alter_group(const MetadataImage& image, const AlterConfig& group,
+                                        bool replace_all, std::size_t& new_groups) {
+  if (image.version_level() < kConsumerGroupsVersion) {
+    return fail(ErrorCode::kUnsupportedVersion,
+                fmt::format("settings of a group need {} {}, the cluster is at {}", kVersionFeature,
+                            kConsumerGroupsVersion, image.version_level()));
+  }
+  if (group.name.empty() || group.name.size() > kIdOfGroupWithSettingsBytesMax) {
+    return fail(ErrorCode::kInvalidRequest,
+                fmt::format("the id of a group with settings has 1 to {} bytes",
+                            kIdOfGroupWithSettingsBytesMax));
+  }
+  const SettingMap& before = image.configs_of_group(group.name);
+  SettingMap after = replace_all ? SettingMap() : before;
+  std::set<std::string> names;
+  for (const auto& change : group.changes) {
+    RETURN_IF_ERROR(check_named_once(change.name, names));
+    RETURN_IF_ERROR(change_of_group(change, after));
+  }
+  if (before.empty() && !after.empty() &&
+      image.group_configs().size() + ++new_groups > kGroupsWithSettingsMax) {
+    return fail(ErrorCode::kPolicyViolation,
+                fmt::format("{} groups have settings already; delete those of groups that are gone",
+                            kGroupsWithSettingsMax));
+  }
+  return differences({std::nullopt, "", {}, kNoNode, group.name}, before, after);
+}
+
 Result<MetadataTransaction> alter(const Context& context, const AlterConfig& resource,
-                                  bool replace_all) {
+                                  bool replace_all, std::size_t& new_groups) {
+  if (resource.resource == ConfigResource::kGroup)
+    return alter_group(context.image, resource, replace_all, new_groups);
   const bool is_topic = resource.resource == ConfigResource::kTopic;
   const auto* topic = is_topic ? context.image.topic(resource.name) : nullptr;
   if (is_topic && topic == nullptr) {
@@ -167,9 +223,7 @@ Result<MetadataTransaction> alter(const Context& context, const AlterConfig& res
   auto after = replace_all ? SettingMap() : before;
   std::set<std::string> names;
   for (const auto& change : resource.changes) {
-    if (!names.insert(change.name).second) {
-      return fail(ErrorCode::kInvalidRequest, change.name + " is named twice");
-    }
+    RETURN_IF_ERROR(check_named_once(change.name, names));
     const bool is_deleted = change.operation == ConfigOperation::kDelete;
     if (broker != kNoNode && !is_deleted && is_of_controller(change.name)) {
       return fail(ErrorCode::kInvalidConfig,
@@ -212,11 +266,12 @@ Status check_topic_configs(const Settings& settings, const SettingMap& configs) 
 Plan plan(const Context& context, const AlterConfigs& command) {
   Plan plan;
   std::set<std::pair<ConfigResource, std::string>> seen;
+  std::size_t new_groups = 0;
   for (const auto& resource : command.resources) {
     ItemResult item;
     item.name = resource.name;
     auto change = seen.emplace(resource.resource, resource.name).second
-                      ? alter(context, resource, command.replace_all)
+                      ? alter(context, resource, command.replace_all, new_groups)
                       : Result<MetadataTransaction>(
                             fail(ErrorCode::kInvalidRequest, resource.name + " is named twice"));
     if (!change) item.error = change.error();

@@ -17,14 +17,26 @@ std::int16_t finalised_level(const MetadataImage& image, const std::string& feat
   return found == image.features().end() ? std::int16_t{0} : found->second;
 }
 
+Status check_version_reached(const MetadataImage& image, const std::string& feature,
+                             std::int16_t version) {
+  if (image.version_level() >= version) return {};
+  return fail(ErrorCode::kUnsupportedVersion,
+              fmt::format("{} needs {} {}; raise that first", feature, kVersionFeature, version));
+}
+
+Status check_group_feature(const MetadataImage& image, const FeatureChange& change) {
+  if (change.level == finalised_level(image, change.name)) return {};
+  RETURN_IF_ERROR(check_version_reached(image, change.name, kConsumerGroupsVersion));
+  if (change.level == kGroupLevelMax) return {};
+  return fail(ErrorCode::kUnsupportedVersion,
+              fmt::format("{} can be raised to {} and not lowered again; it cannot be set to {}",
+                          change.name, kGroupLevelMax, change.level));
+}
+
 Status check_transaction_feature(const MetadataImage& image, const FeatureChange& change) {
   const std::int16_t now = finalised_level(image, change.name);
   if (change.level == now) return {};
-  if (image.version_level() < kTransactionsVersion) {
-    return fail(ErrorCode::kUnsupportedVersion,
-                fmt::format("{} needs {} {}; raise that first", change.name, kVersionFeature,
-                            kTransactionsVersion));
-  }
+  RETURN_IF_ERROR(check_version_reached(image, change.name, kTransactionsVersion));
   if (change.level < 1 || change.level > kTransactionLevelMax) {
     return fail(ErrorCode::kUnsupportedVersion,
                 fmt::format("{} can be set to 1, which clients treat as 0, or to {}; not to {}",
@@ -40,10 +52,11 @@ Status check_transaction_feature(const MetadataImage& image, const FeatureChange
 
 Status check_feature(const MetadataImage& image, const FeatureChange& change, std::int16_t newest) {
   if (change.name == kTransactionFeature) return check_transaction_feature(image, change);
+  if (change.name == kGroupFeature) return check_group_feature(image, change);
   if (change.name != kVersionFeature) {
     return fail(ErrorCode::kInvalidRequest,
-                fmt::format("there is no feature '{}'; there are {} and {}", change.name,
-                            kVersionFeature, kTransactionFeature));
+                fmt::format("there is no feature '{}'; there are {}, {} and {}", change.name,
+                            kVersionFeature, kGroupFeature, kTransactionFeature));
   }
   const auto now = image.version_level();
   if (change.level < now) {

@@ -9,9 +9,9 @@ namespace millrace::controller::commands {
 namespace {
 
 Result<AlterConfig> read_config(const pb::AlterConfig& from) {
-  if (from.resource() > 1) return malformed(fmt::format("resource {}", from.resource()));
-  AlterConfig config{
-      from.resource() == 0 ? ConfigResource::kTopic : ConfigResource::kBroker, from.name(), {}};
+  if (from.resource() > static_cast<std::uint32_t>(ConfigResource::kGroup))
+    return malformed(fmt::format("resource {}", from.resource()));
+  AlterConfig config{static_cast<ConfigResource>(from.resource()), from.name(), {}};
   for (const auto& each : from.changes()) {
     if (each.operation() > static_cast<std::uint32_t>(ConfigOperation::kSubtract)) {
       return malformed(fmt::format("operation {}", each.operation()));
@@ -38,7 +38,7 @@ void fill(const AlterConfigs& from, pb::Request& to) {
   auto& body = *to.mutable_alter_configs();
   for (const auto& resource : from.resources) {
     auto& added = *body.add_resources();
-    added.set_resource(resource.resource == ConfigResource::kTopic ? 0 : 1);
+    added.set_resource(static_cast<std::uint32_t>(resource.resource));
     added.set_name(resource.name);
     for (const auto& change : resource.changes) {
       auto& to_change = *added.add_changes();

@@ -579,6 +579,13 @@ void begin_transactional_id(GuardedNode& node) {
   node.rules.asked.clear();
 }
 
+void deny_describe_consumer_groups(GuardedNode& node) {
+  kafka::ConsumerGroupDescribeRequest request;
+  request.group_ids = {"mine"};
+  node.ask_all<kafka::ConsumerGroupDescribeResponse>(
+      request, [](const auto& response) { REQUIRE(response.groups.at(0).error_code == kNoGroup); });
+}
+
 void filter_list_transactions(GuardedNode& node) {
   node.ask_all<kafka::ListTransactionsResponse>(
       kafka::ListTransactionsRequest(),
@@ -635,6 +642,10 @@ const std::map<ApiKey, Case> kCases{
     {ApiKey::kOffsetFetch, {about_group(kDescribe), deny_offset_fetch}},
     {ApiKey::kJoinGroup,
      {about_group(kRead), deny_group<kafka::JoinGroupRequest, kafka::JoinGroupResponse>}},
+    {ApiKey::kConsumerGroupHeartbeat,
+     {about_group(kRead),
+      deny_group<kafka::ConsumerGroupHeartbeatRequest, kafka::ConsumerGroupHeartbeatResponse>}},
+    {ApiKey::kConsumerGroupDescribe, {about_group(kDescribe), deny_describe_consumer_groups}},
     {ApiKey::kHeartbeat,
      {about_group(kRead), deny_group<kafka::HeartbeatRequest, kafka::HeartbeatResponse>}},
     {ApiKey::kLeaveGroup,

@@ -217,6 +217,7 @@ TEST_CASE("describe configs: resources that are not there, or have no settings")
                                            {kBroker, "one", KafkaError::kInvalidRequest},
                                            {0, "x", KafkaError::kInvalidRequest},
                                            {8, "1", KafkaError::kInvalidRequest},
+                                           {32, "", KafkaError::kInvalidRequest},
                                            {99, "x", KafkaError::kInvalidRequest}}) {
     CAPTURE(one.name, static_cast<int>(one.type));
     const Result result = ask(broker, request_for(one.type, one.name));
@@ -226,11 +227,9 @@ TEST_CASE("describe configs: resources that are not there, or have no settings")
     REQUIRE(result.resource_name == one.name);
     REQUIRE(result.configs.empty());
   }
-  for (const std::int8_t type : {16, 32}) {  // client metrics, groups
-    const Result result = ask(broker, request_for(type, "x"));
-    REQUIRE(result.error_code == KafkaError::kNone);
-    REQUIRE(result.configs.empty());
-  }
+  const Result of_client_metrics = ask(broker, request_for(16, "x"));
+  REQUIRE(of_client_metrics.error_code == KafkaError::kNone);
+  REQUIRE(of_client_metrics.configs.empty());
 }
 
 TEST_CASE("describe configs: results stand in the order of the request") {

@@ -88,7 +88,11 @@ TEST_CASE("alter configs: one reason a time for an error") {
       {kBroker, "", {{"no.such.key", "2"}}, KafkaError::kInvalidConfig},
       {kBroker, "9", {{"num.partitions", "2"}}, KafkaError::kInvalidRequest},
       {8, "1", {}, KafkaError::kInvalidRequest},
-      {32, "group", {}, KafkaError::kInvalidRequest},
+      {32, "group", {{"retention.ms", "1"}}, KafkaError::kInvalidConfig},
+      {32,
+       "group",
+       {{"consumer.session.timeout.ms", "1"}, {"consumer.session.timeout.ms", "2"}},
+       KafkaError::kInvalidRequest},
       {0, "x", {}, KafkaError::kInvalidRequest},
   };
   for (std::size_t i = 0; i < cases.size(); ++i) {

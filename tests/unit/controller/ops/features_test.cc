@@ -38,6 +38,19 @@ TEST_CASE("the version goes only up, and only to what everybody supports") {
                 ErrorCode::kInvalidRequest);
 }
 
+TEST_CASE("group.version is raised to 1 once the version allows it, and never lowered") {
+  const auto group_level = [](std::int16_t level) {
+    return FeatureChange{"group.version", level, FeatureUpgrade::kSafeDowngrade};
+  };
+  REQUIRE_ERROR(check_feature(*at_level(2, {}, {}), group_level(1), 3),
+                ErrorCode::kUnsupportedVersion);
+  const auto ready = at_level(3, {}, {});
+  REQUIRE_OK(check_feature(*ready, group_level(1), 3));
+  REQUIRE_ERROR(check_feature(*ready, group_level(2), 3), ErrorCode::kUnsupportedVersion);
+  const auto raised = apply_records(*ready, {FeatureRecord{"group.version", 1}}).value();
+  REQUIRE_ERROR(check_feature(*raised, group_level(0), 3), ErrorCode::kUnsupportedVersion);
+}
+
 TEST_CASE("a log that says nothing of it is at version 1") {
   REQUIRE(MetadataImage::empty()->version_level() == 1);
   REQUIRE(at_level(3, {}, {})->version_level() == 3);

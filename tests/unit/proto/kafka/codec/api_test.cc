@@ -62,6 +62,8 @@ TEST_CASE("the table has what Kafka 4.3 offers and our own, in the order of the 
                                      {64, "UnregisterBroker", 0, 0, 0},
                                      {65, "DescribeTransactions", 0, 0, 0},
                                      {66, "ListTransactions", 0, 0, 2},
+                                     {68, "ConsumerGroupHeartbeat", 0, 0, 1},
+                                     {69, "ConsumerGroupDescribe", 0, 0, 1},
                                      {74, "ListConfigResources", 0, 0, 1},
                                      {75, "DescribeTopicPartitions", 0, 0, 0},
                                      {80, "AddRaftVoter", 0, 0, 1},

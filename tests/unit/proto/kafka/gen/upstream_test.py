@@ -125,8 +125,10 @@ def another_range(old):
     return Versions(old.last, old.last) if old.first != old.last else Versions(old.first, old.last + 1)
 
 
+DESCRIBED_MEMBER = ["member_id", "instance_id", "rack_id", "member_epoch", "client_id", "client_host", "subscribed_topic_names",
+                    "subscribed_topic_regex", "assignment", "target_assignment", "member_type"]
 # Version 0 of ListOffsets, which Kafka 4 has dropped, is there for older clients; the states of disks, compaction and
-# certificates are our own; AddPartitionsToTxn above 3 is between Kafka's brokers.
+# certificates, and the partitions that a member revokes, are our own; AddPartitionsToTxn above 3 is between Kafka's brokers.
 INTENDED_DIFFERENCES = [
     "ListOffsetsRequest: versions is 1-11 upstream, 0-11 here",
     "ListOffsetsRequest.Topics.Partitions: the list of fields is ['partition_index', 'current_leader_epoch', 'timestamp']"
@@ -145,6 +147,7 @@ INTENDED_DIFFERENCES = [
     "DescribeLogDirsResponse.Results.Topics.Partitions: the list of fields is ['partition_index', 'partition_size',"
     " 'offset_lag', 'is_future_key'] upstream, ['partition_index', 'partition_size', 'offset_lag', 'is_future_key',"
     " 'compacted_end', 'dirty_ratio', 'compaction_error', 'late_producer_id', 'late_transaction_offset'] here",
+    f"ConsumerGroupDescribeResponse.Groups.Members: the list of fields is {DESCRIBED_MEMBER} upstream, {[*DESCRIBED_MEMBER, 'revoking']} here",
 ]
 
 

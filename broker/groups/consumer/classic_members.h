@@ -1,0 +1,51 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "broker/groups/consumer/consumer_rebalance.h"
+#include "broker/groups/consumer/consumer_writer.h"
+
+namespace millrace::broker {
+
+/// JoinGroup, SyncGroup, Heartbeat and LeaveGroup in a consumer group, while its members change
+/// their protocol. A value for one event on one group, with the functions of ClassicRebalance.
+///
+/// A member's generation is its member epoch. Heartbeat makes it rejoin when it has a step to take;
+/// JoinGroup takes that step and is answered without waiting for others; SyncGroup tells the
+/// partitions. No member is the leader.
+class ClassicMembers {
+ public:
+  /// Both outlive it. Requires: group.consumer.
+  ClassicMembers(Group& group, const ConsumerSurroundings& around)
+      : consumers_(*group.consumer),
+        around_(around),
+        rebalance_(consumers_, around.actions, around.topics),
+        writer_(group, around) {}
+
+  void join(const GroupAsker& from, const GroupClient& client, std::int16_t version,
+            const kafka::JoinGroupRequest& request);
+  void sync(const GroupAsker& from, const kafka::SyncGroupRequest& request);
+  [[nodiscard]] kafka::KafkaError heartbeat(const kafka::HeartbeatRequest& request);
+  /// Operators remove members of either protocol this way.
+  [[nodiscard]] kafka::KafkaError leave(const std::string& member_id,
+                                        const std::optional<std::string>& instance_id,
+                                        const std::string& reason);
+
+ private:
+  [[nodiscard]] kafka::KafkaError check_join(const kafka::JoinGroupRequest& request) const;
+  [[nodiscard]] bool all_know(const std::string& protocol) const;
+  [[nodiscard]] kafka::KafkaError check_member(const std::string& member_id,
+                                               const std::optional<std::string>& instance_id,
+                                               std::int32_t generation) const;
+  [[nodiscard]] bool must_rejoin(const ConsumerMember& member) const;
+  [[nodiscard]] MonotonicTime rebalance_end(const ConsumerMember& member) const;
+
+  ConsumerGroup& consumers_;
+  const ConsumerSurroundings& around_;
+  ConsumerRebalance rebalance_;
+  ConsumerWriter writer_;
+};
+
+}  // namespace millrace::broker

@@ -1,0 +1,129 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "broker/groups/consumer/consumer_member.h"
+#include "broker/groups/consumer/consumer_records.h"
+#include "broker/groups/consumer/topic_catalog.h"
+#include "broker/groups/consumer/write_queue.h"
+
+namespace millrace::broker {
+
+/// A pattern that members have subscribed to.
+struct SubscribedPattern {
+  std::size_t members = 0;
+  std::optional<PatternMatches> matches;  // until the first search is complete it matches nothing
+  // Not stored:
+  std::optional<PatternSearch> search;
+  std::uint64_t searched_version = 0;  // of the TopicCatalog
+  std::optional<MonotonicTime> searched_at;
+  bool matches_too_much = false;  // its last result would exceed kConsumerGroupBytesMax
+};
+
+/// Members, epochs and assignments of a group of KIP-848, with all changes so far, stored or not.
+/// Every change of what is stored goes through a function that notes it in `queue`. The rules are
+/// in ConsumerRebalance. Owned by its Group.
+///
+/// Invariants:
+///  1. No member's epoch exceeds the target epoch, and that does not exceed the group epoch.
+///  2. An instance id belongs to one member.
+class ConsumerGroup {
+ public:
+  ConsumerGroup(std::string id, const StoredConsumerGroup& stored);
+
+  [[nodiscard]] const std::string& id() const { return id_; }
+  [[nodiscard]] const GroupEpochs& epochs() const { return epochs_; }
+  [[nodiscard]] const std::map<std::string, ConsumerMember>& members() const { return members_; }
+  [[nodiscard]] const ConsumerMember* member(const std::string& member_id) const;
+  [[nodiscard]] const ConsumerMember* static_member(
+      const std::optional<std::string>& instance_id) const;
+  [[nodiscard]] const std::map<std::string, SubscribedPattern>& patterns() const {
+    return patterns_;
+  }
+  /// Its names, and the topics that its pattern has matched; sorted.
+  [[nodiscard]] std::vector<std::string> topics_of(const Subscription& subscription) const;
+  [[nodiscard]] bool subscribes(const Subscription& subscription, const std::string& topic) const;
+  [[nodiscard]] std::set<std::string> subscribed_topics() const;
+  [[nodiscard]] bool has_unmatched_pattern() const;
+  /// The different subscriptions that have a pattern, with the number of their members.
+  [[nodiscard]] const std::map<Subscription, std::size_t>& pattern_subscriptions() const {
+    return pattern_subscriptions_;
+  }
+  [[nodiscard]] bool is_held_by_another(const ConsumerMember& member,
+                                        const TopicPartitionId& id) const;
+
+  [[nodiscard]] bool has_only_classic_members() const {
+    return classic_members_ == members_.size();
+  }
+  [[nodiscard]] bool is_assigning() const { return epochs_.target < epochs_.group; }
+  /// Every member has its whole target, of the group epoch.
+  [[nodiscard]] bool is_stable() const;
+  /// Kafka's name.
+  [[nodiscard]] const char* state_name() const;
+
+  /// Whether its records, partitions aside, stay within kConsumerGroupBytesMax after the change.
+  [[nodiscard]] bool has_room_for(const std::string& member_id, const MemberProfile& profile) const;
+  [[nodiscard]] bool has_room_for(const std::string& pattern, const PatternMatches& matches) const;
+
+  /// Adds the member if it is new.
+  const ConsumerMember& set_profile(const std::string& member_id, MemberProfile profile);
+  void set_target(const std::string& member_id, PartitionSet target);
+  void set_assignment(const std::string& member_id, MemberAssignment assignment);
+  void remove(const std::string& member_id);
+  void set_matches(const std::string& pattern, PatternMatches matches);
+  void set_epochs(const GroupEpochs& epochs);
+  /// For a log that has the group as a classic one.
+  void change_everything();
+
+  [[nodiscard]] MemberSession& session(const std::string& member_id) {
+    return members_.at(member_id).session;
+  }
+  /// For its search; set_matches() changes its matches.
+  [[nodiscard]] SubscribedPattern& pattern(const std::string& pattern) {
+    return patterns_.at(pattern);
+  }
+
+  /// What the coordinator has looked at and when it looks again; not stored.
+  struct Schedule {
+    Offset metadata_end = kNoOffset;  // of the image whose topics were compared with the target
+    MonotonicTime next_target;
+    MonotonicTime next_session_check;
+    /// The first session end among members that have missed heartbeats.
+    std::optional<MonotonicTime> expected_expiry;
+  };
+  Schedule schedule;
+  WriteQueue queue;
+
+ private:
+  GroupChanges& changes() { return queue.next.changes; }
+  void add_to_indexes(const std::string& member_id, const MemberProfile& profile);
+  void remove_from_indexes(const std::string& member_id, const MemberProfile& profile);
+  void count_holders(const MemberAssignment& assignment, int step);
+  [[nodiscard]] std::size_t key_bytes(const std::string& name) const;
+  [[nodiscard]] std::size_t bytes_of(const std::string& member_id,
+                                     const MemberProfile& profile) const;
+  [[nodiscard]] std::size_t bytes_of(const std::string& pattern,
+                                     const std::optional<PatternMatches>& matches) const;
+  [[nodiscard]] bool has_room(std::size_t bytes_before, std::size_t bytes_after) const;
+
+  const std::string id_;
+  GroupEpochs epochs_;
+  std::map<std::string, ConsumerMember> members_;
+  std::map<std::string, SubscribedPattern> patterns_;
+  // Derived from the members:
+  std::map<std::string, std::string> instances_;
+  std::map<std::string, std::size_t> subscribers_;  // by topic name
+  std::map<Subscription, std::size_t> pattern_subscriptions_;
+  /// How many members hold a partition. A classic leader may have given it to several.
+  std::map<TopicPartitionId, int> holders_;
+  std::size_t classic_members_ = 0;
+  std::size_t bytes_ = 0;
+};
+
+}  // namespace millrace::broker

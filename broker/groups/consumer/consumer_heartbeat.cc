@@ -1,0 +1,183 @@
+#include "broker/groups/consumer/consumer_heartbeat.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/groups/consumer/partition_rows.h"
+#include "broker/limits.h"
+
+namespace millrace::broker {
+
+namespace {
+
+using kafka::ConsumerGroupHeartbeatRequest;
+using kafka::ConsumerGroupHeartbeatResponse;
+using kafka::KafkaError;
+
+/// Clients send all fields after an error, and then need their assignment again.
+bool is_full(const ConsumerGroupHeartbeatRequest& request) {
+  return request.rebalance_timeout_ms >= 0 && request.topic_partitions &&
+         (request.subscribed_topic_names || request.subscribed_topic_regex);
+}
+
+GroupResponse unstored_heartbeat(KafkaError error) {
+  return heartbeat_refusal({error, "the group's change is not stored yet"});
+}
+
+}  // namespace
+
+GroupResponse heartbeat_refusal(const GroupRefusal& refusal) {
+  ConsumerGroupHeartbeatResponse response;
+  response.error_code = refusal.error;
+  response.error_message = refusal.message;
+  return response;
+}
+
+ConsumerHeartbeat::ConsumerHeartbeat(const ConsumerSurroundings& around, const GroupClient& client,
+                                     const ConsumerGroupHeartbeatRequest& request)
+    : around_(around),
+      client_(client),
+      request_(request),
+      // In version 0 the coordinator makes the id.
+      member_id_(request.member_id.empty() ? around.actions.new_member_id("member")
+                                           : request.member_id),
+      report_{MemberEpoch(request.member_epoch), std::nullopt} {
+  if (request.topic_partitions) report_.owned = partitions_in_rows(*request.topic_partitions);
+}
+
+// --- Checks ---
+
+std::optional<GroupRefusal> ConsumerHeartbeat::check(const ConsumerGroup& group) const {
+  if (auto refusal = report_.epoch == kJoinEpoch ? check_join(group) : check_member(group))
+    return refusal;
+  if (report_.epoch < kJoinEpoch) return std::nullopt;
+  const GroupConfig& config = around_.actions.config;
+  if (request_.server_assignor &&
+      std::ranges::count(config.assignors, *request_.server_assignor) == 0) {
+    return GroupRefusal{KafkaError::kUnsupportedAssignor,
+                        fmt::format("group.remote.assignor is none of this cluster's: {}",
+                                    fmt::join(config.assignors, ", "))};
+  }
+  const auto profile = new_profile(group);
+  const auto pattern = group.patterns().find(
+      (profile ? *profile : group.member(member_id_)->profile).subscription.pattern);
+  // Members that read its earlier matches go on.
+  if (pattern != group.patterns().end() && pattern->second.matches_too_much &&
+      (report_.epoch == kJoinEpoch || !pattern->second.matches)) {
+    return GroupRefusal{
+        KafkaError::kGroupMaxSizeReached,
+        fmt::format("with the topics of this pattern the group would exceed {} bytes",
+                    kConsumerGroupBytesMax)};
+  }
+  return profile ? check_limits(group, config, member_id_, *profile) : std::nullopt;
+}
+
+std::optional<GroupRefusal> ConsumerHeartbeat::check_join(const ConsumerGroup& group) const {
+  const ConsumerMember* const instance = group.static_member(request_.instance_id);
+  // Classic members do not say that they restart.
+  if (instance == nullptr || instance->id == member_id_ || instance->profile.classic ||
+      instance->assignment.epoch == kRestartEpoch)
+    return std::nullopt;
+  return GroupRefusal{
+      KafkaError::kUnreleasedInstanceId,
+      "another member has this group.instance.id; stop it, or wait until its session has ended"};
+}
+
+std::optional<GroupRefusal> ConsumerHeartbeat::check_member(const ConsumerGroup& group) const {
+  const ConsumerMember* const member =
+      request_.instance_id ? group.static_member(request_.instance_id) : group.member(member_id_);
+  if (member != nullptr && member->id != member_id_)
+    return GroupRefusal{KafkaError::kFencedInstanceId,
+                        "another member has taken this group.instance.id"};
+  if (member == nullptr || member->profile.classic)
+    return GroupRefusal{KafkaError::kUnknownMemberId, "the group has no such member; join again"};
+  if (report_.epoch < kJoinEpoch || has_valid_epoch(*member)) return std::nullopt;
+  return GroupRefusal{
+      KafkaError::kFencedMemberEpoch,
+      fmt::format("the member's epoch is {}, not {}; give up all partitions and join again",
+                  member->assignment.epoch.value(), report_.epoch.value())};
+}
+
+bool ConsumerHeartbeat::has_valid_epoch(const ConsumerMember& member) const {
+  const MemberAssignment& current = member.assignment;
+  if (report_.epoch == current.epoch) return true;
+  // The answer with its new epoch was lost.
+  return report_.epoch == current.previous_epoch &&
+         report_.epoch >= member.session.confirmed_epoch && report_.owned &&
+         std::ranges::all_of(*report_.owned, [&](const auto& id) { return current.holds(id); });
+}
+
+std::optional<MemberProfile> ConsumerHeartbeat::new_profile(const ConsumerGroup& group) const {
+  const bool is_join = report_.epoch == kJoinEpoch;
+  if (!is_join && !request_.rack_id && request_.rebalance_timeout_ms < 0 &&
+      !request_.subscribed_topic_names && !request_.subscribed_topic_regex &&
+      !request_.server_assignor)
+    return std::nullopt;
+  MemberProfile profile = is_join ? MemberProfile() : group.member(member_id_)->profile;
+  profile.client_id = client_.id;
+  profile.client_host = client_.host;
+  if (is_join) profile.instance_id = request_.instance_id;
+  if (request_.rack_id) profile.rack = request_.rack_id;
+  if (request_.rebalance_timeout_ms >= 0)
+    profile.rebalance_timeout_ms = request_.rebalance_timeout_ms;
+  if (request_.subscribed_topic_names)
+    profile.subscription.topics = sorted_set(*request_.subscribed_topic_names);
+  if (request_.subscribed_topic_regex)
+    profile.subscription.pattern = *request_.subscribed_topic_regex;
+  if (request_.server_assignor) profile.assignor = request_.server_assignor;
+  return profile;
+}
+
+// --- Effects ---
+
+void ConsumerHeartbeat::apply(Group& group, const GroupAsker& from) const {
+  ConsumerGroupHeartbeatResponse response;
+  response.member_id = member_id_;
+  if (report_.epoch < kJoinEpoch) {
+    leave(*group.consumer);
+    response.member_epoch = request_.member_epoch;
+  } else {
+    stay(*group.consumer, response);
+  }
+  ConsumerWriter(group, around_)
+      .answer_when_stored(member_id_, from, std::move(response), unstored_heartbeat);
+}
+
+void ConsumerHeartbeat::leave(ConsumerGroup& group) const {
+  ConsumerRebalance rebalance(group, around_.actions, around_.topics);
+  if (report_.epoch == kLeaveEpoch) return rebalance.remove(member_id_, "leaves");
+  const ConsumerMember& member = *group.member(member_id_);
+  group.set_assignment(member_id_, {kRestartEpoch,
+                                    kRestartEpoch,
+                                    MemberAssignment::State::kStable,
+                                    member.assignment.assigned,
+                                    {}});
+  group.session(member_id_) = {};
+  rebalance.renew_session(member);
+}
+
+void ConsumerHeartbeat::stay(ConsumerGroup& group, ConsumerGroupHeartbeatResponse& response) const {
+  ConsumerRebalance rebalance(group, around_.actions, around_.topics);
+  auto profile = new_profile(group);
+  const ConsumerMember& member =
+      profile ? rebalance.update(member_id_, std::move(*profile)) : *group.member(member_id_);
+  MemberSession& session = group.session(member_id_);
+  session.confirmed_epoch = std::max(session.confirmed_epoch, report_.epoch);
+  session.rejoin_end.reset();
+  rebalance.renew_session(member);
+  rebalance.maybe_search(member, client_);
+  rebalance.maybe_assign();
+  const bool has_missed_answer = report_.epoch != member.assignment.epoch;
+  const bool has_other_partitions = rebalance.advance(member, report_);
+  response.member_epoch = member.assignment.epoch.value();
+  response.heartbeat_interval_ms = std::max(1, whole_ms(rebalance.heartbeat_interval(member)));
+  if (has_other_partitions || has_missed_answer || is_full(request_)) {
+    response.assignment.emplace().topic_partitions =
+        rows_by_topic<ConsumerGroupHeartbeatResponse::TopicPartitions>(
+            partitions_in(member.assignment.assigned));
+  }
+}
+
+}  // namespace millrace::broker

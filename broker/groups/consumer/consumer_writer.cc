@@ -1,0 +1,160 @@
+#include "broker/groups/consumer/consumer_writer.h"
+
+#include <chrono>
+#include <utility>
+
+#include "broker/groups/consumer/conversion.h"
+#include "broker/limits.h"
+#include "broker/planted.h"
+
+namespace millrace::broker {
+
+namespace {
+
+using kafka::KafkaError;
+
+constexpr std::chrono::milliseconds kStoreRetry{100};
+/// The classic record may have been refused for its size, which other batches do not have.
+constexpr std::chrono::seconds kDowngradeRetry{10};
+
+void tell_all(std::deque<StoreWaiter> waiters, KafkaError error) {
+  for (StoreWaiter& waiter : waiters) std::move(waiter.told)(error);
+}
+
+void tell_late(std::deque<StoreWaiter>& waiters, MonotonicTime now) {
+  for (; !waiters.empty() && waiters.front().end <= now; waiters.pop_front())
+    std::move(waiters.front().told)(KafkaError::kCoordinatorNotAvailable);
+}
+
+void add_deletion(ConsumerRecords& records, const std::string& member_id) {
+  records.add_assignment(member_id, nullptr);
+  records.add_target(member_id, nullptr);
+  records.add_profile(member_id, nullptr);
+}
+
+}  // namespace
+
+// --- Waiting ---
+
+void ConsumerWriter::wait(std::deque<StoreWaiter>& waiters, GroupActions::Told told) {
+  waiters.push_back({around_.actions.now.mono + kCoordinatorStoreTimeMax, std::move(told)});
+}
+
+void ConsumerWriter::answer_when_stored(const std::string& member_id, const GroupAsker& to,
+                                        GroupResponse response,
+                                        GroupResponse (*refused)(KafkaError)) {
+  WriteQueue::Batch* batch = nullptr;
+  if (queue_.under_way && queue_.under_way->changes.concern(member_id)) batch = &*queue_.under_way;
+  if (queue_.next.changes.concern(member_id)) batch = &queue_.next;
+  if (batch == nullptr || planted(Bug::kEpochFromMemory)) {
+    around_.actions.answer(to, std::move(response));
+  } else {
+    wait(batch->waiters, [&actions = around_.actions, to, response = std::move(response),
+                          refused](KafkaError error) mutable {
+      actions.answer(to, error == KafkaError::kNone ? std::move(response) : refused(error));
+    });
+  }
+  maybe_store();
+}
+
+void ConsumerWriter::when_classic(GroupActions::Told told) {
+  if (queue_.under_way && queue_.under_way->is_classic && queue_.next.changes.empty())
+    return wait(queue_.under_way->waiters, std::move(told));
+  queue_.next.is_classic = true;
+  queue_.next.changes.epochs = true;
+  wait(queue_.next.waiters, std::move(told));
+  maybe_store();
+}
+
+void ConsumerWriter::on_tick() {
+  if (queue_.under_way) tell_late(queue_.under_way->waiters, around_.actions.now.mono);
+  tell_late(queue_.next.waiters, around_.actions.now.mono);
+  maybe_store();
+}
+
+void ConsumerWriter::resign() {
+  tell_all(std::exchange(queue_.next.waiters, {}), KafkaError::kNotCoordinator);
+}
+
+// --- Storing ---
+
+/// Only a stable group: its members keep their generation and their partitions.
+bool ConsumerWriter::should_become_classic() const {
+  if (consumers_.members().empty()) return queue_.next.is_classic;
+  return around_.actions.config.may_downgrade && consumers_.has_only_classic_members() &&
+         queue_.next_downgrade <= around_.actions.now.mono && consumers_.is_stable();
+}
+
+std::vector<KeyedRecord> ConsumerWriter::records_of(const GroupChanges& changes) const {
+  ConsumerRecords out(group_.id);
+  if (changes.replaces_classic)
+    out.records.push_back(encode(GroupStateRecord{group_.id, std::nullopt}));
+  out.add_epochs(&consumers_.epochs());
+  for (const auto& [member_id, parts] : changes.members) {
+    const ConsumerMember* const member = consumers_.member(member_id);
+    if (member == nullptr) {
+      add_deletion(out, member_id);
+      continue;
+    }
+    if (parts.profile) out.add_profile(member_id, &member->profile);
+    if (parts.target) out.add_target(member_id, &member->target);
+    if (parts.assignment) out.add_assignment(member_id, &member->assignment);
+  }
+  for (const std::string& pattern : changes.patterns) {
+    const auto found = consumers_.patterns().find(pattern);
+    const bool has_matches = found != consumers_.patterns().end() && found->second.matches;
+    out.add_matches(pattern, has_matches ? &*found->second.matches : nullptr);
+  }
+  return std::move(out.records);
+}
+
+/// Classic members have no patterns, so those that are stored are all among the changes.
+std::vector<KeyedRecord> ConsumerWriter::records_as_classic(const GroupChanges& changes) const {
+  ConsumerRecords out(group_.id);
+  for (const auto& [member_id, member] : consumers_.members()) add_deletion(out, member_id);
+  for (const auto& [member_id, parts] : changes.members) {
+    if (consumers_.member(member_id) == nullptr) add_deletion(out, member_id);
+  }
+  for (const std::string& pattern : changes.patterns) out.add_matches(pattern, nullptr);
+  out.add_epochs(nullptr);
+  Group classic;
+  copy_as_classic(consumers_, around_.topics.image(), around_.actions.now.mono, classic);
+  out.records.push_back(encode(GroupStateRecord{group_.id, classic.state()}));
+  return std::move(out.records);
+}
+
+void ConsumerWriter::maybe_store() {
+  if (queue_.under_way || around_.actions.now.mono < queue_.next_attempt) return;
+  const bool is_classic = should_become_classic();
+  if (!is_classic && queue_.next.changes.empty()) return;
+  WriteQueue::Batch& batch = queue_.under_way.emplace(std::exchange(queue_.next, {}));
+  batch.is_classic = is_classic;
+  around_.actions.store(
+      is_classic ? records_as_classic(batch.changes) : records_of(batch.changes), [](KafkaError) {},
+      // A consumer group is erased only after it has become a classic one.
+      [&around = around_, id = group_.id](bool is_committed) {
+        ConsumerWriter(*around.find(id), around).on_outcome(is_committed);
+      });
+}
+
+void ConsumerWriter::on_outcome(bool is_committed) {
+  WriteQueue::Batch batch = *std::exchange(queue_.under_way, std::nullopt);
+  const MonotonicTime now = around_.actions.now.mono;
+  if (!is_committed) {
+    queue_.next.changes.add(batch.changes);
+    queue_.next_attempt = now + kStoreRetry;
+    if (batch.is_classic) queue_.next_downgrade = now + kDowngradeRetry;
+    return tell_all(std::move(batch.waiters), KafkaError::kCoordinatorNotAvailable);
+  }
+  if (batch.is_classic && queue_.next.changes.empty()) {
+    const std::unique_ptr<ConsumerGroup> former = std::move(group_.consumer);
+    copy_as_classic(*former, around_.topics.image(), now, group_);
+    ClassicRebalance(group_, around_.actions, around_.find).elect_missing_leader();
+  } else {
+    if (batch.is_classic) consumers_.change_everything();
+    maybe_store();
+  }
+  tell_all(std::move(batch.waiters), KafkaError::kNone);
+}
+
+}  // namespace millrace::broker

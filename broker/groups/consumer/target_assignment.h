@@ -1,0 +1,25 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "broker/groups/consumer/consumer_group.h"
+#include "controller/metadata/image.h"
+
+/// The target assignment of a consumer group, from its subscriptions and the cluster's topics.
+namespace millrace::broker {
+
+/// The one of `offered` that most members name; the first at a tie, or when none is named.
+const std::string& chosen_assignor(const ConsumerGroup& group,
+                                   const std::vector<std::string>& offered);
+
+/// Changes when a subscribed topic is created, deleted or gets more partitions.
+std::int64_t subscribed_topics_hash(const ConsumerGroup& group,
+                                    const controller::MetadataImage& image);
+
+/// Sets every member's target, and the target epoch to the group epoch.
+void assign_targets(ConsumerGroup& group, const std::string& assignor,
+                    const controller::MetadataImage& image, TimestampMs now);
+
+}  // namespace millrace::broker

@@ -1,0 +1,61 @@
+#include "broker/groups/consumer/topic_catalog.h"
+
+#include <fmt/format.h>
+#include <re2/re2.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace millrace::broker {
+
+namespace {
+
+std::shared_ptr<const RE2> compile_pattern(const std::string& pattern) {
+  RE2::Options options(RE2::Quiet);
+  options.set_max_mem(kPatternMemoryMax);
+  return std::make_shared<const RE2>(pattern, options);
+}
+
+}  // namespace
+
+std::optional<std::string> pattern_problem(const std::string& pattern) {
+  if (pattern.size() > kPatternBytesMax)
+    return fmt::format("the subscription's pattern has {} bytes, more than {}", pattern.size(),
+                       kPatternBytesMax);
+  const auto compiled = compile_pattern(pattern);
+  if (compiled->ok()) return std::nullopt;
+  constexpr std::size_t kReasonBytesMax = 200;  // RE2 quotes the pattern
+  const bool is_short = compiled->error().size() <= kReasonBytesMax;
+  return fmt::format(
+      "the subscription's pattern is not valid in RE2 syntax: {}",
+      is_short ? compiled->error() : compiled->error().substr(0, compiled->error().find(':')));
+}
+
+void TopicCatalog::on_image(controller::ImagePtr image, bool has_deleted_topics) {
+  if (image_ == nullptr || has_deleted_topics || image->topic_count() != image_->topic_count() ||
+      image->acls() != image_->acls())
+    ++version_;
+  image_ = std::move(image);
+}
+
+PatternSearch TopicCatalog::begin_search(const std::string& pattern, RequestContext member) {
+  constexpr std::int64_t kWorkToListTopic = 30;
+  work_left_ -= kWorkToListTopic * static_cast<std::int64_t>(image_->topic_count());
+  return {compile_pattern(pattern), std::move(member), image_, image_->topics(), 0, {}};
+}
+
+bool TopicCatalog::advance(PatternSearch& search) {
+  const std::int64_t instructions = std::max(1, search.pattern->ProgramSize());
+  for (; search.next < search.topics.size() && work_left_ > 0; ++search.next) {
+    const std::string& name = search.topics[search.next]->name;
+    work_left_ -= instructions * static_cast<std::int64_t>(name.size());
+    if (!RE2::FullMatch(name, *search.pattern)) continue;
+    if (authorizer_ == nullptr ||
+        authorizer_->decide(search.member, Operation::kDescribe, ResourceType::kTopic, name)
+            .is_allowed)
+      search.matches.push_back(name);
+  }
+  return search.next == search.topics.size();
+}
+
+}  // namespace millrace::broker

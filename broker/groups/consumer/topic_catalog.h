@@ -1,0 +1,61 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "broker/authorizer.h"
+#include "broker/limits.h"
+#include "controller/metadata/image.h"
+
+namespace re2 {
+class RE2;
+}
+
+namespace millrace::broker {
+
+/// Why this is no pattern that a member can subscribe to; nothing when it is one.
+std::optional<std::string> pattern_problem(const std::string& pattern);
+
+/// One pattern on its way through the topics of one image.
+struct PatternSearch {
+  std::shared_ptr<const re2::RE2> pattern;
+  RequestContext member;  // topics that it may not describe are left out
+  controller::ImagePtr image;
+  std::vector<const controller::Topic*> topics;
+  std::size_t next = 0;
+  std::vector<std::string> matches;  // sorted
+};
+
+/// The cluster's topics as the consumer groups of one shard see them. Patterns are matched on the
+/// shard's loop, kPatternWorkPerTick at a time, so that many topics do not hold it up. Owned by the
+/// GroupHost.
+class TopicCatalog {
+ public:
+  /// `authorizer` outlives it; null allows everything.
+  explicit TopicCatalog(const Authorizer* authorizer) : authorizer_(authorizer) {}
+
+  void on_image(controller::ImagePtr image, bool has_deleted_topics);
+  void on_tick() { work_left_ = kPatternWorkPerTick; }
+
+  /// Requires: on_image() was called.
+  [[nodiscard]] const controller::MetadataImage& image() const { return *image_; }
+  /// Grows whenever a pattern may match other topics than before.
+  [[nodiscard]] std::uint64_t version() const { return version_; }
+
+  [[nodiscard]] bool has_work_left() const { return work_left_ > 0; }
+  [[nodiscard]] PatternSearch begin_search(const std::string& pattern, RequestContext member);
+  /// Goes on as far as this tick allows. Returns whether the search is complete.
+  bool advance(PatternSearch& search);
+
+ private:
+  const Authorizer* const authorizer_;
+  controller::ImagePtr image_;
+  std::uint64_t version_ = 0;
+  std::int64_t work_left_ = kPatternWorkPerTick;
+};
+
+}  // namespace millrace::broker

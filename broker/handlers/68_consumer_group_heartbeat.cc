@@ -1,0 +1,96 @@
+#include "broker/handlers/68_consumer_group_heartbeat.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <string>
+
+#include "base/utf8.h"
+#include "broker/groups/consumer/consumer_heartbeat.h"
+#include "broker/handlers/group_call.h"
+#include "broker/limits.h"
+#include "controller/metadata/codec.h"
+
+namespace millrace::broker {
+
+namespace {
+
+using kafka::ConsumerGroupHeartbeatRequest;
+using kafka::KafkaError;
+
+constexpr std::int16_t kFirstWithOwnMemberId = 1;
+
+std::size_t owned_count(const ConsumerGroupHeartbeatRequest& request) {
+  std::size_t count = 0;
+  if (!request.topic_partitions) return count;
+  for (const auto& topic : *request.topic_partitions) count += topic.partitions.size();
+  return count;
+}
+
+/// Operators are shown all of it, and some clients end at what is no UTF-8.
+bool has_only_text(const ConsumerGroupHeartbeatRequest& request) {
+  const auto& names = request.subscribed_topic_names;
+  return is_utf8(request.member_id) && is_utf8(request.instance_id.value_or("")) &&
+         is_utf8(request.rack_id.value_or("")) &&
+         (!names || std::ranges::all_of(*names, [](const auto& name) { return is_utf8(name); }));
+}
+
+/// Empty when the request is well-formed.
+std::string malformation_of(const ConsumerGroupHeartbeatRequest& request, std::int16_t version) {
+  const MemberEpoch epoch(request.member_epoch);
+  if (request.group_id.empty()) return "the group id is empty";
+  if (request.member_id.empty() && (version >= kFirstWithOwnMemberId || epoch != kJoinEpoch))
+    return "the member id is empty";
+  if (request.instance_id && request.instance_id->empty()) return "the instance id is empty";
+  if (epoch < kRestartEpoch) return "there is no member epoch below -2";
+  if (epoch == kRestartEpoch && !request.instance_id) return "member epoch -2 needs an instance id";
+  if (request.subscribed_topic_names &&
+      request.subscribed_topic_names->size() > kSubscribedTopicsMax)
+    return fmt::format("a subscription may name {} topics", kSubscribedTopicsMax);
+  if (owned_count(request) > kOwnedPartitionsMax)
+    return fmt::format("a member may own {} partitions", kOwnedPartitionsMax);
+  if (!has_only_text(request)) return "an id, the rack or a topic name is not UTF-8";
+  if (epoch != kJoinEpoch) return "";
+  if (request.rebalance_timeout_ms < 0) return "a member joins with a rebalance timeout";
+  if (!request.subscribed_topic_names && !request.subscribed_topic_regex)
+    return "a member joins with a subscription";
+  if (!request.topic_partitions || owned_count(request) > 0)
+    return "a member joins with an empty list of partitions";
+  return "";
+}
+
+std::optional<GroupRefusal> check_heartbeat(Desk& desk, const Call& call,
+                                            const ConsumerGroupHeartbeatRequest& request) {
+  if (!desk.metadata().image().features().contains(controller::kGroupFeature)) {
+    return GroupRefusal{KafkaError::kUnsupportedVersion,
+                        "this cluster does not allow group.protocol=consumer yet; an operator "
+                        "allows it with: millrace feature raise group.version"};
+  }
+  const Access access = desk.access(call);
+  if (!access.group(Operation::kRead, request.group_id))
+    return GroupRefusal{KafkaError::kGroupAuthorizationFailed, "not allowed to read in this group"};
+  if (std::string why = malformation_of(request, call.version); !why.empty())
+    return GroupRefusal{KafkaError::kInvalidRequest, std::move(why)};
+  const auto& names = request.subscribed_topic_names;
+  if (names && !std::ranges::all_of(*names, [&](const auto& name) {
+        return access.topic(Operation::kDescribe, name);
+      }))
+    return GroupRefusal{KafkaError::kTopicAuthorizationFailed,
+                        "not allowed to describe a subscribed topic"};
+  const auto& pattern = request.subscribed_topic_regex;
+  if (auto why = pattern && !pattern->empty() ? pattern_problem(*pattern) : std::nullopt)
+    return GroupRefusal{KafkaError::kInvalidRegularExpression, as_utf8(*why)};
+  return std::nullopt;
+}
+
+}  // namespace
+
+void start_consumer_group_heartbeat(Desk& desk, Call call, ConsumerGroupHeartbeatRequest request) {
+  using Response = kafka::ConsumerGroupHeartbeatResponse;
+  if (const auto refusal = check_heartbeat(desk, call, request))
+    return desk.reply(call, std::get<Response>(heartbeat_refusal(*refusal)));
+  pass_to_group<Response>(desk, std::move(call), std::move(request));
+}
+
+}  // namespace millrace::broker

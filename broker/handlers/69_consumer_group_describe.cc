@@ -1,0 +1,42 @@
+#include "broker/handlers/69_consumer_group_describe.h"
+
+#include <algorithm>
+
+#include "broker/handlers/describing_groups.h"
+
+namespace millrace::broker {
+
+namespace {
+
+using kafka::ConsumerGroupDescribeResponse;
+
+/// As in Kafka, this API needs the right to describe each assigned topic, and DescribeGroups does
+/// not.
+void hide_if_topic_denied(const Access& access,
+                          ConsumerGroupDescribeResponse::DescribedGroup& group) {
+  const auto has_denied = [&](const auto& topics) {
+    return std::ranges::any_of(topics, [&](const auto& topic) {
+      return !access.unaudited().topic(Operation::kDescribe, topic.topic_name);
+    });
+  };
+  const bool is_denied = std::ranges::any_of(group.members, [&](const auto& member) {
+    return has_denied(member.assignment.topic_partitions) ||
+           has_denied(member.target_assignment.topic_partitions) || has_denied(member.revoking);
+  });
+  if (!is_denied) return;
+  ConsumerGroupDescribeResponse::DescribedGroup hidden;
+  hidden.group_id = group.group_id;
+  hidden.error_code = kafka::KafkaError::kTopicAuthorizationFailed;
+  hidden.error_message = "the group reads a topic that this client may not describe";
+  group = std::move(hidden);
+}
+
+}  // namespace
+
+void start_consumer_group_describe(Desk& desk, Call call,
+                                   kafka::ConsumerGroupDescribeRequest request) {
+  describe_groups<ConsumerGroupDescribeResponse, DescribeConsumerGroup>(
+      desk, call, request.group_ids, request.include_authorized_operations, hide_if_topic_denied);
+}
+
+}  // namespace millrace::broker
