@@ -31,7 +31,8 @@ Outcome list_groups(Context& context) {
       outcome.items.push_back({{"name", group.group_id},
                                {"state", group.group_state},
                                {"protocol_type", group.protocol_type},
-                               {"coordinator_id", broker.node_id.value()}});
+                               {"coordinator_id", broker.node_id.value()},
+                               {"type", group.group_type.empty() ? "classic" : group.group_type}});
     }
   }
   std::sort(outcome.items.begin(), outcome.items.end(),

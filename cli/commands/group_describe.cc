@@ -1,5 +1,8 @@
+#include <fmt/format.h>
+
 #include "cli/commands/commands.h"
 #include "cli/commands/group_choice.h"
+#include "cli/commands/group_epochs.h"
 #include "cli/commands/group_view.h"
 
 namespace millrace::cli {
@@ -33,6 +36,8 @@ Answer<Json> described(Client& client, const std::string& name) {
   if (!coordinator) return problem(coordinator.error());
   const auto group = describe_group(*coordinator, name);
   if (!group) return problem(group.error());
+  const auto consumers = describe_consumer_group(*coordinator, name);
+  if (!consumers) return problem(consumers.error());
   const auto committed = committed_offsets(client, *coordinator, name);
   if (!committed) return problem(committed.error());
   std::map<GroupPartition, Reader> readers;
@@ -47,6 +52,12 @@ Answer<Json> described(Client& client, const std::string& name) {
       readers[partition] = {member.member_id, member.client_id};
   }
   std::map<GroupPartition, bool> all;
+  const ConsumerGroupView none;
+  for (const auto& member : (*consumers ? **consumers : none).members) {
+    for (const auto& topic : member.target_assignment.topic_partitions) {
+      for (const PartitionIndex index : topic.partitions) all[{topic.topic_name, index}] = true;
+    }
+  }
   for (const auto& [partition, offset] : *committed) all[partition] = true;
   for (const auto& [partition, reader] : readers) all[partition] = true;
   std::vector<GroupPartition> partitions;
@@ -57,12 +68,23 @@ Answer<Json> described(Client& client, const std::string& name) {
   Json rows = Json::array();
   for (const auto& partition : partitions)
     rows.push_back(partition_json(partition, *committed, *ends, readers));
-  return Json{{"name", name},
-              {"state", group->group_state},
-              {"protocol", group->protocol_data},
-              {"coordinator_id", coordinator->node.value()},
-              {"members", std::move(members)},
-              {"partitions", std::move(rows)}};
+  Json item{{"name", name},
+            {"state", group->group_state},
+            {"protocol", group->protocol_data},
+            {"coordinator_id", coordinator->node.value()},
+            {"members", std::move(members)},
+            {"partitions", std::move(rows)}};
+  add_epochs(*consumers, item);
+  return item;
+}
+
+std::string summary_line(const std::string& name, const Json& group) {
+  const std::size_t members = group["members"].size();
+  std::string line = fmt::format("{}: {}, {} member{}", name, group["state"].get<std::string>(),
+                                 members, members == 1 ? "" : "s");
+  if (group["group_epoch"].is_null()) return line;
+  return fmt::format("{}, group epoch {}, target epoch {}", line, group["group_epoch"].get<int>(),
+                     group["target_epoch"].get<int>());
 }
 
 Outcome describe_groups(Context& context) {
@@ -75,9 +97,9 @@ Outcome describe_groups(Context& context) {
       outcome.errors.push_back(std::move(group).error());
       continue;
     }
-    outcome.table_footer.push_back(name + ": " + (*group)["state"].get<std::string>() + ", " +
-                                   std::to_string((*group)["members"].size()) +
-                                   ((*group)["members"].size() == 1 ? " member" : " members"));
+    outcome.table_footer.push_back(summary_line(name, *group));
+    for (std::string& line : unsettled_members(*group))
+      outcome.table_footer.push_back(std::move(line));
     outcome.items.push_back(std::move(*group));
   }
   return outcome;
@@ -90,7 +112,17 @@ std::vector<Field> group_partition_fields() {
           {"log_end", FieldType::kInteger, "end of what consumers may read", true},
           {"lag", FieldType::kInteger, "records between the two", true},
           {"member_id", FieldType::kString, "member that reads it", true},
-          {"client_id", FieldType::kString, "its client.id", true}};
+          {"client_id", FieldType::kString, "its client.id", true},
+          {"target_member_id", FieldType::kString, "member that should read it", true}};
+}
+
+std::vector<Field> group_member_fields() {
+  std::vector<Field> fields{{"member_id", FieldType::kString, "id of the member"},
+                            {"instance_id", FieldType::kString, "of a static member", true},
+                            {"client_id", FieldType::kString, "its client.id"},
+                            {"host", FieldType::kString, "where it connects from"}};
+  for (Field& field : member_epoch_fields()) fields.push_back(std::move(field));
+  return fields;
 }
 
 }  // namespace
@@ -101,24 +133,27 @@ Command group_describe_command() {
       .summary = "Show how far groups have read, and who reads for them",
       .details =
           "A lag that is not known, of a partition without a leader or without a committed "
-          "offset, is shown as such and not as 0.",
+          "offset, is shown as such and not as 0. Groups of type consumer also have epochs and a "
+          "target assignment; below the table stands what each member still has to give up or to "
+          "get.",
       .argument = {.name = "GROUP", .text = "groups to show", .max = -1},
       .options = {all_groups_option()},
       .shape = {.fields = {{"name", FieldType::kString, "id of the group"},
                            {"state", FieldType::kString,
-                            "Stable, Empty, PreparingRebalance or CompletingRebalance"},
+                            "Stable, Empty; PreparingRebalance, CompletingRebalance (classic); "
+                            "Assigning, Reconciling (consumer)"},
                            {"protocol", FieldType::kString, "how partitions are assigned"},
                            {"coordinator_id", FieldType::kInteger, "node that coordinates it"},
-                           {"members",
-                            FieldType::kObjects,
-                            "its members",
-                            false,
-                            {{"member_id", FieldType::kString, "id of the member"},
-                             {"instance_id", FieldType::kString, "of a static member", true},
-                             {"client_id", FieldType::kString, "its client.id"},
-                             {"host", FieldType::kString, "where it connects from"}}},
+                           {"members", FieldType::kObjects, "its members", false,
+                            group_member_fields()},
                            {"partitions", FieldType::kObjects, "what it reads", false,
-                            group_partition_fields()}},
+                            group_partition_fields()},
+                           {"type", FieldType::kString,
+                            "classic, or consumer for the protocol of KIP-848"},
+                           {"group_epoch", FieldType::kInteger,
+                            "grows with every change of members or topics", true},
+                           {"target_epoch", FieldType::kInteger,
+                            "group epoch for which the target was computed", true}},
                 .columns = {{"GROUP", "name"},
                             {"TOPIC", "partitions.topic"},
                             {"PARTITION", "partitions.partition"},
@@ -126,7 +161,8 @@ Command group_describe_command() {
                             {"END", "partitions.log_end"},
                             {"LAG", "partitions.lag"},
                             {"CLIENT", "partitions.client_id"},
-                            {"MEMBER", "partitions.member_id", true}},
+                            {"MEMBER", "partitions.member_id", true},
+                            {"TARGET", "partitions.target_member_id", true}},
                 .rows = "partitions",
                 .name = "name"},
       .examples =

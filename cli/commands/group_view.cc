@@ -7,7 +7,7 @@
 #include <thread>
 
 #include "cli/commands/coordinator_lookup.h"
-#include "proto/kafka/codec/reader.h"
+#include "proto/kafka/codec/consumer_protocol.h"
 #include "proto/kafka/messages/fetch.h"
 #include "proto/kafka/messages/list_offsets.h"
 #include "proto/kafka/messages/offset_fetch.h"
@@ -236,20 +236,13 @@ Answer<GroupTimes> times_at(Client& client, const GroupOffsets& offsets) {
 }
 
 std::vector<GroupPartition> assigned_partitions(const SharedBytes& assignment) {
-  constexpr auto kFixed = kafka::Lengths::kFixed;
   std::vector<GroupPartition> partitions;
-  if (assignment.empty()) return partitions;
-  kafka::Reader reader(assignment);
-  reader.int16("version");
-  const std::size_t topics =
-      reader.array_count(kFixed, 6, sizeof(GroupPartition), "topics").value_or(0);
-  for (std::size_t i = 0; i < topics && reader.ok(); ++i) {
-    const std::string topic = reader.string(kFixed, "topic");
-    const std::size_t count = reader.array_count(kFixed, 4, 4, "partitions").value_or(0);
-    for (std::size_t k = 0; k < count && reader.ok(); ++k)
-      partitions.emplace_back(topic, PartitionIndex(reader.int32("partition")));
+  const auto decoded = kafka::decode_assignment(assignment);
+  if (!decoded) return partitions;
+  for (const auto& [topic, indexes] : decoded->topics) {
+    for (const PartitionIndex index : indexes) partitions.emplace_back(topic, index);
   }
-  return reader.ok() ? partitions : std::vector<GroupPartition>();
+  return partitions;
 }
 
 }  // namespace millrace::cli
