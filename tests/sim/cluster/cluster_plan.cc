@@ -52,6 +52,7 @@ ClusterPlan ClusterPlan::draw(Random& random) {
     random = before;
   }
   plan.has_transactions = Random(random).fork().chance(1, 4);
+  plan.has_mixed_group = plan.has_group && Random(random).fork().fork().chance(2, 3);
   return plan;
 }
 

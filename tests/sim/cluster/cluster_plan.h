@@ -87,9 +87,10 @@ struct ClusterPlan {
   Duration trouble_time{};
   Duration trouble_interval{};
   Duration producer_pause{};
-  Duration delay_max{};    // of messages between replicas
-  std::uint32_t lost = 0;  // of 1,000 questions to the quorum
-  bool has_group = false;  // of consumers
+  Duration delay_max{};          // of messages between replicas
+  std::uint32_t lost = 0;        // of 1,000 questions to the quorum
+  bool has_group = false;        // of consumers
+  bool has_mixed_group = false;  // beside that one, with members of KIP-848
   bool has_transactions = false;
   /// In the end only as many brokers come back as min.insync.replicas asks for.
   bool heals_few = false;

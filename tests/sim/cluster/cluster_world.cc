@@ -44,8 +44,11 @@ Settings broker_settings() {
                                     std::pair("log.cleaner.backoff.ms", "200"),
                                     std::pair("log.cleaner.min.cleanable.ratio", "0.1"),
                                     std::pair("log.cleaner.delete.retention.ms", "1500"),
+                                    std::pair("group.consumer.heartbeat.interval.ms", "300"),
+                                    std::pair("group.consumer.assignment.interval.ms", "200"),
                                     std::pair("group.min.session.timeout.ms", "1000")})
     CHECK(settings.set(name, value));
+  CHECK(settings.set("group.consumer.session.timeout.ms", std::to_string(MixedMember::kSessionMs)));
   return settings;
 }
 
@@ -244,6 +247,7 @@ void ClusterWorld::start_clients() {
                                                      number, kGroupPartitions));
   }
   group_operator_ = std::make_unique<GroupOperator>(*clients_, random_.fork(), kGroupPartitions);
+  if (plan_.has_mixed_group) start_mixed_group(kGroupPartitions);
 }
 
 bool ClusterWorld::is_compacted(const std::string& name) const {
@@ -277,10 +281,11 @@ ClusterRun ClusterWorld::run() {
       run_until(kEnoughTime, [&] { return oracle_.acked_records() >= kAckedRecordsMin; });
   if (!has_enough) oracle_.violate("L1: too few records were acknowledged");
   check_group();
+  check_mixed_group();
   check_transactions();
   check_reads();
   check_offsets();
-  run_.commits = group_oracle_.commits();
+  run_.commits = group_oracle_.commits() + mixed_oracle_.commits();
   run_.events = scheduler_.count();
   run_.simulated = scheduler_.now() - Scheduler::kBegin;
   run_.acked_records = oracle_.acked_records();
@@ -386,6 +391,7 @@ std::string ClusterWorld::describe() const {
   for (const auto& each : transactors_) text += each->describe() + "\n";
   for (const auto& each : committed_readers_) text += each->describe() + "\n";
   for (const auto& each : members_) text += each->describe() + "\n";
+  for (const auto& each : mixed_members_) text += each->describe() + "\n";
   return text;
 }
 

@@ -19,6 +19,7 @@
 #include "tests/sim/cluster/group_member.h"
 #include "tests/sim/cluster/group_operator.h"
 #include "tests/sim/cluster/metadata_quorum.h"
+#include "tests/sim/cluster/mixed_member.h"
 #include "tests/sim/cluster/producers.h"
 #include "tests/sim/cluster/replica_network.h"
 #include "tests/sim/cluster/scheduler.h"
@@ -126,6 +127,8 @@ class ClusterWorld {
 
   // group_check.cc
   void check_offsets();
+  void start_mixed_group(std::int32_t partitions);
+  void check_mixed_group();
 
   // transaction_check.cc
   void start_transactions();
@@ -156,6 +159,8 @@ class ClusterWorld {
   GroupOracle group_oracle_;
   std::vector<std::unique_ptr<GroupMember>> members_;
   std::unique_ptr<GroupOperator> group_operator_;
+  MixedGroupOracle mixed_oracle_{[this](const std::string& what) { oracle_.violate(what); }};
+  std::vector<std::unique_ptr<MixedMember>> mixed_members_;
   TransactionOracle transaction_oracle_;
   std::vector<std::unique_ptr<TransactionalProducer>> transactors_;
   std::vector<std::unique_ptr<CommittedReader>> committed_readers_;

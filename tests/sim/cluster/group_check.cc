@@ -1,5 +1,8 @@
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <set>
+
 #include "broker/groups/group_host.h"
 #include "broker/groups/group_records.h"
 #include "storage/whole_file.h"
@@ -10,6 +13,9 @@ namespace millrace::sim {
 namespace {
 
 constexpr Duration kTellTime = std::chrono::seconds(30);
+constexpr int kMixedMembers = 3;
+/// Longer than any session and rebalance timeout: a group that is settled stays so.
+constexpr Duration kStaysSettledTime = std::chrono::seconds(4);
 
 /// What the partition of __consumer_offsets on this disk says below `end`.
 GroupOffsets stored_offsets(SimFileSystem& disk, Offset end) {
@@ -47,11 +53,51 @@ std::string text_of(const GroupOffsets& offsets) {
 
 }  // namespace
 
+void ClusterWorld::start_mixed_group(std::int32_t partitions) {
+  MixedMember::Plan plan{quorum_->committed()->topic(std::string_view(GroupMember::kTopic))->id,
+                         partitions, std::nullopt};
+  if (random_.chance(2, 3))
+    plan.protocol_period = std::chrono::milliseconds(random_.between(2'000, 8'000));
+  for (int number = 1; number <= kMixedMembers; ++number)
+    mixed_members_.push_back(
+        std::make_unique<MixedMember>(*clients_, random_.fork(), mixed_oracle_, number, plan));
+}
+
+/// G5: those who are left come to share all partitions in one epoch, and stay so.
+void ClusterWorld::check_mixed_group() {
+  if (mixed_members_.empty()) return;
+  for (auto& each : mixed_members_) each->calm();
+  const std::size_t left = mixed_members_.size() - random_.below(2);
+  if (left < mixed_members_.size()) mixed_members_.back()->vanish_for_good();
+  const std::size_t partitions =
+      quorum_->committed()->topic(std::string_view(GroupMember::kTopic))->partitions.size();
+  const auto is_settled = [&] {
+    std::set<std::int32_t> epochs;
+    std::multiset<PartitionIndex> read;
+    for (std::size_t i = 0; i < left; ++i) {
+      const auto assignment = mixed_members_[i]->assignment();
+      if (!assignment) return false;
+      epochs.insert(assignment->epoch);
+      read.insert(assignment->partitions.begin(), assignment->partitions.end());
+    }
+    return epochs.size() == 1 && read.size() == partitions &&
+           std::ranges::adjacent_find(read) == read.end();
+  };
+  auto unsettled_at = scheduler_.now();
+  const bool stays_settled = run_until(2 * kTellTime, [&] {
+    if (!is_settled()) unsettled_at = scheduler_.now();
+    return scheduler_.now() - unsettled_at >= kStaysSettledTime;
+  });
+  if (!stays_settled)
+    oracle_.violate("G5: the members of the mixed group do not come to share its partitions");
+  for (auto& each : mixed_members_) each->vanish_for_good();
+}
+
 /// G7: when nobody changes anything any more, the coordinator says what its partition has, whatever
 /// clients were told of their requests.
 void ClusterWorld::check_offsets() {
   if (!group_operator_) return;
-  group_operator_->ask_offsets();
+  group_operator_->ask_offsets(plan_.has_mixed_group);
   if (!run_until(kTellTime, [&] { return group_operator_->offsets().has_value(); }))
     oracle_.violate("G7: nobody tells the offsets of the groups");
   for (auto& [id, broker] : brokers_) {

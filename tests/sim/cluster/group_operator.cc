@@ -8,6 +8,7 @@
 #include "proto/kafka/messages/offset_delete.h"
 #include "proto/kafka/messages/offset_fetch.h"
 #include "tests/sim/cluster/group_member.h"
+#include "tests/sim/cluster/mixed_member.h"
 
 namespace millrace::sim {
 namespace {
@@ -102,10 +103,11 @@ void GroupOperator::delete_group(const std::string& group) {
   });
 }
 
-void GroupOperator::ask_offsets() {
+void GroupOperator::ask_offsets(bool has_mixed_group) {
   told_.clear();
   for (int i = 0; i < kGroups; ++i) unasked_.insert(group_name(static_cast<std::uint64_t>(i)));
   unasked_.insert(GroupMember::kGroup);
+  if (has_mixed_group) unasked_.insert(MixedMember::kGroup);
 }
 
 void GroupOperator::fetch(const std::string& group) {

@@ -22,7 +22,7 @@ class GroupOperator {
   /// Changes nothing any more.
   void finish() { is_finished_ = true; }
   /// Asks for the offsets of its groups, and of the one that has members, until it is told all.
-  void ask_offsets();
+  void ask_offsets(bool has_mixed_group);
   /// What it was told then; nothing before it has everything.
   [[nodiscard]] std::optional<GroupOffsets> offsets() const;
 

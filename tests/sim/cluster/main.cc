@@ -100,12 +100,16 @@ struct Exploration {
   std::optional<double> minutes;
   bool every_kind = false;  // of trouble has to happen
   bool transactions_only = false;
+  bool mixed_group_only = false;
 
   /// The first seed from this one on that is wanted.
   [[nodiscard]] std::uint64_t next(std::uint64_t seed) const {
     for (;; ++seed) {
       Random random(seed);
-      if (!transactions_only || ClusterPlan::draw(random).has_transactions) return seed;
+      const ClusterPlan plan = ClusterPlan::draw(random);
+      if ((!transactions_only || plan.has_transactions) &&
+          (!mixed_group_only || plan.has_mixed_group))
+        return seed;
     }
   }
 };
@@ -174,6 +178,8 @@ int main_of(int argc, char** argv) {
   app.add_option("--seeds", wanted.seeds, "how many");
   app.add_option("--minutes", wanted.minutes, "or for how long");
   app.add_flag("--every-kind", wanted.every_kind, "each kind of trouble has to happen in them");
+  app.add_flag("--mixed-group", wanted.mixed_group_only,
+               "skip seeds that have no members of KIP-848");
   app.add_flag("--transactions", wanted.transactions_only, "skip seeds that have no transactions");
   app.add_option("--without", without, "kinds of trouble that do not happen, by name");
   app.add_option("--list", list, "replay the seeds in this file");
