@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Fetches the client programs that the compatibility tests run, pinned and checked by digest.
 
-    tests/clients/fetch.py [java] [python] [node] [go]      (all without arguments)
+    tests/clients/fetch.py [java] [python] [node] [go] [go_newest]      (all without arguments)
 
 They go to ${XDG_CACHE_HOME:-~/.cache}/millrace/clients/<digest of the pins>; what is there already
 is used again. Prints one line a client. With CI=true a client that cannot be had is a failure;
@@ -23,11 +23,12 @@ PINS = {
     "python": ["requirements.txt"],
     "node": ["package.json", "package-lock.json"],
     "go": ["go.mod", "go.sum", "secured_peer.go", "copy_peer/main.go"],
+    "go_newest": ["go_newest/go.mod", "go_newest/go.sum", "go_newest/main.go"],
 }
 COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 # By its full name: when nothing can be fetched, Maven then says why, and not that it knows no such plugin.
 MAVEN_PLUGIN = "org.apache.maven.plugins:maven-dependency-plugin:2.8"
-COMMANDS = {"java": "mvn", "python": "/usr/bin/python3", "node": "npm", "go": "go"}
+COMMANDS = {"java": "mvn", "python": "/usr/bin/python3", "node": "npm", "go": "go", "go_newest": "go"}
 
 
 def cache_root():
@@ -77,6 +78,10 @@ def fetch_node(into, pins):
 
 def fetch_go(into, pins):
     run(["go", "build", "-mod=readonly", "-buildvcs=false", "-o", f"{into}/", "./..."], pins)
+
+
+def fetch_go_newest(into: pathlib.Path, pins: pathlib.Path) -> None:
+    fetch_go(into, pins / "go_newest")
 
 
 def fetch(client, pins=HERE):

@@ -16,6 +16,7 @@ import harness
 import released
 from acked_writers import AckedWriters
 from copiers import Copiers
+from members import Load, Members
 from quorum_cluster import QuorumCluster
 from securing import secure_under_load
 from topic_writer import TopicWriter
@@ -78,6 +79,7 @@ class UpgradeTest(unittest.TestCase):
         early = self.cluster.nodes[0].millrace("user", "create", "ann", "--password-file", "-", stdin="pencil", check=False)
         self.assertIn("need millrace.version 3, the cluster is at 2", early.stderr)
         self.check_transactions()
+        self.check_consumer_protocol()
         print(f"secured afterwards: {secure_under_load(self, self.cluster)} acknowledged records, none lost")
 
     def check_transactions(self):
@@ -91,6 +93,19 @@ class UpgradeTest(unittest.TestCase):
         self.cluster.millrace(self.cluster.address, "feature", "raise", "transaction.version")
         copiers.write(RECORDS)
         copiers.check()
+
+    def check_consumer_protocol(self):
+        """A member is told what is missing until group.version is raised."""
+        load = Load(self, self.cluster, "by-heartbeat", 2)
+        members = Members(self, self.cluster, "java", load.topic, load)
+        members.start()
+        self.assertNotEqual(members.running.pop().wait(60), 0)
+        self.assertIn("UnsupportedVersionException", members.errors.read_text())
+        self.cluster.millrace(self.cluster.address, "feature", "raise", "group.version")
+        members.start()
+        members.wait_for_commit()
+        members.check_all_are_read(load.finish())
+        members.stop_oldest()
 
     def check_group(self, members, written):
         """Every record was read, and the group's offsets are at the end of each partition."""

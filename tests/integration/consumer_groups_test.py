@@ -1,0 +1,149 @@
+#!/usr/bin/python3
+"""Unmodified consumers use the group protocol of KIP-848 while members crash, nodes are killed and the protocol changes.
+
+Every record is read, and none below an acknowledged commit; no partition has two owners.
+"""
+
+import unittest
+
+import harness
+from members import CLIENTS, Load, Members, java_peer
+from quorum_cluster import QuorumCluster
+
+TIMES = {"group.consumer.session.timeout.ms": "8000", "group.consumer.heartbeat.interval.ms": "300",
+         "group.consumer.assignment.interval.ms": "100"}
+
+
+class ConsumerGroupsTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = QuorumCluster(cls, 3)
+        for node in cls.cluster.nodes:
+            node.settings.update(TIMES)
+        cls.cluster.start()
+
+    addCleanup = classmethod(lambda cls, *what, **options: cls.addClassCleanup(*what, **options))
+
+    def members(self, client, group, load, count, **how):
+        members = Members(self, self.cluster, client, group, load)
+        for _ in range(count):
+            members.start(**how)
+        return members
+
+    def kill_coordinator_of(self, members):
+        killed = self.cluster.node(members.described()["coordinator_id"])
+        killed.kill()
+        return killed
+
+    def stop_all(self, members):
+        while members.running:
+            members.stop_oldest()
+
+    def test_every_client_reads_while_members_crash_and_nodes_are_killed(self):
+        load = Load(self, self.cluster, "crashes", 6)
+        groups = [self.members(client, client, load, 2) for client in CLIENTS]
+        for members in groups:
+            members.wait_for_shares()
+            members.wait_for_commit()
+            self.assertEqual({member["type"] for member in members.described()["members"]}, {"consumer"})
+        for members in groups:
+            members.stop_oldest(crashes=True)
+            members.start()
+        for coordinated in groups:
+            killed = self.kill_coordinator_of(coordinated)
+            coordinated.start()
+            for members in groups:
+                members.wait_for_commit()
+            killed.start()
+            self.cluster.wait_for_replicas("__consumer_offsets")
+            self.cluster.wait_for_replicas(load.topic)
+        for members in groups:
+            members.wait_for_shares()
+            members.stop_oldest()
+            members.wait_for_shares()
+        written = load.finish()
+        again = {members.client: members.check_all_are_read(written) for members in groups}
+        print(f"\nconsumer groups: {len(written)} records, read again: {again}")
+        for members in groups:
+            self.stop_all(members)
+
+    def roll(self, client, count):
+        """Each member is restarted into the new protocol, and then each back."""
+        load = Load(self, self.cluster, f"rolled-{client}", 2 * count)
+        members = self.members(client, load.topic, load, count, protocol="classic")
+        members.wait_for_shares()
+        members.fewest_owned, members.lost = load.partitions, 0
+        for protocol in ("consumer", "classic"):
+            for _ in range(count):
+                members.stop_oldest()
+                members.start(protocol)
+                members.wait_for_shares()
+            members.wait_until(lambda protocol=protocol: members.described()["type"] == protocol, f"to be a {protocol} group")
+            members.wait_for_commit()
+        written = load.finish()
+        again = members.check_all_are_read(written)
+        print(f"\nconsumer groups: {count} members of {client} restarted twice; at least {members.fewest_owned} of {load.partitions} "
+              f"partitions had an owner at every moment; {again} of {len(written)} records read again")
+        self.assertGreaterEqual(members.fewest_owned, load.partitions // 2)
+        self.assertEqual(members.lost, 0)
+        self.stop_all(members)
+
+    def test_twenty_members_change_their_protocol_one_by_one(self):
+        self.roll("confluent-kafka", 20)
+
+    def test_java_members_change_their_protocol_one_by_one(self):
+        self.roll("java", 4)
+        decoded = harness.run([*java_peer("GroupRecords"), self.cluster.addresses()]).stdout
+        self.assertRegex(decoded, r"groupId='rolled-java'.*subscribedTopicNames=\[rolled-java\].*name='cooperative-sticky'")
+        self.assertRegex(decoded, r"groupId='rolled-java'.*ConsumerGroupCurrentMemberAssignmentValue.*assignmentEpochs=\[\d+")
+
+    def test_patterns_find_topics_that_come_later(self):
+        clients = ("java", "confluent-kafka")
+        self.cluster.millrace(self.cluster.addresses(), "topic", "create", "not-later-1", "-p", "8")
+        groups = [Members(self, self.cluster, client, f"pattern-{client}", None) for client in clients]
+        for members in groups:
+            members.start(subscription="^later-[0-9]+")
+        for members in groups:
+            harness.wait_until(lambda members=members: any(
+                (item["name"], item["state"], item["type"]) == (members.group, "Stable", "consumer")
+                for item in self.cluster.items(self.cluster.addresses(), "group", "list")), f"{members.group} to form", 60)
+        load = Load(self, self.cluster, "later-1", 3)
+        for members in groups:
+            members.load = load
+            members.wait_for_commit()
+        written = load.finish()
+        for members in groups:
+            self.assertEqual(members.check_all_are_read(written), 0)
+            self.assertEqual({row["topic"] for row in members.described()["partitions"]}, {"later-1"})
+            self.stop_all(members)
+
+    def test_commands_describe_reset_and_delete(self):
+        load = Load(self, self.cluster, "operated", 4)
+        members = self.members("confluent-kafka", "operated", load, 2)
+        members.wait_for_shares()
+        members.check_all_are_read(load.finish())
+        members.wait_until(lambda: members.described()["state"] == "Stable", "to be stable")
+        ours = members.described()
+        self.assertEqual({member["member_epoch"] for member in ours["members"]}, {ours["group_epoch"]})
+        self.assertEqual([(len(member["target"]), member["to_revoke"]) for member in ours["members"]], [(2, []), (2, [])])
+        self.assertEqual([row["member_id"] for row in ours["partitions"]], [row["target_member_id"] for row in ours["partitions"]])
+
+        def kafkas(*arguments):
+            done = harness.java_tool("consumer.group.ConsumerGroupCommand", "--bootstrap-server", self.cluster.addresses(), *arguments, check=False)
+            return done.stdout + done.stderr
+        self.assertRegex(kafkas("--list", "--type", "consumer"), r"operated +Consumer")
+        self.assertEqual(kafkas("--describe", "--group", "operated").count(" operated "), load.partitions)
+        self.assertRegex(kafkas("--describe", "--group", "operated", "--state", "--verbose"), rf"uniform +Stable +{ours['group_epoch']} ")
+        self.assertIn("not empty", kafkas("--delete", "--group", "operated"))
+        settings = ["kafka.admin.ConfigCommand", "--bootstrap-server", self.cluster.addresses(), "--entity-type", "groups", "--entity-name", "operated"]
+        harness.java(*settings, "--alter", "--add-config", "consumer.session.timeout.ms=20000")
+        self.assertIn("consumer.session.timeout.ms=20000", harness.java(*settings, "--describe").stdout)
+        self.stop_all(members)
+        kafkas("--group", "operated", "--reset-offsets", "--to-earliest", "--topic", "operated", "--execute")
+        self.assertEqual([row["committed_offset"] for row in members.described()["partitions"]], [0] * load.partitions)
+        self.assertIn("successful", kafkas("--delete", "--group", "operated"))
+        self.assertNotIn("operated", [item["name"] for item in self.cluster.items(self.cluster.addresses(), "group", "list")])
+
+
+if __name__ == "__main__":
+    unittest.main()
