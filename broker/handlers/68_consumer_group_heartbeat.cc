@@ -33,6 +33,7 @@ bool has_only_text(const ConsumerGroupHeartbeatRequest& request) {
   const auto& names = request.subscribed_topic_names;
   return is_utf8(request.member_id) && is_utf8(request.instance_id.value_or("")) &&
          is_utf8(request.rack_id.value_or("")) &&
+         is_utf8(request.subscribed_topic_regex.value_or("")) &&
          (!names || std::ranges::all_of(*names, [](const auto& name) { return is_utf8(name); }));
 }
 
@@ -50,7 +51,7 @@ std::string malformation_of(const ConsumerGroupHeartbeatRequest& request, std::i
     return fmt::format("a subscription may name {} topics", kSubscribedTopicsMax);
   if (owned_count(request) > kOwnedPartitionsMax)
     return fmt::format("a member may own {} partitions", kOwnedPartitionsMax);
-  if (!has_only_text(request)) return "an id, the rack or a topic name is not UTF-8";
+  if (!has_only_text(request)) return "an id, the rack or the subscription is not UTF-8";
   if (epoch != kJoinEpoch) return "";
   if (request.rebalance_timeout_ms < 0) return "a member joins with a rebalance timeout";
   if (!request.subscribed_topic_names && !request.subscribed_topic_regex)

@@ -80,7 +80,7 @@ const ConsumerMember& ConsumerRebalance::update(const std::string& member_id,
     remove(member_id, "joins under another instance id");
   const ConsumerMember* const before = replaces ? instance : group_.member(member_id);
   if (before == nullptr) {
-    raise_epoch(fmt::format("member {} joins", member_id));
+    raise_epoch(fmt::format("member {} of client {} joins", member_id, profile.client_id));
   } else if (before->profile.subscription != profile.subscription ||
              before->profile.assignor != profile.assignor) {
     raise_epoch(fmt::format("member {} has another subscription or assignor", member_id));
@@ -99,7 +99,8 @@ void ConsumerRebalance::take_over(const ConsumerMember& successor, const Consume
 }
 
 void ConsumerRebalance::remove(const std::string& member_id, const std::string& reason) {
-  raise_epoch(fmt::format("member {} {}", member_id, reason));
+  raise_epoch(fmt::format("member {} of client {} {}", member_id,
+                          group_.member(member_id)->profile.client_id, reason));
   group_.remove(member_id);
   if (!group_.members().empty()) return;
   assign();  // its time is when the group became empty, for the retention of offsets
@@ -136,7 +137,7 @@ void ConsumerRebalance::advance_search(const std::string& text) {
   pattern.matches_too_much = !group_.has_room_for(text, matches);
   if (pattern.matches_too_much || (pattern.matches && pattern.matches->topics == matches.topics))
     return;
-  raise_epoch(fmt::format("a pattern matches {} topics", matches.topics.size()));
+  raise_epoch(fmt::format("topics that a pattern matches: {}", matches.topics.size()));
   group_.set_matches(text, std::move(matches));
 }
 

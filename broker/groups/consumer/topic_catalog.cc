@@ -10,8 +10,19 @@ namespace millrace::broker {
 
 namespace {
 
+/// Parsing one takes up to half a millisecond, whatever the limit on memory.
+constexpr std::size_t kUnicodeClassesMax = 4;
+
+std::size_t unicode_classes_in(const std::string& pattern) {
+  std::size_t count = 0;
+  for (std::size_t i = 1; i < pattern.size(); ++i)
+    count += pattern[i - 1] == '\\' && (pattern[i] == 'p' || pattern[i] == 'P') ? 1 : 0;
+  return count;
+}
+
 std::shared_ptr<const RE2> compile_pattern(const std::string& pattern) {
   RE2::Options options(RE2::Quiet);
+  options.set_encoding(RE2::Options::EncodingLatin1);  // topic names are ASCII
   options.set_max_mem(kPatternMemoryMax);
   return std::make_shared<const RE2>(pattern, options);
 }
@@ -22,6 +33,12 @@ std::optional<std::string> pattern_problem(const std::string& pattern) {
   if (pattern.size() > kPatternBytesMax)
     return fmt::format("the subscription's pattern has {} bytes, more than {}", pattern.size(),
                        kPatternBytesMax);
+  if (unicode_classes_in(pattern) > kUnicodeClassesMax) {
+    return fmt::format(
+        "the subscription's pattern has more than {} Unicode classes; topic names are ASCII, so "
+        "write [a-z] or \\w",
+        kUnicodeClassesMax);
+  }
   const auto compiled = compile_pattern(pattern);
   if (compiled->ok()) return std::nullopt;
   constexpr std::size_t kReasonBytesMax = 200;  // RE2 quotes the pattern

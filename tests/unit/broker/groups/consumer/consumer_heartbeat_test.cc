@@ -1,5 +1,6 @@
 #include <functional>
 
+#include "broker/handlers/describing_groups.h"
 #include "broker/limits.h"
 #include "controller/metadata/codec.h"
 #include "controller/metadata/group_settings.h"
@@ -136,6 +137,8 @@ TEST_CASE("consumer group: a bad heartbeat gets its error and makes no group") {
        [](Request& r) { r.subscribed_topic_regex = "(.{1000}){1000}"; }},
       {KafkaError::kInvalidRegularExpression,
        [](Request& r) { r.subscribed_topic_regex = std::string(kPatternBytesMax + 1, 'a'); }},
+      {KafkaError::kInvalidRegularExpression,
+       [](Request& r) { r.subscribed_topic_regex = R"([\pL\pL\PL\pL\p{L}])"; }},
       {KafkaError::kGroupMaxSizeReached, [](Request& r) {
          for (std::size_t bytes = 0; bytes <= kConsumerGroupBytesMax; bytes += 30'000)
            r.subscribed_topic_names->push_back(std::to_string(bytes) + std::string(30'000, 'x'));
@@ -151,6 +154,17 @@ TEST_CASE("consumer group: a bad heartbeat gets its error and makes no group") {
     REQUIRE(response.error_message);
     REQUIRE(f.type().empty());
   }
+}
+
+TEST_CASE("consumer group: one request describes it a limited number of times") {
+  ConsumerFixture f;
+  Consumer a(f.broker, "a");
+  f.settle({&a});
+  kafka::ConsumerGroupDescribeRequest request;
+  request.group_ids.assign(kDescriptionsOfGroupMax + 1, kGroup);
+  const auto groups = f.broker.ask<kafka::ConsumerGroupDescribeResponse>(1, request).groups;
+  REQUIRE(groups.at(kDescriptionsOfGroupMax - 1).members.size() == 1);
+  REQUIRE(groups.at(kDescriptionsOfGroupMax).error_code == KafkaError::kInvalidRequest);
 }
 
 TEST_CASE("consumer group: refused until group.version is raised") {
