@@ -1,5 +1,7 @@
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "cli/commands/commands.h"
 #include "cli/commands/group_choice.h"
 #include "cli/commands/group_epochs.h"
@@ -54,6 +56,11 @@ Answer<Json> described(Client& client, const std::string& name) {
   std::map<GroupPartition, bool> all;
   const ConsumerGroupView none;
   for (const auto& member : (*consumers ? **consumers : none).members) {
+    // Until it has given them up it is their reader.
+    for (const auto& topic : member.revoking) {
+      for (const PartitionIndex index : topic.partitions)
+        readers[{topic.topic_name, index}] = {member.member_id, member.client_id};
+    }
     for (const auto& topic : member.target_assignment.topic_partitions) {
       for (const PartitionIndex index : topic.partitions) all[{topic.topic_name, index}] = true;
     }
@@ -83,8 +90,12 @@ std::string summary_line(const std::string& name, const Json& group) {
   std::string line = fmt::format("{}: {}, {} member{}", name, group["state"].get<std::string>(),
                                  members, members == 1 ? "" : "s");
   if (group["group_epoch"].is_null()) return line;
-  return fmt::format("{}, group epoch {}, target epoch {}", line, group["group_epoch"].get<int>(),
-                     group["target_epoch"].get<int>());
+  const auto classic = std::count_if(group["members"].begin(), group["members"].end(),
+                                     [](const Json& each) { return each["type"] == "classic"; });
+  if (classic > 0) line += fmt::format(" ({} classic)", classic);
+  line += fmt::format(", group epoch {}, target epoch {}", group["group_epoch"].get<int>(),
+                      group["target_epoch"].get<int>());
+  return members == 0 ? line : line + ", assignor " + group["protocol"].get<std::string>();
 }
 
 Outcome describe_groups(Context& context) {

@@ -39,6 +39,7 @@ void add_member_epoch(const ConsumerMemberView& member, Json& row) {
   held.merge(named_partitions(member.revoking));
   row["type"] = member.member_type == 0 ? "classic" : "consumer";
   row["member_epoch"] = member.member_epoch;
+  row["pattern"] = member.subscribed_topic_regex ? Json(*member.subscribed_topic_regex) : Json();
   row["target"] = partitions_json(target);
   row["to_revoke"] = partitions_json(held, target);
   row["to_get"] = partitions_json(target, held);
@@ -109,12 +110,17 @@ std::vector<std::string> unsettled_members(const Json& item) {
     if (!member["to_revoke"].empty())
       steps += "; has to give up " + partitions_text(member["to_revoke"]);
     if (!member["to_get"].empty()) steps += "; is to get " + partitions_text(member["to_get"]);
+    if (!member["pattern"].is_null() && item["partitions"].empty())
+      steps += "; no topic's whole name matches " + member["pattern"].get<std::string>();
     const int epoch = member["member_epoch"].get<int>();
     if (steps.empty() && epoch >= 0) continue;
-    lines.push_back(escape_cell(
-        fmt::format("  {} ({}): {}{}", member["member_id"].get<std::string>(),
-                    member["client_id"].get<std::string>(),
-                    epoch < 0 ? "away for a restart" : fmt::format("epoch {}", epoch), steps)));
+    lines.push_back(escape_cell(fmt::format(
+        "  {} ({}): {}{}", member["member_id"].get<std::string>(),
+        member["client_id"].get<std::string>(),
+        epoch < 0
+            ? "instance " + member["instance_id"].get<std::string>() + " is away for a restart"
+            : fmt::format("epoch {}", epoch),
+        steps)));
   }
   return lines;
 }
@@ -125,6 +131,7 @@ std::vector<Field> member_epoch_fields() {
   return {{"type", FieldType::kString, "its protocol: classic or consumer"},
           {"member_epoch", FieldType::kInteger,
            "epoch of the last target that it has reached; -2 while a static member restarts", true},
+          {"pattern", FieldType::kString, "that it has subscribed to", true},
           {"target", FieldType::kObjects, "partitions that it should read", true, partition},
           {"to_revoke", FieldType::kObjects, "partitions that it still has to give up", true,
            partition},

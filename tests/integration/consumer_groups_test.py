@@ -4,11 +4,17 @@
 Every record is read, and none below an acknowledged commit; no partition has two owners.
 """
 
+import pathlib
+import sys
 import unittest
 
 import harness
 from members import CLIENTS, Load, Members, java_peer
 from quorum_cluster import QuorumCluster
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "bench"))
+import group_wire  # noqa: E402
+import wire  # noqa: E402
 
 TIMES = {"group.consumer.session.timeout.ms": "8000", "group.consumer.heartbeat.interval.ms": "300",
          "group.consumer.assignment.interval.ms": "100"}
@@ -104,9 +110,9 @@ class ConsumerGroupsTest(unittest.TestCase):
         for members in groups:
             members.start(subscription="^later-[0-9]+")
         for members in groups:
-            harness.wait_until(lambda members=members: any(
-                (item["name"], item["state"], item["type"]) == (members.group, "Stable", "consumer")
-                for item in self.cluster.items(self.cluster.addresses(), "group", "list")), f"{members.group} to form", 60)
+            describe = [self.cluster.addresses(), "group", "describe", members.group]
+            harness.wait_until(lambda describe=describe: "Stable, 1 member" in self.cluster.millrace(*describe, check=False).stdout,
+                               f"{members.group} to form", 60, pause=0.2)
         load = Load(self, self.cluster, "later-1", 3)
         for members in groups:
             members.load = load
@@ -116,6 +122,25 @@ class ConsumerGroupsTest(unittest.TestCase):
             self.assertEqual(members.check_all_are_read(written), 0)
             self.assertEqual({row["topic"] for row in members.described()["partitions"]}, {"later-1"})
             self.stop_all(members)
+
+    def test_describe_names_the_member_that_holds_up_a_rebalance(self):
+        self.cluster.millrace(self.cluster.addresses(), "topic", "create", group_wire.TOPIC, "-p", "2")
+        with wire.Connection(group_wire.locate([node.address for node in self.cluster.nodes], ["held"])["held"]) as connection:
+            members = [group_wire.Consumer(connection, "held", name) for name in ("holder", "waiter")]
+
+            def describe(*options):
+                return self.cluster.millrace(self.cluster.addresses(), "group", "describe", "held", *options).stdout
+
+            def holder_is_told():
+                for member in members:
+                    member.owned = None if member.epoch else member.owned  # it never says that it has given anything up
+                    member.begin_heartbeat()
+                    member.end_heartbeat()
+                return "holder (bench): epoch 1; has to give up offsets-of-1" in describe()
+            harness.wait_until(holder_is_told, "a partition to be revoked")
+            holder_is_told()
+            self.assertRegex(describe("-o", "wide"), r"offsets-of +1 .* holder +waiter\n")
+            self.assertRegex(describe(), r"(?s)Reconciling, 2 members, group epoch 2, .*waiter \(bench\): epoch 2; is to get offsets-of-1")
 
     def test_commands_describe_reset_and_delete(self):
         load = Load(self, self.cluster, "operated", 4)
@@ -127,6 +152,8 @@ class ConsumerGroupsTest(unittest.TestCase):
         self.assertEqual({member["member_epoch"] for member in ours["members"]}, {ours["group_epoch"]})
         self.assertEqual([(len(member["target"]), member["to_revoke"]) for member in ours["members"]], [(2, []), (2, [])])
         self.assertEqual([row["member_id"] for row in ours["partitions"]], [row["target_member_id"] for row in ours["partitions"]])
+        listed = self.cluster.items(self.cluster.addresses(), "group", "list")
+        self.assertIn(("operated", "consumer"), [(item["name"], item["type"]) for item in listed])
 
         def kafkas(*arguments):
             done = harness.java_tool("consumer.group.ConsumerGroupCommand", "--bootstrap-server", self.cluster.addresses(), *arguments, check=False)
