@@ -37,7 +37,9 @@ std::vector<TopicPool> pools_of(const AssignorInput& input) {
                      members_by_subscription[i].end());
     pools.push_back({std::move(topics), sorted_set(std::move(members))});
   }
-  std::ranges::stable_sort(pools, {}, [](const TopicPool& pool) { return pool.members.size(); });
+  std::ranges::sort(pools, {}, [](const TopicPool& pool) {
+    return std::pair(pool.members.size(), pool.topics.front());
+  });
   return pools;
 }
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <map>
-#include <tuple>
+#include <string_view>
 #include <utility>
 
 #include "broker/groups/consumer/assignors.h"
@@ -18,10 +18,9 @@ std::vector<const ConsumerMember*> in_assignor_order(const ConsumerGroup& group)
   std::vector<const ConsumerMember*> members;
   members.reserve(group.members().size());
   for (const auto& [id, member] : group.members()) members.push_back(&member);
-  std::ranges::stable_sort(members, [](const ConsumerMember* a, const ConsumerMember* b) {
-    const auto& first = a->profile.instance_id;
-    const auto& second = b->profile.instance_id;
-    return first && (!second || *first < *second);
+  std::ranges::sort(members, {}, [](const ConsumerMember* member) {
+    const auto& instance_id = member->profile.instance_id;
+    return std::pair(!instance_id, std::string_view(instance_id ? *instance_id : member->id));
   });
   return members;
 }
