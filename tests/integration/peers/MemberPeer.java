@@ -1,3 +1,4 @@
+import java.io.PrintStream;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -16,10 +17,11 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 
 /** member_peer.py with Kafka's own client: MemberPeer ADDRESSES GROUP TOPIC classic|consumer. */
 public class MemberPeer implements ConsumerRebalanceListener {
+    static final PrintStream EVENTS = System.out;
     static volatile boolean stopped = false;
 
     static void note(String event, int partition, long offset) {
-        System.out.print(ProcessHandle.current().pid() + " " + event + " " + partition + " " + offset + "\n");
+        EVENTS.print(ProcessHandle.current().pid() + " " + event + " " + partition + " " + offset + "\n");
     }
 
     public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
@@ -35,6 +37,7 @@ public class MemberPeer implements ConsumerRebalanceListener {
     }
 
     public static void main(String[] arguments) {
+        System.setOut(System.err); // the client logs its errors there
         Map<String, Object> settings = new HashMap<>(Map.of(
             "bootstrap.servers", arguments[0], "group.id", arguments[1], "group.protocol", arguments[3],
             "auto.offset.reset", "earliest", "enable.auto.commit", false, "max.poll.records", 50, "fetch.max.wait.ms", 200));
