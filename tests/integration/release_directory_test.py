@@ -73,6 +73,7 @@ def records(node, topic, partition):
 
 def committed(node):
     """The offsets of each group."""
+    harness.wait_until(lambda: node.millrace("group", "list", check=False).returncode == 0, "the coordinators to load")
     groups = [item["name"] for item in items(node, "group", "list")]
     described = items(node, "group", "describe", *groups) if groups else []
     return {item["name"]: {f"{each['topic']}-{each['partition']}": each["committed_offset"] for each in item["partitions"]}
