@@ -76,7 +76,9 @@ class ConsumerGroupsTest(unittest.TestCase):
     def roll(self, client, count):
         """Each member is restarted into the new protocol, and then each back."""
         load = Load(self, self.cluster, f"rolled-{client}", 2 * count)
-        members = self.members(client, load.topic, load, count, protocol="classic")
+        members = self.members(client, load.topic, load, count - 1, protocol="classic")
+        members.wait_for_shares()
+        members.start("classic")  # after a second rebalance librdkafka's assignments have user data
         members.wait_for_shares()
         members.fewest_owned, members.lost = load.partitions, 0
         for protocol in ("consumer", "classic"):

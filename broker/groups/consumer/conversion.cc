@@ -11,14 +11,21 @@ namespace millrace::broker {
 
 namespace {
 
+/// With these, librdkafka copies a member's earlier partitions into its assignment's user data.
+/// Nothing is lost without it.
+bool is_sticky_assignor(const std::string& protocol) {
+  return protocol == "sticky" || protocol == "cooperative-sticky";
+}
+
 Status add_classic_member(ConsumerGroup& group, const GroupMember& member,
-                          const GroupConfig& config, const controller::MetadataImage& image) {
+                          const std::string& protocol, const GroupConfig& config,
+                          const controller::MetadataImage& image) {
   auto profile = profile_of(member);
   const auto assignment = kafka::decode_assignment(member.assignment);
   if (!profile || !assignment)
     return fail(ErrorCode::kInvalidRequest,
                 "a member's subscription or assignment is not in the format of consumers");
-  if (assignment->has_user_data)
+  if (assignment->has_user_data && !is_sticky_assignor(protocol))
     return fail(ErrorCode::kInvalidRequest, "its assignor sends data of its own to the members");
   if (const auto refusal = check_limits(group, config, member.id, *profile))
     return fail(ErrorCode::kInvalidRequest, refusal->message);
@@ -102,7 +109,7 @@ Result<std::unique_ptr<ConsumerGroup>> to_consumer_group(const Group& classic,
   const GroupEpoch epoch(classic.generation);
   group->set_epochs({epoch, epoch, 0, classic.changed_at});
   for (const auto& [member_id, member] : classic.members)
-    RETURN_IF_ERROR(add_classic_member(*group, member, config, image));
+    RETURN_IF_ERROR(add_classic_member(*group, member, classic.protocol, config, image));
   group->change_everything();
   return group;
 }
