@@ -1,6 +1,6 @@
 """What groups ask of a cluster, over connections of its own: what a client library does besides is not measured.
 
-The last versions without tagged fields that both systems serve; errors are Kafka's numbers.
+The last versions without tagged fields that both systems serve, where there are such; errors are Kafka's numbers.
 """
 
 import contextlib
@@ -14,7 +14,7 @@ def data(value: bytes) -> bytes:
     return struct.pack(">i", len(value)) + value
 
 
-JOIN_GROUP, SYNC_GROUP, OFFSET_COMMIT, OFFSET_FETCH, FIND_COORDINATOR = 11, 14, 8, 9, 10
+JOIN_GROUP, SYNC_GROUP, OFFSET_COMMIT, OFFSET_FETCH, FIND_COORDINATOR, CONSUMER_GROUP_HEARTBEAT = 11, 14, 8, 9, 10, 68
 TOPIC = "offsets-of"
 SESSION_MS, REBALANCE_MS = 45_000, 60_000
 COORDINATOR_SECONDS = 60
@@ -122,3 +122,37 @@ class Member:
         answer = self.connection.answer()
         answer.number("i")
         require(answer.number("h"), "getting an assignment")
+
+
+def short_text(value: str) -> bytes:
+    """A compact string of less than 127 bytes."""
+    return bytes([len(value) + 1]) + value.encode()
+
+
+class Consumer:
+    """One member by the protocol of KIP-848 that never reads: it gives up at once what it is told to."""
+
+    def __init__(self, connection: wire.Connection, group: str, member_id: str) -> None:
+        self.connection = connection
+        self.ids = short_text(group) + short_text(member_id)
+        self.epoch = 0
+        self.owned: bytes | None = b"\1"  # an encoded list that the next heartbeat reports
+
+    def begin_heartbeat(self) -> None:
+        no_tags = null = b"\0"
+        timeout, topics = (REBALANCE_MS, b"\2" + short_text(TOPIC)) if self.epoch == 0 else (-1, null)
+        self.connection.send(CONSUMER_GROUP_HEARTBEAT, no_tags + self.ids + struct.pack(">i", self.epoch) + 2 * null + struct.pack(">i", timeout)
+                             + topics + 2 * null + (self.owned or null) + no_tags, 1)
+
+    def end_heartbeat(self) -> None:
+        answer = self.connection.answer()
+        answer.number("b"), answer.number("i")
+        require(answer.number("h"), "a heartbeat")
+        for _ in ("error message", "member id"):
+            length = answer.number("B")
+            answer.at += max(0, length - 1)
+        self.epoch = answer.number("i")
+        answer.number("i")
+        # Request and response encode the list alike; behind it stand two empty lists of tags.
+        has_assignment = answer.number("b") > 0
+        self.owned = bytes(answer.data[answer.at:-2]) if has_assignment else None

@@ -1,8 +1,11 @@
-"""Consumer groups of three nodes, by Kafka's protocol alone: commits, rebalances, and the loss of a coordinator."""
+"""Consumer groups of three nodes, mostly by Kafka's protocol alone: commits, rebalances, heartbeats, and the loss of a coordinator."""
 
 import contextlib
+import json
+import os
 import statistics
 import struct
+import subprocess
 import sys
 import threading
 import time
@@ -17,6 +20,7 @@ COMMITS_S, OFFSETS, GROUPS = 2000, 10, 1000
 MEMBERS, MEMBER_PARTITIONS = 100, 10
 ARRIVAL_SECONDS = 0.1  # after which a request has been taken: the answer comes only when all have joined
 STORED_PARTITIONS = 100
+HEARTBEATING, HEARTBEAT_CONNECTIONS, HEARTBEAT_SECONDS = 10_000, 500, 5
 ASKED = 60  # groups, of all nodes, that are looked up again after a coordinator is lost
 
 
@@ -133,6 +137,56 @@ def settle_members(current: run.Run, system: systems.Kafka | systems.Millrace) -
         return {"settled_ms": statistics.median(taken[1:]) * 1000}
 
 
+def lose_member(current: run.Run, system: systems.Kafka | systems.Millrace) -> dict[str, float]:
+    """With each system's default session of 45 s, which is part of the figure."""
+    systems.fetch.fetch("python")
+    partitions = MEMBERS * MEMBER_PARTITIONS
+    with current.node(system) as cluster:
+        cluster.create_topic(group_wire.TOPIC, partitions)
+        group_wire.locate(addresses(cluster), ["dying"])
+        done = subprocess.run(["/usr/bin/python3", systems.ROOT / "tests" / "bench" / "dying_member.py", ",".join(addresses(cluster)),
+                               group_wire.TOPIC, str(partitions), str(MEMBERS)], capture_output=True, text=True, check=False,
+                              env={**os.environ, "PYTHONPATH": str(systems.fetch.directory("python"))})
+        if done.returncode != 0:
+            raise group_wire.GroupError(0, done.stderr[-500:])
+        return json.loads(done.stdout)
+
+
+def heartbeat_in_waves(members: list[group_wire.Consumer]) -> None:
+    for first in range(0, len(members), HEARTBEAT_CONNECTIONS):
+        wave = members[first:first + HEARTBEAT_CONNECTIONS]
+        for member in wave:
+            member.begin_heartbeat()
+        for member in wave:
+            member.end_heartbeat()
+
+
+def heartbeat_many(current: run.Run, system: systems.Kafka | systems.Millrace) -> dict[str, float]:
+    """The heartbeats of a stable group come one by one, evenly over their interval."""
+    with current.node(system) as cluster, contextlib.ExitStack() as opened:
+        cluster.create_topic(group_wire.TOPIC, MEMBERS)
+        address = group_wire.locate(addresses(cluster), ["many"])["many"]
+        connections = [opened.enter_context(wire.Connection(address)) for _ in range(HEARTBEAT_CONNECTIONS)]
+        members = [group_wire.Consumer(connections[number % len(connections)], "many", f"member-{number}") for number in range(HEARTBEATING)]
+        deadline = time.monotonic() + 3 * group_wire.COORDINATOR_SECONDS
+        while any(member.owned or member.epoch < HEARTBEATING for member in members):
+            if time.monotonic() > deadline:
+                raise group_wire.GroupError(0, f"{HEARTBEATING} members do not become stable")
+            heartbeat_in_waves(members)
+        usage = workloads.Usage(cluster)
+        begin = time.monotonic()
+        taken = []
+        for number, member in enumerate(4 * members):
+            time.sleep(max(0, begin + number * HEARTBEAT_SECONDS / HEARTBEATING - time.monotonic()))  # the load has a rate
+            sent = time.monotonic()
+            member.begin_heartbeat()
+            member.end_heartbeat()
+            taken.append(time.monotonic() - sent)
+        figures = {"heartbeats_s": len(taken) / (time.monotonic() - begin), "cores": usage.cores(), **latencies(taken)}
+        cluster.end_profile()
+        return figures
+
+
 def store_offsets(cluster: clusters.Cluster, groups: list[str]) -> dict[str, str]:
     """The coordinator of each group."""
     coordinators = group_wire.locate(addresses(cluster), groups)
@@ -186,6 +240,9 @@ def all_workloads(sizes: workloads.Sizes) -> list[workloads.Workload]:
         workload("group-commits-at-rate", "20,000 offsets/s in 2,000 commits", commit_at_rate, groups=GROUPS, offsets=OFFSETS),
         workload("group-rebalance", "from the last join until all have their partitions", settle_members, members=MEMBERS,
                  partitions=MEMBERS * MEMBER_PARTITIONS),
+        workload("group-member-dies", "KIP-848: kill -9 of a member, until the others have its partitions", lose_member, members=MEMBERS,
+                 partitions=MEMBERS * MEMBER_PARTITIONS),
+        workload("group-heartbeats", "KIP-848: a stable group's heartbeats, every 5 s", heartbeat_many, members=HEARTBEATING),
         workload("group-failover", "kill -9 of a coordinator, until groups are told where they were", lose_coordinator,
                  groups=sizes.groups, offsets=sizes.groups * STORED_PARTITIONS),
     ]

@@ -43,6 +43,9 @@ FIGURES = {
     "commits_s": ("commits/s", True),
     "commits_per_cpu_s": ("commits/CPU-s", True),
     "settled_ms": ("ms until settled", False),
+    "written_records": ("records written meanwhile", True),
+    "unread_records": ("of them unread", False),
+    "heartbeats_s": ("heartbeats/s", True),
     "stall_p50_ms": ("ms p50 without an ack", False),
     "stall_max_ms": ("ms at worst without an ack", False),
 }
