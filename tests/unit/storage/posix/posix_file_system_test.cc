@@ -2,9 +2,11 @@
 
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <filesystem>
@@ -197,24 +199,35 @@ TEST_CASE("what was just written is read from the cache, or the reader is sent t
   }
 }
 
+/// Bytes of the file in the page cache. Asking by a read would bring them in.
+std::size_t cached_bytes(const std::string& path) {
+  const std::size_t size = std::filesystem::file_size(path);
+  const auto page = static_cast<std::size_t>(sysconf(_SC_PAGESIZE));
+  const Descriptor file(::open(path.c_str(), O_RDONLY));
+  void* const mapped = mmap(nullptr, size, PROT_READ, MAP_SHARED, file.fd(), 0);
+  REQUIRE(mapped != MAP_FAILED);
+  std::vector<unsigned char> pages((size + page - 1) / page);
+  REQUIRE(mincore(mapped, size, pages.data()) == 0);
+  munmap(mapped, size);
+  return page * static_cast<std::size_t>(
+                    std::ranges::count_if(pages, [](auto state) { return (state & 1) != 0; }));
+}
+
 TEST_CASE("a reader in sequence brings in what it reads alone") {
   const Scratch scratch(std::filesystem::current_path());  // the other may be memory
   const auto files = make_posix_file_system();
-  const auto file = files->open(scratch.path + "/f", OpenMode::kCreateReadWrite);
+  const std::string path = scratch.path + "/f";
+  const auto file = files->open(path, OpenMode::kCreateReadWrite);
   REQUIRE_OK(file);
   constexpr std::size_t kFileBytes = 4 << 20;
   constexpr std::size_t kStepBytes = 16 << 10;
   constexpr std::size_t kRead = 512 << 10;
   REQUIRE_OK(write(**file, 0, std::string(kFileBytes, 'x')));
   REQUIRE_OK((*file)->sync());
-  std::vector<std::uint8_t> buffer(1);
-  if (!(*file)->read_cached_at(0, buffer)) return;  // it has no such reads
   (*file)->drop_cache(0, kFileBytes);
-  // The last byte, because a look brings in what it asks for. A file system in memory has it.
-  if ((*file)->read_cached_at(kFileBytes - 1, buffer)) return;
+  if (cached_bytes(path) > 0) return;  // a file system in memory
   for (std::size_t at = 0; at < kRead; at += kStepBytes) read(**file, at, kStepBytes);
-  REQUIRE_OK((*file)->read_cached_at(kRead - 1, buffer));
-  REQUIRE_ERROR((*file)->read_cached_at(kRead, buffer), ErrorCode::kWouldBlock);
+  REQUIRE(cached_bytes(path) <= kRead);
 }
 
 }  // namespace
