@@ -6,7 +6,8 @@
 namespace millrace::storage {
 
 bool Log::may_compact() const {
-  return config_.compacts && !state_.damage && !refusal_ && !truncating_ && !pass_;
+  const bool is_in_use = !refusal_ || refusal_->code == ErrorCode::kNoSpace;
+  return config_.compacts && !state_.damage && is_in_use && !truncating_ && !pass_;
 }
 
 Compactable Log::compactable(TimestampMs now, Offset high_watermark) const {
@@ -19,7 +20,7 @@ Compactable Log::compactable(TimestampMs now, Offset high_watermark) const {
 }
 
 bool Log::save_for_compaction(TimestampMs now, Offset high_watermark) {
-  if (!may_compact()) return false;
+  if (!may_compact() || refusal_) return false;
   const Compactable what = find_compactable(state_.segments, state_.compaction.compacted_end(),
                                             last_stable_offset(high_watermark), config_, now);
   if (!what.is_due(config_)) return false;

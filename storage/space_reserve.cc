@@ -42,6 +42,21 @@ Result<std::uint64_t> reserve_space(FileSystem& files, const std::string& direct
   return std::uint64_t{0};
 }
 
+bool borrow_from_reserve(FileSystem& files, const std::string& directory, std::uint64_t bytes) {
+  const auto file = files.open(reserve_path(directory), OpenMode::kReadWrite);
+  const std::uint64_t size = file ? (*file)->size().value_or(0) : 0;
+  return size > 0 && (*file)->truncate(size - std::min(size, bytes)) && (*file)->sync();
+}
+
+void refill_reserve(FileSystem& files, const std::string& directory) {
+  const auto file = files.open(reserve_path(directory), OpenMode::kReadWrite);
+  if (!file) return;
+  const std::uint64_t goal = reserve_goal(files, directory).value_or(0);
+  for (std::uint64_t size = (*file)->size().value_or(goal); size < goal; size += kReserveBytesMin) {
+    if (!(*file)->allocate(size, std::min(kReserveBytesMin, goal - size), false)) return;
+  }
+}
+
 Status release_space(FileSystem& files, const std::string& directory) {
   const auto removed = files.remove_file(reserve_path(directory));
   if (!removed && removed.error().code == ErrorCode::kNotFound) return {};

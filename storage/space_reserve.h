@@ -30,6 +30,12 @@ Result<std::uint64_t> reserve_goal(FileSystem& files, const std::string& directo
 Result<std::uint64_t> reserve_space(FileSystem& files, const std::string& directory,
                                     std::uint64_t bytes);
 
+/// Gives up so much of it, or what is left, for a write that brings more space back. False when
+/// nothing was given up.
+bool borrow_from_reserve(FileSystem& files, const std::string& directory, std::uint64_t bytes);
+/// Takes back what was borrowed, if there is room for it.
+void refill_reserve(FileSystem& files, const std::string& directory);
+
 /// Gives it up; nothing when nothing is reserved.
 Status release_space(FileSystem& files, const std::string& directory);
 

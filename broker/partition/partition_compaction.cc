@@ -9,7 +9,10 @@ namespace millrace::broker {
 storage::Compactable Partition::find_compactable(Now now) const {
   if (!log_ || fenced_ || now.mono < next_compaction_) return {};
   const auto found = log_->compactable(now.wall, high_watermark_);
-  return found.is_due(log_->config()) ? found : storage::Compactable{};
+  const bool lacks_space =
+      log_->refusal() || (compaction_error_ && compaction_error_->code == ErrorCode::kNoSpace);
+  const bool is_due = found.is_due(log_->config()) || (lacks_space && found.dirty_ratio > 0);
+  return is_due ? found : storage::Compactable{};
 }
 
 bool Partition::save_for_compaction(Now now) {

@@ -9,6 +9,8 @@
 #include "storage/planted.h"
 #include "storage/read_plan.h"
 #include "storage/segment_reader.h"
+#include "storage/space_reserve.h"
+#include "storage/whole_file.h"
 
 namespace millrace::storage {
 
@@ -38,10 +40,26 @@ Result<std::optional<Replacement>> Compaction::run(FileSystem& files, Pace& pace
   if (!has_keys_) RETURN_IF_ERROR(read_keys(files, pace));
   // The files that were replaced give their space back when nobody has them any more.
   for (std::size_t i = 0; i < next_; ++i) plan_.segments[i].files.reset();
+  refill_reserve(files, directory_of(plan_.directory));
   while (next_ < plan_.segments.size() && plan_.segments[next_].files->base_offset < end_) {
-    ASSIGN_OR_RETURN(auto replacement, rewrite_group(files, pace));
+    ASSIGN_OR_RETURN(auto replacement, rewrite_next(files, pace));
     if (replacement) return replacement;
   }
+  if (passed_over_) return fail(*passed_over_);
+  return std::optional<Replacement>();
+}
+
+Result<std::optional<Replacement>> Compaction::rewrite_next(FileSystem& files, Pace& pace) {
+  const std::size_t first = next_;
+  auto replacement = rewrite_group(files, pace);
+  if (replacement || replacement.error().code != ErrorCode::kNoSpace) return replacement;
+  refill_reserve(files, directory_of(plan_.directory));
+  if (is_short_of_space_) passed_over_ = replacement.error();
+  next_ = is_short_of_space_ ? first + 1 : first;
+  is_short_of_space_ = true;
+  // A segment that is passed over may keep the records that a deletion or marker is for.
+  plan_.purge_end = Offset(0);
+  last_epoch_ = kNoLeaderEpoch;
   return std::optional<Replacement>();
 }
 
@@ -131,7 +149,8 @@ Status Compaction::read_keys(FileSystem& files, Pace& pace) {
 Result<std::optional<Replacement>> Compaction::rewrite_group(FileSystem& files, Pace& pace) {
   const std::size_t first = next_;
   const Offset base = plan_.segments[first].files->base_offset;
-  SegmentRewrite into(files, plan_.id, plan_.directory, base, number_, plan_.config);
+  SegmentRewrite into(files, plan_.id, plan_.directory, base, number_, plan_.config,
+                      is_short_of_space_);
   Replacement replacement{plan_.first_number, number_, {}, {}, {}, {}};
   const auto give_up = [&](const Error& error) {
     into.discard();
@@ -143,7 +162,8 @@ Result<std::optional<Replacement>> Compaction::rewrite_group(FileSystem& files, 
     const Source& source = plan_.segments[next_];
     const auto index = load_index(files, *source.files, source.bytes);
     if (!index) return give_up(index.error());
-    const bool fits = into.has_room_for(source.bytes, **index, source.end_offset);
+    const bool fits =
+        !is_short_of_space_ && into.has_room_for(source.bytes, **index, source.end_offset);
     if (next_ > first && (!fits || source.files->base_offset >= end_)) break;
     if (const auto copied = copy(files, source, *index, into, pace); !copied)
       return give_up(copied.error());

@@ -88,6 +88,9 @@ class Compaction {
   /// The next segment that is ready; nothing after the last. Blocks. Errors: kCorruptMessage (a
   /// damaged batch, with file and byte), kNoSpace, kIo, kShuttingDown (the pace says so). After an
   /// error nothing more comes; what was replaced before is as good as before.
+  ///
+  /// Once the disk is found full, segments are rewritten one by one into space from the reserve,
+  /// and deletions stay. Those that do not fit are passed over, and kNoSpace comes at the end.
   Result<std::optional<Replacement>> run(FileSystem& files, Pace& pace);
 
   /// Up to here no key has two records once everything is replaced. Requires: run() has returned
@@ -111,6 +114,7 @@ class Compaction {
                         const std::shared_ptr<const SegmentIndex>& index, Offset from, Pace& pace,
                         const OnBatch& on_batch);
   Status spend(Pace& pace, std::uint64_t bytes);
+  Result<std::optional<Replacement>> rewrite_next(FileSystem& files, Pace& pace);
   Result<std::optional<Replacement>> rewrite_group(FileSystem& files, Pace& pace);
   Status copy(FileSystem& files, const Source& source,
               const std::shared_ptr<const SegmentIndex>& index, SegmentRewrite& into, Pace& pace);
@@ -132,6 +136,8 @@ class Compaction {
   std::optional<kafka::BatchHeader> last_dropped_;  // since the last batch that was written
   bool has_changed_ = false;                        // the segment that is being written
   Offset purged_end_{0};
+  bool is_short_of_space_ = false;
+  std::optional<Error> passed_over_;  // why a segment stays as it was
   std::optional<Offset> unreadable_;  // first offset of that segment
   Work work_;
 };

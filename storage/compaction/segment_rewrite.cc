@@ -5,6 +5,7 @@
 #include <array>
 
 #include "storage/replicated_run.h"
+#include "storage/space_reserve.h"
 #include "storage/sum.h"
 #include "storage/whole_file.h"
 
@@ -19,8 +20,9 @@ std::string compacted_suffix(std::string_view suffix, std::uint64_t number) {
 }
 
 SegmentRewrite::SegmentRewrite(FileSystem& files, const TopicPartitionId& id, std::string directory,
-                               Offset base, std::uint64_t number, const LogConfig& config)
-    : files_(files), id_(id), number_(number), config_(config) {
+                               Offset base, std::uint64_t number, const LogConfig& config,
+                               bool may_borrow)
+    : files_(files), id_(id), number_(number), config_(config), may_borrow_(may_borrow) {
   segment_.files =
       std::make_shared<SegmentFiles>(SegmentFiles{std::move(directory), base, nullptr});
   segment_.end_offset = base;
@@ -54,7 +56,23 @@ Status SegmentRewrite::add(const kafka::BatchHeader& header, ByteView batch) {
   return buffer_.size() < kBufferBytes ? Status() : write_buffer();
 }
 
+/// Only just before the write that needs it: producers would take the space otherwise.
+template <class Write>
+Status SegmentRewrite::with_space(std::uint64_t bytes, Write write) const {
+  constexpr std::uint64_t kFileOverheadBytes = 64 << 10;
+  Status written = write();
+  while (!written && written.error().code == ErrorCode::kNoSpace && may_borrow_ &&
+         borrow_from_reserve(files_, directory_of(segment_.files->directory),
+                             bytes + kFileOverheadBytes))
+    written = write();
+  return written;
+}
+
 Status SegmentRewrite::write_buffer() {
+  return with_space(buffer_.size(), [this] { return try_write_buffer(); });
+}
+
+Status SegmentRewrite::try_write_buffer() {
   if (!log_) {
     ASSIGN_OR_RETURN(log_, files_.open(path(".log"), OpenMode::kCreateReadWrite));
     RETURN_IF_ERROR(log_->truncate(0));
@@ -70,11 +88,13 @@ Status SegmentRewrite::write_buffer() {
 
 Status SegmentRewrite::save(std::string_view suffix,
                             const std::vector<std::uint8_t>& content) const {
-  ASSIGN_OR_RETURN(const auto file, files_.open(path(suffix), OpenMode::kCreateReadWrite));
-  RETURN_IF_ERROR(file->truncate(0));
-  const std::array<ByteView, 1> pieces{content};
-  RETURN_IF_ERROR(file->write_at(0, pieces));
-  return file->sync();
+  return with_space(content.size(), [&]() -> Status {
+    ASSIGN_OR_RETURN(const auto file, files_.open(path(suffix), OpenMode::kCreateReadWrite));
+    RETURN_IF_ERROR(file->truncate(0));
+    const std::array<ByteView, 1> pieces{content};
+    RETURN_IF_ERROR(file->write_at(0, pieces));
+    return file->sync();
+  });
 }
 
 Result<LogSegment> SegmentRewrite::finish(Offset end) {

@@ -27,8 +27,9 @@ inline constexpr std::string_view kCompactedMark = ".compacted-";
 /// Writes a segment anew under another name, batch by batch. Used once, by one thread.
 class SegmentRewrite {
  public:
+  /// With `may_borrow` a write that finds the disk full takes its space from the reserve.
   SegmentRewrite(FileSystem& files, const TopicPartitionId& id, std::string directory, Offset base,
-                 std::uint64_t number, const LogConfig& config);
+                 std::uint64_t number, const LogConfig& config, bool may_borrow = false);
 
   /// Requires: offsets grow.
   Status add(const kafka::BatchHeader& header, ByteView batch);
@@ -45,6 +46,9 @@ class SegmentRewrite {
 
  private:
   [[nodiscard]] std::string path(std::string_view suffix) const;
+  template <class Write>
+  Status with_space(std::uint64_t bytes, Write write) const;
+  Status try_write_buffer();
   Status write_buffer();
   Status save(std::string_view suffix, const std::vector<std::uint8_t>& content) const;
 
@@ -52,6 +56,7 @@ class SegmentRewrite {
   const TopicPartitionId id_;
   const std::uint64_t number_;
   const LogConfig config_;
+  const bool may_borrow_;
   LogSegment segment_;
   std::shared_ptr<File> log_;
   std::vector<std::uint8_t> buffer_;

@@ -260,6 +260,25 @@ class GroupsTest(DiskTest):
         harness.wait_until(lambda: self.groups() == ["a", "b", "c"], "the groups to be there after a start")
 
 
+class OldValuesTest(DiskTest):
+    settings = {**DiskTest.settings, "log.cleaner.backoff.ms": "3600000"}
+
+    def test_a_disk_that_is_full_of_old_values_is_compacted(self):
+        self.node.create_topic("values", cleanup_policy="compact")
+        lines = [f"{number % 500}:{number}{'x' * PADDING}\n" for number in range(30_000)]
+        self.node.millrace("produce", "values", "--key-delimiter", ":", stdin="".join(lines))
+        self.node.stop()
+        self.node.settings["log.cleaner.backoff.ms"] = "3000"
+        self.node.start()
+        self.node.fill(0)
+        self.assertLess(self.node.free_bytes(), CRUMBS_BYTES)
+        reserved = os.path.getsize(self.node.inside(".reserve"))
+        harness.wait_until(lambda: self.node.free_bytes() > 16 << 20, "compaction to free space")
+        harness.wait_until(lambda: os.path.getsize(self.node.inside(".reserve")) == reserved, "the reserve to be whole again")
+        read = harness.run(["kcat", "-C", "-b", self.node.address, "-t", "values", "-e", "-q", "-f", "%k:%s\n"]).stdout
+        self.assertEqual(read.splitlines(keepends=True)[-500:], lines[-500:])
+
+
 class NoRoomForPartitionsTest(DiskTest):
     node_class = FewFilesNode
 

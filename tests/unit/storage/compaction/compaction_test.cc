@@ -260,6 +260,28 @@ TEST_CASE("compaction without space leaves the old segments alone") {
   REQUIRE(read_all(files, life.log()).size() == 21);
 }
 
+TEST_CASE("on a full disk compaction passes over what does not fit, and keeps its deletions") {
+  sim::SimFileSystem files(1, {});
+  DirectoryLife::form(files);
+  DirectoryLife life(files, {kPartition}, kConfig);
+  const auto add_segment = [&](const std::vector<KeyValue>& records) {
+    append(life, records);
+    life.log().roll();
+    life.checkpoint();
+  };
+  add_segment({{"large", std::string(450, 'x')}, {"old", "1"}});
+  add_segment({{"gone", std::nullopt}, {"a", std::string(400, 'x')}});
+  REQUIRE(compact(files, life, TimestampMs(1'000)));
+  add_segment({{"a", "2"}, {"old", "2"}});
+  const auto space = *files.space("/");
+  files.set_capacity(space.total_bytes - space.free_bytes + 400);
+  REQUIRE_FALSE(compact(files, life, TimestampMs(100'000)));
+  const auto left = read_all(files, life.log());
+  REQUIRE(left.contains(Offset(1)));  // its segment had no room
+  REQUIRE(left.contains(Offset(2)));
+  REQUIRE_FALSE(left.contains(Offset(3)));
+}
+
 /// What was written, and what has to be left of it.
 struct Model {
   std::map<Offset, KeyValue> written;
