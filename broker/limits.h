@@ -58,9 +58,14 @@ inline constexpr std::chrono::milliseconds kReplicaStallMax{1500};
 /// each time.
 inline constexpr std::chrono::seconds kRejoinDelayMin{10};
 inline constexpr std::chrono::seconds kRejoinDelayMax{160};
+/// How long a leader whose disk has become slow sends clients elsewhere. The metadata that names
+/// the next leader has to pass the same disk.
+inline constexpr std::chrono::seconds kStepDownTime{10};
 
 /// When the controller is asked again to relieve a replica whose records are damaged.
 inline constexpr std::chrono::seconds kDamageReportInterval{10};
+/// How long a leader's pass without damage allows its only follower to drop damaged records.
+inline constexpr std::chrono::seconds kScrubAnswerAgeMax{5};
 
 /// When a compaction is tried again that met a damaged batch or an error of the disk; twice as long
 /// each time, up to 64 times.

@@ -19,6 +19,9 @@ ColdDone run_cold(storage::FileSystem& files, const ColdJob& job, storage::ReadM
   if (const auto* plan = std::get_if<storage::TruncationPlan>(&job.work)) {
     return ColdDone{job.token, storage::locate_cut(files, *plan)};
   }
+  if (const auto* plan = std::get_if<storage::ScrubPlan>(&job.work)) {
+    return ColdDone{job.token, storage::scrub(files, *plan)};
+  }
   const auto& find = std::get<FindByTime>(job.work);
   for (const storage::ReadPlan& plan : find.plans) {
     auto found = storage::find_by_time(files, plan, find.timestamp);

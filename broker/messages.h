@@ -183,6 +183,7 @@ struct SizeAnswer {
   std::uint64_t bytes = 0;
   std::optional<CompactionStats> compaction;
   std::optional<OpenTransaction> oldest_transaction{};
+  ScrubStats scrub{};
 };
 
 /// A request about one group, for the shard that has its partition of __consumer_offsets.
@@ -279,7 +280,8 @@ struct OfflineChanged {
 /// The I/O pool finished what a ColdJob asked for.
 struct ColdDone {
   std::uint64_t token = 0;
-  std::variant<Result<storage::ReadResult>, Result<storage::FoundRecord>, Result<storage::Cut>>
+  std::variant<Result<storage::ReadResult>, Result<storage::FoundRecord>, Result<storage::Cut>,
+               Result<storage::ScrubStep>>
       result;
 };
 
@@ -318,6 +320,12 @@ struct ControllerSilence {
   bool is_silent;
 };
 
+/// Why this node's disk counts as slow beside those of the other nodes; empty when it does not any
+/// more.
+struct DiskSlowness {
+  std::string reason;
+};
+
 /// What the directory's writer reports, in its order.
 struct WriterReport {
   std::vector<storage::WriterEvent> events;
@@ -331,7 +339,7 @@ struct ShardMessage {
                CompactionDone, CommandDone, PasswordChecked, MetadataPublished, ControllerSilence,
                WriterReport, ReplicaMessages, ReplicaStreamChanged, LagAnswer, TransactionAsk,
                TransactionAnswer, DescribeTransactionAsk, DescribeTransactionAnswer,
-               ListTransactionsAsk, ListTransactionsAnswer, AbortAsk>
+               ListTransactionsAsk, ListTransactionsAnswer, AbortAsk, DiskSlowness>
       body;
 };
 

@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/settings/settings.h"
@@ -55,11 +56,18 @@ class MetadataView {
                                                      const controller::Partition& state) const;
   [[nodiscard]] bool is_offline_here(const TopicPartitionId& id) const;
 
+  /// See DiskSlowness.
+  void set_slow_disk(std::string reason) { slow_disk_ = std::move(reason); }
+  [[nodiscard]] const std::string& slow_disk() const { return slow_disk_; }
+
   void set_isolated(bool is_isolated) { is_isolated_ = is_isolated; }
+  /// See kStepDownTime.
+  void set_stepping_down(bool is_stepping_down) { is_stepping_down_ = is_stepping_down; }
   /// Whether this node leads the partition as far as it knows, and another one may do so by now.
   [[nodiscard]] bool may_be_replaced(const controller::Partition& state) const {
-    return is_isolated_ && state.leader == self_ &&
-           has_other_candidate(state.isr, state.elr, self_);
+    if (state.leader != self_) return false;
+    return (is_isolated_ && has_other_candidate(state.isr, state.elr, self_)) ||
+           (is_stepping_down_ && std::cmp_greater(state.isr.size(), state.min_isr));
   }
 
  private:
@@ -70,6 +78,8 @@ class MetadataView {
   std::map<TopicId, TopicTraits> traits_;
   std::map<ShardIndex, std::set<TopicPartitionId>> offline_;  // by the shard that said so
   bool is_isolated_ = false;
+  bool is_stepping_down_ = false;
+  std::string slow_disk_;
 };
 
 }  // namespace millrace::broker

@@ -49,7 +49,10 @@ enum class Bug {
   kFreePartitionOverlooked,  // a member that lacks partitions gets them only with the next target
   kEpochFromMemory,          // members are told epochs and partitions before they are stored
   kConversionTorn,           // the batch that converts a classic group lacks its members
-  kOldEpochUnverified,       // harmless alone: only the log refuses a batch of an older epoch
+  kActiveSegmentUnscrubbed,  // the scrubber leaves out the segment that is being written
+  kLeaderNotScrubbed,   // a leader vouches for its log to a damaged follower without reading it
+  kScrubAnswerIgnored,  // a damaged replica of two is never repaired
+  kOldEpochUnverified,  // harmless alone: only the log refuses a batch of an older epoch
 };
 
 struct NamedBug {
@@ -97,6 +100,9 @@ inline constexpr std::array kBugs{
     NamedBug{Bug::kFreePartitionOverlooked, "free-partition-overlooked"},
     NamedBug{Bug::kEpochFromMemory, "epoch-from-memory"},
     NamedBug{Bug::kConversionTorn, "conversion-torn"},
+    NamedBug{Bug::kActiveSegmentUnscrubbed, "active-segment-unscrubbed"},
+    NamedBug{Bug::kLeaderNotScrubbed, "leader-not-scrubbed"},
+    NamedBug{Bug::kScrubAnswerIgnored, "scrub-answer-ignored"},
 };
 
 #ifdef MILLRACE_PLANTED_BUGS

@@ -13,6 +13,7 @@
 #include "broker/replication/messages.h"
 #include "storage/compaction/compaction.h"
 #include "storage/read_plan.h"
+#include "storage/scrub.h"
 #include "storage/truncation.h"
 #include "storage/write_op.h"
 
@@ -128,7 +129,7 @@ struct FindByTime {
 /// Work that waits for the disk; carried out on the I/O pool by run_cold, answered by ColdDone.
 struct ColdJob {
   std::uint64_t token;
-  std::variant<storage::ReadPlan, FindByTime, storage::TruncationPlan> work;
+  std::variant<storage::ReadPlan, FindByTime, storage::TruncationPlan, storage::ScrubPlan> work;
 };
 /// A pass of compaction over one log, for one step: until a segment is ready, or the pass is over.
 /// Answered by CompactionDone.
@@ -153,6 +154,8 @@ struct DamagedReplica {
   std::string topic;
   TopicPartitionId id;
   std::string reason;
+  /// In which the leader has read its whole log for this replica, if it has.
+  LeaderEpoch scrubbed_in = kNoLeaderEpoch;
 };
 
 struct ColdDone;       // broker/messages.h

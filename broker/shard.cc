@@ -12,6 +12,7 @@
 #include "broker/transactions/late_transaction.h"
 #include "broker/transactions/marker_writer.h"
 #include "broker/transactions/transaction_host.h"
+#include "controller/metadata/codec.h"
 
 namespace millrace::broker {
 
@@ -66,6 +67,12 @@ class Shard::Impl {
 
   void post(ShardMessage message) { mail_.push_back(std::move(message)); }
 
+  void maybe_end_step_down() {
+    if (!steps_down_until_ || now_.mono < *steps_down_until_) return;
+    steps_down_until_.reset();
+    update_slowness();
+  }
+
   Desk& desk() { return desk_; }
   PartitionHost& host() { return host_; }
   GroupHost& groups() { return groups_; }
@@ -79,6 +86,8 @@ class Shard::Impl {
     counters_.pending_produce = host_.waiting_appends();
     counters_.compaction_bytes_read = host_.compaction_work().bytes_read;
     counters_.compaction_bytes_written = host_.compaction_work().bytes_written;
+    counters_.scrubbed_bytes = host_.scrubbed_bytes();
+    counters_.is_disk_slow = !metadata_.slow_disk().empty();
     counters_.groups = groups_.group_count();
     counters_.rebalances = groups_.rebalance_count();
     return counters_;
@@ -182,6 +191,16 @@ class Shard::Impl {
 
   // For both.
   void on(OfflineChanged& changed) { metadata_.take_offline(changed); }
+  void on(DiskSlowness& changed) {
+    steps_down_until_ =
+        changed.reason.empty() ? std::nullopt : std::optional(now_.mono + kStepDownTime);
+    metadata_.set_slow_disk(std::move(changed.reason));
+    update_slowness();
+  }
+  void update_slowness() {
+    metadata_.set_stepping_down(steps_down_until_.has_value());
+    host_.set_disk_slow(!metadata_.slow_disk().empty(), steps_down_until_.has_value());
+  }
   void on(ControllerSilence& changed) {
     is_controller_silent_ = changed.is_silent;
     update_isolation();
@@ -197,6 +216,7 @@ class Shard::Impl {
   }
   void on(MetadataPublished& published) {
     if (metadata_.take(std::move(published.image))) take_settings(metadata_.settings());
+    host_.set_knows_scrub_asks(metadata_.image().version_level() >= controller::kDiskFaultsVersion);
     host_.on_metadata(metadata_.hosted_by(index_, config_.shard_count, published.made_end),
                       std::move(published.opened), metadata_.broker_standings(),
                       [this](const TopicPartitionId& id) { return role_elsewhere(id); });
@@ -217,7 +237,7 @@ class Shard::Impl {
   void take_settings(const Settings& settings) {
     host_.set_limits(
         std::chrono::milliseconds(settings.get_long("log.retention.check.interval.ms")),
-        CompactionLimits::from(settings));
+        CompactionLimits::from(settings), ScrubLimits::from(settings, config_.shard_count));
   }
 
   void pass_on() {
@@ -246,6 +266,7 @@ class Shard::Impl {
     for (auto& [to, message] : from_host.replica_messages) replicate(to, std::move(message));
     desk_.counters().isr_shrinks += from_host.isr_shrinks;
     desk_.counters().isr_expands += from_host.isr_expands;
+    desk_.counters().damage_found += from_host.damage_found;
     if (from_host.alter_partitions)
       ports_.submit(kIsrToken, controller::Command{std::move(*from_host.alter_partitions)});
   }
@@ -264,6 +285,7 @@ class Shard::Impl {
     controller::ReportUnreadable command{config_.node_id, self->epoch, {}};
     for (const auto& each : damaged) {
       command.partitions.push_back(each.id);
+      if (each.scrubbed_in != kNoLeaderEpoch) command.scrubbed_in[each.id] = each.scrubbed_in;
       ports_.on_damaged_replica(each);
     }
     ports_.submit(kDamageToken, controller::Command{std::move(command)});
@@ -297,6 +319,7 @@ class Shard::Impl {
   std::deque<ShardMessage> mail_;
   bool is_controller_silent_ = false;
   bool is_isolated_ = false;
+  std::optional<MonotonicTime> steps_down_until_;
   ShardCounters counters_;
 };
 
@@ -318,6 +341,7 @@ void Shard::on_message(Now now, ShardMessage message) {
 
 void Shard::on_tick(Now now) {
   impl_->handle(now, [&] {
+    impl_->maybe_end_step_down();
     impl_->host().on_tick();
     impl_->groups().on_tick();
     impl_->transactions().on_tick();

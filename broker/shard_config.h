@@ -96,6 +96,9 @@ struct ShardCounters {
   BytesByRack fetched_bytes;  // of records, by consumers
   std::uint64_t compaction_bytes_read = 0;
   std::uint64_t compaction_bytes_written = 0;
+  std::uint64_t scrubbed_bytes = 0;
+  std::uint64_t damage_found = 0;  // replicas, by any read
+  bool is_disk_slow = false;
 };
 /// What a group had not read of one partition when its leader was last asked.
 struct GroupLag {
@@ -126,6 +129,12 @@ struct CompactionStats {
   Offset end;              // below it no key has two records
   double dirty_ratio = 0;  // share of what could be compacted now that never was
   std::string error;       // why the last pass failed; empty: it did not
+};
+/// What reads have found out about a replica's files.
+struct ScrubStats {
+  TimestampMs completed = kNoTimestamp;  // see storage::ScrubProgress
+  std::string damage;                    // file and byte; empty: none is known
+  bool waits_for_repair = false;         // the other replicas cannot do without it now
 };
 /// How a log grows, and what limits it.
 struct RetentionStats {
@@ -160,6 +169,7 @@ struct PartitionStats {
   Offset last_stable_offset{0};
   std::optional<OpenTransaction> oldest_transaction{};
   bool has_late_transaction = false;  // that one is open for longer than any may be
+  ScrubStats scrub{};
 };
 
 }  // namespace millrace::broker

@@ -81,6 +81,9 @@ enum class OpenMode {
   kRead,             // kNotFound if missing
   kReadWrite,        // kNotFound if missing
   kCreateReadWrite,  // opens, or creates empty
+  /// As kRead, but read_at() asks the device and leaves the page cache as it is, where the file
+  /// system can do that.
+  kReadUncached,
 };
 
 /// Paths are absolute or relative to the process's directory, with '/' between components. Names,

@@ -22,6 +22,7 @@
 #include "storage/producer_state.h"
 #include "storage/read_plan.h"
 #include "storage/replicated_run.h"
+#include "storage/scrub_progress.h"
 #include "storage/segment_index.h"
 #include "storage/truncation.h"
 #include "storage/write_op.h"
@@ -53,6 +54,7 @@ struct LogState {
   /// As the last life noted it, within [log_start, log_end]; log_start when nothing was noted.
   Offset high_watermark;
   CompactionState compaction{};
+  ScrubProgress scrub{};
 };
 
 struct AppendResult {
@@ -191,6 +193,10 @@ class Log {
   /// log is damaged, as if recovery had found it. Requires: log_start <= offset < log_end, no
   /// damage yet.
   void mark_damaged(Offset offset, const std::string& what);
+
+  [[nodiscard]] const ScrubProgress& scrub_progress() const { return state_.scrub; }
+  /// Saved with a later checkpoint, unless the log is empty.
+  void note_scrub(const ScrubProgress& progress);
 
   /// What compaction could do below `high_watermark` and all open transactions; nothing while it
   /// may do nothing. Segments that are not saved have to wait.

@@ -73,6 +73,14 @@ void Log::maybe_checkpoint() {
     checkpoint();
 }
 
+void Log::note_scrub(const ScrubProgress& progress) {
+  state_.scrub = progress;
+  if (log_start() == log_end() || refusal_ || truncating_) return;
+  const std::string text = format_scrub_progress(progress);
+  ops_.push_back(
+      ReplaceFileOp{ref(), state_.directory + "/" + kScrubFile, {text.begin(), text.end()}});
+}
+
 void Log::close() {
   checkpoint();
   flush();

@@ -8,6 +8,7 @@
 #include "storage/aborted_index.h"
 #include "storage/compaction/compaction_state.h"
 #include "storage/compaction/segment_rewrite.h"
+#include "storage/scrub_progress.h"
 #include "storage/segment_name.h"
 #include "storage/whole_file.h"
 
@@ -32,7 +33,8 @@ std::optional<Offset> offset_of(std::string_view name) {
 Status put_away(FileSystem& files, const std::string& directory, const std::string& name,
                 const JournalRestart& restart, const std::string& aside) {
   const std::string path = directory + "/" + name;
-  if (name == kCompactionFile || name.find(kCompactedMark) != std::string::npos)
+  if (name == kCompactionFile || name == kScrubFile ||
+      name.find(kCompactedMark) != std::string::npos)
     return files.remove_file(path);
   const bool has_damage = restart.damaged_from != kNoOffset;
   if (name.find(kAsideMark) != std::string::npos) {

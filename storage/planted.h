@@ -13,6 +13,11 @@ enum class Bug {
   kMarkerPurgedEarly,      // compaction removes a marker while records of its transaction remain
   kEmptyProducerUnfenced,  // the epoch of a producer without remembered batches is not compared
   kOpenNotSaved,           // a producer snapshot leaves out open transactions
+  kScrubReadsCache,        // the scrubber checks the page cache instead of the disk
+  kScrubTrustsLoadedSums,  // ... and the sums in memory instead of their file
+  kOutdatedScrubBelieved,  // a segment that was deleted or replaced meanwhile counts as damaged
+  kBatchCrcUnchecked,      // a read does not compare a batch with its CRC
+  kSumUnchecked,           // ... nor its header with its sum
 };
 
 struct NamedBug {
@@ -24,6 +29,11 @@ inline constexpr std::array kBugs{
     NamedBug{Bug::kMarkerPurgedEarly, "marker-purged-early"},
     NamedBug{Bug::kEmptyProducerUnfenced, "empty-producer-unfenced"},
     NamedBug{Bug::kOpenNotSaved, "open-not-saved"},
+    NamedBug{Bug::kScrubReadsCache, "scrub-reads-cache"},
+    NamedBug{Bug::kScrubTrustsLoadedSums, "scrub-trusts-loaded-sums"},
+    NamedBug{Bug::kOutdatedScrubBelieved, "outdated-scrub-believed"},
+    NamedBug{Bug::kBatchCrcUnchecked, "batch-crc-unchecked"},
+    NamedBug{Bug::kSumUnchecked, "sum-unchecked"},
 };
 
 #ifdef MILLRACE_PLANTED_BUGS

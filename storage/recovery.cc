@@ -40,6 +40,7 @@ class Recovery {
     RETURN_IF_ERROR(open_segments());
     RETURN_IF_ERROR(load_epochs());
     RETURN_IF_ERROR(load_compaction());
+    load_scrub_progress();
     RETURN_IF_ERROR(read_segments());
     date_by_files();
     RETURN_IF_ERROR(ensure_active());
@@ -117,6 +118,7 @@ class Recovery {
     // A file that does not parse is rebuilt as far as the batches that are read tell.
     if (auto entries = parse_epoch_checkpoint(as_text(*bytes)))
       state_.epochs = LeaderEpochCache::from(std::move(*entries));
+    stored_epochs_ = state_.epochs.entries();
     return {};
   }
 
@@ -128,6 +130,11 @@ class Recovery {
     is_compaction_lost_ = !state;
     state_.compaction = state.value_or(CompactionState());
     return {};
+  }
+
+  void load_scrub_progress() {
+    const auto bytes = read_whole_file(files_, in_directory(kScrubFile));
+    if (bytes && *bytes) state_.scrub = parse_scrub_progress(as_text(**bytes));
   }
 
   /// The journal that knows more is emptied after this.
@@ -265,10 +272,17 @@ class Recovery {
 
   /// The recovery point may move past the batches that the epochs were rebuilt from.
   Status store_epochs() {
-    const std::string text = format_epoch_checkpoint(state_.epochs.entries());
+    LeaderEpochCache epochs = state_.epochs;
+    // The records behind damage may be salvaged.
+    for (const EpochEntry& entry : stored_epochs_) {
+      if (state_.damage && entry.start_offset >= state_.damage->first_offset &&
+          entry.epoch > epochs.latest())
+        epochs.assign(entry.epoch, entry.start_offset);
+    }
+    const std::string text = format_epoch_checkpoint(epochs.entries());
     const std::string path = in_directory("leader-epoch-checkpoint");
     ASSIGN_OR_RETURN(const auto before, read_whole_file(files_, path));
-    if (before ? as_text(*before) == text : state_.epochs.entries().empty()) return {};
+    if (before ? as_text(*before) == text : epochs.entries().empty()) return {};
     return replace_whole_file(files_, path, as_bytes(text));
   }
 
@@ -316,6 +330,7 @@ class Recovery {
   SegmentRecovery segment_;
   std::vector<Offset> bases_;
   std::vector<Offset> aborted_files_;
+  std::vector<EpochEntry> stored_epochs_;
   bool is_compaction_lost_ = false;
   LogState state_;
 };

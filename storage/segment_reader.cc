@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "storage/planted.h"
 #include "storage/read_ahead.h"
 #include "storage/sum.h"
 #include "storage/whole_file.h"
@@ -103,7 +104,7 @@ Result<BatchHeader> SegmentReader::header_at_position() {
   RETURN_IF_ERROR(fill(kBatchHeaderBytes));
   const auto sum = find_sum(index_->sums(), static_cast<std::uint32_t>(position_));
   if (!sum) return corrupt(position_, "no checksum is recorded for a batch here");
-  if (sum->crc != sum_of(plan_.id, at_position()))
+  if (sum->crc != sum_of(plan_.id, at_position()) && !planted(Bug::kSumUnchecked))
     return corrupt(position_, "the batch header does not match its recorded checksum");
   const BatchHeader header = kafka::read_batch_header(at_position());
   if (header.batch_length < 0 || header.total_bytes() < kBatchHeaderBytes ||
@@ -129,7 +130,7 @@ Result<ReadResult> SegmentReader::collect() {
     Status good;
     if (!header)
       good = fail(header.error());
-    else if (!kafka::batch_crc_holds(*header, at_position()))
+    else if (!kafka::batch_crc_holds(*header, at_position()) && !planted(Bug::kBatchCrcUnchecked))
       good = corrupt(position_, "the batch does not match its CRC-32C");
     if (!good) {
       if (is_first) return fail(good.error());
@@ -146,10 +147,10 @@ Result<ReadResult> SegmentReader::collect() {
 }
 
 Result<std::shared_ptr<SegmentIndex>> load_index(FileSystem& files, const SegmentFiles& segment,
-                                                 std::uint64_t segment_bytes) {
-  ASSIGN_OR_RETURN(const auto offsets, read_whole_file(files, segment.path(".index")));
-  ASSIGN_OR_RETURN(const auto times, read_whole_file(files, segment.path(".timeindex")));
-  ASSIGN_OR_RETURN(const auto sums, read_whole_file(files, segment.path(".sum")));
+                                                 std::uint64_t segment_bytes, OpenMode mode) {
+  ASSIGN_OR_RETURN(const auto offsets, read_whole_file(files, segment.path(".index"), mode));
+  ASSIGN_OR_RETURN(const auto times, read_whole_file(files, segment.path(".timeindex"), mode));
+  ASSIGN_OR_RETURN(const auto sums, read_whole_file(files, segment.path(".sum"), mode));
   const std::vector<std::uint8_t> none;
   return std::make_shared<SegmentIndex>(SegmentIndex::decode(
       offsets.value_or(none), times.value_or(none), sums.value_or(none), segment_bytes));

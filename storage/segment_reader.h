@@ -65,6 +65,7 @@ class SegmentReader {
 
 /// Reads the index files of a segment. What they lack is missing from the result.
 Result<std::shared_ptr<SegmentIndex>> load_index(FileSystem& files, const SegmentFiles& segment,
-                                                 std::uint64_t segment_bytes);
+                                                 std::uint64_t segment_bytes,
+                                                 OpenMode mode = OpenMode::kRead);
 
 }  // namespace millrace::storage

@@ -10,6 +10,12 @@ Status remove_if_there(FileSystem& files, const std::string& path) {
   return removed;
 }
 
+Status remove_directory_with_files(FileSystem& files, const std::string& path) {
+  ASSIGN_OR_RETURN(const auto names, files.list(path));
+  for (const std::string& name : names) RETURN_IF_ERROR(files.remove_file(path + "/" + name));
+  return files.remove_directory(path);
+}
+
 std::string directory_of(const std::string& path) {
   const auto slash = path.rfind('/');
   if (slash == std::string::npos) return ".";
@@ -28,8 +34,9 @@ Status ensure_directory(FileSystem& files, const std::string& path) {
 }
 
 Result<std::optional<std::vector<std::uint8_t>>> read_whole_file(FileSystem& files,
-                                                                 const std::string& path) {
-  auto file = files.open(path, OpenMode::kRead);
+                                                                 const std::string& path,
+                                                                 OpenMode mode) {
+  auto file = files.open(path, mode);
   if (!file && file.error().code == ErrorCode::kNotFound)
     return std::optional<std::vector<std::uint8_t>>();
   if (!file) return fail(file.error());

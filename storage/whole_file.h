@@ -12,7 +12,8 @@ namespace millrace::storage {
 
 /// The whole content of a small file, or nothing when there is no such file. Errors: kIo.
 Result<std::optional<std::vector<std::uint8_t>>> read_whole_file(FileSystem& files,
-                                                                 const std::string& path);
+                                                                 const std::string& path,
+                                                                 OpenMode mode = OpenMode::kRead);
 
 /// Puts a new content in place of a file so that a power cut leaves the old or the new one: written
 /// to
@@ -21,6 +22,9 @@ Status replace_whole_file(FileSystem& files, const std::string& path, ByteView c
 
 /// Removes a file that may be missing; not durable before its directory is synced. Errors: kIo.
 Status remove_if_there(FileSystem& files, const std::string& path);
+
+/// Removes a directory that holds files alone; not durable before its parent is synced.
+Status remove_directory_with_files(FileSystem& files, const std::string& path);
 
 /// The directory part of a path.
 std::string directory_of(const std::string& path);

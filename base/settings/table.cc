@@ -182,6 +182,9 @@ constexpr SettingSpec kSettings[] = {
   {"millrace.capacity.network.bytes.per.second", kLong, "0", kCluster, kWorks, "The same for the network, in each direction.", kFromZero},
   {"millrace.partitions.max", kInt, "10000", kCluster, kWorks, "Partitions of the node; more are refused.", {1, 1000000}},
   {"millrace.producers.per.partition.max", kInt, "10000", kCluster, kWorks, "Producers that a partition remembers.", kFromOne},
+  {"millrace.scrub.interval.ms", kLong, "604800000", kCluster, kWorks, "Every replica is read from the disk and checked within this time; 0: never.", {0, 31536000000}},
+  {"millrace.scrub.bytes.per.second", kLong, "20000000", kCluster, kWorks, "What the scrubber of a node reads in a second at most.", kFromOne},
+  {"millrace.slow.disk.threshold.ms", kInt, "100", kNode, kWorks, "A node whose syncs take longer than this, and five times as long as those of the others, gives up its leaderships and leaves the ISR where it is not needed; 0: never.", kFromZero},
   {"millrace.fast.fence.enable", kBool, "true", kNode, kWorks, "Whether a node whose process is proven dead is taken out at once, as a broker and as the leader of the quorum; off: only after its session, and after an election timeout. Switch it off where a proxy or address translation answers for nodes."},
   {"millrace.log.level", kString, "info", kCluster, kWorks, "Least severe lines that are logged.", kAny, "debug|info|warn|error"},
   // Topic settings

@@ -171,8 +171,9 @@ void start_find_coordinator(Desk& desk, Call call, FindCoordinatorRequest reques
   };
   // As long as the connection is open, the client would go on asking here.
   if (topic != nullptr && any_key(call, request, may_be_elsewhere)) {
-    return desk.close(
-        call, "the controller does not answer this node, and another one may be the coordinator");
+    return desk.close(call,
+                      "this node is cut off from the controller or has a slow disk, and another "
+                      "one may be the coordinator");
   }
   const auto is_allowed = [&](const std::string& key) {
     const Access access = desk.access(call).unaudited();

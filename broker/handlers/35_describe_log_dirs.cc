@@ -51,6 +51,7 @@ class Measuring final : public Gathering<SizeAnswer> {
     }
     const auto& is_full = desk.config().is_disk_full;
     directory.is_full = is_full && is_full();
+    directory.slow_reason = desk.metadata().slow_disk();
     if (const auto& certificate_of = desk.config().certificate) {
       auto certificate = certificate_of();
       response.certificate_state = certificate.state;
@@ -75,6 +76,10 @@ class Measuring final : public Gathering<SizeAnswer> {
         partition.dirty_ratio = compaction->dirty_ratio;
         partition.compaction_error = compaction->error;
       }
+      const ScrubStats& scrub = answers_[slot].scrub;
+      partition.scrubbed_ms = scrub.completed.value();
+      partition.damage = scrub.damage;
+      partition.waits_for_repair = scrub.waits_for_repair;
       const auto& open = answers_[slot].oldest_transaction;
       if (is_late(open, desk.metadata().settings(), desk.now().wall)) {
         partition.late_producer_id = open->producer;

@@ -27,7 +27,8 @@ inline bool has_to_ask_elsewhere(const MetadataView& metadata, const TopicPartit
          metadata.may_be_replaced(*state);
 }
 inline constexpr const char* kAskElsewhere =
-    "the controller does not answer this node, and another one may lead the partition by now";
+    "this node is cut off from the controller or has a slow disk, and another one may lead the "
+    "partition by now";
 
 /// From which versions on an API carries the hints.
 struct HintVersions {

@@ -45,6 +45,7 @@ struct Outbox {
   std::vector<Error> refused;  // see ShardPorts::on_refused_replica
   std::uint32_t isr_shrinks = 0;
   std::uint32_t isr_expands = 0;
+  std::uint32_t damage_found = 0;
 
   template <class Message>
   void send(ShardIndex to, Message message) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "broker/planted.h"
+#include "broker/topic_traits.h"
 
 namespace millrace::broker {
 
@@ -53,6 +54,13 @@ Status Partition::check_reader(LeaderEpoch asked, bool from_follower) const {
 }
 
 Status Partition::check_contact() const {
+  // Coordinators stay until the leader epoch ends.
+  if (around_.is_stepping_down && std::cmp_greater(role_.isr.size(), role_.min_insync_replicas) &&
+      !is_internal_topic(topic_)) {
+    return fail(ErrorCode::kNotLeaderOrFollower,
+                fmt::format("the disk of node {} is slow, and another node is to lead {}-{}",
+                            self_.value(), topic_, id_.partition.value()));
+  }
   if (!around_.is_isolated || !has_other_candidate(role_.isr, role_.elr, self_)) return {};
   return fail(ErrorCode::kNotLeaderOrFollower,
               fmt::format("the controller does not answer node {}, and another one may lead {}-{} "
@@ -60,7 +68,7 @@ Status Partition::check_contact() const {
                           self_.value(), topic_, id_.partition.value()));
 }
 
-void Partition::on_isolated(Outbox& outbox) {
+void Partition::on_replaceable(Outbox& outbox) {
   if (!is_leader()) return;
   if (const Status contact = check_contact(); !contact)
     waiters_.fail_idempotent(contact.error(), answers(outbox));
@@ -316,6 +324,7 @@ void Partition::advance(Now now, Outbox& outbox) {
   } else {
     keep_high_watermark_in_log();
     follow_log_start();
+    following_.set_slow(around_.is_disk_slow);
     following_.advance(*log_, acked_end(), now, outbox);
     keep_high_watermark_in_log();
   }

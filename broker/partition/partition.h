@@ -19,6 +19,7 @@
 #include "broker/partition/outbox.h"
 #include "broker/partition/partition_role.h"
 #include "broker/partition/produce_waiters.h"
+#include "broker/partition/replica_scrub.h"
 #include "broker/partition/replica_set.h"
 #include "broker/partition/verification.h"
 #include "broker/replication/followers.h"
@@ -39,6 +40,9 @@ struct ReplicaSurroundings {
   /// This node reaches neither the controller nor any other node, so that others may lead what it
   /// leads.
   bool is_isolated = false;
+  bool is_disk_slow = false;      // of this node
+  bool is_stepping_down = false;  // see kStepDownTime
+  bool knows_scrub_asks = false;  // every node does
 };
 
 /// One replica of one partition: its log and the high watermark; as leader its followers and who
@@ -163,6 +167,18 @@ class Partition {
 
   // Damage that reads find: partition_damage.cc.
 
+  /// Not while damage is known.
+  [[nodiscard]] bool can_be_scrubbed() const { return !is_offline() && !unreadable_; }
+  [[nodiscard]] bool is_scrub_urgent() const { return is_leader() && scrub_.is_urgent(); }
+  /// See ReplicaScrub::plan(). Requires: can_be_scrubbed().
+  std::optional<storage::ScrubPlan> plan_scrub(Now now) { return scrub_.plan(*log_, now); }
+  void on_scrubbed(const storage::ScrubPlan& plan, Result<storage::ScrubStep> step, Outbox& outbox);
+  [[nodiscard]] ScrubStats scrub_stats() const;
+  /// Every second or so.
+  void maybe_ask_for_scrub(MonotonicTime now, Outbox& outbox) const;
+  void on_replica(NodeId from, const ScrubAsk& ask, Now now, Outbox& outbox);
+  void on_replica(NodeId from, const ScrubAnswer& answer, Now now, Outbox& outbox);
+
   /// The record at `offset` is there and cannot be read. Remembered until the others can do without
   /// this replica.
   void on_unreadable(Offset offset, const Error& why);
@@ -171,10 +187,12 @@ class Partition {
   [[nodiscard]] bool can_be_relieved() const;
   /// What the controller has to be asked now because of on_unreadable().
   std::optional<DamagedReplica> take_damaged(MonotonicTime now);
+  /// Whether damage was found in a log that had none, since the last call.
+  bool take_new_damage() { return std::exchange(has_new_damage_, false); }
 
   /// Another replica may lead by now: idempotent producers look for it at once, instead of waiting
   /// for an acknowledgement that may never come.
-  void on_isolated(Outbox& outbox);
+  void on_replaceable(Outbox& outbox);
 
   void expire_waiters(MonotonicTime now, Outbox& outbox);
   /// Retention, and producers that are long silent.
@@ -254,7 +272,7 @@ class Partition {
                      Outbox& outbox);
   void fail_parked(const Error& error, Outbox& outbox);
   [[nodiscard]] Status check_marker(const WriteMarker& write) const;
-  /// Nothing where no other replica can lead.
+  /// An error while another replica may lead without this node knowing.
   [[nodiscard]] Status check_contact() const;
   [[nodiscard]] Status check_deletion(Offset asked, Offset upto) const;
   [[nodiscard]] Status check_log() const;
@@ -277,7 +295,10 @@ class Partition {
   [[nodiscard]] Offset feed_start() const;
   void reset(NodeId follower, Offset to, Outbox& outbox);
   void keep_high_watermark_in_log();
-  void maybe_mark_damaged();
+  [[nodiscard]] bool can_leave_isr() const;
+  [[nodiscard]] bool needs_scrubbed_leader() const;
+  [[nodiscard]] bool has_scrubbed_leader(MonotonicTime now) const;
+  void maybe_mark_damaged(MonotonicTime now);
   void follow_log_start();
   [[nodiscard]] ProduceWaiters::Answer answers(Outbox& outbox) const;
   static std::uint64_t pop_below(std::deque<Appended>& appended, Offset end);
@@ -327,6 +348,15 @@ class Partition {
   };
   std::optional<UnreadableRecord> unreadable_;  // the first
   MonotonicTime next_damage_report_;
+  bool has_new_damage_ = false;
+  ReplicaScrub scrub_;
+  /// The last ScrubAnswer.
+  struct ScrubbedLeader {
+    NodeId node = kNoNode;
+    LeaderEpoch epoch = kNoLeaderEpoch;
+    MonotonicTime at;
+  };
+  ScrubbedLeader scrubbed_leader_;
 };
 
 }  // namespace millrace::broker

@@ -44,6 +44,11 @@ void PartitionHost::publish_changes(Partition& partition) {
   }
   replication_.after(partition, outbox_);
   compaction_.after(partition, outbox_);
+  publish_damage(partition);
+}
+
+void PartitionHost::publish_damage(Partition& partition) {
+  outbox_.damage_found += partition.take_new_damage() ? 1 : 0;
   if (auto damaged = partition.take_damaged(now_.mono)) outbox_.damaged.push_back(*damaged);
 }
 
@@ -59,7 +64,7 @@ Outbox PartitionHost::take_outbox() {
     Partition* const partition = find(each.id);
     if (partition == nullptr) return false;
     partition->on_unreadable(each.from, each.why);
-    if (auto damaged = partition->take_damaged(now_.mono)) outbox_.damaged.push_back(*damaged);
+    publish_damage(*partition);
     return partition->can_be_relieved();  // the operator is told of that instead
   });
   for (auto& cold : replication_.take_cold()) {
@@ -73,11 +78,23 @@ Outbox PartitionHost::take_outbox() {
 
 void PartitionHost::set_isolated(bool is_isolated) {
   replication_.set_isolated(is_isolated);
-  if (!is_isolated) return;
+  if (is_isolated) send_clients_elsewhere();
+}
+
+void PartitionHost::send_clients_elsewhere() {
   for (auto& [id, partition] : partitions_) {
-    partition->on_isolated(outbox_);
+    partition->on_replaceable(outbox_);
     publish_changes(*partition);
     tell(watches_.on_change(id));
+  }
+}
+
+void PartitionHost::set_disk_slow(bool is_slow, bool is_stepping_down) {
+  replication_.set_disk_slow(is_slow, is_stepping_down);
+  if (is_stepping_down) send_clients_elsewhere();
+  for (auto& [id, partition] : partitions_) {
+    partition->on_tick(now_, outbox_);  // a follower tells its leader
+    publish_changes(*partition);
   }
 }
 
@@ -268,6 +285,7 @@ void PartitionHost::on_ask(SizeAsk ask) {
     answer.bytes = partition->bytes();
     answer.compaction = partition->compaction_stats();
     answer.oldest_transaction = partition->oldest_transaction();
+    answer.scrub = partition->scrub_stats();
   }
   outbox_.send(ask.asker.shard, std::move(answer));
 }
@@ -316,6 +334,8 @@ void PartitionHost::on_cold_done(ColdDone done) {
                          outbox_);
     return;
   }
+  if (const auto* plan = std::get_if<storage::ScrubPlan>(&waiting))
+    return on_scrubbed(*plan, std::move(std::get<Result<storage::ScrubStep>>(done.result)));
   if (const auto* cutting = std::get_if<Cutting>(&waiting)) {
     Partition* const partition = find(cutting->id);
     if (partition == nullptr) return;  // deleted meanwhile
@@ -325,6 +345,19 @@ void PartitionHost::on_cold_done(ColdDone done) {
   }
   finish(std::move(std::get<OffsetSearch>(waiting)),
          std::move(std::get<Result<storage::FoundRecord>>(done.result)));
+}
+
+void PartitionHost::maybe_scrub() {
+  if (const auto plan = scrubber_.next_step(partitions_, now_, outbox_)) start_cold(*plan, *plan);
+}
+
+void PartitionHost::on_scrubbed(const storage::ScrubPlan& plan, Result<storage::ScrubStep> step) {
+  scrubber_.on_step(step);
+  if (Partition* const partition = find(plan.read.id)) {
+    partition->on_scrubbed(plan, std::move(step), outbox_);
+    publish_changes(*partition);
+  }
+  maybe_scrub();
 }
 
 void PartitionHost::on_compaction_done(CompactionDone done) {
@@ -373,6 +406,7 @@ void PartitionHost::on_tick() {
     for (auto& [id, partition] : partitions_) {
       partition->retry_after_no_space();
       partition->measure_write_rate(now.mono);
+      partition->maybe_ask_for_scrub(now.mono, outbox_);
       publish_changes(*partition);
     }
   }
@@ -384,6 +418,7 @@ void PartitionHost::on_tick() {
     }
   }
   compaction_.on_tick(partitions_, now, outbox_);
+  maybe_scrub();
 }
 
 void PartitionHost::close() {

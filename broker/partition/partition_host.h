@@ -17,6 +17,7 @@
 #include "broker/partition/partition.h"
 #include "broker/partition/shard_compaction.h"
 #include "broker/partition/shard_replication.h"
+#include "broker/partition/shard_scrubber.h"
 #include "broker/partition/watches.h"
 
 namespace millrace::broker {
@@ -54,10 +55,12 @@ class PartitionHost {
         compaction_(compaction) {}
 
   /// As they are from now on.
-  void set_limits(Duration retention_interval, const CompactionLimits& compaction) {
+  void set_limits(Duration retention_interval, const CompactionLimits& compaction,
+                  const ScrubLimits& scrub) {
     retention_interval_ = retention_interval;
     next_retention_ = std::min(next_retention_, now_.mono + retention_interval);
     compaction_.set_limits(compaction);
+    scrubber_.set_limits(scrub);
   }
 
   /// The moment of the calls that follow.
@@ -73,6 +76,8 @@ class PartitionHost {
 
   /// See ReplicaSurroundings.
   void set_isolated(bool is_isolated);
+  void set_disk_slow(bool is_slow, bool is_stepping_down);
+  void set_knows_scrub_asks(bool knows) { replication_.set_knows_scrub_asks(knows); }
   [[nodiscard]] bool reaches_other_nodes() const { return !replication_.around().leaders.empty(); }
 
   void on_replicas(const ReplicaMessages& received) {
@@ -109,6 +114,7 @@ class PartitionHost {
   [[nodiscard]] const storage::Compaction::Work& compaction_work() const {
     return compaction_.work();
   }
+  [[nodiscard]] std::uint64_t scrubbed_bytes() const { return scrubber_.bytes_read(); }
   [[nodiscard]] std::string describe() const;
 
  private:
@@ -121,11 +127,13 @@ class PartitionHost {
     TopicPartitionId id;
   };
   /// Who waits for the disk.
-  using ColdWaiter = std::variant<FetchJob, OffsetSearch, ReplicaFeed::ColdFeed, Cutting>;
+  using ColdWaiter =
+      std::variant<FetchJob, OffsetSearch, ReplicaFeed::ColdFeed, Cutting, storage::ScrubPlan>;
 
   Partition* find(const TopicPartitionId& id);
   [[nodiscard]] FetchJob::Find finder();
   void publish_changes(Partition& partition);
+  void publish_damage(Partition& partition);
   void tell(const std::vector<Asker>& askers);
   void remove_unassigned(const std::set<TopicPartitionId>& kept,
                          const RoleElsewhere& role_elsewhere);
@@ -134,6 +142,9 @@ class PartitionHost {
   void finish(OffsetSearch search, Result<storage::FoundRecord> found);
   template <class Work>
   void start_cold(Work work, ColdWaiter waiter);
+  void send_clients_elsewhere();
+  void maybe_scrub();
+  void on_scrubbed(const storage::ScrubPlan& plan, Result<storage::ScrubStep> step);
   void publish_offline();
   void fence(const storage::DirectoryFenced& event);
 
@@ -158,6 +169,7 @@ class PartitionHost {
   Now now_;
   ShardReplication replication_;
   ShardCompaction compaction_;
+  ShardScrubber scrubber_;
   Outbox outbox_;
 };
 

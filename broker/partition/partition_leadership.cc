@@ -31,6 +31,9 @@ void count_isr_change(const PartitionRole& before, const PartitionRole& after, O
 void Partition::on_role(const PartitionRole& role, const storage::LogConfig& config, Now now,
                         Outbox& outbox) {
   if (log_) log_->set_config(config);
+  // A new log is whole.
+  if (log_ && log_->bytes() == 0 && log_->scrub_progress() == storage::ScrubProgress())
+    log_->note_scrub({.completed = now.wall});
   change_role(role, now, outbox);
 }
 
@@ -100,7 +103,7 @@ void Partition::take_role(const PartitionRole& role, Now now, Outbox& outbox) {
   // Another incarnation of a replica may register without any change of the partition.
   if (is_leader()) followers_.on_brokers(around_.brokers);
   following_.set_expendable(!contains(role.isr, self_) && !contains(role.elr, self_));
-  if (is_new_epoch) maybe_mark_damaged();
+  if (is_new_epoch) maybe_mark_damaged(now.mono);
   if (!is_same) next_damage_report_ = {};  // what was refused may be granted now
   advance(now, outbox);
   if (!is_new_epoch) return;

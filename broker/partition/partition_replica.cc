@@ -147,9 +147,10 @@ bool Partition::take_moved_ends() {
 std::optional<controller::IsrChange> Partition::propose_isr(MonotonicTime now) {
   if (!is_leader() || !log_ || fenced_ || hand_over_ || role_.replicas.size() < 2)
     return std::nullopt;
-  return followers_.propose(id_,
-                            {log_->log_end(), high_watermark_, epoch_start_, log_->log_start()},
-                            around_.brokers, around_.isr_limits, now);
+  return followers_.propose(
+      id_,
+      {log_->log_end(), high_watermark_, epoch_start_, log_->log_start(), unreadable_.has_value()},
+      around_.brokers, around_.isr_limits, now);
 }
 
 // --- As follower ---
@@ -193,6 +194,7 @@ void Partition::on_stream(const ReplicaStreamChanged& changed, Now now, Outbox& 
 void Partition::on_cut(Result<storage::Cut> cut, Now now, Outbox& outbox) {
   if (!log_ || fenced_) return;
   following_.on_cut(std::move(cut), *log_, now, outbox);
+  if (following_.is_cut_blocked() && following_.is_idle()) maybe_mark_damaged(now.mono);
   advance(now, outbox);
 }
 

@@ -62,6 +62,7 @@ PartitionStats Partition::stats() const {
   stats.compaction = compaction_stats();
   stats.last_stable_offset = last_stable_offset();
   stats.oldest_transaction = oldest_transaction();
+  stats.scrub = scrub_stats();
   return stats;
 }
 

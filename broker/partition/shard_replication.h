@@ -33,6 +33,11 @@ class ShardReplication {
   [[nodiscard]] const ReplicaSurroundings& around() const { return around_; }
   void set_brokers(BrokerStandings brokers) { around_.brokers = std::move(brokers); }
   void set_isolated(bool is_isolated) { around_.is_isolated = is_isolated; }
+  void set_disk_slow(bool is_slow, bool is_stepping_down) {
+    around_.is_disk_slow = is_slow;
+    around_.is_stepping_down = is_stepping_down;
+  }
+  void set_knows_scrub_asks(bool knows) { around_.knows_scrub_asks = knows; }
 
   void on_received(const ReplicaMessages& received, Now now, Outbox& outbox);
   /// `ids` are all partitions of the shard.

@@ -17,6 +17,7 @@ void FollowerProgress::attach(const AttachReplica& ask, Offset log_end, Monotoni
   }
   is_attached_ = true;
   has_room_ = ask.has_room;
+  is_slow_ = ask.is_slow;
   number_ = ask.session;
   broker_epoch_ = ask.broker_epoch;
   next_ = ask.log_end;
@@ -37,6 +38,7 @@ bool FollowerProgress::on_ack(const AckReplica& ack, Offset log_end, MonotonicTi
   if (!is_attached_ || ack.session != number_ || ack.acked_end > next_) return false;
   acked_end_ = std::max(acked_end_, ack.acked_end);
   log_start_ = std::max(log_start_, ack.log_start);
+  is_slow_ = ack.is_slow;
   if (acked_end_ >= log_end) {
     caught_up_at_ = now;
   } else if (acked_end_ >= log_end_at_last_ack_) {

@@ -62,11 +62,14 @@ class FollowerProgress {
   /// How long it has not had everything below `log_end`.
   [[nodiscard]] Duration behind(Offset log_end, MonotonicTime now) const;
   [[nodiscard]] bool is_held_off(MonotonicTime now) const { return now < hold_off_until_; }
+  /// Whether it says that its disk is slow.
+  [[nodiscard]] bool is_slow() const { return is_slow_; }
   [[nodiscard]] std::string describe() const;
 
  private:
   bool is_attached_ = false;
   bool has_room_ = true;
+  bool is_slow_ = false;
   SessionNumber number_{0};
   BrokerEpoch broker_epoch_ = kNoBrokerEpoch;
   Offset next_ = kNoOffset;

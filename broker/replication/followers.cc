@@ -90,7 +90,8 @@ std::vector<FollowerStanding> Followers::standings(const BrokerStandings& broker
     // Deleted records would come back with a leader that still has them.
     const bool has_deleted = session.log_start(ends.log_start) >= ends.log_start;
     standings.push_back({node, session.is_attached() && is_there && is_welcome && has_deleted,
-                         session.acked_end(), session.behind(ends.log_end, now)});
+                         session.acked_end(), session.behind(ends.log_end, now),
+                         session.is_slow() && !ends.is_damaged});
   }
   return standings;
 }

@@ -37,6 +37,7 @@ struct LeaderEnds {
   Offset high_watermark;
   Offset epoch_start;  // log end when this node became leader
   Offset log_start{0};
+  bool is_damaged = false;  // then it needs every follower, however slow
 };
 
 /// The replicas of one partition as its leader sees them, in one leader epoch: who is attached, who

@@ -24,16 +24,17 @@ std::optional<std::vector<NodeId>> wanted_isr(const IsrMembership& now,
     return contains(now.isr, follower.id) ? follower.behind <= behind_max
                                           : has_caught_up(now, follower);
   };
-  const auto members_within = [&](Duration behind_max) {
+  const auto members_within = [&](Duration behind_max, bool takes_slow) {
     std::vector<NodeId> members{now.leader};
     for (const auto& follower : followers) {
-      if (keeps_up(follower, behind_max)) members.push_back(follower.id);
+      if (keeps_up(follower, behind_max) && (takes_slow || !follower.is_slow))
+        members.push_back(follower.id);
     }
     return members;
   };
-  auto members = members_within(limits.stall_max);
+  auto members = members_within(limits.stall_max, false);
   if (static_cast<std::int64_t>(members.size()) < now.isr_min)
-    members = members_within(limits.lag_max);
+    members = members_within(limits.lag_max, true);
   const bool is_same = members.size() == now.isr.size() &&
                        std::all_of(members.begin(), members.end(),
                                    [&](NodeId node) { return contains(now.isr, node); });

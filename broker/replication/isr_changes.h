@@ -19,6 +19,8 @@ struct FollowerStanding {
   Offset acked_end;
   /// How long it has not had everything; 0 when it has.
   Duration behind{0};
+  /// Its disk is slow: it is a member only where too few others are.
+  bool is_slow = false;
 };
 
 struct IsrLimits {

@@ -55,6 +55,8 @@ struct AttachReplica {
   Offset purged_end{0};
   /// Whether AckReplica::log_start will tell of later log starts.
   bool tells_log_start = false;
+  /// Its disk is slow: it is in the ISR only where it is needed.
+  bool is_slow = false;
   friend bool operator==(const AttachReplica&, const AttachReplica&) = default;
 };
 
@@ -71,6 +73,7 @@ struct AckReplica {
   std::uint64_t taken_bytes = 0;
   /// Of the follower's log; kNoOffset: as it was told last.
   Offset log_start = kNoOffset;
+  bool is_slow = false;  // see AttachReplica
   friend bool operator==(const AckReplica&, const AckReplica&) = default;
 };
 
@@ -96,7 +99,24 @@ struct LagAsk {
   friend bool operator==(const LagAsk&, const LagAsk&) = default;
 };
 
+/// From a damaged follower whose leader is the only other in-sync replica: before it drops records,
+/// the leader has to read its whole log. Repeated until it is answered. `session` means nothing.
+struct ScrubAsk {
+  TopicPartitionId id;
+  LeaderEpoch leader_epoch;
+  SessionNumber session;
+  friend bool operator==(const ScrubAsk&, const ScrubAsk&) = default;
+};
+
 // --- From a leader ---
+
+/// The leader has read its whole log since it was asked, and found no damage.
+struct ScrubAnswer {
+  TopicPartitionId id;
+  LeaderEpoch leader_epoch;
+  SessionNumber session;
+  friend bool operator==(const ScrubAnswer&, const ScrubAnswer&) = default;
+};
 
 struct LagAnswer {
   TopicPartitionId id;
@@ -163,8 +183,9 @@ struct TransactionMessage {
   friend bool operator==(const TransactionMessage&, const TransactionMessage&) = default;
 };
 
-using ReplicaMessage = std::variant<AttachReplica, AckReplica, AttachAnswer, ReplicaData,
-                                    GroupProgress, LagAsk, LagAnswer, TransactionMessage>;
+using ReplicaMessage =
+    std::variant<AttachReplica, AckReplica, AttachAnswer, ReplicaData, GroupProgress, LagAsk,
+                 LagAnswer, TransactionMessage, ScrubAsk, ScrubAnswer>;
 
 /// Messages from one node for partitions of one shard, in order.
 struct ReplicaMessages {
@@ -185,7 +206,7 @@ struct ReplicaStreamChanged {
   return std::holds_alternative<AttachReplica>(message) ||
          std::holds_alternative<AckReplica>(message) ||
          std::holds_alternative<GroupProgress>(message) ||
-         std::holds_alternative<LagAsk>(message) ||
+         std::holds_alternative<LagAsk>(message) || std::holds_alternative<ScrubAsk>(message) ||
          std::holds_alternative<TransactionMessage>(message);
 }
 

@@ -31,6 +31,7 @@ void SessionWithLeader::follow(const Leader& leader, BrokerEpoch self, Outbox& o
   taken_ = {};  // what could not be sent was lost with the stream
   leader_ = leader;
   self_ = self;
+  is_cut_blocked_ = false;
   wait({});
 }
 
@@ -65,6 +66,7 @@ void SessionWithLeader::maybe_attach(storage::Log& log, Offset acked_end, Monoto
   if (!leader_.is_connected) return;
   session_ = SessionNumber(session_.value() + 1);
   told_room_ = has_room_;
+  told_slow_ = is_slow_;
   reported_end_ = acked_end;
   reported_start_ = log.log_start();
   outbox.replica_messages.emplace_back(leader_.node,
@@ -79,7 +81,8 @@ void SessionWithLeader::maybe_attach(storage::Log& log, Offset acked_end, Monoto
                                                      has_room_,
                                                      {kInSyncWindowBytes, kCatchUpWindowBytes},
                                                      log.compaction().marks.purged_end,
-                                                     true});
+                                                     true,
+                                                     is_slow_});
   state_ = State::kAttaching;
   retry_at_ = now + kAttachPatience;
 }
@@ -179,6 +182,12 @@ void SessionWithLeader::on_cut(Result<storage::Cut> cut, storage::Log& log, Now 
     state_ = State::kRestarting;
     return;
   }
+  if (!cut && says_unreadable(cut.error()) && !log.damage()) {
+    if (*located < log.log_start() || *located >= log.log_end()) return wait({});
+    outbox.unreadable.push_back({id_, *located, cut.error()});
+    is_cut_blocked_ = true;
+    return wait(now.mono + kAttachPatience);
+  }
   if (!cut) return refuse("cannot be cut: " + cut.error().message, now.mono, outbox);
   // Not cut: the log changed since the plan, and advance() plans again.
   const bool is_settled = log.written_end() == log.log_end() && !log.truncating();
@@ -186,6 +195,7 @@ void SessionWithLeader::on_cut(Result<storage::Cut> cut, storage::Log& log, Now 
 }
 
 void SessionWithLeader::on_truncated() {
+  is_cut_blocked_ = false;
   if (state_ == State::kTruncating || state_ == State::kRestarting) wait({});
 }
 
@@ -224,10 +234,12 @@ std::optional<SessionWithLeader::LeaderState> SessionWithLeader::on_data(const R
 
 void SessionWithLeader::report(const storage::Log& log, Offset acked_end, Outbox& outbox) {
   take_arrived_below(log.written_end());
-  const bool has_news = acked_end > reported_end_ || log.log_start() > reported_start_;
+  const bool has_news =
+      acked_end > reported_end_ || log.log_start() > reported_start_ || is_slow_ != told_slow_;
   if (state_ == State::kFollowing && has_news) {
     reported_end_ = std::max(reported_end_, acked_end);
     reported_start_ = log.log_start();
+    told_slow_ = is_slow_;
     send_acks(true, outbox);
   } else if (taken_[0] + taken_[1] >= kTakenBytesUntold) {
     give_back(outbox);
@@ -271,7 +283,7 @@ void SessionWithLeader::send_acks(bool has_news, Outbox& outbox) {
     if (leader_.is_connected) {
       outbox.replica_messages.emplace_back(
           leader_.node, AckReplica{id_, leader_.epoch, session_, reported_end_, data_class, bytes,
-                                   reported_start_});
+                                   reported_start_, is_slow_});
     }
     bytes = 0;
     has_news = false;

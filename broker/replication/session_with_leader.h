@@ -60,6 +60,8 @@ class SessionWithLeader {
   /// Whether this replica counts neither as in sync nor as eligible to lead. Only then damage in
   /// its log may be cut off, to be fetched again.
   void set_expendable(bool is_expendable) { is_expendable_ = is_expendable; }
+  /// Whether this node's disk is slow. The leader is told with the next advance().
+  void set_slow(bool is_slow) { is_slow_ = is_slow; }
 
   /// Reports what is durable or written since, and does what can be done now: attaching, planning a
   /// cut. To be called after every other call, every event of the log and every tick.
@@ -82,6 +84,10 @@ class SessionWithLeader {
 
   [[nodiscard]] NodeId leader() const { return leader_.node; }
   [[nodiscard]] bool is_connected() const { return leader_.is_connected; }
+  /// Whether damage keeps it from a cut that the leader asks for: it cannot attach in this epoch.
+  [[nodiscard]] bool is_cut_blocked() const { return is_cut_blocked_; }
+  /// Whether nothing is asked of the leader or the disk.
+  [[nodiscard]] bool is_idle() const { return state_ == State::kWaiting; }
   /// Whether time alone may bring about something.
   [[nodiscard]] bool waits() const {
     return leader_.is_connected && (state_ == State::kWaiting || state_ == State::kAttaching);
@@ -119,8 +125,11 @@ class SessionWithLeader {
   Leader leader_;
   BrokerEpoch self_ = kNoBrokerEpoch;
   bool is_expendable_ = false;
+  bool is_cut_blocked_ = false;
   bool has_room_ = true;
   bool told_room_ = true;
+  bool is_slow_ = false;
+  bool told_slow_ = false;
   State state_ = State::kWaiting;
   SessionNumber session_{0};
   MonotonicTime retry_at_;

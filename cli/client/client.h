@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <map>
 #include <memory>
@@ -41,6 +42,13 @@ class Client {
   /// How long a node may take for a change before it answers REQUEST_TIMED_OUT: less than our own
   /// limit, so that its answer arrives.
   [[nodiscard]] std::int32_t node_timeout_ms() const;
+
+  /// Another client of the same cluster, which waits for `timeout` at most.
+  [[nodiscard]] Client with_timeout(std::chrono::milliseconds timeout) const {
+    ClientOptions options = options_;
+    options.timeout = std::min(options.timeout, timeout);
+    return Client(std::move(options));
+  }
 
   /// A session with a bootstrap server, the same one for every call until it breaks. Fails within
   /// the timeout with what is wrong with the first server.

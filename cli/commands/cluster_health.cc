@@ -99,10 +99,14 @@ Answer<void> look_at_topics(Client& client, Health& health, const Nodes& known) 
   if (known.quorum) add_fenced_brokers(known.nodes, *known.quorum, *metadata);
   const auto conditions = ask_conditions(client, *metadata);
   append(health.reasons, full_disks(conditions));
+  append(health.reasons, slow_disks(conditions));
   append(health.reasons, bad_certificates(conditions));
   append(health.warnings, expiring_certificates(conditions));
   append(health.reasons, missing_authorizers(conditions));
   append(health.reasons, late_transactions(ask_late_transactions(client, *metadata, conditions)));
+  std::erase_if(metadata->brokers,
+                [&](const auto& broker) { return !conditions.contains(broker.node_id); });
+  append(health.reasons, damaged_replicas(ScrubView(client, *metadata).damage()));
   append(health.reasons, unreachable_nodes(logs.unreachable));
   std::vector<std::string> names;
   for (const auto& topic : metadata->topics) names.push_back(topic.name.value_or(""));
@@ -239,7 +243,8 @@ Outcome check_health(Context& context) {
 std::vector<Field> reason_fields() {
   return {{"kind", FieldType::kString,
            "no_quorum_leader, voter_missing, few_voters, rack_decides, broker_fenced, no_leader, "
-           "log_offline, node_unreachable, disk_full, certificate, no_authorizer, writes_refused, "
+           "log_offline, node_unreachable, disk_full, disk_slow, damaged, damaged_waiting, "
+           "certificate, no_authorizer, writes_refused, "
            "late_transaction, no_margin or under_replicated"},
           {"subject", FieldType::kString, "the node or topic that it is about"},
           {"message", FieldType::kString, "what is wrong and what to do"}};
@@ -261,7 +266,8 @@ Command cluster_health_command() {
       .details =
           "Not healthy is a cluster with a voter that was not heard of for 10 s, a rack that holds "
           "a majority of the voters and need not, a fenced broker, a node that leads partitions "
-          "and does not answer or cannot start again with its certificate, a full disk, a node "
+          "and does not answer or cannot start again with its certificate, a full or slow disk, a "
+          "damaged replica, a node "
           "without the authorizer that others have, a transaction that has outlived every timeout, "
           "a "
           "partition without a leader, "

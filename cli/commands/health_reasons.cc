@@ -230,6 +230,39 @@ HealthReasons full_disks(const std::map<NodeId, NodeCondition>& nodes) {
   return reasons;
 }
 
+HealthReasons slow_disks(const std::map<NodeId, NodeCondition>& nodes) {
+  HealthReasons reasons;
+  for (const auto& [node, condition] : nodes) {
+    if (condition.slow_disk.empty()) continue;
+    reasons.push_back(about(node, "disk_slow",
+                            fmt::format("the disk of node {} is slow, so that it is in sync only "
+                                        "where it is needed: {}; see to the disk, or replace it",
+                                        to_string(node), condition.slow_disk)));
+  }
+  return reasons;
+}
+
+HealthReasons damaged_replicas(const std::vector<ReplicaDamage>& damage) {
+  HealthReasons reasons;
+  for (const auto& each : damage) {
+    const char* next = "it is copied again from another replica";
+    if (each.replicas == 1) {
+      next =
+          "it has no other replica: restore the file, or see millrace storage rebuild-sums and "
+          "drop-damaged";
+    } else if (each.waits) {
+      next = "it waits until an undamaged leader and min.insync.replicas are in sync without it";
+    }
+    reasons.push_back({each.waits ? "damaged_waiting" : "damaged",
+                       "topic " + each.topic,
+                       fmt::format("{}-{} is damaged on node {} ({}); {}", each.topic,
+                                   each.partition.value(), to_string(each.node), each.what, next),
+                       1,
+                       {each.node}});
+  }
+  return reasons;
+}
+
 HealthReasons bad_certificates(const std::map<NodeId, NodeCondition>& nodes) {
   return certificates_where(
       nodes, [](CertificateCondition state) { return state >= CertificateCondition::kFilesBad; });

@@ -9,6 +9,7 @@
 #include "cli/commands/node_items.h"
 #include "cli/commands/offline_logs.h"
 #include "cli/commands/quorum_view.h"
+#include "cli/commands/scrub_view.h"
 #include "cli/commands/topic_configs.h"
 #include "cli/commands/topic_items.h"
 
@@ -48,6 +49,10 @@ HealthReasons offline_topics(const std::vector<OfflineLog>& logs);
 HealthReasons unreachable_nodes(const std::map<NodeId, std::string>& why);
 /// disk_full: nodes that refuse records until there is space.
 HealthReasons full_disks(const std::map<NodeId, NodeCondition>& nodes);
+/// disk_slow: nodes that have stepped aside because of their disk.
+HealthReasons slow_disks(const std::map<NodeId, NodeCondition>& nodes);
+/// damaged, and damaged_waiting where the repair cannot begin: one reason a replica.
+HealthReasons damaged_replicas(const std::vector<ReplicaDamage>& damage);
 /// certificate: nodes that cannot start again, or not even connect, with the certificate that they
 /// have.
 HealthReasons bad_certificates(const std::map<NodeId, NodeCondition>& nodes);

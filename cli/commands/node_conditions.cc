@@ -81,6 +81,7 @@ std::map<NodeId, NodeCondition> ask_conditions(Client& client,
     auto& condition = conditions[broker.node_id];
     condition.is_disk_full = std::any_of(told->results.begin(), told->results.end(),
                                          [](const auto& directory) { return directory.is_full; });
+    if (!told->results.empty()) condition.slow_disk = told->results.front().slow_reason;
     condition.certificate = static_cast<CertificateCondition>(told->certificate_state);
     condition.certificate_problem = told->certificate_problem;
     condition.has_authorizer =

@@ -24,6 +24,7 @@ struct NodeCondition {
   CertificateCondition certificate = CertificateCondition::kGood;
   std::string certificate_problem;  // what is wrong and what to do
   bool has_authorizer = false;      // ACLs decide there; otherwise everybody may do everything
+  std::string slow_disk{};          // why it counts as slow; empty: it does not
 
   friend bool operator==(const NodeCondition&, const NodeCondition&) = default;
 };

@@ -13,7 +13,8 @@ Json disk_json(NodeId node, const kafka::DescribeLogDirsResponse::DescribeLogDir
   for (const auto& topic : disk.topics) {
     for (const auto& partition : topic.partitions) logs += partition.partition_size;
   }
-  const char* const working = disk.is_full ? "full" : "ok";
+  const char* working = disk.slow_reason.empty() ? "ok" : "slow";
+  if (disk.is_full) working = "full";
   const bool is_known = disk.total_bytes > 0 && disk.usable_bytes >= 0;
   return {{"node_id", node.value()},
           {"log_dir", disk.log_dir},
@@ -53,7 +54,7 @@ Command node_disks_command() {
       .options = {node_option("only this node")},
       .shape = {.fields = {{"node_id", FieldType::kInteger, "the node"},
                            {"log_dir", FieldType::kString, "its data directory"},
-                           {"state", FieldType::kString, "ok, full or offline"},
+                           {"state", FieldType::kString, "ok, slow, full or offline"},
                            {"logs", FieldType::kString, "log_bytes with a unit"},
                            {"free", FieldType::kString, "free_bytes with a unit", true},
                            {"used_percent", FieldType::kInteger, "of the file system", true},

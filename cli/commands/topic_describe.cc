@@ -6,6 +6,7 @@
 #include "cli/commands/commands.h"
 #include "cli/commands/compaction_view.h"
 #include "cli/commands/eligible_replicas.h"
+#include "cli/commands/scrub_view.h"
 #include "cli/commands/topic_choice.h"
 #include "cli/commands/topic_configs.h"
 #include "cli/commands/topic_items.h"
@@ -73,7 +74,7 @@ std::set<std::string> compacted_of(const std::map<std::string, TopicConfigs>& co
 }
 
 void add_topic(MetadataTopic topic, const TopicConfigs& configs, const CompactionView& compaction,
-               const Filters& filters, Outcome& outcome) {
+               const std::optional<ScrubView>& scrub, const Filters& filters, Outcome& outcome) {
   const std::string name = topic.name.value_or("");
   Json item = topic_json(topic);
   std::erase_if(topic.partitions, [&](const auto& partition) {
@@ -81,7 +82,10 @@ void add_topic(MetadataTopic topic, const TopicConfigs& configs, const Compactio
   });
   if (filters.any() && topic.partitions.empty()) return;
   item["partitions"] = topic_json(topic)["partitions"];
-  for (Json& partition : item["partitions"]) compaction.add_to(partition, name);
+  for (Json& partition : item["partitions"]) {
+    compaction.add_to(partition, name);
+    if (scrub) scrub->add_to(partition, name);
+  }
   item["configs"] = configs_json(configs);
   outcome.items.push_back(std::move(item));
   if (filters.any()) return;
@@ -92,6 +96,16 @@ void add_topic(MetadataTopic topic, const TopicConfigs& configs, const Compactio
 Answer<MetadataResponse> described(Client& client, const Invocation& invocation) {
   if (invocation.arguments().empty()) return client.metadata_of_all();
   return client.metadata_of(invocation.arguments());
+}
+
+/// Nothing for the formats that do not show it: every node has to be asked.
+std::optional<ScrubView> scrub_view(Context& context, const Client& client,
+                                    const MetadataResponse& metadata) {
+  constexpr std::chrono::seconds kPatience{1};  // with a node that hangs
+  const OutputFormat format = context.globals().output;
+  if (format == OutputFormat::kTable || format == OutputFormat::kName) return std::nullopt;
+  Client impatient = client.with_timeout(kPatience);
+  return ScrubView(impatient, metadata);
 }
 
 Outcome describe_topics(Context& context) {
@@ -109,6 +123,7 @@ Outcome describe_topics(Context& context) {
     configs = std::move(*found);
   }
   const CompactionView compaction(**client, *metadata, compacted_of(configs));
+  const auto scrub = scrub_view(context, **client, *metadata);
   for (auto& topic : metadata->topics) {
     const auto name = topic.name.value_or("");
     if (topic.error_code == KafkaError::kNone) {
@@ -117,7 +132,7 @@ Outcome describe_topics(Context& context) {
                                             partition_name({name, partition}),
                                             fmt::join(nodes, ",")));
       }
-      add_topic(std::move(topic), configs[name], compaction, filters, outcome);
+      add_topic(std::move(topic), configs[name], compaction, scrub, filters, outcome);
     } else {
       outcome.errors.push_back(
           refused_by_node(topic.error_code, "", name, "cannot describe topic " + name));
@@ -131,6 +146,7 @@ std::vector<Field> described_fields() {
   for (Field& field : fields) {
     if (field.name != "partitions") continue;
     for (const Field& more : compaction_fields()) field.fields.push_back(more);
+    for (const Field& more : scrub_fields()) field.fields.push_back(more);
   }
   fields.push_back({"configs", FieldType::kMap, "settings of the topic itself, not of its node"});
   return fields;
@@ -148,7 +164,8 @@ Command topic_describe_command() {
       .summary = "Show partitions, leaders, replicas and settings of topics",
       .details =
           "Without a name it shows all topics. With filters it shows the partitions for "
-          "which one of them holds, and prints nothing when there are none.",
+          "which one of them holds, and prints nothing when there are none. -o wide adds when each "
+          "partition was last read whole.",
       .argument = {.name = "NAME", .text = "topics to show", .max = -1, .is_topic = true},
       .options = {regex_option(),
                   filter("--under-replicated", "partitions with a replica that is not in sync"),
@@ -165,7 +182,9 @@ Command topic_describe_command() {
                             {"REPLICAS", "partitions.replicas"},
                             {"ISR", "partitions.isr"},
                             {"OFFLINE", "partitions.offline_replicas", true},
-                            {"TOPIC_ID", "topic_id", true}},
+                            {"TOPIC_ID", "topic_id", true},
+                            {"DAMAGED", "partitions.damaged_replicas", true},
+                            {"SCRUBBED", "partitions.scrubbed_at", true}},
                 .rows = "partitions",
                 .name = "name"},
       .examples = {{"millrace topic describe orders", "one topic"},

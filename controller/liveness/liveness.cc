@@ -1,6 +1,7 @@
 #include "controller/liveness/liveness.h"
 
 #include <algorithm>
+#include <vector>
 
 namespace millrace::controller {
 
@@ -29,6 +30,16 @@ bool Liveness::is_expired(NodeId id, MonotonicTime now) const {
 bool Liveness::is_leaving(NodeId id) const {
   const auto found = sessions_.find(id);
   return found != sessions_.end() && found->second.leaving;
+}
+
+std::chrono::microseconds Liveness::peer_sync_time(NodeId id, MonotonicTime now) const {
+  std::vector<std::chrono::microseconds> times;
+  for (const auto& [other, session] : sessions_) {
+    if (other != id && session.sync_time.count() > 0 && is_running(other, now))
+      times.push_back(session.sync_time);
+  }
+  std::ranges::sort(times);
+  return times.empty() ? std::chrono::microseconds(0) : times[times.size() / 2];
 }
 
 std::optional<MonotonicTime> Liveness::next_run() const {

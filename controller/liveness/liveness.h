@@ -36,6 +36,10 @@ class Liveness {
   void hear(NodeId id, MonotonicTime now, bool leaving = false) {
     sessions_[id] = {now, true, leaving};
   }
+  /// After hear(): how long the broker's syncs take, 0 when it does not know.
+  void note_sync_time(NodeId id, std::chrono::microseconds time) {
+    sessions_.at(id).sync_time = time;
+  }
   /// Its process has ended, or is about to with leave. Its session goes on until its time is over:
   /// should the change that fences it be refused, the session's end fences it after all.
   void end(NodeId id);
@@ -51,6 +55,9 @@ class Liveness {
   /// Whether its session is over. A broker without one has never begun one.
   [[nodiscard]] bool is_expired(NodeId id, MonotonicTime now) const;
   [[nodiscard]] bool is_leaving(NodeId id) const;
+  /// The median sync time of the other brokers that run and know theirs, of two the longer; 0
+  /// without any.
+  [[nodiscard]] std::chrono::microseconds peer_sync_time(NodeId id, MonotonicTime now) const;
   /// When run() has to be called next; nothing where nobody has a session.
   [[nodiscard]] std::optional<MonotonicTime> next_run() const;
 
@@ -63,6 +70,7 @@ class Liveness {
     MonotonicTime since;
     bool heard = false;
     bool leaving = false;
+    std::chrono::microseconds sync_time{0};
   };
   struct FastFence {
     std::string rack;

@@ -25,6 +25,8 @@ inline constexpr std::int16_t kLagVersion = 3;
 inline constexpr std::int16_t kTransactionsVersion = 3;
 /// From this level on there are consumer groups of KIP-848, and settings of single groups.
 inline constexpr std::int16_t kConsumerGroupsVersion = 3;
+/// ... and from which a damaged follower asks its leader to scrub, and heartbeats tell sync times.
+inline constexpr std::int16_t kDiskFaultsVersion = 3;
 
 /// Kafka's feature by which clients choose their protocol of transactions: at level 2 each
 /// transaction has a producer epoch of its own (KIP-890). Nodes serve both at any level.

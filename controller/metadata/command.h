@@ -1,6 +1,8 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <variant>
@@ -106,6 +108,10 @@ struct BrokerHeartbeat {
   Offset metadata_end;
   /// It would stop: its leaderships are moved away, then it may.
   bool wants_shutdown = false;
+  /// How long its syncs take; 0: it has not written lately.
+  std::chrono::microseconds sync_time{0};
+  /// Its disk is far slower than those of the others: it leads only where it is needed.
+  bool is_disk_slow = false;
   friend bool operator==(const BrokerHeartbeat&, const BrokerHeartbeat&) = default;
 };
 /// The broker's process is gone for certain: its peers saw its connection end and every attempt to
@@ -161,6 +167,8 @@ struct ReportUnreadable {
   NodeId broker;
   BrokerEpoch epoch;
   std::vector<TopicPartitionId> partitions;
+  /// Of those whose leader has read its whole log without damage, the leader epoch.
+  std::map<TopicPartitionId, LeaderEpoch> scrubbed_in = {};
   friend bool operator==(const ReportUnreadable&, const ReportUnreadable&) = default;
 };
 /// Where a partition is to have its replicas; without any the move that is under way is taken back.
@@ -307,9 +315,10 @@ struct CommandResult {
   BrokerEpoch broker_epoch = kNoBrokerEpoch;     // of RegisterBroker
   ProducerId first_producer_id = kNoProducerId;  // of AllocateProducerIds
   std::int64_t producer_ids = 0;
-  bool is_fenced = false;                   // of BrokerHeartbeat
-  bool may_shut_down = false;               // of BrokerHeartbeat
-  std::optional<QuorumDescription> quorum;  // of DescribeQuorum
+  bool is_fenced = false;                       // of BrokerHeartbeat
+  bool may_shut_down = false;                   // of BrokerHeartbeat
+  std::chrono::microseconds peer_sync_time{0};  // of BrokerHeartbeat: see Liveness
+  std::optional<QuorumDescription> quorum;      // of DescribeQuorum
   /// Contains all that the command did: wait for this image before reading your own write.
   Offset metadata_end = kNoOffset;
   std::vector<IsrOutcome> isr_outcomes = {};  // of AlterPartitions, in the order of the command

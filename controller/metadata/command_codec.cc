@@ -71,7 +71,7 @@ Result<Request> request_of(Result<Body> body) {
 std::uint32_t version_of(const CommandResult& result) {
   const bool has_acls = std::any_of(result.items.begin(), result.items.end(),
                                     [](const ItemResult& item) { return !item.acls.empty(); });
-  if (has_acls) return 3;
+  if (has_acls || result.peer_sync_time.count() != 0) return 3;
   return result.isr_outcomes.empty() ? 1 : 2;
 }
 
@@ -82,13 +82,21 @@ bool alters_group(const Command& command) {
          });
 }
 
+bool tells_of_disk(const Command& command) {
+  if (const auto* heartbeat = std::get_if<BrokerHeartbeat>(&command.body))
+    return heartbeat->sync_time.count() != 0 || heartbeat->is_disk_slow;
+  const auto* report = std::get_if<ReportUnreadable>(&command.body);
+  return report != nullptr && !report->scrubbed_in.empty();
+}
+
 /// The lowest version that knows the request.
 std::uint32_t version_of(const Request& request) {
   const auto* command = std::get_if<Command>(&request);
   if (command == nullptr) return 1;
   if (std::holds_alternative<CreateAcls>(command->body) ||
       std::holds_alternative<DeleteAcls>(command->body) ||
-      std::holds_alternative<AlterScramCredentials>(command->body) || alters_group(*command)) {
+      std::holds_alternative<AlterScramCredentials>(command->body) || alters_group(*command) ||
+      tells_of_disk(*command)) {
     return 3;
   }
   const auto* unfence = std::get_if<UnfenceBroker>(&command->body);

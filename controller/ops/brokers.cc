@@ -96,13 +96,6 @@ Status check_registration(const Context& context, const RegisterBroker& command)
   return check_not_running(context, command.broker.id, command.broker.directory);
 }
 
-/// Those that are not fenced and were heard of since this controller leads.
-std::set<NodeId> serving_in(const Context& context) {
-  auto serving = alive_in(context.image);
-  std::erase_if(serving, [&](NodeId id) { return !context.liveness.is_running(id, context.now); });
-  return serving;
-}
-
 std::size_t replicas_of(const MetadataImage& image, NodeId id) {
   std::size_t count = 0;
   for (const auto* topic : image.topics()) {
@@ -185,7 +178,7 @@ Plan plan(const Context& context, const ReportUnreadable& command) {
   if (broker->fenced) return {};  // it leads nothing, and tells again when it serves
   for (const auto& id : command.partitions) context.unreadable.note(id, command.broker);
   return {relieve(context.image, *broker, {command.partitions.begin(), command.partitions.end()},
-                  serving_in(context), context.unreadable, context.now),
+                  serving_in(context), context.unreadable, context.now, command.scrubbed_in),
           {}};
 }
 

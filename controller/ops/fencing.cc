@@ -122,7 +122,8 @@ MetadataTransaction lose(const MetadataImage& image, const Broker& broker,
 MetadataTransaction relieve(const MetadataImage& image, const Broker& broker,
                             const std::set<TopicPartitionId>& partitions,
                             const std::set<NodeId>& serving, UnreadableReplicas& unreadable,
-                            MonotonicTime now) {
+                            MonotonicTime now,
+                            const std::map<TopicPartitionId, LeaderEpoch>& scrubbed_in) {
   const auto alive = alive_in(image);
   MetadataTransaction records;
   for (const auto& id : partitions) {
@@ -133,7 +134,12 @@ MetadataTransaction relieve(const MetadataImage& image, const Broker& broker,
       return serving.count(node) != 0 && !unreadable.contains(id, node);
     };
     std::optional<Leadership> next = handed_over(*state, broker.id, can_lead);
-    if (count_without(*state, broker.id, serving) >= std::max(kRepairCopiesMin, state->min_isr)) {
+    const auto scrubbed = scrubbed_in.find(id);
+    const bool is_leader_scrubbed = scrubbed != scrubbed_in.end() &&
+                                    scrubbed->second == state->leader_epoch &&
+                                    state->leader != broker.id && serving.contains(state->leader);
+    const std::int32_t copies_min = is_leader_scrubbed ? 1 : kRepairCopiesMin;
+    if (count_without(*state, broker.id, serving) >= std::max(copies_min, state->min_isr)) {
       after = without(*state, broker.id, broker.directory, in(alive));
       if (after && after->leader_epoch == state->leader_epoch)
         after->leader_epoch = LeaderEpoch(state->leader_epoch.value() + 1);
@@ -145,6 +151,20 @@ MetadataTransaction relieve(const MetadataImage& image, const Broker& broker,
     if (after) records.push_back(PartitionRecord{id, std::move(*after)});
   }
   return records;
+}
+
+MetadataTransaction demote(const MetadataImage& image, NodeId id, const std::set<NodeId>& serving,
+                           const UnreadableReplicas& unreadable) {
+  const auto stays = [id](NodeId member) { return member != id; };
+  return changes(image, [&, is_alive = in(serving)](const TopicPartitionId& partition,
+                                                    const Partition& state) {
+    const auto is_damaged = [&](NodeId member) {
+      return member != id && unreadable.contains(partition, member);
+    };
+    const bool goes = state.leader == id && has_enough_without(state, id, serving) &&
+                      std::none_of(state.isr.begin(), state.isr.end(), is_damaged);
+    return goes ? elected(state, stays, is_alive) : std::nullopt;
+  });
 }
 
 MetadataTransaction unfence(const MetadataImage& image, NodeId id) {

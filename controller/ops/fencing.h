@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <set>
 
 #include "controller/liveness/unreadable_replicas.h"
@@ -47,11 +48,19 @@ MetadataTransaction lose(const MetadataImage& image, const Broker& broker,
 /// ISRs where two other members are among `serving`, and as many as commit, to copy the records
 /// again: in a new leader epoch, because a leader that stays would take it back by the end that it
 /// had before. Elsewhere it stays, and another member leads, at best one that has not told of such
-/// records: it can bring others into the ISR.
+/// records: it can bring others into the ISR. One other member is enough if it leads in the epoch
+/// of `scrubbed_in`.
 MetadataTransaction relieve(const MetadataImage& image, const Broker& broker,
                             const std::set<TopicPartitionId>& partitions,
                             const std::set<NodeId>& serving, UnreadableReplicas& unreadable,
-                            MonotonicTime now);
+                            MonotonicTime now,
+                            const std::map<TopicPartitionId, LeaderEpoch>& scrubbed_in = {});
+
+/// A broker with a slow disk gives up its leaderships, and its place in their ISRs, where as many
+/// other members as commit are among `serving`, and none is damaged. As a follower it tells its
+/// leaders itself.
+MetadataTransaction demote(const MetadataImage& image, NodeId id, const std::set<NodeId>& serving,
+                           const UnreadableReplicas& unreadable);
 
 /// Unfences the broker; it leads what nobody else can.
 MetadataTransaction unfence(const MetadataImage& image, NodeId id);

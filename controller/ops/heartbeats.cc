@@ -9,13 +9,24 @@
 
 namespace millrace::controller {
 
+std::set<NodeId> serving_in(const Context& context) {
+  auto serving = alive_in(context.image);
+  std::erase_if(serving, [&](NodeId id) { return !context.liveness.is_running(id, context.now); });
+  return serving;
+}
+
 Plan plan(const Context& context, const BrokerHeartbeat& command) {
   const auto* broker = context.image.broker(command.id);
   if (broker == nullptr || broker->epoch != command.epoch) return not_this_incarnation(command.id);
   context.liveness.hear(command.id, context.now, command.wants_shutdown);
+  context.liveness.note_sync_time(command.id, command.sync_time);
   Plan plan;
-  if (command.wants_shutdown && !broker->fenced)
+  plan.result.peer_sync_time = context.liveness.peer_sync_time(command.id, context.now);
+  if (command.wants_shutdown && !broker->fenced) {
     plan.records = hand_over(context.image, command.id);
+  } else if (command.is_disk_slow) {
+    plan.records = demote(context.image, command.id, serving_in(context), context.unreadable);
+  }
   const bool fences =
       !plan.records.empty() && std::holds_alternative<BrokerFenceRecord>(plan.records.back());
   plan.result.is_fenced = broker->fenced || fences;

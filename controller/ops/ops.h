@@ -1,5 +1,6 @@
 #pragma once
 
+#include <set>
 #include <string_view>
 
 #include "base/random.h"
@@ -28,6 +29,9 @@ struct Context {
   MonotonicTime now;
   ProducerId producer_ids_start;  // lower ids are not given out: see Controller::become_active()
 };
+
+/// Those that are not fenced and were heard of since this controller leads.
+std::set<NodeId> serving_in(const Context& context);
 
 Plan plan(const Context& context, const CreateTopics& command);
 Plan plan(const Context& context, const DeleteTopics& command);

@@ -3,6 +3,7 @@
 #include <future>
 #include <thread>
 
+#include "controller/metadata/codec.h"
 #include "node/log/log.h"
 
 namespace millrace::node {
@@ -78,7 +79,16 @@ Result<controller::CommandResult> BrokerLife::register_broker(
   }
 }
 
+void BrokerLife::watch_disk(MonotonicTime now) {
+  // An older controller would refuse the whole heartbeat.
+  if (around_.metadata.image()->version_level() < controller::kDiskFaultsVersion) return;
+  const auto sync_time = disk_.sync_time();
+  if (slow_disk_->observe(sync_time, now)) disk_.changed(slow_disk_->reason());
+  session_->set_disk(sync_time, slow_disk_->is_slow());
+}
+
 void BrokerLife::tick() {
+  if (slow_disk_) watch_disk(around_.clock.now());
   if (session_) session_->tick(around_.clock.now(), around_.metadata.image()->end_offset());
 }
 
@@ -100,13 +110,23 @@ Result<controller::ImagePtr> BrokerLife::join(const controller::RegisterBroker& 
   return held.get_future().get();
 }
 
+void BrokerLife::submit_of_session(controller::Command command, BrokerSession::Done done) {
+  const bool is_heartbeat = std::holds_alternative<controller::BrokerHeartbeat>(command.body);
+  around_.metadata.submit(std::move(command), std::move(done),
+                          [this, is_heartbeat, asked_at = around_.clock.now()](
+                              const controller::CommandResult& result) {
+                            if (is_heartbeat && !result.error && slow_disk_)
+                              slow_disk_->on_peer_time(result.peer_sync_time, asked_at);
+                          });
+}
+
 void BrokerLife::begin_session(const controller::BrokerRecord& broker, BrokerEpoch epoch) {
   session_ = std::make_unique<BrokerSession>(
       broker.id, broker.incarnation, epoch, times_,
       BrokerSession::Exits{
           .submit =
               [this](controller::Command command, BrokerSession::Done done) {
-                around_.metadata.submit(std::move(command), std::move(done));
+                submit_of_session(std::move(command), std::move(done));
               },
           .replaced =
               [this](const Error& error) {
@@ -119,10 +139,12 @@ void BrokerLife::begin_session(const controller::BrokerRecord& broker, BrokerEpo
           .silent = [this](bool is_silent) { around_.metadata.on_silence(is_silent); }});
 }
 
-void BrokerLife::start_publishing(MetadataHost::PublishExits exits) {
+void BrokerLife::start_publishing(MetadataHost::PublishExits exits, DiskWatch disk) {
   std::promise<void> done;
   around_.loop.post([&] {
     around_.metadata.start_publishing(std::move(exits));
+    slow_disk_.emplace(disk.threshold, times_.heartbeat_interval);
+    disk_ = std::move(disk);
     done.set_value();
   });
   done.get_future().wait();

@@ -250,6 +250,35 @@ MetadataHost::PublishExits ClientService::publish_exits(Loop& metadata_loop) {
           .silent = [this](bool is_silent) { tell_silence(is_silent); }};
 }
 
+template <class Message>
+void ClientService::tell_shards(const Message& message) {
+  for (const auto& each : shards_) {
+    std::vector<broker::ShardMessage> messages;
+    messages.push_back({message});
+    each->post(std::move(messages));
+  }
+}
+
+BrokerLife::DiskWatch ClientService::disk_watch() {
+  return {std::chrono::milliseconds(
+              around_.config.settings.get_long("millrace.slow.disk.threshold.ms")),
+          [this] { return directory_.sync_time(); },
+          [this](const std::string& reason) { tell_slowness(reason); }};
+}
+
+void ClientService::tell_slowness(const std::string& reason) {
+  if (reason.empty()) {
+    log_info("the disk is fast again: this node joins the in-sync replicas",
+             {{"directory", directory_.path()}});
+  } else {
+    log_warn(
+        "the disk is slow: this node gives up its leaderships and leaves the in-sync replicas "
+        "where it is not needed",
+        {{"directory", directory_.path()}, {"reason", reason}});
+  }
+  tell_shards(broker::DiskSlowness{reason});
+}
+
 void ClientService::tell_silence(bool is_silent) {
   if (is_silent) {
     log_warn(
@@ -259,11 +288,7 @@ void ClientService::tell_silence(bool is_silent) {
   } else {
     log_info("the controller answers this node again", {});
   }
-  for (const auto& each : shards_) {
-    std::vector<broker::ShardMessage> messages;
-    messages.push_back({broker::ControllerSilence{is_silent}});
-    each->post(std::move(messages));
-  }
+  tell_shards(broker::ControllerSilence{is_silent});
 }
 
 void ClientService::accept(std::vector<BoundListener> clients) {

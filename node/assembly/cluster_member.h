@@ -57,8 +57,8 @@ class ClusterMember {
 
   // See BrokerLife.
   Result<controller::ImagePtr> join();
-  void start_publishing(MetadataHost::PublishExits exits) {
-    life_.start_publishing(std::move(exits));
+  void start_publishing(MetadataHost::PublishExits exits, BrokerLife::DiskWatch disk) {
+    life_.start_publishing(std::move(exits), std::move(disk));
   }
   Status serve(std::vector<TopicPartitionId> incomplete) {
     return life_.serve(std::move(incomplete));

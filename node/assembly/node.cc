@@ -205,7 +205,7 @@ Status Node::Impl::recover() {
 Status Node::Impl::serve() {
   for (auto& each : sockets.clients) RETURN_IF_ERROR(each.socket.listen());
   service->start(std::exchange(first_image, nullptr), std::exchange(first_logs, {}));
-  member->start_publishing(service->publish_exits(metadata_loop));
+  member->start_publishing(service->publish_exits(metadata_loop), service->disk_watch());
   const bool has_losses = !incomplete.empty();
   RETURN_IF_ERROR(member->serve(std::move(incomplete)));
   if (has_losses) {

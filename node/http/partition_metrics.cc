@@ -101,6 +101,31 @@ void add_compaction(MetricsText& text, const NodeSample& sample) {
              }));
 }
 
+void add_damage_and_slowness(MetricsText& text, const NodeSample& sample) {
+  using broker::PartitionStats;
+  std::uint64_t read = 0;
+  std::uint64_t found = 0;
+  bool is_slow = false;
+  for (const auto& shard : sample.shards) {
+    read += shard.counters.scrubbed_bytes;
+    found += shard.counters.damage_found;
+    is_slow = is_slow || shard.counters.is_disk_slow;
+  }
+  text.counter("millrace_scrub_read_bytes_total", "Bytes that the scrubber has read.",
+               number(read));
+  text.counter("millrace_damage_found_total", "Times that a read found damage in a replica here.",
+               number(found));
+  text.gauge(
+      "millrace_damaged_replicas", "Replicas here with damage that is not repaired yet.",
+      count_if(sample, [](const PartitionStats& each) { return !each.scrub.damage.empty(); }));
+  text.gauge(
+      "millrace_damaged_replicas_waiting",
+      "Those of them that the other replicas cannot do without.",
+      count_if(sample, [](const PartitionStats& each) { return each.scrub.waits_for_repair; }));
+  text.gauge("millrace_disk_slow", "1 while the disk counts as slow beside those of other nodes.",
+             number(is_slow));
+}
+
 /// Adds gauges with the labels of one partition.
 struct PartitionGauges {
   MetricsText& text;
@@ -118,6 +143,12 @@ void add_log(const PartitionGauges& add, const broker::PartitionStats& each) {
   add("kafka_log_log_logstartoffset", "First offset.", each.log_start);
   add("kafka_log_log_logendoffset", "Next offset.", each.log_end);
   add("kafka_log_log_numlogsegments", "Segments.", each.segments);
+  add("millrace_replica_damaged", "1 when damage is known and not repaired yet.",
+      !each.scrub.damage.empty());
+  if (each.scrub.completed != kNoTimestamp) {
+    add("millrace_scrub_timestamp_seconds", "When the replica was last read whole.",
+        each.scrub.completed.value() / 1000);
+  }
   if (!each.compaction) return;
   add("millrace_compaction_end_offset", "Below it no key has two records.", each.compaction->end);
   add("millrace_compaction_dirty_ratio", "Share of the log that waits for compaction.",
@@ -163,6 +194,7 @@ void add_replica_metrics(MetricsText& text, const NodeSample& sample) {
   add_replicas(text, sample);
   add_late_transactions(text, sample);
   add_compaction(text, sample);
+  add_damage_and_slowness(text, sample);
 }
 
 std::string render_partition_metrics(const NodeSample& sample) {

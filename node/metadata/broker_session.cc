@@ -8,6 +8,11 @@ BrokerSession::BrokerSession(NodeId id, IncarnationId incarnation, BrokerEpoch e
                              Exits exits)
     : id_(id), incarnation_(incarnation), epoch_(epoch), times_(times), exits_(std::move(exits)) {}
 
+void BrokerSession::set_disk(std::chrono::microseconds sync_time, bool is_slow) {
+  sync_time_ = sync_time;
+  if (std::exchange(is_disk_slow_, is_slow) != is_slow) last_heartbeat_.reset();
+}
+
 void BrokerSession::tick(MonotonicTime now, Offset metadata_end) {
   now_ = now;
   note_silence();
@@ -19,7 +24,7 @@ void BrokerSession::tick(MonotonicTime now, Offset metadata_end) {
   // A broker that leaves asks again as soon as it was answered.
   if (!leaves_ && last_heartbeat_ && now - *last_heartbeat_ < times_.heartbeat_interval) return;
   last_heartbeat_ = now;
-  ask({controller::BrokerHeartbeat{id_, epoch_, metadata_end, leaves_}},
+  ask({controller::BrokerHeartbeat{id_, epoch_, metadata_end, leaves_, sync_time_, is_disk_slow_}},
       &BrokerSession::on_heartbeat);
 }
 

@@ -54,6 +54,8 @@ class BrokerSession {
   }
   /// It would stop: its leaderships shall move away first.
   void leave() { leaves_ = true; }
+  /// For the next heartbeat, which is due at once when `is_slow` has changed.
+  void set_disk(std::chrono::microseconds sync_time, bool is_slow);
   /// What is due. `metadata_end`: what is applied here. At least every 50 ms.
   void tick(MonotonicTime now, Offset metadata_end);
 
@@ -82,6 +84,8 @@ class BrokerSession {
   std::optional<MonotonicTime> last_heartbeat_;
   MonotonicTime session_start_;  // when it asked what was answered last
   bool is_silent_ = false;
+  std::chrono::microseconds sync_time_{0};
+  bool is_disk_slow_ = false;
 };
 
 }  // namespace millrace::node

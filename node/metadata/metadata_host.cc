@@ -121,10 +121,12 @@ void MetadataHost::submit(broker::ShardIndex shard, std::uint64_t token,
   });
 }
 
-void MetadataHost::submit(controller::Request request, Done done) {
+void MetadataHost::submit(controller::Request request, Done done,
+                          absl::AnyInvocable<void(const CommandResult&)> arrived) {
   router_.submit(
       std::move(request),
-      [this, done = std::move(done)](CommandResult result) mutable {
+      [this, done = std::move(done), arrived = std::move(arrived)](CommandResult result) mutable {
+        if (arrived) arrived(result);
         const auto end = result.metadata_end;
         until_committed_.emplace(end, WaitingReply{std::move(result), std::move(done)});
         send_due(until_committed_, image()->end_offset());

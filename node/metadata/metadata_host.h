@@ -81,7 +81,9 @@ class MetadataHost {
   /// Any thread.
   void submit(broker::ShardIndex shard, std::uint64_t token, controller::Request request);
   /// For this node itself: `done` comes when the image here contains what was done.
-  void submit(controller::Request request, Done done);
+  /// `arrived` sees the answer before that: the image has to pass this node's disk.
+  void submit(controller::Request request, Done done,
+              absl::AnyInvocable<void(const controller::CommandResult&)> arrived = nullptr);
   /// Asked by another node.
   void on_request(const SharedBytes& request, RequestRouter::Answer answer) {
     router_.on_request(request, std::move(answer));

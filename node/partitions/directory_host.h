@@ -39,6 +39,7 @@ class DirectoryHost {
   Status finish();
 
   [[nodiscard]] storage::WriterCounters counters() const { return thread_.counters(); }
+  [[nodiscard]] std::chrono::microseconds sync_time() const { return thread_.sync_time(); }
   [[nodiscard]] const std::string& path() const { return path_; }
 
  private:

@@ -68,6 +68,7 @@ struct PutBody {
     into->set_catch_up_bytes(from.window.catch_up_bytes);
     into->set_purged_end(from.purged_end.value());
     into->set_tells_log_start(from.tells_log_start);
+    into->set_is_slow(from.is_slow);
   }
   void operator()(const broker::AckReplica& from) const {
     auto* into = to->mutable_ack();
@@ -75,7 +76,10 @@ struct PutBody {
     into->set_data_class(number_of(from.data_class));
     into->set_taken_bytes(from.taken_bytes);
     if (from.log_start != kNoOffset) into->set_log_start(from.log_start.value());
+    into->set_is_slow(from.is_slow);
   }
+  void operator()(const broker::ScrubAsk& /*from*/) const { to->mutable_scrub_ask(); }
+  void operator()(const broker::ScrubAnswer& /*from*/) const { to->mutable_scrub_answer(); }
   void operator()(const broker::GroupProgress& from) const {
     auto* into = to->mutable_group_progress();
     into->set_group(from.group);
@@ -197,6 +201,7 @@ broker::AttachReplica body_of(const wire::Attach& from, Reader& read) {
   attach.window = {from.in_sync_bytes(), from.catch_up_bytes()};
   attach.purged_end = read.offset(from.purged_end());
   attach.tells_log_start = from.tells_log_start();
+  attach.is_slow = from.is_slow();
   return attach;
 }
 
@@ -206,7 +211,16 @@ broker::AckReplica body_of(const wire::Ack& from, Reader& read) {
   ack.data_class = read.data_class(from.data_class());
   ack.taken_bytes = from.taken_bytes();
   if (from.has_log_start()) ack.log_start = read.offset(from.log_start());
+  ack.is_slow = from.is_slow();
   return ack;
+}
+
+broker::ScrubAsk body_of(const wire::ScrubAsk& /*from*/, Reader& /*read*/) {
+  return {};
+}
+
+broker::ScrubAnswer body_of(const wire::ScrubAnswer& /*from*/, Reader& /*read*/) {
+  return {};
 }
 
 broker::GroupProgress body_of(const wire::GroupProgress& from, Reader& read) {
@@ -335,6 +349,12 @@ Result<broker::ReplicaMessage> take_part(const wire::Part& part, SharedBytes& re
       break;
     case wire::Part::kTransaction:
       message = message_of(part, part.transaction(), read);
+      break;
+    case wire::Part::kScrubAsk:
+      message = message_of(part, part.scrub_ask(), read);
+      break;
+    case wire::Part::kScrubAnswer:
+      message = message_of(part, part.scrub_answer(), read);
       break;
     case wire::Part::BODY_NOT_SET:
       return malformed("a part of no kind that this version knows");

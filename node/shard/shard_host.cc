@@ -114,11 +114,14 @@ void ShardHost::let_go(TopicPartitionId id) {
 }
 
 void ShardHost::run_cold(broker::ColdJob job) {
-  pool_.post([this, job = std::move(job)] {
+  const bool is_scrub = std::holds_alternative<storage::ScrubPlan>(job.work);
+  Task task = [this, job = std::move(job)] {
     std::vector<broker::ShardMessage> done;
     done.push_back({broker::run_cold(files_, job, read_memory_)});
     post(std::move(done));
-  });
+  };
+  if (is_scrub) return pool_.post_background(std::move(task));
+  pool_.post(std::move(task));
 }
 
 void ShardHost::run_compaction(broker::CompactionJob job) {
@@ -134,11 +137,10 @@ void ShardHost::on_failed_compaction(const broker::FailedCompaction& failed) {
 
 /// Once for each file: the message names a byte of it as well.
 void ShardHost::on_unreadable(const Error& why) {
-  warn_once(
-      "unreadable " + why.message.substr(0, why.message.find(" at byte ")),
-      "stored records cannot be read, and too few other replicas are in sync to copy them from: a "
-      "consumer that comes to them does not get past them by itself",
-      {{"reason", why.message}});
+  warn_once("unreadable " + why.message.substr(0, why.message.find(" at byte ")),
+            "stored records cannot be read, and are not repaired yet: millrace cluster health says "
+            "what the replica waits for",
+            {{"reason", why.message}});
 }
 
 void ShardHost::on_damaged_replica(const broker::DamagedReplica& replica) {

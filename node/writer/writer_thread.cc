@@ -3,6 +3,7 @@
 #include <chrono>
 
 #include "node/log/log.h"
+#include "node/loops/system_clock.h"
 #include "node/loops/threads.h"
 #include "node/writer/run_all.h"
 
@@ -123,6 +124,7 @@ std::unique_ptr<storage::CommitRound> WriterThread::end_turn(bool is_last) {
   awaits_disk_ = (round_out_ && !round_without_space_) || checkpoint_out_;
   next_turn_at_ = std::chrono::steady_clock::now() + pause();
   counters_ = writer_->counters();
+  if (round) sync_meter_.begin_round(counters_.bytes_written, SystemClock().now());
   // Without a round this thread looks at the inbox next.
   if (is_last || (round && has_work())) wake_.notify_one();
   return round;
@@ -150,6 +152,7 @@ void WriterThread::begin_round() {
 void WriterThread::run_round(std::unique_ptr<storage::CommitRound> round) {
   round->run(run_all_);
   const MutexLock lock(mutex_);
+  sync_meter_.end_round(SystemClock().now());
   // No thread is woken: this one looks at the inbox next.
   inbox_.tasks.emplace_back([this, round = std::move(round)](storage::DirectoryWriter&) mutable {
     on_round_done(std::move(round));
@@ -221,6 +224,11 @@ bool WriterThread::finish() {
     for (auto& thread : threads_) thread.join();
   }
   return !writer_->fenced().has_value();
+}
+
+std::chrono::microseconds WriterThread::sync_time() const {
+  const MutexLock lock(mutex_);
+  return sync_meter_.sync_time(SystemClock().now());
 }
 
 storage::WriterCounters WriterThread::counters() const {

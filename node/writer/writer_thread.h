@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "node/loops/io_pool.h"
+#include "node/writer/sync_meter.h"
 #include "storage/directory_writer.h"
 
 namespace millrace::node {
@@ -48,6 +49,8 @@ class WriterThread {
   bool finish();
 
   [[nodiscard]] storage::WriterCounters counters() const;
+  /// See SyncMeter. Any thread.
+  [[nodiscard]] std::chrono::microseconds sync_time() const;
 
  private:
   struct Inbox {
@@ -101,6 +104,7 @@ class WriterThread {
   bool awaits_disk_ ABSL_GUARDED_BY(mutex_) = false;  // a round or a checkpoint will add a task
   std::chrono::steady_clock::time_point next_turn_at_ ABSL_GUARDED_BY(mutex_);
   storage::WriterCounters counters_ ABSL_GUARDED_BY(mutex_);
+  SyncMeter sync_meter_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace millrace::node

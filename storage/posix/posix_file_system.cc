@@ -42,7 +42,7 @@ void write_in_place(int descriptor) {
   (void)::ioctl(descriptor, FS_IOC_SETFLAGS, &flags);
 }
 
-class PosixFile final : public File {
+class PosixFile : public File {
  public:
   PosixFile(DescriptorCache& cache, std::string path, int flags)
       : descriptor_(cache, std::move(path), flags) {}
@@ -174,6 +174,9 @@ class PosixFile final : public File {
     advise(position, count, POSIX_FADV_DONTNEED);
   }
 
+ protected:
+  CachedDescriptor& descriptor() { return descriptor_; }
+
  private:
   void advise(std::uint64_t position, std::uint64_t count, int advice) {
     if (const auto descriptor = descriptor_.get()) {
@@ -191,6 +194,44 @@ class PosixFile final : public File {
   ZeroAhead zero_ahead_;
 };
 
+/// Reads with O_DIRECT, which takes whole blocks and aligned memory only.
+class UncachedFile final : public PosixFile {
+ public:
+  using PosixFile::PosixFile;
+
+  Result<std::size_t> read_at(std::uint64_t position, MutableByteView into) override {
+    constexpr std::size_t kBlockBytes = 4096;
+    struct alignas(kBlockBytes) Block {
+      std::array<std::uint8_t, kBlockBytes> bytes;
+    };
+    ASSIGN_OR_RETURN(const auto opened, descriptor().get());
+    // A file system without O_DIRECT refuses the flag, and the read goes through its cache.
+    (void)::fcntl(opened->fd(), F_SETFL, O_DIRECT);
+    const std::size_t skipped = position % kBlockBytes;
+    std::vector<Block> blocks((skipped + into.size() + kBlockBytes - 1) / kBlockBytes);
+    const MutableByteView whole(reinterpret_cast<std::uint8_t*>(blocks.data()),
+                                blocks.size() * kBlockBytes);
+    std::size_t total = 0;
+    while (total < whole.size() && total % kBlockBytes == 0) {
+      const auto got = ::pread(opened->fd(), whole.data() + total, whole.size() - total,
+                               static_cast<off_t>(position - skipped + total));
+      if (got < 0 && errno == EINTR) continue;
+      // The device has larger blocks.
+      if (got < 0 && errno == EINVAL && ::fcntl(opened->fd(), F_SETFL, 0) == 0)
+        return PosixFile::read_at(position, into);
+      if (got < 0) return os_failure("read", descriptor().path(), errno);
+      if (got == 0) break;
+      total += static_cast<std::size_t>(got);
+    }
+    if (total <= skipped) return std::size_t{0};
+    const std::size_t count = std::min(into.size(), total - skipped);
+    std::copy_n(whole.data() + skipped, count, into.data());
+    return count;
+  }
+
+  void start_read(std::uint64_t /*position*/, std::uint64_t /*count*/) override {}
+};
+
 class PosixLock final : public DirectoryLock {
  public:
   explicit PosixLock(int fd) : descriptor_(fd) {}
@@ -202,6 +243,7 @@ class PosixLock final : public DirectoryLock {
 int flags_of(OpenMode mode) {
   switch (mode) {
     case OpenMode::kRead:
+    case OpenMode::kReadUncached:
       return O_RDONLY;
     case OpenMode::kReadWrite:
       return O_RDWR;
@@ -217,7 +259,9 @@ class PosixFileSystem final : public FileSystem {
       : cache_(std::make_shared<DescriptorCache>(descriptors_max)) {}
 
   Result<std::shared_ptr<File>> open(const std::string& path, OpenMode mode) override {
-    auto file = std::make_unique<PosixFile>(*cache_, path, flags_of(mode));
+    auto file = mode == OpenMode::kReadUncached
+                    ? std::make_unique<UncachedFile>(*cache_, path, flags_of(mode))
+                    : std::make_unique<PosixFile>(*cache_, path, flags_of(mode));
     RETURN_IF_ERROR(file->open_now());
     // Files may outlive this object, the cache may not die before them.
     auto* raw = file.release();

@@ -51,11 +51,16 @@ struct SimFileSystem::Inode {
     for (const auto& write : unsynced) apply(durable, write, write.bytes.size());
     unsynced.clear();
   }
-  /// What looks clean is read from the disk again: zeros where a failed sync stored nothing.
-  void drop_cache(std::uint64_t position, std::uint64_t count) {
+  /// What a reader gets that bypasses the cache: zeros where a failed sync stored nothing.
+  [[nodiscard]] std::vector<std::uint8_t> uncached() const {
     auto stored = durable;
     for (const auto& write : unsynced) apply(stored, write, write.bytes.size());
     stored.resize(cached.size());
+    return stored;
+  }
+  /// What looks clean is read from the disk again.
+  void drop_cache(std::uint64_t position, std::uint64_t count) {
+    const auto stored = uncached();
     const auto begin =
         static_cast<std::ptrdiff_t>(std::min<std::uint64_t>(position, cached.size()));
     const auto end =
@@ -66,8 +71,13 @@ struct SimFileSystem::Inode {
 
 class SimFile final : public File {
  public:
-  SimFile(SimFileSystem& disk, std::shared_ptr<SimFileSystem::Inode> inode, std::string path)
-      : disk_(disk), inode_(std::move(inode)), path_(std::move(path)), life_(disk.life_) {}
+  SimFile(SimFileSystem& disk, std::shared_ptr<SimFileSystem::Inode> inode, std::string path,
+          bool is_uncached)
+      : disk_(disk),
+        inode_(std::move(inode)),
+        path_(std::move(path)),
+        life_(disk.life_),
+        is_uncached_(is_uncached) {}
 
   Status write_at(std::uint64_t position, std::span<const ByteView> pieces) override {
     RETURN_IF_ERROR(alive());
@@ -90,8 +100,10 @@ class SimFile final : public File {
     RETURN_IF_ERROR(alive());
     if (position >= inode_->cached.size()) return std::size_t{0};
     const auto count = std::min<std::uint64_t>(into.size(), inode_->cached.size() - position);
-    std::copy_n(inode_->cached.begin() + static_cast<std::ptrdiff_t>(position), count,
-                into.begin());
+    const auto stored = is_uncached_ ? inode_->uncached() : std::vector<std::uint8_t>();
+    std::copy_n(
+        (is_uncached_ ? stored : inode_->cached).begin() + static_cast<std::ptrdiff_t>(position),
+        count, into.begin());
     return static_cast<std::size_t>(count);
   }
 
@@ -143,7 +155,7 @@ class SimFile final : public File {
     disk_.started_write_backs.emplace_back(position, count);
   }
   void start_read(std::uint64_t position, std::uint64_t count) override {
-    disk_.started_reads.emplace_back(position, count);
+    if (!is_uncached_) disk_.started_reads.emplace_back(position, count);
   }
   void drop_cache(std::uint64_t position, std::uint64_t count) override {
     if (alive()) inode_->drop_cache(position, count);
@@ -159,6 +171,7 @@ class SimFile final : public File {
   std::shared_ptr<SimFileSystem::Inode> inode_;
   std::string path_;
   std::uint64_t life_;
+  bool is_uncached_;
 };
 
 namespace {
@@ -261,7 +274,8 @@ Result<std::shared_ptr<File>> SimFileSystem::open(const std::string& path, OpenM
     inode = std::make_shared<Inode>();
     change_name(path, inode);
   }
-  return std::shared_ptr<File>(std::make_shared<SimFile>(*this, std::move(inode), path));
+  return std::shared_ptr<File>(
+      std::make_shared<SimFile>(*this, std::move(inode), path, mode == OpenMode::kReadUncached));
 }
 
 Result<bool> SimFileSystem::exists(const std::string& path) {
@@ -411,6 +425,22 @@ bool SimFileSystem::flip_bit(const std::string& path, std::uint64_t position, un
   if (position < inode->cached.size())
     inode->cached[position] = static_cast<std::uint8_t>(inode->cached[position] ^ (1U << bit));
   return true;
+}
+
+bool SimFileSystem::overwrite(const std::string& path, std::uint64_t position, ByteView bytes,
+                              bool is_cache_hit) {
+  const auto inode = find(path);
+  if (!inode || position + bytes.size() > std::min(inode->durable.size(), inode->cached.size()))
+    return false;
+  const auto at = static_cast<std::ptrdiff_t>(position);
+  std::ranges::copy(bytes, inode->durable.begin() + at);
+  if (is_cache_hit) std::ranges::copy(bytes, inode->cached.begin() + at);
+  return true;
+}
+
+bool SimFileSystem::is_directory(const std::string& path) const {
+  const auto inode = find(path);
+  return inode && inode->is_directory;
 }
 
 std::vector<std::string> SimFileSystem::files() const {

@@ -76,6 +76,11 @@ class SimFileSystem final : public storage::FileSystem {
 
   /// Flips one bit of what is durable. False when the file has no such byte.
   bool flip_bit(const std::string& path, std::uint64_t position, unsigned bit);
+  /// Replaces bytes that are durable, and with `is_cache_hit` their copy in the page cache. False
+  /// when the file has no such bytes.
+  bool overwrite(const std::string& path, std::uint64_t position, ByteView bytes,
+                 bool is_cache_hit);
+  [[nodiscard]] bool is_directory(const std::string& path) const;
   /// Paths of all files, sorted.
   [[nodiscard]] std::vector<std::string> files() const;
   [[nodiscard]] std::uint64_t size_of(const std::string& path) const;

@@ -75,12 +75,18 @@ void fill(const BrokerHeartbeat& from, pb::Request& to) {
   body.set_epoch(from.epoch.value());
   body.set_metadata_end(from.metadata_end.value());
   body.set_wants_shutdown(from.wants_shutdown);
+  body.set_sync_time_us(static_cast<std::uint32_t>(from.sync_time.count()));
+  body.set_is_disk_slow(from.is_disk_slow);
 }
 
 Result<BrokerHeartbeat> read_broker_heartbeat(const pb::Request& request) {
   const auto& from = request.broker_heartbeat();
-  return BrokerHeartbeat{NodeId(from.id()), BrokerEpoch(from.epoch()), Offset(from.metadata_end()),
-                         from.wants_shutdown()};
+  return BrokerHeartbeat{NodeId(from.id()),
+                         BrokerEpoch(from.epoch()),
+                         Offset(from.metadata_end()),
+                         from.wants_shutdown(),
+                         std::chrono::microseconds(from.sync_time_us()),
+                         from.is_disk_slow()};
 }
 
 void fill(const ReportBrokerDeath& from, pb::Request& to) {
@@ -118,12 +124,21 @@ void fill(const ReportUnreadable& from, pb::Request& to) {
   body.set_broker(from.broker.value());
   body.set_epoch(from.epoch.value());
   for (const auto& id : from.partitions) fill_partition(id, *body.add_partitions());
+  for (const auto& [id, epoch] : from.scrubbed_in) {
+    auto& scrubbed = *body.add_scrubbed();
+    fill_partition(id, *scrubbed.mutable_partition());
+    scrubbed.set_leader_epoch(epoch.value());
+  }
 }
 
 Result<ReportUnreadable> read_report_unreadable(const pb::Request& request) {
   const auto& from = request.report_unreadable();
   ReportUnreadable command{NodeId(from.broker()), BrokerEpoch(from.epoch()), {}};
   RETURN_IF_ERROR(read_each(from.partitions(), command.partitions, read_partition));
+  for (const auto& each : from.scrubbed()) {
+    ASSIGN_OR_RETURN(const auto id, read_partition(each.partition()));
+    command.scrubbed_in[id] = LeaderEpoch(each.leader_epoch());
+  }
   return command;
 }
 

@@ -103,6 +103,7 @@ void fill(const CommandResult& from, pb::Result& to) {
   to.set_producer_ids(from.producer_ids);
   to.set_is_fenced(from.is_fenced);
   to.set_may_shut_down(from.may_shut_down);
+  to.set_peer_sync_time_us(static_cast<std::uint32_t>(from.peer_sync_time.count()));
   if (from.quorum) fill(*from.quorum, *to.mutable_quorum());
   to.set_metadata_end(from.metadata_end.value());
   for (const auto& outcome : from.isr_outcomes) {
@@ -122,6 +123,7 @@ Result<CommandResult> read_result(const pb::Result& from) {
   result.producer_ids = from.producer_ids();
   result.is_fenced = from.is_fenced();
   result.may_shut_down = from.may_shut_down();
+  result.peer_sync_time = std::chrono::microseconds(from.peer_sync_time_us());
   if (from.has_quorum()) {
     ASSIGN_OR_RETURN(result.quorum, read_quorum(from.quorum()));
   }

@@ -3,7 +3,9 @@
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
 list(APPEND sources
   ${CMAKE_SOURCE_DIR}/node/metadata/broker_session.cc
-  ${CMAKE_SOURCE_DIR}/node/partitions/assignment.cc)
+  ${CMAKE_SOURCE_DIR}/node/metadata/slow_disk.cc
+  ${CMAKE_SOURCE_DIR}/node/partitions/assignment.cc
+  ${CMAKE_SOURCE_DIR}/node/writer/sync_meter.cc)
 
 add_executable(sim_cluster ${sources})
 target_link_libraries(sim_cluster PRIVATE millrace_broker millrace_controller millrace_sim CLI11::CLI11)

@@ -98,7 +98,10 @@ class BrokerProcess::Ports final : public broker::ShardPorts {
     process_.post(order.arrival(now(), process_.hop()),
                   [this, id] { process_.directory_.let_go(id); });
   }
-  void on_unreadable(const Error& /*why*/) override {}
+  void on_unreadable(const Error& why) override { on_damage(why.message); }
+  void on_damaged_replica(const broker::DamagedReplica& replica) override {
+    on_damage(replica.reason);
+  }
   void on_refused_replica(const Error& why) override {
     process_.around_.oracle.violate(
         fmt::format("node {}: {}", process_.machine_.id.value(), why.message));
@@ -124,6 +127,12 @@ class BrokerProcess::Ports final : public broker::ShardPorts {
   }
 
  private:
+  void on_damage(const std::string& why) const {
+    if (process_.machine_.is_harmed) return;
+    process_.around_.oracle.violate(
+        fmt::format("D4: nothing was done to the disk of node {}, and it reports damage: {}",
+                    process_.machine_.id.value(), why));
+  }
   [[nodiscard]] MonotonicTime now() const { return process_.around_.scheduler.now(); }
 
   BrokerProcess& process_;
@@ -140,7 +149,10 @@ BrokerProcess::BrokerProcess(Machine& machine, Random random, Surroundings aroun
           *machine.disk, random_.fork(),
           {machine.id, around_.cluster_id, machine.shards, &around_.settings, &machine.sync_max},
           {.post = [this](Duration delay, Scheduler::Task task) { post(delay, std::move(task)); },
-           .deliver = [this](const auto& events) { deliver(events); }}) {
+           .deliver = [this](const auto& events) { deliver(events); },
+           .now = [this] { return around_.scheduler.now(); }}),
+      slow_disk_(milliseconds(around_.settings.get_long("millrace.slow.disk.threshold.ms")),
+                 kHeartbeatInterval) {
   post(hop(), [this] {
     tick();
     ask_to_register();
@@ -277,10 +289,13 @@ void BrokerProcess::begin_session(BrokerEpoch epoch) {
 
 /// Answers come when the image here has what they speak of.
 void BrokerProcess::submit(controller::Command command, MetadataQuorum::Done done) {
+  const bool is_heartbeat = std::holds_alternative<controller::BrokerHeartbeat>(command.body);
   around_.quorum.submit(
       machine_.id, std::move(command),
-      [this, alive = std::weak_ptr(alive_), done = std::move(done)](auto result) mutable {
+      [this, alive = std::weak_ptr(alive_), done = std::move(done), is_heartbeat,
+       asked_at = around_.scheduler.now()](auto result) mutable {
         if (alive.expired()) return;
+        if (is_heartbeat && !result.error) slow_disk_.on_peer_time(result.peer_sync_time, asked_at);
         post(Duration(0), [this, result = std::move(result), done = std::move(done)]() mutable {
           when_known(std::move(result), std::move(done));
         });
@@ -350,9 +365,19 @@ void BrokerProcess::tick() {
   if (is_serving_) {
     for (Line& line : lines_) line.shard->on_tick(now);
     open_streams();
+    watch_disk(now.mono);
   }
   if (session_ && !is_closing_) session_->tick(now.mono, machine_.image->end_offset());
   post(kTick - Duration(random_.between(0, 20'000'000)), [this] { tick(); });
+}
+
+void BrokerProcess::watch_disk(MonotonicTime now) {
+  const auto sync_time = directory_.sync_meter().sync_time(now);
+  if (slow_disk_.observe(sync_time, now)) {
+    for (std::size_t i = 0; i < lines_.size(); ++i)
+      tell(i, kMetadata, ShardMessage{broker::DiskSlowness{slow_disk_.reason()}});
+  }
+  session_->set_disk(sync_time, slow_disk_.is_slow());
 }
 
 void BrokerProcess::open_streams() {

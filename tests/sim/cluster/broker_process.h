@@ -10,6 +10,7 @@
 #include "base/settings/settings.h"
 #include "broker/shard.h"
 #include "node/metadata/broker_session.h"
+#include "node/metadata/slow_disk.h"
 #include "tests/sim/cluster/cluster_oracle.h"
 #include "tests/sim/cluster/directory_actor.h"
 #include "tests/sim/cluster/metadata_quorum.h"
@@ -125,6 +126,7 @@ class BrokerProcess final : public ReplicaNetwork::Process {
   void send_due();
   void tick();
   void open_streams();
+  void watch_disk(MonotonicTime now);
   void tell(std::size_t shard, std::size_t source, broker::ShardMessage message);
   void deliver(const std::vector<storage::WriterEvent>& events);
   void note(const storage::WriterEvent& event);
@@ -141,6 +143,7 @@ class BrokerProcess final : public ReplicaNetwork::Process {
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   IncarnationId incarnation_;
   DirectoryActor directory_;
+  node::SlowDisk slow_disk_;
   std::vector<Line> lines_;  // by shard
   InOrder store_line_;       // of the store of groups
   std::unique_ptr<node::BrokerSession> session_;

@@ -53,7 +53,23 @@ ClusterPlan ClusterPlan::draw(Random& random) {
   }
   plan.has_transactions = Random(random).fork().chance(1, 4);
   plan.has_mixed_group = plan.has_group && Random(random).fork().fork().chance(2, 3);
+  Random for_rot = Random(random).fork().fork().fork();
+  if (!plan.is_orderly && for_rot.chance(1, 24)) plan.prepare_rot(for_rot.chance(1, 2));
   return plan;
+}
+
+void ClusterPlan::prepare_rot(bool with_two_replicas) {
+  has_rot = true;
+  has_two_replicas = with_two_replicas;
+  if (has_two_replicas) min_isr = 1;
+  heals_few = false;
+  has_retention = false;
+  segment_bytes = std::max(segment_bytes, 4'000);
+  trouble_time = milliseconds(5'000);
+  for (const ClusterTrouble each :
+       {ClusterTrouble::kSlowDisk, ClusterTrouble::kMinIsr, ClusterTrouble::kDeleteRecords,
+        ClusterTrouble::kMovePartition, ClusterTrouble::kRottenRecord})
+    weights[static_cast<std::size_t>(each)] = 0;
 }
 
 void ClusterPlan::keep_orderly() {

@@ -92,6 +92,9 @@ struct ClusterPlan {
   bool has_group = false;        // of consumers
   bool has_mixed_group = false;  // beside that one, with members of KIP-848
   bool has_transactions = false;
+  /// After the trouble, records rot on the disks round after round.
+  bool has_rot = false;
+  bool has_two_replicas = false;  // only with has_rot
   /// In the end only as many brokers come back as min.insync.replicas asks for.
   bool heals_few = false;
   /// Nothing breaks. Brokers stop in order, one after the other, and leaders change, but only when
@@ -106,6 +109,8 @@ struct ClusterPlan {
   [[nodiscard]] std::optional<ClusterTrouble> next(Random& random) const;
   /// Leaves only trouble that operators make.
   void keep_orderly();
+  /// Leaves only trouble after which every replica is whole and in sync soon.
+  void prepare_rot(bool with_two_replicas);
   [[nodiscard]] bool has(ClusterTrouble trouble) const {
     return weights[static_cast<std::size_t>(trouble)] > 0;
   }

@@ -42,6 +42,7 @@ Settings broker_settings() {
                                     std::pair("transaction.state.log.num.partitions", "1"),
                                     std::pair("transaction.state.log.segment.bytes", "5000"),
                                     std::pair("log.cleaner.backoff.ms", "200"),
+                                    std::pair("millrace.scrub.interval.ms", "16000"),
                                     std::pair("log.cleaner.min.cleanable.ratio", "0.1"),
                                     std::pair("log.cleaner.delete.retention.ms", "1500"),
                                     std::pair("group.consumer.heartbeat.interval.ms", "300"),
@@ -185,7 +186,7 @@ void ClusterWorld::form() {
   auto& wanted = create.topics.emplace_back();
   wanted.name = kTopic;
   wanted.partitions = plan_.partitions;
-  wanted.replication_factor = kReplicas;
+  wanted.replication_factor = plan_.has_two_replicas ? 2 : kReplicas;
   wanted.configs = {{"min.insync.replicas", std::to_string(plan_.min_isr)},
                     {"segment.bytes", std::to_string(plan_.segment_bytes)}};
   if (plan_.has_retention) wanted.configs.emplace_back("retention.bytes", "5000");
@@ -257,7 +258,7 @@ bool ClusterWorld::is_compacted(const std::string& name) const {
 
 void ClusterWorld::compare_replicas_later() {
   scheduler_.after(kCompareInterval, [this] {
-    compare_replicas();
+    if (!has_rot_) compare_replicas();
     if (plan_.has_transactions) compare_open_transactions();
     compare_replicas_later();
   });
@@ -280,11 +281,13 @@ ClusterRun ClusterWorld::run() {
   const bool has_enough =
       run_until(kEnoughTime, [&] { return oracle_.acked_records() >= kAckedRecordsMin; });
   if (!has_enough) oracle_.violate("L1: too few records were acknowledged");
+  if (plan_.has_rot) check_scrubbing();
   check_group();
   check_mixed_group();
   check_transactions();
   check_reads();
   check_offsets();
+  if (plan_.has_two_replicas) check_both_damaged();
   run_.commits = group_oracle_.commits() + mixed_oracle_.commits();
   run_.events = scheduler_.count();
   run_.simulated = scheduler_.now() - Scheduler::kBegin;

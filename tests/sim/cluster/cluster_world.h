@@ -16,6 +16,7 @@
 #include "tests/sim/cluster/cluster_plan.h"
 #include "tests/sim/cluster/committed_reader.h"
 #include "tests/sim/cluster/consumer.h"
+#include "tests/sim/cluster/disk_rot.h"
 #include "tests/sim/cluster/group_member.h"
 #include "tests/sim/cluster/group_operator.h"
 #include "tests/sim/cluster/metadata_quorum.h"
@@ -36,6 +37,7 @@ struct ClusterRun {
   std::uint64_t commits = 0;       // of the group
   std::uint64_t transactions = 0;  // that were committed
   TroubleCounts troubles{};
+  std::array<std::uint64_t, kRotNames.size()> rots{};
   std::uint64_t hash = 0;
 };
 
@@ -137,6 +139,14 @@ class ClusterWorld {
   void compare_open_transactions();
   void check_transactions();
 
+  // scrub_check.cc
+  void check_scrubbing();
+  void check_both_damaged();
+  bool rot_replica(NodeId node, const broker::PartitionStats& leader, bool is_cache_hit);
+  [[nodiscard]] std::vector<std::pair<NodeId, broker::PartitionStats>> all_replicas() const;
+  std::optional<std::string> find_unrepaired();
+  void wait_for_repair();
+
   // replica_check.cc
   void compare_replicas();
   /// Whether every replica on a broker that runs has what its leader has.
@@ -167,6 +177,7 @@ class ClusterWorld {
   std::vector<std::unique_ptr<Consumer>> past_consumers_;  // answers may still come for them
   ClusterRun run_;
   bool has_trouble_ = false;
+  bool has_rot_ = false;  // the files of replicas may differ
   bool is_traced_ = false;
 };
 

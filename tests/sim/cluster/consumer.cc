@@ -179,7 +179,10 @@ void Consumer::take(const kafka::FetchResponse::PartitionData& data) {
   if (bytes.empty() && data.high_watermark == position_) at_end_ = asked_;
   for (ByteView left(bytes); !left.empty();) {
     const auto header = kafka::parse_batch_header(left);
-    if (!header) break;              // the answer's limit cut it
+    if (!header) break;  // the answer's limit cut it
+    if (!kafka::batch_crc_holds(*header, left))
+      client_.around().oracle.violate(
+          fmt::format("D3: a client got a damaged batch at offset {}", position_.value()));
     if (header->record_count > 0) {  // compaction leaves batches without records
       client_.around().oracle.on_read(id_, position_, *header);
       read_[header->base_offset] = header->base_timestamp - ClusterOracle::kFirstTimestamp;

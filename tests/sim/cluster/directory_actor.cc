@@ -155,6 +155,7 @@ void DirectoryActor::work() {
   if (!round) return;
   round_out_ = true;
   ++rounds_;
+  sync_meter_.begin_round(writer_->counters().bytes_written, exits_.now());
   run_round(sync_time(), std::make_shared<std::unique_ptr<storage::CommitRound>>(std::move(round)));
 }
 
@@ -166,6 +167,7 @@ void DirectoryActor::run_round(Duration delay,
     if ((*round)->lacks_space()) return run_round(kRoundRetry, round);
     exits_.post(Duration(random_.between(1'000, 50'000)), [this, round] {
       round_out_ = false;
+      sync_meter_.end_round(exits_.now());
       writer_->finish_round(std::move(*round));
       deliver();
       work();

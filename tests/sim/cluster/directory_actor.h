@@ -10,6 +10,7 @@
 #include "base/settings/settings.h"
 #include "broker/messages.h"
 #include "controller/metadata/image.h"
+#include "node/writer/sync_meter.h"
 #include "storage/directory_writer.h"
 #include "storage/log_directory.h"
 #include "tests/sim/cluster/scheduler.h"
@@ -34,6 +35,7 @@ class DirectoryActor {
     /// Happens later in this life, or never.
     std::function<void(Duration, Scheduler::Task)> post;
     std::function<void(std::vector<storage::WriterEvent>)> deliver;
+    std::function<MonotonicTime()> now;
   };
   /// By shard.
   using Logs = std::vector<std::vector<broker::OpenedLog>>;
@@ -66,6 +68,7 @@ class DirectoryActor {
   [[nodiscard]] bool is_idle() const { return writer_->idle() && writer_->quiet(); }
   [[nodiscard]] bool is_fenced() const { return writer_->fenced().has_value(); }
   Status mark_clean() { return directory_->mark_clean(); }
+  [[nodiscard]] const node::SyncMeter& sync_meter() const { return sync_meter_; }
 
  private:
   Result<std::unique_ptr<storage::Log>> recover(const controller::MetadataImage& image,
@@ -90,6 +93,7 @@ class DirectoryActor {
   std::string loss_;
   bool may_rebuild_ = false;
   std::uint64_t rounds_ = 0;
+  node::SyncMeter sync_meter_;
   bool round_out_ = false;
   bool checkpoint_out_ = false;
   std::unique_ptr<storage::Checkpoint> checkpoint_done_;  // waits until no round is out

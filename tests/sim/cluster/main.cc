@@ -101,6 +101,7 @@ struct Exploration {
   bool every_kind = false;  // of trouble has to happen
   bool transactions_only = false;
   bool mixed_group_only = false;
+  bool rot_only = false;
 
   /// The first seed from this one on that is wanted.
   [[nodiscard]] std::uint64_t next(std::uint64_t seed) const {
@@ -108,19 +109,22 @@ struct Exploration {
       Random random(seed);
       const ClusterPlan plan = ClusterPlan::draw(random);
       if ((!transactions_only || plan.has_transactions) &&
-          (!mixed_group_only || plan.has_mixed_group))
+          (!mixed_group_only || plan.has_mixed_group) && (!rot_only || plan.has_rot))
         return seed;
     }
   }
 };
 
 /// False when a kind of trouble never happened that has to.
-bool tell_kinds(const TroubleCounts& troubles) {
+bool tell_kinds(const ClusterRun& runs) {
   bool all = true;
-  for (std::size_t i = 0; i < troubles.size(); ++i) {
-    all = all && troubles[i] > 0;
-    fmt::print("{}: {}\n", kClusterTroubles[i].name, troubles[i]);
-  }
+  const auto tell = [&](std::string_view name, std::uint64_t count) {
+    all = all && count > 0;
+    fmt::print("{}: {}\n", name, count);
+  };
+  for (std::size_t i = 0; i < runs.troubles.size(); ++i)
+    tell(kClusterTroubles[i].name, runs.troubles[i]);
+  for (std::size_t i = 0; i < runs.rots.size(); ++i) tell(kRotNames[i], runs.rots[i]);
   return all;
 }
 
@@ -132,6 +136,7 @@ void add(ClusterRun& all, const ClusterRun& run) {
   all.commits += run.commits;
   all.transactions += run.transactions;
   for (std::size_t i = 0; i < run.troubles.size(); ++i) all.troubles[i] += run.troubles[i];
+  for (std::size_t i = 0; i < run.rots.size(); ++i) all.rots[i] += run.rots[i];
 }
 
 int explore(const Exploration& wanted) {
@@ -155,7 +160,7 @@ int explore(const Exploration& wanted) {
     }
     add(all, *run);
   }
-  const bool has_all = tell_kinds(all.troubles);
+  const bool has_all = tell_kinds(all);
   fmt::print(
       "{} seeds from {}, {} failed; {} events, {} records acknowledged, {} changes of leaders, "
       "{} commits of groups, {} transactions, {:.1f} h simulated, {:.0f} times real time\n",
@@ -180,6 +185,8 @@ int main_of(int argc, char** argv) {
   app.add_flag("--every-kind", wanted.every_kind, "each kind of trouble has to happen in them");
   app.add_flag("--mixed-group", wanted.mixed_group_only,
                "skip seeds that have no members of KIP-848");
+  app.add_flag("--rot", wanted.rot_only,
+               "skip seeds that have no rounds of damage for the scrubber");
   app.add_flag("--transactions", wanted.transactions_only, "skip seeds that have no transactions");
   app.add_option("--without", without, "kinds of trouble that do not happen, by name");
   app.add_option("--list", list, "replay the seeds in this file");

@@ -24,6 +24,12 @@ std::string describe(const broker::AttachReplica& ask) {
 std::string describe(const broker::GroupProgress& progress) {
   return fmt::format("group {} at {}", progress.group, progress.committed.value());
 }
+std::string describe(const broker::ScrubAsk& ask) {
+  return fmt::format("scrub in epoch {}?", ask.leader_epoch.value());
+}
+std::string describe(const broker::ScrubAnswer& answer) {
+  return fmt::format("scrubbed in epoch {}", answer.leader_epoch.value());
+}
 std::string describe(const broker::LagAsk& ask) {
   return fmt::format("lag of {} offsets?", ask.committed.size());
 }

@@ -97,6 +97,22 @@ TEST_CASE("requests and results survive the trip through bytes") {
                               std::variant_size_v<decltype(QuorumCommand::body)>);
 }
 
+TEST_CASE("what brokers tell of their disks needs version 3, and arrives") {
+  const TopicPartitionId id{TopicId(Uuid({7})), PartitionIndex(2)};
+  const std::chrono::microseconds time(500'000);
+  for (const Request& request :
+       {Request(Command{BrokerHeartbeat{NodeId(1), BrokerEpoch(2), Offset(3), false, time, true}}),
+        Request(
+            Command{ReportUnreadable{NodeId(1), BrokerEpoch(2), {id}, {{id, LeaderEpoch(4)}}}})}) {
+    const auto bytes = encode(request);
+    REQUIRE(bytes.view()[1] == 3);
+    REQUIRE(decode_request(bytes.view()).value() == request);
+  }
+  CommandResult result;
+  result.peer_sync_time = time;
+  REQUIRE(decode_result(encode(result).view()).value().peer_sync_time == time);
+}
+
 TEST_CASE("bytes that are no command are refused, never trusted") {
   REQUIRE_ERROR(decode_request({}), ErrorCode::kMalformed);
   REQUIRE_ERROR(decode_result({}), ErrorCode::kMalformed);

@@ -93,6 +93,37 @@ TEST_CASE("a replica whose first segment is missing copies it, and has nobody de
   require_repaired(group);
 }
 
+TEST_CASE("a follower that damage keeps from a cut drops it only when its leader is whole") {
+  const bool is_leader_damaged = GENERATE(false, true);
+  const std::string file = "/d/t-0/00000000000000000000.log";
+  ReplicaGroup group(2, 1);
+  for (const char* value : {"a", "b"}) {
+    group.append(value);
+    group.settle();
+  }
+  for (const NodeId node : {kOne, kTwo})
+    REQUIRE_OK((*group.disk(node).open(file, storage::OpenMode::kRead))->sync());
+  const std::uint64_t committed_bytes = group.disk(kOne).size_of(file);
+  group.set_connected(kOne, kTwo, false);
+  group.append("x", 1);
+  group.settle();
+  REQUIRE(group.disk(kOne).flip_bit(file, 30, 1));
+  if (is_leader_damaged) REQUIRE(group.disk(kTwo).flip_bit(file, committed_bytes - 3, 1));
+  group.role.isr = {kTwo};
+  group.elect(kTwo);
+  group.pass(seconds(2));
+  group.append("c");
+  group.set_connected(kOne, kTwo, true);
+  group.pass(seconds(15));
+  if (is_leader_damaged) {
+    REQUIRE(group.disk(kOne).size_of(file) > committed_bytes);
+    REQUIRE(group.role.isr == std::vector{kTwo});
+  } else {
+    REQUIRE(group.values(kOne) == "abc");
+    REQUIRE(group.role.isr.size() == 2);
+  }
+}
+
 TEST_CASE("the last in-sync replica goes on with damaged records") {
   ReplicaGroup group(3, 1, kSmallSegments);
   damage(group, 2);

@@ -71,6 +71,8 @@ void ReplicaGroup::start(NodeId id) {
   Node& node = nodes_.at(id);
   node.epoch = BrokerEpoch(++last_epoch_);
   node.host = std::make_unique<PartitionHost>(kShard, id, 1, memory_, std::chrono::seconds(5));
+  node.host->set_limits(std::chrono::seconds(30), {}, {.bytes_per_second = 1e8});
+  node.host->set_knows_scrub_asks(true);
   auto log = open_log(node);
   auto journal = storage::Journal::create(*node.disk, kRoot, kJournalBytes);
   must(journal);
@@ -125,6 +127,12 @@ void ReplicaGroup::tell_streams(NodeId id) {
 void ReplicaGroup::set_isolated(NodeId node, bool is_isolated) {
   nodes_.at(node).host->begin(now_);
   nodes_.at(node).host->set_isolated(is_isolated);
+  settle();
+}
+
+void ReplicaGroup::set_disk_slow(NodeId node, bool is_slow, bool is_stepping_down) {
+  nodes_.at(node).host->begin(now_);
+  nodes_.at(node).host->set_disk_slow(is_slow, is_stepping_down);
   settle();
 }
 

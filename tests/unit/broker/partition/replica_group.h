@@ -73,6 +73,8 @@ class ReplicaGroup {
   void set_connected(NodeId a, NodeId b, bool is_connected);
   /// The controller answers it no more, or again.
   void set_isolated(NodeId node, bool is_isolated);
+  /// The node finds its disk slow, or fast again.
+  void set_disk_slow(NodeId node, bool is_slow, bool is_stepping_down);
   std::set<NodeId> slow_disks;  // whose writes become durable no more
   std::set<NodeId> slow_links;  // what is sent to them stays under way
   sim::SimFileSystem& disk(NodeId node) { return *nodes_.at(node).disk; }

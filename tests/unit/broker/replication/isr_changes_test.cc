@@ -77,5 +77,21 @@ TEST_CASE("who lacks what earlier leaders left does not join") {
   REQUIRE(wanted_isr(now, followers, kLimits));
 }
 
+TEST_CASE("a follower with a slow disk is in the ISR only where it is needed") {
+  const std::vector<NodeId> all{NodeId(1), NodeId(2), NodeId(3)};
+  const std::vector<NodeId> fast{NodeId(1), NodeId(2)};
+  const std::vector<NodeId> alone{NodeId(1)};
+  std::vector<FollowerStanding> followers{{NodeId(2), true, Offset(100), milliseconds(0)},
+                                          {NodeId(3), true, Offset(100), milliseconds(0), true}};
+  const auto wanted = [&](const std::vector<NodeId>& isr, std::int32_t isr_min) {
+    return wanted_isr({NodeId(1), isr, isr_min, Offset(95), Offset(80)}, followers, kLimits);
+  };
+  REQUIRE(wanted(all, 2) == fast);
+  REQUIRE_FALSE(wanted(fast, 2));
+  REQUIRE_FALSE(wanted(all, 3));
+  followers[0].may_join = false;
+  REQUIRE(wanted(alone, 2) == std::vector{NodeId(1), NodeId(3)});
+}
+
 }  // namespace
 }  // namespace millrace::broker

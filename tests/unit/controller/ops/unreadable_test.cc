@@ -84,4 +84,22 @@ TEST_CASE("a report of a fenced broker, or of an older incarnation, changes noth
                   ErrorCode::kStaleBrokerEpoch, "has registered anew");
 }
 
+TEST_CASE("one of two replicas leaves only in the epoch in which its leader was scrubbed") {
+  const std::int32_t min_isr = GENERATE(1, 2);
+  ThreeBrokers f({}, 1, min_isr);
+  f.pass(2 * kSession, {1, 2});
+  const auto report_scrubbed = [&](std::int32_t number, LeaderEpoch epoch) {
+    const auto registered = f.controller.committed()->broker(NodeId(number))->epoch;
+    REQUIRE(!f.run(ReportUnreadable{
+                       NodeId(number), registered, {partition(0)}, {{partition(0), epoch}}})
+                 .error);
+  };
+  const LeaderEpoch epoch = f.state(0).leader_epoch;
+  REQUIRE(!report(f, 2).error);
+  report_scrubbed(2, LeaderEpoch(epoch.value() + 1));
+  REQUIRE(f.state(0).isr == nodes({1, 2}));
+  report_scrubbed(2, epoch);
+  REQUIRE(f.state(0).isr == (min_isr == 1 ? nodes({1}) : nodes({1, 2})));
+}
+
 }  // namespace millrace::controller

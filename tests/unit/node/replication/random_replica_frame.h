@@ -27,7 +27,11 @@ inline broker::ReplicaMessage random_replica_message(Random& random) {
   const TopicPartitionId id{TopicId(Uuid::random(random)),
                             PartitionIndex(static_cast<std::int32_t>(random.below(100)))};
   const broker::SessionNumber session(random.next());
-  switch (random.below(8)) {
+  switch (random.below(10)) {
+    case 9:
+      return broker::ScrubAnswer{id, epoch(), session};
+    case 8:
+      return broker::ScrubAsk{id, epoch(), session};
     case 7: {
       const kafka::ProducerIdAndEpoch producer{ProducerId(number()), ProducerEpoch(INT16_MAX)};
       const std::array<broker::TransactionBody, 4> bodies{
@@ -59,13 +63,14 @@ inline broker::ReplicaMessage random_replica_message(Random& random) {
                                    random.chance(1, 2),
                                    {number(), number()},
                                    offset(),
+                                   random.chance(1, 2),
                                    random.chance(1, 2)};
     case 4:
       return broker::GroupProgress{id, epoch(), session, std::string(random.below(40), 'g'),
                                    offset()};
     case 1:
-      return broker::AckReplica{id,           epoch(),       session, offset(),
-                                data_class(), random.next(), offset()};
+      return broker::AckReplica{id,           epoch(),       session,  offset(),
+                                data_class(), random.next(), offset(), random.chance(1, 2)};
     case 2:
       return broker::AttachAnswer{id,       epoch(),
                                   session,  static_cast<broker::AttachOutcome>(random.below(6)),

@@ -230,5 +230,27 @@ TEST_CASE("a reader in sequence brings in what it reads alone") {
   REQUIRE(cached_bytes(path) <= kRead);
 }
 
+TEST_CASE("an uncached file reads any range and leaves the page cache alone") {
+  const Scratch scratch(std::filesystem::current_path());
+  const auto files = make_posix_file_system();
+  const std::string path = scratch.path + "/f";
+  std::string content;
+  for (int i = 0; content.size() < 100'000; ++i) content += std::to_string(i);
+  const auto file = files->open(path, OpenMode::kCreateReadWrite);
+  REQUIRE_OK(file);
+  REQUIRE_OK(write(**file, 0, content));
+  REQUIRE_OK((*file)->sync());
+  (*file)->drop_cache(0, 0);
+  const std::size_t before = cached_bytes(path);
+  const auto uncached = files->open(path, OpenMode::kReadUncached);
+  REQUIRE_OK(uncached);
+  (*uncached)->start_read(0, content.size());
+  for (const std::size_t at : {0U, 1U, 4'095U, 4'096U, 99'990U})
+    REQUIRE(read(**uncached, at, 9'000) == content.substr(at, 9'000));
+  REQUIRE(read(**uncached, 200'000, 10).empty());
+  REQUIRE(cached_bytes(path) <= before);
+  REQUIRE_ERROR(files->open(path + "x", OpenMode::kReadUncached), ErrorCode::kNotFound);
+}
+
 }  // namespace
 }  // namespace millrace::storage

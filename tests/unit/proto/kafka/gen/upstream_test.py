@@ -142,11 +142,12 @@ INTENDED_DIFFERENCES = [
     "DescribeLogDirsResponse: the list of fields is ['throttle_time_ms', 'error_code', 'results'] upstream,"
     " ['throttle_time_ms', 'error_code', 'results', 'certificate_state', 'certificate_problem', 'has_authorizer', 'hides_topics'] here",
     "DescribeLogDirsResponse.Results: the list of fields is ['error_code', 'log_dir', 'topics', 'total_bytes',"
-    " 'usable_bytes', 'is_cordoned'] upstream, ['error_code', 'log_dir', 'topics', 'is_full', 'total_bytes',"
+    " 'usable_bytes', 'is_cordoned'] upstream, ['error_code', 'log_dir', 'topics', 'is_full', 'slow_reason', 'total_bytes',"
     " 'usable_bytes', 'is_cordoned'] here",
     "DescribeLogDirsResponse.Results.Topics.Partitions: the list of fields is ['partition_index', 'partition_size',"
     " 'offset_lag', 'is_future_key'] upstream, ['partition_index', 'partition_size', 'offset_lag', 'is_future_key',"
-    " 'compacted_end', 'dirty_ratio', 'compaction_error', 'late_producer_id', 'late_transaction_offset'] here",
+    " 'compacted_end', 'dirty_ratio', 'compaction_error', 'late_producer_id', 'late_transaction_offset',"
+    " 'scrubbed_ms', 'damage', 'waits_for_repair'] here",
     f"ConsumerGroupDescribeResponse.Groups.Members: the list of fields is {DESCRIBED_MEMBER} upstream, {[*DESCRIBED_MEMBER, 'revoking']} here",
 ]
 

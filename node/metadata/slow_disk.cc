@@ -1,0 +1,41 @@
+#include "node/metadata/slow_disk.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace millrace::node {
+
+void SlowDisk::on_peer_time(std::chrono::microseconds peers, MonotonicTime asked_at) {
+  constexpr Duration kTickMargin = std::chrono::milliseconds(100);
+  peers_ = peers;
+  peers_as_of_ = asked_at - heartbeat_interval_ - kTickMargin;
+}
+
+bool SlowDisk::observe(std::chrono::microseconds own, MonotonicTime now) {
+  const bool looks_slow =
+      threshold_ > Duration(0) && own >= threshold_ && peers_.count() > 0 && own >= kRatio * peers_;
+  looks_slow_since_ = looks_slow ? std::optional(looks_slow_since_.value_or(now)) : std::nullopt;
+  // Times from before say nothing of a stall that all disks share.
+  const bool is_confirmed =
+      looks_slow && now - *looks_slow_since_ >= kConfirmTime && peers_as_of_ >= *looks_slow_since_;
+  if (is_slow()) {
+    if (is_confirmed) back_at_ = now + pause_;
+    if (looks_slow || now < back_at_) return false;
+    reason_.clear();
+    return true;
+  }
+  if (!is_confirmed) return false;
+  if (now - back_at_ >= kForgottenAfter) pause_ = Duration(0);
+  pause_ = std::clamp(2 * pause_, kPauseMin, kPauseMax);
+  back_at_ = now + pause_;
+  reason_ = fmt::format(
+      "syncs took at least {} ms, against {} ms on other nodes; it comes back when it has been "
+      "fast for {} s",
+      std::chrono::ceil<std::chrono::milliseconds>(own).count(),
+      std::chrono::ceil<std::chrono::milliseconds>(peers_).count(),
+      pause_ / std::chrono::seconds(1));
+  return true;
+}
+
+}  // namespace millrace::node

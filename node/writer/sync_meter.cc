@@ -1,0 +1,33 @@
+#include "node/writer/sync_meter.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace millrace::node {
+
+void SyncMeter::begin_round(std::uint64_t bytes_written, MonotonicTime now) {
+  const auto bytes =
+      static_cast<double>(bytes_written - std::exchange(bytes_written_, bytes_written));
+  due_at_ = now + std::chrono::duration_cast<Duration>(
+                      std::chrono::duration<double>(bytes / kBytesPerSecondMin));
+}
+
+void SyncMeter::end_round(MonotonicTime now) {
+  last_ = {now - due_at_.value_or(now), last_[0], last_[1]};
+  due_at_.reset();
+  ended_at_ = now;
+}
+
+std::chrono::microseconds SyncMeter::sync_time(MonotonicTime now) const {
+  using std::chrono::microseconds;
+  Duration time = due_at_ ? now - *due_at_ : Duration(0);
+  if (time < kStall) {
+    if (!ended_at_ || now - *ended_at_ > kAgeMax) return microseconds(0);
+    // The round that is out takes the place of the oldest as soon as it is slower.
+    time = std::min({last_[0], last_[1], std::max(last_[2], time)});
+  }
+  return std::clamp<microseconds>(std::chrono::duration_cast<microseconds>(time), microseconds(1),
+                                  std::chrono::hours(1));
+}
+
+}  // namespace millrace::node

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+#include "base/result.h"
+#include "storage/read_plan.h"
+
+/// Scrubbing reads a log from the device with the checks of every read, to find damage before a
+/// consumer needs the records. Like any read it has two steps: ScrubPass plans on the log's loop,
+/// and scrub() waits for the disk anywhere.
+namespace millrace::storage {
+
+class Log;
+
+/// Of one step, unless a single batch is larger.
+inline constexpr std::size_t kScrubStepBytes = 1 << 20;
+
+struct ScrubPlan {
+  ReadPlan read;
+  /// The segment's sums are in its files, and these are checked too, whatever the log has in
+  /// memory. `read.index` is null, or what an earlier step has loaded.
+  bool is_saved = false;
+};
+
+struct ScrubStep {
+  Offset next;
+  std::uint64_t bytes = 0;                    // that were read
+  std::shared_ptr<const SegmentIndex> index;  // of a saved segment, for its next step
+};
+
+/// Blocks. Errors: those of read_now(). They mean nothing if the plan is outdated.
+Result<ScrubStep> scrub(FileSystem& files, const ScrubPlan& plan);
+
+/// One pass over the offsets [from, end) of one log. Lives on the log's loop.
+class ScrubPass {
+ public:
+  ScrubPass(Offset from, Offset end) : next_(from), end_(end) {}
+
+  [[nodiscard]] bool is_done(const Log& log) const;
+  /// Nothing while the log cuts or replaces files. Requires: !is_done().
+  std::optional<ScrubPlan> plan(Log& log) const;
+  /// Whether the name of the planned segment may have been given to another one, or to none.
+  [[nodiscard]] static bool is_outdated(const Log& log, const ScrubPlan& plan);
+  /// Requires: !is_outdated().
+  void on_step(const ScrubPlan& plan, ScrubStep step);
+
+  [[nodiscard]] Offset next() const { return next_; }
+
+ private:
+  Offset next_;
+  Offset end_;
+  // Of the last step:
+  std::weak_ptr<SegmentFiles> files_;
+  std::uint32_t generation_ = 0;
+  std::shared_ptr<const SegmentIndex> index_;
+};
+
+}  // namespace millrace::storage

@@ -1,0 +1,26 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/ids.h"
+
+namespace millrace::storage {
+
+/// In a partition's directory. Layout: docs/formats/segment.md.
+inline constexpr const char* kScrubFile = "scrub";
+
+/// When a log was last read whole, and how far the next pass is.
+struct ScrubProgress {
+  TimestampMs completed = kNoTimestamp;  // the beginning of the last pass that found no damage
+  TimestampMs begun = kNoTimestamp;      // the beginning of the pass under way
+  Offset next{0};                        // where that one goes on
+
+  friend bool operator==(const ScrubProgress&, const ScrubProgress&) = default;
+};
+
+std::string format_scrub_progress(const ScrubProgress& progress);
+/// A text that cannot be read counts as a log that was never scrubbed.
+ScrubProgress parse_scrub_progress(std::string_view text);
+
+}  // namespace millrace::storage

@@ -1,0 +1,39 @@
+#include "tests/support/catch.h"
+#include "tests/unit/broker/partition/replica_group.h"
+
+namespace millrace::broker {
+namespace {
+
+using std::chrono::seconds;
+
+TEST_CASE("a follower with a slow disk leaves the ISR of an idle partition, and comes back") {
+  ReplicaGroup group;
+  group.append("a");
+  group.settle();
+  group.set_disk_slow(kThree, true, false);
+  group.pass(seconds(1));
+  REQUIRE(group.role.isr == std::vector{kOne, kTwo});
+  group.append("b");
+  group.pass(2 * kRejoinDelayMin);
+  REQUIRE(group.values(kThree) == "ab");
+  REQUIRE(group.role.isr == std::vector{kOne, kTwo});
+  group.set_disk_slow(kThree, false, false);
+  group.pass(seconds(1));
+  REQUIRE(group.role.isr.size() == 3);
+}
+
+TEST_CASE("a leader that steps down takes records only where it is needed") {
+  const std::int32_t min_isr = GENERATE(2, 3);
+  ReplicaGroup group(3, min_isr);
+  group.set_disk_slow(kOne, true, true);
+  const auto during = group.append("a");
+  group.settle();
+  REQUIRE(group.is_acked(during) == (min_isr == 3));
+  group.set_disk_slow(kOne, true, false);  // the controller has not replaced it
+  const auto later = group.append("b");
+  group.settle();
+  REQUIRE(group.is_acked(later));
+}
+
+}  // namespace
+}  // namespace millrace::broker
