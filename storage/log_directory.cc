@@ -10,6 +10,7 @@
 #include "storage/checkpoint_file.h"
 #include "storage/journal_redo.h"
 #include "storage/partition_metadata.h"
+#include "storage/strays.h"
 #include "storage/whole_file.h"
 
 namespace millrace::storage {
@@ -23,7 +24,6 @@ constexpr const char* kCleanFile = "/.clean-shutdown";
 constexpr const char* kPartitionFile = "/partition.metadata";
 constexpr const char* kJournalFiles[] = {"/journal.0", "/journal.1"};
 constexpr std::string_view kDeleteSuffix = "-delete";
-constexpr std::string_view kStraySuffix = ".stray";
 /// A directory of ours that is no topic's; the metadata log looks after itself.
 constexpr std::string_view kMetadataDirectory = "__cluster_metadata-0";
 
@@ -60,17 +60,15 @@ Result<DirectoryIdentity> parse_identity(std::string_view text, const std::strin
   return DirectoryIdentity{*cluster, NodeId(node_id), DirectoryId(*id)};
 }
 
-Status remove_tree(FileSystem& files, const std::string& path) {
-  ASSIGN_OR_RETURN(const auto names, files.list(path));
-  for (const std::string& name : names) RETURN_IF_ERROR(files.remove_file(path + "/" + name));
-  return files.remove_directory(path);
-}
-
-/// `to` may be left from before: a replica can leave, return and leave again.
-Status set_aside(FileSystem& files, const std::string& from, const std::string& to) {
-  ASSIGN_OR_RETURN(const bool has_older, files.exists(to));
-  if (has_older) RETURN_IF_ERROR(remove_tree(files, to));
-  return files.rename(from, to);
+/// Renames a partition's directory to `<name><tag><suffix>`, with a number behind the tag where
+/// that is taken: a replica can leave, return and leave again. Returns the new path.
+Result<std::string> set_aside(FileSystem& files, const std::string& path, std::string_view tag,
+                              std::string_view suffix) {
+  std::string target = name_with(path, fmt::format("{}{}", tag, suffix));
+  for (int i = 2; files.exists(target).value_or(false); ++i)
+    target = name_with(path, fmt::format("{}.{}{}", tag, i, suffix));
+  RETURN_IF_ERROR(files.rename(path, target));
+  return target;
 }
 
 /// The name of a new partition's directory may be taken: by what a crash left of the same creation,
@@ -84,9 +82,7 @@ Status make_directory(FileSystem& files, const std::string& path, const TopicId&
     return name != kPartitionFile + 1;
   });
   if (!has_records) return {};
-  const std::string aside =
-      name_with(path, fmt::format(".before-{}{}", topic.to_string(), kStraySuffix));
-  RETURN_IF_ERROR(set_aside(files, path, aside));
+  RETURN_IF_ERROR(set_aside(files, path, ".before-" + topic.to_string(), kStraySuffix));
   return files.create_directory(path);
 }
 
@@ -339,9 +335,8 @@ Result<Materialised> LogDirectory::materialise(const std::vector<AssignedPartiti
   }
   for (const auto& [id, path] : strays) {
     // The topic's id tells it from another of the same name that strayed before.
-    const std::string aside =
-        name_with(path, fmt::format(".{}{}", id.topic_id.to_string(), kStraySuffix));
-    RETURN_IF_ERROR(set_aside(files_, path, aside));
+    ASSIGN_OR_RETURN(const auto aside,
+                     set_aside(files_, path, "." + id.topic_id.to_string(), kStraySuffix));
     result.strays.push_back(aside);
     directories_.erase(id);
     std::erase_if(found_,
@@ -384,12 +379,7 @@ Status LogDirectory::note_upto(std::int64_t upto) {
 Status LogDirectory::delete_partition(const TopicPartitionId& id) {
   const auto found = directories_.find(id);
   if (found == directories_.end()) return {};
-  const std::string topic = id.topic_id.to_string();
-  std::string target = name_with(found->second, fmt::format(".{}{}", topic, kDeleteSuffix));
-  // The replica may have left before, and its files may not be removed yet.
-  for (int i = 2; files_.exists(target).value_or(false); ++i)
-    target = name_with(found->second, fmt::format(".{}.{}{}", topic, i, kDeleteSuffix));
-  RETURN_IF_ERROR(files_.rename(found->second, target));
+  RETURN_IF_ERROR(set_aside(files_, found->second, "." + id.topic_id.to_string(), kDeleteSuffix));
   directories_.erase(found);
   // The partition may come back, with an empty log.
   std::erase_if(found_, [&](const FoundPartition& partition) { return partition.id == id; });
@@ -399,7 +389,8 @@ Status LogDirectory::delete_partition(const TopicPartitionId& id) {
 Status LogDirectory::remove_deleted() {
   ASSIGN_OR_RETURN(const auto names, files_.list(path_));
   for (const std::string& name : names) {
-    if (name.ends_with(kDeleteSuffix)) RETURN_IF_ERROR(remove_tree(files_, path_ + "/" + name));
+    if (name.ends_with(kDeleteSuffix))
+      RETURN_IF_ERROR(remove_directory_with_files(files_, path_ + "/" + name));
   }
   return {};
 }

@@ -74,4 +74,10 @@ std::string duration_text(std::chrono::milliseconds duration) {
   return text.empty() ? "0s" : text;
 }
 
+std::string age_text(std::chrono::milliseconds age) {
+  if (age < std::chrono::seconds(1)) return "0s";
+  const std::string text = duration_text(age);
+  return text.substr(0, text.find_first_not_of("0123456789") + 1);
+}
+
 }  // namespace millrace::cli

@@ -21,4 +21,7 @@ Answer<std::chrono::milliseconds> parse_duration(std::string_view text, std::str
 /// The shortest form that parses back: "15s", "1m30s", "250ms".
 std::string duration_text(std::chrono::milliseconds duration);
 
+/// The same in its largest unit alone, rounded down: "3d", "59m", "0s".
+std::string age_text(std::chrono::milliseconds age);
+
 }  // namespace millrace::cli
