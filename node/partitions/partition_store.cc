@@ -1,14 +1,19 @@
 #include "node/partitions/partition_store.h"
 
 #include "broker/topic_traits.h"
+#include "controller/metadata/codec.h"
 #include "controller/metadata/effective_settings.h"
 #include "node/log/log.h"
 #include "node/partitions/assignment.h"
+#include "storage/whole_file.h"
 
 namespace millrace::node {
 namespace {
 
 using AssignedPartitions = std::vector<storage::AssignedPartition>;
+
+/// There until the cluster knows that this disk has taken the place of another.
+constexpr const char* kNewDiskFile = "/.new-disk";
 
 void report_lost(const AssignedPartitions& lost) {
   for (const auto& each : lost) {
@@ -43,6 +48,9 @@ PartitionStore::PartitionStore(storage::FileSystem& files,
 
 Status PartitionStore::expect_all(const controller::MetadataImage& image) {
   if (directory_->materialised_offset() >= 0) return {};
+  if (!assigned_partitions(image, options_.node_id, Offset(0)).empty())
+    RETURN_IF_ERROR(
+        storage::replace_whole_file(files_, directory_->path() + kNewDiskFile, as_bytes("1\n")));
   return directory_->note_upto(image.end_offset().value() - 1);
 }
 
@@ -55,19 +63,22 @@ Result<PartitionStore::Opened> PartitionStore::open_all(
   report_lost(materialised.lost);
   for (const auto& path : materialised.strays) {
     log_warn(
-        "the metadata does not assign this partition here: its data is kept aside; remove it "
-        "when nobody misses it",
+        "the metadata does not assign this partition here: its data is kept aside; remove it with "
+        "millrace storage remove-strays when nobody misses it",
         {{"directory", path}});
   }
   if (const auto& fault = directory_->high_watermark_fault()) {
     log_warn("the high watermarks of the last life are not known: replicas learn them again",
              {{"reason", *fault}});
   }
+  ASSIGN_OR_RETURN(const bool is_new_disk, files_.exists(directory_->path() + kNewDiskFile));
   Opened opened;
   for (const auto& each : materialised.lost) {
-    if (!has_other_replicas(image, each.id)) continue;
-    vanished_.insert(each.id);
-    opened.incomplete.push_back(each.id);
+    const bool has_others = has_other_replicas(image, each.id);
+    if (has_others) vanished_.insert(each.id);
+    // A new disk may have the directory id of the old one: then the controller cannot tell.
+    if (has_others || (is_new_disk && image.version_level() >= controller::kReplicationVersion))
+      opened.incomplete.push_back(each.id);
   }
   std::erase_if(assigned, [&](const storage::AssignedPartition& each) {
     for (const auto& lost : materialised.lost) {
@@ -99,6 +110,11 @@ Result<PartitionStore::Opened> PartitionStore::open_all(
   RETURN_IF_ERROR(reserve_space());
   remove_deleted_later();
   return opened;
+}
+
+void PartitionStore::allow_rebuild() {
+  may_rebuild_ = true;
+  (void)storage::remove_if_there(files_, directory_->path() + kNewDiskFile);  // or told once more
 }
 
 /// Before clients can take it.

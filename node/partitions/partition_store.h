@@ -49,7 +49,8 @@ class PartitionStore {
     std::size_t lost = 0;  // partitions whose directory has vanished
     /// Of partitions that other nodes have too: replicas that lack records which they acknowledged,
     /// because their directory has vanished or their log is damaged. To be told before this node
-    /// may lead. What nobody else has stays offline, or is served up to the damage.
+    /// may lead. What nobody else has stays offline, or is served up to the damage; it is among
+    /// these only on a new disk, so that an unclean election can let it start empty.
     std::vector<TopicPartitionId> incomplete;
   };
 
@@ -75,7 +76,7 @@ class PartitionStore {
   /// The cluster knows what this replica has lost: create_new() may make the vanished directories
   /// of partitions that other nodes have too, to be filled from there. Not before, or the next
   /// start would take an empty log for a complete one.
-  void allow_rebuild() { may_rebuild_ = true; }
+  void allow_rebuild();
 
   /// The owner has destroyed its log: the directory goes, its space in the background. False when
   /// the journal has no room to say so: try again after its next checkpoint. Requires: the writer
