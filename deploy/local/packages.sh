@@ -10,7 +10,7 @@ build_packages=(
   libprotobuf-dev protobuf-compiler libgrpc++-dev
   prometheus-cpp-dev libssl-dev librdkafka-dev librocksdb-dev
   libcli11-dev libspdlog-dev nlohmann-json3-dev
-  catch2 libbenchmark-dev
+  catch2 libbenchmark-dev libfuse3-dev
 )
 
 # Needed by ./dev bench as well.

@@ -33,6 +33,8 @@ CASES = [
     ("LogDirectoryOffline", [("kafka_log_logmanager_offlinelogdirectorycount", "", 1, 0)]),
     ("ReplicasOutOfSync", [(REPLICAS + "underreplicatedpartitions", "", 2, 2), ("millrace_partitions_moving", "", 1, 2)]),
     ("ReplicasOffline", [(REPLICAS + "offlinereplicacount", "", 1, 0)]),
+    ("ReplicaDamaged", [("millrace_damaged_replicas_waiting", "", 1, 0)]),
+    ("DiskSlow", [("millrace_disk_slow", "", 1, 0)]),
     ("IsrFlapping", [(REPLICAS + "isrshrinks_total", "", "0+1", "0x110 500x2 1000x2 0x3"), ("kafka_brokers", "", 3, 3)]),
     ("NodeFenced", [(CONTROLLER + "fencedbrokercount", "", 1, 0)]),
     ("NodeRestartsOften", [("process_start_time_seconds", "", "0+60", "0x110 6600x9")]),

@@ -1,0 +1,62 @@
+#!/usr/bin/python3
+"""One of three disks becomes slow under load: its node steps aside, says so, and comes back. Nothing is lost."""
+
+import json
+import unittest
+
+import harness
+import namespaces
+from acked_writers import AckedWriters, librdkafka
+from volatile_disk import VolatileDisk, cluster_on
+
+TOPIC = "events"
+PARTITIONS = 6
+
+
+@unittest.skipUnless(namespaces.is_inside(), "runs in namespaces of its own")
+class SlowDiskTest(unittest.TestCase):
+    def setUp(self):
+        harness.run(["ip", "link", "set", "lo", "up"])
+        self.disks = [VolatileDisk(self) for _ in range(3)]
+        self.cluster = cluster_on(self, self.disks)
+        self.cluster.start()
+        self.cluster.millrace(self.cluster.address, "topic", "create", TOPIC, "-p", str(PARTITIONS), "-r", "3")
+        self.cluster.wait_for_replicas(TOPIC)
+
+    def in_sync(self, node):
+        """In how many partitions, as node 1 knows it."""
+        return sum(node.number in row["isr"] for row in self.cluster.partitions(TOPIC, self.cluster.node(1).address))
+
+    def wait_until_aside(self, node, pause):
+        harness.wait_until(lambda: f"fast for {pause} s" in node.log_text(), "the node to log that its disk is slow")
+        harness.wait_until(lambda: self.in_sync(node) == 0, "the node to leave every ISR")
+        self.assertIn("millrace_disk_slow 1", node.metrics())
+        health = self.cluster.millrace(self.cluster.node(1).address, "cluster", "health", "-o", "json", check=False)
+        reasons = json.loads(health.stdout)["items"][0]["reasons"]
+        self.assertEqual([each["subject"] for each in reasons if each["kind"] == "disk_slow"], [f"node {node.number}"])
+
+    def test_the_node_steps_aside_unless_it_is_needed_and_returns_with_growing_pauses(self):
+        slow, disk = self.cluster.node(3), self.disks[2]
+        self.cluster.lead(1)
+        writers = AckedWriters(self, self.cluster, TOPIC, PARTITIONS, [librdkafka], padding=1_000)
+        writers.wait_for_progress()
+
+        disk.tell("rate 1000000")
+        self.wait_until_aside(slow, 10)
+        writers.wait_for_progress()
+        disk.tell("rate 0")
+        self.cluster.wait_for_replicas(TOPIC)
+        self.assertIn("the disk is fast again", slow.log_text())
+        self.assertIn("millrace_disk_slow 0", slow.metrics())
+
+        disk.tell("delay 500")
+        self.wait_until_aside(slow, 20)
+        self.cluster.node(2).stop()
+        harness.wait_until(lambda: self.in_sync(slow) == PARTITIONS, "the slow node to take the place of the stopped one", 90)
+        writers.wait_for_progress()
+        disk.tell("delay 0")
+        writers.check_all_are_there(writers.finish())
+
+
+if __name__ == "__main__":
+    namespaces.main()
