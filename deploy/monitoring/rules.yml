@@ -94,6 +94,22 @@ groups:
           summary: "{{ $labels.instance }} has damaged or lost replicas"
           runbook: docs/operations/alerts.md#replicasoffline
 
+      - alert: ReplicaDamaged
+        expr: millrace_damaged_replicas_waiting > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value }} damaged replicas that wait for their repair"
+          runbook: docs/operations/alerts.md#replicadamaged
+
+      - alert: DiskSlow
+        expr: millrace_disk_slow > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is far slower than those of the other nodes"
+          runbook: docs/operations/alerts.md#diskslow
+
       - alert: IsrFlapping
         expr: |
           max by (cluster) (changes(kafka_server_replicamanager_isrshrinks_total[30m]))
