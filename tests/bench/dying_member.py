@@ -35,13 +35,14 @@ class Member(threading.Thread):
             self.read += [int(message.value()) for message in messages if message.error() is None]
 
 
-def produce(addresses: str, topic: str, partitions: int, written_at: list[float]) -> None:
+def produce(addresses: str, topic: str, partitions: int, written_at: dict[int, float]) -> None:
+    """Notes when each record was acknowledged."""
     producer = confluent_kafka.Producer({"bootstrap.servers": addresses, "linger.ms": 100, "log_level": 0})
     begin = time.monotonic()
     for number in range(sys.maxsize):
         time.sleep(max(0, begin + number / RECORDS_S - time.monotonic()))  # the load has a rate
-        producer.produce(topic, str(number), partition=number % partitions)
-        written_at.append(time.monotonic())
+        producer.produce(topic, str(number), partition=number % partitions,
+                         on_delivery=lambda error, _, number=number: error or written_at.setdefault(number, time.monotonic()))
         producer.poll(0)
 
 
@@ -58,17 +59,20 @@ def measure(addresses: str, topic: str, partitions: int, count: int) -> dict[str
     victim = subprocess.Popen([sys.executable, __file__, addresses, topic], stdin=subprocess.PIPE)
     members = [Member(addresses, topic) for _ in range(count - 1)]
     wait_until(lambda: all(len(member.partitions) == partitions // count for member in members), "equal shares")
-    written_at: list[float] = []
+    written_at: dict[int, float] = {}
     threading.Thread(target=produce, args=(addresses, topic, partitions, written_at), daemon=True).start()
     wait_until(lambda: all(member.read and member.read[-1] > partitions for member in members), "every member to read")
+    owned = set().union(*(member.partitions for member in members))
     killed = time.monotonic()
     victim.kill()
     victim.wait()
     wait_until(lambda: sum(len(member.partitions) for member in members) == partitions, "the others to take over")
     settled = time.monotonic()
     read = {number for member in members for number in member.read}
-    meanwhile = {number for number, at in enumerate(written_at) if killed <= at <= settled - UNDER_WAY_SECONDS}
-    return {"settled_ms": (settled - killed) * 1000, "written_records": len(meanwhile), "unread_records": len(meanwhile - read)}
+    meanwhile = {number for number, at in dict(written_at).items() if killed <= at <= settled - UNDER_WAY_SECONDS}
+    unread = meanwhile - read
+    return {"settled_ms": (settled - killed) * 1000, "written_records": len(meanwhile), "unread_records": len(unread),
+            "lagging_records": sum(number % partitions in owned for number in unread)}
 
 
 if __name__ == "__main__":

@@ -45,6 +45,7 @@ FIGURES = {
     "settled_ms": ("ms until settled", False),
     "written_records": ("records written meanwhile", True),
     "unread_records": ("of them unread", False),
+    "lagging_records": ("of those in partitions whose reader lives", False),
     "heartbeats_s": ("heartbeats/s", True),
     "stall_p50_ms": ("ms p50 without an ack", False),
     "stall_max_ms": ("ms at worst without an ack", False),
