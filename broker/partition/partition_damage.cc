@@ -40,7 +40,13 @@ ScrubStats Partition::scrub_stats() const {
 void Partition::on_unreadable(Offset offset, const Error& why) {
   if (!log_ || log_->damage()) return;
   has_new_damage_ = has_new_damage_ || !unreadable_;
-  if (!unreadable_ || offset < unreadable_->offset) unreadable_ = {offset, why.message};
+  if (unreadable_ && offset >= unreadable_->offset) return;
+  unreadable_ = {offset, why.message};
+  // After a restart the scrubber finds it again.
+  storage::ScrubProgress progress = log_->scrub_progress();
+  if (progress.begun == kNoTimestamp) progress = {progress.completed, progress.completed, offset};
+  progress.next = std::min(progress.next, offset);
+  log_->note_scrub(progress);
 }
 
 bool Partition::can_leave_isr() const {

@@ -104,7 +104,9 @@ std::optional<controller::IsrChange> Followers::propose(const TopicPartitionId& 
   if (proposed_in_) return std::nullopt;
   const IsrMembership membership{self_, role_.isr, role_.min_insync_replicas, ends.high_watermark,
                                  ends.epoch_start};
-  auto members = wanted_isr(membership, standings(brokers, ends, now), limits);
+  // Followers may wait for records that this leader cannot read, and one of them is about to lead.
+  const IsrLimits patience{limits.lag_max, ends.is_damaged ? limits.lag_max : limits.stall_max};
+  auto members = wanted_isr(membership, standings(brokers, ends, now), patience);
   // What an earlier proposal would add may hold the high watermark back for ever: only another
   // partition epoch tells what became of it.
   if (!members && is_outcome_unknown_) members = role_.isr;

@@ -116,6 +116,7 @@ Plan plan(const Context& context, const AlterPartitions& command) {
     return refuse(ErrorCode::kStaleBrokerEpoch,
                   fmt::format("broker {} has registered anew since", command.broker.value()));
   }
+  context.unreadable.forget_outside(context.image);  // a replica that joins now has been repaired
   Plan plan;
   std::map<TopicId, LeadershipRecord> records;
   for (const auto& change : command.changes) {
