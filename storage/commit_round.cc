@@ -3,6 +3,7 @@
 
 #include "storage/checkpoint_file.h"
 #include "storage/directory_writer.h"
+#include "storage/space_reserve.h"
 #include "storage/sum.h"
 #include "storage/whole_file.h"
 
@@ -201,15 +202,18 @@ class DirectoryWriter::CheckpointJob final : public Checkpoint {
 
   explicit CheckpointJob(FileSystem& files) : files_(files) {}
 
-  /// Writes everything before it syncs anything: write-back that has begun for all files takes half
-  /// the time of one after the other, because the file system commits them together.
   void run(const RunAll& run_all) override {
-    status = write_and_sync(run_all);
-    if (!status && status.error().code == ErrorCode::kNoSpace) {
-      if (const auto undone = take_back_sums(); !undone) status = undone;
-    }
+    constexpr std::uint64_t kFirstLoanBytes = 128 << 10;
+    bool lacks_space = attempt(run_all);
+    if (!lacks_space || reserve_directory.empty()) return;
+    for (auto bytes = kFirstLoanBytes;
+         lacks_space && borrow_from_reserve(files_, reserve_directory, bytes); bytes *= 2)
+      lacks_space = attempt(run_all);
+    if (lacks_space) refill_reserve(files_, reserve_directory);
   }
 
+  /// Set where compaction waits for it, and will give back the space that it borrows.
+  std::string reserve_directory;
   std::vector<Part> parts;
   std::map<std::string, std::vector<std::uint8_t>> deferred;
   std::set<std::string> directories;
@@ -219,6 +223,17 @@ class DirectoryWriter::CheckpointJob final : public Checkpoint {
   Status status;
 
  private:
+  /// Whether it lacked space, and may be tried again.
+  bool attempt(const RunAll& run_all) {
+    status = write_and_sync(run_all);
+    if (status || status.error().code != ErrorCode::kNoSpace) return false;
+    const Status undone = take_back_sums();
+    if (!undone) status = undone;
+    return undone.has_value();
+  }
+
+  /// Writes everything before it syncs anything: write-back that has begun for all files takes half
+  /// the time of one after the other, because the file system commits them together.
   Status write_and_sync(const RunAll& run_all) {
     Steps writes;
     for (Part& part : parts) writes.add([this, &part] { return write(part); });
@@ -284,6 +299,7 @@ std::unique_ptr<Checkpoint> DirectoryWriter::start_checkpoint() {
   if (checkpoint_out_ || fenced_) return nullptr;
   auto job = std::make_unique<CheckpointJob>(files_);
   job->filling = journal_.filling();
+  if (checkpoint_awaited_) job->reserve_directory = directory_;
   job->changes_wait = !replacements_.empty() || !cuts_.empty() || !restarts_.empty();
   job->deferred = std::exchange(deferred_, {});
   for (auto& [id, log] : logs_) {

@@ -20,10 +20,10 @@ Compactable Log::compactable(TimestampMs now, Offset high_watermark) const {
 }
 
 bool Log::save_for_compaction(TimestampMs now, Offset high_watermark) {
-  if (!may_compact() || refusal_) return false;
+  if (!may_compact()) return false;
   const Compactable what = find_compactable(state_.segments, state_.compaction.compacted_end(),
                                             last_stable_offset(high_watermark), config_, now);
-  if (!what.is_due(config_)) return false;
+  if (!what.is_due(config_) && !(refusal_ && what.dirty_ratio > 0)) return false;
   for (std::size_t i = what.segments; i-- > 0;) {
     if (state_.segments[i].saved) continue;
     save(state_.segments[i], true);

@@ -261,19 +261,15 @@ class GroupsTest(DiskTest):
 
 
 class OldValuesTest(DiskTest):
-    settings = {**DiskTest.settings, "log.cleaner.backoff.ms": "3600000"}
+    settings = {**DiskTest.settings, "log.segment.bytes": str(2 << 20), "log.cleaner.backoff.ms": "5000"}
 
-    def test_a_disk_that_is_full_of_old_values_is_compacted(self):
+    def test_a_producer_that_fills_the_disk_with_old_values_gets_on(self):
         self.node.create_topic("values", cleanup_policy="compact")
-        lines = [f"{number % 500}:{number}{'x' * PADDING}\n" for number in range(30_000)]
-        self.node.millrace("produce", "values", "--key-delimiter", ":", stdin="".join(lines))
-        self.node.stop()
-        self.node.settings["log.cleaner.backoff.ms"] = "3000"
-        self.node.start()
-        self.node.fill(0)
-        self.assertLess(self.node.free_bytes(), CRUMBS_BYTES)
+        self.node.fill(16 << 20)
         reserved = os.path.getsize(self.node.inside(".reserve"))
-        harness.wait_until(lambda: self.node.free_bytes() > 16 << 20, "compaction to free space")
+        lines = [f"{number % 500}:{number}{'x' * PADDING}\n" for number in range(25_000)]
+        harness.run(["kcat", "-P", "-b", self.node.address, "-t", "values", "-K", ":", "-X", "enable.idempotence=true"], stdin="".join(lines))
+        self.assertTrue(self.says("produce is refused until some returns"))
         harness.wait_until(lambda: os.path.getsize(self.node.inside(".reserve")) == reserved, "the reserve to be whole again")
         read = harness.run(["kcat", "-C", "-b", self.node.address, "-t", "values", "-e", "-q", "-f", "%k:%s\n"]).stdout
         self.assertEqual(read.splitlines(keepends=True)[-500:], lines[-500:])
