@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 
 #include "proto/kafka/records/batch_header.h"
 #include "storage/compaction/compaction_state.h"
@@ -58,6 +59,8 @@ class Surveyor {
 
   /// `survey` comes with its files and end.
   void walk(ByteView bytes, std::span<const SumEntry> recorded, SegmentSurvey& survey) {
+    bytes_ = bytes;
+    recorded_ = recorded;
     next_ = survey.files.base_offset;
     good_end_ = 0;
     recorded_end_ = recorded.empty() ? 0 : std::size_t{recorded.back().position} + 1;
@@ -80,6 +83,11 @@ class Surveyor {
     survey.sums.push_back(sum);
     next_ = header.end_offset();
     last_epoch_ = header.leader_epoch;
+    if (header.is_control()) {
+      in_transaction_.erase(header.producer_id);
+    } else if (header.is_transactional()) {
+      in_transaction_.insert(header.producer_id);
+    }
     good_end_ = sum.position + header.total_bytes();
   }
 
@@ -116,15 +124,33 @@ class Surveyor {
            (!next || next->leader_epoch >= header.leader_epoch || next->leader_epoch < least);
   }
 
+  /// By a header that its sum proves.
+  [[nodiscard]] bool is_one_data_batch(std::size_t from, std::size_t to) const {
+    const auto sum = find_sum(recorded_, static_cast<std::uint32_t>(from));
+    if (!sum || to - from < kafka::kBatchHeaderBytes ||
+        sum->crc != sum_of(id_, bytes_.subspan(from)))
+      return false;
+    const kafka::BatchHeader header = kafka::read_batch_header(bytes_.subspan(from));
+    return !header.is_control() && header.total_bytes() == to - from;
+  }
+
   [[nodiscard]] LostRange lost(std::size_t from, std::size_t to, Offset first, Offset end) const {
-    return {from, to - from, first, end, std::max(last_epoch_, epochs_.epoch_at(first))};
+    return {from,
+            to - from,
+            first,
+            end,
+            std::max(last_epoch_, epochs_.epoch_at(first)),
+            first < end && !in_transaction_.empty() && !is_one_data_batch(from, to)};
   }
 
   TopicPartitionId id_;
   LeaderEpochCache epochs_;
   bool has_gaps_;  // the log was compacted
   LeaderEpoch last_epoch_{0};
+  std::set<ProducerId> in_transaction_;
   // Of the segment:
+  ByteView bytes_;
+  std::span<const SumEntry> recorded_;
   Offset next_;
   std::size_t good_end_ = 0;
   std::size_t recorded_end_ = 0;  // no sum is of a batch from here on

@@ -20,6 +20,8 @@ struct LostRange {
   Offset first;
   Offset end;
   LeaderEpoch epoch;  // of `first`
+  /// Transactions were open before it, and it is not known to be one batch of records.
+  bool may_hold_marker = false;
 };
 
 struct SegmentSurvey {

@@ -74,6 +74,22 @@ HealthReasons certificates_where(const std::map<NodeId, NodeCondition>& nodes,
   return reasons;
 }
 
+/// `damaged`: how many replicas of its partition are.
+const char* repair_advice(const ReplicaDamage& replica, std::size_t damaged) {
+  if (replica.replicas == 1)
+    return "it has no other replica: restore the file, or see millrace storage rebuild-sums and "
+           "drop-damaged";
+  if (!replica.waits) return "it is copied again from another replica";
+  if (replica.in_sync <= 1)
+    return "no other replica is in sync: start the node of one that has the records, or see "
+           "millrace storage drop-damaged";
+  if (damaged >= replica.in_sync)
+    return "every in-sync replica is damaged: copy their directories, and see "
+           "docs/operations/damaged-disk.md";
+  return "it is copied again once its leader has read its own log, if min.insync.replicas remain "
+         "without it";
+}
+
 /// A leader does not know what others heard before it led.
 std::string silence(const QuorumReplica& voter, NodeId leader) {
   if (!voter.last_fetch_ms_ago)
@@ -243,16 +259,11 @@ HealthReasons slow_disks(const std::map<NodeId, NodeCondition>& nodes) {
 }
 
 HealthReasons damaged_replicas(const std::vector<ReplicaDamage>& damage) {
+  std::map<std::pair<std::string, PartitionIndex>, std::size_t> damaged;
+  for (const auto& each : damage) ++damaged[{each.topic, each.partition}];
   HealthReasons reasons;
   for (const auto& each : damage) {
-    const char* next = "it is copied again from another replica";
-    if (each.replicas == 1) {
-      next =
-          "it has no other replica: restore the file, or see millrace storage rebuild-sums and "
-          "drop-damaged";
-    } else if (each.waits) {
-      next = "it waits until an undamaged leader and min.insync.replicas are in sync without it";
-    }
+    const char* const next = repair_advice(each, damaged.at({each.topic, each.partition}));
     reasons.push_back({each.waits ? "damaged_waiting" : "damaged",
                        "topic " + each.topic,
                        fmt::format("{}-{} is damaged on node {} ({}); {}", each.topic,

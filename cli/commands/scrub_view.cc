@@ -29,8 +29,8 @@ kafka::DescribeLogDirsRequest about_replicas_on(const kafka::MetadataResponse& m
 ScrubView::ScrubView(Client& client, const kafka::MetadataResponse& metadata) {
   for (const auto& topic : metadata.topics) {
     for (const auto& each : topic.partitions)
-      states_[{topic.name.value_or(""), each.partition_index.value()}].replicas =
-          each.replica_nodes.size();
+      states_[{topic.name.value_or(""), each.partition_index.value()}] = {
+          each.replica_nodes.size(), each.isr_nodes.size(), {}, {}};
   }
   for (const auto& broker : metadata.brokers) ask(client, metadata, broker.node_id);
 }
@@ -50,7 +50,7 @@ void ScrubView::ask(Client& client, const kafka::MetadataResponse& metadata, Nod
       if (each.damage.empty()) continue;
       state.damaged.push_back(node.value());
       damage_.push_back({topic.name, each.partition_index, node, each.damage, each.waits_for_repair,
-                         state.replicas});
+                         state.replicas, state.in_sync});
     }
   }
 }

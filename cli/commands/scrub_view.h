@@ -19,7 +19,8 @@ struct ReplicaDamage {
   NodeId node;
   std::string what;  // file and byte
   bool waits = false;
-  std::size_t replicas = 1;  // of the partition
+  std::size_t replicas = 1;  // of the partition, as the next
+  std::size_t in_sync = 1;
 };
 
 /// When replicas were last read whole, and which are damaged, as their nodes tell.
@@ -36,6 +37,7 @@ class ScrubView {
   using Key = std::pair<std::string, int>;
   struct State {
     std::size_t replicas = 0;
+    std::size_t in_sync = 0;
     std::vector<std::int64_t> scrubbed_ms;  // of the replicas that tell a time
     std::vector<int> damaged;
   };

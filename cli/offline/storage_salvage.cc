@@ -14,6 +14,11 @@ namespace {
 
 using Surveys = std::vector<storage::SegmentSurvey>;
 
+constexpr const char* kMarkerConsent = "--accept-broken-transactions";
+constexpr const char* kMarkerWarning =
+    "the damaged bytes may hold the marker of a transaction: read_committed can then show aborted "
+    "records of its producer, and miss committed ones, also later ones";
+
 Answer<Surveys> survey(storage::FileSystem& files, const StoppedPartition& partition) {
   auto surveys = storage::survey_log(files, partition.found);
   if (!surveys) return problem(local_problem(surveys.error(), partition.found.path));
@@ -67,6 +72,12 @@ Answer<void> check_may_drop(storage::FileSystem& files, const StoppedPartition& 
                   "run millrace storage rebuild-sums first"});
 }
 
+bool may_lose_marker(const Surveys& surveys) {
+  return std::ranges::any_of(surveys, [](const auto& each) {
+    return std::ranges::any_of(each.lost, &storage::LostRange::may_hold_marker);
+  });
+}
+
 Answer<Outcome> drop_damaged(Context& context) {
   const auto files = storage::make_posix_file_system();
   const bool is_accepted = context.invocation().has("--accept-loss");
@@ -78,6 +89,12 @@ Answer<Outcome> drop_damaged(Context& context) {
     return outcome;
   }
   CLI_TRY(check_may_drop(*files, partition, surveys));
+  if (may_lose_marker(surveys)) {
+    if (is_accepted && !context.invocation().has(kMarkerConsent))
+      return problem({ExitCode::kFailed, "NOT_CONFIRMED", partition.found.topic, kMarkerWarning,
+                      fmt::format("restore the file from a backup, or add {}", kMarkerConsent)});
+    outcome.notes.emplace_back(kMarkerWarning);
+  }
   for (const auto& each : surveys) {
     const Status done =
         is_accepted ? storage::drop_lost_ranges(*files, partition.found.id, each) : Status();
@@ -143,6 +160,10 @@ Command storage_rebuild_sums_command() {
 }
 
 Command storage_drop_damaged_command() {
+  auto options = options_with("--accept-loss", "do it");
+  options.push_back({.names = kMarkerConsent,
+                     .text = "also where the marker of a transaction may be lost",
+                     .kind = ValueKind::kFlag});
   return {
       .path = "storage drop-damaged",
       .summary = "Give up the unreadable records of a partition with one replica",
@@ -152,7 +173,7 @@ Command storage_drop_damaged_command() {
           "segment. Without --accept-loss it says which offsets would be lost, and changes "
           "nothing.",
       .argument = partition_argument(),
-      .options = options_with("--accept-loss", "do it"),
+      .options = std::move(options),
       .shape = {.fields = {{"file", FieldType::kString, "the segment"},
                            {"position", FieldType::kInteger, "where the damaged bytes begin"},
                            {"bytes", FieldType::kInteger, "how many they are"},

@@ -1,6 +1,8 @@
 #include <fmt/format.h>
+#include <sys/stat.h>
 
 #include <algorithm>
+#include <filesystem>
 
 #include "cli/commands/commands.h"
 #include "cli/confirmation.h"
@@ -9,16 +11,23 @@
 #include "cli/offline/machine.h"
 #include "cli/text/duration.h"
 #include "cli/text/quantity.h"
+#include "storage/posix/os_error.h"
 #include "storage/posix/posix_file_system.h"
 #include "storage/strays.h"
-#include "storage/whole_file.h"
 
 namespace millrace::cli {
 namespace {
 
-using Strays = std::vector<storage::Stray>;
+namespace fs = std::filesystem;
 
-Json stray_json(const storage::Stray& stray) {
+struct Stray {
+  std::string name;  // in the log directory
+  std::uint64_t bytes = 0;
+  TimestampMs written_at = kNoTimestamp;  // of its newest file
+};
+using Strays = std::vector<Stray>;
+
+Json stray_json(const Stray& stray) {
   const bool is_dated = stray.written_at != kNoTimestamp;
   const std::chrono::milliseconds age(std::max<std::int64_t>(0, wall_now() - stray.written_at));
   const auto bytes = static_cast<std::int64_t>(stray.bytes);
@@ -40,16 +49,43 @@ Shape stray_shape() {
           .name = "name"};
 }
 
-Answer<Strays> strays_in(storage::FileSystem& files, const std::string& path) {
-  auto strays = storage::list_strays(files, path);
-  if (!strays) return problem(local_problem(strays.error(), path));
-  return std::move(*strays);
+Problem problem_with(const fs::path& path, const std::error_code& error) {
+  return local_problem(storage::os_failure("use", path.string(), error.value()).value(),
+                       path.string());
+}
+
+Stray measure_stray(const fs::path& path, std::error_code& error) {
+  Stray stray{path.filename().string()};
+  for (fs::recursive_directory_iterator at(path, error), end; !error && at != end;
+       at.increment(error)) {
+    struct stat info{};
+    if (::lstat(at->path().c_str(), &info) != 0 || !S_ISREG(info.st_mode)) continue;
+    stray.bytes += static_cast<std::uint64_t>(info.st_size);
+    stray.written_at = std::max(stray.written_at, TimestampMs(info.st_mtim.tv_sec * 1'000));
+  }
+  return stray;
+}
+
+/// By name. A link is none: it may lead to a partition that is in use.
+Answer<Strays> strays_in(const std::string& path) {
+  Strays strays;
+  std::error_code error;
+  for (fs::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
+    if (at->path().extension() != storage::kStraySuffix ||
+        !fs::is_directory(at->symlink_status(error)))
+      continue;
+    strays.push_back(measure_stray(at->path(), error));
+    if (error) return problem(problem_with(at->path(), error));
+  }
+  if (error) return problem(problem_with(path, error));
+  std::ranges::sort(strays, {}, &Stray::name);
+  return strays;
 }
 
 Answer<Outcome> list_strays(Context& context) {
   const auto files = storage::make_posix_file_system();
   CLI_LET(directory, chosen_directory(context.invocation(), *files));
-  CLI_LET(strays, strays_in(*files, directory.path));
+  CLI_LET(strays, strays_in(directory.path));
   Outcome outcome;
   for (const auto& stray : strays) outcome.items.push_back(stray_json(stray));
   if (strays.empty()) outcome.notes.push_back(directory.path + " has no stray directory");
@@ -63,7 +99,7 @@ Answer<Strays> named_strays(const Invocation& invocation, Strays all) {
     return problem(usage_problem("NAME", "either names or --all are needed",
                                  "millrace storage strays shows the names"));
   for (const std::string& name : names) {
-    if (std::ranges::find(all, name, &storage::Stray::name) != all.end()) continue;
+    if (std::ranges::find(all, name, &Stray::name) != all.end()) continue;
     return problem({ExitCode::kFailed, "NOT_FOUND", name, "there is no stray directory " + name,
                     "millrace storage strays shows the names"});
   }
@@ -76,7 +112,7 @@ Answer<Strays> named_strays(const Invocation& invocation, Strays all) {
 Answer<Outcome> remove_strays(Context& context) {
   const auto files = storage::make_posix_file_system();
   CLI_LET(directory, chosen_directory(context.invocation(), *files));
-  CLI_LET(all, strays_in(*files, directory.path));
+  CLI_LET(all, strays_in(directory.path));
   CLI_LET(strays, named_strays(context.invocation(), std::move(all)));
   const bool removes = !strays.empty() && !context.invocation().has("--dry-run");
   const auto what =
@@ -85,11 +121,12 @@ Answer<Outcome> remove_strays(Context& context) {
   Outcome outcome;
   for (const auto& stray : strays) {
     const std::string path = fmt::format("{}/{}", directory.path, stray.name);
-    if (const Status removed =
-            removes ? storage::remove_directory_with_files(*files, path) : Status()) {
-      outcome.items.push_back(stray_json(stray));
+    std::error_code error;
+    if (removes) fs::remove_all(path, error);
+    if (error) {
+      outcome.errors.push_back(problem_with(path, error));
     } else {
-      outcome.errors.push_back(local_problem(removed.error(), path));
+      outcome.items.push_back(stray_json(stray));
     }
   }
   outcome.notes.push_back(removes

@@ -162,15 +162,18 @@ class DamagedDiskTest(unittest.TestCase):
         self.one.stop()
         self.millrace("topic", "delete", "events", "--yes")
         self.one.start()
+        (self.one.data / "link-0.stray").symlink_to(self.one.data / "__cluster_metadata-0")
+        (self.one.data / "file.stray").touch()
         [stray] = self.offline_items(self.one, "strays")
+        (self.one.data / stray["name"] / "notes").mkdir()
         self.assertGreater(stray["bytes"], sum(map(len, VALUES)))
         self.assertRegex(stray["age"], r"^\d+[sm]$")
-        for refused in ([stray["name"]], ["--yes"], ["../node2", "--yes"], ["kv", "--yes"]):
+        for refused in ([stray["name"]], ["--yes"], ["../node2", "--yes"], ["link-0.stray", "--yes"]):
             self.assertNotEqual(self.offline(self.one, "remove-strays", *refused, check=False).returncode, 0, refused)
         self.offline(self.one, "remove-strays", "--all", "--dry-run")
         self.assertTrue((self.one.data / stray["name"]).exists())
         self.offline(self.one, "remove-strays", stray["name"], "--yes")
-        self.assertEqual(list(self.one.data.glob("*.stray")), [])
+        self.assertEqual({path.name for path in self.one.data.glob("*.stray")}, {"link-0.stray", "file.stray"})
 
     def test_a_disk_formatted_again_under_its_old_id_leaves_no_partition_stuck(self):
         self.fill("single", "1")

@@ -1,5 +1,6 @@
 #include "storage/salvage.h"
 
+#include "proto/kafka/records/batch_builder.h"
 #include "storage/whole_file.h"
 #include "tests/support/catch.h"
 #include "tests/support/log_driver.h"
@@ -125,6 +126,29 @@ TEST_CASE("a misplaced batch does not displace those that their sums prove") {
   REQUIRE(f.survey().at(0).unproven == 0);
   REQUIRE_OK(drop_lost_ranges(f.disk(), SalvagedLog::id(), f.survey().at(0)));
   REQUIRE(f.readable() == std::vector<std::int64_t>{2, 4, 6, 8, 10});
+}
+
+TEST_CASE("a lost range within a transaction may hold its marker, unless its header is proven") {
+  sim::LogDriver f;
+  for (std::int32_t sequence = 0; sequence < 3; ++sequence) {
+    kafka::BatchOptions options;
+    options.producer_id = ProducerId(7);
+    options.producer_epoch = ProducerEpoch(0);
+    options.base_sequence = Sequence(sequence);
+    options.transactional = true;
+    kafka::BatchBuilder builder(options);
+    builder.add(TimestampMs(1), std::nullopt, as_bytes("value"));
+    const SharedBytes bytes = builder.build();
+    REQUIRE_OK(f.log().append({*kafka::parse_batch_header(bytes.view()), bytes}, f.epoch,
+                              std::nullopt, f.now));
+  }
+  f.checkpoint();
+  const bool is_header_hit = GENERATE(false, true);
+  REQUIRE(f.disk().flip_bit(f.log().segments()[0].files->path(".log"),
+                            f.log().bytes() / 3 + (is_header_hit ? 30 : 68), 0));
+  const auto surveys = survey_log(f.disk(), {sim::LogDriver::id(), "t", sim::LogDriver::kDirectory,
+                                             Offset(3), Offset(3), Offset(0)});
+  REQUIRE(surveys->at(0).lost.at(0).may_hold_marker == is_header_hit);
 }
 
 TEST_CASE("a lost segment becomes a gap") {

@@ -228,4 +228,23 @@ TEST_CASE("health: a partition with replicas out of sync is told once, as the wo
   }
 }
 
+TEST_CASE("a damaged replica is told with what its repair waits for") {
+  const auto replica = [](int node, bool waits, std::size_t replicas, std::size_t in_sync) {
+    return ReplicaDamage{"orders", PartitionIndex(0), NodeId(node), "f at byte 7",
+                         waits,    replicas,          in_sync};
+  };
+  const auto says = [](const std::vector<ReplicaDamage>& damage, const char* kind,
+                       const char* part) {
+    const HealthReason reason = damaged_replicas(damage).at(0);
+    INFO(reason.message);
+    REQUIRE(reason.kind == kind);
+    REQUIRE(reason.message.find(part) != std::string::npos);
+  };
+  says({replica(1, false, 3, 3)}, "damaged", "copied again from");
+  says({replica(1, true, 1, 1)}, "damaged_waiting", "no other replica:");
+  says({replica(1, true, 2, 1)}, "damaged_waiting", "no other replica is in sync");
+  says({replica(1, true, 2, 2)}, "damaged_waiting", "min.insync.replicas");
+  says({replica(1, true, 2, 2), replica(2, true, 2, 2)}, "damaged_waiting", "every in-sync");
+}
+
 }  // namespace millrace::cli
