@@ -195,8 +195,9 @@ int main_of(int argc, char** argv) {
   CLI11_PARSE(app, argc, argv);
   std::signal(SIGABRT, say_last_words);
   if (mutants || !mutant.empty())
-    return find_mutants(wanted.from, mutant,
-                        [](std::uint64_t one) { return try_seed(one).has_value(); });
+    return find_mutants(wanted.from, mutant, [&](std::uint64_t one) {
+      return wanted.next(one) != one || try_seed(one).has_value();
+    });
   if (seed) return replay(*seed, is_traced);
   if (!list.empty()) return replay_list(list);
   return explore(wanted);
