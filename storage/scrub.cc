@@ -1,5 +1,7 @@
 #include "storage/scrub.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "storage/log.h"
@@ -18,6 +20,21 @@ const LogSegment* segment_with(const Log& log, const SegmentFiles& files) {
       std::ranges::lower_bound(segments, files.base_offset, {},
                                [](const LogSegment& each) { return each.files->base_offset; });
   return found != segments.end() && found->files.get() == &files ? &*found : nullptr;
+}
+
+/// An entry whose position is damaged stays beside the right one that the journal restores. Reads
+/// pass over it, until one begins there.
+Status check_for_extra_sums(const ReadPlan& read, const ReadResult& result) {
+  const std::uint64_t begin = result.next_position - result.bytes.size();
+  std::size_t batches = 0;
+  for (const SharedBytes& piece : result.bytes.pieces()) {
+    for (ByteView rest = piece.view(); !rest.empty(); ++batches)
+      rest = rest.subspan(kafka::read_batch_header(rest).total_bytes());
+  }
+  if (read.index->sums_between(begin, result.next_position).sums().size() == batches) return {};
+  return fail(ErrorCode::kCorruptMessage,
+              fmt::format("{} has a checksum for a place where no batch begins, after byte {}",
+                          read.files->path(".sum"), begin));
 }
 
 }  // namespace
@@ -40,6 +57,7 @@ Result<ScrubStep> scrub(FileSystem& files, const ScrubPlan& plan) {
     step.index = read.index;
   }
   ASSIGN_OR_RETURN(const ReadResult result, read_now(files, read));
+  RETURN_IF_ERROR(check_for_extra_sums(read, result));
   step.bytes += result.bytes.size();
   step.next = result.bytes.empty() ? read.limit : result.next;
   return step;

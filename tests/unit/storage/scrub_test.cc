@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "storage/sum.h"
 #include "storage/whole_file.h"
 #include "tests/support/catch.h"
 #include "tests/support/log_driver.h"
@@ -56,6 +57,15 @@ TEST_CASE("a scrub finds a file that is lost") {
   ScrubbedLog f;
   REQUIRE_OK(f.disk().remove_file(f.path(2, GENERATE(".sum", ".log"))));
   REQUIRE(f.first_damage() == Offset(16));
+}
+
+TEST_CASE("a scrub finds a sum too many") {
+  ScrubbedLog f;
+  const std::string path = f.path(1, ".sum");
+  auto sums = decode_sums(**read_whole_file(f.disk(), path));
+  sums.insert(sums.begin() + 2, {sums[2].position - 1, sums[2].crc});
+  REQUIRE_OK(replace_whole_file(f.disk(), path, encode_sums(sums)));
+  REQUIRE(f.first_damage() == Offset(8));
 }
 
 TEST_CASE("a scrub passes over damage in deleted records") {
