@@ -36,7 +36,7 @@ ScrubView::ScrubView(Client& client, const kafka::MetadataResponse& metadata) {
 }
 
 void ScrubView::ask(Client& client, const kafka::MetadataResponse& metadata, NodeId node) {
-  const auto request = about_replicas_on(metadata, node);
+  auto request = about_replicas_on(metadata, node);
   if (request.topics->empty()) return;
   const auto session = client.advertised_node(metadata, node);
   if (!session || !(*session)->has(kafka::ApiKey::kDescribeLogDirs)) return;
