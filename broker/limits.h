@@ -67,6 +67,9 @@ inline constexpr std::chrono::seconds kDamageReportInterval{10};
 /// How long a leader's pass without damage allows its only follower to drop damaged records.
 inline constexpr std::chrono::seconds kScrubAnswerAgeMax{5};
 
+/// How long after a producer's first batch for a partition those behind it may still be under way.
+inline constexpr std::chrono::seconds kFirstBatchMemory{5};
+
 /// When a compaction is tried again that met a damaged batch or an error of the disk; twice as long
 /// each time, up to 64 times.
 inline constexpr std::chrono::minutes kCompactionRetry{10};

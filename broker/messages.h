@@ -54,6 +54,8 @@ struct AppendAsk {
   LeaderEpoch leader_epoch = kNoLeaderEpoch;  // -1: do not check
   std::optional<TransactionClaim> transaction{};  // of a transactional batch
   std::optional<WriteMarker> marker{};            // of a control batch: what it says
+  /// Its producer has just sent a first batch, which may have been refused: see RecentFirstBatch.
+  bool follows_first_batch = false;
 };
 struct AppendAnswer {
   std::uint64_t token = 0;

@@ -202,22 +202,20 @@ class Gate {
   }
 
   /// The append to ask the partition's owner for. Notes in `part` what is known of it.
-  [[nodiscard]] OrRefusal<AppendAsk> append(const controller::Topic& topic,
-                                            const ProduceRequest::PartitionProduceData& asked,
-                                            Part& part) const {
-    if (asked.index.value() < 0 || asked.index.value() >= std::ssize(topic.partitions)) {
-      return refuse_batch(
-          KafkaError::kUnknownTopicOrPartition,
-          fmt::format("topic '{}' has no partition {}", topic.name, asked.index.value()));
+  [[nodiscard]] OrRefusal<AppendAsk> append(const controller::Topic& topic, PartitionIndex index,
+                                            SharedBytes records, Part& part) const {
+    if (index.value() < 0 || index.value() >= std::ssize(topic.partitions)) {
+      return refuse_batch(KafkaError::kUnknownTopicOrPartition,
+                          fmt::format("topic '{}' has no partition {}", topic.name, index.value()));
     }
     part.topic_name = topic.name;
-    part.id = {topic.id, asked.index};
+    part.id = {topic.id, index};
     if (request_.acks < -1 || request_.acks > 1)
       return refuse_batch(KafkaError::kInvalidRequiredAcks, "acks must be -1, 0 or 1");
     const TopicTraits& traits = desk_.metadata().traits(topic);
     kafka::ValidateOptions options = traits.validate;
     options.produce_version = call_.version;
-    auto batch = kafka::validate_for_append(whole(asked.records), desk_.now().wall, options);
+    auto batch = kafka::validate_for_append(std::move(records), desk_.now().wall, options);
     if (!batch) {
       auto& [error, indexes] = batch.error();
       return tl::unexpected(ProduceRefusal{to_produce_error(error.code), std::move(error.message),
@@ -267,6 +265,7 @@ class Gate {
 
 void start_produce(Desk& desk, Call call, ProduceRequest request) {
   const Token token = desk.next_token();
+  const ConnectionId connection = call.id.connection;
   auto producing = std::make_unique<Producing>(std::move(call), request.acks);
   const Gate gate(desk, producing->call(), request);
   for (const auto& asked : request.topic_data) {
@@ -274,8 +273,13 @@ void start_produce(Desk& desk, Call call, ProduceRequest request) {
     const auto topic = gate.topic(asked);
     for (const auto& partition : asked.partition_data) {
       Part part;
-      part.bytes = partition.records ? partition.records->size() : 0;
-      auto ask = topic ? gate.append(**topic, partition, part) : tl::unexpected(topic.error());
+      SharedBytes records = whole(partition.records);
+      part.bytes = records.size();
+      const auto header = kafka::parse_batch_header(records.view());
+      const bool follows_first_batch =
+          header && desk.first_batch(connection).on_batch(*header, desk.now().mono);
+      auto ask = topic ? gate.append(**topic, partition.index, std::move(records), part)
+                       : tl::unexpected(topic.error());
       const std::uint32_t slot = producing->add_partition(partition.index, std::move(part));
       if (!ask) {
         producing->refuse(slot, ask.error());
@@ -283,6 +287,7 @@ void start_produce(Desk& desk, Call call, ProduceRequest request) {
       }
       ask->asker = desk.asker(token);
       ask->slot = slot;
+      ask->follows_first_batch = follows_first_batch;
       producing->expect();
       const ShardIndex owner = desk.owner_of(ask->id);
       desk.ask(owner, std::move(*ask));

@@ -13,6 +13,7 @@
 #include "base/random.h"
 #include "broker/fetch/session_cache.h"
 #include "broker/handlers/access.h"
+#include "broker/handlers/recent_first_batch.h"
 #include "broker/handlers/producer_ids.h"
 #include "broker/handlers/running.h"
 #include "broker/handlers/table.h"
@@ -67,6 +68,7 @@ class Desk {
     std::string version;
   };
   Software& software(ConnectionId connection) { return connections_[connection].software; }
+  RecentFirstBatch& first_batch(ConnectionId connection) { return connections_[connection].first_batch; }
 
   /// How far the client has logged in; null where its listener has no SASL. Valid as long as the
   /// connection.
@@ -164,6 +166,7 @@ class Desk {
   };
   struct Connection {
     Software software;
+    RecentFirstBatch first_batch;
     std::set<Token> running;
     std::unique_ptr<SaslSession> sasl;
   };

@@ -113,6 +113,15 @@ void Partition::append(AppendAsk ask, Now now, Outbox& outbox) {
 
 /// Requires: check_append() allows it.
 void Partition::store(AppendAsk ask, Now now, Outbox& outbox) {
+  if (ask.follows_first_batch && log_->producers().find(ask.batch.header.producer_id) == nullptr) {
+    // Not "out of order", which ends a producer that this log has forgotten.
+    return refuse(
+        ask,
+        {ErrorCode::kNotLeaderOrFollower,
+         fmt::format("{}-{} lacks the first batch of producer {}; nothing was stored", topic_,
+                     id_.partition.value(), ask.batch.header.producer_id.value())},
+        outbox);
+  }
   const std::uint64_t bytes = ask.batch.bytes.size();
   const bool is_idempotent = ask.batch.header.base_sequence != kNoSequence &&
                              ask.batch.header.producer_id != kNoProducerId;

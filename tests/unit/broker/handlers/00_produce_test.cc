@@ -228,6 +228,31 @@ TEST_CASE("produce: an idempotent producer's duplicates, gaps and old epochs") {
   REQUIRE(sim::fetch(broker, {.id = id}).high_watermark == Offset(3));
 }
 
+TEST_CASE("produce: a producer's second batch does not overtake its refused first one") {
+  BrokerHarness broker;
+  const auto connection = broker.connect();
+  const auto send = [&](std::int64_t producer, std::int32_t sequence) {
+    const auto batch = make_batch({.producer = producer, .epoch = 0, .sequence = sequence});
+    const auto id = broker.send(connection, 9, produce_request({}, 9, batch.bytes));
+    broker.settle();
+    return broker.response_to<ProduceResponse>(id, 9).responses.at(0).partition_responses.at(0);
+  };
+  REQUIRE(send(7, 0).error_code == KafkaError::kUnknownTopicOrPartition);
+  broker.create_topic("t");
+  REQUIRE(send(7, 1).error_code == KafkaError::kNotLeaderOrFollower);
+  SECTION("both are stored in order when they come again") {
+    REQUIRE(send(7, 0).base_offset == Offset(0));
+    REQUIRE(send(7, 1).base_offset == Offset(1));
+  }
+  SECTION("another producer begins at any sequence") {
+    REQUIRE(send(8, 5).base_offset == Offset(0));
+  }
+  SECTION("a producer whose first batch went to an earlier topic of that name goes on later") {
+    broker.pass(kFirstBatchMemory);
+    REQUIRE(send(7, 1).base_offset == Offset(0));
+  }
+}
+
 TEST_CASE("produce: a duplicate of what is not durable yet waits like the first") {
   BrokerHarness broker;
   const TopicId id = broker.create_topic("t");
