@@ -13,8 +13,8 @@
 #include "base/random.h"
 #include "broker/fetch/session_cache.h"
 #include "broker/handlers/access.h"
-#include "broker/handlers/recent_first_batch.h"
 #include "broker/handlers/producer_ids.h"
+#include "broker/handlers/recent_first_batch.h"
 #include "broker/handlers/running.h"
 #include "broker/handlers/table.h"
 #include "broker/limits.h"
@@ -68,7 +68,9 @@ class Desk {
     std::string version;
   };
   Software& software(ConnectionId connection) { return connections_[connection].software; }
-  RecentFirstBatch& first_batch(ConnectionId connection) { return connections_[connection].first_batch; }
+  RecentFirstBatch& first_batch(ConnectionId connection) {
+    return connections_[connection].first_batch;
+  }
 
   /// How far the client has logged in; null where its listener has no SASL. Valid as long as the
   /// connection.

@@ -216,7 +216,7 @@ void obey(Device& each) {
       fmt::print(stderr, "volatile_disk: no command '{}'\n", word);
       _exit(2);
     }
-    std::cout << "ok" << std::endl;
+    std::cout << "ok\n" << std::flush;
   }
   _exit(0);
 }
@@ -235,7 +235,7 @@ int serve(const char* mount_point, std::uint64_t seed) {
   fuse_opt_add_arg(&arguments, "volatile_disk");
   fuse* const mounted = fuse_new(&arguments, &calls, sizeof calls, &each);
   if (mounted == nullptr || fuse_mount(mounted, mount_point) != 0) return 1;
-  std::cout << "mounted" << std::endl;
+  std::cout << "mounted\n" << std::flush;
   std::thread([&each] { obey(each); }).detach();
   _exit(fuse_loop_mt(mounted, 0) == 0 ? 0 : 1);
 }
