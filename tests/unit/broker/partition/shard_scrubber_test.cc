@@ -33,7 +33,7 @@ TEST_CASE("the scrubber reads every replica within the interval, and not much mo
     for (const std::size_t partition : {0U, 1U})
       REQUIRE(f.broker.now().wall - f.stats(partition).completed <= 20'000);
   }
-  REQUIRE(f.bytes_read() <= 6 * 8'100'000);
+  REQUIRE(f.bytes_read() <= 6 * std::uint64_t{8'100'000});
 }
 
 TEST_CASE("the scrubber stays within its budget, and an interval of 0 stops it") {
