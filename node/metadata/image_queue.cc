@@ -1,5 +1,6 @@
 #include "node/metadata/image_queue.h"
 
+#include <algorithm>
 #include <set>
 
 #include "base/check.h"
@@ -15,6 +16,16 @@ bool is_another(const MetadataImage& before, const MetadataImage& after, const s
   const auto* old = before.topic(name);
   const auto* now = after.topic(name);
   return old != nullptr && now != nullptr && old->id != now->id;
+}
+
+/// Whether only `between` shows one of the partition's leader epochs.
+bool has_own_epoch(const MetadataImage& before, const MetadataImage& between,
+                   const MetadataImage& after, const TopicPartitionId& id) {
+  const auto* first = before.partition(id);
+  const auto* second = between.partition(id);
+  const auto* third = after.partition(id);
+  return first != nullptr && second != nullptr && third != nullptr &&
+         first->leader_epoch < second->leader_epoch && second->leader_epoch < third->leader_epoch;
 }
 
 /// The topics of `before` whose names belong to others in `after`.
@@ -51,12 +62,37 @@ ImagePtr without(const MetadataImage& image, const std::set<TopicId>& ids) {
 
 }  // namespace
 
-void ImageQueue::push(ImagePtr image, const std::vector<std::string>& created) {
-  const auto& before = images_.size() > 1 ? images_[images_.size() - 2] : sent_;
-  bool replaces = !images_.empty();
-  for (const auto& name : created) replaces = replaces && !is_another(*before, *image, name);
-  if (replaces) images_.pop_back();
+EntryChanges changes_of(const controller::MetadataTransaction& records) {
+  EntryChanges changes;
+  for (const auto& record : records) {
+    if (const auto* topic = std::get_if<controller::TopicRecord>(&record))
+      changes.created_topics.push_back(topic->name);
+    if (const auto* partition = std::get_if<controller::PartitionRecord>(&record))
+      changes.partitions.push_back(partition->id);
+    if (const auto* leadership = std::get_if<controller::LeadershipRecord>(&record)) {
+      for (const auto& change : leadership->changes)
+        changes.partitions.push_back({leadership->topic, change.partition});
+    }
+  }
+  return changes;
+}
+
+void ImageQueue::push(ImagePtr image, const EntryChanges& changes) {
+  if (!images_.empty() && may_replace_last(*image, changes)) images_.pop_back();
   images_.push_back(std::move(image));
+}
+
+bool ImageQueue::may_replace_last(const MetadataImage& image, const EntryChanges& changes) const {
+  const auto& before = images_.size() > 1 ? *images_[images_.size() - 2] : *sent_;
+  const auto is_made_again = [&](const std::string& name) {
+    return is_another(before, image, name);
+  };
+  const auto would_skip_epoch = [&](const TopicPartitionId& id) {
+    return has_own_epoch(before, *images_.back(), image, id);
+  };
+  if (std::ranges::any_of(changes.created_topics, is_made_again)) return false;
+  return images_.size() >= kEpochImagesMax ||
+         std::ranges::none_of(changes.partitions, would_skip_epoch);
 }
 
 void ImageQueue::push_after_gap(ImagePtr image) {

@@ -8,10 +8,23 @@
 
 namespace millrace::node {
 
+/// From so many waiting images on, the newest replaces the last although that skips a leader epoch.
+inline constexpr std::size_t kEpochImagesMax = 8;
+
+/// What the queue needs to know of a metadata entry.
+struct EntryChanges {
+  std::vector<std::string> created_topics;
+  std::vector<TopicPartitionId> partitions;  // whose state it sets
+};
+
+EntryChanges changes_of(const controller::MetadataTransaction& records);
+
 /// Committed images on their way to the shards. While one is under way the newest takes the place
-/// of those before it, but for one case: where a topic has the name of one that was deleted, an
-/// image without both comes in between, or the directory of the first would never be let go. So at
-/// most one image waits, and one more for each topic that was made again meanwhile.
+/// of those before it, but for two cases:
+///  - Where a topic has the name of one that was deleted, an image without both comes in between,
+///    or the directory of the first would never be let go.
+///  - No leader epoch of a partition is skipped, up to kEpochImagesMax. The old and the new leader
+///    can hand over records only while both are in the same epoch.
 ///
 /// Owned by the metadata host; lives on its loop.
 class ImageQueue {
@@ -19,8 +32,8 @@ class ImageQueue {
   /// Everything that is pushed follows `first`.
   explicit ImageQueue(controller::ImagePtr first) : sent_(std::move(first)) {}
 
-  /// The next image; the entry that made it created these topics.
-  void push(controller::ImagePtr image, const std::vector<std::string>& created);
+  /// The next image, and the changes of the entry that made it.
+  void push(controller::ImagePtr image, const EntryChanges& changes);
   /// An image that came as a whole: what happened since the last one is not known.
   void push_after_gap(controller::ImagePtr image);
 
@@ -30,6 +43,8 @@ class ImageQueue {
   controller::ImagePtr pop();
 
  private:
+  [[nodiscard]] bool may_replace_last(const controller::MetadataImage& image,
+                                      const EntryChanges& changes) const;
   std::deque<controller::ImagePtr> images_;
   controller::ImagePtr sent_;  // popped last
 };

@@ -27,15 +27,6 @@ constexpr auto kCreationPatience = std::chrono::milliseconds(50);
 /// Partitions for which the disk had no space are tried again this often.
 constexpr auto kCreateAgainInterval = std::chrono::seconds(1);
 
-std::vector<std::string> topics_created(const controller::MetadataTransaction& records) {
-  std::vector<std::string> names;
-  for (const auto& record : records) {
-    if (const auto* topic = std::get_if<controller::TopicRecord>(&record))
-      names.push_back(topic->name);
-  }
-  return names;
-}
-
 void log_unclean(const std::vector<controller::PartitionName>& partitions,
                  const CommandResult& result) {
   for (std::size_t i = 0; i < result.items.size(); ++i) {
@@ -186,8 +177,7 @@ void MetadataHost::append(const controller::MetadataTransaction& records) {
   if (bytes.size() <= kMetadataEntryBytesMax) offset = quorum_.propose(std::move(bytes));
   if (!offset) return answer(controller_.on_append_failed(offset.error()));
   CHECK(*offset + 1 == controller_.speculative()->end_offset());
-  if (auto created = topics_created(records); !created.empty())
-    created_.emplace(*offset, std::move(created));
+  appended_.insert_or_assign(*offset, changes_of(records));
 }
 
 void MetadataHost::answer(std::vector<controller::Controller::Reply> replies) {
@@ -268,8 +258,8 @@ void MetadataHost::on_committed(const std::vector<raft::Entry>& entries) {
 /// An entry that this node's controller made, or the quorum beside it.
 void MetadataHost::confirm(Offset offset) {
   answer(controller_.on_committed(offset + 1));
-  const auto created = created_.extract(offset);
-  queue_image(created.empty() ? std::vector<std::string>() : created.mapped());
+  const auto changes = appended_.extract(offset);
+  queue_image(changes.empty() ? EntryChanges() : std::move(changes.mapped()));
 }
 
 void MetadataHost::apply(const raft::Entry& entry) {
@@ -286,7 +276,7 @@ void MetadataHost::apply(const raft::Entry& entry) {
     }
   }
   if (applied) applied = controller_.apply(records);
-  if (applied) return queue_image(topics_created(records));
+  if (applied) return queue_image(changes_of(records));
   failed_ = true;
   exits_.failed(std::move(applied).error());
 }
@@ -297,8 +287,8 @@ void MetadataHost::on_installed(ImagePtr image) {
   tell_image();
 }
 
-void MetadataHost::queue_image(const std::vector<std::string>& created) {
-  if (queue_) queue_->push(image(), created);
+void MetadataHost::queue_image(const EntryChanges& changes) {
+  if (queue_) queue_->push(image(), changes);
 }
 
 void MetadataHost::on_leads(raft::Term term) {
@@ -312,7 +302,7 @@ void MetadataHost::on_leads(raft::Term term) {
 void MetadataHost::on_resigned() {
   log_info("this node does not lead the metadata quorum any more", {});
   answer(controller_.resign());
-  created_.clear();
+  appended_.clear();
   router_.on_leader(leader_ == node_id_ ? std::nullopt : leader_, false);
 }
 

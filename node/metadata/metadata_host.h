@@ -126,7 +126,7 @@ class MetadataHost {
   void answer(std::vector<controller::Controller::Reply> replies);
   void confirm(Offset offset);
   void apply(const raft::Entry& entry);
-  void queue_image(const std::vector<std::string>& created);
+  void queue_image(const EntryChanges& changes);
   void tell_image();
   void send_due(WaitingReplies& waiting, Offset end);
   void send_due_to_shards();
@@ -153,7 +153,7 @@ class MetadataHost {
   WaitingReplies until_published_;       // of shards, for the image alone
   WaitingReplies until_made_;            // of shards, for the directories that it needs too
 
-  std::map<Offset, std::vector<std::string>> created_;  // topics, by entries appended here
+  std::map<Offset, EntryChanges> appended_;  // here, and not committed yet
   std::optional<PublishExits> publishing_exits_;
   std::optional<ImageQueue> queue_;  // since hold()
   controller::ImagePtr published_;   // null before hold()

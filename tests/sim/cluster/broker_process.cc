@@ -32,6 +32,19 @@ constexpr Duration kFollowersMax = std::chrono::seconds(2);
 /// Jobs of the store of groups between two that it keeps over a crash.
 constexpr std::uint64_t kFlushEvery = 20;
 
+bool skips_leader_epoch(const controller::MetadataImage& before,
+                        const controller::MetadataImage& after) {
+  for (const auto* topic : before.topics()) {
+    for (std::size_t i = 0; i < topic->partitions.size(); ++i) {
+      const auto* now = after.partition({topic->id, PartitionIndex(static_cast<std::int32_t>(i))});
+      if (now != nullptr &&
+          now->leader_epoch.value() > topic->partitions[i].leader_epoch.value() + 1)
+        return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 /// The ways out of one shard.
@@ -322,7 +335,10 @@ void BrokerProcess::take_image() {
   const auto& images = around_.quorum.images();
   const auto known = static_cast<std::size_t>(machine_.image->end_offset().value());
   if (known + 1 >= images.size() || !around_.quorum.reaches(machine_.id)) return;
-  machine_.image = random_.chance(1, 2) ? images[known + 1] : images.back();
+  const bool takes_next =
+      random_.chance(1, 2) ||
+      (around_.sees_every_epoch && skips_leader_epoch(*machine_.image, *images.back()));
+  machine_.image = takes_next ? images[known + 1] : images.back();
   if (is_publishing_) publish_with_new();
   send_due();
   if (machine_.image != images.back()) post(hop(), [this] { take_image(); });

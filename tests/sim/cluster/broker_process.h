@@ -50,6 +50,8 @@ class BrokerProcess final : public ReplicaNetwork::Process {
     ClusterOracle& oracle;
     const Settings& settings;
     std::string cluster_id;
+    /// No node is so far behind that it gets a snapshot or its ImageQueue is at its limit.
+    bool sees_every_epoch;
     /// This life is over: the process has ended by itself. Called later, from outside.
     std::function<void(NodeId, std::uint64_t life, const std::string& why)> ended;
   };

@@ -155,6 +155,7 @@ void ClusterWorld::start(Broker& broker) {
   broker.process = std::make_unique<BrokerProcess>(
       broker.machine, random_.fork(),
       BrokerProcess::Surroundings{scheduler_, *quorum_, network_, oracle_, settings_, cluster_id_,
+                                  plan_.is_orderly,
                                   [this](NodeId id, std::uint64_t life, const std::string& why) {
                                     on_ended(id, life, why);
                                   }});

@@ -15,23 +15,72 @@ TopicId topic_id(int number) {
 
 /// A log of creations and deletions, each an entry, and the queue that follows it.
 struct Fixture {
-  void apply(const controller::MetadataTransaction& records,
-             const std::vector<std::string>& created) {
+  void apply(const controller::MetadataTransaction& records) {
     auto next = controller::apply_records(*image, records);
     REQUIRE_OK(next);
     image = *next;
-    queue.push(image, created);
+    queue.push(image, changes_of(records));
   }
   void create(const std::string& name, int number) {
-    apply({controller::TopicRecord{topic_id(number), name}}, {name});
+    apply({controller::TopicRecord{topic_id(number), name}});
   }
-  void remove(int number) { apply({controller::RemoveTopicRecord{topic_id(number)}}, {}); }
+  void remove(int number) { apply({controller::RemoveTopicRecord{topic_id(number)}}); }
 
   ImagePtr image = MetadataImage::empty();
   ImageQueue queue{image};
 };
 
+/// The shards know of one partition, which node 1 leads in epoch 0.
+struct WithPartition : Fixture {
+  WithPartition() {
+    controller::Partition state;
+    state.replicas = state.isr = {NodeId(1), NodeId(2), NodeId(3)};
+    state.directories = {DirectoryId(), DirectoryId(), DirectoryId()};
+    state.leader = NodeId(1);
+    apply({controller::TopicRecord{id.topic_id, "a"}, controller::PartitionRecord{id, state}});
+    (void)queue.pop();
+  }
+  void elect(int leader) {
+    const controller::Leadership change{id.partition, NodeId(leader), image->partition(id)->isr};
+    apply({controller::LeadershipRecord{id.topic_id, {change}}});
+  }
+  /// As the end of a move does it.
+  void raise_epoch() {
+    controller::Partition state = *image->partition(id);
+    state.leader_epoch = LeaderEpoch(state.leader_epoch.value() + 1);
+    state.partition_epoch = PartitionEpoch(state.partition_epoch.value() + 1);
+    apply({controller::PartitionRecord{id, state}});
+  }
+  std::vector<int> pop_epochs() {
+    std::vector<int> epochs;
+    while (!queue.empty()) epochs.push_back(queue.pop()->partition(id)->leader_epoch.value());
+    return epochs;
+  }
+
+  const TopicPartitionId id{topic_id(1), PartitionIndex(0)};
+};
+
 }  // namespace
+
+TEST_CASE("the shards see each leader epoch of a partition once") {
+  WithPartition f;
+  f.create("b", 2);
+  f.raise_epoch();
+  f.create("c", 3);
+  f.elect(2);
+  f.elect(2);
+  f.raise_epoch();
+  f.create("d", 4);
+  REQUIRE(f.pop_epochs() == std::vector{1, 2, 3});
+}
+
+TEST_CASE("leader epochs are skipped when too many images wait") {
+  WithPartition f;
+  for (int i = 0; i < 100; ++i) f.raise_epoch();
+  const auto epochs = f.pop_epochs();
+  REQUIRE(epochs.size() == kEpochImagesMax);
+  REQUIRE(epochs.back() == 100);
+}
 
 TEST_CASE("the newest image takes the place of those that wait") {
   Fixture f;
