@@ -487,8 +487,8 @@ class CommandTest(unittest.TestCase):
         out, err = process.communicate(timeout=90)
         self.assertEqual(process.returncode, 130, err)
         self.assertIn("interrupted; what was measured is kept", out)
-        for pid in started:
-            self.assertFalse(is_running(pid), pid)
+        # The signal may arrive inside Popen(): the kernel ends that child, a moment after its parent.
+        self.wait_until(lambda: not any(map(is_running, started)))
         written = BENCH / "compare-quick.json"
         self.assertFalse(json.loads(written.read_text())["complete"])
 
