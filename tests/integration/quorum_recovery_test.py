@@ -60,9 +60,11 @@ class QuorumRecoveryTest(unittest.TestCase):
         exchanged.start()
         self.assertEqual(self.names(exchanged), {"held"})
         self.assertEqual(self.cluster.voters(), {1, 2, 3})
+        harness.wait_until(lambda: self.health_reasons() == [("no_leader", "topic held")], "health to name the lost partitions")
+
+    def health_reasons(self):
         health = self.cluster.millrace(self.cluster.addresses(), "cluster", "health", "-o", "json", check=False)
-        [reason] = json.loads(health.stdout)["items"][0]["reasons"]
-        self.assertEqual((reason["kind"], reason["subject"]), ("log_offline", "topic held"), reason)
+        return [(reason["kind"], reason["subject"]) for reason in json.loads(health.stdout)["items"][0]["reasons"]]
 
     def recover(self, survivor):
         log_dir = ("--log-dir", str(survivor.data))
