@@ -89,7 +89,9 @@ class PowerCutsTest(unittest.TestCase):
         writers.check_all_are_there(acked)
         self.cluster.wait_for_replicas(TOPIC)
         for node in self.cluster.nodes:
-            self.assertNotIn("damaged", node.log_text())
+            # Between the cut and the kill a node may still see a read fail.
+            damage = [line for line in node.log_text().splitlines() if "damaged" in line and "Input/output error" not in line]
+            self.assertEqual(damage, [])
         print(f"{CUTS} cuts, {len(acked)} acknowledged records", flush=True)
 
     def in_group(self, call):
