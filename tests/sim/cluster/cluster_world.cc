@@ -330,6 +330,21 @@ bool ClusterWorld::has_settled_group() const {
   return generations.size() == 1 && read.size() == std::size_t{kGroupPartitions};
 }
 
+void ClusterWorld::read_from_start() {
+  for (auto& each : std::exchange(consumers_, {})) {
+    each->finish();
+    past_consumers_.push_back(std::move(each));
+  }
+  const auto since = scheduler_.now();
+  for (const auto& id : partitions())
+    consumers_.push_back(std::make_unique<Consumer>(*clients_, random_.fork(), id.partition));
+  const bool read = run_until(kCatchUpTime, [&] {
+    return std::all_of(consumers_.begin(), consumers_.end(),
+                       [&](const auto& each) { return each->is_at_end(since); });
+  });
+  if (!read) oracle_.violate("L1: a consumer does not get to the end");
+}
+
 /// Everything once more, from the start on, when nobody writes any more.
 void ClusterWorld::check_reads() {
   for (auto& each : plain_producers_) each->finish();
@@ -345,16 +360,13 @@ void ClusterWorld::check_reads() {
   if (random_.chance(1, 8)) restart_one();
   if (!run_until(kCatchUpTime, [&] { return has_converged(); }))
     oracle_.violate("L2: a replica does not get what its leader has");
-  for (auto& each : consumers_) each->finish();
-  past_consumers_ = std::exchange(consumers_, {});
-  const auto since = scheduler_.now();
-  for (const auto& id : partitions())
-    consumers_.push_back(std::make_unique<Consumer>(*clients_, random_.fork(), id.partition));
-  const bool read = run_until(kCatchUpTime, [&] {
-    return std::all_of(consumers_.begin(), consumers_.end(),
-                       [&](const auto& each) { return each->is_at_end(since); });
-  });
-  if (!read) oracle_.violate("L1: a consumer does not get to the end");
+  // Each replica compacts by itself: a reader that changes over may get a value from the first and
+  // find its tombstone gone at the second.
+  for (bool must_read = true; must_read;) {
+    const auto leader_changes = oracle_.leader_changes();
+    read_from_start();
+    must_read = plan_.is_compacted && oracle_.leader_changes() != leader_changes;
+  }
   compare_replicas();
   const auto ids = partitions();
   for (std::size_t i = 0; i < ids.size(); ++i) {

@@ -82,6 +82,7 @@ class ClusterWorld {
   void compare_replicas_later();
   [[nodiscard]] bool is_compacted(const std::string& topic) const;
   void check_writes(MonotonicTime healed);
+  void read_from_start();
   void check_reads();
   void check_group();
   [[nodiscard]] bool has_settled_group() const;
