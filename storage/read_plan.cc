@@ -15,7 +15,7 @@ constexpr std::size_t kDecompressedBytesMax = 256 << 20;
 Result<ReadResult> carry_out(const ReadPlan& plan, std::shared_ptr<const SegmentIndex> index,
                              ReadFrom from, ReadMemory& memory) {
   SegmentReader reader(plan, std::move(index), from, memory);
-  RETURN_IF_ERROR(reader.skip_to_first([](const BatchHeader&) {}));
+  RETURN_IF_ERROR(reader.skip_to_first_past_damage());
   return reader.collect();
 }
 

@@ -19,6 +19,8 @@ using kafka::kBatchHeaderBytes;
 /// Read beside the bytes asked for: the index may lead to small batches before the first, and what
 /// is skipped should not cost the end of the answer.
 constexpr std::size_t kSlackBytes = 8 * 1024;
+/// So many damaged headers in a row are passed over: more than lie between two index entries.
+constexpr int kDamagedHeadersMax = 128;
 
 std::uint64_t start_of(const ReadPlan& plan, const SegmentIndex& index) {
   if (plan.index) return plan.position;
@@ -96,6 +98,29 @@ Status SegmentReader::go_back_if_misled() {
     position_ = before < position_ ? before : first;
   }
   return {};
+}
+
+Status SegmentReader::skip_to_first_past_damage() {
+  for (;;) {
+    Status walked = skip_to_first([](const BatchHeader&) {});
+    if (walked || walked.error().code != ErrorCode::kCorruptMessage) return walked;
+    ASSIGN_OR_RETURN(const bool is_resumed, resume_after_damage());
+    if (!is_resumed) return walked;
+  }
+}
+
+/// Moves to the next batch whose header matches its sum. False if plan.from may lie before that.
+Result<bool> SegmentReader::resume_after_damage() {
+  const auto& sums = index_->sums();
+  auto next = std::ranges::upper_bound(sums, position_, {}, &SumEntry::position);
+  for (int tried = 0; tried < kDamagedHeadersMax; ++tried, ++next) {
+    if (next == sums.end() || next->position >= plan_.end) break;
+    position_ = next->position;
+    const auto header = header_at_position();
+    if (header) return header->base_offset <= plan_.from;
+    if (header.error().code != ErrorCode::kCorruptMessage) return fail(header.error());
+  }
+  return false;
 }
 
 Result<BatchHeader> SegmentReader::header_at_position() {

@@ -35,6 +35,9 @@ class SegmentReader {
     return {};
   }
 
+  /// The same, but passes over damaged headers of batches that end before plan.from.
+  Status skip_to_first_past_damage();
+
   /// After skip_to_first: the batches from there on that pass all checks, within the plan's limits,
   /// at least one if there is one.
   Result<ReadResult> collect();
@@ -45,6 +48,7 @@ class SegmentReader {
 
  private:
   Status go_back_if_misled();
+  Result<bool> resume_after_damage();
   Result<kafka::BatchHeader> header_at_position();
   Status fill(std::size_t count);
   [[nodiscard]] std::uint64_t end_of_batches_within(std::uint64_t bytes) const;

@@ -76,6 +76,18 @@ TEST_CASE("a scrub passes over damage in deleted records") {
   REQUIRE(f.first_damage() == kNoOffset);
 }
 
+TEST_CASE("a read passes over damaged headers before its offset, and over no others") {
+  ScrubbedLog f;
+  const auto sums = decode_sums(**read_whole_file(f.disk(), f.path(0, ".sum")));
+  for (const std::size_t batch : {0U, 1U})
+    REQUIRE(f.disk().flip_bit(f.path(0, ".log"), sums[batch].position + 9, 0));
+  for (const int offset : {0, 2, 3}) REQUIRE_FALSE(f.read(Offset(offset)));
+  const auto read = f.read(Offset(4));
+  REQUIRE_OK(read);
+  REQUIRE(read->front().header.base_offset == Offset(4));
+  REQUIRE(read->size() == 12);
+}
+
 TEST_CASE("a step of a scrub is outdated when its segment is deleted or cut") {
   ScrubbedLog f;
   const auto plan = ScrubPass(Offset(8), f.log().log_end()).plan(f.log());
