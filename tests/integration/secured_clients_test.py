@@ -148,7 +148,8 @@ class SecuredClientsTest(harness.NodeTest):
         self.assertEqual(reader.stdout.readline(), "x\n")
         self.node.millrace("user", "delete", "reader", "--yes")
         self.assertEqual(reader.wait(), 1)
-        self.assertIn("wrong user name or password", (self.node.directory / "reader").read_text())
+        # The refusal arrives with the broker's text, or as the bare error of the read that it ends.
+        self.assertRegex((self.node.directory / "reader").read_text(), "wrong user name or password|authentication failure")
 
     def test_acl_check_names_the_rule_that_decides_or_the_one_to_add(self):
         def check(*question):
