@@ -35,7 +35,8 @@ class SegmentReader {
     return {};
   }
 
-  /// The same, but passes over damaged headers of batches that end before plan.from.
+  /// Moves to the same batch, also past damaged headers of batches that end before plan.from. Not
+  /// for callers that need to see every batch on the way.
   Status skip_to_first_past_damage();
 
   /// After skip_to_first: the batches from there on that pass all checks, within the plan's limits,
