@@ -1,12 +1,12 @@
 #!/usr/bin/python3
 """clang-tidy, ruff and mypy over the files that are new since BASE. ./dev lint runs it.
 
-    tests/tidy/new_files.py [--all FILE...]      (with --all: these files, new or not)
-
-A C++ file that passed is not looked at again until it, a header of ours that it includes, or the checks change.
+ruff and mypy check all new files. clang-tidy checks those that changed since the mark (lint_mark.py). A C++ file that
+passed on this machine is not checked again until it, a header of ours that it includes, or the checks change.
 """
 
 import argparse
+import functools
 import hashlib
 import json
 import os
@@ -16,6 +16,8 @@ import shutil
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
+
+import lint_mark
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests" / "support"))
@@ -41,11 +43,23 @@ def output_of(command, root):
 
 def new_files(root, base=BASE):
     """The files that `base` does not have; None when this clone does not know `base`."""
-    if output_of(["git", "cat-file", "-e", f"{base}^{{commit}}"], root).returncode != 0:
-        return None
-    added = output_of(["git", "diff", "--no-renames", "--diff-filter=A", "--name-only", base], root).stdout
-    loose = output_of(["git", "ls-files", "--others", "--exclude-standard"], root).stdout
-    return sorted({name for name in (added + loose).splitlines() if (root / name).is_file()})
+    return lint_mark.files_changed_since(root, base, "--diff-filter=A")
+
+
+@functools.cache
+def direct_includes(path: pathlib.Path) -> list[pathlib.Path]:
+    names = [found.decode() for found in INCLUDE.findall(path.read_bytes())]
+    return [folder / name for name in names for folder in (ROOT, BUILD / "generated") if (folder / name).is_file()]
+
+
+def with_includes(source: str) -> set[pathlib.Path]:
+    """The file and all headers of ours that it includes, directly or not."""
+    found, unread = {ROOT / source}, [ROOT / source]
+    while unread:
+        added = set(direct_includes(unread.pop())) - found
+        found |= added
+        unread += added
+    return found
 
 
 def digest_of(source):
@@ -54,16 +68,24 @@ def digest_of(source):
     for folder in (ROOT / source).parents:
         if folder.is_relative_to(ROOT) and (folder / ".clang-tidy").is_file():
             digest.update((folder / ".clang-tidy").read_bytes())
-    seen, open_files = {source}, [ROOT / source]
-    while open_files:
-        text = open_files.pop().read_bytes()
-        digest.update(text)
-        for name in (found.decode() for found in INCLUDE.findall(text)):
-            path = next((each for each in (ROOT / name, BUILD / "generated" / name) if each.is_file()), None)
-            if path and name not in seen:
-                seen.add(name)
-                open_files.append(path)
+    for path in sorted(with_includes(source)):
+        digest.update(path.read_bytes())
     return digest.hexdigest()
+
+
+def sources_to_check(files: list[str], all_sources: list[str]) -> list[str]:
+    """The sources among `files`, and one that includes each header: clang-tidy sees a header only through a source."""
+    chosen = [name for name in files if name.endswith(".cc")]
+    covered = set().union(*map(with_includes, chosen))
+    for header in (name for name in files if name.endswith(".h")):
+        if ROOT / header in covered:
+            continue
+        # Its own source, or else a neighbour, is likely to use most of the header.
+        nearest_first = sorted(all_sources, key=lambda source, header=header: -len(os.path.commonprefix([source, header])))
+        if includer := next((source for source in nearest_first if ROOT / header in with_includes(source)), None):
+            chosen.append(includer)
+            covered |= with_includes(includer)
+    return chosen
 
 
 def prepare_build():
@@ -115,12 +137,13 @@ def write_groups(groups, commands):
     return written
 
 
-def clang_tidy(files):
-    sources = [name for name in files if name.endswith(".cc")]
-    if not sources:
+def clang_tidy(files, reported):
+    """Checks `files`. Findings count only in the files `reported`, because an includer may be older than BASE."""
+    if not any(name.endswith((".h", ".cc")) for name in files):
         return True
     commands = prepare_build()
-    headers = "|".join(re.escape(name) for name in files if name.endswith((".h", ".cc")))
+    sources = sources_to_check(files, sorted(name for name in commands if not name.startswith("build/")))
+    headers = "|".join(re.escape(name) for name in reported if name.endswith((".h", ".cc")))
 
     def stamp_of(source):
         return cache() / "passed" / digest_of(source)
@@ -131,9 +154,10 @@ def clang_tidy(files):
 
     def passes(group):
         """What a group is told may come of the company: each source has the last word on itself."""
-        together, _ = is_clean(written[tuple(group)], "--checks=-bugprone-suspicious-include")
+        together, said_together = is_clean(written[tuple(group)], "--checks=-bugprone-suspicious-include")
         for source in group:
-            alone, said = (True, "") if together else is_clean(source)
+            # An old source is alone in its group. Checked as the main file, it would report its own findings.
+            alone, said = (together, said_together) if together or source not in reported else is_clean(source)
             if not alone:
                 print(said, flush=True)
                 continue
@@ -142,10 +166,13 @@ def clang_tidy(files):
         return all(stamp_of(source).exists() for source in group)
 
     for source in sorted(set(sources) - commands.keys()):
-        print(f"lint: no target builds {source} here; clang-tidy leaves it out")
-    groups = groups_of([each for each in sorted(commands.keys() & set(sources)) if not stamp_of(each).exists()], commands)
+        print(f"skipped: clang-tidy on {source}: no target builds it")
+    unchecked = [each for each in sorted(commands.keys() & set(sources)) if not stamp_of(each).exists()]
+    groups = groups_of([each for each in unchecked if each in reported], commands)
+    groups += [[each] for each in unchecked if each not in reported]
+    print(f"lint: clang-tidy checks {len(unchecked)} sources", flush=True)
     written = write_groups(groups, commands)
-    with ThreadPoolExecutor(2) as pool:
+    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         return all(list(pool.map(passes, groups)))
 
 
@@ -179,17 +206,30 @@ def check_python(files):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--all", nargs="+", metavar="FILE", help="look at these, new or not")
-    files = parser.parse_args().all or new_files(ROOT)
-    if files is None:
-        print(f"lint: clang-tidy, ruff and mypy are skipped: this clone has no commit {BASE[:7]} to tell new files by; "
-              "git fetch --unshallow brings it")
+    parser = argparse.ArgumentParser(prog="./dev lint", description=__doc__.splitlines()[0])
+    scope = parser.add_mutually_exclusive_group()
+    scope.add_argument("--all", nargs="*", metavar="FILE", help="check all new files, or these files whether new or not")
+    scope.add_argument("--move-mark", action="store_true", help="check all new files, and record HEAD as the mark if they pass")
+    options = parser.parse_args()
+    if options.move_mark and lint_mark.files_changed_since(ROOT, "HEAD"):
+        sys.exit("lint: the mark names a commit, but the working tree has uncommitted changes; commit them first")
+    if missing := [name for name in options.all or [] if not (ROOT / name).is_file()]:
+        sys.exit(f"lint: there is no file {missing[0]}; name files from the top of the repository")
+    if os.environ.get("MILLRACE_OPTIONS_ONLY"):  # ./dev checks the options before it installs packages
         return 0
-    results = [clang_tidy(files), check_python(files)]
-    print(f"lint: {sum(name.endswith(('.cc', '.h')) for name in files)} new C++ and "
-          f"{sum(name.endswith('.py') for name in files)} new Python files {'pass' if all(results) else 'do not all pass'}")
-    return 0 if all(results) else 1
+    files = options.all or new_files(ROOT)
+    if files is None:
+        print(f"skipped: clang-tidy, ruff and mypy: this clone lacks commit {BASE[:7]}, which tells the new files from the old; "
+              "git fetch --unshallow brings it")
+        return 1 if options.move_mark or os.environ.get("CI") == "true" else 0
+    changed = None if options.move_mark or options.all is not None else lint_mark.unchecked_files(ROOT)
+    cpp_files = [name for name in files if name.endswith((".cc", ".h")) and (changed is None or name in changed)]
+    passed = all([clang_tidy(cpp_files, files), check_python(files)])
+    print(f"lint: {len(cpp_files)} C++ and {sum(name.endswith('.py') for name in files)} Python files "
+          f"{'pass' if passed else 'do not all pass'}")
+    if passed and options.move_mark:
+        print(f"lint: the mark is now {lint_mark.move(ROOT)[:7]}; commit {lint_mark.MARK_FILE}")
+    return 0 if passed else 1
 
 
 if __name__ == "__main__":
