@@ -9,8 +9,8 @@ namespace millrace::storage {
 namespace {
 
 // docs/formats/producer_snapshot.md
-constexpr std::int16_t kVersion = 1;
-constexpr std::size_t kCrcAt = 2;
+constexpr std::int16_t kSnapshotVersion = 1;
+constexpr std::size_t kSnapshotCrcAt = 2;
 constexpr std::size_t kCountAt = 6;
 constexpr std::size_t kEntriesAt = 10;
 constexpr std::size_t kEntryBytes = 46;
@@ -96,14 +96,14 @@ std::vector<std::uint8_t> encode_producer_snapshot(const ProducerState& state) {
     ++count;
   }
   if (!state.aborted().empty()) write_aborted(state.aborted(), bytes);
-  store_be(bytes.data(), kVersion);
+  store_be(bytes.data(), kSnapshotVersion);
   store_be(bytes.data() + kCountAt, count);
-  store_be(bytes.data() + kCrcAt, crc32c(ByteView(bytes).subspan(kCountAt)));
+  store_be(bytes.data() + kSnapshotCrcAt, crc32c(ByteView(bytes).subspan(kCountAt)));
   return bytes;
 }
 
 Result<ProducerSnapshot> decode_producer_snapshot(ByteView bytes) {
-  if (bytes.size() < kEntriesAt || load_be<std::int16_t>(bytes.data()) != kVersion) {
+  if (bytes.size() < kEntriesAt || load_be<std::int16_t>(bytes.data()) != kSnapshotVersion) {
     return fail(ErrorCode::kCorrupt, "not a producer snapshot of version 1");
   }
   const auto count = load_be<std::uint32_t>(bytes.data() + kCountAt);
@@ -112,7 +112,7 @@ Result<ProducerSnapshot> decode_producer_snapshot(ByteView bytes) {
     return fail(ErrorCode::kCorrupt,
                 fmt::format("producer snapshot of {} bytes for {} entries", bytes.size(), count));
   }
-  if (crc32c(bytes.subspan(kCountAt)) != load_be<std::uint32_t>(bytes.data() + kCrcAt)) {
+  if (crc32c(bytes.subspan(kCountAt)) != load_be<std::uint32_t>(bytes.data() + kSnapshotCrcAt)) {
     return fail(ErrorCode::kCorrupt, "the producer snapshot does not match its CRC-32C");
   }
   ProducerSnapshot snapshot;

@@ -11,9 +11,9 @@ namespace {
 using kafka::KafkaError;
 using kafka::ListConfigResourcesResponse;
 
-class Listing {
+class ResourceListing {
  public:
-  explicit Listing(std::vector<std::int8_t> types) : types_(std::move(types)) {}
+  explicit ResourceListing(std::vector<std::int8_t> types) : types_(std::move(types)) {}
 
   void add(std::int8_t type, const std::string& name) {
     if (!types_.empty() && std::find(types_.begin(), types_.end(), type) == types_.end()) return;
@@ -50,7 +50,7 @@ void start_list_config_resources(Desk& desk, Call call, kafka::ListConfigResourc
   }
   // Version 0 could only ask for client metrics, of which there are none.
   if (call.version == 0) types = {kClientMetricsResource};
-  Listing listing(std::move(types));
+  ResourceListing listing(std::move(types));
   for (const controller::Topic* topic : desk.metadata().image().topics()) {
     listing.add(kTopicResource, topic->name);
   }

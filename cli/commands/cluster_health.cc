@@ -21,7 +21,7 @@ namespace {
 using Clock = std::chrono::steady_clock;
 using Milliseconds = std::chrono::milliseconds;
 
-constexpr Milliseconds kLookAgain{500};
+constexpr Milliseconds kHealthPollInterval{500};
 
 struct Health {
   HealthReasons reasons;
@@ -175,13 +175,13 @@ Answer<Health> look_until_healthy(Context& context, Milliseconds patience) {
     const bool is_refused = !health && health.error().code == "SASL_AUTHENTICATION_FAILED";
     if (is_refused && before && !*before && before->error().code == health.error().code)
       return health;
-    if (!may_change(health) || Clock::now() + kLookAgain > deadline) return health;
+    if (!may_change(health) || Clock::now() + kHealthPollInterval > deadline) return health;
     if (auto text = summary(health); context.io().interactive && text != told) {
       context.io().err << "waiting: " << text << std::endl;
       told = std::move(text);
     }
     before = std::move(health);
-    std::this_thread::sleep_for(kLookAgain);
+    std::this_thread::sleep_for(kHealthPollInterval);
     const auto left = std::chrono::duration_cast<Milliseconds>(deadline - Clock::now());
     timeout = std::clamp(left, Milliseconds(1), timeout);
   }

@@ -1,11 +1,11 @@
 #include <fmt/format.h>
 
-#include <chrono>
 #include <limits>
 #include <ostream>
 
 #include "cli/commands/commands.h"
 #include "cli/context.h"
+#include "cli/offline/machine.h"
 #include "cli/output/rows.h"
 #include "cli/output/yaml.h"
 #include "cli/records/consumer.h"
@@ -20,12 +20,6 @@ namespace {
 
 constexpr std::size_t kWriteBytes = 64 * 1024;
 constexpr int kQuietMs = 100;
-
-TimestampMs wall_now() {
-  return TimestampMs(std::chrono::duration_cast<std::chrono::milliseconds>(
-                         std::chrono::system_clock::now().time_since_epoch())
-                         .count());
-}
 
 // Records as -o and -f say, gathered into larger writes.
 class RecordWriter {

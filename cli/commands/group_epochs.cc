@@ -13,7 +13,7 @@ namespace {
 using ConsumerMemberView = kafka::ConsumerGroupDescribeResponse::Member;
 using NamedPartitions = std::set<GroupPartition>;
 
-constexpr std::size_t kPartitionsNamedMax = 8;  // in one line
+constexpr std::size_t kPartitionsPerLineMax = 8;
 
 NamedPartitions named_partitions(
     const std::vector<kafka::ConsumerGroupDescribeResponse::TopicPartitions>& topics) {
@@ -48,7 +48,7 @@ void add_member_epoch(const ConsumerMemberView& member, Json& row) {
 std::string partitions_text(const Json& partitions) {
   std::vector<std::string> names;
   for (const Json& each : partitions) {
-    if (names.size() == kPartitionsNamedMax)
+    if (names.size() == kPartitionsPerLineMax)
       return fmt::format("{} and {} more", fmt::join(names, ", "),
                          partitions.size() - names.size());
     names.push_back(

@@ -12,7 +12,7 @@ namespace millrace::cli {
 namespace {
 
 // Partitions named in one sentence; there may be thousands.
-constexpr std::size_t kPartitionsNamedMax = 5;
+constexpr std::size_t kPartitionsPerReasonMax = 5;
 
 /// Partitions of one topic that have the same fault.
 struct FaultyPartitions {
@@ -36,11 +36,11 @@ struct FaultyPartitions {
 
 std::string partition_list(const std::vector<std::int32_t>& partitions) {
   std::string text = partitions.size() == 1 ? "partition " : "partitions ";
-  for (std::size_t i = 0; i < partitions.size() && i < kPartitionsNamedMax; ++i) {
+  for (std::size_t i = 0; i < partitions.size() && i < kPartitionsPerReasonMax; ++i) {
     text += fmt::format("{}{}", i == 0 ? "" : ", ", partitions[i]);
   }
-  if (partitions.size() > kPartitionsNamedMax) {
-    text += fmt::format(" and {} more", partitions.size() - kPartitionsNamedMax);
+  if (partitions.size() > kPartitionsPerReasonMax) {
+    text += fmt::format(" and {} more", partitions.size() - kPartitionsPerReasonMax);
   }
   return text;
 }

@@ -16,7 +16,7 @@ using kafka::KafkaError;
 using kafka::TransferQuorumLeadershipRequest;
 using kafka::TransferQuorumLeadershipResponse;
 
-constexpr std::chrono::milliseconds kLookAgain{100};
+constexpr std::chrono::milliseconds kTransferPollInterval{100};
 
 Answer<void> check_can_transfer(Client& client) {
   auto node = client.any_node();
@@ -66,13 +66,13 @@ Answer<QuorumView> wait_for_leader(Client& client, NodeId to) {
     auto quorum = describe_quorum(client);
     if (!quorum && quorum.error().code != kNoQuorumLeader) return problem(quorum.error());
     if (quorum && quorum->leader == to) return quorum;
-    if (std::chrono::steady_clock::now() + kLookAgain > deadline) {
+    if (std::chrono::steady_clock::now() + kTransferPollInterval > deadline) {
       const auto leader = quorum ? "node " + to_string(quorum->leader) : "nobody";
       return problem({ExitCode::kTimedOut, "TIMED_OUT", to_string(to),
                       fmt::format("node {} was asked to lead, but {} leads", to_string(to), leader),
                       "look at its lag with millrace quorum describe, and try again"});
     }
-    std::this_thread::sleep_for(kLookAgain);
+    std::this_thread::sleep_for(kTransferPollInterval);
   }
 }
 

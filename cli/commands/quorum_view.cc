@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <chrono>
 
+#include "cli/offline/machine.h"
 #include "proto/kafka/messages/describe_quorum.h"
 
 namespace millrace::cli {
@@ -18,12 +18,6 @@ using State = DescribeQuorumResponse::ReplicaState;
 
 constexpr const char* kMetadataTopic = "__cluster_metadata";
 constexpr std::int16_t kTimesVersion = 1;
-
-TimestampMs wall_now() {
-  return TimestampMs(std::chrono::duration_cast<std::chrono::milliseconds>(
-                         std::chrono::system_clock::now().time_since_epoch())
-                         .count());
-}
 
 // A leader that loses its vote leads on, as an observer, until that is committed.
 const State* leader_of(const Partition& partition) {

@@ -239,21 +239,21 @@ Result<MetadataTransaction> alter(const Context& context, const AlterConfig& res
   return differences(of, before, after);
 }
 
-constexpr std::string_view kMinIsr = "min.insync.replicas";
+constexpr std::string_view kMinIsrSetting = "min.insync.replicas";
 
 /// What `altered`, records of settings, changes in partitions, old ones too.
 MetadataTransaction min_isr_changes(const Context& context, const MetadataTransaction& altered) {
   const bool is_concerned = std::any_of(altered.begin(), altered.end(), [](const auto& record) {
-    return std::get<ConfigRecord>(record).name == kMinIsr;
+    return std::get<ConfigRecord>(record).name == kMinIsrSetting;
   });
   if (!is_concerned || planted(Bug::kMinIsrNotFollowed)) return {};
   const auto image = apply_records(context.image, altered);
   CHECK_MSG(image.has_value(), image.error().message);
   auto settings = context.settings;
-  settings.unset(kMinIsr, SettingSource::kDynamicCluster);
+  settings.unset(kMinIsrSetting, SettingSource::kDynamicCluster);
   const auto& of_cluster = (*image)->cluster_configs();
-  if (const auto found = of_cluster.find(kMinIsr); found != of_cluster.end())
-    (void)settings.set(kMinIsr, found->second, SettingSource::kDynamicCluster);
+  if (const auto found = of_cluster.find(kMinIsrSetting); found != of_cluster.end())
+    (void)settings.set(kMinIsrSetting, found->second, SettingSource::kDynamicCluster);
   return follow_min_isr(settings, **image);
 }
 

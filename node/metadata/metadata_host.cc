@@ -21,7 +21,7 @@ using controller::ImagePtr;
 using controller::MetadataImage;
 
 /// Requests that wait, and brokers that do not answer, are looked at this often.
-constexpr auto kTickInterval = std::chrono::milliseconds(50);
+constexpr auto kMetadataTickInterval = std::chrono::milliseconds(50);
 /// So long newer images wait for the directories of new partitions.
 constexpr auto kCreationPatience = std::chrono::milliseconds(50);
 /// Partitions for which the disk had no space are tried again this often.
@@ -80,7 +80,7 @@ void MetadataHost::tick() {
   if (deadline && *deadline <= now) carry_out(controller_.tick(now));
   maybe_create_again(now);
   publish_next();
-  timer_->timer.expires_after(kTickInterval);
+  timer_->timer.expires_after(kMetadataTickInterval);
   timer_->timer.async_wait([this](const boost::system::error_code& error) {
     if (!error) tick();
   });

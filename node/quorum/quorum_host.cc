@@ -9,7 +9,7 @@ namespace millrace::node {
 namespace {
 
 /// The core is given the time this often: a quarter of a heartbeat interval.
-constexpr auto kTickInterval = std::chrono::milliseconds(25);
+constexpr auto kQuorumTickInterval = std::chrono::milliseconds(25);
 /// A snapshot is due after so many bytes of entries ...
 constexpr std::size_t kSnapshotBytes = 16 << 20;
 /// ... and so many more by node id, or all voters would write theirs at the same entry, and whoever
@@ -97,7 +97,7 @@ void QuorumHost::tick() {
   look_for_leader();
   maybe_yield();
   describer_.observe();
-  timer_->timer.expires_after(kTickInterval);
+  timer_->timer.expires_after(kQuorumTickInterval);
   timer_->timer.async_wait([this](const boost::system::error_code& error) {
     if (!error) tick();
   });

@@ -5,15 +5,13 @@
 #include <algorithm>
 
 #include "controller/metadata/reassignment.h"
+#include "controller/metadata/small_list.h"
 #include "tests/sim/cluster/keyed_records.h"
 
 namespace millrace::sim {
 namespace {
 
-template <class List>
-bool contains(const List& members, NodeId id) {
-  return std::find(members.begin(), members.end(), id) != members.end();
-}
+using controller::contains;
 
 }  // namespace
 

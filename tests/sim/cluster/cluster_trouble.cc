@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "controller/metadata/reassignment.h"
+#include "controller/metadata/small_list.h"
 #include "storage/checkpoint_file.h"
 #include "storage/log_directory.h"
 #include "storage/whole_file.h"
@@ -26,10 +27,7 @@ constexpr Duration kPauseMax = milliseconds(6'000);
 constexpr Duration kReportedMax = milliseconds(300);
 constexpr std::int64_t kFailsWithin = 20;  // calls
 
-template <class List>
-bool contains(const List& members, NodeId id) {
-  return std::find(members.begin(), members.end(), id) != members.end();
-}
+using controller::contains;
 
 }  // namespace
 

@@ -14,7 +14,7 @@ namespace {
 using kafka::KafkaError;
 using std::chrono::milliseconds;
 
-constexpr Duration kRetryPause = milliseconds(100);
+constexpr Duration kMemberRetryPause = milliseconds(100);
 constexpr std::int32_t kSessionMs = 2'000;
 constexpr std::int32_t kRebalanceMs = 3'000;
 /// A join is answered when everybody has joined.
@@ -115,7 +115,7 @@ void GroupMember::find_coordinator() {
         if (life != life_) return;
         const bool is_found = response && response->error_code == KafkaError::kNone;
         if (is_found) coordinator_ = response->node_id;
-        go_on(is_found ? Duration(0) : kRetryPause);
+        go_on(is_found ? Duration(0) : kMemberRetryPause);
       });
 }
 
@@ -132,12 +132,12 @@ void GroupMember::join() {
 }
 
 void GroupMember::on_joined(const std::optional<kafka::JoinGroupResponse>& response) {
-  if (!response) return go_on(kRetryPause);
+  if (!response) return go_on(kMemberRetryPause);
   if (response->error_code == KafkaError::kMemberIdRequired) {
     id_ = response->member_id;
     return go_on(Duration(0));
   }
-  if (!is_well(response->error_code)) return go_on(kRetryPause);
+  if (!is_well(response->error_code)) return go_on(kMemberRetryPause);
   id_ = response->member_id;
   generation_ = response->generation_id;
   sync(*response);
@@ -165,7 +165,7 @@ void GroupMember::sync(const kafka::JoinGroupResponse& joined) {
       is_member_ = true;
       positions_.reset();
     }
-    go_on(is_member_ ? Duration(0) : kRetryPause);
+    go_on(is_member_ ? Duration(0) : kMemberRetryPause);
   });
 }
 
@@ -185,7 +185,7 @@ void GroupMember::fetch_offsets() {
         (*positions_)[each.partition_index] = std::max(Offset(0), each.committed_offset);
       }
     }
-    go_on(positions_ ? Duration(0) : kRetryPause);
+    go_on(positions_ ? Duration(0) : kMemberRetryPause);
   });
 }
 

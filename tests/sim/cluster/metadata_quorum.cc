@@ -10,7 +10,7 @@ using std::chrono::milliseconds;
 /// A question that was not answered for so long never is. The real one waits longer for a node that
 /// is there and silent; simulated runs are short.
 constexpr Duration kPatience = milliseconds(2'000);
-constexpr Duration kTick = milliseconds(50);
+constexpr Duration kQuorumTick = milliseconds(50);
 /// Nobody leads for this long at most, when the controller moves.
 constexpr Duration kLeaderlessMax = milliseconds(1'500);
 /// How soon a question is asked again that found no leader.
@@ -37,7 +37,7 @@ MetadataQuorum::MetadataQuorum(Scheduler& scheduler, Random random, Settings set
 
 void MetadataQuorum::tick() {
   take(controller_.tick(scheduler_.now()));
-  scheduler_.after(kTick, [this] { tick(); });
+  scheduler_.after(kQuorumTick, [this] { tick(); });
 }
 
 void MetadataQuorum::cut(NodeId node, bool to_quorum, bool from_quorum) {

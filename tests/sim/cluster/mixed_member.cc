@@ -18,7 +18,7 @@ using kafka::KafkaError;
 
 constexpr std::int64_t kStepPauseMs = 200;
 constexpr std::int64_t kAwayMaxMs = 4'000;
-constexpr std::uint64_t kOddEvery = 60;  // steps
+constexpr std::uint64_t kMixedOddEvery = 60;  // steps
 
 }  // namespace
 
@@ -65,7 +65,7 @@ void MixedMember::next() {
   if (process_.must_join && !process_.positions.empty() && random.chance(1, 2))
     return commit(process_.epoch, process_.positions, false);
   if (process_.must_join) return process_.is_classic ? join() : heartbeat();
-  if (is_restless_ && random.chance(1, kOddEvery)) return do_something_odd();
+  if (is_restless_ && random.chance(1, kMixedOddEvery)) return do_something_odd();
   if (random.chance(1, 2)) return process_.is_classic ? classic_heartbeat() : heartbeat();
   if (std::ranges::any_of(process_.assigned,
                           [&](auto each) { return !process_.positions.contains(each); }))

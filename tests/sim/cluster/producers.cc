@@ -15,7 +15,7 @@ using std::chrono::milliseconds;
 
 constexpr std::size_t kUnderWayMax = 5;
 constexpr std::int32_t kRecordsMax = 12;
-constexpr Duration kRetryPause = milliseconds(50);
+constexpr Duration kProducerRetryPause = milliseconds(50);
 constexpr std::int16_t kVersion = 13;
 constexpr std::int32_t kTimeoutMs = 2'000;
 
@@ -105,7 +105,7 @@ void IdempotentProducer::find_leader() {
     is_finding_ = false;
     leader_ = leader;
     if (leader_) return pump();
-    client_.around().scheduler.after(kRetryPause, [this] { pump(); });
+    client_.around().scheduler.after(kProducerRetryPause, [this] { pump(); });
   });
 }
 
@@ -158,7 +158,7 @@ void IdempotentProducer::on_failed(BatchNumber number, std::uint64_t round, Kafk
 /// After a failure nothing is sent until all answers are there; then all goes out again in order.
 void IdempotentProducer::maybe_begin_again() {
   if (!has_failed_ || under_way_ > 0) return;
-  client_.around().scheduler.after(kRetryPause, [this] {
+  client_.around().scheduler.after(kProducerRetryPause, [this] {
     if (under_way_ > 0 || !std::exchange(has_failed_, false)) return;
     ++round_;
     leader_.reset();
