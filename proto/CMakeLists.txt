@@ -5,7 +5,7 @@ find_program(MILLRACE_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 # What clang-tidy needs of a tree that is not built.
 add_custom_target(generated_headers)
 
-# millrace_kafka_generate(out kind suffixes [schemas...]): runs the generator once per schema (all of
+# millrace_kafka_generate(out kind suffixes [schemas...]): runs the generator over the schemas (all of
 # ours unless named) and sets `out` to the files, <api><suffix> each. Also called by the tests.
 # -B: no __pycache__ in the source tree.
 function(millrace_kafka_generate out kind suffixes)
@@ -13,25 +13,23 @@ function(millrace_kafka_generate out kind suffixes)
   set(folder ${CMAKE_BINARY_DIR}/generated/proto/kafka/messages)
   file(GLOB generator CONFIGURE_DEPENDS ${kafka}/gen/*.py)
   file(GLOB schemas CONFIGURE_DEPENDS ${kafka}/schemas/*.schema)
+  set(all)
   if(ARGN)
     set(schemas ${ARGN})
   endif()
   if(kind STREQUAL "tables")
     list(TRANSFORM suffixes PREPEND ${folder}/ OUTPUT_VARIABLE all)
-    add_custom_command(OUTPUT ${all}
-      COMMAND ${MILLRACE_PYTHON} -B ${kafka}/gen/generate.py tables ${folder} ${schemas}
-      DEPENDS ${schemas} ${generator} COMMENT "Generating API tables" VERBATIM)
-    set(schemas)
+  else()
+    foreach(schema IN LISTS schemas)
+      get_filename_component(stem ${schema} NAME_WE)
+      string(REGEX REPLACE "^[0-9]+_" "" stem ${stem})
+      list(TRANSFORM suffixes PREPEND ${folder}/${stem} OUTPUT_VARIABLE files)
+      list(APPEND all ${files})
+    endforeach()
   endif()
-  foreach(schema IN LISTS schemas)
-    get_filename_component(stem ${schema} NAME_WE)
-    string(REGEX REPLACE "^[0-9]+_" "" stem ${stem})
-    list(TRANSFORM suffixes PREPEND ${folder}/${stem} OUTPUT_VARIABLE files)
-    add_custom_command(OUTPUT ${files}
-      COMMAND ${MILLRACE_PYTHON} -B ${kafka}/gen/generate.py ${kind} ${schema} ${folder}
-      DEPENDS ${schema} ${generator} COMMENT "Generating ${kind} ${stem}" VERBATIM)
-    list(APPEND all ${files})
-  endforeach()
+  add_custom_command(OUTPUT ${all}
+    COMMAND ${MILLRACE_PYTHON} -B ${kafka}/gen/generate.py ${kind} ${folder} ${schemas}
+    DEPENDS ${schemas} ${generator} COMMENT "Generating ${out}" VERBATIM)
   add_custom_target(${out}_files DEPENDS ${all})
   add_dependencies(generated_headers ${out}_files)
   set(${out} ${all} PARENT_SCOPE)

@@ -19,10 +19,30 @@ std::string Describer::take() {
   return std::exchange(text_, {});
 }
 
+void Describer::open() {
+  text_ += '{';
+}
+
+void Describer::close() {
+  text_ += '}';
+}
+
 void Describer::begin_field(const char* name) {
   if (!text_.empty() && text_.back() != '{') text_ += ", ";
   text_ += name;
   text_ += '=';
+}
+
+void Describer::put(bool value) {
+  text_ += value ? "true" : "false";
+}
+
+void Describer::put(std::int64_t value) {
+  text_ += std::to_string(value);
+}
+
+void Describer::put(const Uuid& value) {
+  text_ += value.to_string();
 }
 
 void Describer::put(double value) {

@@ -37,8 +37,8 @@ class Describer {
     return !full() && !(is_default && (optional || omit_ == Omit::kAllDefaults));
   }
 
-  void open() { text_ += '{'; }
-  void close() { text_ += '}'; }
+  void open();
+  void close();
 
   template <class T>
   void field(const char* name, const T& value) {
@@ -61,8 +61,9 @@ class Describer {
   [[nodiscard]] bool full() const { return text_.size() > bytes_max_; }
   void begin_field(const char* name);
 
-  void put(bool value) { text_ += value ? "true" : "false"; }
-  void put(std::int64_t value) { text_ += std::to_string(value); }
+  // The generated code calls these thousands of times: inline bodies would make its build slow.
+  void put(bool value);
+  void put(std::int64_t value);
   void put(std::int8_t value) { put(std::int64_t{value}); }
   void put(std::int16_t value) { put(std::int64_t{value}); }
   void put(std::uint16_t value) { put(std::int64_t{value}); }
@@ -70,7 +71,7 @@ class Describer {
   void put(std::uint32_t value) { put(std::int64_t{value}); }
   void put(double value);
   void put(const std::string& value);
-  void put(const Uuid& value) { text_ += value.to_string(); }
+  void put(const Uuid& value);
   void put(KafkaError value);
   void put(const SharedBytes& value) { put_size(value.size()); }
   void put(const BytesChain& value) { put_size(value.size()); }

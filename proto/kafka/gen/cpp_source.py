@@ -245,7 +245,8 @@ class StructSource:
             self.out.line('if (d.wants(true, m.unknown_tags.empty())) '
                           'd.field("unknown_tags", m.unknown_tags);')
             self.out.line("d.close();")
-        self.function(f"void render(const {self.type}& m, Describer& d)", body)
+        # Only logs and tests call it, and the compiler spends far less time on a cold function.
+        self.function(f"[[gnu::cold]] void render(const {self.type}& m, Describer& d)", body)
 
     def render_field(self, field):
         always = field.versions.covers(self.message.versions)

@@ -1,8 +1,10 @@
 """Turns the schemas of Kafka's protocol into C++. Called by proto/CMakeLists.txt:
 
-    generate.py api FILE.schema OUT        <api>.h and <api>.cc
-    generate.py arbitrary FILE.schema OUT  <api>_arbitrary.cc, for tests
-    generate.py tables OUT FILE.schema...  api_table.inc, messages.inc, all.h
+    generate.py api OUT FILE.schema...        <api>.h and <api>.cc
+    generate.py arbitrary OUT FILE.schema...  <api>_arbitrary.cc, for tests
+    generate.py tables OUT FILE.schema...     api_table.inc, messages.inc, all.h
+
+A file whose text stays the same is not written, so that the build does not compile it again.
 """
 
 import sys
@@ -52,21 +54,22 @@ def main(arguments):
     if len(arguments) < 3 or arguments[0] not in ("api", "arbitrary", "tables"):
         print(__doc__, file=sys.stderr)
         return 2
+    kind, out, paths = arguments[0], Path(arguments[1]), arguments[2:]
     try:
-        if arguments[0] == "tables":
-            out, files = Path(arguments[1]), tables(arguments[2:])
+        if kind == "tables":
+            files = tables(paths)
+        elif kind == "api":
+            files = {f"{api.snake}{suffix}": emit(api) for api in map(parse_file, paths)
+                     for suffix, emit in ((".h", header), (".cc", source))}
         else:
-            api, out = parse_file(arguments[1]), Path(arguments[2])
-            if arguments[0] == "api":
-                files = {f"{api.snake}.h": header(api), f"{api.snake}.cc": source(api)}
-            else:
-                files = {f"{api.snake}_arbitrary.cc": arbitrary(api)}
+            files = {f"{api.snake}_arbitrary.cc": arbitrary(api) for api in map(parse_file, paths)}
     except SchemaError as error:
         print(error, file=sys.stderr)
         return 1
     out.mkdir(parents=True, exist_ok=True)
     for name, text in files.items():
-        (out / name).write_text(text)
+        if not (out / name).is_file() or (out / name).read_text() != text:
+            (out / name).write_text(text)
     return 0
 
 

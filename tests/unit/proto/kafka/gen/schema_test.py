@@ -163,7 +163,7 @@ class CommandLine(unittest.TestCase):
             path = pathlib.Path(folder) / "07_thing.schema"
             path.write_text(HEAD + "request\n  a int9 0+\nresponse\n")
             done = subprocess.run(
-                ["/usr/bin/python3", "-B", ROOT / "proto/kafka/gen/generate.py", "api", path, folder],
+                ["/usr/bin/python3", "-B", ROOT / "proto/kafka/gen/generate.py", "api", folder, path],
                 capture_output=True, text=True)
             self.assertEqual(done.returncode, 1)
             self.assertEqual(done.stderr.count("\n"), 1)
