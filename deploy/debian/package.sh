@@ -60,7 +60,8 @@ make_package() {
     set_up_cross_package "$arch"
     export CMAKE_TOOLCHAIN_FILE=$PWD/cmake/$arch.cmake
   fi
-  build release millraced millrace
+  # The tests name a build that is complete, while ninja may still build other targets in its folder.
+  [ -n "${MILLRACE_BUILD:-}" ] || build release millraced millrace
   pack "$1" "$2+deb$(debian_release)"
 }
 
@@ -79,11 +80,12 @@ source_version() {
   echo "$version"
 }
 
-# pack RELEASE VERSION: what build/release holds becomes a package.
+# pack RELEASE VERSION: what build/release holds becomes a package. Different versions may be packed at the same time.
 pack() {
-  local staging=$packages/$1/staging log
-  log=$(log_of package)
-  rm -rf "$staging"
+  local work=$packages/$1/packing-$2 log
+  local staging=$work/staging
+  log=$(log_of "package-$2")
+  rm -rf "$work"
   mkdir -p "$staging"
   cp -r deploy/debian "$staging/debian"
   cat >"$staging/debian/changelog" <<TEXT
@@ -95,9 +97,10 @@ millrace ($2) $1; urgency=medium
 TEXT
   say "packing millrace $2"
   # debhelper packs what is built already, so what else a build takes is not asked for.
-  (cd "$staging" && MILLRACE_BUILD=$OLDPWD/build/release dpkg-buildpackage -b --host-arch "$arch" --no-sign --no-check-builddeps) >"$log" 2>&1 ||
+  (cd "$staging" && MILLRACE_BUILD=${MILLRACE_BUILD:-$OLDPWD/build/release} dpkg-buildpackage -b --host-arch "$arch" --no-sign --no-check-builddeps) >"$log" 2>&1 ||
     { tail -20 "$log" >&2; fail "packing failed; see $log"; }
-  rm -rf "$staging" "$packages/$1"/*.buildinfo "$packages/$1"/*.changes
+  mv "$work"/*.deb "$packages/$1/"
+  rm -rf "$work" "$log"
 }
 
 # make_root RELEASE-ARCH: a bare root with nothing of this machine, in which the sources are at /millrace.

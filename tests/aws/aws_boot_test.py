@@ -13,7 +13,7 @@ from stack_template import harness
 import namespaces  # found through stack_template
 
 
-@unittest.skipUnless(namespaces.is_inside(), "runs in namespaces of its own")
+@namespaces.required
 class BootTest(unittest.TestCase):
     def setUp(self):
         self.account = Account(self)
@@ -89,8 +89,7 @@ class BootTest(unittest.TestCase):
         self.assertIn("has a new certificate", said)
         harness.wait_until(lambda: shown() != old, "the node to show the new certificate")
         if "Permission denied to resize" in said:
-            print("\nnot checked: the growth of a mounted file system takes CAP_SYS_RESOURCE")
-            return
+            self.skipTest("only the last check, the growth of a mounted file system, which takes CAP_SYS_RESOURCE")
         space = os.statvfs(instance.path("/var/lib/millrace"))
         self.assertGreater(space.f_blocks * space.f_frsize, 1 << 30, said)
 

@@ -15,13 +15,15 @@ from moves_test import Reader
 
 TOPIC = "orders"
 PARTITIONS = 6
+ADDED_NODES = (4, 5, 6) if harness.LONG else (4,)
 # A machine that is gone answers nothing, so only time-outs tell a client.
 IMPATIENT = {"socket.timeout.ms": "3000", "socket.connection.setup.timeout.ms": "3000", "topic.metadata.refresh.interval.ms": "2000"}
 
 
-@unittest.skipUnless(namespaces.is_inside(), "runs in namespaces of its own")
+@namespaces.required
 class DrillTest(unittest.TestCase):
-    def test_from_three_nodes_to_six_newer_ones(self):
+    def test_nodes_are_replaced_lost_added_and_upgraded(self):
+        """The long variant grows the cluster to six nodes and upgrades them all; the short one upgrades one of four."""
         self.account = Account(self)
         self.nodes = self.account.start_nodes(1, 2, 3)
         self.account.millrace("topic", "create", TOPIC, "-p", str(PARTITIONS))
@@ -32,7 +34,8 @@ class DrillTest(unittest.TestCase):
         for reader in self.readers:
             reader.start()
         self.clients_go_on()
-        self.replace(2)
+        if harness.LONG:
+            self.replace(2)
         self.lose_a_zone()
         self.grow()
         self.upgrade()
@@ -72,17 +75,17 @@ class DrillTest(unittest.TestCase):
         lost.boot().wait_until_healthy()
 
     def grow(self):
-        self.nodes.update(self.account.start_nodes(4, 5, 6))
+        self.nodes.update(self.account.start_nodes(*ADDED_NODES))
         self.account.millrace("cluster", "rebalance", "--wait", "80s")
         partitions = self.account.items("topic", "describe", TOPIC)[0]["partitions"]
-        self.assertEqual({node for row in partitions for node in row["replicas"]}, set(range(1, 7)))
+        self.assertEqual({node for row in partitions for node in row["replicas"]}, {1, 2, 3, *ADDED_NODES})
         self.assertEqual([{node % 3 for node in row["replicas"]} for row in partitions], [{0, 1, 2}] * PARTITIONS)
         self.assertEqual({voter["node_id"] for voter in self.account.items("quorum", "describe")[0]["voters"]}, {1, 2, 3})
 
     def upgrade(self):
         with self.account.state() as state:
             state["updates"] = True
-        for node in sorted(self.nodes):
+        for node in sorted(self.nodes) if harness.LONG else [2]:
             self.replace(node, "newer")
             with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{self.nodes[node].address}:9644/metrics", timeout=10) as page:
                 self.assertIn(f'millrace_build_info{{version="{NEWER_VERSION}"}}', page.read().decode())

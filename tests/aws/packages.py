@@ -18,10 +18,7 @@ def built():
     directory = pathlib.Path(tempfile.mkdtemp(prefix="millrace-packages-"))
     atexit.register(shutil.rmtree, directory)
     tree = directory / "tree"
-    package = os.environ.get("MILLRACE_PACKAGE")
-    if not package:
-        made = harness.run([harness.ROOT / "dev", "package", "--version", "0.0.1+aws"], env={**os.environ, "DEB_BUILD_OPTIONS": "noautodbgsym"}, seconds=1800)
-        package = shutil.move(made.stdout.strip(), directory)
+    package = os.environ.get("MILLRACE_PACKAGE") or shutil.move(harness.debian_package(), directory)
     harness.run(["dpkg-deb", "--raw-extract", package, tree])
     harness.run(["dpkg-deb", "-Znone", "--build", tree, directory / "current.deb"])  # it is unpacked many times
     for program in ("millrace", "millraced"):

@@ -7,8 +7,10 @@ import pathlib
 import subprocess
 
 import harness
+import java_peers
 
 PEERS = pathlib.Path(__file__).resolve().parent / "peers"
+BURST_ACKS = 1000  # a tenth of the records of a burst
 
 
 def librdkafka():
@@ -16,8 +18,7 @@ def librdkafka():
 
 
 def java():
-    return ["java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", f"{harness.require_client('java')}/*",
-            str(PEERS / "UniqueWriter.java")]
+    return java_peers.command("UniqueWriter")
 
 
 class AckedWriters:
@@ -26,9 +27,13 @@ class AckedWriters:
     `node` is a node or a whole cluster: what has an address and a directory. `clients` tells with
     which client each of them writes. `settings` are further ones of each client, in its own names; `name`
     tells the files of several such groups of writers apart, and their values.
+
+    A `paced` writer sends at most 1,000 records a second, except during a burst(). Writers at full speed take a core
+    each, so they are the default only in the long variant of a test.
     """
 
-    def __init__(self, test, node, topic, partitions, clients, padding=0, settings=None, name=""):
+    def __init__(self, test, node, topic, partitions, clients, padding=0, settings=None, name="", paced=not harness.LONG):
+        self.paced = paced
         self.test, self.node, self.topic, self.partitions = test, node, topic, partitions
         self.settings = settings or [{}] * len(clients)
         self.name = name
@@ -38,6 +43,8 @@ class AckedWriters:
     def _start(self, number, command, padding):
         path = pathlib.Path(self.node.directory) / f"{self.topic}-acked-{self.name}{number}"
         env = {**os.environ, **self._properties(path, self.settings[number])}
+        if self.paced:
+            env["PACED"] = "1"
         with open(f"{path}.log", "wb") as log:
             process = subprocess.Popen(
                 [*command, self.node.address, self.topic, str(self.partitions), f"{self.name}{number}", str(path), str(padding)],
@@ -65,12 +72,18 @@ class AckedWriters:
                     self.counted[number] = size + len(more), count + more.count(b"\n")
         return [count for _, count in self.counted]
 
-    def wait_for_progress(self):
-        """Every writer got another 200 acks, so the node serves again."""
+    def burst(self):
+        """Returns while all writers are at full speed, so that the next fault meets requests in flight."""
+        for process, _ in self.writers:
+            print("burst", file=process.stdin, flush=True)
+        self.wait_for_progress(BURST_ACKS)
+
+    def wait_for_progress(self, count=200):
+        """Every writer got another `count` acks, so the node serves again."""
         before = self.acks()
         for number, (process, _) in enumerate(self.writers):
-            harness.wait_until(lambda: process.poll() is not None or self.acks()[number] >= before[number] + 200,
-                               "200 more acks", seconds=60)
+            harness.wait_until(lambda: process.poll() is not None or self.acks()[number] >= before[number] + count,
+                               f"{count} more acks", seconds=60)
             self.test.assertIsNone(process.poll(), "a writer ended early")
 
     def finish(self):

@@ -23,7 +23,7 @@ from quorum_cluster import QuorumCluster
 EXT4_IOC_SHUTDOWN = 0x8004587D
 
 
-@unittest.skipUnless(namespaces.is_inside(), "runs in namespaces of its own")
+@namespaces.required
 class AlertsTest(unittest.TestCase):
     def setUp(self):
         harness.run(["ip", "link", "set", "lo", "up"])

@@ -22,10 +22,8 @@ class ClusterSettingsTest(unittest.TestCase):
 
     def set_min_isr(self, value: int) -> None:
         """For the whole cluster, as kafka-configs.sh does."""
-        jars = harness.require_client("java")
-        harness.run(["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", f"{jars}/*", "kafka.admin.ConfigCommand",
-                     "--bootstrap-server", self.addresses(), "--entity-type", "brokers", "--entity-default",
-                     "--alter", "--add-config", f"min.insync.replicas={value}"])
+        harness.java("kafka.admin.ConfigCommand", "--bootstrap-server", self.addresses(), "--entity-type", "brokers", "--entity-default",
+                     "--alter", "--add-config", f"min.insync.replicas={value}")
 
     def write(self, topic: str) -> str | None:
         """One record with acks=all, sent once. Returns the name of the error."""

@@ -97,7 +97,7 @@ class CompactionTest(unittest.TestCase):
     def test_kill_9_in_the_middle(self):
         writer = Writer(self.node.address, "settings", 2)
         chance = random.Random(3)
-        for _ in range(8):
+        for _ in range(8 if harness.LONG else 3):
             thread = threading.Thread(target=writer.write, args=(6_000,))
             thread.start()
             some = writer.acked + chance.randrange(100, 5_000)

@@ -9,7 +9,8 @@ import sys
 import unittest
 
 import harness
-from members import CLIENTS, Load, Members, java_peer
+import java_peers
+from members import CLIENTS, Load, Members
 from quorum_cluster import QuorumCluster
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "bench"))
@@ -55,7 +56,7 @@ class ConsumerGroupsTest(unittest.TestCase):
         for members in groups:
             members.stop_oldest(crashes=True)
             members.start()
-        for coordinated in groups:
+        for coordinated in groups if harness.LONG else groups[:1]:
             killed = self.kill_coordinator_of(coordinated)
             coordinated.start()
             for members in groups:
@@ -96,12 +97,12 @@ class ConsumerGroupsTest(unittest.TestCase):
         self.assertEqual(members.lost, 0)
         self.stop_all(members)
 
-    def test_twenty_members_change_their_protocol_one_by_one(self):
-        self.roll("confluent-kafka", 20)
+    def test_librdkafka_members_change_their_protocol_one_by_one(self):
+        self.roll("confluent-kafka", 20 if harness.LONG else 4)
 
     def test_java_members_change_their_protocol_one_by_one(self):
-        self.roll("java", 4)
-        decoded = harness.run([*java_peer("GroupRecords"), self.cluster.addresses()]).stdout
+        self.roll("java", 4 if harness.LONG else 3)
+        decoded = harness.run([*java_peers.command("GroupRecords"), self.cluster.addresses()]).stdout
         self.assertRegex(decoded, r"groupId='rolled-java'.*subscribedTopicNames=\[rolled-java\].*name='cooperative-sticky'")
         self.assertRegex(decoded, r"groupId='rolled-java'.*ConsumerGroupCurrentMemberAssignmentValue.*assignmentEpochs=\[\d+")
 

@@ -6,6 +6,7 @@ import subprocess
 
 import confluent_kafka
 import harness
+import java_peers
 
 PEERS = pathlib.Path(__file__).resolve().parent / "peers"
 PARTITIONS = 3
@@ -14,7 +15,7 @@ CLIENTS = ("confluent-debian", "confluent-newest", "java", "franz-go")
 
 def command_of(client):
     if client == "java":
-        return ["java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", f"{harness.require_client('java')}/*", PEERS / "CopyPeer.java"]
+        return java_peers.command("CopyPeer")
     if client == "franz-go":
         return [harness.require_client("go") / "copy_peer"]
     path = ["env", f"PYTHONPATH={harness.require_client('python')}"] if client == "confluent-newest" else []

@@ -30,6 +30,11 @@ class DevTest(unittest.TestCase):
                 (["build", "bogus"], "no preset named 'bogus'"),
                 (["check", "--bogus"], "unrecognized arguments: --bogus"),
                 (["test", "--bogus"], "unrecognized arguments: --bogus"),
+                (["unit"], "arguments are required: FOLDER"),
+                (["unit", "bogus"], "'bogus' is not a folder with unit tests; there are base, broker"),
+                (["lint", "--bogus"], "unrecognized arguments: --bogus"),
+                (["lint", "--all", "bogus.cc"], "there is no file bogus.cc"),
+                (["fuzz", "bogus"], "no fuzzer named 'bogus'"),
                 (["fuzz", "--minutes", "many"], "invalid float value: 'many'"),
                 (["soak", "--bogus"], "unrecognized arguments: --bogus"),
                 (["bench"], "bench node measures one node"),
@@ -45,7 +50,7 @@ class DevTest(unittest.TestCase):
             self.assertNotEqual(self.told_at_once(*arguments, says=says), 0)
 
     def test_help(self):
-        for command in ("", "build", "check", "test", "sim", "soak", "fuzz", "package", "lint", "fmt"):
+        for command in ("", "build", "unit", "check", "test", "sim", "soak", "fuzz", "package", "lint", "fmt"):
             arguments = [command, "--help"] if command else ["--help"]
             self.assertEqual(self.told_at_once(*arguments, says="./dev COMMAND"), 0)
         for arguments in (["up"], ["down"], ["bench", "node"], ["bench", "quorum"], ["bench", "compare"], ["bench", "micro"], ["ecosystem"]):

@@ -151,7 +151,7 @@ class DiskFullTest(DiskTest):
     def write_until_full(self):
         for topic in ("full", "more"):
             self.node.create_topic(topic, partitions=PARTITIONS)
-        writers = AckedWriters(self, self.node, "full", PARTITIONS, [librdkafka], PADDING)
+        writers = AckedWriters(self, self.node, "full", PARTITIONS, [librdkafka], PADDING, paced=False)
         writers.wait_for_progress()
         self.node.fill(LEFT_BYTES)
         harness.wait_until(lambda: self.says("produce is refused until some returns"), "the node to say that the disk is full")

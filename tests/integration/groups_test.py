@@ -24,6 +24,7 @@ PEERS = pathlib.Path(__file__).resolve().parent / "peers"
 TOPIC = "work"
 PARTITIONS = 6
 RECORDS = 3000
+KILLED_COORDINATORS = 4 if harness.LONG else 2
 
 
 class Worker(threading.Thread):
@@ -166,7 +167,7 @@ class GroupsTest(unittest.TestCase):
                                              "reconnect.backoff.max.ms": 500, "log_level": 0})
         self.addCleanup(consumer.close)
         committed = 0
-        for _ in range(4):
+        for _ in range(KILLED_COORDINATORS):
             end = time.monotonic() + 1.5
             killed = None
             while time.monotonic() < end or killed is None:
@@ -188,7 +189,7 @@ class GroupsTest(unittest.TestCase):
             # One more may be stored whose answer was lost.
             self.assertIn(told() - committed, (0, 1))
             killed.start()
-        print(f"\ngroups: {committed} commits over 4 killed coordinators")
+        print(f"\ngroups: {committed} commits over {KILLED_COORDINATORS} killed coordinators")
 
     def test_every_client_shares_under_load(self):
         """Members of each client, in a group of its own: one leaves in order, one is killed, a node is killed, and one joins late."""
@@ -199,10 +200,10 @@ class GroupsTest(unittest.TestCase):
             "kafka-python": (python, {}),
             "kafkajs": (["node", str(PEERS / "kafkajs_member.js"), addresses, topic, "1000000", "js-load"],
                         {"NODE_PATH": str(harness.require_client("node") / "node_modules")}),
-            "java": (["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", f"{harness.require_client('java')}/*",
+            "java": (harness.java_command(
                       "org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", addresses, "--topic", topic,
                       "--group", "java-load", "--from-beginning", "--command-property", "session.timeout.ms=6000",
-                      "--command-property", "auto.commit.interval.ms=500"], {}),
+                      "--command-property", "auto.commit.interval.ms=500"), {}),
         }
         outputs = {name: [] for name in clients}
         members = {}
@@ -265,9 +266,9 @@ class GroupsTest(unittest.TestCase):
             "kafkajs": (["node", str(PEERS / "kafkajs_member.js"), address, "lives", "COUNT", "js"],
                         {"NODE_PATH": str(harness.require_client("node") / "node_modules")}),
             "kcat": (["kcat", "-b", address, "-G", "kcat", "-c", "COUNT", "-q", "-X", "auto.offset.reset=earliest", "lives"], {}),
-            "java": (["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", f"{harness.require_client('java')}/*",
+            "java": (harness.java_command(
                       "org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", address, "--topic", "lives",
-                      "--group", "java", "--from-beginning", "--max-messages", "COUNT"], {}),
+                      "--group", "java", "--from-beginning", "--max-messages", "COUNT"), {}),
         }
         for life in range(2):
             values = [f"life {life} record {number}" for number in range(40)]

@@ -21,6 +21,7 @@ import time
 import unittest
 import urllib.error
 import urllib.request
+import uuid
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BIN = pathlib.Path(os.environ.get("MILLRACE_BIN", ROOT / "build" / "release" / "bin"))
@@ -29,11 +30,21 @@ import fetch  # noqa: E402  (the path above makes it importable)
 
 READY_SECONDS = 30
 COMMAND_SECONDS = 90
+POLL_PAUSE_SECONDS_MAX = 0.5
+# Options for a JVM that lives for seconds and runs only pinned jars and our own classes.
+SHORT_JVM = ["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-XX:+UnlockDiagnosticVMOptions",
+             "-XX:-BytecodeVerificationRemote"]
+# Errors go to standard error without the start of log4j-core, which takes a quarter of a tool's time.
+SIMPLE_LOGGING = "-Dlog4j2.loggerContextFactory=org.apache.logging.log4j.simple.SimpleLoggerContextFactory"
+
+# ./dev soak sets MILLRACE_LONG=1: the tests then run all their cases and rounds, and producers write at full speed.
+LONG = os.environ.get("MILLRACE_LONG") == "1"
+long_case = unittest.skipUnless(LONG, "a long case, which ./dev soak runs")
 
 
 # Below the ports that the kernel gives to outgoing connections: one of those may take the port of a
-# node that is stopped for a moment.
-PORT_BLOCKS = range(12000, 32000, 200)
+# node that is stopped for a moment. Above the ports of ./dev up.
+PORT_BLOCKS = range(20000, 32000, 200)
 
 
 @functools.cache
@@ -62,12 +73,18 @@ def free_ports(count):
 
 
 def wait_until(condition, what, seconds=READY_SECONDS, pause=0.02):
-    """Polls until `condition()` is true; what it polls is another process, which sends no event."""
-    deadline = time.monotonic() + seconds
+    """Polls until `condition()` is true; what it polls is another process, which sends no event.
+
+    A condition that is expensive, such as one that starts a program, is polled less often as the wait goes on: other
+    tests need the cores.
+    """
+    begin = poll_begin = time.monotonic()
     while not (value := condition()):
-        if time.monotonic() > deadline:
+        now = time.monotonic()
+        if now > begin + seconds:
             raise AssertionError(f"waited {seconds} s for {what}")
-        time.sleep(pause)
+        time.sleep(max(pause, min(POLL_PAUSE_SECONDS_MAX, (now - begin) / 5, 20 * (now - poll_begin))))
+        poll_begin = time.monotonic()
     return value
 
 
@@ -191,15 +208,29 @@ def require_client(client):
     raise unittest.SkipTest(f"client {client} is missing; run tests/clients/fetch.py")
 
 
-def java(program, *arguments, classes=None, stdin=None, check=True, seconds=COMMAND_SECONDS):
-    """Runs a program of Kafka's jars, or of the folder `classes` with these jars."""
+def java_command(program, *arguments, classes=None):
+    """The command for a program of Kafka's jars, or of the folder `classes` with these jars."""
     classpath = f"{require_client('java')}/*" + (f":{classes}" if classes else "")
-    return run(["java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", classpath, program, *arguments],
-               stdin=stdin, check=check, seconds=seconds)
+    return ["java", "-Xmx256m", *SHORT_JVM, SIMPLE_LOGGING, "-cp", classpath, program, *arguments]
+
+
+def java(program, *arguments, classes=None, stdin=None, check=True, seconds=COMMAND_SECONDS):
+    return run(java_command(program, *arguments, classes=classes), stdin=stdin, check=check, seconds=seconds)
+
+
+def javac(sources, into):
+    run(["javac", *(f"-J{option}" for option in SHORT_JVM), "-proc:none", "-cp", f"{require_client('java')}/*", "-d", into, *sources])
 
 
 def java_tool(name, *arguments, **options):
     return java(f"org.apache.kafka.tools.{name}", *arguments, **options)
+
+
+def debian_package():
+    """Packs the programs under test; returns the file, which the caller deletes."""
+    # Debug symbols and compression would take most of the time.
+    env = {**os.environ, "MILLRACE_BUILD": str(BIN.parent), "DEB_BUILD_OPTIONS": "noautodbgsym", "DPKG_DEB_COMPRESSOR_TYPE": "none"}
+    return pathlib.Path(run([ROOT / "dev", "package", "--version", f"0.0.1+test{uuid.uuid4().hex[:8]}"], env=env, seconds=300).stdout.strip())
 
 
 def json_lines(text):

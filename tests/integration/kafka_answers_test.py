@@ -68,11 +68,6 @@ def findings(kafka, listed, ours):
             yield f"== {scenario}\n  {question} -> {answer}\n  differs from Kafka's {theirs}"
 
 
-def compile_programs(into):
-    jars = harness.require_client("java")
-    harness.run(["javac", "-proc:none", "-cp", f"{jars}/*", "-d", str(into), *map(str, sorted(GOLDEN.glob("*.java")))])
-
-
 def ask(part, node, classes):
     """Starts the node; returns its answers."""
     try:
@@ -86,7 +81,7 @@ def ask_all(make_node):
     """The text of each part's answers. The parts run side by side, as most of their time is waiting."""
     directory = pathlib.Path(tempfile.mkdtemp(prefix="millrace-answers-"))
     try:
-        compile_programs(directory / "classes")
+        harness.javac(sorted(GOLDEN.glob("*.java")), directory / "classes")
         nodes = [make_node(directory / part, settings) for part, settings in PARTS.items()]
         with ThreadPoolExecutor(len(PARTS)) as pool:
             answers = pool.map(lambda part, node: ask(part, node, directory / "classes"), PARTS, nodes)

@@ -25,7 +25,7 @@ class Kill9Test(harness.NodeTest):
         print(f"kill9: MILLRACE_SEED={seed} replays the kill times")
         rng = random.Random(seed)
         self.node.create_topic("acked", partitions=PARTITIONS)
-        writers = AckedWriters(self, self.node, "acked", PARTITIONS, [librdkafka] * PRODUCERS)
+        writers = AckedWriters(self, self.node, "acked", PARTITIONS, [librdkafka] * PRODUCERS, paced=False)
         for _ in range(KILLS):
             writers.wait_for_progress()
             time.sleep(rng.uniform(0.05, 0.8))  # the fault's own moment, drawn from the seed

@@ -5,6 +5,7 @@ Nodes stop in order, preferred leaders are elected and partitions move while a p
 follower that leads next may lack the newest records, unless it gets them first.
 """
 
+import contextlib
 import threading
 import unittest
 
@@ -15,10 +16,16 @@ from quorum_cluster import QuorumCluster
 TOPIC = "changes"
 PARTITIONS = 6
 IN_FLIGHT_MAX = 500
+RECORDS_BETWEEN_PAUSES = 100
+PAUSE_SECONDS = 0.05
 
 
 class Writer(threading.Thread):
-    """Writes unique values with acks=1 and notes where each was acknowledged."""
+    """Writes unique values with acks=1 and notes where each was acknowledged.
+
+    It writes at full speed inside full_speed(), and always in the long variant. Otherwise it leaves the cores to other
+    tests.
+    """
 
     def __init__(self, addresses):
         super().__init__(daemon=True)
@@ -28,6 +35,7 @@ class Writer(threading.Thread):
         self.acked = []  # where and what: an offset whose record was lost is acknowledged again
         self.errors = []
         self.ends = threading.Event()
+        self.paced = not harness.LONG
 
     def on_delivery(self, error, message):
         if error is not None:
@@ -44,7 +52,17 @@ class Writer(threading.Thread):
             self.producer.produce(TOPIC, partition=count % PARTITIONS, value=f"{count}".rjust(100, "-"), on_delivery=self.on_delivery)
             count += 1
             self.producer.poll(0)
+            if self.paced and count % RECORDS_BETWEEN_PAUSES == 0:
+                self.ends.wait(PAUSE_SECONDS)
         self.producer.flush(60)
+
+    @contextlib.contextmanager
+    def full_speed(self):
+        was_paced, self.paced = self.paced, False
+        self.wait_for_progress()
+        yield
+        self.wait_for_progress()
+        self.paced = was_paced
 
     def wait_for_progress(self):
         before = len(self.acked)
@@ -83,8 +101,8 @@ class LeaderChangesTest(unittest.TestCase):
 
     def test_nodes_that_stop_in_order(self):
         for node in self.cluster.nodes:
-            self.assertEqual(node.stop(), 0, node.log_tail())
-            self.writer.wait_for_progress()
+            with self.writer.full_speed():
+                self.assertEqual(node.stop(), 0, node.log_tail())
             node.start()
             self.recover()
         self.check()
@@ -92,17 +110,17 @@ class LeaderChangesTest(unittest.TestCase):
     def test_elections_and_moves(self):
         """Each move takes the leader's replica away, so that another one leads."""
         orders = [[1, 2, 3], [2, 3, 1], [3, 1, 2]]
-        for first, *others in orders:
-            for partition in range(PARTITIONS):
-                self.move(partition, others)
-            harness.wait_until(lambda first=first: first not in self.leaders(), f"node {first} to lead nothing")
-            self.writer.wait_for_progress()
+        for first, *others in orders if harness.LONG else orders[:1]:
+            with self.writer.full_speed():
+                for partition in range(PARTITIONS):
+                    self.move(partition, others)
+                harness.wait_until(lambda first=first: first not in self.leaders(), f"node {first} to lead nothing")
             for partition in range(PARTITIONS):
                 self.move(partition, [first, *others])
             self.recover()
-            self.cluster.millrace(self.cluster.addresses(), "partition", "elect", TOPIC)
-            harness.wait_until(lambda first=first: set(self.leaders()) == {first}, f"node {first} to lead everything")
-            self.writer.wait_for_progress()
+            with self.writer.full_speed():
+                self.cluster.millrace(self.cluster.addresses(), "partition", "elect", TOPIC)
+                harness.wait_until(lambda first=first: set(self.leaders()) == {first}, f"node {first} to lead everything")
         self.check()
 
     def move(self, partition, replicas):

@@ -12,6 +12,7 @@ import tempfile
 import unittest
 
 import harness
+import namespaces
 
 CLUSTER = harness.ROOT / "deploy" / "local" / "cluster.py"
 
@@ -190,4 +191,4 @@ class LocalClusterTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    namespaces.main_with_own_ports()

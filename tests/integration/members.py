@@ -1,41 +1,25 @@
 """Programs that read a topic as members of one group, and the checks on what they have printed."""
 
-import atexit
 import collections
 import collections.abc
-import functools
 import pathlib
 import subprocess
-import tempfile
 import threading
 import unittest
 
 import confluent_kafka
 import harness
+import java_peers
 from quorum_cluster import QuorumCluster
 
 PEERS = pathlib.Path(__file__).resolve().parent / "peers"
 CLIENTS = ("java", "confluent-kafka", "franz-go")
-
-
-@functools.cache
-def compiled_peers() -> tempfile.TemporaryDirectory:
-    """Once for all starts: compiling takes longer than joining."""
-    classes = tempfile.TemporaryDirectory(prefix="millrace-classes-")
-    atexit.register(classes.cleanup)
-    harness.run(["javac", "-proc:none", "-cp", f"{harness.require_client('java')}/*", "-d", classes.name,
-                 PEERS / "MemberPeer.java", PEERS / "GroupRecords.java"])
-    return classes
-
-
-def java_peer(name: str) -> list[str]:
-    return ["java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp",
-            f"{harness.require_client('java')}/*:{compiled_peers().name}", name]
+RECORD_PAUSE_SECONDS = 0.01 if harness.LONG else 0.1  # each record costs a Produce, a Fetch and an OffsetCommit of each group
 
 
 def member_command(client: str) -> list[str]:
     if client == "java":
-        return java_peer("MemberPeer")
+        return java_peers.command("MemberPeer")
     if client == "franz-go":
         return [str(harness.require_client("go_newest") / "member_peer")]
     return ["env", f"PYTHONPATH={harness.require_client('python')}", "/usr/bin/python3", str(PEERS / "member_peer.py")]
@@ -55,7 +39,7 @@ class Load(threading.Thread):
         self.start()
 
     def run(self) -> None:
-        while not self.stopped.wait(0.01):
+        while not self.stopped.wait(RECORD_PAUSE_SECONDS):
             self.producer.produce(self.topic, str(self.written), partition=self.written % self.partitions)
             self.producer.poll(0)
             self.written += 1

@@ -188,10 +188,9 @@ class MovesTest(unittest.TestCase):
         reader.start()
         output = pathlib.Path(self.cluster.directory) / "java"
         with open(output, "wb") as file:
-            java = subprocess.Popen(
-                ["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", f"{harness.require_client('java')}/*",
-                 "org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", self.cluster.addresses(), "--topic", TOPIC,
-                 "--from-beginning", "--command-property", "client.rack=az-b"], stdout=file, stderr=subprocess.DEVNULL)
+            java = subprocess.Popen(harness.java_command(
+                "org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", self.cluster.addresses(), "--topic", TOPIC,
+                "--from-beginning", "--command-property", "client.rack=az-b"), stdout=file, stderr=subprocess.DEVNULL)
         self.addCleanup(java.wait)
         self.addCleanup(java.kill)
 

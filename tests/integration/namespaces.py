@@ -15,6 +15,10 @@ def is_inside():
     return bool(os.environ.get(INSIDE))
 
 
+# For a test class of a file that ends with main().
+required = unittest.skipUnless(is_inside(), "it needs namespaces of its own: run as root on a kernel with veth and bridge")
+
+
 def require_namespaces():
     tried = subprocess.run([*OWN_NAMESPACES, "ip", "link", "add", "hub", "type", "bridge"], capture_output=True, text=True)
     if tried.returncode == 0:
@@ -25,18 +29,22 @@ def require_namespaces():
     raise unittest.SkipTest(why)
 
 
-def run_inside(test, path, name):
-    """Runs the test class `name` of the file `path`, which has to skip itself where is_inside() is false."""
-    require_namespaces()
-    done = subprocess.run([*OWN_NAMESPACES, sys.executable, os.path.abspath(path), "-v", name],
-                          stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=200, env={**os.environ, INSIDE: "1"})
-    test.assertEqual(done.returncode, 0, done.stderr)
-
-
 def main():
     """In place of unittest.main(), for a file whose tests all run inside, and skip themselves elsewhere."""
     if not is_inside():
         with contextlib.suppress(unittest.SkipTest):
             require_namespaces()
             os.execvpe("unshare", [*OWN_NAMESPACES, sys.executable, *sys.argv], {**os.environ, INSIDE: "1"})
+    unittest.main()
+
+
+def main_with_own_ports():
+    """In place of unittest.main(), for tests on fixed ports. They get a network of their own where the kernel allows
+    that, and so pass while the cluster of ./dev up runs."""
+    if is_inside():
+        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    else:
+        for unshare in (["unshare", "--net"], ["unshare", "--map-root-user", "--net"]):
+            if subprocess.run([*unshare, "true"], capture_output=True).returncode == 0:
+                os.execvpe("unshare", [*unshare, sys.executable, *sys.argv], {**os.environ, INSIDE: "1"})
     unittest.main()

@@ -15,7 +15,7 @@ ABORTED = -1
 # For the nodes.
 SETTINGS = {"log.cleaner.backoff.ms": "200"}
 CONFIGS = ("cleanup.policy=compact", "segment.ms=500", "min.cleanable.dirty.ratio=0.01", "delete.retention.ms=1000")
-PAUSE_SECONDS = 0.05
+PAUSE_SECONDS = 0.05 if harness.LONG else 0.15
 REPEAT_SECONDS = 2
 WAIT_SECONDS = 60
 

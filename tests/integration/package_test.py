@@ -93,11 +93,9 @@ class PackageTest(unittest.TestCase):
     """./dev package --try does what this cannot: it installs the package."""
 
     def test_package(self):
-        # Debug symbols take most of the time.
-        done = harness.run([str(harness.ROOT / "dev"), "package", "--version", "0.0.1+test"], env={**os.environ, "DEB_BUILD_OPTIONS": "noautodbgsym"})
-        package = pathlib.Path(done.stdout.strip())
+        package = harness.debian_package()
         self.addCleanup(package.unlink)
-        self.assertRegex(package.name, r"^millrace_0\.0\.1\+test\+deb\d+_\w+\.deb$")
+        self.assertRegex(package.name, r"^millrace_0\.0\.1\+test\w+\+deb\d+_\w+\.deb$")
         control = pathlib.Path(tempfile.mkdtemp(prefix="millrace-control-"))
         self.addCleanup(shutil.rmtree, control, ignore_errors=True)
         harness.run(["dpkg-deb", "--control", str(package), str(control)])

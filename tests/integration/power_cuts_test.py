@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Three real nodes lose their power at the same instant, again and again, and nothing acknowledged is lost.
 
-MILLRACE_POWER_CUTS says how often (10), MILLRACE_SEED what each cut leaves of unsynced writes and when it comes.
+MILLRACE_POWER_CUTS says how often (4; 200 in the long variant), MILLRACE_SEED what each cut leaves of unsynced writes and when it comes.
 """
 
 import os
@@ -15,13 +15,13 @@ import namespaces
 from acked_writers import AckedWriters, librdkafka
 from volatile_disk import VolatileDisk, cluster_on
 
-CUTS = int(os.environ.get("MILLRACE_POWER_CUTS", "10"))
+CUTS = int(os.environ.get("MILLRACE_POWER_CUTS", 200 if harness.LONG else 4))
 SEED = int(os.environ.get("MILLRACE_SEED", time.time()))
 TOPIC = "events"
 PARTITIONS = 3
 
 
-@unittest.skipUnless(namespaces.is_inside(), "runs in namespaces of its own")
+@namespaces.required
 class PowerCutsTest(unittest.TestCase):
     def setUp(self):
         harness.run(["ip", "link", "set", "lo", "up"])
@@ -76,7 +76,7 @@ class PowerCutsTest(unittest.TestCase):
         self.start_cluster("segment.bytes=200000")
         self.disk.tell("delay 5")  # so that most cuts meet a sync
         chance = random.Random(SEED)
-        writers = AckedWriters(self, self.cluster, TOPIC, PARTITIONS, [librdkafka])
+        writers = AckedWriters(self, self.cluster, TOPIC, PARTITIONS, [librdkafka], paced=False)
         for number in range(1, CUTS + 1):
             writers.wait_for_progress()
             target = writers.acks()[0] + chance.randrange(5_000)

@@ -114,6 +114,10 @@ class QuorumCluster:
     def node(self, number):
         return next(node for node in self.nodes if node.number == number)
 
+    def nodes_to_fail(self):
+        """Every node in the long variant of a test; otherwise only the leader of the quorum, which is missed most."""
+        return list(self.nodes) if harness.LONG else [self.node(self.leader())]
+
     def addresses(self):
         return ",".join(node.address for node in self.nodes)
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Three nodes in three network namespaces on a bridge: each leads in turn and is cut off.
+"""Three nodes in three network namespaces on a bridge: the leader of the quorum is cut off.
 
 A leader that is cut off steps down and answers nothing; the others elect another and go on; when the
 link is back all views are one.
@@ -95,7 +95,7 @@ class IsolatedCluster(QuorumCluster):
         return ",".join(node.address for node in self.nodes if not node.is_cut)
 
 
-@unittest.skipUnless(namespaces.is_inside(), "runs in namespaces of its own")
+@namespaces.required
 class IsolationTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -106,11 +106,11 @@ class IsolationTest(unittest.TestCase):
         self.cluster.start()
         self.writer = TopicWriter(self, self.cluster)
 
-    def test_each_leader_is_cut_off_in_turn(self):
-        for number in NODES:
+    def test_the_leader_is_cut_off(self):
+        for node in self.cluster.nodes_to_fail():
             self.writer.wait_for_progress()
-            self.cluster.lead(number)
-            self.cut_and_heal(self.cluster.node(number))
+            self.cluster.lead(node.number)
+            self.cut_and_heal(node)
         self.writer.wait_for_progress()
         self.writer.check_nothing_is_lost()
         self.cluster.check_one_leader_a_term()
@@ -138,11 +138,5 @@ class IsolationTest(unittest.TestCase):
         return self.writer.is_all_known(node, self.writer.created[-1:])
 
 
-@unittest.skipIf(namespaces.is_inside(), "started the namespaces")
-class NamespaceTest(unittest.TestCase):
-    def test_isolation_in_namespaces_of_its_own(self):
-        namespaces.run_inside(self, __file__, "IsolationTest")
-
-
 if __name__ == "__main__":
-    unittest.main()
+    namespaces.main()

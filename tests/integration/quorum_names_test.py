@@ -22,7 +22,7 @@ class NamedCluster(QuorumCluster):
         return f"node-{number}.test:9093"
 
 
-@unittest.skipUnless(namespaces.is_inside(), "runs in namespaces of its own")
+@namespaces.required
 class NamesTest(unittest.TestCase):
     def setUp(self):
         harness.run(["ip", "link", "set", "lo", "up"])
@@ -65,11 +65,5 @@ class NamesTest(unittest.TestCase):
                            "the quorum to hear of every voter", SOON_SECONDS)
 
 
-@unittest.skipIf(namespaces.is_inside(), "started the namespaces")
-class NamespaceTest(unittest.TestCase):
-    def test_names_in_namespaces_of_its_own(self):
-        namespaces.run_inside(self, __file__, "NamesTest")
-
-
 if __name__ == "__main__":
-    unittest.main()
+    namespaces.main()

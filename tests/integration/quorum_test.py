@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Three real nodes: each is killed and stopped in turn while topics are created and altered.
+"""Three real nodes: the leader of the quorum is killed or paused while topics are created and altered.
 
 No change that was answered is lost, a term has one leader, and all nodes end with the same view. A
 fourth node joins as an observer, gets a vote, and an old voter loses its own, under the same load.
@@ -37,10 +37,9 @@ class QuorumTest(unittest.TestCase):
         self.writer.wait_for_progress()
         self.check()
 
-    def test_each_node_stands_still_in_turn(self):
-        for number in (1, 2, 3):
-            self.cluster.lead(number)
-            node = self.cluster.node(number)
+    def test_the_leader_stands_still(self):
+        for node in self.cluster.nodes_to_fail():
+            self.cluster.lead(node.number)
             node.process.send_signal(signal.SIGSTOP)
             stalled = time.monotonic()
             try:
@@ -49,7 +48,7 @@ class QuorumTest(unittest.TestCase):
             finally:
                 node.process.send_signal(signal.SIGCONT)
             self.writer.wait_for_progress()
-            harness.wait_until(node.is_ready, f"node {number} to serve again")
+            harness.wait_until(node.is_ready, f"node {node.number} to serve again")
         self.check()
 
     def test_the_voters_are_exchanged_under_load(self):

@@ -1,9 +1,9 @@
 #!/usr/bin/python3
 """Three real nodes and a topic with three replicas: no node's end is felt by more than a short silence.
 
-librdkafka and Kafka's own client write with acks=all to all partitions at full speed while nodes are
-killed, all of them at once too, stopped in order, and stand still. No producer ever sees an error, and in
-the end every record that was acked is read once, where it was acked, in its writer's order.
+librdkafka and Kafka's own client write with acks=all to all partitions while nodes are killed, all of them
+at once too, stopped in order, and stand still. Each fault meets them at full speed. No producer ever sees an error,
+and in the end every record that was acked is read once, where it was acked, in its writer's order.
 """
 
 import signal
@@ -36,6 +36,7 @@ class ReplicationTest(unittest.TestCase):
         if node is not None:
             leads = " (led the quorum)" if self.cluster.leader() == node.number else ""
             name = f"node {node.number} {name}{leads}"
+        self.writers.burst()
         self.troubles.append((name, time.monotonic()))
 
     def recover(self):
@@ -80,7 +81,7 @@ class ReplicationTest(unittest.TestCase):
         self.check()
 
     def test_a_node_that_is_stopped_in_order_hands_over(self):
-        for node in self.cluster.nodes:
+        for node in self.cluster.nodes_to_fail():
             self.trouble("stopped", node)
             self.assertEqual(node.stop(), 0, node.log_tail())
             self.assertEqual(self.led_by(node.number), [])
@@ -90,7 +91,7 @@ class ReplicationTest(unittest.TestCase):
         self.check()
 
     def test_a_leader_that_stands_still_is_replaced(self):
-        for node in self.cluster.nodes:
+        for node in self.cluster.nodes_to_fail():
             self.trouble("stands still", node)
             self.stand_still(node)
             self.recover()

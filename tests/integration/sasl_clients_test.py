@@ -11,6 +11,7 @@ import time
 import unittest
 
 import harness
+import java_peers
 import quorum_cluster
 
 PEERS = pathlib.Path(__file__).resolve().parent / "peers"
@@ -54,7 +55,7 @@ def confluent_newest(*arguments):
 
 
 def java(*arguments):
-    return json.loads(harness.java(str(PEERS / "SaslPeer.java"), *arguments).stdout.splitlines()[-1])
+    return json.loads(harness.run([*java_peers.command("SaslPeer"), *arguments]).stdout.splitlines()[-1])
 
 
 def kcat_command(address, topic, mechanism, user, password):

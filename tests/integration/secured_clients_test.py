@@ -9,6 +9,7 @@ import subprocess
 import unittest
 
 import harness
+import java_peers
 from securing import AUTHORIZER
 from tls_files import Security, TlsNode
 
@@ -54,8 +55,7 @@ class SecuredClientsTest(harness.NodeTest):
         }
         for client, command in with_login.items():
             yield (name := f"app-{way}-{client}"), [*command, security.for_peer(address, name)]
-        yield (name := f"app-{way}-java"), ["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", f"{harness.require_client('java')}/*",
-                                            PEERS / "SecuredPeer.java", address, name, properties]
+        yield (name := f"app-{way}-java"), [*java_peers.command("SecuredPeer"), address, name, properties]
         for client, script, flags in (("kcat", KCAT, security.flags()), ("millrace", MILLRACE, security.flags()),
                                       ("millrace-file", MILLRACE, ["--command-config", properties])):
             yield (name := f"app-{way}-{client}"), ["bash", "-ec", script, name, "-b", address, *flags]
@@ -90,6 +90,7 @@ class SecuredClientsTest(harness.NodeTest):
     def test_every_client_with_scram_sha_256(self):
         self.run_all_clients(self.node.sasl, self.login("app", "SCRAM-SHA-256"), "SCRAM-SHA-256")
 
+    @harness.long_case  # sasl_clients_test.py logs in with it
     def test_every_client_with_scram_sha_512(self):
         self.run_all_clients(self.node.sasl, self.login("app", "SCRAM-SHA-512"), "SCRAM-SHA-512")
 

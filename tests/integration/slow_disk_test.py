@@ -13,7 +13,7 @@ TOPIC = "events"
 PARTITIONS = 6
 
 
-@unittest.skipUnless(namespaces.is_inside(), "runs in namespaces of its own")
+@namespaces.required
 class SlowDiskTest(unittest.TestCase):
     def setUp(self):
         harness.run(["ip", "link", "set", "lo", "up"])
@@ -38,7 +38,7 @@ class SlowDiskTest(unittest.TestCase):
     def test_the_node_steps_aside_unless_it_is_needed_and_returns_with_growing_pauses(self):
         slow, disk = self.cluster.node(3), self.disks[2]
         self.cluster.lead(1)
-        writers = AckedWriters(self, self.cluster, TOPIC, PARTITIONS, [librdkafka], padding=1_000)
+        writers = AckedWriters(self, self.cluster, TOPIC, PARTITIONS, [librdkafka], padding=1_000, paced=False)
         writers.wait_for_progress()
 
         disk.tell("rate 1000000")

@@ -5,6 +5,8 @@ import threading
 
 import harness
 
+PAUSE_SECONDS = 0 if harness.LONG else 0.1  # without a pause, starting the commands takes a whole core
+
 
 class TopicWriter:
     """Creates topics and alters them, one after the other, on a thread of its own.
@@ -26,7 +28,7 @@ class TopicWriter:
 
     def work(self):
         number = 0
-        while not self.stopping.is_set():
+        while not self.stopping.wait(PAUSE_SECONDS):
             number += 1
             name = f"topic-{number}"
             if not self.change("topic", "create", name, "--partitions", "1"):

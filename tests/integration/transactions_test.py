@@ -10,7 +10,7 @@ import overwriter
 from copiers import Copiers
 from quorum_cluster import QuorumCluster
 
-ROUND = 3000  # records
+ROUND = 3000 if harness.LONG else 1500  # records
 
 
 class ExactlyOnceTest(unittest.TestCase):
@@ -29,7 +29,7 @@ class ExactlyOnceTest(unittest.TestCase):
             copiers.write(ROUND)
             copiers.wait_for(copiers.written - ROUND + 1)
 
-        for node in cluster.nodes:
+        for node in cluster.nodes_to_fail():
             in_the_middle_of_a_round()
             node.kill()
             in_the_middle_of_a_round()

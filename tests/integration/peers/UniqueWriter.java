@@ -1,6 +1,7 @@
 import java.io.PrintStream;
 import java.util.Properties;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -8,13 +9,17 @@ import org.apache.kafka.common.serialization.StringSerializer;
 /**
  * unique_writer.py with Kafka's own client: the same arguments, the same file, the same end.
  *
- * <p>{@code java -cp 'JARS/*' UniqueWriter.java ADDRESS TOPIC PARTITIONS NUMBER FILE [PADDING]}
+ * <p>{@code UniqueWriter ADDRESS TOPIC PARTITIONS NUMBER FILE [PADDING]}
  *
  * <p>CLIENT_PROPERTIES_FILE in the environment names a file with more properties, such as those of TLS.
  */
 public class UniqueWriter {
   private static final int IN_FLIGHT_MAX = 2000;
+  private static final int RECORDS_BETWEEN_PAUSES = 50;
+  private static final int PAUSE_MS = 50;
+  private static final int BURST_RECORDS = 10_000;
 
+  private static final AtomicBoolean burstRequested = new AtomicBoolean();
   private static volatile boolean stopping;
 
   public static void main(String[] arguments) throws Exception {
@@ -22,10 +27,18 @@ public class UniqueWriter {
     String prefix = "w" + arguments[3] + "-";
     String tail = "-".repeat(arguments.length > 5 ? Integer.parseInt(arguments[5]) : 0);
     Semaphore room = new Semaphore(IN_FLIGHT_MAX);
-    stopWhenTold();
+    readCommands();
     try (PrintStream acks = new PrintStream(new java.io.FileOutputStream(arguments[4]), true);
         KafkaProducer<String, String> producer = new KafkaProducer<>(settings(arguments[0]))) {
+      long nextPause = System.getenv("PACED") != null ? 0 : Long.MAX_VALUE;
       for (long count = 0; !stopping; ++count) {
+        if (burstRequested.getAndSet(false)) {
+          nextPause = Math.max(nextPause, count + BURST_RECORDS);
+        }
+        if (count >= nextPause) {
+          Thread.sleep(PAUSE_MS);
+          nextPause = count + RECORDS_BETWEEN_PAUSES;
+        }
         room.acquire();
         String value = prefix + count + tail;
         producer.send(new ProducerRecord<>(arguments[1], (int) (count % partitions), null, value), (where, error) -> {
@@ -40,10 +53,13 @@ public class UniqueWriter {
     }
   }
 
-  private static void stopWhenTold() {
+  private static void readCommands() {
     Thread thread = new Thread(() -> {
       try {
-        System.in.read();
+        java.io.BufferedReader commands = new java.io.BufferedReader(new java.io.InputStreamReader(System.in));
+        while ("burst".equals(commands.readLine())) {
+          burstRequested.set(true);
+        }
       } catch (java.io.IOException error) {
         // Whoever could tell is gone.
       }

@@ -5,9 +5,13 @@
 FILE gets a JSON line {partition, offset, value, at} for every record that was acked with acks=all by an
 idempotent producer, `at` being the monotonic clock, and {error} for one that was given up. PADDING is so
 many bytes behind each value. Ends with 1 if the producer met a fatal error.
+
+With PACED in the environment, the writer pauses after every few records. The line "burst" on its standard input
+makes it write the next BURST_RECORDS records without a pause.
 """
 
 import json
+import math
 import os
 import select
 import sys
@@ -16,6 +20,9 @@ import time
 import confluent_kafka
 
 IN_FLIGHT_MAX = 2000
+RECORDS_BETWEEN_PAUSES = 50
+PAUSE_SECONDS = 0.05
+BURST_RECORDS = 10_000
 
 
 def main(address, topic, partitions, number, path, padding="0"):
@@ -33,7 +40,15 @@ def main(address, topic, partitions, number, path, padding="0"):
                 "partition": message.partition(), "offset": message.offset(), "value": message.value().decode(),
                 "at": time.monotonic()}) + "\n")
         count = 0
-        while not select.select([sys.stdin], [], [], 0)[0] and not fatal:
+        next_pause = 0 if "PACED" in os.environ else math.inf
+        while not fatal:
+            pauses = count >= next_pause
+            if pauses:
+                next_pause = count + RECORDS_BETWEEN_PAUSES
+            if select.select([sys.stdin], [], [], PAUSE_SECONDS if pauses else 0)[0]:
+                if sys.stdin.buffer.raw.readline() != b"burst\n":
+                    break
+                next_pause = max(next_pause, count + BURST_RECORDS)
             if len(producer) >= IN_FLIGHT_MAX:
                 producer.poll(0.05)
                 continue

@@ -1,0 +1,34 @@
+"""The Java programs in peers/, compiled once for all tests. Compiling one takes longer than running it."""
+
+import functools
+import hashlib
+import pathlib
+import tempfile
+
+import harness
+
+SOURCES = sorted((pathlib.Path(__file__).resolve().parent / "peers").glob("*.java"))
+
+
+@functools.cache
+def classes() -> pathlib.Path:
+    """The folder of the class files, beside Kafka's jars. Its name changes with the sources and with the jars."""
+    jars = harness.require_client("java")
+    digest = hashlib.sha256(b"".join(source.read_bytes() for source in SOURCES)).hexdigest()
+    folder = jars.with_name(f"{jars.name}-peers-{digest[:12]}")
+    if folder.is_dir():
+        return folder
+    with tempfile.TemporaryDirectory(dir=jars.parent, prefix=".peers-") as temporary:
+        staging = pathlib.Path(temporary) / "classes"
+        harness.javac(SOURCES, staging)
+        try:
+            staging.rename(folder)
+        except OSError:
+            if not folder.is_dir():  # otherwise another test has compiled the same sources meanwhile
+                raise
+    return folder
+
+
+def command(name: str) -> list[str]:
+    """The command that runs peers/NAME.java."""
+    return harness.java_command(name, classes=classes())
