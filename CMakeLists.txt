@@ -4,7 +4,9 @@ project(millrace VERSION 0.2.0 LANGUAGES C CXX)
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(Toolchain)
 include(Dependencies)
+include(PrecompiledHeaders)
 include(Millrace)
+include(Tests)
 
 enable_testing()
 

@@ -1,15 +1,17 @@
-# One library per folder, one test program per tested folder.
+# One library per folder, compiled in groups of files.
 
-# millrace_groups(out sources...): the number of each file's group in a unity build. A group ends with its folder
-# as soon as it has 8 files, so that a new file moves few others to another group.
+# millrace_groups(out sources...): the number of each file's group in a unity build. A group has at most
+# MILLRACE_GROUP_SIZE files. It ends with its folder once it is three quarters full, so that a new file moves few
+# others to another group.
 function(millrace_groups out)
   set(groups)
   set(group 0)
   set(count 0)
   set(last_folder "")
+  math(EXPR nearly_full "${MILLRACE_GROUP_SIZE} * 3 / 4")
   foreach(source IN LISTS ARGN)
     cmake_path(GET source PARENT_PATH folder)
-    if(count EQUAL 16 OR (count GREATER_EQUAL 8 AND NOT folder STREQUAL last_folder))
+    if(count EQUAL MILLRACE_GROUP_SIZE OR (count GREATER_EQUAL nearly_full AND NOT folder STREQUAL last_folder))
       math(EXPR group "${group} + 1")
       set(count 0)
     endif()
@@ -24,6 +26,7 @@ endfunction()
 # Protobuf's files stay alone: they save nothing, and their names clash. So do two codecs that say by a
 # neighbour's names what they mean.
 function(millrace_unity target)
+  millrace_precompiled_header(${target} library)
   if(NOT MILLRACE_UNITY)
     return()
   endif()
@@ -41,28 +44,9 @@ function(millrace_unity target)
   endif()
 endfunction()
 
-# millrace_join_tests(out name sources...): the same for test files, whose helpers have the same names everywhere: what
-# is compiled is a copy, see tests/support/join_tests.py.
-function(millrace_join_tests out name)
-  set(all ${ARGN})
-  if(NOT MILLRACE_UNITY)
-    set(${out} ${all} PARENT_SCOPE)
-    return()
-  endif()
-  set(script ${CMAKE_SOURCE_DIR}/tests/support/join_tests.py)
-  millrace_groups(groups ${all})
-  foreach(source group IN ZIP_LISTS all groups)
-    list(APPEND files_${group} ${source})
-  endforeach()
-  list(REMOVE_DUPLICATES groups)
-  set(all)
-  foreach(group IN LISTS groups)
-    set(joined ${CMAKE_CURRENT_BINARY_DIR}/${name}_${group}.cc)
-    add_custom_command(OUTPUT ${joined} COMMAND ${MILLRACE_PYTHON} -B ${script} ${joined} ${files_${group}}
-      DEPENDS ${script} ${files_${group}} COMMENT "Joining ${name}_${group}" VERBATIM)
-    list(APPEND all ${joined})
-  endforeach()
-  set(${out} ${all} PARENT_SCOPE)
+# millrace_unoptimised(target): for test code, whose optimisation takes longer than it saves.
+function(millrace_unoptimised target)
+  target_compile_options(${target} PRIVATE -O0 -U_FORTIFY_SOURCE)
 endfunction()
 
 # millrace_library(name [DEPS ...]): all *.cc below the calling folder, except folders in EXCLUDE.
@@ -76,56 +60,4 @@ function(millrace_library name)
   target_include_directories(${name} PUBLIC ${CMAKE_SOURCE_DIR})
   target_link_libraries(${name} PUBLIC ${arg_DEPS} PRIVATE ${arg_PRIVATE_DEPS})
   millrace_unity(${name})
-endfunction()
-
-# millrace_test(name [DEPS ...] [LABELS ...]): a Catch2 program of all *_test.cc below the calling
-# folder, except folders in EXCLUDE, run by ctest as one test.
-function(millrace_test name)
-  cmake_parse_arguments(arg "" "TIMEOUT" "DEPS;EXCLUDE;LABELS" ${ARGN})
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.cc)
-  foreach(folder IN LISTS arg_EXCLUDE)
-    list(FILTER sources EXCLUDE REGEX "^${CMAKE_CURRENT_SOURCE_DIR}/${folder}/")
-  endforeach()
-  millrace_join_tests(sources ${name} ${sources})
-  add_executable(${name} ${sources})
-  target_link_libraries(${name} PRIVATE ${arg_DEPS} millrace_test_support)
-  add_test(NAME ${name} COMMAND ${name})
-  if(NOT arg_TIMEOUT)
-    set(arg_TIMEOUT 300)
-  endif()
-  set_tests_properties(${name} PROPERTIES TIMEOUT ${arg_TIMEOUT})
-  if(MILLRACE_SANITIZER MATCHES "thread")
-    # RocksDB and gRPC come from packages without TSan: how their own threads synchronise is invisible to it, so what
-    # such a library does inside is no finding. Races in our code are still reported.
-    set_tests_properties(${name} PROPERTIES ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
-  endif()
-  if(arg_LABELS)
-    set_tests_properties(${name} PROPERTIES LABELS "${arg_LABELS}")
-  endif()
-  # `ninja core_tests` and `ninja threads_tests` build what CI runs with the sanitizers, and no more;
-  # ./dev soak takes all `unit_tests`.
-  foreach(label core threads unit)
-    if(label IN_LIST arg_LABELS)
-      if(NOT TARGET ${label}_tests)
-        add_custom_target(${label}_tests)
-      endif()
-      add_dependencies(${label}_tests ${name})
-    endif()
-  endforeach()
-endfunction()
-
-# millrace_fuzzer(name source [DEPS ...]): a libFuzzer program, only in the asan preset.
-function(millrace_fuzzer name source)
-  if(NOT MILLRACE_SANITIZER MATCHES "address")
-    return()
-  endif()
-  cmake_parse_arguments(arg "" "" "DEPS" ${ARGN})
-  add_executable(${name} ${source})
-  target_compile_options(${name} PRIVATE -fsanitize=fuzzer)
-  target_link_options(${name} PRIVATE -fsanitize=fuzzer)
-  target_link_libraries(${name} PRIVATE ${arg_DEPS})
-  if(NOT TARGET fuzzers)
-    add_custom_target(fuzzers)
-  endif()
-  add_dependencies(fuzzers ${name})
 endfunction()

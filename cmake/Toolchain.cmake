@@ -3,7 +3,6 @@
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
-set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1")
@@ -12,9 +11,18 @@ set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g1")
 set(MILLRACE_SANITIZER "" CACHE STRING "Sanitizers for -fsanitize=, comma separated")
 option(MILLRACE_WERROR "Treat warnings as errors" ON)
 option(MILLRACE_UNITY "Compile files in groups: all of them in a fraction of the time, one of them not alone" ON)
+set(MILLRACE_GROUP_SIZE 96 CACHE STRING "The most files in one group of MILLRACE_UNITY")
+set(MILLRACE_FUZZER_COVERAGE -fsanitize=fuzzer-no-link CACHE STRING "The coverage instrumentation of ASan builds")
+option(MILLRACE_PRECOMPILED_HEADERS "Use precompiled headers, and no ccache" OFF)
 
+# Libraries and programs share a precompiled header, so they need the same kind of code: the compiler's default.
+if(NOT MILLRACE_PRECOMPILED_HEADERS)
+  set(CMAKE_POSITION_INDEPENDENT_CODE ON)
+endif()
+
+# A precompiled header holds absolute paths, so another checkout must not get it from ccache.
 find_program(CCACHE ccache)
-if(CCACHE)
+if(CCACHE AND NOT MILLRACE_PRECOMPILED_HEADERS)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
   set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
 endif()
@@ -32,20 +40,22 @@ add_compile_options(-Wall -Wextra -Wnon-virtual-dtor -Woverloaded-virtual -Wimpl
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # g++ 12 sees uninitialised members in every moved std::variant at -O2.
   add_compile_options(-Wno-maybe-uninitialized)
+  # g++ collects no garbage below 1 GB of heap. That saves an eighth of its time and does not change the objects.
+  add_compile_options(--param=ggc-min-heapsize=1000000)
 endif()
 if(MILLRACE_WERROR)
   add_compile_options(-Werror)
 endif()
 
 if(MILLRACE_SANITIZER)
-  # -O1: these builds take far longer than their tests.
-  add_compile_options(-O1 -fsanitize=${MILLRACE_SANITIZER} -fno-sanitize-recover=all
-                      -fno-omit-frame-pointer)
+  add_compile_options(-fsanitize=${MILLRACE_SANITIZER} -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=${MILLRACE_SANITIZER})
   if(MILLRACE_SANITIZER MATCHES "address" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     # Lets the fuzzers see which branches of the libraries an input takes.
-    add_compile_options(-fsanitize=fuzzer-no-link)
+    add_compile_options(${MILLRACE_FUZZER_COVERAGE})
   endif()
+elseif(CMAKE_BUILD_TYPE STREQUAL Debug)
+  add_compile_definitions(_GLIBCXX_ASSERTIONS)
 else()
   add_compile_options(-fstack-protector-strong)
   if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)

@@ -29,7 +29,7 @@ struct Found {
 /// rest as it comes. Messages never wait for saves; what must wait is held back here. Losing any
 /// message is safe; losing a save, and going on, is not.
 ///
-/// Invariants are R1 to R8 of docs/testing.md; check_invariants() covers what one replica can see.
+/// Invariants are R1 to R8 of docs/invariants.md; check_invariants() covers what one replica sees.
 /// Survives a crash: what Saved, SnapshotStored and SnapshotTaken confirmed.
 class Raft {
  public:

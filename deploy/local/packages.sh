@@ -18,9 +18,12 @@ bench_packages=(python3-confluent-kafka python3-matplotlib valgrind)
 # Commands that a machine may have from elsewhere; the package is taken only where one is missing.
 bench_commands=(java:default-jre-headless mvn:maven)
 
-# Needed by ./dev test and ./dev check, beside those.
+# Needed by all presets but release.
+clang_packages=(clang-19 libclang-rt-19-dev)
+
+# Needed by ./dev test, check and soak, beside those. The upgrade tests build old releases, which use gRPC's compiler.
 test_packages=(
-  clang-19 libclang-rt-19-dev clang-format-19 clang-tidy-19 shellcheck
+  "${clang_packages[@]}" clang-format-19 clang-tidy-19 shellcheck protobuf-compiler-grpc
   kcat python3-kafka python3-snappy python3-lz4 python3-zstandard python3-pip python3-yaml
   debhelper mandoc systemd btrfs-progs openssl prometheus e2fsprogs iproute2 jq
 )
@@ -79,6 +82,14 @@ install_packages() {
 package_packages=(debhelper dpkg-dev)
 
 set_up_build() { install_packages "${build_packages[@]}" "$(boost_package)"; }
+
+set_up_preset() {
+  if [ "$1" = release ]; then
+    set_up_build
+  else
+    install_packages "${build_packages[@]}" "$(boost_package)" "${clang_packages[@]}"
+  fi
+}
 
 set_up_package() { install_packages "${build_packages[@]}" "$(boost_package)" "${package_packages[@]}"; }
 

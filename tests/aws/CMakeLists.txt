@@ -7,9 +7,6 @@ target_link_libraries(millraced_newer PRIVATE newer_version millrace_node)
 add_executable(millrace_newer $<TARGET_OBJECTS:millrace>)
 target_link_libraries(millrace_newer PRIVATE newer_version millrace_cli)
 
-millrace_process_test(aws_template TIMEOUT 300)
-millrace_process_test(aws_boot TIMEOUT 600)
-millrace_process_test(aws_drill TIMEOUT 600)
-# They wait most of the time, in namespaces of their own. The last two pack in the same folder.
-set_tests_properties(aws_template aws_boot aws_drill PROPERTIES RUN_SERIAL OFF)
-set_tests_properties(aws_boot aws_drill PROPERTIES RESOURCE_LOCK package)
+millrace_process_test(aws_template SECONDS 30)
+millrace_process_test(aws_boot SECONDS 350 PROGRAMS millraced_newer millrace_newer)
+millrace_process_test(aws_drill SECONDS 200 LONG_SECONDS 200 PROGRAMS millraced_newer millrace_newer)

@@ -20,25 +20,18 @@ target_link_libraries(bench_quorum PRIVATE millrace_controller CLI11::CLI11
   nlohmann_json::nlohmann_json)
 
 # All that ./dev bench needs beside the node and its command.
-add_custom_target(benchmarks DEPENDS bench_load bench_commit_round bench_floor bench_rdkafka bench_micro
-  bench_quorum sim_quorum)
+set(benchmarks bench_load bench_commit_round bench_floor bench_rdkafka bench_micro bench_quorum sim_quorum)
+add_custom_target(benchmarks DEPENDS ${benchmarks})
 
 # Does every figure come out; how good it is, nobody judges here.
-if(TARGET millraced)
-  foreach(bench node quorum compare micro)
-    add_test(NAME bench_${bench}_smoke
-      COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/run.py ${bench} --quick)
-    set_tests_properties(bench_${bench}_smoke PROPERTIES RUN_SERIAL ON TIMEOUT 900 LABELS "process;bench"
-      ENVIRONMENT "MILLRACE_BIN=${CMAKE_BINARY_DIR}/bin")
-  endforeach()
-  # Minutes each: not in CI.
-  set_tests_properties(bench_quorum_smoke bench_compare_smoke PROPERTIES LABELS "process;bench;soak")
-  add_test(NAME bench_micro
-    COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/micro_test.py)
-  set_tests_properties(bench_micro PROPERTIES TIMEOUT 60 LABELS "process;bench"
-    ENVIRONMENT "MILLRACE_BIN=${CMAKE_BINARY_DIR}/bin")
-  add_test(NAME bench_compare
-    COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/compare_test.py)
-  set_tests_properties(bench_compare PROPERTIES RUN_SERIAL ON TIMEOUT 120 LABELS "process;bench"
-    ENVIRONMENT "MILLRACE_BIN=${CMAKE_BINARY_DIR}/bin")
-endif()
+foreach(bench node quorum compare micro)
+  millrace_add_test(bench_${bench}_smoke TIMEOUT 900 LABELS process soak bench PROGRAMS millraced millrace ${benchmarks}
+    COMMAND ${MILLRACE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/run.py ${bench} --quick
+    ENVIRONMENT MILLRACE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+endforeach()
+millrace_add_test(bench_micro TIMEOUT 60 LABELS soak bench PROGRAMS bench_micro
+  COMMAND ${MILLRACE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/micro_test.py)
+millrace_add_test(bench_compare TIMEOUT 300 LABELS process PROGRAMS millraced millrace bench_rdkafka
+  COMMAND ${MILLRACE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/compare_test.py -v
+  ENVIRONMENT MILLRACE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+set_tests_properties(bench_compare PROPERTIES COST 90 PROCESSORS 2)

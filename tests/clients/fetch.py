@@ -9,6 +9,7 @@ otherwise it is named and skipped.
 """
 
 import hashlib
+import json
 import os
 import pathlib
 import re
@@ -52,6 +53,7 @@ def run(command, cwd):
         # What went wrong first says more than the advice at the end.
         told = [line for line in lines if "error" in line.lower()] or lines[-1:] or ["no output"]
         raise RuntimeError(f"{command[0]} failed: {told[0].strip()}")
+    return done.stdout
 
 
 def fetch_java(into, pins):
@@ -76,12 +78,26 @@ def fetch_node(into, pins):
     run(["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund", "--silent"], into)
 
 
-def fetch_go(into, pins):
-    run(["go", "build", "-mod=readonly", "-buildvcs=false", "-o", f"{into}/", "./..."], pins)
+def fetch_go(into, pins, go="go"):
+    run([go, "build", "-mod=readonly", "-buildvcs=false", "-o", f"{into}/", "./..."], pins)
+
+
+def go_for(module: pathlib.Path, work: pathlib.Path) -> str:
+    """A go command for the module. From 1.21 on, Go downloads the version that go.mod names, as a module with a
+    checksum. For an older Go, such as Debian 12's, this function does the same, in the folder `work`."""
+    version, architecture = run(["go", "env", "GOVERSION", "GOARCH"], work).split()
+    if int(re.findall(r"\d+", version)[1]) >= 21:
+        return "go"
+    [wanted] = re.findall(r"^go (\S+)", (module / "go.mod").read_text(), re.MULTILINE)
+    downloaded = json.loads(run(["go", "mod", "download", "-json", f"golang.org/toolchain@v0.0.1-go{wanted}.linux-{architecture}"], work))
+    toolchain = pathlib.Path(downloaded["Dir"])
+    for program in [*toolchain.glob("bin/*"), *toolchain.glob("pkg/tool/*/*")]:
+        program.chmod(0o555)  # a module has no file modes
+    return str(toolchain / "bin" / "go")
 
 
 def fetch_go_newest(into: pathlib.Path, pins: pathlib.Path) -> None:
-    fetch_go(into, pins / "go_newest")
+    fetch_go(into, pins / "go_newest", go_for(pins / "go_newest", into))
 
 
 def fetch(client, pins=HERE):

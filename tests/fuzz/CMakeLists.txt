@@ -1,10 +1,17 @@
-# libFuzzer programs; the asan preset builds them. Each multiplexes many entry points.
-millrace_fuzzer(fuzz_kafka_codec kafka_codec_fuzz.cc DEPS millrace_kafka_test_support)
-millrace_fuzzer(fuzz_command_codec command_codec_fuzz.cc DEPS millrace_controller_test_support)
+# libFuzzer programs; the presets asan and fuzz build them. Each multiplexes many entry points.
+millrace_fuzzer(fuzz_kafka_codec kafka_codec_fuzz.cc RUNS 20000 DEPS millrace_kafka_test_support)
+millrace_fuzzer(fuzz_command_codec command_codec_fuzz.cc RUNS 20000 DEPS millrace_controller_test_support)
 millrace_fuzzer(fuzz_metadata_codec metadata_codec_fuzz.cc
-  DEPS millrace_controller_test_support millrace_metadata_log)
-millrace_fuzzer(fuzz_peer_codec peer_codec_fuzz.cc DEPS millrace_peer_test_support)
-millrace_fuzzer(fuzz_record_batch record_batch_fuzz.cc DEPS millrace_records_test_support)
-millrace_fuzzer(fuzz_replication_codec replication_codec_fuzz.cc DEPS millrace_replication)
-millrace_fuzzer(fuzz_sasl_token sasl_token_fuzz.cc DEPS millrace_broker)
-millrace_fuzzer(fuzz_storage storage_fuzz.cc DEPS millrace_sim)
+  RUNS 20000 DEPS millrace_controller_test_support millrace_metadata_log)
+millrace_fuzzer(fuzz_record_batch record_batch_fuzz.cc RUNS 20000 DEPS millrace_records_test_support)
+millrace_fuzzer(fuzz_storage storage_fuzz.cc RUNS 20000 DEPS millrace_sim)
+
+# These compile the few files that they test. The libraries broker and peer would double the time of the ASan build.
+set(top ${CMAKE_SOURCE_DIR})
+millrace_fuzzer(fuzz_peer_codec peer_codec_fuzz.cc ${top}/tests/unit/node/peer/random_frames.cc
+  ${top}/node/peer/convert.cc ${top}/node/peer/decode_message.cc ${top}/node/peer/encode_message.cc
+  RUNS 20000 DEPS millrace_raft millrace_peer_proto)
+millrace_fuzzer(fuzz_replication_codec replication_codec_fuzz.cc ${top}/node/replication/frame_codec.cc
+  RUNS 20000 DEPS millrace_storage millrace_replication_proto)
+millrace_fuzzer(fuzz_sasl_token sasl_token_fuzz.cc ${top}/broker/sasl/plain_token.cc ${top}/broker/sasl/scram_server.cc
+  RUNS 20000 DEPS millrace_controller)

@@ -3,12 +3,9 @@ add_executable(powercut main.cc replicas.cc world.cc)
 target_link_libraries(powercut PRIVATE millrace_sim CLI11::CLI11 fmt::fmt)
 
 # Always the same seeds; ./dev soak takes fresh ones.
-add_test(NAME powercut COMMAND powercut --seeds 2000)
-set_tests_properties(powercut PROPERTIES TIMEOUT 300 LABELS powercut)
-add_test(NAME powercut_quick COMMAND powercut --seeds 200)
-set_tests_properties(powercut_quick PROPERTIES TIMEOUT 120 LABELS quick)
-add_test(NAME powercut_mutants COMMAND powercut --mutants)
-set_tests_properties(powercut_mutants PROPERTIES TIMEOUT 300 LABELS powercut)
+millrace_add_test(powercut TIMEOUT 1200 LABELS powercut COMMAND powercut --seeds 2000)
+millrace_add_test(powercut_quick TIMEOUT 1200 LABELS quick COMMAND powercut --seeds 200)
+millrace_add_test(powercut_mutants TIMEOUT 1200 LABELS powercut COMMAND powercut --mutants)
 
 # The same simulated disk as a file system for real processes.
 millrace_import(fuse3 fuse3/fuse.h fuse3)

@@ -11,8 +11,8 @@
 
 namespace millrace::sim {
 
-/// Knows who may be in ISR and ELR, and who may lead: M10 and M11 of docs/testing.md. Told by the
-/// MetadataOracle, of each entry once.
+/// Knows who may be in ISR and ELR, and who may lead: M10 and M11 of docs/invariants.md. Told by
+/// the MetadataOracle, of each entry once.
 class IsrOracle {
  public:
   using OnViolation = std::function<void(const std::string&)>;

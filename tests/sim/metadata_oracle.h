@@ -18,8 +18,8 @@ inline constexpr std::array<std::string_view, 2> kTwins{"twins-a", "twins-b"};
 std::string twin_of(std::string_view name);
 
 /// Knows what must never happen to the metadata, and looks after every entry, image and answer. It
-/// sees all nodes and all clients. What is checked, by the names of docs/testing.md: M2, M3, M5 to
-/// M9, M12, and M10 and M11 by its IsrOracle.
+/// sees all nodes and all clients. What is checked, by the names of docs/invariants.md: M2, M3, M5
+/// to M9, M12, and M10 and M11 by its IsrOracle.
 ///
 /// Keeps the history that is committed, told by whichever node applies an entry first.
 class MetadataOracle {

@@ -12,7 +12,7 @@
 namespace millrace::sim {
 
 /// Knows what must never happen, and looks after every event. It sees everything: all logs, all
-/// disks, all messages. The names are those of docs/testing.md.
+/// disks, all messages. The names are those of docs/invariants.md.
 class Oracle {
  public:
   using OnViolation = std::function<void(const std::string&)>;

@@ -4,10 +4,13 @@ add_library(millrace_sim STATIC log_driver.cc sim_file_system.cc)
 target_include_directories(millrace_sim PUBLIC ${CMAKE_SOURCE_DIR})
 target_link_libraries(millrace_sim PUBLIC millrace_storage)
 
-millrace_library(millrace_test_support EXCLUDE broker_harness quorum DEPS millrace_base millrace_sim Catch2::Catch2)
-get_target_property(support_sources millrace_test_support SOURCES)
-list(FILTER support_sources EXCLUDE REGEX "/(log_driver|sim_file_system)\\.cc$")
-set_target_properties(millrace_test_support PROPERTIES SOURCES "${support_sources}")
+add_library(millrace_source_path STATIC source_path.cc)
+target_include_directories(millrace_source_path PUBLIC ${CMAKE_SOURCE_DIR})
+target_compile_definitions(millrace_source_path PRIVATE MILLRACE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
+
+add_library(millrace_test_support STATIC catch_main.cc)
+target_link_libraries(millrace_test_support PUBLIC millrace_base millrace_sim millrace_source_path Catch2::Catch2)
+millrace_unoptimised(millrace_test_support)
 
 add_subdirectory(broker_harness)
 add_subdirectory(quorum)

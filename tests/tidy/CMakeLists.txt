@@ -1,5 +1,5 @@
 # The structure of the source, and that the checks of it see. No build needed: ./dev lint runs them too.
-add_test(NAME tidy COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/tidy.py)
-add_test(NAME tidy_planted COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/tidy_test.py)
-add_test(NAME tidy_new_files COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/new_files_test.py)
-set_tests_properties(tidy tidy_planted tidy_new_files PROPERTIES LABELS tidy TIMEOUT 60)
+millrace_add_test(tidy TIMEOUT 600 LABELS tidy COMMAND ${MILLRACE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/tidy.py)
+millrace_add_test(tidy_planted TIMEOUT 600 LABELS tidy COMMAND ${MILLRACE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/tidy_test.py)
+millrace_add_test(tidy_new_files TIMEOUT 600 LABELS tidy
+  COMMAND ${MILLRACE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/new_files_test.py)

@@ -11,7 +11,8 @@
 namespace millrace::scenario {
 
 /// A small quorum on a stage: carries out one command of a scenario after the other and tells what
-/// the replicas do. Nothing happens that no command asks for; docs/testing.md lists them.
+/// the replicas do. Nothing happens that no command asks for; README.md beside this file lists
+/// them.
 class Story {
  public:
   /// What happened, line by line; what is wrong with the command, in brackets.

@@ -9,12 +9,11 @@ list(APPEND sources
 
 add_executable(sim_cluster ${sources})
 target_link_libraries(sim_cluster PRIVATE millrace_broker millrace_controller millrace_sim CLI11::CLI11)
-add_test(NAME sim_cluster COMMAND sim_cluster --from 1 --seeds 1000 --every-kind)
-set_tests_properties(sim_cluster PROPERTIES TIMEOUT 600 LABELS sim)
-add_test(NAME sim_cluster_quick COMMAND sim_cluster --from 1 --seeds 50)
-set_tests_properties(sim_cluster_quick PROPERTIES TIMEOUT 120 LABELS quick)
-add_test(NAME sim_cluster_failed_once COMMAND sim_cluster --list ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
-set_tests_properties(sim_cluster_failed_once PROPERTIES TIMEOUT 120 LABELS "sim;quick")
+millrace_unity(sim_cluster)
+millrace_add_test(sim_cluster TIMEOUT 1200 LABELS sim COMMAND sim_cluster --from 1 --seeds 1000 --every-kind)
+millrace_add_test(sim_cluster_quick TIMEOUT 1200 LABELS quick COMMAND sim_cluster --from 1 --seeds 50)
+millrace_add_test(sim_cluster_failed_once TIMEOUT 1200 LABELS sim quick
+  COMMAND sim_cluster --list ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
 
 # The same with the bugs of broker/planted.h, controller/planted.h and storage/planted.h. Objects, so that the linker
 # takes nothing from the storage library that the simulator's helpers bring along.
@@ -29,5 +28,5 @@ target_link_libraries(millrace_planted_brokers
 millrace_unity(millrace_planted_brokers)
 add_executable(sim_cluster_planted EXCLUDE_FROM_ALL ${sources})
 target_link_libraries(sim_cluster_planted PRIVATE millrace_planted_brokers millrace_sim CLI11::CLI11)
-add_test(NAME sim_cluster_mutants COMMAND sim_cluster_planted --mutants)
-set_tests_properties(sim_cluster_mutants PROPERTIES TIMEOUT 900 LABELS soak)
+millrace_unity(sim_cluster_planted)
+millrace_add_test(sim_cluster_mutants TIMEOUT 900 LABELS soak mutants COMMAND sim_cluster_planted --mutants)

@@ -17,7 +17,7 @@ using BatchNumber = std::int64_t;
 
 /// What must hold in a cluster with replicated partitions, whatever happens. It knows what every
 /// client was told, every committed image and what every disk has made durable. The names I1 to I10
-/// are those of docs/testing.md.
+/// are those of docs/invariants.md.
 ///
 /// Owner: the ClusterWorld.
 class ClusterOracle {

@@ -12,7 +12,7 @@
 namespace millrace::sim {
 
 /// What must hold for a consumer group, whatever happens. It knows what every member was told. The
-/// names G1 to G5 are those of docs/testing.md; group_check.cc has G7.
+/// names G1 to G5 are those of docs/invariants.md; group_check.cc has G7.
 ///
 /// Owner: the ClusterWorld.
 class GroupOracle {

@@ -12,7 +12,7 @@
 namespace millrace::sim {
 
 /// What must hold for a group whose members use either protocol, by what they were told. Epochs
-/// stand for generations, too. The names of the invariants are those of docs/testing.md.
+/// stand for generations, too. The names of the invariants are those of docs/invariants.md.
 ///
 /// Owner: the ClusterWorld.
 class MixedGroupOracle {

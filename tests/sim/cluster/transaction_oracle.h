@@ -22,7 +22,7 @@ struct CommittedView {
 };
 
 /// Knows what producers have asked for and were told, and judges what readers see: T2 to T10 of
-/// docs/testing.md.
+/// docs/invariants.md.
 class TransactionOracle {
  public:
   explicit TransactionOracle(std::function<void(const std::string&)> violate)

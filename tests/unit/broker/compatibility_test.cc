@@ -4,11 +4,12 @@
 
 #include "broker/handlers/table.h"
 #include "tests/support/catch.h"
+#include "tests/support/source_path.h"
 
 namespace millrace::broker {
 
 TEST_CASE("compatibility: the list of APIs is what the table makes") {
-  const std::string path = MILLRACE_SOURCE_DIR "/docs/reference/compatibility.md";
+  const std::string path = source_path("docs/reference/compatibility.md");
   std::ifstream file(path);
   const std::string page{std::istreambuf_iterator<char>(file), {}};
   const std::size_t by_hand = page.find("\n## ");  // which programs ran
@@ -17,7 +18,7 @@ TEST_CASE("compatibility: the list of APIs is what the table makes") {
     std::ofstream(path) << compatibility_page() << page.substr(by_hand);
     return;
   }
-  INFO("to renew it: MILLRACE_UPDATE_REFERENCE=1 build/release/bin/unit_broker");
+  INFO("to renew it: MILLRACE_UPDATE_REFERENCE=1 ./dev unit broker 'compatibility*'");
   REQUIRE((page.substr(0, by_hand) == compatibility_page()));
 }
 

@@ -1,6 +1,5 @@
 millrace_test(unit_cli DEPS millrace_cli millrace_kafka millrace::rdkafka nlohmann_json::nlohmann_json
   OpenSSL::SSL
-  LABELS unit)
+  LABELS unit timed)
 target_sources(unit_cli PRIVATE support/fake_answers.cc support/fake_node.cc support/run_cli.cc
   support/tls_identity.cc)
-target_compile_definitions(unit_cli PRIVATE MILLRACE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")

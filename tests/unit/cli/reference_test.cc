@@ -5,11 +5,12 @@
 #include "cli/command_table.h"
 #include "cli/help.h"
 #include "tests/support/catch.h"
+#include "tests/support/source_path.h"
 
 namespace millrace::cli {
 
 TEST_CASE("docs/reference/cli.md is what the command table says") {
-  std::ifstream file(MILLRACE_SOURCE_DIR "/docs/reference/cli.md");
+  std::ifstream file(source_path("docs/reference/cli.md"));
   std::ostringstream page;
   page << file.rdbuf();
   INFO("write it anew: millrace help --markdown > docs/reference/cli.md");

@@ -4,7 +4,5 @@ target_link_libraries(millrace_controller_test_support PUBLIC millrace_controlle
 
 millrace_test(unit_controller DEPS millrace_controller_test_support LABELS unit core)
 target_sources(unit_controller PRIVATE twin.cc metadata/acl_reference.cc)
-target_compile_definitions(unit_controller PRIVATE MILLRACE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 
-add_test(NAME acl_soak COMMAND unit_controller "[acl_soak]")
-set_tests_properties(acl_soak PROPERTIES TIMEOUT 1200 LABELS soak)
+millrace_add_test(acl_soak TIMEOUT 1200 LABELS soak exhaustive COMMAND unit_controller "[acl_soak]")

@@ -8,6 +8,7 @@
 
 #include "controller/metadata/error_numbers.h"
 #include "tests/support/catch.h"
+#include "tests/support/source_path.h"
 #include "tests/unit/controller/random_requests.h"
 
 namespace millrace::controller {
@@ -162,7 +163,7 @@ TEST_CASE("every error has a number, for ever") {
 namespace {
 
 void require_recorded(const std::string& name, const std::vector<std::string>& now) {
-  const std::string path = MILLRACE_SOURCE_DIR "/tests/golden/metadata/" + name;
+  const std::string path = source_path("tests/golden/metadata/") + name;
   auto then = lines_of(path);
   if (then.empty() && std::getenv("MILLRACE_RECORD") != nullptr) {
     std::ofstream file(path);

@@ -10,12 +10,13 @@
 #include "controller/metadata/codec.h"
 #include "controller/metadata/snapshot.h"
 #include "tests/support/catch.h"
+#include "tests/support/source_path.h"
 
 /// Bytes as released programs wrote them, kept for ever: tests/golden/metadata/README.md.
 namespace millrace::controller {
 namespace {
 
-constexpr const char* kFolder = MILLRACE_SOURCE_DIR "/tests/golden/metadata/";
+const std::string kFolder = source_path("tests/golden/metadata/");
 
 Uuid id(std::uint8_t number) {
   std::array<std::uint8_t, Uuid::kBytes> bytes{};
@@ -175,7 +176,7 @@ ImagePtr read_recorded(ImagePtr image, const std::string& version,
     REQUIRE_OK(next);
     image = *next;
   }
-  const auto path = std::string(kFolder) + "image_" + version + ".txt";
+  const auto path = kFolder + "image_" + version + ".txt";
   std::ifstream file(path);
   const std::string description{std::istreambuf_iterator<char>(file), {}};
   if (description.empty() && std::getenv("MILLRACE_RECORD") != nullptr) {

@@ -1,3 +1,2 @@
 # Not below tests/unit/node, for node/metadata_log is a library of its own.
 millrace_test(unit_metadata_log DEPS millrace_metadata_log LABELS unit core)
-target_compile_definitions(unit_metadata_log PRIVATE MILLRACE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")

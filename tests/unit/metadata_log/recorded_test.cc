@@ -12,6 +12,7 @@
 #include "storage/whole_file.h"
 #include "tests/support/catch.h"
 #include "tests/support/sim_file_system.h"
+#include "tests/support/source_path.h"
 
 /// Files of a node's disk as released programs wrote them, kept for ever:
 /// tests/golden/disk/README.md.
@@ -21,7 +22,7 @@ namespace {
 using recorded::Bytes;
 using recorded::Pieces;
 
-constexpr const char* kFolder = MILLRACE_SOURCE_DIR "/tests/golden/disk/";
+const std::string kFolder = source_path("tests/golden/disk/");
 constexpr TimestampMs kNow{1'700'000'000'000};
 
 /// A recording and whether this program still writes what it holds.

@@ -7,6 +7,7 @@
 
 #include "storage/whole_file.h"
 #include "tests/support/recorded.h"
+#include "tests/support/source_path.h"
 #include "tests/unit/storage/directory_life.h"
 
 /// A log directory as an earlier program left it at a power cut: tests/golden/disk/README.md.
@@ -16,7 +17,7 @@ namespace {
 using recorded::Pieces;
 using sim::DirectoryLife;
 
-constexpr const char* kFolder = MILLRACE_SOURCE_DIR "/tests/golden/disk/";
+const std::string kFolder = source_path("tests/golden/disk/");
 constexpr std::size_t kJournalAlignment = 64;
 
 const AssignedPartition kPartitions[] = {

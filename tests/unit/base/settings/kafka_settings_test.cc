@@ -5,6 +5,7 @@
 
 #include "base/settings/settings_table.h"
 #include "tests/support/catch.h"
+#include "tests/support/source_path.h"
 
 namespace millrace {
 namespace {
@@ -15,7 +16,7 @@ struct KafkaSetting {
 };
 
 std::vector<KafkaSetting> kafka_settings() {
-  std::ifstream file(MILLRACE_SOURCE_DIR "/tests/golden/settings/kafka_4_3_1.tsv");
+  std::ifstream file(source_path("tests/golden/settings/kafka_4_3_1.tsv"));
   std::vector<KafkaSetting> settings;
   for (std::string line; std::getline(file, line);) {
     std::istringstream fields(line);

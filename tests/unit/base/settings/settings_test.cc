@@ -6,6 +6,7 @@
 #include <set>
 
 #include "tests/support/catch.h"
+#include "tests/support/source_path.h"
 
 namespace millrace {
 
@@ -131,13 +132,13 @@ TEST_CASE("a topic's value comes from the nearest place") {
 }
 
 TEST_CASE("the reference page is what the table makes") {
-  const std::string path = MILLRACE_SOURCE_DIR "/docs/reference/configuration.md";
+  const std::string path = source_path("docs/reference/configuration.md");
   if (std::getenv("MILLRACE_UPDATE_REFERENCE") != nullptr) {
     std::ofstream(path) << settings_reference();
   }
   std::ifstream file(path);
   const std::string page{std::istreambuf_iterator<char>(file), {}};
-  INFO("to renew it: MILLRACE_UPDATE_REFERENCE=1 build/release/bin/unit_base");
+  INFO("to renew it: MILLRACE_UPDATE_REFERENCE=1 ./dev unit base");
   REQUIRE((page == settings_reference()));
 }
 

@@ -6,6 +6,7 @@
 
 #include "cli/run.h"
 #include "tests/support/catch.h"
+#include "tests/support/source_path.h"
 
 namespace millrace::cli::test {
 
@@ -48,8 +49,7 @@ std::string replaced(std::string text, const std::string& from, const std::strin
 }
 
 void require_golden(const std::string& name, const std::string& text) {
-  const std::string path =
-      std::string(MILLRACE_SOURCE_DIR) + "/tests/unit/cli/golden/" + name + ".txt";
+  const std::string path = source_path("tests/unit/cli/golden/") + name + ".txt";
   if (std::getenv("MILLRACE_REWRITE_GOLDEN") != nullptr) {
     std::ofstream(path) << text;
     SUCCEED();

@@ -4,6 +4,7 @@
 
 #include "controller/metadata/acl_rules.h"
 #include "tests/support/catch.h"
+#include "tests/support/source_path.h"
 
 namespace millrace::controller {
 namespace {
@@ -55,7 +56,7 @@ struct Judged {
 };
 
 TEST_CASE("ACLs: decided as by Kafka's authorizer") {
-  std::ifstream file(MILLRACE_SOURCE_DIR "/tests/golden/acls/decisions.golden");
+  std::ifstream file(source_path("tests/golden/acls/decisions.golden"));
   Judged judged;
   for (std::string text; std::getline(file, text);) {
     CAPTURE(text);

@@ -9,11 +9,12 @@
 #include "node/config/node_config.h"
 #include "node/config/properties_file.h"
 #include "tests/support/catch.h"
+#include "tests/support/source_path.h"
 
 namespace millrace::node {
 namespace {
 
-const std::filesystem::path kFolder = MILLRACE_SOURCE_DIR "/tests/golden/server_properties";
+const std::filesystem::path kFolder = source_path("tests/golden/server_properties");
 
 /// What each problem says, in order; none: the file holds.
 using Problems = std::vector<std::string>;

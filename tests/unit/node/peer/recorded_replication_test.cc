@@ -1,6 +1,7 @@
 #include "node/replication/frame_codec.h"
 #include "tests/support/catch.h"
 #include "tests/support/recorded.h"
+#include "tests/support/source_path.h"
 
 /// Frames of replication as released programs sent them: tests/golden/peer/README.md.
 namespace millrace::node {
@@ -53,7 +54,7 @@ TEST_CASE("recorded frames of replication are read and written as they were") {
     now.emplace_back(name, encode(frame_of(name)).flatten());
   }
   const auto kept =
-      recorded::read_or_record(MILLRACE_SOURCE_DIR "/tests/golden/peer/replication_1.golden", now);
+      recorded::read_or_record(source_path("tests/golden/peer/replication_1.golden"), now);
   REQUIRE(kept == now);
   for (const auto& [name, bytes] : kept) {
     INFO(name);

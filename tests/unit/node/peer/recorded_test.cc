@@ -7,12 +7,13 @@
 
 #include "node/peer/convert.h"
 #include "tests/support/catch.h"
+#include "tests/support/source_path.h"
 
 /// Frames as released programs sent them, kept for ever: tests/golden/peer/README.md.
 namespace millrace::node {
 namespace {
 
-constexpr const char* kFile = MILLRACE_SOURCE_DIR "/tests/golden/peer/frames_1.golden";
+const std::string kFile = source_path("tests/golden/peer/frames_1.golden");
 
 using Bytes = std::map<std::string, SharedBytes>;
 

@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "tests/support/catch.h"
+#include "tests/support/source_path.h"
 #include "tests/unit/node/peer/certificates.h"
 #include "tests/unit/node/temporary_directory.h"
 
@@ -88,7 +89,7 @@ TEST_CASE("cipher suites go by the names of either world") {
 
 TEST_CASE("a certificate is for the hosts that it names") {
   TlsStoreOptions options;
-  options.file = MILLRACE_SOURCE_DIR "/tests/golden/certificates/keytool_17.p12";
+  options.file = source_path("tests/golden/certificates/keytool_17.p12");
   options.password = "changeit";
   TlsOptions tls;
   tls.key_store = options;

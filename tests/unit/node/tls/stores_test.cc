@@ -7,6 +7,7 @@
 #include "node/tls/pem_text.h"
 #include "node/tls/subject_name.h"
 #include "tests/support/catch.h"
+#include "tests/support/source_path.h"
 #include "tests/unit/node/peer/certificates.h"
 #include "tests/unit/node/temporary_directory.h"
 
@@ -20,7 +21,7 @@ std::string content(const std::string& path) {
 
 TlsStoreOptions golden(const std::string& name) {
   TlsStoreOptions options;
-  options.file = MILLRACE_SOURCE_DIR "/tests/golden/certificates/" + name;
+  options.file = source_path("tests/golden/certificates/") + name;
   options.password = "changeit";
   options.key_password = "changeit";
   options.setting = "ssl.keystore.location";

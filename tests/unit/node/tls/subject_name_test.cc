@@ -9,11 +9,12 @@
 
 #include "node/tls/certificate_chain.h"
 #include "tests/support/catch.h"
+#include "tests/support/source_path.h"
 
 namespace millrace::node {
 
 TEST_CASE("subjects have the names that Java gives them") {
-  std::ifstream file(MILLRACE_SOURCE_DIR "/tests/golden/certificates/subjects.tsv");
+  std::ifstream file(source_path("tests/golden/certificates/subjects.tsv"));
   int count = 0;
   for (std::string line; std::getline(file, line); ++count) {
     const std::vector<std::string> fields = absl::StrSplit(line, '\t');

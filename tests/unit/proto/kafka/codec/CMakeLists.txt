@@ -6,9 +6,8 @@ millrace_kafka_generate(specimen_message api ".h;.cc" ${specimen})
 millrace_kafka_generate(specimen_arbitrary arbitrary "_arbitrary.cc" ${specimen})
 add_library(millrace_kafka_test_support STATIC
   arbitrary.cc golden.cc message_types.cc ${kafka_arbitrary} ${specimen_message} ${specimen_arbitrary})
-target_link_libraries(millrace_kafka_test_support PUBLIC millrace_kafka)
-set_source_files_properties(golden.cc PROPERTIES COMPILE_DEFINITIONS
-  MILLRACE_KAFKA_GOLDEN="${CMAKE_SOURCE_DIR}/tests/golden/kafka")
+target_link_libraries(millrace_kafka_test_support PUBLIC millrace_kafka PRIVATE millrace_source_path)
 millrace_unity(millrace_kafka_test_support)
+millrace_unoptimised(millrace_kafka_test_support)
 
 millrace_test(unit_kafka_codec DEPS millrace_kafka_test_support LABELS unit core)

@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include "base/check.h"
+#include "tests/support/source_path.h"
 
 namespace millrace::kafka {
 
@@ -36,7 +37,7 @@ void read_goldens(const std::string& path, std::vector<Golden>& all) {
 std::vector<Golden> read_all() {
   std::vector<Golden> all;
   for (const char* const name : {"messages.golden", "own.golden"}) {
-    read_goldens(std::string(MILLRACE_KAFKA_GOLDEN) + "/" + name, all);
+    read_goldens(source_path("tests/golden/kafka/") + name, all);
   }
   return all;
 }

@@ -4,11 +4,12 @@
 #include <string>
 
 #include "tests/support/catch.h"
+#include "tests/support/source_path.h"
 
 using namespace millrace::kafka;
 
 TEST_CASE("codes, names and retriable flags are those of Kafka's client library") {
-  std::ifstream golden(MILLRACE_KAFKA_ERRORS);
+  std::ifstream golden(millrace::source_path("tests/golden/kafka/errors.golden"));
   REQUIRE(golden.is_open());
   std::int16_t code = 0;
   std::string name;

@@ -8,6 +8,7 @@
 #include "base/crc32c.h"
 #include "proto/kafka/records/compression.h"
 #include "proto/kafka/records/record_reader.h"
+#include "tests/support/source_path.h"
 
 namespace millrace::kafka {
 
@@ -31,7 +32,7 @@ std::vector<std::uint8_t> from_hex(const std::string& text) {
 }
 
 std::vector<std::string> lines_of(const std::string& file_name) {
-  std::ifstream file(std::string(MILLRACE_RECORDS_GOLDEN) + "/" + file_name);
+  std::ifstream file(source_path("tests/golden/records/") + file_name);
   CHECK_MSG(file.is_open(), file_name);
   std::vector<std::string> lines;
   for (std::string line; std::getline(file, line);) lines.push_back(line);
