@@ -4,10 +4,11 @@
 #   soak      runs only in ./dev soak     core     runs with ASan in CI       threads  also runs with TSan
 #   timed     a unit test with real threads and timeouts, which must not be starved by a build
 
-# millrace_add_test(name TIMEOUT seconds COMMAND ... [LABELS ...] [PROGRAMS targets...] [ENVIRONMENT ...])
+# millrace_add_test(name TIMEOUT seconds COMMAND ... [SECONDS n] [LABELS ...] [PROGRAMS targets...] [ENVIRONMENT ...])
+# SECONDS is how long a long test takes, roughly: the longest tests start first.
 # ./dev builds the test's PROGRAMS, and its command if that is a target, before it runs the test.
 function(millrace_add_test name)
-  cmake_parse_arguments(arg "" "TIMEOUT" "COMMAND;LABELS;PROGRAMS;ENVIRONMENT" ${ARGN})
+  cmake_parse_arguments(arg "" "SECONDS;TIMEOUT" "COMMAND;LABELS;PROGRAMS;ENVIRONMENT" ${ARGN})
   add_test(NAME ${name} COMMAND ${arg_COMMAND})
   list(GET arg_COMMAND 0 program)
   if(TARGET ${program})
@@ -16,12 +17,15 @@ function(millrace_add_test name)
   list(TRANSFORM arg_PROGRAMS PREPEND ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/)
   set_tests_properties(${name} PROPERTIES
     TIMEOUT ${arg_TIMEOUT} LABELS "${arg_LABELS}" REQUIRED_FILES "${arg_PROGRAMS}" ENVIRONMENT "${arg_ENVIRONMENT}")
+  if(arg_SECONDS)
+    set_tests_properties(${name} PROPERTIES COST ${arg_SECONDS})
+  endif()
 endfunction()
 
 # millrace_process_test(name SECONDS n [LOAD n] [LONG_SECONDS n] [LABELS ...] [PROGRAMS targets...]): <name>_test.py of
 # the calling folder, which starts its own nodes.
-#   SECONDS       how long it takes beside other tests. The longest tests start first.
-#   LOAD          how many of ctest's places it takes, 1 by default. There are four places for each core.
+#   SECONDS       how long it takes beside other tests.
+#   LOAD          how many of ctest's slots it takes, 1 by default. There are four slots for each core.
 #   LONG_SECONDS  adds <name>_long for ./dev soak: the same file with MILLRACE_LONG=1, which runs alone.
 function(millrace_process_test name)
   cmake_parse_arguments(arg "" "SECONDS;LOAD;LONG_SECONDS" "LABELS;PROGRAMS" ${ARGN})
@@ -29,8 +33,7 @@ function(millrace_process_test name)
     PROGRAMS millraced millrace ${arg_PROGRAMS} ENVIRONMENT MILLRACE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   # Every wait in a test has its own limit, with a better message: this timeout only ends a test that hangs.
   math(EXPR timeout "180 + 4 * ${arg_SECONDS}")
-  millrace_add_test(${name} TIMEOUT ${timeout} LABELS process ${arg_LABELS} ${common})
-  set_tests_properties(${name} PROPERTIES COST ${arg_SECONDS})
+  millrace_add_test(${name} TIMEOUT ${timeout} SECONDS ${arg_SECONDS} LABELS process ${arg_LABELS} ${common})
   if(arg_LOAD)
     set_tests_properties(${name} PROPERTIES PROCESSORS ${arg_LOAD})
   endif()
@@ -64,10 +67,10 @@ function(millrace_join_tests out name)
   set(${out} ${all} PARENT_SCOPE)
 endfunction()
 
-# millrace_test(name [DEPS ...] [LABELS ...]): a Catch2 program of all *_test.cc below the calling
+# millrace_test(name [SECONDS n] [DEPS ...] [LABELS ...]): a Catch2 program of all *_test.cc below the calling
 # folder, except folders in EXCLUDE, run by ctest as one test.
 function(millrace_test name)
-  cmake_parse_arguments(arg "" "" "DEPS;EXCLUDE;LABELS" ${ARGN})
+  cmake_parse_arguments(arg "" "SECONDS" "DEPS;EXCLUDE;LABELS" ${ARGN})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.cc)
   foreach(folder IN LISTS arg_EXCLUDE)
     list(FILTER sources EXCLUDE REGEX "^${CMAKE_CURRENT_SOURCE_DIR}/${folder}/")
@@ -83,7 +86,8 @@ function(millrace_test name)
     # such a library does inside is no finding. Races in our code are still reported.
     set(environment TSAN_OPTIONS=ignore_noninstrumented_modules=1)
   endif()
-  millrace_add_test(${name} TIMEOUT 1200 COMMAND ${name} LABELS ${arg_LABELS} ENVIRONMENT ${environment})
+  millrace_add_test(${name} TIMEOUT 1200 SECONDS ${arg_SECONDS} COMMAND ${name} LABELS ${arg_LABELS}
+    ENVIRONMENT ${environment})
 endfunction()
 
 # millrace_fuzzer(name sources... RUNS n [DEPS ...]): a libFuzzer program, which only the presets with ASan can build.

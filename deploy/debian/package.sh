@@ -98,7 +98,7 @@ TEXT
   say "packing millrace $2"
   # debhelper packs what is built already, so what else a build takes is not asked for.
   (cd "$staging" && MILLRACE_BUILD=${MILLRACE_BUILD:-$OLDPWD/build/release} dpkg-buildpackage -b --host-arch "$arch" --no-sign --no-check-builddeps) >"$log" 2>&1 ||
-    { tail -20 "$log" >&2; fail "packing failed; see $log"; }
+    { tail -20 "$log" >&2; rm -rf "$work"; fail "packing failed; see $log"; }
   mv "$work"/*.deb "$packages/$1/"
   rm -rf "$work" "$log"
 }

@@ -3,6 +3,8 @@
 
 # The most memory that g++ takes for one group of files.
 compiler_kib=2500000
+# For the tests that run beside a build.
+reserved_kib=2000000
 progress_seconds=30
 
 known_preset() {
@@ -17,7 +19,10 @@ build_jobs() {
   local jobs memory_kib=
   jobs=$(nproc)
   [ ! -r /proc/meminfo ] || memory_kib=$(sed -n 's/^MemAvailable: *\([0-9]*\) kB/\1/p' /proc/meminfo)
-  [ -z "$memory_kib" ] || [ $((memory_kib / compiler_kib)) -ge "$jobs" ] || jobs=$((memory_kib / compiler_kib))
+  if [ -n "$memory_kib" ]; then
+    local fitting=$(((memory_kib - reserved_kib) / compiler_kib))
+    jobs=$((fitting < jobs ? fitting : jobs))
+  fi
   echo "${CMAKE_BUILD_PARALLEL_LEVEL:-$((jobs > 0 ? jobs : 1))}"
 }
 

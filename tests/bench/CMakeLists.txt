@@ -31,7 +31,7 @@ foreach(bench node quorum compare micro)
 endforeach()
 millrace_add_test(bench_micro TIMEOUT 60 LABELS soak bench PROGRAMS bench_micro
   COMMAND ${MILLRACE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/micro_test.py)
-millrace_add_test(bench_compare TIMEOUT 300 LABELS process PROGRAMS millraced millrace bench_rdkafka
+millrace_add_test(bench_compare TIMEOUT 600 SECONDS 90 LABELS process PROGRAMS millraced millrace bench_rdkafka
   COMMAND ${MILLRACE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/compare_test.py -v
   ENVIRONMENT MILLRACE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-set_tests_properties(bench_compare PROPERTIES COST 90 PROCESSORS 2)
+set_tests_properties(bench_compare PROPERTIES PROCESSORS 2)

@@ -1,5 +1,6 @@
 """Writers that note each ack, and the check that every acked record is where it was acked."""
 
+import contextlib
 import itertools
 import json
 import os
@@ -10,7 +11,6 @@ import harness
 import java_peers
 
 PEERS = pathlib.Path(__file__).resolve().parent / "peers"
-BURST_ACKS = 1000  # a tenth of the records of a burst
 
 
 def librdkafka():
@@ -28,7 +28,7 @@ class AckedWriters:
     which client each of them writes. `settings` are further ones of each client, in its own names; `name`
     tells the files of several such groups of writers apart, and their values.
 
-    A `paced` writer sends at most 1,000 records a second, except during a burst(). Writers at full speed take a core
+    A `paced` writer sends at most 1,000 records a second, except inside full_speed(). Writers at full speed take a core
     each, so they are the default only in the long variant of a test.
     """
 
@@ -72,11 +72,18 @@ class AckedWriters:
                     self.counted[number] = size + len(more), count + more.count(b"\n")
         return [count for _, count in self.counted]
 
-    def burst(self):
-        """Returns while all writers are at full speed, so that the next fault meets requests in flight."""
+    @contextlib.contextmanager
+    def full_speed(self):
+        """All writers are at full speed inside the block, so that its fault meets requests in flight."""
+        self._command("fast")
+        self.wait_for_progress(1000)
+        yield
+        if self.paced:
+            self._command("pace")
+
+    def _command(self, line):
         for process, _ in self.writers:
-            print("burst", file=process.stdin, flush=True)
-        self.wait_for_progress(BURST_ACKS)
+            print(line, file=process.stdin, flush=True)
 
     def wait_for_progress(self, count=200):
         """Every writer got another `count` acks, so the node serves again."""

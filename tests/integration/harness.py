@@ -37,9 +37,8 @@ SHORT_JVM = ["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", 
 # Errors go to standard error without the start of log4j-core, which takes a quarter of a tool's time.
 SIMPLE_LOGGING = "-Dlog4j2.loggerContextFactory=org.apache.logging.log4j.simple.SimpleLoggerContextFactory"
 
-# ./dev soak sets MILLRACE_LONG=1: the tests then run all their cases and rounds, and producers write at full speed.
+# ./dev soak sets MILLRACE_LONG=1: the tests then run all their rounds, and producers write at full speed.
 LONG = os.environ.get("MILLRACE_LONG") == "1"
-long_case = unittest.skipUnless(LONG, "a long case, which ./dev soak runs")
 
 
 # Below the ports that the kernel gives to outgoing connections: one of those may take the port of a
@@ -229,7 +228,7 @@ def java_tool(name, *arguments, **options):
 def debian_package():
     """Packs the programs under test; returns the file, which the caller deletes."""
     # Debug symbols and compression would take most of the time.
-    env = {**os.environ, "MILLRACE_BUILD": str(BIN.parent), "DEB_BUILD_OPTIONS": "noautodbgsym", "DPKG_DEB_COMPRESSOR_TYPE": "none"}
+    env = {**os.environ, "MILLRACE_BUILD": str(BIN.resolve().parent), "DEB_BUILD_OPTIONS": "noautodbgsym", "DPKG_DEB_COMPRESSOR_TYPE": "none"}
     return pathlib.Path(run([ROOT / "dev", "package", "--version", f"0.0.1+test{uuid.uuid4().hex[:8]}"], env=env, seconds=300).stdout.strip())
 
 

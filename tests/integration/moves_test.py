@@ -83,7 +83,8 @@ class MovesTest(unittest.TestCase):
             harness.wait_until(node.is_ready, f"node {node.number} to be ready")
         planned = self.items("cluster", "rebalance", "--dry-run")
         self.assertEqual({item["result"] for item in planned}, {"would move"})
-        moved = self.items("cluster", "rebalance", "--wait", "150s")
+        with writers.full_speed():
+            moved = self.items("cluster", "rebalance", "--wait", "150s")
         self.assertEqual({item["result"] for item in moved}, {"moved"}, moved)
         self.assertEqual(self.held(), {1, 2, 3, 4, 5, 6})
         self.assertEqual(self.items("cluster", "rebalance", "--dry-run"), [])
@@ -134,7 +135,8 @@ class MovesTest(unittest.TestCase):
         for name in (topic, "grown"):
             self.assertEqual([item["result"] for item in self.items("topic", "alter", name, "--replication-factor", "3", "--wait", "60s")], ["altered"])
         self.cluster.wait_for_replicas(topic)
-        first.kill()
+        with writers.full_speed():
+            first.kill()
         self.cluster.nodes.remove(first)
         writers.wait_for_progress()
         after = harness.run(["kcat", "-C", "-b", self.cluster.addresses(), "-t", topic, "-e", "-q", "-f", "%p %o %s\n"]).stdout

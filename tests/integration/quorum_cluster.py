@@ -114,9 +114,11 @@ class QuorumCluster:
     def node(self, number):
         return next(node for node in self.nodes if node.number == number)
 
-    def nodes_to_fail(self):
-        """Every node in the long variant of a test; otherwise only the leader of the quorum, which is missed most."""
-        return list(self.nodes) if harness.LONG else [self.node(self.leader())]
+    def nodes_to_fail(self, count=1):
+        """`count` nodes, or every node in the long variant. The last one leads the quorum, and the others follow it."""
+        leader = self.leader()
+        nodes = sorted(self.nodes, key=lambda node: node.number == leader)
+        return nodes if harness.LONG else nodes[-count:]
 
     def addresses(self):
         return ",".join(node.address for node in self.nodes)

@@ -37,7 +37,7 @@ class QuorumTest(unittest.TestCase):
         self.writer.wait_for_progress()
         self.check()
 
-    def test_the_leader_stands_still(self):
+    def test_the_leader_is_paused(self):
         for node in self.cluster.nodes_to_fail():
             self.cluster.lead(node.number)
             node.process.send_signal(signal.SIGSTOP)

@@ -6,6 +6,7 @@ at once too, stopped in order, and stand still. Each fault meets them at full sp
 and in the end every record that was acked is read once, where it was acked, in its writer's order.
 """
 
+import contextlib
 import signal
 import time
 import unittest
@@ -31,13 +32,15 @@ class ReplicationTest(unittest.TestCase):
         self.writers.wait_for_progress()
         self.troubles = []
 
+    @contextlib.contextmanager
     def trouble(self, name, node=None):
-        """Begins now. A node that leads the metadata quorum too is missed twice."""
+        """The block causes it. A node that leads the metadata quorum too is missed twice."""
         if node is not None:
             leads = " (led the quorum)" if self.cluster.leader() == node.number else ""
             name = f"node {node.number} {name}{leads}"
-        self.writers.burst()
-        self.troubles.append((name, time.monotonic()))
+        with self.writers.full_speed():
+            self.troubles.append((name, time.monotonic()))
+            yield
 
     def recover(self):
         """Before the next trouble every replica is there again, and everybody has written meanwhile."""
@@ -68,22 +71,22 @@ class ReplicationTest(unittest.TestCase):
     def test_nodes_are_killed_one_by_one_and_all_at_once(self):
         for node in self.cluster.nodes:
             self.assertNotEqual(self.led_by(node.number), [], f"node {node.number} leads nothing")
-            self.trouble("killed", node)
-            node.kill()
+            with self.trouble("killed", node):
+                node.kill()
             self.writers.wait_for_progress()
             self.wait_for_others_to_lead(node)
             node.start()
             self.recover()
-        self.trouble("all killed")
-        self.cluster.kill()
+        with self.trouble("all killed"):
+            self.cluster.kill()
         self.cluster.start()
         self.recover()
         self.check()
 
     def test_a_node_that_is_stopped_in_order_hands_over(self):
-        for node in self.cluster.nodes_to_fail():
-            self.trouble("stopped", node)
-            self.assertEqual(node.stop(), 0, node.log_tail())
+        for node in self.cluster.nodes_to_fail(2):
+            with self.trouble("stopped", node):
+                self.assertEqual(node.stop(), 0, node.log_tail())
             self.assertEqual(self.led_by(node.number), [])
             self.writers.wait_for_progress()
             node.start()
@@ -91,15 +94,15 @@ class ReplicationTest(unittest.TestCase):
         self.check()
 
     def test_a_leader_that_stands_still_is_replaced(self):
-        for node in self.cluster.nodes_to_fail():
-            self.trouble("stands still", node)
+        for node in self.cluster.nodes_to_fail(2):
             self.stand_still(node)
             self.recover()
         self.check()
 
     def stand_still(self, node):
+        with self.trouble("stands still", node):
+            node.process.send_signal(signal.SIGSTOP)
         end = time.monotonic() + STANDSTILL_SECONDS
-        node.process.send_signal(signal.SIGSTOP)
         try:
             self.wait_for_others_to_lead(node)
             self.writers.wait_for_progress()

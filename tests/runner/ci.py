@@ -12,8 +12,8 @@ from runner.report import Report
 sys.path.insert(0, str(commands.ROOT / "tests" / "tidy"))
 import lint_mark  # noqa: E402  (the path above makes it importable)
 
-# Process tests wait most of the time. Those that do not take several places (cmake/Tests.cmake).
-PROCESS_TEST_PLACES = 4 * commands.CORES
+# Process tests wait most of the time. A busy one takes two slots (LOAD in cmake/Tests.cmake).
+PROCESS_TEST_SLOTS = 4 * commands.CORES
 # The code that has threads, its tests, and how they are built.
 THREADED_PATHS = ("node/", "storage/posix/", "storage/kv/", "tests/unit/node/", "cmake/", "CMakePresets.json")
 
@@ -83,7 +83,7 @@ class FullRun:
             checker.submit(self.run_when_built, "unit tests and fuzzers with ASan and UBSan", asan, "asan", self.asan_tests, True),
         ]
         clients.result()
-        self.report.stage("process tests", lambda: ctest.run(self.report, "release", self.process_tests, PROCESS_TEST_PLACES))
+        self.report.stage("process tests", lambda: ctest.run(self.report, "release", self.process_tests, PROCESS_TEST_SLOTS))
         self.run_when_built("unit tests with threads", release, "release", self.timed_tests, False)
         if tsan:
             self.run_when_built("unit tests with TSan", tsan, "tsan", self.tsan_tests, False)
@@ -98,7 +98,7 @@ def run_named(report: Report, tests: list[Test]) -> None:
     if any(test.has("process") for test in tests) and not report.stage("fetch the clients", fetch_clients):
         return
     if in_release := [test for test in tests if not test.has("core")]:
-        ctest.build_and_run(report, "release", in_release, PROCESS_TEST_PLACES)
+        ctest.build_and_run(report, "release", in_release, PROCESS_TEST_SLOTS)
     if in_asan := [test for test in tests if test.has("core")]:
         ctest.build_and_run(report, "asan", in_asan, commands.CORES)
 

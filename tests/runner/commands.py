@@ -1,8 +1,10 @@
 """Runs the programs of a test run, several at a time, and prints their output line by line."""
 
+import contextlib
 import functools
 import os
 import pathlib
+import signal
 import subprocess
 import threading
 from collections.abc import Callable, Iterable
@@ -31,18 +33,26 @@ def _lowest_priority() -> list[str]:
     return idle if subprocess.run([*idle, "true"], capture_output=True).returncode == 0 else ["nice", "-n", "19"]
 
 
+def _interrupt(process: subprocess.Popen[str]) -> None:
+    """Ends the command with all that it has started. Tests in namespaces react only to SIGINT, and programs that a shell
+    has started in the background only to SIGTERM."""
+    for signal_number in (signal.SIGINT, signal.SIGTERM):
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(process.pid, signal_number)
+
+
 def run(command: list[str], *, background: bool = False, on_line: Callable[[str], None] = say) -> bool:
     """Returns whether the command succeeded. A background command gets only the CPU time that nothing else wants."""
     if _cancelled.is_set():
         raise Cancelled
     with subprocess.Popen([*(_lowest_priority() if background else []), *command], cwd=ROOT, stdin=subprocess.DEVNULL,
-                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace") as process:
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace", process_group=0) as process:
         _running.add(process)
         try:
             for line in process.stdout or []:
                 on_line(line.rstrip("\n"))
         except BaseException:
-            process.terminate()
+            _interrupt(process)
             raise
         finally:
             _running.discard(process)
@@ -53,7 +63,7 @@ def cancel() -> None:
     """Ends the commands of all threads."""
     _cancelled.set()
     for process in list(_running):
-        process.terminate()
+        _interrupt(process)
 
 
 def build(preset: str, targets: Iterable[str], *, background: bool = False) -> bool:

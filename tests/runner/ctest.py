@@ -70,8 +70,8 @@ def record(report: Report, preset: str, junit: pathlib.Path) -> None:
             report.skip(name, reason)
 
 
-def run(report: Report, preset: str, tests: list[Test], places: int, *, background: bool = False) -> bool:
-    """Runs tests whose programs are built, on so many of ctest's places."""
+def run(report: Report, preset: str, tests: list[Test], slots: int, *, background: bool = False) -> bool:
+    """Runs tests whose programs are built, on so many of ctest's slots."""
     def show(line: str) -> None:
         if not UNWANTED_LINE.match(line):
             commands.say(line)
@@ -81,7 +81,7 @@ def run(report: Report, preset: str, tests: list[Test], places: int, *, backgrou
         folder = pathlib.Path(name)
         (folder / "CTestTestfile.cmake").write_text(f'subdirs("{commands.BUILD / preset}")\n')
         junit = folder / "results.xml"
-        passed = commands.run(["ctest", "--test-dir", name, "--parallel", str(places), "--output-on-failure", "--no-tests=error",
+        passed = commands.run(["ctest", "--test-dir", name, "--parallel", str(slots), "--output-on-failure", "--no-tests=error",
                                "--output-junit", str(junit), "--test-output-size-passed", str(OUTPUT_BYTES_MAX),
                                "--tests-regex", f"^({'|'.join(test.name for test in tests)})$"], background=background, on_line=show)
         if junit.exists():
@@ -89,7 +89,7 @@ def run(report: Report, preset: str, tests: list[Test], places: int, *, backgrou
     return passed
 
 
-def build_and_run(report: Report, preset: str, tests: list[Test], places: int) -> bool:
+def build_and_run(report: Report, preset: str, tests: list[Test], slots: int) -> bool:
     """Two stages: the build of the tests' programs, and the tests."""
     return (report.stage(f"build {preset}", lambda: commands.build(preset, programs_of(tests)))
-            and report.stage(f"run {preset}", lambda: run(report, preset, tests, places)))
+            and report.stage(f"run {preset}", lambda: run(report, preset, tests, slots)))

@@ -12,7 +12,7 @@ SLOWEST_TESTS_SHOWN = 10
 
 @dataclasses.dataclass(frozen=True)
 class Outcome:
-    """Of a stage or of a test."""
+    """The result of one stage or one test."""
 
     name: str
     seconds: float

@@ -73,7 +73,7 @@ class FullRunTest(ReportTest):
             built.update((preset, target) for target in targets)
             return preset != broken
 
-        def run(report, preset, tests, places, background=False):
+        def run(report, preset, tests, slots, background=False):
             self.assertLessEqual({(preset, program) for program in ctest.programs_of(tests)}, built)
             ran.extend((preset, test.name, background) for test in tests)
             return True

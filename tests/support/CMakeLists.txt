@@ -9,7 +9,7 @@ target_include_directories(millrace_source_path PUBLIC ${CMAKE_SOURCE_DIR})
 target_compile_definitions(millrace_source_path PRIVATE MILLRACE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 
 add_library(millrace_test_support STATIC catch_main.cc)
-target_link_libraries(millrace_test_support PUBLIC millrace_base millrace_sim millrace_source_path Catch2::Catch2)
+target_link_libraries(millrace_test_support PUBLIC millrace_base millrace_source_path Catch2::Catch2)
 millrace_unoptimised(millrace_test_support)
 
 add_subdirectory(broker_harness)

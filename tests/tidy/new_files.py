@@ -62,14 +62,14 @@ def with_includes(source: str) -> set[pathlib.Path]:
     return found
 
 
-def digest_of(source):
-    """Of the file and all of ours that it includes, with the checks."""
+def digest_of(source, reported):
+    """Of the file and all of ours that it includes, with the checks and the files in which findings count."""
     digest = hashlib.sha256()
     for folder in (ROOT / source).parents:
         if folder.is_relative_to(ROOT) and (folder / ".clang-tidy").is_file():
             digest.update((folder / ".clang-tidy").read_bytes())
     for path in sorted(with_includes(source)):
-        digest.update(path.read_bytes())
+        digest.update(path.read_bytes() + (b"reported" if os.path.relpath(path, ROOT) in reported else b"ignored"))
     return digest.hexdigest()
 
 
@@ -146,7 +146,7 @@ def clang_tidy(files, reported):
     headers = "|".join(re.escape(name) for name in reported if name.endswith((".h", ".cc")))
 
     def stamp_of(source):
-        return cache() / "passed" / digest_of(source)
+        return cache() / "passed" / digest_of(source, set(reported))
 
     def is_clean(path, *options):
         done = output_of([CLANG_TIDY, "-p", str(BUILD / "once"), "--quiet", f"--header-filter=/({headers})$", *options, path], ROOT)

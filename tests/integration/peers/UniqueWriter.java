@@ -1,7 +1,6 @@
 import java.io.PrintStream;
 import java.util.Properties;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -17,9 +16,8 @@ public class UniqueWriter {
   private static final int IN_FLIGHT_MAX = 2000;
   private static final int RECORDS_BETWEEN_PAUSES = 50;
   private static final int PAUSE_MS = 50;
-  private static final int BURST_RECORDS = 10_000;
 
-  private static final AtomicBoolean burstRequested = new AtomicBoolean();
+  private static volatile boolean paced = System.getenv("PACED") != null;
   private static volatile boolean stopping;
 
   public static void main(String[] arguments) throws Exception {
@@ -30,14 +28,9 @@ public class UniqueWriter {
     readCommands();
     try (PrintStream acks = new PrintStream(new java.io.FileOutputStream(arguments[4]), true);
         KafkaProducer<String, String> producer = new KafkaProducer<>(settings(arguments[0]))) {
-      long nextPause = System.getenv("PACED") != null ? 0 : Long.MAX_VALUE;
       for (long count = 0; !stopping; ++count) {
-        if (burstRequested.getAndSet(false)) {
-          nextPause = Math.max(nextPause, count + BURST_RECORDS);
-        }
-        if (count >= nextPause) {
+        if (paced && count % RECORDS_BETWEEN_PAUSES == 0) {
           Thread.sleep(PAUSE_MS);
-          nextPause = count + RECORDS_BETWEEN_PAUSES;
         }
         room.acquire();
         String value = prefix + count + tail;
@@ -57,8 +50,8 @@ public class UniqueWriter {
     Thread thread = new Thread(() -> {
       try {
         java.io.BufferedReader commands = new java.io.BufferedReader(new java.io.InputStreamReader(System.in));
-        while ("burst".equals(commands.readLine())) {
-          burstRequested.set(true);
+        for (String line = commands.readLine(); "fast".equals(line) || "pace".equals(line); line = commands.readLine()) {
+          paced = line.equals("pace");
         }
       } catch (java.io.IOException error) {
         // Whoever could tell is gone.

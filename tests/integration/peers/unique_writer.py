@@ -6,12 +6,11 @@ FILE gets a JSON line {partition, offset, value, at} for every record that was a
 idempotent producer, `at` being the monotonic clock, and {error} for one that was given up. PADDING is so
 many bytes behind each value. Ends with 1 if the producer met a fatal error.
 
-With PACED in the environment, the writer pauses after every few records. The line "burst" on its standard input
-makes it write the next BURST_RECORDS records without a pause.
+With PACED in the environment, the writer pauses after every few records. The lines "fast" and "pace" on its
+standard input switch the pauses off and on.
 """
 
 import json
-import math
 import os
 import select
 import sys
@@ -22,7 +21,6 @@ import confluent_kafka
 IN_FLIGHT_MAX = 2000
 RECORDS_BETWEEN_PAUSES = 50
 PAUSE_SECONDS = 0.05
-BURST_RECORDS = 10_000
 
 
 def main(address, topic, partitions, number, path, padding="0"):
@@ -40,15 +38,13 @@ def main(address, topic, partitions, number, path, padding="0"):
                 "partition": message.partition(), "offset": message.offset(), "value": message.value().decode(),
                 "at": time.monotonic()}) + "\n")
         count = 0
-        next_pause = 0 if "PACED" in os.environ else math.inf
+        paced = "PACED" in os.environ
         while not fatal:
-            pauses = count >= next_pause
-            if pauses:
-                next_pause = count + RECORDS_BETWEEN_PAUSES
-            if select.select([sys.stdin], [], [], PAUSE_SECONDS if pauses else 0)[0]:
-                if sys.stdin.buffer.raw.readline() != b"burst\n":
+            if select.select([sys.stdin], [], [], PAUSE_SECONDS if paced and count % RECORDS_BETWEEN_PAUSES == 0 else 0)[0]:
+                command = sys.stdin.buffer.raw.readline().strip()
+                if command not in (b"fast", b"pace"):
                     break
-                next_pause = max(next_pause, count + BURST_RECORDS)
+                paced = command == b"pace"
             if len(producer) >= IN_FLIGHT_MAX:
                 producer.poll(0.05)
                 continue

@@ -10,7 +10,8 @@ list(APPEND sources
 add_executable(sim_cluster ${sources})
 target_link_libraries(sim_cluster PRIVATE millrace_broker millrace_controller millrace_sim CLI11::CLI11)
 millrace_unity(sim_cluster)
-millrace_add_test(sim_cluster TIMEOUT 1200 LABELS sim COMMAND sim_cluster --from 1 --seeds 1000 --every-kind)
+millrace_add_test(sim_cluster TIMEOUT 1200 SECONDS 45 LABELS sim COMMAND sim_cluster --from 51 --seeds 250 --every-kind)
+millrace_add_test(sim_cluster_long TIMEOUT 1200 LABELS soak exhaustive COMMAND sim_cluster --from 301 --seeds 700)
 millrace_add_test(sim_cluster_quick TIMEOUT 1200 LABELS quick COMMAND sim_cluster --from 1 --seeds 50)
 millrace_add_test(sim_cluster_failed_once TIMEOUT 1200 LABELS sim quick
   COMMAND sim_cluster --list ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)

@@ -148,7 +148,8 @@ TEST_CASE("recovery: an index entry that names no batch is not kept") {
     REQUIRE_OK(driver.read(Offset(offset), 1, Offset(offset + 1)));
 }
 
-TEST_CASE("recovery: one flipped bit below the recorded end is damage, at every byte") {
+TEST_CASE("recovery: one flipped bit below the recorded end is damage, at every byte",
+          "[exhaustive]") {
   LogDriver driver({.segment_bytes = 600, .index_interval_bytes = 100});
   fill(driver, 8);  // two segments
   const auto good = contents(driver.disk());
@@ -179,7 +180,8 @@ TEST_CASE("recovery: one flipped bit below the recorded end is damage, at every 
   }
 }
 
-TEST_CASE("recovery: one flipped bit at or above the recorded end is torn, at every byte") {
+TEST_CASE("recovery: one flipped bit at or above the recorded end is torn, at every byte",
+          "[exhaustive]") {
   LogDriver driver({.segment_bytes = 600, .index_interval_bytes = 100});
   fill(driver, 8);
   const auto good = contents(driver.disk());
@@ -234,7 +236,7 @@ TEST_CASE("recovery: one flipped bit at or above the recorded end is torn, at ev
   }
 }
 
-TEST_CASE("recovery: a file torn at any byte ends with its last whole batch") {
+TEST_CASE("recovery: a file torn at any byte ends with its last whole batch", "[exhaustive]") {
   LogDriver driver({.index_interval_bytes = 100});
   fill(driver, 5);
   const auto good = contents(driver.disk());

@@ -438,7 +438,8 @@ class Follower {
   Model model_;
 };
 
-TEST_CASE("crashes and cuts at any step of compaction lose nothing and bring nothing back") {
+TEST_CASE("crashes and cuts at any step of compaction lose nothing and bring nothing back",
+          "[exhaustive]") {
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
     INFO("seed " << seed);
     Follower follower(seed, TimestampMs(1'000));

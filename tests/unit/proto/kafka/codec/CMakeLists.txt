@@ -10,4 +10,4 @@ target_link_libraries(millrace_kafka_test_support PUBLIC millrace_kafka PRIVATE 
 millrace_unity(millrace_kafka_test_support)
 millrace_unoptimised(millrace_kafka_test_support)
 
-millrace_test(unit_kafka_codec DEPS millrace_kafka_test_support LABELS unit core)
+millrace_test(unit_kafka_codec SECONDS 25 DEPS millrace_kafka_test_support LABELS unit core)
