@@ -51,7 +51,8 @@ void OtherNodes::on_leads() {
 void OtherNodes::look_for(const PeerIdentity& peer) {
   const bool leads = around_.quorum.core().leader() == raft::Replica{peer.node, peer.directory};
   if (!leads && !around_.metadata.is_active()) return;
-  around_.peers.probe(peer.node, [this, peer](bool all_refused) {
+  // Not the node's latest address: that may belong to a second process with the same node id.
+  around_.peers.probe(peer.advertised, [this, peer](bool all_refused) {
     if (all_refused && fences_at_once_) on_gone(peer);
   });
 }

@@ -93,15 +93,6 @@ Link* Dialer::connected_link(NodeId node) const {
   return nullptr;
 }
 
-std::optional<Endpoint> Dialer::address_of(NodeId node) const {
-  if (const auto* link = connected_link(node)) return link->remote()->advertised;
-  if (const auto known = known_.find(node); known != known_.end()) return known->second;
-  for (const auto& link : links_) {
-    if (link->remote() && link->remote()->node == node) return link->remote()->advertised;
-  }
-  return std::nullopt;
-}
-
 void Dialer::on_connected(Link& link) {
   const auto remote = *link.remote();
   if (remote.node == context_.rules.self.node) {

@@ -33,8 +33,6 @@ class Dialer {
 
   /// Null when the node is not connected.
   [[nodiscard]] Link* connected_link(NodeId node) const;
-  /// What it advertised last, else the address that we were told.
-  [[nodiscard]] std::optional<Endpoint> address_of(NodeId node) const;
 
  private:
   using LinkPtr = std::shared_ptr<Link>;

@@ -182,15 +182,9 @@ void Peers::ask(NodeId to, SharedBytes request, Duration timeout, Answer done) {
   impl_->asks.ask(to, std::move(request), timeout, std::move(done));
 }
 
-void Peers::probe(NodeId node, absl::AnyInvocable<void(bool all_refused) &&> done) {
+void Peers::probe(const Endpoint& address, absl::AnyInvocable<void(bool all_refused) &&> done) {
   const auto& context = impl_->context;
-  const auto* incoming = impl_->acceptor.identity_of(node);
-  const auto address =
-      incoming != nullptr ? std::optional(incoming->advertised) : impl_->dialer.address_of(node);
-  if (!address) {
-    return context.gate->post([done = std::move(done)]() mutable { std::move(done)(false); });
-  }
-  probe_endpoint(context.loop, context.gate, *context.hosts, *address, std::move(done));
+  probe_endpoint(context.loop, context.gate, *context.hosts, address, std::move(done));
 }
 
 std::uint16_t Peers::port() const {

@@ -107,9 +107,9 @@ class Peers {
   /// (kAsksPerNodeMax wait); kMessageTooLarge. An error of the other node's handler comes with its
   /// own code, and so does its refusal of who asks (kInvalidConfig).
   void ask(NodeId to, SharedBytes request, Duration timeout, Answer done);
-  /// Three raw connects 50 ms apart to its advertised peer address: true when all are refused
-  /// (ECONNREFUSED), which proves that no process is there. False for a node never heard of.
-  void probe(NodeId node, absl::AnyInvocable<void(bool all_refused) &&> done);
+  /// Three raw connects 50 ms apart: true when all are refused (ECONNREFUSED), which proves that no
+  /// process listens at the address.
+  void probe(const Endpoint& address, absl::AnyInvocable<void(bool all_refused) &&> done);
 
   /// The streams of replication: on a loop of their own, by the same port, certificate and rules.
   /// They are stopped before this is, and the loop outlives it. Any thread.

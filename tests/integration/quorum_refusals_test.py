@@ -95,8 +95,15 @@ class QuorumRefusalsTest(unittest.TestCase):
     def test_two_nodes_with_one_id(self):
         twin = self.newcomer(1, "--no-initial-controllers")
         self.certify(twin)
-        self.refused(twin, "node 1 runs already", "node.id")
-        self.assertTrue(self.cluster.node(1).is_ready())
+        self.cluster.lead(2)
+        self.cluster.millrace(self.cluster.address, "topic", "create", "spread", "-p", "3", "-r", "1")
+        self.cluster.wait_for_replicas("spread")
+        # The twin takes over node 1's stream to the leader, and ends. Whether the leader then looks for node 1 before
+        # that has connected again is a race, so the twin starts several times.
+        for _ in range(5):
+            self.refused(twin, "node 1 runs already", "node.id")
+            self.assertTrue(self.cluster.node(1).is_ready())
+        self.assertEqual([row["leader_epoch"] for row in self.cluster.partitions("spread")], [0] * 3, "a node was fenced")
 
     def test_a_voter_in_a_rack_that_would_decide_alone(self):
         self.cluster.add(6).start()  # in the rack of node 3, which stays one of three

@@ -285,11 +285,10 @@ TEST_CASE("refused connects prove that no process is there") {
   TestNode a(1);
   auto b = std::make_unique<TestNode>(2);
   connect(a, *b);
-  REQUIRE_FALSE(a.probe(b->id()));
-  REQUIRE_FALSE(a.probe(NodeId(7)));  // never heard of
+  REQUIRE_FALSE(a.probe(b->address()));
   b->stop();
   a.wait_until("it lost node 2", [](const Seen& seen) { return !seen.lost.empty(); });
-  REQUIRE(a.probe(b->id()));
+  REQUIRE(a.probe(a.seen().lost.front().advertised));
 }
 
 TEST_CASE("what waits for one node has a limit") {

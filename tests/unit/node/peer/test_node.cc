@@ -93,10 +93,10 @@ std::future<Result<SharedBytes>> TestNode::ask(NodeId to, const std::string& req
   return promise->get_future();
 }
 
-bool TestNode::probe(NodeId node) {
+bool TestNode::probe(const Endpoint& address) {
   std::promise<bool> promise;
   on_loop([&](Peers& peers) {
-    peers.probe(node, [&promise](bool all_refused) { promise.set_value(all_refused); });
+    peers.probe(address, [&promise](bool all_refused) { promise.set_value(all_refused); });
   });
   return promise.get_future().get();
 }

@@ -56,7 +56,7 @@ class TestNode {
   void send(NodeId to, std::int32_t term);
   std::future<Result<SharedBytes>> ask(NodeId to, const std::string& request,
                                        Duration timeout = std::chrono::seconds(30));
-  bool probe(NodeId node);
+  bool probe(const Endpoint& address);
 
   /// Waits until `holds` is true of what was seen; fails the test after a generous time.
   void wait_until(const std::string& what, const std::function<bool(const Seen&)>& holds);
