@@ -34,6 +34,7 @@ function(millrace_process_test name)
   # Every wait in a test has its own limit, with a better message: this timeout only ends a test that hangs.
   math(EXPR timeout "180 + 4 * ${arg_SECONDS}")
   millrace_add_test(${name} TIMEOUT ${timeout} SECONDS ${arg_SECONDS} LABELS process ${arg_LABELS} ${common})
+  set_tests_properties(${name} PROPERTIES FAIL_REGULAR_EXPRESSION "\nRan 0 tests in [0-9.]+s\n\nOK\n")
   if(arg_LOAD)
     set_tests_properties(${name} PROPERTIES PROCESSORS ${arg_LOAD})
   endif()

@@ -2,6 +2,7 @@
 """The command line of ./dev check, test, unit, soak, fuzz and sim. The work is done in tests/runner."""
 
 import argparse
+import math
 import os
 import signal
 import subprocess
@@ -23,6 +24,12 @@ def sim(arguments):
                               stdin=subprocess.DEVNULL, cwd=commands.ROOT).returncode)
 
 
+def minutes(text: str) -> float:
+    if not 0 < float(text) < math.inf:
+        raise argparse.ArgumentTypeError(f"'{text}' is not a number above 0")
+    return float(text)
+
+
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="./dev")
     subcommands = parser.add_subparsers(dest="command", required=True)
@@ -32,14 +39,16 @@ def parse_options() -> argparse.Namespace:
     for command in (test_command, soak_command):
         command.add_argument("names", nargs="*", metavar="NAME")
         command.add_argument("--list", action="store_true")
-    soak_command.add_argument("--minutes", type=float, default=SOAK_MINUTES)
+    soak_command.add_argument("--minutes", type=minutes, default=SOAK_MINUTES)
     unit_command = subcommands.add_parser("unit")
     unit_command.add_argument("folder", metavar="FOLDER")
     unit_command.add_argument("catch_arguments", nargs=argparse.REMAINDER, metavar="FILTER").required = False
     fuzz_command = subcommands.add_parser("fuzz")
-    fuzz_command.add_argument("--minutes", type=float, default=FUZZ_MINUTES)
+    fuzz_command.add_argument("--minutes", type=minutes, default=FUZZ_MINUTES)
     fuzz_command.add_argument("name", nargs="?")
     options = parser.parse_args()
+    if options.command in ("test", "soak") and options.list and options.names:
+        parser.error("--list prints all names, and takes none")
     if options.command == "unit":
         options.programs = unit.programs_for(options.folder)
     if options.command == "fuzz":

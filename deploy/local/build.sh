@@ -38,10 +38,12 @@ show_progress() {
 }
 
 configure() {
-  local log stamp=build/$1/configured
+  local log fresh=() stamp=build/$1/configured
   log=$(log_of "configure-$1")
-  if [ ! -f "build/$1/build.ninja" ] || [ ! "$stamp" -nt CMakePresets.json ]; then
-    cmake --preset "$1" >"$log" || fail "cmake --preset $1 failed; see $log"
+  # The build folder of a copied or moved checkout still names the sources of the original.
+  grep -qsxF "CMAKE_HOME_DIRECTORY:INTERNAL=$PWD" "build/$1/CMakeCache.txt" || fresh=(--fresh)
+  if [ "${#fresh[@]}" -gt 0 ] || [ ! -f "build/$1/build.ninja" ] || [ ! "$stamp" -nt CMakePresets.json ]; then
+    cmake "${fresh[@]}" --preset "$1" >"$log" || fail "cmake --preset $1 failed; see $log"
     touch "$stamp"
   fi
 }

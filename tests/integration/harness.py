@@ -50,7 +50,7 @@ PORT_BLOCKS = range(20000, 32000, 200)
 def port_block():
     """Ports that no other test process takes while this one lives."""
     for first in PORT_BLOCKS:
-        lock = open(pathlib.Path(tempfile.gettempdir()) / f"millrace-test-ports-{first}", "w")
+        lock = open(f"/tmp/millrace-test-ports-{first}", "w")  # not in TMPDIR, which differs between runs
         with contextlib.suppress(BlockingIOError):
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
             return lock, itertools.cycle(range(first, first + PORT_BLOCKS.step))

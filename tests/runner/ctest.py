@@ -76,14 +76,18 @@ def run(report: Report, preset: str, tests: list[Test], slots: int, *, backgroun
         if not UNWANTED_LINE.match(line):
             commands.say(line)
 
-    # ctest keeps its state in the folder that it starts from, and two runs of one preset may overlap.
-    with tempfile.TemporaryDirectory(prefix="millrace-ctest-") as name:
+    # ctest keeps its state in the folder that it starts from, and two runs of one preset may overlap. The tests keep
+    # their data there too, so that an interrupted test leaves none behind.
+    with tempfile.TemporaryDirectory(prefix="millrace-ctest-", ignore_cleanup_errors=True) as name:
         folder = pathlib.Path(name)
+        folder.chmod(0o1777)  # as /tmp: some tests run programs as other users
         (folder / "CTestTestfile.cmake").write_text(f'subdirs("{commands.BUILD / preset}")\n')
         junit = folder / "results.xml"
-        passed = commands.run(["ctest", "--test-dir", name, "--parallel", str(slots), "--output-on-failure", "--no-tests=error",
-                               "--output-junit", str(junit), "--test-output-size-passed", str(OUTPUT_BYTES_MAX),
-                               "--tests-regex", f"^({'|'.join(test.name for test in tests)})$"], background=background, on_line=show)
+        command = ["env", f"TMPDIR={folder}", "ctest", "--test-dir", name, "--parallel", str(slots), "--output-on-failure",
+                   "--no-tests=error", "--output-junit", str(junit), "--test-output-truncation", "middle",
+                   "--test-output-size-passed", str(OUTPUT_BYTES_MAX), "--test-output-size-failed", str(OUTPUT_BYTES_MAX),
+                   "--tests-regex", f"^({'|'.join(test.name for test in tests)})$"]
+        passed = commands.run(command, background=background, on_line=show)
         if junit.exists():
             record(report, preset, junit)
     return passed

@@ -104,7 +104,7 @@ class UnitTest(unittest.TestCase):
     def test_the_programs_of_a_folder(self):
         for folder, programs in {
                 "broker": ["unit_broker"], "./broker/groups/": ["unit_broker"], "tests/unit/broker": ["unit_broker"],
-                "node": ["unit_node"], "node/peer": ["unit_peer"], "node/metadata_log": ["unit_metadata_log"],
+                str(commands.ROOT / "node"): ["unit_node"], "node/peer": ["unit_peer"], "node/metadata_log": ["unit_metadata_log"],
                 "proto": ["unit_kafka_codec", "unit_kafka_errors", "unit_records"]}.items():
             self.assertEqual(unit.programs_for(folder), programs, folder)
 

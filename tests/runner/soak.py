@@ -1,6 +1,7 @@
 """./dev soak: the checks that are too long for CI, in parts that can be chosen by name."""
 
 import dataclasses
+import sys
 import time
 from collections.abc import Callable
 
@@ -84,6 +85,8 @@ def soak(names: list[str], minutes: float, only_list: bool) -> int:
         return 0
     chosen = [name.removesuffix("_long") for name in dict.fromkeys(names or PARTS)]
     for name in chosen:
+        if name not in PARTS and name not in single_tests and any(test.name == name for test in tests):
+            sys.exit(f"dev: {name} has no long variant; ./dev test {name} runs it")
         ctest.require_known(name, [*PARTS, *single_tests], "soak")
     parts_with_minutes = sum(name in PARTS and PARTS[name].takes_minutes for name in chosen)
     run = Soak(report, tests, minutes / max(1, parts_with_minutes))

@@ -1,5 +1,6 @@
 """./dev unit: the edit loop. It builds the unit tests of one folder in the debug preset, and runs them."""
 
+import os
 import pathlib
 import re
 import subprocess
@@ -25,9 +26,9 @@ def programs_by_folder() -> dict[str, str]:
 def programs_for(folder: str) -> list[str]:
     """The program that tests the folder, or else all programs below it. The folder may also be one of tests/unit."""
     programs = programs_by_folder()
-    name = str(pathlib.PurePath(folder)).removeprefix("tests/unit/")
+    name = os.path.relpath(ROOT / folder, ROOT).removeprefix("tests/unit/")
     path = pathlib.PurePath(SOURCE_FOLDERS.get(name, name))
-    if (ROOT / path).is_dir():
+    if name != "." and (ROOT / path).is_dir():
         for enclosing in (path, *path.parents):
             if str(enclosing) in programs:
                 return [programs[str(enclosing)]]
