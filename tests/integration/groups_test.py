@@ -24,6 +24,8 @@ PEERS = pathlib.Path(__file__).resolve().parent / "peers"
 TOPIC = "work"
 PARTITIONS = 6
 RECORDS = 3000
+# The KafkaJS member waits for a commit after each record, which takes tens of milliseconds beside other tests.
+RECORDS_PER_SECOND = 300 if harness.LONG else 30
 KILLED_COORDINATORS = 4 if harness.LONG else 2
 
 
@@ -225,11 +227,12 @@ class GroupsTest(unittest.TestCase):
 
         def produce(seconds):
             producer = confluent_kafka.Producer({"bootstrap.servers": addresses, "enable.idempotence": True, "log_level": 0})
-            end = time.monotonic() + seconds
-            while time.monotonic() < end:
+            for _ in range(seconds * RECORDS_PER_SECOND):
+                due = time.monotonic() + 1 / RECORDS_PER_SECOND
                 sent.append(f"record {len(sent)}")
                 producer.produce(topic, sent[-1].encode(), partition=len(sent) % 4)
-                producer.poll(0.003)
+                while (left := due - time.monotonic()) > 0:
+                    producer.poll(left)
             self.assertEqual(producer.flush(60), 0)
 
         for name in clients:
@@ -250,7 +253,9 @@ class GroupsTest(unittest.TestCase):
         produce(3)
         for name in clients:
             with self.subTest(client=name):
-                harness.wait_until(lambda name=name: set(sent) <= set(read(name)), f"{name} to read all", 60)
+                with contextlib.suppress(AssertionError):
+                    harness.wait_until(lambda name=name: set(sent) <= set(read(name)), f"{name} to read all", 60)
+                self.assertEqual(len(set(sent) - set(read(name))), 0, f"records of {len(sent)} that are unread after 60 s")
         for process in itertools.chain(*members.values()):
             process.kill()  # its commits would go on beside the next test
             process.wait()
