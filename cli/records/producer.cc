@@ -113,12 +113,8 @@ void Producer::on_delivery(rd_kafka_t*, const rd_kafka_message_t* message, void*
 void Producer::delivered(const rd_kafka_message_t& message) {
   if (message.err != RD_KAFKA_RESP_ERR_NO_ERROR) {
     auto why = failure(message.err);
-#if RD_KAFKA_VERSION >= 0x020200ff
-    // The broker's own words. Older releases of librdkafka do not pass them on.
-    if (const char* const said = rd_kafka_message_produce_errstr(&message);
-        said != nullptr && why.message.find(said) == std::string::npos)
-      why.message += fmt::format(": {}", said);
-#endif
+    // rd_kafka_message_produce_errstr() would add the broker's own message, but librdkafka 2.8
+    // frees that text on another thread before this callback runs.
     const bool has_no_key = message.key == nullptr && message.key_len == 0;
     if (message.err == RD_KAFKA_RESP_ERR_INVALID_RECORD && has_no_key) {
       why.hint =
