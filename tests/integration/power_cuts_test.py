@@ -99,9 +99,12 @@ class PowerCutsTest(unittest.TestCase):
 
         def attempt():
             try:
-                return call(consumer)
+                [answer] = call(consumer)
             except confluent_kafka.KafkaException:
                 return None  # the coordinator may still load
+            # Newer versions of librdkafka report that for each partition.
+            is_loading = answer.error is not None and answer.error.code() == confluent_kafka.KafkaError.COORDINATOR_LOAD_IN_PROGRESS
+            return None if is_loading else [answer]
         try:
             [answer] = harness.wait_until(attempt, "the coordinator of the group", 60)
         finally:

@@ -5,6 +5,7 @@ import hashlib
 import re
 import shutil
 import subprocess
+import time
 import unittest
 
 import harness
@@ -144,15 +145,17 @@ class QuorumRefusalsTest(unittest.TestCase):
         self.refused(node, "node-4.crt", "expired on", "millrace tls issue --node 4", code=USAGE)
 
     def let_expire(self, name):
-        """The same certificate, but for a day that is over."""
+        """The same certificate, but valid only for the second in which it is issued."""
         authority = ["-CA", f"{self.cluster.tls}/ca.crt", "-CAkey", f"{self.cluster.tls}/ca.key"]
         request = harness.run(["openssl", "x509", "-x509toreq", "-in", f"{name}.crt", "-signkey", f"{name}.key"]).stdout
         uri = harness.run(["openssl", "x509", "-in", f"{name}.crt", "-noout", "-ext", "subjectAltName"]).stdout.splitlines()[1]
         extensions = f"{self.cluster.directory}/extensions"
         with open(extensions, "w", encoding="utf-8") as file:
             file.write(f"subjectAltName={uri.strip().replace('IP Address', 'IP').replace(' ', '')}\n")
-        harness.run(["openssl", "x509", "-req", *authority, "-CAcreateserial", "-days", "-1", "-extfile", extensions,
+        harness.run(["openssl", "x509", "-req", *authority, "-CAcreateserial", "-days", "0", "-extfile", extensions,
                      "-out", f"{name}.crt"], stdin=request)
+        issued = time.time()
+        harness.wait_until(lambda: time.time() > issued + 1, "the certificate to expire")
 
     def damaged(self, damage, *says):
         """A voter whose disk was damaged while it was down does not start, and touches nothing."""

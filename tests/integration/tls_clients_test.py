@@ -124,7 +124,9 @@ class TlsClientsTest(harness.NodeTest):
         raise AssertionError(f"kcat did not say '{says}': {seen}")
 
     def test_a_client_learns_what_is_wrong(self):
-        node, foreign = self.node, Authority(self.node.directory / "foreign")
+        node = self.node
+        # Newer versions of librdkafka send a certificate only if its issuer has a name that the server asks for.
+        foreign = Authority(node.directory / "foreign", name=node.authority.folder.name)
         guest = Security(node.ca)
         expired = Security(node.ca, node.authority.issue("expired", -60))
         stranger = Security(node.ca, foreign.issue("stranger"))

@@ -22,14 +22,15 @@ commonName = optional
 
 
 class Authority:
-    def __init__(self, folder):
+    def __init__(self, folder, name=None):
         self.folder = pathlib.Path(folder)
         self.folder.mkdir()
         (self.folder / "config").write_text(AUTHORITY.format(folder=folder))
         (self.folder / "index").write_text("")
         self.certificate = self.folder / "ca.pem"
         harness.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2",
-                     "-subj", f"/CN={self.folder.name}", "-keyout", str(self.folder / "ca.key"), "-out", str(self.certificate)])
+                     "-addext", "keyUsage=critical,keyCertSign",  # Python 3.13 demands it of a CA
+                     "-subj", f"/CN={name or self.folder.name}", "-keyout", str(self.folder / "ca.key"), "-out", str(self.certificate)])
 
     def issue(self, name, seconds=86400):
         """A file with a certificate for this machine and its key; it began an hour ago."""
