@@ -31,6 +31,10 @@ inline Bytes bytes_of_hex(const std::string& text) {
   }
   return bytes;
 }
+inline std::string text_of_hex(const std::string& hex) {
+  const Bytes bytes = bytes_of_hex(hex);
+  return {bytes.begin(), bytes.end()};
+}
 
 /// What `path` holds; nothing when it does not exist.
 inline Pieces read(const std::string& path) {

@@ -1,3 +1,5 @@
+#include "tests/support/recorded.h"
+
 #include <absl/strings/escaping.h>
 
 #include <cstdlib>
@@ -81,7 +83,7 @@ Bytes read_recorded() {
   std::ifstream file(kFile);
   std::string name;
   std::string hex;
-  while (file >> name >> hex) all[name] = text(absl::HexStringToBytes(hex));
+  while (file >> name >> hex) all[name] = text(recorded::text_of_hex(hex));
   return all;
 }
 

@@ -1,6 +1,5 @@
 #include "node/tls/subject_name.h"
 
-#include <absl/strings/escaping.h>
 #include <absl/strings/str_split.h>
 
 #include <fstream>
@@ -9,6 +8,7 @@
 
 #include "node/tls/certificate_chain.h"
 #include "tests/support/catch.h"
+#include "tests/support/recorded.h"
 #include "tests/support/source_path.h"
 
 namespace millrace::node {
@@ -20,12 +20,12 @@ TEST_CASE("subjects have the names that Java gives them") {
     const std::vector<std::string> fields = absl::StrSplit(line, '\t');
     INFO(line);
     REQUIRE(fields.size() == 2);
-    const auto der = absl::HexStringToBytes(fields[0]);
+    const auto der = recorded::text_of_hex(fields[0]);
     const auto* at = reinterpret_cast<const unsigned char*>(der.data());
     const std::unique_ptr<X509_NAME, FreedBy<X509_NAME_free>> name(
         d2i_X509_NAME(nullptr, &at, static_cast<long>(der.size())));
     REQUIRE(name);
-    REQUIRE(name_text(*name) == absl::HexStringToBytes(fields[1]));
+    REQUIRE(name_text(*name) == recorded::text_of_hex(fields[1]));
   }
   REQUIRE(count > 20);
 }
