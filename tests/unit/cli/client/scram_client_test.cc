@@ -21,8 +21,8 @@ TEST_CASE("scram client: the exchange of RFC 7677") {
           "c=biws,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,"
           "p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=");
   REQUIRE(client.check_server("v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4="));
-  REQUIRE(client.check_server("v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G5=").error().code !=
-          ErrorCode::kUnsupported);
+  REQUIRE(client.check_server("v=7rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=").error().code ==
+          ErrorCode::kPermission);
   REQUIRE(client.check_server("v=YWJj").error().code == ErrorCode::kPermission);
   REQUIRE(client.check_server("e=invalid-proof").error().message == "invalid-proof");
   REQUIRE(client.check_server("").error().code == ErrorCode::kMalformed);
