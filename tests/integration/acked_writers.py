@@ -88,10 +88,11 @@ class AckedWriters:
     def wait_for_progress(self, count=200):
         """Every writer got another `count` acks, so the node serves again."""
         before = self.acks()
-        for number, (process, _) in enumerate(self.writers):
+        for number, (process, path) in enumerate(self.writers):
             harness.wait_until(lambda: process.poll() is not None or self.acks()[number] >= before[number] + count,
                                f"{count} more acks", seconds=60)
-            self.test.assertIsNone(process.poll(), "a writer ended early")
+            if process.poll() is not None:
+                self.test.fail(f"a writer ended early, with {process.returncode}: {pathlib.Path(f'{path}.log').read_text()[-3000:]}")
 
     def finish(self):
         """Lets them end; returns every ack: partition, offset, value, at. No record was given up."""

@@ -329,10 +329,8 @@ class GroupsTest(unittest.TestCase):
         self.assertIn("described", harness.java_tool(*command, "--list").stdout)
         described = harness.java_tool(*command, "--describe", "--group", "described").stdout
         self.assertEqual(described.count(f" {TOPIC} "), PARTITIONS, described)
-        formatted = harness.java_tool("consumer.ConsoleConsumer", "--bootstrap-server", self.cluster.addresses(), "--topic", "__consumer_offsets",
-                                      "--from-beginning", "--timeout-ms", "5000", "--formatter",
-                                      "org.apache.kafka.tools.consumer.OffsetsMessageFormatter", check=False).stdout
-        self.assertRegex(formatted, f'"group":"described","topic":"{TOPIC}"', formatted[:1000])
+        harness.wait_for_formatted_record(self.cluster.addresses(), "__consumer_offsets", "OffsetsMessageFormatter",
+                                          f'"group":"described","topic":"{TOPIC}"')
         worker.leaves.set()
         worker.join(30)
         reset = harness.java_tool(*command, "--group", "described", "--reset-offsets", "--to-earliest", "--topic", TOPIC, "--execute").stdout

@@ -11,6 +11,7 @@ import itertools
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import socket
@@ -223,6 +224,21 @@ def javac(sources, into):
 
 def java_tool(name, *arguments, **options):
     return java(f"org.apache.kafka.tools.{name}", *arguments, **options)
+
+
+def wait_for_formatted_record(address, topic, formatter, pattern):
+    """Kafka's console consumer reads the topic with one of its formatters, until it prints a line that matches."""
+    command = java_command("org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", address, "--topic", topic,
+                           "--from-beginning", "--timeout-ms", "60000", "--formatter", f"org.apache.kafka.tools.consumer.{formatter}")
+    with tempfile.TemporaryDirectory() as directory:
+        output = pathlib.Path(directory) / "output"
+        with open(output, "wb") as file, subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=file, stderr=file) as consumer:
+            try:
+                wait_until(lambda: re.search(pattern, output.read_text(errors="replace")), f"{formatter} to print {pattern}", 60, pause=0.1)
+            except AssertionError as error:
+                raise AssertionError(f"{error}; it printed: {output.read_text(errors='replace')[-1000:]}") from None
+            finally:
+                consumer.kill()
 
 
 def debian_package():

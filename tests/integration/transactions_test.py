@@ -114,10 +114,8 @@ class OperatorTest(harness.NodeTest):
         self.assertNotIn("theirs", self.kafka_tool("find-hanging", "--topic", "theirs", "--max-transaction-timeout", "0"))
         self.kafka_tool("abort", "--topic", "theirs", "--partition", "0", "--start-offset", "0")
         self.assertEqual(self.consume("theirs"), "behind it\n")
-        states = harness.java_tool("consumer.ConsoleConsumer", "--bootstrap-server", self.node.address, "--topic", "__transaction_state",
-                                   "--from-beginning", "--timeout-ms", "3000", "--formatter",
-                                   "org.apache.kafka.tools.consumer.TransactionLogMessageFormatter").stdout
-        self.assertRegex(states, r'"transactionalId":"theirs".*"topic":"theirs"')
+        harness.wait_for_formatted_record(self.node.address, "__transaction_state", "TransactionLogMessageFormatter",
+                                          r'"transactionalId":"theirs".*"topic":"theirs"')
 
 
 if __name__ == "__main__":
