@@ -1,7 +1,7 @@
 # Sourced by ./dev: configures and builds a preset of CMakePresets.json.
 # shellcheck shell=bash
 
-# The most memory that g++ takes for one group of files.
+# The memory that one g++ may take for a group of files.
 compiler_kib=2500000
 # For the tests that run beside a build.
 reserved_kib=2000000

@@ -83,6 +83,7 @@ def wait_until(condition, what, seconds=READY_SECONDS, pause=0.02):
         now = time.monotonic()
         if now > begin + seconds:
             raise AssertionError(f"waited {seconds} s for {what}")
+        # The pause between two polls: at most a fifth of the wait so far, and twenty times the cost of a poll.
         time.sleep(max(pause, min(POLL_PAUSE_SECONDS_MAX, (now - begin) / 5, 20 * (now - poll_begin))))
         poll_begin = time.monotonic()
     return value

@@ -2,7 +2,7 @@
 """Three real nodes and a topic with three replicas: no node's end is felt by more than a short silence.
 
 librdkafka and Kafka's own client write with acks=all to all partitions while nodes are killed, all of them
-at once too, stopped in order, and stand still. Each fault meets them at full speed. No producer ever sees an error,
+at once too, stopped in order, and paused. Each fault meets them at full speed. No producer ever sees an error,
 and in the end every record that was acked is read once, where it was acked, in its writer's order.
 """
 
@@ -19,7 +19,7 @@ from quorum_cluster import QuorumCluster
 TOPIC = "replicated"
 PARTITIONS = 6
 SILENCE_SECONDS = 15  # a bound for slow machines; the figures that are printed tell more
-STANDSTILL_SECONDS = 8  # a silent broker is taken out after three
+PAUSE_SECONDS = 8  # a silent broker is taken out after three
 
 
 class ReplicationTest(unittest.TestCase):
@@ -30,20 +30,20 @@ class ReplicationTest(unittest.TestCase):
         self.cluster.wait_for_replicas(TOPIC)
         self.writers = AckedWriters(self, self.cluster, TOPIC, PARTITIONS, [acked_writers.librdkafka, acked_writers.java])
         self.writers.wait_for_progress()
-        self.troubles = []
+        self.faults = []
 
     @contextlib.contextmanager
-    def trouble(self, name, node=None):
-        """The block causes it. A node that leads the metadata quorum too is missed twice."""
+    def fault(self, name, node=None):
+        """The block injects the fault. Its name says whether the node also led the metadata quorum."""
         if node is not None:
             leads = " (led the quorum)" if self.cluster.leader() == node.number else ""
             name = f"node {node.number} {name}{leads}"
         with self.writers.full_speed():
-            self.troubles.append((name, time.monotonic()))
+            self.faults.append((name, time.monotonic()))
             yield
 
     def recover(self):
-        """Before the next trouble every replica is there again, and everybody has written meanwhile."""
+        """Before the next fault every replica is there again, and everybody has written meanwhile."""
         self.cluster.wait_for_replicas(TOPIC)
         self.writers.wait_for_progress()
 
@@ -61,8 +61,8 @@ class ReplicationTest(unittest.TestCase):
         acked = self.writers.finish()
         stored = self.writers.check_all_are_there(acked)
         print(f"\nreplication: {len(acked)} acked records, {stored} stored, none lost")
-        ends = [moment for _, moment in self.troubles[1:]] + [end]
-        silences = {name: acked_writers.longest_silence(acked, moment, until) for (name, moment), until in zip(self.troubles, ends)}
+        ends = [moment for _, moment in self.faults[1:]] + [end]
+        silences = {name: acked_writers.longest_silence(acked, moment, until) for (name, moment), until in zip(self.faults, ends)}
         for name, seconds in silences.items():
             print(f"replication: {name}: {seconds:.2f} s without an ack in some partition")
         self.assertLess(max(silences.values()), SILENCE_SECONDS)
@@ -71,13 +71,13 @@ class ReplicationTest(unittest.TestCase):
     def test_nodes_are_killed_one_by_one_and_all_at_once(self):
         for node in self.cluster.nodes:
             self.assertNotEqual(self.led_by(node.number), [], f"node {node.number} leads nothing")
-            with self.trouble("killed", node):
+            with self.fault("killed", node):
                 node.kill()
             self.writers.wait_for_progress()
             self.wait_for_others_to_lead(node)
             node.start()
             self.recover()
-        with self.trouble("all killed"):
+        with self.fault("all killed"):
             self.cluster.kill()
         self.cluster.start()
         self.recover()
@@ -85,7 +85,7 @@ class ReplicationTest(unittest.TestCase):
 
     def test_a_node_that_is_stopped_in_order_hands_over(self):
         for node in self.cluster.nodes_to_fail(2):
-            with self.trouble("stopped", node):
+            with self.fault("stopped", node):
                 self.assertEqual(node.stop(), 0, node.log_tail())
             self.assertEqual(self.led_by(node.number), [])
             self.writers.wait_for_progress()
@@ -93,20 +93,20 @@ class ReplicationTest(unittest.TestCase):
             self.recover()
         self.check()
 
-    def test_a_leader_that_stands_still_is_replaced(self):
+    def test_a_paused_leader_is_replaced(self):
         for node in self.cluster.nodes_to_fail(2):
-            self.stand_still(node)
+            self.pause(node)
             self.recover()
         self.check()
 
-    def stand_still(self, node):
-        with self.trouble("stands still", node):
+    def pause(self, node):
+        with self.fault("paused", node):
             node.process.send_signal(signal.SIGSTOP)
-        end = time.monotonic() + STANDSTILL_SECONDS
+        end = time.monotonic() + PAUSE_SECONDS
         try:
             self.wait_for_others_to_lead(node)
             self.writers.wait_for_progress()
-            harness.wait_until(lambda: time.monotonic() > end, "the standstill to end")
+            harness.wait_until(lambda: time.monotonic() > end, "the pause to end")
         finally:
             node.process.send_signal(signal.SIGCONT)
 

@@ -1,6 +1,5 @@
 """./dev test and ./dev check. docs/decisions/0026-the-development-loop.md explains the order of the stages."""
 
-import functools
 import os
 import sys
 from concurrent.futures import Future, ThreadPoolExecutor
@@ -78,7 +77,7 @@ class FullRun:
         asan = builder.submit(self.build, "build with ASan and UBSan", "asan", self.asan_tests)
         tsan = builder.submit(self.build, "build with TSan", "tsan", self.tsan_tests) if has_threaded_code_changed() else None
         checks = [
-            checker.submit(self.report.stage, "lint", functools.partial(lint, self.report, background=True)),
+            checker.submit(self.report.stage, "lint", lambda: lint(self.report, background=True)),
             checker.submit(self.run_when_built, "simulators and unit tests", release, "release", self.computing_tests, True),
             checker.submit(self.run_when_built, "unit tests and fuzzers with ASan and UBSan", asan, "asan", self.asan_tests, True),
         ]

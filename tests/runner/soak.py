@@ -83,7 +83,7 @@ def soak(names: list[str], minutes: float, only_list: bool) -> int:
         commands.say("\n".join(["Parts:", *(f"  {name:12}{part.description}" for name, part in PARTS.items()),
                                 "Single tests:", *(f"  {name}" for name in sorted(single_tests))]))
         return 0
-    chosen = [name.removesuffix("_long") for name in dict.fromkeys(names or PARTS)]
+    chosen = list(dict.fromkeys(name.removesuffix("_long") for name in names or PARTS))
     for name in chosen:
         if name not in PARTS and name not in single_tests and any(test.name == name for test in tests):
             sys.exit(f"dev: {name} has no long variant; ./dev test {name} runs it")
