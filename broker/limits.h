@@ -54,6 +54,9 @@ inline constexpr std::chrono::milliseconds kIsrCheckInterval{100};
 /// An in-sync replica that lacks records for so long is taken out while others are enough:
 /// producers wait for it. replica.lag.time.max.ms is the limit otherwise.
 inline constexpr std::chrono::milliseconds kReplicaStallMax{1500};
+/// If the leader's own read, or its whole loop, stalls for this long, the lag of its followers
+/// counts from the end of the stall.
+inline constexpr std::chrono::milliseconds kLeaderStallTime{500};
 /// How long a replica that was taken out for its lag has to wait before it joins again: doubles
 /// each time.
 inline constexpr std::chrono::seconds kRejoinDelayMin{10};

@@ -322,10 +322,12 @@ struct ControllerSilence {
   bool is_silent;
 };
 
-/// Why this node's disk counts as slow beside those of the other nodes; empty when it does not any
-/// more.
+/// The state of this node's disk; both texts are empty while it is healthy.
 struct DiskSlowness {
+  /// Why the disk counts as slow beside those of the other nodes, so that the node is demoted.
   std::string reason;
+  /// Which operation hangs. Without a `reason` the node only reports that.
+  std::string hang{};
 };
 
 /// What the directory's writer reports, in its order.

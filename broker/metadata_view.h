@@ -56,9 +56,8 @@ class MetadataView {
                                                      const controller::Partition& state) const;
   [[nodiscard]] bool is_offline_here(const TopicPartitionId& id) const;
 
-  /// See DiskSlowness.
-  void set_slow_disk(std::string reason) { slow_disk_ = std::move(reason); }
-  [[nodiscard]] const std::string& slow_disk() const { return slow_disk_; }
+  void set_disk(DiskSlowness disk) { disk_ = std::move(disk); }
+  [[nodiscard]] const DiskSlowness& disk() const { return disk_; }
 
   void set_isolated(bool is_isolated) { is_isolated_ = is_isolated; }
   /// See kStepDownTime.
@@ -79,7 +78,7 @@ class MetadataView {
   std::map<ShardIndex, std::set<TopicPartitionId>> offline_;  // by the shard that said so
   bool is_isolated_ = false;
   bool is_stepping_down_ = false;
-  std::string slow_disk_;
+  DiskSlowness disk_;
 };
 
 }  // namespace millrace::broker

@@ -87,7 +87,8 @@ class Shard::Impl {
     counters_.compaction_bytes_read = host_.compaction_work().bytes_read;
     counters_.compaction_bytes_written = host_.compaction_work().bytes_written;
     counters_.scrubbed_bytes = host_.scrubbed_bytes();
-    counters_.is_disk_slow = !metadata_.slow_disk().empty();
+    counters_.is_disk_slow = !metadata_.disk().reason.empty();
+    counters_.is_disk_hung = !metadata_.disk().hang.empty();
     counters_.groups = groups_.group_count();
     counters_.rebalances = groups_.rebalance_count();
     return counters_;
@@ -194,20 +195,24 @@ class Shard::Impl {
   void on(DiskSlowness& changed) {
     steps_down_until_ =
         changed.reason.empty() ? std::nullopt : std::optional(now_.mono + kStepDownTime);
-    metadata_.set_slow_disk(std::move(changed.reason));
+    metadata_.set_disk(std::move(changed));
     update_slowness();
+    update_isolation();
   }
   void update_slowness() {
     metadata_.set_stepping_down(steps_down_until_.has_value());
-    host_.set_disk_slow(!metadata_.slow_disk().empty(), steps_down_until_.has_value());
+    host_.set_disk_slow(!metadata_.disk().reason.empty(), steps_down_until_.has_value());
   }
   void on(ControllerSilence& changed) {
     is_controller_silent_ = changed.is_silent;
     update_isolation();
   }
-  /// Nodes that reach each other and no controller go on: nobody can be elected then.
+  /// Nodes that reach each other and no controller go on: nobody can be elected then. A node
+  /// that is demoted for a hung disk cannot store the metadata that names the new leaders.
   void update_isolation() {
-    const bool is_isolated = is_controller_silent_ && !host_.reaches_other_nodes();
+    const DiskSlowness& disk = metadata_.disk();
+    const bool is_isolated = (is_controller_silent_ && !host_.reaches_other_nodes()) ||
+                             (!disk.reason.empty() && !disk.hang.empty());
     if (std::exchange(is_isolated_, is_isolated) == is_isolated) return;
     metadata_.set_isolated(is_isolated);
     host_.set_isolated(is_isolated);

@@ -99,6 +99,7 @@ struct ShardCounters {
   std::uint64_t scrubbed_bytes = 0;
   std::uint64_t damage_found = 0;  // replicas, by any read
   bool is_disk_slow = false;
+  bool is_disk_hung = false;
 };
 /// What a group had not read of one partition when its leader was last asked.
 struct GroupLag {

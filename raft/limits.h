@@ -18,6 +18,8 @@ inline constexpr std::size_t kUncommittedBytesMax = 64 << 20;
 inline constexpr std::size_t kChunkBytesMax = 1 << 20;
 /// Reads that wait for a leader to be confirmed.
 inline constexpr std::size_t kReadsMax = 10'000;
+/// Messages that wait until term and vote are durable. Further ones are dropped, as a network may.
+inline constexpr std::size_t kHeldMessagesMax = 1'000;
 /// Replicas that follow without a vote.
 inline constexpr std::size_t kObserversMax = 1'000;
 /// A replica that lacks more entries than this may not become a voter.

@@ -1,6 +1,7 @@
 #include "raft/state.h"
 
 #include "base/check.h"
+#include "raft/limits.h"
 #include "raft/planted.h"
 
 namespace millrace::raft {
@@ -27,7 +28,7 @@ bool disk_stalls(const State& state) {
 void send_message(State& state, Message message) {
   const auto number = state.log.saves.hard_state_number();
   if (number > state.log.saves.saved() && !planted(Bug::kVoteNotSynced)) {
-    state.held.push_back({number, std::move(message)});
+    if (state.held.size() < kHeldMessagesMax) state.held.push_back({number, std::move(message)});
   } else {
     state.output.messages.push_back(std::move(message));
   }

@@ -18,7 +18,6 @@ namespace millrace::storage {
 namespace {
 
 constexpr const char* kMetaFile = "/meta.properties";
-constexpr const char* kLockFile = "/.lock";
 constexpr const char* kMaterialisedFile = "/materialised-offset";
 constexpr const char* kCleanFile = "/.clean-shutdown";
 constexpr const char* kPartitionFile = "/partition.metadata";

@@ -16,6 +16,9 @@
 
 namespace millrace::storage {
 
+/// The file whose lock keeps other processes out of a log directory. Nothing reads its content.
+inline constexpr const char* kLockFile = "/.lock";
+
 /// The directory that `path` of a configuration means. The first release took the bytes of the
 /// file as they were: where only the name in ISO 8859-1 exists, that is it.
 std::string configured_directory(FileSystem& files, const std::string& path);

@@ -51,7 +51,8 @@ class Measuring final : public Gathering<SizeAnswer> {
     }
     const auto& is_full = desk.config().is_disk_full;
     directory.is_full = is_full && is_full();
-    directory.slow_reason = desk.metadata().slow_disk();
+    const DiskSlowness& disk = desk.metadata().disk();
+    directory.slow_reason = disk.hang.empty() ? disk.reason : disk.hang;
     if (const auto& certificate_of = desk.config().certificate) {
       auto certificate = certificate_of();
       response.certificate_state = certificate.state;

@@ -55,13 +55,16 @@ Status Partition::check_reader(LeaderEpoch asked, bool from_follower) const {
 
 Status Partition::check_contact() const {
   // Coordinators stay until the leader epoch ends.
-  if (around_.is_stepping_down && std::cmp_greater(role_.isr.size(), role_.min_insync_replicas) &&
-      !is_internal_topic(topic_)) {
+  const bool steps_down = around_.is_stepping_down &&
+                          std::cmp_greater(role_.isr.size(), role_.min_insync_replicas) &&
+                          !is_internal_topic(topic_);
+  if (!steps_down && (!around_.is_isolated || !has_other_candidate(role_.isr, role_.elr, self_)))
+    return {};
+  if (around_.is_disk_slow) {
     return fail(ErrorCode::kNotLeaderOrFollower,
                 fmt::format("the disk of node {} is slow, and another node is to lead {}-{}",
                             self_.value(), topic_, id_.partition.value()));
   }
-  if (!around_.is_isolated || !has_other_candidate(role_.isr, role_.elr, self_)) return {};
   return fail(ErrorCode::kNotLeaderOrFollower,
               fmt::format("the controller does not answer node {}, and another one may lead {}-{} "
                           "by now",
@@ -127,7 +130,6 @@ void Partition::store(AppendAsk ask, Now now, Outbox& outbox) {
                              ask.batch.header.producer_id != kNoProducerId;
   const auto append_time =
       ask.stamp_append_time ? std::optional(now.wall) : std::optional<TimestampMs>();
-  followers_.on_append(log_->log_end(), now.mono);
   auto stored = log_->append(std::move(ask.batch), role_.leader_epoch, append_time, now.wall);
   if (!stored) return refuse(ask, std::move(stored).error(), outbox);
   if (ask.marker) {
@@ -357,6 +359,7 @@ void Partition::complete_produce_waiters(Outbox& outbox) {
 }
 
 void Partition::on_event(const storage::LogWritten& event, Now now, Outbox& outbox) {
+  followers_.on_write(log_->written_end(), now.mono);
   log_->on_written(event);
   advance(now, outbox);
 }

@@ -37,8 +37,8 @@ struct ReplicaSurroundings {
   BrokerStandings brokers;
   std::set<NodeId> leaders;  // whom this node reaches as a follower
   IsrLimits isr_limits{};
-  /// This node reaches neither the controller nor any other node, so that others may lead what it
-  /// leads.
+  /// Others may lead what this node leads, and it cannot find out: it reaches neither the
+  /// controller nor any other node, or its disk is hung.
   bool is_isolated = false;
   bool is_disk_slow = false;      // of this node
   bool is_stepping_down = false;  // see kStepDownTime
@@ -132,6 +132,10 @@ class Partition {
   /// Tells followers of a new high watermark or log start that data has not told them.
   void send_ends(Outbox& outbox);
   std::optional<controller::IsrChange> propose_isr(MonotonicTime now);
+  /// This leader has kept the follower waiting, so its lag counts from now. kNoNode: all followers.
+  void restart_lag_clock(NodeId follower, MonotonicTime now) {
+    followers_.restart_lag_clock(follower, now);
+  }
   void on_isr_answer(const IsrAnswer& answer) { followers_.on_answer(answer); }
 
   // Transactions: partition_transactions.cc.

@@ -39,9 +39,11 @@ void Partition::on_replica(NodeId from, const AttachReplica& ask, Now now, Outbo
     answer.outcome = attachment.outcome;
     answer.offset = attachment.offset;
     answer.epoch = attachment.epoch;
+    if (answer.outcome == AttachOutcome::kReset)
+      answer.markers_before = markers_before(answer.offset);
     if (answer.outcome == AttachOutcome::kStart &&
         (is_superseded(around_.brokers, from, ask.broker_epoch) ||
-         !followers_.attach(from, ask, log_->log_end(), now.mono,
+         !followers_.attach(from, ask, log_->written_end(), now.mono,
                             log_->compaction().marks.purged_end))) {
       answer.outcome = AttachOutcome::kNotHere;
     }
@@ -55,7 +57,7 @@ void Partition::on_replica(NodeId from, const AttachReplica& ask, Now now, Outbo
 
 void Partition::on_replica(NodeId from, const AckReplica& ack, Now now, Outbox& outbox) {
   if (ack.leader_epoch != role_.leader_epoch || !is_leader() || !log_) return;
-  if (followers_.on_ack(from, ack, log_->log_end(), now.mono)) advance(now, outbox);
+  if (followers_.on_ack(from, ack, log_->written_end(), now.mono)) advance(now, outbox);
 }
 
 void Partition::on_replica(NodeId /*from*/, const GroupProgress& progress, Now now,
@@ -92,7 +94,7 @@ void Partition::reset(NodeId follower, Offset to, Outbox& outbox) {
   FollowerProgress& session = followers_.sessions().at(follower);
   outbox.replica_messages.emplace_back(
       follower, AttachAnswer{id_, role_.leader_epoch, session.number(), AttachOutcome::kReset, to,
-                             kNoLeaderEpoch});
+                             kNoLeaderEpoch, markers_before(to)});
   session.detach();
 }
 
@@ -147,10 +149,10 @@ bool Partition::take_moved_ends() {
 std::optional<controller::IsrChange> Partition::propose_isr(MonotonicTime now) {
   if (!is_leader() || !log_ || fenced_ || hand_over_ || role_.replicas.size() < 2)
     return std::nullopt;
-  return followers_.propose(
-      id_,
-      {log_->log_end(), high_watermark_, epoch_start_, log_->log_start(), unreadable_.has_value()},
-      around_.brokers, around_.isr_limits, now);
+  return followers_.propose(id_,
+                            {log_->written_end(), high_watermark_, epoch_start_, log_->log_start(),
+                             unreadable_.has_value()},
+                            around_.brokers, around_.isr_limits, now);
 }
 
 // --- As follower ---

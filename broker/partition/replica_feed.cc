@@ -35,7 +35,7 @@ void ReplicaFeed::feed_one(Partition& partition, NodeId follower, LastRead& last
     if (last.from != plan->from) {
       auto read = storage::read_cached(*plan, memory_);
       if (!read && read.error().code == ErrorCode::kWouldBlock) {
-        reading_.emplace(partition.id(), follower);
+        reading_.emplace(Feed(partition.id(), follower), Duration(0));
         cold_.push_back({partition.id(), follower, std::move(*plan)});
         return;
       }
@@ -72,6 +72,15 @@ void ReplicaFeed::on_read(const ColdFeed& cold, Result<storage::ReadResult> read
   if (is_current && !read->bytes.empty()) send(*partition, cold.follower, *read, outbox);
   LastRead none;
   feed_one(*partition, cold.follower, none, outbox);
+}
+
+std::vector<ReplicaFeed::Feed> ReplicaFeed::find_stalled_reads(Duration elapsed) {
+  std::vector<Feed> stalled;
+  for (auto& [feed, time] : reading_) {
+    time += elapsed;
+    if (time >= kLeaderStallTime) stalled.push_back(feed);
+  }
+  return stalled;
 }
 
 void ReplicaFeed::on_taken(NodeId node, DataClass data_class, std::uint64_t bytes, Outbox& outbox) {

@@ -28,6 +28,7 @@ namespace millrace::broker {
 class ReplicaFeed {
  public:
   using Find = std::function<Partition*(const TopicPartitionId&)>;
+  using Feed = std::pair<TopicPartitionId, NodeId>;  // a partition and one of its followers
   /// A read that has to wait for the disk; on_read() takes it back.
   struct ColdFeed {
     TopicPartitionId id;
@@ -46,6 +47,10 @@ class ReplicaFeed {
   /// Followers of the partition may have something to get.
   void feed(Partition& partition, Outbox& outbox);
   void on_read(const ColdFeed& cold, Result<storage::ReadResult> read, Outbox& outbox);
+
+  /// Adds `elapsed` to the time of each read that waits for the disk, and returns the feeds whose
+  /// read has taken kLeaderStallTime or more.
+  std::vector<Feed> find_stalled_reads(Duration elapsed);
 
   std::vector<ColdFeed> take_cold() { return std::exchange(cold_, {}); }
   [[nodiscard]] std::string describe() const;
@@ -75,7 +80,7 @@ class ReplicaFeed {
   const Find find_;
   storage::ReadMemory& memory_;
   std::map<NodeId, Node> nodes_;
-  std::set<std::pair<TopicPartitionId, NodeId>> reading_;
+  std::map<Feed, Duration> reading_;  // with the time that each read has been seen to take
   std::vector<ColdFeed> cold_;
 };
 

@@ -85,8 +85,20 @@ void ShardReplication::on_tick(Now now, Outbox& outbox) {
     publish_changes_(*partition);
   }
   if (now.mono < next_isr_check_) return;
+  discount_own_stalls(now.mono);
   next_isr_check_ = now.mono + kIsrCheckInterval;
   check_isrs(now.mono, outbox);
+}
+
+/// Followers do not lag while they wait for this node. After a stall of the loop their
+/// acknowledgements may still be in its mailbox.
+void ShardReplication::discount_own_stalls(MonotonicTime now) {
+  if (now - next_isr_check_ >= kLeaderStallTime) {
+    for (const TopicPartitionId& id : led_) find_(id)->restart_lag_clock(kNoNode, now);
+  }
+  for (const auto& [id, follower] : feed_.find_stalled_reads(kIsrCheckInterval)) {
+    if (Partition* const partition = find_(id)) partition->restart_lag_clock(follower, now);
+  }
 }
 
 void ShardReplication::check_isrs(MonotonicTime now, Outbox& outbox) {

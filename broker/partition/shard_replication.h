@@ -56,6 +56,7 @@ class ShardReplication {
 
  private:
   void take_credit(NodeId from, const ReplicaMessage& message, Outbox& outbox);
+  void discount_own_stalls(MonotonicTime now);
   void check_isrs(MonotonicTime now, Outbox& outbox);
 
   const NodeId self_;

@@ -51,8 +51,8 @@ bool FollowerProgress::on_ack(const AckReplica& ack, Offset log_end, MonotonicTi
   return true;
 }
 
-void FollowerProgress::on_append(Offset log_end, MonotonicTime now) {
-  if (acked_end_ >= log_end) caught_up_at_ = now;
+void FollowerProgress::on_write(Offset written_end, MonotonicTime now) {
+  if (acked_end_ >= written_end) caught_up_at_ = now;
 }
 
 void FollowerProgress::on_sent(Offset next, Offset high_watermark, Offset log_start) {

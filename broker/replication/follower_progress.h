@@ -27,8 +27,9 @@ class FollowerProgress {
   void detach() { is_attached_ = false; }
   /// False for an ack of another attachment, or of an end that was never sent: nothing has changed.
   bool on_ack(const AckReplica& ack, Offset log_end, MonotonicTime now);
-  /// The leader's log grows from `log_end` on.
-  void on_append(Offset log_end, MonotonicTime now);
+  /// The leader has written records from `written_end` on.
+  void on_write(Offset written_end, MonotonicTime now);
+  void restart_lag_clock(MonotonicTime now) { caught_up_at_ = now; }
   /// Data up to `next` and these ends leave for the follower.
   void on_sent(Offset next, Offset high_watermark, Offset log_start);
   /// It was taken out of the in-sync replicas because it was too slow: it has to wait before it

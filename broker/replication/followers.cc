@@ -50,18 +50,18 @@ void Followers::on_brokers(const BrokerStandings& brokers) {
   }
 }
 
-bool Followers::attach(NodeId from, const AttachReplica& ask, Offset log_end, MonotonicTime now,
+bool Followers::attach(NodeId from, const AttachReplica& ask, Offset written_end, MonotonicTime now,
                        Offset purged_end) {
   const auto found = sessions_.find(from);
   if (found == sessions_.end()) return false;
-  found->second.attach(ask, log_end, now, purged_end);
+  found->second.attach(ask, written_end, now, purged_end);
   replicas_.restart(from, found->second.acked_end());
   return true;
 }
 
-bool Followers::on_ack(NodeId from, const AckReplica& ack, Offset log_end, MonotonicTime now) {
+bool Followers::on_ack(NodeId from, const AckReplica& ack, Offset written_end, MonotonicTime now) {
   const auto found = sessions_.find(from);
-  if (found == sessions_.end() || !found->second.on_ack(ack, log_end, now)) return false;
+  if (found == sessions_.end() || !found->second.on_ack(ack, written_end, now)) return false;
   replicas_.advance(from, found->second.acked_end());
   return true;
 }
@@ -71,8 +71,14 @@ void Followers::on_stream_lost(NodeId node) {
   if (found != sessions_.end() && !planted(Bug::kOldIncarnationCounted)) found->second.detach();
 }
 
-void Followers::on_append(Offset log_end, MonotonicTime now) {
-  for (auto& [node, session] : sessions_) session.on_append(log_end, now);
+void Followers::on_write(Offset written_end, MonotonicTime now) {
+  for (auto& [node, session] : sessions_) session.on_write(written_end, now);
+}
+
+void Followers::restart_lag_clock(NodeId follower, MonotonicTime now) {
+  for (auto& [node, session] : sessions_) {
+    if (follower == kNoNode || follower == node) session.restart_lag_clock(now);
+  }
 }
 
 std::vector<FollowerStanding> Followers::standings(const BrokerStandings& brokers,
@@ -90,7 +96,7 @@ std::vector<FollowerStanding> Followers::standings(const BrokerStandings& broker
     // Deleted records would come back with a leader that still has them.
     const bool has_deleted = session.log_start(ends.log_start) >= ends.log_start;
     standings.push_back({node, session.is_attached() && is_there && is_welcome && has_deleted,
-                         session.acked_end(), session.behind(ends.log_end, now),
+                         session.acked_end(), session.behind(ends.written_end, now),
                          session.is_slow() && !ends.is_damaged});
   }
   return standings;

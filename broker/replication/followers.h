@@ -33,7 +33,8 @@ inline bool is_superseded(const BrokerStandings& brokers, NodeId node, BrokerEpo
 
 /// Ends of the leader's own log.
 struct LeaderEnds {
-  Offset log_end;
+  /// A follower's lag is measured against this end: the leader cannot send what it has not written.
+  Offset written_end;
   Offset high_watermark;
   Offset epoch_start;  // log end when this node became leader
   Offset log_start{0};
@@ -59,14 +60,17 @@ class Followers {
 
   // From the followers.
   /// Requires: the logs were compared, and the follower's is a prefix. False for a stranger.
-  bool attach(NodeId from, const AttachReplica& ask, Offset log_end, MonotonicTime now,
+  bool attach(NodeId from, const AttachReplica& ask, Offset written_end, MonotonicTime now,
               Offset purged_end = Offset(0));
   /// False, and nothing has changed, for whoever is not attached or tells what cannot be.
-  bool on_ack(NodeId from, const AckReplica& ack, Offset log_end, MonotonicTime now);
+  bool on_ack(NodeId from, const AckReplica& ack, Offset written_end, MonotonicTime now);
   void on_stream_lost(NodeId node);
 
   // From the leader's own log.
-  void on_append(Offset log_end, MonotonicTime now);
+  /// The leader has written records from `written_end` on.
+  void on_write(Offset written_end, MonotonicTime now);
+  /// See Partition::restart_lag_clock().
+  void restart_lag_clock(NodeId follower, MonotonicTime now);
   void on_own_end(Offset acked_end) { replicas_.advance(self_, acked_end); }
 
   /// What to ask of the controller now. The proposal counts as under way from then on.

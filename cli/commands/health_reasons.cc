@@ -250,10 +250,12 @@ HealthReasons slow_disks(const std::map<NodeId, NodeCondition>& nodes) {
   HealthReasons reasons;
   for (const auto& [node, condition] : nodes) {
     if (condition.slow_disk.empty()) continue;
-    reasons.push_back(about(node, "disk_slow",
-                            fmt::format("the disk of node {} is slow, so that it is in sync only "
-                                        "where it is needed: {}; see to the disk, or replace it",
-                                        to_string(node), condition.slow_disk)));
+    reasons.push_back(about(
+        node, "disk_slow",
+        fmt::format(
+            "the disk of node {} is slow or hung, so that the node "
+            "leads and is in sync only where it is needed: {}; check the volume, or replace it",
+            to_string(node), condition.slow_disk)));
   }
   return reasons;
 }

@@ -32,6 +32,11 @@ bool Liveness::is_leaving(NodeId id) const {
   return found != sessions_.end() && found->second.leaving;
 }
 
+bool Liveness::is_disk_slow(NodeId id) const {
+  const auto found = sessions_.find(id);
+  return found != sessions_.end() && found->second.is_disk_slow;
+}
+
 std::chrono::microseconds Liveness::peer_sync_time(NodeId id, MonotonicTime now) const {
   std::vector<std::chrono::microseconds> times;
   for (const auto& [other, session] : sessions_) {

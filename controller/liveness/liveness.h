@@ -37,8 +37,9 @@ class Liveness {
     sessions_[id] = {now, true, leaving};
   }
   /// After hear(): how long the broker's syncs take, 0 when it does not know.
-  void note_sync_time(NodeId id, std::chrono::microseconds time) {
+  void note_sync_time(NodeId id, std::chrono::microseconds time, bool is_disk_slow) {
     sessions_.at(id).sync_time = time;
+    sessions_.at(id).is_disk_slow = is_disk_slow;
   }
   /// Its process has ended, or is about to with leave. Its session goes on until its time is over:
   /// should the change that fences it be refused, the session's end fences it after all.
@@ -55,6 +56,8 @@ class Liveness {
   /// Whether its session is over. A broker without one has never begun one.
   [[nodiscard]] bool is_expired(NodeId id, MonotonicTime now) const;
   [[nodiscard]] bool is_leaving(NodeId id) const;
+  /// As the broker's last heartbeat said.
+  [[nodiscard]] bool is_disk_slow(NodeId id) const;
   /// The median sync time of the other brokers that run and know theirs, of two the longer; 0
   /// without any.
   [[nodiscard]] std::chrono::microseconds peer_sync_time(NodeId id, MonotonicTime now) const;
@@ -71,6 +74,7 @@ class Liveness {
     bool heard = false;
     bool leaving = false;
     std::chrono::microseconds sync_time{0};
+    bool is_disk_slow = false;
   };
   struct FastFence {
     std::string rack;

@@ -101,6 +101,9 @@ struct UnfenceBroker {
   std::vector<TopicPartitionId> lost = {};
   friend bool operator==(const UnfenceBroker&, const UnfenceBroker&) = default;
 };
+/// A disk operation that has not returned for this long is hung.
+inline constexpr std::chrono::seconds kHungDiskTime{3};
+
 /// The broker is alive and has applied the metadata below `metadata_end`.
 struct BrokerHeartbeat {
   NodeId id;
@@ -108,10 +111,12 @@ struct BrokerHeartbeat {
   Offset metadata_end;
   /// It would stop: its leaderships are moved away, then it may.
   bool wants_shutdown = false;
-  /// How long its syncs take; 0: it has not written lately.
+  /// How long its syncs take, or how long a disk operation has been overdue; 0: not known.
   std::chrono::microseconds sync_time{0};
   /// Its disk is far slower than those of the others: it leads only where it is needed.
   bool is_disk_slow = false;
+  /// A broker with a hung disk leads only where no other in-sync replica can.
+  [[nodiscard]] bool is_disk_hung() const { return is_disk_slow && sync_time >= kHungDiskTime; }
   friend bool operator==(const BrokerHeartbeat&, const BrokerHeartbeat&) = default;
 };
 /// The broker's process is gone for certain: its peers saw its connection end and every attempt to

@@ -154,16 +154,19 @@ MetadataTransaction relieve(const MetadataImage& image, const Broker& broker,
 }
 
 MetadataTransaction demote(const MetadataImage& image, NodeId id, const std::set<NodeId>& serving,
-                           const UnreadableReplicas& unreadable) {
+                           const UnreadableReplicas& unreadable, bool is_hung) {
   const auto stays = [id](NodeId member) { return member != id; };
   return changes(image, [&, is_alive = in(serving)](const TopicPartitionId& partition,
                                                     const Partition& state) {
     const auto is_damaged = [&](NodeId member) {
       return member != id && unreadable.contains(partition, member);
     };
-    const bool goes = state.leader == id && has_enough_without(state, id, serving) &&
+    if (state.leader != id) return std::optional<Leadership>();
+    const bool is_replaceable =
+        is_hung ? count_without(state, id, serving) > 0
+                : has_enough_without(state, id, serving) &&
                       std::none_of(state.isr.begin(), state.isr.end(), is_damaged);
-    return goes ? elected(state, stays, is_alive) : std::nullopt;
+    return is_replaceable ? elected(state, stays, is_alive) : std::nullopt;
   });
 }
 

@@ -58,9 +58,9 @@ MetadataTransaction relieve(const MetadataImage& image, const Broker& broker,
 
 /// A broker with a slow disk gives up its leaderships, and its place in their ISRs, where as many
 /// other members as commit are among `serving`, and none is damaged. As a follower it tells its
-/// leaders itself.
+/// leaders itself. If the disk `is_hung`, any one other member that serves is enough.
 MetadataTransaction demote(const MetadataImage& image, NodeId id, const std::set<NodeId>& serving,
-                           const UnreadableReplicas& unreadable);
+                           const UnreadableReplicas& unreadable, bool is_hung);
 
 /// Unfences the broker; it leads what nobody else can.
 MetadataTransaction unfence(const MetadataImage& image, NodeId id);

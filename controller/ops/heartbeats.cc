@@ -19,13 +19,14 @@ Plan plan(const Context& context, const BrokerHeartbeat& command) {
   const auto* broker = context.image.broker(command.id);
   if (broker == nullptr || broker->epoch != command.epoch) return not_this_incarnation(command.id);
   context.liveness.hear(command.id, context.now, command.wants_shutdown);
-  context.liveness.note_sync_time(command.id, command.sync_time);
+  context.liveness.note_sync_time(command.id, command.sync_time, command.is_disk_slow);
   Plan plan;
   plan.result.peer_sync_time = context.liveness.peer_sync_time(command.id, context.now);
   if (command.wants_shutdown && !broker->fenced) {
     plan.records = hand_over(context.image, command.id);
   } else if (command.is_disk_slow) {
-    plan.records = demote(context.image, command.id, serving_in(context), context.unreadable);
+    plan.records = demote(context.image, command.id, serving_in(context), context.unreadable,
+                          command.is_disk_hung());
   }
   const bool fences =
       !plan.records.empty() && std::holds_alternative<BrokerFenceRecord>(plan.records.back());
@@ -56,11 +57,14 @@ namespace {
 
 /// What can wait: the ends of moves that nobody noticed, min.insync.replicas as the settings of
 /// this node say, replicas of internal topics for brokers that joined, and leaderships that go
-/// back, to brokers that have served for long enough and do not leave. One of them at a time.
+/// back, to brokers that have served for long enough, do not leave and have no slow disk. One of
+/// them at a time.
 MetadataTransaction tidy_up(const Context& context) {
   auto steady = context.serving.take_steady(context.now);
   if (!steady) return {};
-  std::erase_if(steady->brokers, [&](NodeId id) { return context.liveness.is_leaving(id); });
+  std::erase_if(steady->brokers, [&](NodeId id) {
+    return context.liveness.is_leaving(id) || context.liveness.is_disk_slow(id);
+  });
   if (auto finished = finish_moves(context); !finished.empty()) return finished;
   if (auto followed = follow_min_isr(context.settings, context.image); !followed.empty())
     return followed;

@@ -110,6 +110,14 @@ groups:
           summary: "The disk of {{ $labels.instance }} is far slower than those of the other nodes"
           runbook: docs/operations/alerts.md#diskslow
 
+      - alert: DiskHung
+        expr: millrace_disk_hung > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "A disk operation on {{ $labels.instance }} does not return"
+          runbook: docs/operations/alerts.md#diskhung
+
       - alert: IsrFlapping
         expr: |
           max by (cluster) (changes(kafka_server_replicamanager_isrshrinks_total[30m]))

@@ -79,16 +79,18 @@ Result<controller::CommandResult> BrokerLife::register_broker(
   }
 }
 
-void BrokerLife::watch_disk(MonotonicTime now) {
-  // An older controller would refuse the whole heartbeat.
-  if (around_.metadata.image()->version_level() < controller::kDiskFaultsVersion) return;
-  const auto sync_time = disk_.sync_time();
-  if (slow_disk_->observe(sync_time, now)) disk_.changed(slow_disk_->reason());
-  session_->set_disk(sync_time, slow_disk_->is_slow());
+void BrokerLife::watch_disk() {
+  const auto& image = *around_.metadata.image();
+  // An older controller would refuse a heartbeat with a sync time.
+  const bool compares_with_peers =
+      image.version_level() >= controller::kDiskFaultsVersion && image.brokers().size() > 1;
+  const auto sync_time = disk_->tick(compares_with_peers);
+  if (disk_->is_demoted()) around_.quorum.yield_for_slow_disk();
+  session_->set_disk(sync_time, disk_->is_demoted());
 }
 
 void BrokerLife::tick() {
-  if (slow_disk_) watch_disk(around_.clock.now());
+  if (disk_) watch_disk();
   if (session_) session_->tick(around_.clock.now(), around_.metadata.image()->end_offset());
 }
 
@@ -115,8 +117,8 @@ void BrokerLife::submit_of_session(controller::Command command, BrokerSession::D
   around_.metadata.submit(std::move(command), std::move(done),
                           [this, is_heartbeat, asked_at = around_.clock.now()](
                               const controller::CommandResult& result) {
-                            if (is_heartbeat && !result.error && slow_disk_)
-                              slow_disk_->on_peer_time(result.peer_sync_time, asked_at);
+                            if (is_heartbeat && !result.error && disk_)
+                              disk_->on_peer_time(result.peer_sync_time, asked_at);
                           });
 }
 
@@ -139,12 +141,11 @@ void BrokerLife::begin_session(const controller::BrokerRecord& broker, BrokerEpo
           .silent = [this](bool is_silent) { around_.metadata.on_silence(is_silent); }});
 }
 
-void BrokerLife::start_publishing(MetadataHost::PublishExits exits, DiskWatch disk) {
+void BrokerLife::start_publishing(MetadataHost::PublishExits exits, DiskMonitor::Context disk) {
   std::promise<void> done;
   around_.loop.post([&] {
     around_.metadata.start_publishing(std::move(exits));
-    slow_disk_.emplace(disk.threshold, times_.heartbeat_interval);
-    disk_ = std::move(disk);
+    disk_.emplace(std::move(disk), times_.heartbeat_interval);
     done.set_value();
   });
   done.get_future().wait();

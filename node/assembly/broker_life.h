@@ -1,15 +1,15 @@
 #pragma once
 
-#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
+#include "node/assembly/disk_monitor.h"
 #include "node/assembly/readiness.h"
 #include "node/assembly/stop_signal.h"
 #include "node/loops/event.h"
 #include "node/metadata/broker_session.h"
 #include "node/metadata/metadata_host.h"
-#include "node/metadata/slow_disk.h"
 #include "node/quorum/quorum_host.h"
 
 namespace millrace::node {
@@ -30,13 +30,6 @@ class BrokerLife {
     MetadataHost& metadata;
   };
 
-  /// What SlowDisk needs of the log directory and tells the shards. Called on the loop.
-  struct DiskWatch {
-    Duration threshold;
-    std::function<std::chrono::microseconds()> sync_time;
-    std::function<void(const std::string& slow_reason)> changed;
-  };
-
   BrokerLife(Surroundings surroundings, BrokerSession::Times times)
       : around_(surroundings), times_(times) {}
 
@@ -53,7 +46,7 @@ class BrokerLife {
   /// controller said when it is final.
   Result<controller::ImagePtr> join(const controller::RegisterBroker& registration);
   /// The image of join() has been given to the shards.
-  void start_publishing(MetadataHost::PublishExits exits, DiskWatch disk);
+  void start_publishing(MetadataHost::PublishExits exits, DiskMonitor::Context disk);
   /// Waits until this broker may lead partitions, and the shards know what. `incomplete`: see
   /// BrokerSession::serve. Errors: kShuttingDown.
   Status serve(std::vector<TopicPartitionId> incomplete);
@@ -73,7 +66,7 @@ class BrokerLife {
   Result<controller::CommandResult> register_broker(const controller::RegisterBroker& registration);
   void begin_session(const controller::BrokerRecord& broker, BrokerEpoch epoch);
   void submit_of_session(controller::Command command, BrokerSession::Done done);
-  void watch_disk(MonotonicTime now);
+  void watch_disk();
   Status wait_for(const Event& event);
   bool is_alone();
   bool wait_to_leave();
@@ -81,8 +74,7 @@ class BrokerLife {
   const Surroundings around_;
   const BrokerSession::Times times_;
   std::unique_ptr<BrokerSession> session_;  // on the loop
-  DiskWatch disk_{};                        // on the loop
-  std::optional<SlowDisk> slow_disk_;       // on the loop
+  std::optional<DiskMonitor> disk_;         // on the loop
   Event unfenced_;
   Event may_stop_;
 };

@@ -97,7 +97,7 @@ ClientService::ClientService(Surroundings surroundings, Options options, Cluster
                     messages.push_back({std::move(done)});
                     shards_[to.value()]->post(std::move(messages));
                   }),
-      group_store_(directory_.path() + kGroupStore,
+      group_store_(directory_.path() + kGroupStore, around_.disk_operations,
                    [this](broker::ShardIndex to, broker::GroupStoreDone done) {
                      std::vector<broker::ShardMessage> messages;
                      messages.push_back({std::move(done)});
@@ -259,24 +259,18 @@ void ClientService::tell_shards(const Message& message) {
   }
 }
 
-BrokerLife::DiskWatch ClientService::disk_watch() {
-  return {std::chrono::milliseconds(
+DiskMonitor::Context ClientService::disk_monitor_context() {
+  return {.clock = around_.clock,
+          .files = around_.files,
+          .pool = around_.pool,
+          .operations = around_.disk_operations,
+          .readiness = around_.readiness,
+          .directory = directory_.path(),
+          .slow_threshold = std::chrono::milliseconds(
               around_.config.settings.get_long("millrace.slow.disk.threshold.ms")),
-          [this] { return directory_.sync_time(); },
-          [this](const std::string& reason) { tell_slowness(reason); }};
-}
-
-void ClientService::tell_slowness(const std::string& reason) {
-  if (reason.empty()) {
-    log_info("the disk is fast again: this node joins the in-sync replicas",
-             {{"directory", directory_.path()}});
-  } else {
-    log_warn(
-        "the disk is slow: this node gives up its leaderships and leaves the in-sync replicas "
-        "where it is not needed",
-        {{"directory", directory_.path()}, {"reason", reason}});
-  }
-  tell_shards(broker::DiskSlowness{reason});
+          .round_time = [this] { return directory_.sync_time(); },
+          .round_count = [this] { return directory_.counters().rounds; },
+          .on_change = [this](const broker::DiskSlowness& state) { tell_shards(state); }};
 }
 
 void ClientService::tell_silence(bool is_silent) {

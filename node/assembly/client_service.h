@@ -37,6 +37,7 @@ class ClientService {
     const NodeConfig& config;
     const Clock& clock;
     storage::FileSystem& files;
+    DiskOperations& disk_operations;
     IoPool& pool;
     Readiness& readiness;
   };
@@ -61,7 +62,7 @@ class ClientService {
   [[nodiscard]] bool has_started() const { return started_; }
   /// How images and answers that come after the first reach the shards. Used on `metadata_loop`.
   MetadataHost::PublishExits publish_exits(Loop& metadata_loop);
-  BrokerLife::DiskWatch disk_watch();
+  DiskMonitor::Context disk_monitor_context();
   /// See PartitionStore::allow_rebuild.
   void allow_rebuild() { directory_.allow_rebuild(); }
   /// Connections are served when it returns. Requires: the sockets listen.
@@ -87,7 +88,6 @@ class ClientService {
   void apply_settings(const controller::MetadataImage& image);
   void deliver(std::vector<storage::WriterEvent> events);
   void tell_silence(bool is_silent);
-  void tell_slowness(const std::string& reason);
   template <class Message>
   void tell_shards(const Message& message);
   void report_fenced(const Error& error);

@@ -57,7 +57,7 @@ class ClusterMember {
 
   // See BrokerLife.
   Result<controller::ImagePtr> join();
-  void start_publishing(MetadataHost::PublishExits exits, BrokerLife::DiskWatch disk) {
+  void start_publishing(MetadataHost::PublishExits exits, DiskMonitor::Context disk) {
     life_.start_publishing(std::move(exits), std::move(disk));
   }
   Status serve(std::vector<TopicPartitionId> incomplete) {

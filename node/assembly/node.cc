@@ -9,6 +9,7 @@
 #include "node/assembly/node_pages.h"
 #include "node/assembly/service_manager.h"
 #include "node/config/descriptors.h"
+#include "node/disk/watched_file_system.h"
 #include "node/loops/system_clock.h"
 #include "node/loops/threads.h"
 #include "node/partitions/open_directory.h"
@@ -69,6 +70,7 @@ struct Node::Impl {
 
   Sockets sockets;
   DescriptorShares descriptors;
+  DiskOperations disk_operations{clock};
   std::unique_ptr<storage::FileSystem> files;
   std::unique_ptr<IoPool> pool;
   Loop metadata_loop{"metadata"};
@@ -95,7 +97,7 @@ Status Node::Impl::open_environment() {
   descriptors = share_descriptors(limit);
   ASSIGN_OR_RETURN(sockets, open_sockets(config));
   if (!sockets.tls.empty()) tls_refresh = std::make_unique<TlsRefresh>(sockets.tls);
-  files = storage::make_posix_file_system(descriptors.files);
+  files = watch_file_system(storage::make_posix_file_system(descriptors.files), disk_operations);
   return {};
 }
 
@@ -194,7 +196,7 @@ Status Node::Impl::recover() {
   incomplete = std::move(opened.incomplete);
   readiness.set_done(kRecovery);
   service = std::make_unique<ClientService>(
-      ClientService::Surroundings{config, clock, *files, *pool, readiness},
+      ClientService::Surroundings{config, clock, *files, disk_operations, *pool, readiness},
       ClientService::Options{cluster_id, descriptors.connections, random.next(), sockets.tls},
       *member, std::move(store), std::move(opened.writer));
   first_logs = std::move(opened.logs);
@@ -205,7 +207,7 @@ Status Node::Impl::recover() {
 Status Node::Impl::serve() {
   for (auto& each : sockets.clients) RETURN_IF_ERROR(each.socket.listen());
   service->start(std::exchange(first_image, nullptr), std::exchange(first_logs, {}));
-  member->start_publishing(service->publish_exits(metadata_loop), service->disk_watch());
+  member->start_publishing(service->publish_exits(metadata_loop), service->disk_monitor_context());
   const bool has_losses = !incomplete.empty();
   RETURN_IF_ERROR(member->serve(std::move(incomplete)));
   if (has_losses) {

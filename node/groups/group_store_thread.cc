@@ -11,11 +11,17 @@ namespace {
 constexpr std::chrono::seconds kFlushInterval{30};
 /// How often a store is tried that cannot be opened or written.
 constexpr std::chrono::seconds kOpenInterval{60};
+/// What a healthy disk may need to open or flush the store, or to read a whole partition of it.
+constexpr std::chrono::seconds kBulkOperationAllowance{20};
+constexpr const char* kGroupStoreOperation = "access to the store of groups";
 
 }  // namespace
 
-GroupStoreThread::GroupStoreThread(std::string directory, Deliver deliver)
-    : directory_(std::move(directory)), deliver_(std::move(deliver)) {}
+GroupStoreThread::GroupStoreThread(std::string directory, DiskOperations& disk_operations,
+                                   Deliver deliver)
+    : directory_(std::move(directory)),
+      disk_operations_(disk_operations),
+      deliver_(std::move(deliver)) {}
 
 GroupStoreThread::~GroupStoreThread() {
   stop();
@@ -73,6 +79,9 @@ broker::GroupStoreDone GroupStoreThread::carry_out(const broker::GroupStoreJob& 
     done.error = Error{ErrorCode::kIo, "there is no store of groups"};
     return done;
   }
+  const bool is_load = std::holds_alternative<broker::GroupStoreJob::Load>(job.work);
+  const DiskOperations::Scope scope(disk_operations_, kGroupStoreOperation,
+                                    is_load ? kBulkOperationAllowance : Duration(0));
   auto done = broker::run_store_job(*store_, job);
   if (done.is_store_broken()) {
     throw_away(*done.error);
@@ -86,6 +95,8 @@ broker::GroupStoreDone GroupStoreThread::carry_out(const broker::GroupStoreJob& 
 storage::RocksStore* GroupStoreThread::store() {
   const auto now = std::chrono::steady_clock::now();
   if (store_ || now < next_open_) return store_.get();
+  const DiskOperations::Scope scope(disk_operations_, kGroupStoreOperation,
+                                    kBulkOperationAllowance);
   if (auto opened = open()) {
     store_ = std::move(*opened);
   } else {
@@ -120,6 +131,8 @@ void GroupStoreThread::throw_away(const Error& why) {
 
 void GroupStoreThread::flush() {
   if (std::exchange(is_flushed_, true) || !store_) return;
+  const DiskOperations::Scope scope(disk_operations_, kGroupStoreOperation,
+                                    kBulkOperationAllowance);
   if (const auto flushed = store_->flush(); !flushed) throw_away(flushed.error());
 }
 

@@ -11,6 +11,7 @@
 
 #include "broker/groups/group_store.h"
 #include "broker/ports.h"
+#include "node/disk/disk_operations.h"
 #include "node/loops/mutex.h"
 
 namespace millrace::storage {
@@ -28,7 +29,7 @@ class GroupStoreThread {
   using Deliver = absl::AnyInvocable<void(broker::ShardIndex, broker::GroupStoreDone)>;
 
   /// `directory` is made when it is not there.
-  GroupStoreThread(std::string directory, Deliver deliver);
+  GroupStoreThread(std::string directory, DiskOperations& disk_operations, Deliver deliver);
   ~GroupStoreThread();
   GroupStoreThread(const GroupStoreThread&) = delete;
   GroupStoreThread& operator=(const GroupStoreThread&) = delete;
@@ -51,6 +52,7 @@ class GroupStoreThread {
   void flush();
 
   const std::string directory_;
+  DiskOperations& disk_operations_;
   Deliver deliver_;
   std::thread thread_;
   // Only on the thread:

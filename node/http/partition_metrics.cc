@@ -106,10 +106,12 @@ void add_damage_and_slowness(MetricsText& text, const NodeSample& sample) {
   std::uint64_t read = 0;
   std::uint64_t found = 0;
   bool is_slow = false;
+  bool is_hung = false;
   for (const auto& shard : sample.shards) {
     read += shard.counters.scrubbed_bytes;
     found += shard.counters.damage_found;
     is_slow = is_slow || shard.counters.is_disk_slow;
+    is_hung = is_hung || shard.counters.is_disk_hung;
   }
   text.counter("millrace_scrub_read_bytes_total", "Bytes that the scrubber has read.",
                number(read));
@@ -124,6 +126,8 @@ void add_damage_and_slowness(MetricsText& text, const NodeSample& sample) {
       count_if(sample, [](const PartitionStats& each) { return each.scrub.waits_for_repair; }));
   text.gauge("millrace_disk_slow", "1 while the disk counts as slow beside those of other nodes.",
              number(is_slow));
+  text.gauge("millrace_disk_hung", "1 while a disk operation has not returned for 3 s or more.",
+             number(is_hung));
 }
 
 /// Adds gauges with the labels of one partition.

@@ -10,7 +10,10 @@ BrokerSession::BrokerSession(NodeId id, IncarnationId incarnation, BrokerEpoch e
 
 void BrokerSession::set_disk(std::chrono::microseconds sync_time, bool is_slow) {
   sync_time_ = sync_time;
-  if (std::exchange(is_disk_slow_, is_slow) != is_slow) last_heartbeat_.reset();
+  if (std::exchange(is_disk_slow_, is_slow) == is_slow) return;
+  last_heartbeat_.reset();
+  // The last response may be waiting for metadata that the same disk has to store first.
+  if (is_slow) asked_.reset();
 }
 
 void BrokerSession::tick(MonotonicTime now, Offset metadata_end) {

@@ -22,6 +22,8 @@ constexpr int kHeartbeatsMissedMax = 3;
 constexpr auto kLookInterval = std::chrono::milliseconds(500);
 /// A leader whose disk is full gives the lead away so often at most: the others' may be full too.
 constexpr auto kYieldInterval = std::chrono::seconds(30);
+/// Between two attempts of a leader with a slow disk to transfer the leadership.
+constexpr auto kSlowDiskYieldInterval = std::chrono::seconds(2);
 
 std::size_t bytes_of(const std::vector<raft::Entry>& entries) {
   std::size_t bytes = 0;
@@ -125,6 +127,12 @@ void QuorumHost::maybe_yield() {
   if (!disk_full_ || !core_.is_leader() || clock_.now() < next_yield_) return;
   next_yield_ = clock_.now() + kYieldInterval;
   if (hand_over()) log_warn("another voter shall lead the quorum while this disk is full", {});
+}
+
+void QuorumHost::yield_for_slow_disk() {
+  if (!core_.is_leader() || clock_.now() < next_slow_disk_yield_) return;
+  next_slow_disk_yield_ = clock_.now() + kSlowDiskYieldInterval;
+  if (hand_over()) log_warn("another voter shall lead the quorum while this disk is slow", {});
 }
 
 void QuorumHost::introduce(const raft::Replica& replica) {

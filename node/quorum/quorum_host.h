@@ -69,6 +69,9 @@ class QuorumHost final : public QuorumPort {
   /// Hands the lead to whichever other voter that answers is furthest. False when there is nothing
   /// to hand over, or nobody to take it.
   bool hand_over();
+  /// To be called with every tick while this node is demoted for its disk: if it leads the quorum,
+  /// every metadata change would wait for that disk.
+  void yield_for_slow_disk();
   void confirm_lead(Done done) override;
   void snapshot_if_due(const controller::ImagePtr& image) override;
 
@@ -132,6 +135,7 @@ class QuorumHost final : public QuorumPort {
   std::map<NodeId, raft::Replica> contacts_;  // the last that each node was
   MonotonicTime next_look_;                   // for a leader, at all of them
   MonotonicTime next_yield_;                  // while the disk is full
+  MonotonicTime next_slow_disk_yield_;
   LineLimit contradiction_lines_{3, std::chrono::seconds(10)};
 };
 

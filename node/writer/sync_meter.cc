@@ -6,10 +6,7 @@
 namespace millrace::node {
 
 void SyncMeter::begin_round(std::uint64_t bytes_written, MonotonicTime now) {
-  const auto bytes =
-      static_cast<double>(bytes_written - std::exchange(bytes_written_, bytes_written));
-  due_at_ = now + std::chrono::duration_cast<Duration>(
-                      std::chrono::duration<double>(bytes / kBytesPerSecondMin));
+  due_at_ = now + allowance_for(bytes_written - std::exchange(bytes_written_, bytes_written));
 }
 
 void SyncMeter::end_round(MonotonicTime now) {

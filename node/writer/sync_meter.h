@@ -20,6 +20,12 @@ class SyncMeter {
   /// Older rounds tell nothing of the disk.
   static constexpr Duration kAgeMax = std::chrono::seconds(30);
 
+  /// The time that a working disk may need to write so many bytes.
+  static Duration allowance_for(std::uint64_t bytes) {
+    return std::chrono::duration_cast<Duration>(
+        std::chrono::duration<double>(static_cast<double>(bytes) / kBytesPerSecondMin));
+  }
+
   /// `bytes_written`: of the directory since the start.
   void begin_round(std::uint64_t bytes_written, MonotonicTime now);
   void end_round(MonotonicTime now);

@@ -28,27 +28,31 @@ Result<std::shared_ptr<Descriptor>> CachedDescriptor::get() {
   return cache_.use(*this);
 }
 
-int DescriptorCache::open(const std::string& path, int flags) {
-  const std::lock_guard lock(mutex_);
-  return open_with_spares(path, flags);
-}
-
 /// A connection may take what a spare one leaves before the file does: then the next makes room.
-int DescriptorCache::open_with_spares(const std::string& path, int flags) {
+int DescriptorCache::open(const std::string& path, int flags) {
   for (;;) {
     const int fd = ::open(path.c_str(), flags | O_CLOEXEC, kFileMode);
-    if (fd < 0 && errno == EMFILE && !spares_.empty()) {
-      spares_.pop_back();
-      continue;
-    }
     const int error = errno;
-    while (fd >= 0 && spares_.size() < kSpares) {
-      const int spare = ::open("/", O_PATH | O_CLOEXEC);
-      if (spare < 0) break;
-      spares_.push_back(std::make_unique<Descriptor>(spare));
-    }
+    if (fd < 0 && error == EMFILE && release_spare()) continue;
+    if (fd >= 0) refill_spares();
     errno = error;
     return fd;
+  }
+}
+
+bool DescriptorCache::release_spare() {
+  const std::lock_guard lock(mutex_);
+  if (spares_.empty()) return false;
+  spares_.pop_back();
+  return true;
+}
+
+void DescriptorCache::refill_spares() {
+  const std::lock_guard lock(mutex_);
+  while (spares_.size() < kSpares) {
+    const int spare = ::open("/", O_PATH | O_CLOEXEC);
+    if (spare < 0) return;
+    spares_.push_back(std::make_unique<Descriptor>(spare));
   }
 }
 
@@ -56,47 +60,54 @@ Status CachedDescriptor::keep_open() {
   return cache_.keep_open(*this);
 }
 
-Result<std::shared_ptr<Descriptor>> DescriptorCache::use(CachedDescriptor& file) {
-  const std::lock_guard lock(mutex_);
-  return use_locked(file);
-}
-
 Status DescriptorCache::keep_open(CachedDescriptor& file) {
+  ASSIGN_OR_RETURN(auto descriptor, use(file));
   const std::lock_guard lock(mutex_);
   if (file.is_kept_) return {};
-  RETURN_IF_ERROR(use_locked(file));
-  used_.erase(file.place_);
+  if (file.descriptor_) {
+    used_.erase(file.place_);
+  } else {
+    file.descriptor_ = std::move(descriptor);  // another thread has evicted it meanwhile
+  }
   file.is_kept_ = true;
   return {};
 }
 
-Result<std::shared_ptr<Descriptor>> DescriptorCache::use_locked(CachedDescriptor& file) {
-  if (file.is_kept_) return file.descriptor_;
-  if (file.descriptor_) {
-    used_.splice(used_.begin(), used_, file.place_);
-    return file.descriptor_;
+Result<std::shared_ptr<Descriptor>> DescriptorCache::use(CachedDescriptor& file) {
+  int flags = 0;
+  {
+    const std::lock_guard lock(mutex_);
+    if (file.descriptor_ && !file.is_kept_) used_.splice(used_.begin(), used_, file.place_);
+    if (file.descriptor_) return file.descriptor_;
+    flags = file.flags_;
   }
-  const int fd = open_with_spares(file.path_, file.flags_);
+  const int fd = open(file.path_, flags);
   if (fd < 0) return os_failure("open", file.path_, errno);
   // Turns the kernel's read-ahead off: see File::start_read.
   (void)::posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
+  // Both are declared before the lock, so that they are closed after it is released.
+  const auto opened = std::make_shared<Descriptor>(fd);
+  std::shared_ptr<Descriptor> evicted;
+  const std::lock_guard lock(mutex_);
+  if (file.descriptor_) return file.descriptor_;  // another thread was faster
   // Created once: opening again must not make an empty file in place of one that vanished.
   file.flags_ &= ~O_CREAT;
-  file.descriptor_ = std::make_shared<Descriptor>(fd);
+  file.descriptor_ = opened;
   used_.push_front(&file);
   file.place_ = used_.begin();
   if (used_.size() > limit_) {
-    used_.back()->descriptor_.reset();
+    evicted = std::move(used_.back()->descriptor_);
     used_.pop_back();
   }
-  return file.descriptor_;
+  return opened;
 }
 
 void DescriptorCache::forget(CachedDescriptor& file) {
+  std::shared_ptr<Descriptor> closed_after_unlock;
   const std::lock_guard lock(mutex_);
   if (!file.descriptor_ || file.is_kept_) return;
   used_.erase(file.place_);
-  file.descriptor_.reset();
+  closed_after_unlock = std::move(file.descriptor_);
 }
 
 std::size_t DescriptorCache::open_count() {

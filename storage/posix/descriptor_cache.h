@@ -74,11 +74,13 @@ class DescriptorCache {
   std::size_t open_count();
 
  private:
-  int open_with_spares(const std::string& path, int flags);
-  Result<std::shared_ptr<Descriptor>> use_locked(CachedDescriptor& file);
+  bool release_spare();
+  void refill_spares();
 
   const std::size_t limit_;
-  std::mutex mutex_;  // guards all below, and the members of CachedDescriptor that say so
+  /// Guards all below, and the members of CachedDescriptor that say so. No file is opened or closed
+  /// under it: one call that waits for the disk would block every thread that uses any file.
+  std::mutex mutex_;
   std::list<CachedDescriptor*> used_;  // most recent first
   std::vector<std::unique_ptr<Descriptor>> spares_;
 };

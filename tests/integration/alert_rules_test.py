@@ -35,6 +35,7 @@ CASES = [
     ("ReplicasOffline", [(REPLICAS + "offlinereplicacount", "", 1, 0)]),
     ("ReplicaDamaged", [("millrace_damaged_replicas_waiting", "", 1, 0)]),
     ("DiskSlow", [("millrace_disk_slow", "", 1, 0)]),
+    ("DiskHung", [("millrace_disk_hung", "", 1, 0)]),
     ("IsrFlapping", [(REPLICAS + "isrshrinks_total", "", "0+1", "0x110 500x2 1000x2 0x3"), ("kafka_brokers", "", 3, 3)]),
     ("NodeFenced", [(CONTROLLER + "fencedbrokercount", "", 1, 0)]),
     ("NodeRestartsOften", [("process_start_time_seconds", "", "0+60", "0x110 6600x9")]),

@@ -130,6 +130,10 @@ class AlertsTest(unittest.TestCase):
             harness.run(["fallocate", "-l", str(space.f_bavail * space.f_frsize - (10 << 20)), disk / "filler"])
         (disk / "filler").unlink()
         self.prometheus.wait_until_cleared("DiskAlmostFull")
+        with contextlib.ExitStack() as frozen, self.fault("DiskHung"):
+            harness.run(["fsfreeze", "--freeze", disk])
+            frozen.callback(harness.run, ["fsfreeze", "--unfreeze", disk])
+        self.prometheus.wait_until_cleared("DiskHung")
         with self.fault("LogDirectoryOffline"), open(disk / "any", "wb") as file:
             self.assertTrue(disk.is_mount())
             fcntl.ioctl(file, EXT4_IOC_SHUTDOWN, struct.pack("I", 1))

@@ -6,6 +6,9 @@
 //   restore      the power is back
 //   delay MS     each sync takes so long
 //   rate BYTES   ... and syncs, one after the other, write so much a second; 0: no limit
+//   hang CALL    each read, write, sync or unlink, or all four, blocks until the next `hang`;
+//   `none`
+//                ends that
 #define FUSE_USE_VERSION 31
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -14,6 +17,7 @@
 
 #include <array>
 #include <chrono>
+#include <condition_variable>
 #include <iostream>
 #include <map>
 #include <mutex>
@@ -49,6 +53,8 @@ struct Device {
   std::chrono::milliseconds sync_delay{0};
   std::uint64_t bytes_per_second = 0;
   Clock::time_point busy_until;
+  std::string hung_call = "none";
+  std::condition_variable hang_changed;
 };
 
 Device& device() {
@@ -73,8 +79,15 @@ int on_file(const fuse_file_info* info, Call call) {
   return on_disk([&](SimFileSystem&) { return call(device().handles.at(info->fh)); });
 }
 
+void wait_while_hung(std::string_view call) {
+  Device& each = device();
+  std::unique_lock lock(each.mutex);
+  each.hang_changed.wait(lock, [&] { return each.hung_call != call && each.hung_call != "all"; });
+}
+
 /// Bytes are durable only when this time has passed.
 void wait_for_sync(const fuse_file_info* file) {
+  wait_while_hung("sync");
   std::unique_lock lock(device().mutex);
   Device& each = device();
   auto done = Clock::now();
@@ -136,6 +149,7 @@ void add_file_calls(fuse_operations& calls) {
     return 0;
   };
   calls.read = [](const char*, char* into, std::size_t size, off_t at, fuse_file_info* info) {
+    wait_while_hung("read");
     return on_file(info, [&](Device::Handle& handle) {
       const auto got = handle.file->read_at(static_cast<std::uint64_t>(at),
                                             {reinterpret_cast<std::uint8_t*>(into), size});
@@ -144,6 +158,7 @@ void add_file_calls(fuse_operations& calls) {
   };
   calls.write = [](const char*, const char* from, std::size_t size, off_t at,
                    fuse_file_info* info) {
+    wait_while_hung("write");
     return on_file(info, [&](Device::Handle& handle) {
       const std::array pieces{as_bytes(std::string_view(from, size))};
       handle.unsynced_bytes += size;
@@ -179,6 +194,7 @@ void add_directory_calls(fuse_operations& calls) {
     return on_disk([&](SimFileSystem& disk) { return code_of(disk.remove_directory(path)); });
   };
   calls.unlink = [](const char* path) {
+    wait_while_hung("unlink");
     return on_disk([&](SimFileSystem& disk) { return code_of(disk.remove_file(path)); });
   };
   calls.rename = [](const char* from, const char* to, unsigned /*flags*/) {
@@ -202,6 +218,8 @@ void obey(Device& each) {
   for (std::string word; std::cin >> word;) {
     std::uint64_t number = 0;
     if (word == "delay" || word == "rate") std::cin >> number;
+    std::string call;
+    if (word == "hang") std::cin >> call;
     const std::scoped_lock lock(each.mutex);
     if (word == "cut") {
       each.has_power = false;
@@ -212,6 +230,9 @@ void obey(Device& each) {
       each.sync_delay = std::chrono::milliseconds(number);
     } else if (word == "rate") {
       each.bytes_per_second = number;
+    } else if (word == "hang") {
+      each.hung_call = call;
+      each.hang_changed.notify_all();
     } else {
       fmt::print(stderr, "volatile_disk: no command '{}'\n", word);
       _exit(2);

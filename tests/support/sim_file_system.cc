@@ -109,7 +109,8 @@ class SimFile final : public File {
 
   Result<std::size_t> read_cached_at(std::uint64_t position, MutableByteView into) override {
     // Now and then a page is not in the cache.
-    if (disk_.random_.chance(1, 8)) return fail(ErrorCode::kWouldBlock, "not in the page cache");
+    if (!disk_.has_page_cache || disk_.random_.chance(1, 8))
+      return fail(ErrorCode::kWouldBlock, "not in the page cache");
     return read_at(position, into);
   }
 

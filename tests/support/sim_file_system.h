@@ -97,6 +97,9 @@ class SimFileSystem final : public storage::FileSystem {
   /// copies on write.
   bool copies_on_write = false;
 
+  /// Without it every read has to wait for the disk.
+  bool has_page_cache = true;
+
   /// Switched off to plant bugs: a sync that does nothing.
   bool syncs_work = true;
   bool directory_syncs_work = true;

@@ -92,6 +92,7 @@ void ReplicaGroup::stop(NodeId id, bool power_cut) {
   node.log_start = log.log_start();
   node.host.reset();
   node.writer.reset();
+  node.cold_jobs.clear();
   if (power_cut) {
     node.disk->power_cut();
   } else {
@@ -277,11 +278,13 @@ bool ReplicaGroup::run(NodeId id) {
       under_way_.push_back({id, to, std::move(message)});
   }
   for (auto& why : outbox.refused) refused.push_back(std::move(why));
-  for (const auto& job : outbox.cold_jobs)
+  for (auto& job : outbox.cold_jobs) node.cold_jobs.push_back(std::move(job));
+  const bool reads = !node.cold_jobs.empty() && !hung_reads.contains(id);
+  for (const auto& job : reads ? std::exchange(node.cold_jobs, {}) : std::vector<ColdJob>())
     node.host->on_cold_done(run_cold(*node.disk, job, memory_));
   if (outbox.alter_partitions) carry_out(*outbox.alter_partitions);
   if (!outbox.damaged.empty()) relieve(id);
-  return run_disk(id) || has_worked;
+  return run_disk(id) || has_worked || reads;
 }
 
 void ReplicaGroup::settle() {

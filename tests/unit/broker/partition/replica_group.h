@@ -64,6 +64,8 @@ class ReplicaGroup {
   /// Everything that happens without time passing.
   void settle();
   void pass(std::chrono::milliseconds time);
+  /// The same without ticks, as in a process that is paused.
+  void pause(std::chrono::milliseconds time) { now_.mono += time; }
   /// Ends the process; with `power_cut` what was not synced may be lost.
   void stop(NodeId node, bool power_cut);
   /// The next incarnation, on what the disk has.
@@ -76,6 +78,7 @@ class ReplicaGroup {
   /// The node finds its disk slow, or fast again.
   void set_disk_slow(NodeId node, bool is_slow, bool is_stepping_down);
   std::set<NodeId> slow_disks;  // whose writes become durable no more
+  std::set<NodeId> hung_reads;  // whose reads from the disk do not return
   std::set<NodeId> slow_links;  // what is sent to them stays under way
   sim::SimFileSystem& disk(NodeId node) { return *nodes_.at(node).disk; }
 
@@ -97,6 +100,7 @@ class ReplicaGroup {
     BrokerEpoch epoch{0};
     std::optional<Offset> recorded_end;
     std::optional<Offset> log_start;
+    std::vector<ColdJob> cold_jobs;
   };
   struct UnderWay {
     NodeId from;

@@ -35,5 +35,45 @@ TEST_CASE("a leader that steps down takes records only where it is needed") {
   REQUIRE(group.is_acked(later));
 }
 
+TEST_CASE("a leader whose write hangs removes no follower from the ISR") {
+  ReplicaGroup group;
+  group.slow_disks = {kOne};
+  const auto token = group.append("a");
+  group.pass(seconds(20));
+  REQUIRE(group.role.isr.size() == 3);
+  group.slow_disks = {};
+  group.slow_links = {kTwo, kThree};
+  group.pass(kReplicaStallMax / 2);
+  group.slow_links = {};
+  group.pass(seconds(1));
+  REQUIRE(group.role.partition_epoch == PartitionEpoch(0));
+  REQUIRE(group.is_acked(token));
+}
+
+TEST_CASE("a leader whose read hangs removes no follower from the ISR") {
+  ReplicaGroup group;
+  group.disk(kOne).has_page_cache = false;
+  group.hung_reads = {kOne};
+  const auto token = group.append("a");
+  group.pass(seconds(20));
+  REQUIRE_FALSE(group.is_acked(token));
+  group.hung_reads = {};
+  group.pass(seconds(1));
+  REQUIRE(group.role.partition_epoch == PartitionEpoch(0));
+  REQUIRE(group.is_acked(token));
+}
+
+TEST_CASE("a leader that was paused gives its followers the whole lag time again") {
+  ReplicaGroup group;
+  group.slow_links = {kThree};
+  group.append("a");
+  group.pass(kIsrCheckInterval);
+  group.pause(seconds(20));
+  group.pass(kReplicaStallMax / 2);
+  REQUIRE(group.role.isr.size() == 3);
+  group.pass(kReplicaStallMax);
+  REQUIRE(group.role.isr == std::vector{kOne, kTwo});
+}
+
 }  // namespace
 }  // namespace millrace::broker

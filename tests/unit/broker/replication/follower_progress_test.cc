@@ -44,7 +44,7 @@ TEST_CASE("the lag clock counts from when the oldest missing record came") {
   session.attach(attachment(1, 10), Offset(10), kBegin);
   REQUIRE(session.behind(Offset(10), kBegin + std::chrono::hours(1)) == Duration(0));
   const auto appended = kBegin + std::chrono::hours(1);
-  session.on_append(Offset(10), appended);
+  session.on_write(Offset(10), appended);
   REQUIRE(session.behind(Offset(11), appended + milliseconds(300)) == milliseconds(300));
 }
 
@@ -52,7 +52,7 @@ TEST_CASE("a follower that is always a little behind a busy leader does not lag"
   FollowerProgress session(kBegin);
   session.attach(attachment(1, 0), Offset(0), kBegin);
   auto now = kBegin;
-  session.on_append(Offset(0), now);
+  session.on_write(Offset(0), now);
   for (int end = 100; end < 10'000; end += 100) {
     now += milliseconds(100);
     session.on_sent(Offset(end), Offset(0), Offset(0));

@@ -33,5 +33,13 @@ TEST_CASE("a broker with a slow disk gives up the leaderships that others can ta
   REQUIRE(f.entries == entries);
 }
 
+TEST_CASE("a broker with a hung disk gives up a leadership even below min.insync.replicas") {
+  ThreeBrokers f({}, 3, 2);
+  const bool has_other_replica = GENERATE(true, false);
+  f.pass(2 * kSession, has_other_replica ? std::vector{1, 2} : std::vector{1});
+  beat_with_disk(f, 1, microseconds(kHungDiskTime).count(), true);
+  REQUIRE(f.state(0).leader == NodeId(has_other_replica ? 2 : 1));
+}
+
 }  // namespace
 }  // namespace millrace::controller

@@ -8,6 +8,7 @@
 #include <fstream>
 
 #include "base/random.h"
+#include "node/loops/system_clock.h"
 #include "storage/kv/rocks_store.h"
 #include "tests/support/catch.h"
 #include "tests/unit/broker/groups/group_batches.h"
@@ -89,7 +90,9 @@ class Answers {
 /// A store with its thread, as a process has it.
 class Store {
  public:
-  explicit Store(const std::string& path) : thread_(path, answers_.deliver()) { thread_.start(); }
+  explicit Store(const std::string& path) : thread_(path, operations_, answers_.deliver()) {
+    thread_.start();
+  }
 
   GroupStoreDone run(decltype(GroupStoreJob::work) work) {
     thread_.submit(broker::ShardIndex(0), {1, {}, std::move(work)});
@@ -97,6 +100,8 @@ class Store {
   }
 
  private:
+  SystemClock clock_;
+  DiskOperations operations_{clock_};
   Answers answers_;
   GroupStoreThread thread_;
 };

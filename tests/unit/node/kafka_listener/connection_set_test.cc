@@ -2,18 +2,12 @@
 
 #include "tests/support/catch.h"
 #include "tests/unit/node/kafka_listener/fake_stream.h"
+#include "tests/unit/node/manual_clock.h"
 
 namespace millrace::node {
 namespace {
 
 using namespace std::chrono_literals;
-
-class TestClock final : public Clock {
- public:
-  [[nodiscard]] MonotonicTime now() const override { return MonotonicTime(elapsed); }
-  [[nodiscard]] TimestampMs wall_now() const override { return TimestampMs(0); }
-  Duration elapsed = 1h;
-};
 
 /// Notes what it is asked, answers when the test says so.
 class TestHandler final : public RequestHandler {
@@ -67,7 +61,7 @@ struct Bench {
     set.reply(id, {.frame = BytesChain(SharedBytes::copy_of(as_bytes(text)))});
   }
 
-  TestClock clock;
+  ManualClock clock;
   TestHandler handler;
   std::vector<Task> tasks;
   int pauses = 0;

@@ -1,0 +1,74 @@
+#include "node/assembly/disk_monitor.h"
+
+#include <algorithm>
+
+#include "node/log/log.h"
+#include "storage/log_directory.h"
+
+namespace millrace::node {
+namespace {
+
+constexpr const char* kHungDiskSubject = "hung disk";
+
+}  // namespace
+
+DiskMonitor::DiskMonitor(Context context, Duration heartbeat_interval)
+    : context_(std::move(context)),
+      probe_(context_.clock, context_.files, context_.pool,
+             context_.directory + storage::kLockFile),
+      slow_(context_.slow_threshold, heartbeat_interval) {}
+
+std::chrono::microseconds DiskMonitor::tick(bool compares_with_peers) {
+  const MonotonicTime now = context_.clock.now();
+  const bool hang_has_changed = hung_.observe(context_.operations.oldest(), now);
+  const auto own_time = std::max(context_.round_time(), hung_.overdue_age());
+  const bool slowness_has_changed =
+      slow_.observe(compares_with_peers ? own_time : std::chrono::microseconds(0), now);
+  if (hang_has_changed) log_hang();
+  if (slowness_has_changed) log_slowness();
+  if (hang_has_changed || slowness_has_changed) publish();
+  if (!compares_with_peers) return std::chrono::microseconds(0);
+  // The other nodes see a slow probe at once, so that none of them is demoted for a stall that all
+  // disks share. This node is demoted only by a probe that hangs.
+  return std::min<std::chrono::microseconds>(
+      std::max(own_time, probe_.tick(context_.round_count())), std::chrono::hours(1));
+}
+
+void DiskMonitor::log_slowness() const {
+  if (slow_.is_slow()) {
+    log_warn(
+        "the disk is slow: this node gives up its leaderships and leaves the in-sync replicas "
+        "where it is not needed",
+        {{"directory", context_.directory}, {"reason", slow_.reason()}});
+  } else {
+    log_info("the disk is fast again: this node joins the in-sync replicas",
+             {{"directory", context_.directory}});
+  }
+}
+
+void DiskMonitor::log_hang() const {
+  if (hung_.is_hung()) {
+    log_error("the disk is hung: check the volume; see docs/operations/slow-disk.md",
+              {{"directory", context_.directory}, {"reason", hung_.reason()}});
+  } else {
+    log_info("the disk responds again", {{"directory", context_.directory}});
+  }
+}
+
+/// A node that no other can replace stays ready: it still serves what is in its page cache.
+void DiskMonitor::publish() const {
+  Readiness& readiness = context_.readiness;
+  readiness.set_warning(kHungDiskSubject, nullptr);
+  if (hung_.is_hung() && slow_.is_slow()) {
+    readiness.set_waiting(kHungDiskSubject, hung_.reason());
+  } else {
+    readiness.set_done(kHungDiskSubject);
+    if (hung_.is_hung()) {
+      readiness.set_warning(kHungDiskSubject,
+                            [reason = hung_.reason()] { return std::optional(reason); });
+    }
+  }
+  context_.on_change({slow_.reason(), hung_.reason()});
+}
+
+}  // namespace millrace::node
