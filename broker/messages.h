@@ -83,6 +83,8 @@ struct FetchAsk {
   std::size_t first_batch_bytes_max = 0;
   bool read_committed = false;  // only below the last stable offset
   bool from_follower = false;   // a replica that does not lead may answer, by what it knows
+  /// For consumers: batches without records are left out, and the read goes on behind them.
+  bool hides_empty_batches = false;
 };
 struct FetchedPart {
   std::uint32_t slot = 0;
@@ -95,6 +97,9 @@ struct FetchedPart {
   bool has_more = false;  // records follow that could be read now, in another answer
   storage::CompactionMarks compaction{};
   std::vector<storage::AbortedTransaction> aborted{};  // of `records`, with read_committed
+  /// With hides_empty_batches: no record is left up to the end, and `records` is one empty batch
+  /// that moves the consumer's position there.
+  bool has_only_empty_batch = false;
 };
 struct FetchAnswer {
   std::uint64_t token = 0;

@@ -1,7 +1,7 @@
 #include "storage/read_plan.h"
 
 #include "proto/kafka/records/batch_header.h"
-#include "proto/kafka/records/record_reader.h"
+#include "proto/kafka/records/record_scanner.h"
 #include "storage/segment_reader.h"
 
 namespace millrace::storage {
@@ -22,18 +22,14 @@ Result<ReadResult> carry_out(const ReadPlan& plan, std::shared_ptr<const Segment
 /// The first record of one batch at or after `from` that is new enough.
 Result<FoundRecord> find_in_batch(const BatchHeader& header, ByteView batch, Offset from,
                                   TimestampMs timestamp) {
-  std::vector<std::uint8_t> storage;
-  ASSIGN_OR_RETURN(const ByteView body,
-                   kafka::batch_body(header, batch, kDecompressedBytesMax, storage));
-  kafka::RecordReader reader(header, body);
-  kafka::RecordView record;
-  for (;;) {
-    ASSIGN_OR_RETURN(const bool more, reader.next(record));
-    if (!more) return FoundRecord{};
-    if (record.offset >= from && record.timestamp >= timestamp) {
-      return FoundRecord{record.offset, record.timestamp, header.leader_epoch};
-    }
-  }
+  FoundRecord found;
+  const Status scanned =
+      kafka::scan_records(header, batch, kDecompressedBytesMax, [&](const auto& record) {
+        if (found.offset == kNoOffset && record.offset >= from && record.timestamp >= timestamp)
+          found = {record.offset, record.timestamp, header.leader_epoch};
+      });
+  if (found.offset == kNoOffset) RETURN_IF_ERROR(scanned);
+  return found;
 }
 
 /// The same in a run of whole batches.

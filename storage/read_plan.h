@@ -40,6 +40,7 @@ struct ReadResult {
   std::uint64_t next_position = 0;  // in the segment, of the batch that follows them
   /// Set when the index was read: hand it to Log::install.
   std::shared_ptr<SegmentIndex> loaded;
+  bool has_empty_batch = false;  // one that compaction has left without records
 };
 
 /// Reads from the page cache only. Errors: kWouldBlock (use read_now), kCorruptMessage (the first

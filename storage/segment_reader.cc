@@ -163,6 +163,7 @@ Result<ReadResult> SegmentReader::collect() {
       break;  // a later read that begins here will say so
     }
     result.next = header->end_offset();
+    if (header->record_count == 0) result.has_empty_batch = true;
     position_ += header->total_bytes();
   }
   const SharedBytes whole(block_, {block_.get(), filled_});

@@ -23,6 +23,12 @@ constexpr std::int8_t kReadCommitted = 1;
 /// even share, so that at most that part of min.bytes is overlooked.
 constexpr std::uint64_t kGrowthParts = 4;
 
+/// What counts towards min.bytes. A consumer that ignores an empty batch fetches the same offset
+/// again, and would never pause if that ended the wait.
+std::size_t bytes_with_records(const FetchedPart& part) {
+  return part.has_only_empty_batch ? 0 : part.records.size();
+}
+
 /// States: kReading until every owner has answered; then answered, or kWaiting until a watch fires
 /// (back to kReading) or the deadline comes (answered, after one more reading where something may
 /// have been overlooked).
@@ -72,6 +78,7 @@ class Fetching final : public Running {
       ask.first_batch_bytes_max = shard == *first_owner ? SIZE_MAX : bytes_max_ / owners_;
       ask.read_committed = read_committed_;
       ask.from_follower = !rack_.empty();
+      ask.hides_empty_batches = true;
       desk.ask(shard, std::move(ask));
     }
     return owners_ == 0;
@@ -103,7 +110,9 @@ class Fetching final : public Running {
   bool on_deadline(Desk& desk) override {
     if (state_ == State::kReading) return false;  // the answers will find that time is up
     stop_watching(desk);
-    if (bytes_min_ > 1) return read(desk);  // less than that may have come
+    // Less than min.bytes may have come, and watch() has dropped an empty batch.
+    if (bytes_min_ > 1 || std::ranges::any_of(answers_, &FetchedPart::has_only_empty_batch))
+      return read(desk);
     reply(desk);
     return true;
   }
@@ -123,7 +132,7 @@ class Fetching final : public Running {
           part.has_more || scope_.slots[slot].nearer != kNoNode) {
         return true;
       }
-      bytes += part.records.size();
+      bytes += bytes_with_records(part);
     }
     return answers_.empty() || bytes >= bytes_min_;
   }
@@ -184,7 +193,7 @@ class Fetching final : public Running {
     std::uint64_t bytes = 0;
     std::map<ShardIndex, WatchAsk> watches;
     for (std::size_t slot = 0; slot < answers_.size(); ++slot) {
-      bytes += answers_[slot].records.size();
+      bytes += bytes_with_records(answers_[slot]);
       answers_[slot].records = {};  // read again when there is more
       answers_[slot].aborted.clear();
       watches[desk.owner_of(scope_.slots[slot].id)].parts.emplace_back(

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "broker/planted.h"
+#include "proto/kafka/records/empty_batches.h"
 
 namespace millrace::broker {
 
@@ -27,7 +28,7 @@ std::size_t FetchJob::room_for(const FetchPart& part) const {
 }
 
 std::optional<storage::ReadPlan> FetchJob::run(const Find& find, storage::ReadMemory& memory) {
-  for (; next_ < ask_.parts.size(); ++next_) {
+  while (next_ < ask_.parts.size()) {
     const FetchPart& part = ask_.parts[next_];
     Partition* const partition = find(part.id);
     if (partition == nullptr) {
@@ -35,11 +36,13 @@ std::optional<storage::ReadPlan> FetchJob::run(const Find& find, storage::ReadMe
       missing.slot = part.slot;
       missing.error = Error{ErrorCode::kNotLeaderOrFollower, "the partition is not on this node"};
       answer_.parts.push_back(std::move(missing));
+      ++next_;
       continue;
     }
     auto start = partition->begin_read(part, ask_, room_for(part));
     if (!start.plan) {
       answer_.parts.push_back(std::move(start.part));
+      ++next_;
       continue;
     }
     start.plan->first_batch_bytes_max =
@@ -62,7 +65,23 @@ void FetchJob::on_read(const Find& find, Result<storage::ReadResult> read) {
   if (partition == nullptr || partition->is_outdated(*start.plan)) return;  // run() plans again
   if (read && read->loaded) partition->keep_index(*start.plan, read->loaded);
   take(*partition, std::move(start), std::move(read));
-  ++next_;
+}
+
+/// Returns false if no record is left and the partition has more batches, in the next segment for
+/// example. The part then starts behind the empty ones.
+bool FetchJob::hide_empty_batches(storage::ReadResult& read, FetchedPart& part) {
+  BytesChain with_records = kafka::without_empty_batches(read.bytes);
+  if (!with_records.empty()) {
+    read.bytes = std::move(with_records);
+  } else if (!part.has_more) {
+    read.bytes = BytesChain(kafka::plain_empty_batch(kafka::last_batch_header(read.bytes)));
+    part.has_only_empty_batch = true;
+  } else {
+    ask_.parts[next_].offset = read.next;
+    ask_.parts[next_].last_fetched_epoch = kNoLeaderEpoch;  // was checked at the consumer's offset
+    return false;
+  }
+  return true;
 }
 
 void FetchJob::take(const Partition& partition, Partition::ReadStart start,
@@ -77,15 +96,18 @@ void FetchJob::take(const Partition& partition, Partition::ReadStart start,
     if (is_unreadable && (part.error->code == ErrorCode::kIo || partition.can_be_relieved()))
       part.error->code = ErrorCode::kStorageError;
   } else {
+    part.has_more = read->next < start.plan->limit;
+    if (ask_.hides_empty_batches && read->has_empty_batch && !hide_empty_batches(*read, part))
+      return;
     bytes_ += read->bytes.size();
     // Nothing, though there was a plan: the next batch does not fit.
     full_ = bytes_ > 0 && (read->bytes.empty() || left() < ask_.max_bytes / kFullParts);
-    part.has_more = read->next < start.plan->limit;
     if (ask_.read_committed && !planted(Bug::kAbortedNotListed))
       part.aborted = partition.log()->aborted_in(*start.plan, *read);
     part.records = std::move(read->bytes);
   }
   answer_.parts.push_back(std::move(part));
+  ++next_;
 }
 
 }  // namespace millrace::broker

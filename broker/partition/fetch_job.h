@@ -35,8 +35,10 @@ class FetchJob {
   /// What the answer may still take.
   [[nodiscard]] std::size_t left() const;
   [[nodiscard]] std::size_t room_for(const FetchPart& part) const;
+  /// Goes to the next part, unless this one has to be read on from a later offset.
   void take(const Partition& partition, Partition::ReadStart start,
             Result<storage::ReadResult> read);
+  bool hide_empty_batches(storage::ReadResult& read, FetchedPart& part);
 
   FetchAsk ask_;
   FetchAnswer answer_;

@@ -55,8 +55,8 @@ struct Transactor {
                                  .producer_epoch = producer.epoch,
                                  .base_sequence = Sequence(sequence),
                                  .transactional = is_transactional});
-    builder.add(broker.now().wall, std::nullopt, as_bytes("v"));
-    auto request = sim::produce_request({.topic = "orders"}, version, builder.build());
+    builder.add(broker.now().wall, as_bytes("k"), as_bytes("v"));
+    auto request = sim::produce_request({.topic = topic}, version, builder.build());
     request.transactional_id = id;
     const KafkaError error = broker.ask<kafka::ProduceResponse>(version, request)
                                  .responses.at(0)
@@ -102,6 +102,7 @@ struct Transactor {
   sim::BrokerHarness& broker;
   bool is_new;
   std::string id;
+  std::string topic = "orders";  // of produce()
   kafka::ProducerIdAndEpoch producer;
   std::int32_t sequence = 0;
 };
@@ -121,6 +122,41 @@ KafkaError error_of_stable_offset(Fixture& f) {
       .topics.at(0)
       .partitions.at(0)
       .error_code;
+}
+
+TEST_CASE("a consumer gets no batch without records, except one that ends the log") {
+  Fixture f(1, {{"log.cleaner.backoff.ms", "100"}});
+  f.broker.create_topic("state", 1,
+                        {{"cleanup.policy", "compact"},
+                         {"segment.bytes", "100"},
+                         {"segment.ms", "1000"},
+                         {"delete.retention.ms", "0"},
+                         {"min.cleanable.dirty.ratio", "0"}});
+  Transactor writer(f, true);
+  writer.topic = "state";
+  constexpr int kTransactions = 4;
+  for (int i = 0; i < kTransactions; ++i) {
+    writer.write();
+    REQUIRE(writer.end(i < kTransactions - 1) == kOk);
+  }
+  for (int pass = 0; pass < 3; ++pass) {  // a marker is emptied by a later pass than its records
+    writer.write();
+    REQUIRE(writer.end(false) == kOk);
+    f.broker.pass(seconds(40));
+  }
+  const Offset end = sim::list_offset(f.broker, "state", -1).offset;
+  const Offset last_committed(2 * (kTransactions - 2));
+  for (Offset from(0); from < end; from = from + 1) {
+    const auto batches = sim::batches_in(
+        sim::fetch(f.broker, {.topic = "state", .offset = from.value()}, 12).records);
+    REQUIRE_FALSE(batches.empty());
+    if (from <= last_committed) REQUIRE(batches.front().base_offset == last_committed);
+    for (const kafka::BatchHeader& batch : batches) {
+      if (batch.record_count > 0) continue;
+      REQUIRE(batch.end_offset() == end);
+      REQUIRE_FALSE(batch.is_control());
+    }
+  }
 }
 
 TEST_CASE("read_committed stops at an open transaction, and is told of aborted ones") {
