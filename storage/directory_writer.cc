@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 
-#include "storage/compaction/segment_rewrite.h"
 #include "storage/sum.h"
 #include "storage/whole_file.h"
 
@@ -22,8 +21,12 @@ std::uint64_t write_back_shift(const TopicPartitionId& id) {
 
 }  // namespace
 
-DirectoryWriter::DirectoryWriter(FileSystem& files, std::string directory, Journal journal)
-    : files_(files), directory_(std::move(directory)), journal_(std::move(journal)) {}
+DirectoryWriter::DirectoryWriter(FileSystem& files, std::string directory, Journal journal,
+                                 DeletedFiles::UnlinkLater unlink_later)
+    : files_(files),
+      directory_(std::move(directory)),
+      journal_(std::move(journal)),
+      deleted_files_(files, std::move(unlink_later)) {}
 
 DirectoryWriter::~DirectoryWriter() = default;
 
@@ -45,6 +48,7 @@ void DirectoryWriter::remove_log(const TopicPartitionId& id) {
   forget_deferred(found->second.directory);
   waiting_.erase(id);
   gone_.insert(id);
+  std::erase_if(deletions_, [&](const DeleteSegmentsOp& op) { return op.log.id == id; });
   std::erase_if(replacements_, [&](const ReplaceSegmentsOp& op) { return op.log.id == id; });
   std::erase_if(cuts_, [&](const TruncateOp& op) { return op.log.id == id; });
   std::erase_if(restarts_, [&](const Restart& restart) { return restart.record.id == id; });
@@ -186,11 +190,14 @@ void DirectoryWriter::execute(LogState&, ReplaceFileOp& op) {
 /// Removes a file that may exist, or may wait to be written.
 Status DirectoryWriter::discard(const std::string& path) {
   deferred_.erase(path);
-  return remove_if_there(files_, path);
+  return deleted_files_.remove(path);
 }
 
 void DirectoryWriter::execute(LogState& log, DeleteSegmentsOp& op) {
   if (log.restarting) return;  // nothing is left to delete, and the log may begin lower
+  // After a failure the next checkpoint writes it.
+  if (const auto snapshot = deferred_.find(op.urgent_snapshot); snapshot != deferred_.end())
+    static_cast<void>(replace_whole_file(files_, snapshot->first, snapshot->second));
   log.log_start = std::max(log.log_start, op.log_start);
   log.pending.starts.push_back({op.log.id, log.log_start});
   want_round(op.log.id, log, log.ref);  // not the operation's, which may be of an older generation
@@ -218,22 +225,6 @@ void DirectoryWriter::execute(LogState& log, ReplaceSegmentsOp& op) {
 void DirectoryWriter::want_round(const TopicPartitionId& id, LogState& log, const LogRef& ref) {
   log.ref = ref;
   waiting_.insert(id);
-}
-
-Status DirectoryWriter::remove_segments(LogState& log, const DeleteSegmentsOp& op) {
-  for (const auto& files : op.segments) {
-    log.segments.erase(files->base_offset);
-    for (const char* suffix : kRemovalOrder) {
-      deferred_.erase(files->path(suffix));
-      const std::string path = files->path(suffix);
-      auto moved = files_.rename(path, path + ".deleted");
-      if (moved) moved = files_.remove_file(path + ".deleted");
-      if (!moved && moved.error().code != ErrorCode::kNotFound) return moved;
-    }
-    log.directory_unsynced = true;
-  }
-  for (const std::string& path : op.stale_files) RETURN_IF_ERROR(discard(path));
-  return {};
 }
 
 bool DirectoryWriter::idle() const {

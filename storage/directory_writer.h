@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "storage/checkpoint_file.h"
+#include "storage/deleted_files.h"
 #include "storage/file_system.h"
 #include "storage/journal.h"
 #include "storage/steps.h"
@@ -28,6 +29,10 @@ inline constexpr std::uint64_t kWriteBackBytes = 1 << 20;
 /// A checkpoint is wanted after this many written bytes, however little of them is in the journal:
 /// until then the index files of what was written wait, and recovery would read it all.
 inline constexpr std::uint64_t kCheckpointEveryBytes = 256 << 20;
+
+/// Segments and stale files that retention may remove between two rounds. The rest waits for the
+/// next round, so that no producer waits for a large deletion.
+inline constexpr std::size_t kDeletionsPerRoundMax = 32;
 
 /// A log as its directory's writer knows it from the start.
 struct OpenLog {
@@ -86,7 +91,8 @@ struct WriterCounters {
 ///  5. After a failure that is not lack of space nothing is written or reported as done any more.
 class DirectoryWriter {
  public:
-  DirectoryWriter(FileSystem& files, std::string directory, Journal journal);
+  DirectoryWriter(FileSystem& files, std::string directory, Journal journal,
+                  DeletedFiles::UnlinkLater unlink_later = nullptr);
   ~DirectoryWriter();
 
   void add_log(const OpenLog& log);
@@ -194,7 +200,9 @@ class DirectoryWriter {
   Status cut_sums(SegmentState& segment, std::uint64_t size);
   Status write_checkpoints();
   Status write_high_watermarks();
-  Status remove_segments(LogState& log, const DeleteSegmentsOp& op);
+  Status make_deletions();
+  Status remove_segments(LogState& log, DeleteSegmentsOp& op, std::size_t& budget);
+  [[nodiscard]] bool has_other_file_changes(const TopicPartitionId& id) const;
   void want_round(const TopicPartitionId& id, LogState& log, const LogRef& ref);
   void take_everything(const TopicPartitionId& id, LogState& log, Round& round);
   void give_back(Round& round);
@@ -206,6 +214,7 @@ class DirectoryWriter {
   FileSystem& files_;
   const std::string directory_;
   Journal journal_;
+  DeletedFiles deleted_files_;
   std::map<TopicPartitionId, LogState> logs_;
   std::set<TopicPartitionId> waiting_;  // logs that want a round
   std::map<std::string, std::vector<std::uint8_t>>

@@ -62,14 +62,47 @@ void DirectoryWriter::execute(LogState& log, RestartOp& op) {
 /// sync it: files wait for it.
 void DirectoryWriter::change_files() {
   if (!quiet() || fenced_) return;
-  for (const DeleteSegmentsOp& op : std::exchange(deletions_, {})) {
-    const auto found = logs_.find(op.log.id);
-    if (found == logs_.end()) continue;
-    if (!check(remove_segments(found->second, op))) return;
-  }
+  if (!check(make_deletions())) return;
   const Status made = make_changes();
   changes_lack_space_ = !made && made.error().code == ErrorCode::kNoSpace;
   if (!changes_lack_space_) check(made);
+}
+
+/// A log with deletions left asks for another round, after which they go on.
+Status DirectoryWriter::make_deletions() {
+  std::size_t budget = kDeletionsPerRoundMax;
+  for (DeleteSegmentsOp& op : std::exchange(deletions_, {})) {
+    LogState& log = logs_.at(op.log.id);
+    // A truncation, restart or compaction may use the same names again.
+    std::size_t unlimited = SIZE_MAX;
+    RETURN_IF_ERROR(
+        remove_segments(log, op, has_other_file_changes(op.log.id) ? unlimited : budget));
+    if (op.segments.empty() && op.stale_files.empty()) continue;
+    want_round(op.log.id, log, log.ref);
+    deletions_.push_back(std::move(op));
+  }
+  return {};
+}
+
+bool DirectoryWriter::has_other_file_changes(const TopicPartitionId& id) const {
+  const auto is_of_log = [&](const auto& op) { return op.log.id == id; };
+  return std::ranges::any_of(replacements_, is_of_log) || std::ranges::any_of(cuts_, is_of_log) ||
+         std::ranges::any_of(restarts_, is_of_log, &Restart::op);
+}
+
+/// Takes what it has removed out of `op`, the oldest segment first, and off the `budget`.
+Status DirectoryWriter::remove_segments(LogState& log, DeleteSegmentsOp& op, std::size_t& budget) {
+  const std::size_t count = std::min(budget, op.segments.size());
+  budget -= count;
+  for (const auto& files : std::span(op.segments).first(count)) {
+    log.segments.erase(files->base_offset);
+    log.directory_unsynced = true;
+    for (const char* suffix : kRemovalOrder) RETURN_IF_ERROR(discard(files->path(suffix)));
+  }
+  op.segments.erase(op.segments.begin(), op.segments.begin() + static_cast<std::ptrdiff_t>(count));
+  for (; budget > 0 && !op.stale_files.empty(); --budget, op.stale_files.pop_back())
+    RETURN_IF_ERROR(discard(op.stale_files.back()));
+  return {};
 }
 
 /// Each change can be made again when it was interrupted.
@@ -184,7 +217,7 @@ Status DirectoryWriter::make_restart(LogState& log, const Restart& restart) {
   log.new_files = log.directory_unsynced = false;
   const Offset offset = restart.record.offset;
   log.written_end = log.durable_end = log.log_start = log.checkpointed_end = offset;
-  RETURN_IF_ERROR(restart_files(files_, log.directory, restart.record));
+  RETURN_IF_ERROR(restart_files(files_, log.directory, restart.record, deleted_files_));
   if (segment(log, restart.op.segment) == nullptr) return fail(*fenced_);
   log.restarting = log.restart.has_value();  // another one may wait for its round
   return {};

@@ -109,7 +109,8 @@ class Redo {
     if (story_.restarts.empty()) return {};
     ASSIGN_OR_RETURN(const std::uint64_t done, restarts_done(files_, directory_));
     for (const JournalRestart& restart : story_.restarts) {
-      if (restart.number > done) RETURN_IF_ERROR(restart_files(files_, directory_, restart));
+      if (restart.number > done)
+        RETURN_IF_ERROR(restart_files(files_, directory_, restart, DeletedFiles(files_)));
     }
     return {};
   }

@@ -31,22 +31,24 @@ std::optional<Offset> offset_of(std::string_view name) {
 
 /// What happens to one file. `aside` is how the names end of what this restart keeps.
 Status put_away(FileSystem& files, const std::string& directory, const std::string& name,
-                const JournalRestart& restart, const std::string& aside) {
+                const JournalRestart& restart, const std::string& aside,
+                const DeletedFiles& deleted_files) {
   const std::string path = directory + "/" + name;
+  if (name.ends_with(kDeletedSuffix)) return {};
   if (name == kCompactionFile || name == kScrubFile ||
       name.find(kCompactedMark) != std::string::npos)
-    return files.remove_file(path);
+    return deleted_files.remove(path);
   const bool has_damage = restart.damaged_from != kNoOffset;
   if (name.find(kAsideMark) != std::string::npos) {
     if (!has_damage || name.ends_with(aside)) return {};
-    return files.remove_file(path);
+    return deleted_files.remove(path);
   }
   const auto offset = offset_of(name);
   if (!offset && name != kEpochFile) return {};
   const bool is_evidence = name.ends_with(".log") || name.ends_with(".sum");
   if (has_damage && is_evidence && *offset >= restart.damaged_from)
     return files.rename(path, path + aside);
-  return files.remove_file(path);
+  return deleted_files.remove(path);
 }
 
 }  // namespace
@@ -60,12 +62,12 @@ Result<std::uint64_t> restarts_done(FileSystem& files, const std::string& direct
   return done;
 }
 
-Status restart_files(FileSystem& files, const std::string& directory,
-                     const JournalRestart& restart) {
+Status restart_files(FileSystem& files, const std::string& directory, const JournalRestart& restart,
+                     const DeletedFiles& deleted_files) {
   const std::string aside = fmt::format("{}{}", kAsideMark, restart.number);
   ASSIGN_OR_RETURN(const auto names, files.list(directory));
   for (const std::string& name : names)
-    RETURN_IF_ERROR(put_away(files, directory, name, restart, aside));
+    RETURN_IF_ERROR(put_away(files, directory, name, restart, aside, deleted_files));
   const SegmentFiles first{directory, restart.offset, nullptr};
   RETURN_IF_ERROR(files.open(first.path(".log"), OpenMode::kCreateReadWrite));
   RETURN_IF_ERROR(files.sync_directory(directory));

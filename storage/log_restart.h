@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/result.h"
+#include "storage/deleted_files.h"
 #include "storage/file_system.h"
 #include "storage/journal.h"
 
@@ -18,7 +19,7 @@ Result<std::uint64_t> restarts_done(FileSystem& files, const std::string& direct
 /// Takes away what the log had, sets damaged segments aside instead of those of an earlier restart,
 /// makes the first segment, and notes that this restart is finished; all durable. May be
 /// interrupted anywhere and run again. Errors: kIo, kNoSpace.
-Status restart_files(FileSystem& files, const std::string& directory,
-                     const JournalRestart& restart);
+Status restart_files(FileSystem& files, const std::string& directory, const JournalRestart& restart,
+                     const DeletedFiles& deleted_files);
 
 }  // namespace millrace::storage

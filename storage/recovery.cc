@@ -6,6 +6,7 @@
 
 #include "storage/checkpoint_file.h"
 #include "storage/compaction/segment_rewrite.h"
+#include "storage/deleted_files.h"
 #include "storage/segment_name.h"
 #include "storage/segment_recovery.h"
 #include "storage/whole_file.h"
@@ -13,8 +14,6 @@
 namespace millrace::storage {
 
 namespace {
-
-constexpr std::string_view kDeletedSuffix = ".deleted";
 
 /// Everything below was promised to be there.
 Offset acked_end_of(const RecoveryInput& input) {

@@ -12,7 +12,7 @@ Status remove_if_there(FileSystem& files, const std::string& path) {
 
 Status remove_directory_with_files(FileSystem& files, const std::string& path) {
   ASSIGN_OR_RETURN(const auto names, files.list(path));
-  for (const std::string& name : names) RETURN_IF_ERROR(files.remove_file(path + "/" + name));
+  for (const std::string& name : names) RETURN_IF_ERROR(remove_if_there(files, path + "/" + name));
   return files.remove_directory(path);
 }
 

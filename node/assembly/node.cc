@@ -97,7 +97,10 @@ Status Node::Impl::open_environment() {
   descriptors = share_descriptors(limit);
   ASSIGN_OR_RETURN(sockets, open_sockets(config));
   if (!sockets.tls.empty()) tls_refresh = std::make_unique<TlsRefresh>(sockets.tls);
-  files = watch_file_system(storage::make_posix_file_system(descriptors.files), disk_operations);
+  pool = std::make_unique<IoPool>("io", config.io_threads);
+  const auto in_background = [&pool = *pool](Task task) { pool.post_background(std::move(task)); };
+  files = watch_file_system(storage::make_posix_file_system(descriptors.files, in_background),
+                            disk_operations);
   return {};
 }
 
@@ -114,7 +117,6 @@ Status Node::Impl::check_metadata_end() const {
 }
 
 Status Node::Impl::open_directory() {
-  pool = std::make_unique<IoPool>("io", config.io_threads);
   ASSIGN_OR_RETURN(auto opened, with_reserve(*files, config.data_directory, [&] {
                      return open_or_form(*files, config.data_directory, config.node_id,
                                          !config.quorum.is_configured(), random, clock.wall_now(),

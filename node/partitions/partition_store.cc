@@ -5,6 +5,7 @@
 #include "controller/metadata/effective_settings.h"
 #include "node/log/log.h"
 #include "node/partitions/assignment.h"
+#include "node/writer/background_unlinker.h"
 #include "storage/whole_file.h"
 
 namespace millrace::node {
@@ -100,8 +101,8 @@ Result<PartitionStore::Opened> PartitionStore::open_all(
       opened.incomplete.push_back(each.open.id);
   }
   ASSIGN_OR_RETURN(auto journal, directory_->create_journal(options_.journal_bytes, open));
-  opened.writer =
-      std::make_unique<storage::DirectoryWriter>(files_, directory_->path(), std::move(journal));
+  opened.writer = std::make_unique<storage::DirectoryWriter>(
+      files_, directory_->path(), std::move(journal), unlink_in_background(files_, pool_));
   for (const auto& each : open) opened.writer->add_log(each);
   for (const auto& each : assigned) names_[each.directory_name()] = each.id;
   opened.log_count = logs.size();

@@ -1,6 +1,7 @@
 #include "storage/posix/descriptor_cache.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -38,6 +39,12 @@ int DescriptorCache::open(const std::string& path, int flags) {
     errno = error;
     return fd;
   }
+}
+
+void DescriptorCache::close(std::unique_ptr<Descriptor> descriptor) const {
+  struct stat info{};
+  if (run_later_ && ::fstat(descriptor->fd(), &info) == 0 && info.st_nlink == 0)
+    run_later_([descriptor = std::move(descriptor)]() mutable { descriptor.reset(); });
 }
 
 bool DescriptorCache::release_spare() {
@@ -86,7 +93,8 @@ Result<std::shared_ptr<Descriptor>> DescriptorCache::use(CachedDescriptor& file)
   // Turns the kernel's read-ahead off: see File::start_read.
   (void)::posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
   // Both are declared before the lock, so that they are closed after it is released.
-  const auto opened = std::make_shared<Descriptor>(fd);
+  const std::shared_ptr<Descriptor> opened(
+      new Descriptor(fd), [this](Descriptor* last) { close(std::unique_ptr<Descriptor>(last)); });
   std::shared_ptr<Descriptor> evicted;
   const std::lock_guard lock(mutex_);
   if (file.descriptor_) return file.descriptor_;  // another thread was faster

@@ -3,12 +3,14 @@
 #include <fcntl.h>
 
 #include <cstddef>
+#include <functional>
 #include <list>
 #include <memory>
 #include <mutex>
 #include <string>
 #include <vector>
 
+#include "base/executor.h"
 #include "base/result.h"
 
 namespace millrace::storage {
@@ -62,7 +64,9 @@ class DescriptorCache {
  public:
   static constexpr std::size_t kSpares = 32;
 
-  explicit DescriptorCache(std::size_t limit) : limit_(limit) {}
+  /// See make_posix_file_system() for `run_later`.
+  DescriptorCache(std::size_t limit, std::function<void(Task)> run_later)
+      : limit_(limit), run_later_(std::move(run_later)) {}
 
   /// As open(2), and with its errno, but for the spare ones.
   int open(const std::string& path, int flags);
@@ -74,10 +78,12 @@ class DescriptorCache {
   std::size_t open_count();
 
  private:
+  void close(std::unique_ptr<Descriptor> descriptor) const;
   bool release_spare();
   void refill_spares();
 
   const std::size_t limit_;
+  const std::function<void(Task)> run_later_;
   /// Guards all below, and the members of CachedDescriptor that say so. No file is opened or closed
   /// under it: one call that waits for the disk would block every thread that uses any file.
   std::mutex mutex_;

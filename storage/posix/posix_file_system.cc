@@ -255,8 +255,8 @@ int flags_of(OpenMode mode) {
 
 class PosixFileSystem final : public FileSystem {
  public:
-  explicit PosixFileSystem(std::size_t descriptors_max)
-      : cache_(std::make_shared<DescriptorCache>(descriptors_max)) {}
+  PosixFileSystem(std::size_t descriptors_max, std::function<void(Task)> run_later)
+      : cache_(std::make_shared<DescriptorCache>(descriptors_max, std::move(run_later))) {}
 
   Result<std::shared_ptr<File>> open(const std::string& path, OpenMode mode) override {
     auto file = mode == OpenMode::kReadUncached
@@ -337,8 +337,9 @@ class PosixFileSystem final : public FileSystem {
 
 }  // namespace
 
-std::unique_ptr<FileSystem> make_posix_file_system(std::size_t descriptors_max) {
-  return std::make_unique<PosixFileSystem>(descriptors_max);
+std::unique_ptr<FileSystem> make_posix_file_system(std::size_t descriptors_max,
+                                                   std::function<void(Task)> run_later) {
+  return std::make_unique<PosixFileSystem>(descriptors_max, std::move(run_later));
 }
 
 }  // namespace millrace::storage

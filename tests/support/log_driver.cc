@@ -80,7 +80,11 @@ Status LogDriver::recover(const RecoveryInput& input) {
 void LogDriver::start_writer() {
   auto journal = Journal::create(disk_, "/d", kJournalBytes);
   must(journal);
-  writer_ = std::make_unique<DirectoryWriter>(disk_, "/d", std::move(*journal));
+  writer_ =
+      std::make_unique<DirectoryWriter>(disk_, "/d", std::move(*journal), [this](std::string path) {
+        if (deleted_files) return deleted_files->push_back(std::move(path));
+        static_cast<void>(disk_.remove_file(path));
+      });
   writer_->add_log({id(), "t", kDirectory, log_->durable_end(), log_->log_start()});
 }
 

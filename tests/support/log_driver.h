@@ -55,6 +55,8 @@ class LogDriver {
   LeaderEpoch epoch{1};
   TimestampMs now{1'000};
   std::optional<TimestampMs> append_time;
+  /// While it is set, the writer's deleted files are listed here and not unlinked.
+  std::optional<std::vector<std::string>> deleted_files;
 
   /// Lets the writer write what the log asks for, and tells the log.
   void write();

@@ -232,7 +232,7 @@ TEST_CASE("restart: a number that cannot be read takes nothing away") {
   sim::SimFileSystem files(1, {0, 0, 0});
   REQUIRE_OK(files.create_directory("/t-0"));
   REQUIRE(*restarts_done(files, "/t-0") == 0);
-  REQUIRE_OK(restart_files(files, "/t-0", {{}, Offset(7), 3, kNoOffset}));
+  REQUIRE_OK(restart_files(files, "/t-0", {{}, Offset(7), 3, kNoOffset}, DeletedFiles(files)));
   REQUIRE(*restarts_done(files, "/t-0") == 3);
   REQUIRE(*files.exists("/t-0/00000000000000000007.log"));
   REQUIRE_OK(replace_whole_file(files, "/t-0/restarts", as_bytes("x")));

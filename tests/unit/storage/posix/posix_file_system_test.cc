@@ -42,6 +42,20 @@ std::string read(File& file, std::uint64_t position, std::size_t bytes) {
   return std::string(as_text(ByteView(buffer).first(*got)));
 }
 
+TEST_CASE("the last descriptor of an unlinked file is closed by a task") {
+  const Scratch scratch;
+  std::vector<Task> tasks;
+  const auto files =
+      make_posix_file_system(4, [&](Task task) { tasks.push_back(std::move(task)); });
+  auto kept = files->open(scratch.path + "/kept", OpenMode::kCreateReadWrite).value();
+  auto unlinked = files->open(scratch.path + "/unlinked", OpenMode::kCreateReadWrite).value();
+  REQUIRE_OK(files->remove_file(scratch.path + "/unlinked"));
+  kept.reset();
+  REQUIRE(tasks.empty());
+  unlinked.reset();
+  REQUIRE(tasks.size() == 1);
+}
+
 TEST_CASE("pieces are written one after the other, more of them than one call takes") {
   const Scratch scratch;
   const auto files = make_posix_file_system();
