@@ -93,7 +93,7 @@ struct Node::Impl {
 Status Node::Impl::open_environment() {
   readiness.set_waiting(kRegistration, "the node is starting");
   const auto limit = raise_descriptor_limit();
-  RETURN_IF_ERROR(check_descriptors(limit, 0));
+  RETURN_IF_ERROR(check_descriptors(limit));
   descriptors = share_descriptors(limit);
   ASSIGN_OR_RETURN(sockets, open_sockets(config));
   if (!sockets.tls.empty()) tls_refresh = std::make_unique<TlsRefresh>(sockets.tls);
@@ -177,7 +177,7 @@ Status Node::Impl::join() {
       "waiting for the metadata quorum" +
       (pages ? fmt::format("; http://{}/readyz tells more", pages->address()) : ""));
   ASSIGN_OR_RETURN(first_image, member->join());
-  return check_descriptors(raise_descriptor_limit(), first_image->partition_count());
+  return {};
 }
 
 void Node::Impl::report_progress(std::size_t done, std::size_t all) {

@@ -24,13 +24,12 @@ std::uint64_t raise_descriptor_limit() {
   return limit.rlim_cur;
 }
 
-Status check_descriptors(std::uint64_t limit, std::uint64_t partitions) {
-  const std::uint64_t need = kDescriptorsPerPartition * partitions + kDescriptorsBase;
-  if (limit >= need) return {};
+Status check_descriptors(std::uint64_t limit) {
+  if (limit >= kDescriptorsBase) return {};
   return fail(ErrorCode::kLimitReached,
-              fmt::format("the limit of open files is {}, but {} partitions need {}; raise it with "
+              fmt::format("the limit of open files is {}, but a node needs {}; raise it with "
                           "ulimit -n or LimitNOFILE=",
-                          limit, partitions, need));
+                          limit, kDescriptorsBase));
 }
 
 DescriptorShares share_descriptors(std::uint64_t limit) {

@@ -8,7 +8,6 @@ namespace millrace::node {
 
 /// What the node needs whatever happens: sockets of its own, libraries, files held open for good.
 inline constexpr std::uint64_t kDescriptorsBase = 1000;
-inline constexpr std::uint64_t kDescriptorsPerPartition = 2;
 /// There are always places for so many connections.
 inline constexpr std::uint64_t kConnectionsMin = 100;
 
@@ -21,9 +20,9 @@ struct DescriptorShares {
 /// Raises the soft limit of open files to the hard one; returns the limit that holds now.
 std::uint64_t raise_descriptor_limit();
 
-/// Errors: kLimitReached with a sentence that says what to raise, when the partitions alone need
-/// more.
-Status check_descriptors(std::uint64_t limit, std::uint64_t partitions);
+/// Errors: kLimitReached, with a sentence that says what to raise, below kDescriptorsBase. The
+/// number of partitions does not matter: their files are closed and opened again as needed.
+Status check_descriptors(std::uint64_t limit);
 
 DescriptorShares share_descriptors(std::uint64_t limit);
 

@@ -48,6 +48,19 @@ class WaitingReaderTest(harness.NodeTest):
         self.assertIn(f"no node could be reached for --timeout {TIMEOUT_SECONDS}s", reader.stderr.read())
 
 
+class FewOpenFilesTest(harness.NodeTest):
+    class node_class(harness.Node):
+        def command(self):
+            return ["prlimit", "--nofile=1024", *super().command()]
+
+    def test_a_node_starts_again_with_more_partitions_than_it_can_hold_open(self):
+        self.node.create_topic("wide", 150)
+        self.node.millrace("produce", "wide", "--partition", "149", stdin="record\n")
+        self.node.kill()
+        self.node.start()
+        self.assertEqual(self.node.millrace("consume", "wide", "--exit-at-end").stdout, "record\n")
+
+
 class SecondSignalTest(unittest.TestCase):
     def test_a_second_signal_ends_a_node_at_once(self):
         cluster = QuorumCluster(self, 3)

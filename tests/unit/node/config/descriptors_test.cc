@@ -4,11 +4,11 @@
 
 namespace millrace::node {
 
-TEST_CASE("partitions need descriptors, and the sentence says how many") {
-  REQUIRE_OK(check_descriptors(5'000, 2'000));
-  const auto bad = check_descriptors(4'999, 2'000);
+TEST_CASE("a node needs 1,000 descriptors, and the error says so") {
+  REQUIRE_OK(check_descriptors(1'000));
+  const auto bad = check_descriptors(999);
   REQUIRE_ERROR(bad, ErrorCode::kLimitReached);
-  REQUIRE(bad.error().message.find("2000 partitions need 5000") != std::string::npos);
+  REQUIRE(bad.error().message.find("is 999, but a node needs 1000") != std::string::npos);
   REQUIRE(raise_descriptor_limit() > 0);
 }
 
