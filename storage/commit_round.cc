@@ -23,6 +23,7 @@ constexpr std::size_t kDeferredFilesMax = 8192;
 struct DirectoryWriter::RoundLog {
   LogRef ref;
   Offset end;
+  Offset log_start;
   std::optional<TruncateOp> truncation;
   std::vector<DeleteSegmentsOp> deletions;
   std::vector<ReplaceSegmentsOp> replacements;
@@ -103,7 +104,7 @@ std::unique_ptr<CommitRound> DirectoryWriter::start_round() {
       }
       if (std::exchange(log.new_files, false)) round->sync_directories.push_back(log.directory);
     }
-    round->logs.push_back({log.ref, end, std::exchange(log.truncation, std::nullopt),
+    round->logs.push_back({log.ref, end, log.log_start, std::exchange(log.truncation, std::nullopt),
                            std::exchange(log.deletions, {}), std::exchange(log.replacements, {}),
                            std::exchange(log.restart, std::nullopt)});
   }
@@ -182,7 +183,7 @@ void DirectoryWriter::finish_round(std::unique_ptr<CommitRound> done) {
     for (auto& deletion : each.deletions) deletions_.push_back(std::move(deletion));
     for (auto& replacement : each.replacements) replacements_.push_back(std::move(replacement));
     if (each.truncation) cuts_.push_back(std::move(*each.truncation));
-    events_.push_back(LogDurable{each.ref, std::min(each.end, log.written_end)});
+    events_.push_back(LogDurable{each.ref, std::min(each.end, log.written_end), each.log_start});
   }
   change_files();
 }

@@ -14,6 +14,7 @@ Log::Log(LogState state, LogConfig config) : state_(std::move(state)), config_(c
   CHECK(!state_.segments.empty());
   CHECK(active().index != nullptr);
   written_end_ = durable_end_ = log_end();
+  durable_log_start_ = log_start();
   high_watermark_ = high_watermark_told_ = state_.high_watermark;
   check_invariants();
 }
@@ -169,6 +170,7 @@ void Log::on_written(const LogWritten& event) {
 void Log::on_durable(const LogDurable& event) {
   if (event.log != ref()) return;
   durable_end_ = std::max(durable_end_, std::min(event.end_offset, written_end_));
+  durable_log_start_ = std::max(durable_log_start_, std::min(event.log_start, log_start()));
 }
 
 void Log::on_saved(const SegmentSaved& event) {

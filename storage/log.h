@@ -81,6 +81,8 @@ class Log {
   [[nodiscard]] const TopicPartitionId& id() const { return state_.id; }
   [[nodiscard]] const std::string& directory() const { return state_.directory; }
   [[nodiscard]] Offset log_start() const { return state_.log_start; }
+  /// The log start that survives a power cut.
+  [[nodiscard]] Offset durable_log_start() const { return durable_log_start_; }
   /// Offset that the next record gets.
   [[nodiscard]] Offset log_end() const { return state_.segments.back().end_offset; }
   /// End of what is in the page cache and so can be read.
@@ -327,6 +329,7 @@ class Log {
   LogConfig config_;
   Offset written_end_;
   Offset durable_end_;
+  Offset durable_log_start_;
   std::uint64_t appended_bytes_ = 0;
   std::uint32_t generation_ = 0;
   std::optional<Error> refusal_;

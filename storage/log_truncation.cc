@@ -105,7 +105,7 @@ void Log::restart_at(Offset offset) {
   fresh.id = state_.id;
   fresh.directory = state_.directory;
   fresh.segments.push_back(std::move(segment));
-  fresh.log_start = fresh.high_watermark = durable_end_ = offset;
+  fresh.log_start = fresh.high_watermark = durable_end_ = durable_log_start_ = offset;
   fresh.producers = ProducerState(config_.producers_max);
   state_ = std::move(fresh);
   aborted_start_ = Offset(0);

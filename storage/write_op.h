@@ -129,6 +129,9 @@ struct DeleteSegmentsOp {
   std::vector<std::shared_ptr<SegmentFiles>> segments;
   Offset log_start;
   std::vector<std::string> stale_files;  // paths of producer snapshots that nothing needs any more
+  /// A producer snapshot to write before the deletion, not with the next checkpoint: only it tells
+  /// afterwards that the last deleted offsets were transaction markers. Empty: none.
+  std::string urgent_snapshot{};
 };
 
 /// How far a log can tell that it was compacted. Of two of them the larger offsets hold.
@@ -191,10 +194,12 @@ struct LogWritten {
   Offset end_offset;
 };
 
-/// Everything below `end_offset` survives a power cut, and the journal says so.
+/// Everything below `end_offset` survives a power cut, and the journal says so. No power cut brings
+/// back records below `log_start`.
 struct LogDurable {
   LogRef log;
   Offset end_offset;
+  Offset log_start{0};
 };
 
 /// A truncation or restart is durable: no power cut brings back what it took.

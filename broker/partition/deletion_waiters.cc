@@ -27,7 +27,7 @@ void DeletionWaiters::expire(MonotonicTime now, Outbox& outbox) {
         if (waiter.deadline > now) return false;
         waiter.answer.error = Error{ErrorCode::kTimedOut,
                                     "the leader has deleted the records, but not every replica "
-                                    "has done so within the timeout"};
+                                    "has made that durable within the timeout"};
         return true;
       },
       outbox);

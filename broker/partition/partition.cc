@@ -298,10 +298,10 @@ void Partition::delete_records(const DeleteRecordsAsk& ask, Outbox& outbox) {
   complete_deletions(outbox);
 }
 
-/// Whoever leads next must not bring the records back.
+/// Neither a crash nor the next leader may bring the records back.
 void Partition::complete_deletions(Outbox& outbox) {
   if (deletions_.empty()) return;
-  const Offset start = log_->log_start();
+  const Offset start = log_->durable_log_start();
   deletions_.complete(planted(Bug::kDeletionNotAwaited)
                           ? start
                           : followers_.log_start_everywhere(around_.brokers, start),

@@ -98,7 +98,8 @@ class Partition {
   /// know the end of what clients may see.
   [[nodiscard]] bool knows_end() const;
   [[nodiscard]] ProducersAnswer producers(const ProducersAsk& ask) const;
-  /// Answers through the outbox, when all replicas that may lead next have the new log start.
+  /// Answers through the outbox, when all replicas that may lead next have made the new log start
+  /// durable.
   void delete_records(const DeleteRecordsAsk& ask, Outbox& outbox);
 
   void on_event(const storage::LogWritten& event, Now now, Outbox& outbox);

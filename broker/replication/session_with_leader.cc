@@ -58,8 +58,9 @@ void SessionWithLeader::advance(storage::Log& log, Offset acked_end, Now now, Ou
 
 void SessionWithLeader::maybe_attach(storage::Log& log, Offset acked_end, MonotonicTime now,
                                      Outbox& outbox) {
-  const bool is_settled =
-      log.written_end() == log.log_end() && (!log.truncating() || planted(Bug::kCutNotAwaited));
+  const bool is_settled = log.written_end() == log.log_end() &&
+                          log.durable_log_start() == log.log_start() &&
+                          (!log.truncating() || planted(Bug::kCutNotAwaited));
   if (leader_.node == kNoNode || !is_settled || now < retry_at_) return;
   if (log.refusal() && log.refusal()->code != ErrorCode::kNoSpace) return;
   if (log.damage()) return maybe_drop_damage(log);
@@ -162,7 +163,7 @@ void SessionWithLeader::on_reset(const AttachAnswer& answer, storage::Log& log, 
   if (log.written_end() != log.log_end()) return wait(now);  // told again when all is written
   take_arrived_below(Offset(INT64_MAX));
   give_back(outbox);
-  log.restart_at(answer.offset);
+  log.restart_at(answer.offset, answer.markers_before);
   state_ = State::kRestarting;
 }
 
@@ -234,11 +235,11 @@ std::optional<SessionWithLeader::LeaderState> SessionWithLeader::on_data(const R
 
 void SessionWithLeader::report(const storage::Log& log, Offset acked_end, Outbox& outbox) {
   take_arrived_below(log.written_end());
-  const bool has_news =
-      acked_end > reported_end_ || log.log_start() > reported_start_ || is_slow_ != told_slow_;
+  const bool has_news = acked_end > reported_end_ || log.durable_log_start() > reported_start_ ||
+                        is_slow_ != told_slow_;
   if (state_ == State::kFollowing && has_news) {
     reported_end_ = std::max(reported_end_, acked_end);
-    reported_start_ = log.log_start();
+    reported_start_ = log.durable_log_start();
     told_slow_ = is_slow_;
     send_acks(true, outbox);
   } else if (taken_[0] + taken_[1] >= kTakenBytesUntold) {

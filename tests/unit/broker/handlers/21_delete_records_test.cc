@@ -23,7 +23,7 @@ struct Which {
   std::int32_t partition = 0;
 };
 
-Answer remove(BrokerHarness& broker, const Which& which, std::int16_t version = kVersion) {
+DeleteRecordsRequest request_of(const Which& which) {
   DeleteRecordsRequest request;
   request.timeout_ms = 1'000;
   auto& topic = request.topics.emplace_back();
@@ -31,9 +31,14 @@ Answer remove(BrokerHarness& broker, const Which& which, std::int16_t version = 
   auto& partition = topic.partitions.emplace_back();
   partition.partition_index = PartitionIndex(which.partition);
   partition.offset = Offset(which.offset);
-  const auto response = broker.ask<DeleteRecordsResponse>(version, request);
+  return request;
+}
+
+Answer remove(BrokerHarness& broker, const Which& which, std::int16_t version = kVersion) {
+  const auto response = broker.ask<DeleteRecordsResponse>(version, request_of(which));
   REQUIRE(response.topics.at(0).name == which.topic);
-  REQUIRE(response.topics.at(0).partitions.at(0).partition_index == partition.partition_index);
+  REQUIRE(response.topics.at(0).partitions.at(0).partition_index ==
+          PartitionIndex(which.partition));
   return response.topics[0].partitions[0];
 }
 
@@ -45,6 +50,25 @@ void require_removed(const Answer& answer, std::int64_t low_watermark) {
 void require_error(const Answer& answer, KafkaError error) {
   REQUIRE(answer.error_code == error);
   REQUIRE(answer.low_watermark == kNoOffset);
+}
+
+TEST_CASE("delete records: the response waits until the new log start survives a power cut") {
+  BrokerHarness broker;
+  const TopicId id = broker.create_topic("t");
+  produce(broker, {.id = id}, {.records = 3});
+  DeleteRecordsRequest request;
+  request.timeout_ms = 1'000;
+  request.topics.push_back({"t", {{PartitionIndex(0), Offset(2)}}});
+  broker.rounds_run = false;
+  const auto sent = broker.send(broker.connect(), kVersion, request);
+  broker.settle();
+  REQUIRE_FALSE(broker.take_reply(sent));
+  broker.rounds_run = true;
+  broker.settle();
+  require_removed(
+      broker.response_to<DeleteRecordsResponse>(sent, kVersion).topics.at(0).partitions.at(0), 2);
+  broker.restart(true);
+  REQUIRE(sim::list_offset(broker, "t", -2).offset == Offset(2));
 }
 
 TEST_CASE("delete records: the log begins later, for everyone, in every version") {
@@ -77,10 +101,18 @@ TEST_CASE("delete records: -1 means all that is committed") {
   broker.send(broker.connect(), 13,
               sim::produce_request({.id = id}, 13, sim::make_batch({.records = 2}).bytes));
   broker.settle();
-  require_removed(remove(broker, {kHighWatermark}), 3);
   require_error(remove(broker, {4}), KafkaError::kOffsetOutOfRange);
+  kafka::DeleteRecordsRequest all;
+  all.timeout_ms = 1'000;
+  all.topics = {{"t", {{PartitionIndex(0), Offset(kHighWatermark), {}}}, {}}};
+  const RequestId sent = broker.send(broker.connect(), 2, all);
+  broker.settle();
   broker.rounds_run = true;
   broker.settle();
+  REQUIRE(broker.response_to<kafka::DeleteRecordsResponse>(sent, 2)
+              .topics.at(0)
+              .partitions.at(0)
+              .low_watermark == Offset(3));
   require_removed(remove(broker, {4}), 4);
   require_removed(remove(broker, {kHighWatermark}), 5);
   REQUIRE(produce(broker, {.id = id}).base_offset == Offset(5));
@@ -119,7 +151,10 @@ TEST_CASE("delete records: a new leader does not answer before it knows what is 
   broker.commit({controller::PartitionRecord{{id, PartitionIndex(0)}, state}});
   for (const std::int64_t offset : {kHighWatermark, std::int64_t{4}})
     require_error(remove(broker, {offset}), KafkaError::kOffsetNotAvailable);
-  require_removed(remove(broker, {2}), 2);
+  // A committed offset is taken, and answered when the new log start is durable.
+  broker.send(broker.connect(), kVersion, request_of({2}));
+  broker.settle();
+  REQUIRE(sim::list_offset(broker, "t", -2).offset == Offset(2));
   broker.rounds_run = true;
   broker.settle();
   require_removed(remove(broker, {kHighWatermark}), 5);

@@ -63,6 +63,19 @@ TEST_CASE("a leader whose read hangs removes no follower from the ISR") {
   REQUIRE(group.is_acked(token));
 }
 
+TEST_CASE("DeleteRecords waits until a follower has made the new log start durable") {
+  ReplicaGroup group;
+  group.append("a", -1, 3);
+  group.pass(seconds(1));
+  group.slow_disks = {kThree};
+  const auto token = group.delete_records(Offset(2));
+  group.pass(seconds(1));
+  REQUIRE_FALSE(group.deletions.contains(token));
+  group.slow_disks = {};
+  group.settle();
+  REQUIRE(group.deletions.at(token).log_start == Offset(2));
+}
+
 TEST_CASE("a leader that was paused gives its followers the whole lag time again") {
   ReplicaGroup group;
   group.slow_links = {kThree};
