@@ -131,6 +131,8 @@ struct OffsetAsk {
   bool read_committed = false;
   /// A replica that does not lead may answer, with an end that no committed record lies behind.
   bool from_follower = false;
+  /// A log that has lost committed records to corruption answers kStorageError, not its end.
+  bool needs_whole_log = false;
 };
 struct OffsetAnswer {
   std::uint64_t token = 0;

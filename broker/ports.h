@@ -164,6 +164,14 @@ struct PasswordJob;    // broker/sasl/password_check.h
 /// Any thread; blocks.
 ColdDone run_cold(storage::FileSystem& files, const ColdJob& job, storage::ReadMemory& memory);
 
+/// Something about a partition that the operator has to know; it is logged once in a process.
+struct PartitionWarning {
+  std::string topic;
+  PartitionIndex partition;
+  std::string message;  // what follows from it, and what to do
+  std::string reason;
+};
+
 /// What a shard may ask of its surroundings. All calls return at once, and none calls back into the
 /// shard: answers come later as messages. Only called from the shard's own loop.
 class ShardPorts {
@@ -202,6 +210,7 @@ class ShardPorts {
   virtual void on_audit(const AuditReport& /*report*/) {}
   /// Members of a group join anew, for the log.
   virtual void on_rebalance(const GroupRebalance& /*rebalance*/) {}
+  virtual void on_warning(const PartitionWarning& /*warning*/) {}
 };
 
 }  // namespace millrace::broker

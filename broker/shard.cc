@@ -258,6 +258,9 @@ class Shard::Impl {
     for (auto& [to, message] : groups_.take_for_leaders()) replicate(to, std::move(message));
     for (const auto& rebalance : groups_.take_rebalances()) ports_.on_rebalance(rebalance);
     pass_on_transactions();
+    for (CoordinatorLogs* logs : {&groups_.logs(), &transactions_.logs()}) {
+      for (const auto& warning : logs->take_warnings()) ports_.on_warning(warning);
+    }
     Outbox from_host = host_.take_outbox();
     for (auto& op : from_host.writes) ports_.write(std::move(op));
     for (auto& job : from_host.cold_jobs) ports_.run_cold(std::move(job));

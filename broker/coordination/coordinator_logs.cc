@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::int64_t kCommittedEnd = -1;
 constexpr std::chrono::milliseconds kLoadRetry{50};
+constexpr std::chrono::milliseconds kUnreadableRetry{500};
 
 }  // namespace
 
@@ -69,7 +70,9 @@ kafka::KafkaError CoordinatorLogs::refusal(const TopicPartitionId& id) const {
   const controller::Partition* const state = image_->partition(id);
   if (is_isolated_ && state != nullptr && has_other_candidate(state->isr, state->elr, node_))
     return kafka::KafkaError::kNotCoordinator;  // another node may be it by now
-  return is_loaded(id) ? kafka::KafkaError::kNone : kafka::KafkaError::kCoordinatorLoadInProgress;
+  if (is_loaded(id)) return kafka::KafkaError::kNone;
+  return led_.at(id).is_unreadable ? kafka::KafkaError::kCoordinatorNotAvailable
+                                   : kafka::KafkaError::kCoordinatorLoadInProgress;
 }
 
 // --- Loading ---
@@ -80,17 +83,28 @@ Asker CoordinatorLogs::ask_about(const TopicPartitionId& id, const Led& led, std
 
 void CoordinatorLogs::ask_end(const TopicPartitionId& id, Led& led) {
   led.ask_again.reset();
-  messages_.push_back({OffsetAsk{ask_about(id, led), 0, id, led.epoch, kCommittedEnd, false}});
+  messages_.push_back(
+      {OffsetAsk{ask_about(id, led), 0, id, led.epoch, kCommittedEnd, false, false, true}});
+}
+
+/// A coordinator that served what precedes the corruption would return outdated state as current.
+void CoordinatorLogs::retry_later(const TopicPartitionId& id, Led& led, const Error& error) {
+  const bool is_unreadable =
+      error.code == ErrorCode::kStorageError || error.code == ErrorCode::kCorruptMessage;
+  led.ask_again = now_.mono + (is_unreadable ? kUnreadableRetry : kLoadRetry);
+  if (std::exchange(led.is_unreadable, is_unreadable) || !is_unreadable) return;
+  warn(
+      id,
+      "a coordinator cannot load its partition, and its clients get COORDINATOR_NOT_AVAILABLE; see "
+      "millrace cluster health and docs/operations/damaged-disk.md",
+      error.message);
 }
 
 void CoordinatorLogs::on(const OffsetAnswer& answer) {
   Asked asked;
   Led* const led = questions_.take(answer.token, led_, asked);
   if (led == nullptr) return;
-  if (answer.error) {
-    led->ask_again = now_.mono + kLoadRetry;
-    return;
-  }
+  if (answer.error) return retry_later(asked.id, *led, *answer.error);
   led->end = answer.found.offset;
   begin_anew(asked.id, *led, Offset(0));
   host_.on_end_known(asked.id);
@@ -135,10 +149,7 @@ void CoordinatorLogs::on(const FetchAnswer& answer) {
   };
   const auto read =
       part.error ? Result<StoredEnd>(fail(*part.error)) : visit_batches(part.records, from, replay);
-  if (!read) {
-    led->ask_again = now_.mono + kLoadRetry;
-    return;
-  }
+  if (!read) return retry_later(asked.id, *led, read.error());
   // An empty answer has no epoch of its own.
   led->read = part.records.empty() ? StoredEnd{read->end, led->read.epoch} : *read;
   led->fits_log = true;

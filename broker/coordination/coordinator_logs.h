@@ -90,16 +90,22 @@ class CoordinatorLogs {
 
   /// For the partitions of this shard.
   std::vector<ShardMessage> take_messages() { return std::exchange(messages_, {}); }
+  /// For the operator; the host may add its own.
+  void warn(const TopicPartitionId& id, std::string message, std::string reason) {
+    warnings_.push_back({std::string(topic_), id.partition, std::move(message), std::move(reason)});
+  }
+  std::vector<PartitionWarning> take_warnings() { return std::exchange(warnings_, {}); }
 
  private:
   /// One partition in one leader epoch.
   struct Led {
     LeaderEpoch epoch;
     bool is_loaded = false;
-    StoredEnd read;                          // what the coordinator has of the log
-    bool fits_log = true;                    // it is of this log, and not of another one
-    Offset purged_end{0};                    // of the log when it was read from its start
-    Offset end;                              // committed when the reading began
+    bool is_unreadable = false;  // the last attempt to load it met corruption or a disk error
+    StoredEnd read;              // what the coordinator has of the log
+    bool fits_log = true;        // it is of this log, and not of another one
+    Offset purged_end{0};        // of the log when it was read from its start
+    Offset end;                  // committed when the reading began
     std::optional<MonotonicTime> ask_again;  // after an error
   };
   struct Asked {
@@ -111,6 +117,7 @@ class CoordinatorLogs {
   [[nodiscard]] std::optional<LeaderEpoch> led_in(const TopicPartitionId& id) const;
   Asker ask_about(const TopicPartitionId& id, const Led& led, std::uint64_t append = 0);
   void ask_end(const TopicPartitionId& id, Led& led);
+  void retry_later(const TopicPartitionId& id, Led& led, const Error& error);
   void begin_anew(const TopicPartitionId& id, Led& led, Offset from);
   void read_on(const TopicPartitionId& id, Led& led);
 
@@ -125,6 +132,7 @@ class CoordinatorLogs {
   bool is_isolated_ = false;
   std::map<TopicPartitionId, Led> led_;
   std::vector<ShardMessage> messages_;
+  std::vector<PartitionWarning> warnings_;
 };
 
 }  // namespace millrace::broker

@@ -217,6 +217,11 @@ std::variant<OffsetAnswer, FindByTime> Partition::find_offset(const OffsetAsk& a
   TimestampMs wanted(ask.timestamp);
   if (!allowed) {
     answer.error = allowed.error();
+  } else if (ask.needs_whole_log && log_->damage()) {
+    const storage::Damage& damage = *log_->damage();
+    answer.error = Error{ErrorCode::kStorageError,
+                         fmt::format("{} is corrupt from offset {} on: {}", damage.file,
+                                     damage.first_offset.value(), damage.what)};
   } else if (ask.from_follower) {
     // It may not have heard yet how far records are committed; in sync, it has all that are.
     answer.found = {log_->log_end(), kNoTimestamp, role_.leader_epoch};

@@ -193,6 +193,13 @@ void ShardHost::on_rebalance(const broker::GroupRebalance& rebalance) {
                                   {"reason", rebalance.reason}});
 }
 
+void ShardHost::on_warning(const broker::PartitionWarning& warning) {
+  const std::int32_t partition = warning.partition.value();
+  warn_once(warning.topic + "-" + std::to_string(partition) + " " + warning.message,
+            warning.message,
+            {{"topic", warning.topic}, {"partition", partition}, {"reason", warning.reason}});
+}
+
 void ShardHost::end_turn_later() {
   if (std::exchange(end_turn_scheduled_, true)) return;
   boost::asio::post(loop_.context(), [this] { end_turn(); });

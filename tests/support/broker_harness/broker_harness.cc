@@ -47,6 +47,9 @@ class BrokerHarness::Ports final : public broker::ShardPorts {
     harness_.passwords_.emplace_back(shard_, std::move(job));
   }
   void on_login(const broker::LoginReport& report) override { harness_.logins.push_back(report); }
+  void on_warning(const broker::PartitionWarning& warning) override {
+    harness_.warnings.push_back(warning);
+  }
   void on_audit(const broker::AuditReport& report) override { harness_.audit.push_back(report); }
   void let_go(TopicPartitionId id) override {
     harness_.writer_->remove_log(id);

@@ -123,6 +123,7 @@ class BrokerHarness {
   void restart(bool power_cut);
   /// What the operator was told of records that cannot be read.
   std::vector<Error> unreadable;
+  std::vector<broker::PartitionWarning> warnings;
   /// ... and of logins.
   std::vector<broker::LoginReport> logins;
   std::vector<broker::AuditReport> audit;

@@ -25,6 +25,24 @@ void require_committed(Fixture& f, Offset offset) {
   REQUIRE(f.committed() == offset);
 }
 
+TEST_CASE("a coordinator whose partition is corrupt returns no outdated offset, and warns once") {
+  Fixture f(1, {{"offsets.topic.num.partitions", "1"}});
+  REQUIRE(f.commit(1) == KafkaError::kNone);
+  REQUIRE(f.commit(2) == KafkaError::kNone);
+  f.broker.restart(false);  // the journal, which would repair the record, is emptied
+  const std::string segment = "/data/__consumer_offsets-0/00000000000000000000.log";
+  REQUIRE(f.broker.disk().flip_bit(segment, f.broker.disk().size_of(segment) - 1, 0));
+  f.broker.restart(true);
+  f.broker.pass(seconds(3));
+  kafka::OffsetFetchRequest request;
+  request.group_id = kGroup;
+  request.topics = {{"orders", {PartitionIndex(1)}, {}}};
+  REQUIRE(f.broker.ask<kafka::OffsetFetchResponse>(7, request).error_code ==
+          KafkaError::kCoordinatorNotAvailable);
+  REQUIRE(f.broker.warnings.size() == 1);
+  REQUIRE(f.broker.warnings[0].reason.starts_with(segment));
+}
+
 TEST_CASE("a commit that failed for its silent replicas counts once it is committed") {
   Fixture f;
   REQUIRE(f.commit(100) == KafkaError::kNone);
