@@ -19,6 +19,10 @@ inline constexpr std::uint64_t kUnwrittenBytesMax = 256ULL << 20;
 inline constexpr std::size_t kFetchAnswerBytes = 1 << 20;
 /// Reads of one shard that wait for the disk. More of them stand in line.
 inline constexpr std::size_t kColdReadsMax = 64;
+/// The index of a sealed segment is released when no read has used it for this long.
+inline constexpr std::chrono::seconds kIndexIdleTime{60};
+/// How often a shard asks the allocator at most to return the memory of released indexes.
+inline constexpr std::chrono::seconds kMemoryReturnInterval{10};
 /// Fetches of one shard that wait for data. One more is answered at once with what there is.
 inline constexpr std::size_t kWaitingFetchesMax = 50'000;
 /// Requests of one shard that are being handled. One more is answered by closing its connection.

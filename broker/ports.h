@@ -210,6 +210,8 @@ class ShardPorts {
   virtual void on_audit(const AuditReport& /*report*/) {}
   /// Members of a group join anew, for the log.
   virtual void on_rebalance(const GroupRebalance& /*rebalance*/) {}
+  /// The shard has freed memory that it will not need again soon.
+  virtual void return_memory() {}
   virtual void on_warning(const PartitionWarning& /*warning*/) {}
 };
 

@@ -73,6 +73,10 @@ class Shard::Impl {
     update_slowness();
   }
 
+  void maybe_return_memory() {
+    if (host_.index_cache().take_memory_to_return(now_.mono)) ports_.return_memory();
+  }
+
   Desk& desk() { return desk_; }
   PartitionHost& host() { return host_; }
   GroupHost& groups() { return groups_; }
@@ -86,6 +90,7 @@ class Shard::Impl {
     counters_.pending_produce = host_.waiting_appends();
     counters_.compaction_bytes_read = host_.compaction_work().bytes_read;
     counters_.compaction_bytes_written = host_.compaction_work().bytes_written;
+    counters_.index_cache_bytes = host_.index_cache().bytes();
     counters_.scrubbed_bytes = host_.scrubbed_bytes();
     counters_.is_disk_slow = !metadata_.disk().reason.empty();
     counters_.is_disk_hung = !metadata_.disk().hang.empty();
@@ -240,6 +245,9 @@ class Shard::Impl {
   }
 
   void take_settings(const Settings& settings) {
+    host_.index_cache().set_budget(
+        static_cast<std::uint64_t>(settings.get_long("millrace.index.cache.bytes")) /
+        config_.shard_count);
     host_.set_limits(
         std::chrono::milliseconds(settings.get_long("log.retention.check.interval.ms")),
         CompactionLimits::from(settings), ScrubLimits::from(settings, config_.shard_count));
@@ -351,6 +359,7 @@ void Shard::on_tick(Now now) {
   impl_->handle(now, [&] {
     impl_->maybe_end_step_down();
     impl_->host().on_tick();
+    impl_->maybe_return_memory();
     impl_->groups().on_tick();
     impl_->transactions().on_tick();
     impl_->desk().on_tick();

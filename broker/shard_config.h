@@ -96,6 +96,7 @@ struct ShardCounters {
   BytesByRack fetched_bytes;  // of records, by consumers
   std::uint64_t compaction_bytes_read = 0;
   std::uint64_t compaction_bytes_written = 0;
+  std::uint64_t index_cache_bytes = 0;  // a gauge
   std::uint64_t scrubbed_bytes = 0;
   std::uint64_t damage_found = 0;  // replicas, by any read
   bool is_disk_slow = false;

@@ -179,8 +179,7 @@ void Log::on_saved(const SegmentSaved& event) {
                         segment.bytes == event.size && &segment != &active();
   if (!this_one || segment.saved) return;
   segment.saved = true;
-  loaded_.push_back(event.base_offset);
-  unload_indexes();
+  note_loaded_index(segment);
 }
 
 void Log::on_write_failed(const LogWriteFailed& event) {

@@ -57,6 +57,13 @@ struct LogState {
   ScrubProgress scrub{};
 };
 
+/// The index of a saved segment that a log holds in memory, and can read again from its files.
+struct LoadedIndex {
+  Offset segment_base;
+  std::uint64_t bytes = 0;
+  std::int64_t idle_seconds = 0;  // calls of Log::age_indexes() since a read has used it
+};
+
 struct AppendResult {
   Offset first_offset;
   Offset last_offset;
@@ -157,7 +164,12 @@ class Log {
 
   /// Keeps an index that a read loaded.
   void install(const ReadPlan& plan, std::shared_ptr<SegmentIndex> index);
-  /// Lets go of all indexes that can be read again: for logs that nobody reads.
+  /// The least recently used comes first.
+  [[nodiscard]] std::span<const LoadedIndex> loaded_indexes() const { return loaded_; }
+  /// A second has passed.
+  void age_indexes();
+  /// Requires: it is among loaded_indexes().
+  void release_index(Offset segment_base);
   void release_indexes();
 
   /// Moves the log start up to `offset` and removes the segments below it. What is not written yet
@@ -189,7 +201,13 @@ class Log {
   /// damaged one on are kept aside (docs/formats/segment.md). Appends are refused until
   /// on_truncated. A power cut before that leaves the old log or the new one, whole: a follower
   /// acknowledges nothing by it until then.
-  void restart_at(Offset offset);
+  /// `markers_before`: how many offsets directly below `offset` held no record.
+  void restart_at(Offset offset, std::int64_t markers_before = 0);
+  /// The log start, or below it the first offset from which only transaction markers and aborted
+  /// records were deleted. A consumer that fetches there has missed nothing.
+  [[nodiscard]] Offset lowest_fetch_offset() const {
+    return state_.producers.markers().skip_backward(log_start());
+  }
 
   /// The record at `offset` cannot be read, and this replica may lose it: from its segment on the
   /// log is damaged, as if recovery had found it. Requires: log_start <= offset < log_end, no
@@ -316,7 +334,8 @@ class Log {
   void write_epochs();
   void write_compaction_state();
   void begin_change(Offset end);
-  void unload_indexes();
+  void note_loaded_index(const LogSegment& segment);
+  void forget_loaded_index(Offset segment_base);
   void remove_segments_below(Offset offset);
   [[nodiscard]] bool waits_for_readers(const LogSegment& segment, std::uint64_t newer_bytes,
                                        Offset read_end, TimestampMs now) const;
@@ -344,9 +363,9 @@ class Log {
   Offset high_watermark_;       // as noted ...
   Offset high_watermark_told_;  // ... and as the writer knows it
   std::vector<WriteOp> ops_;
-  std::deque<Pending> pending_;      // appends that are not written yet, oldest first
-  std::vector<Offset> loaded_;       // base offsets of saved segments with an index, last used last
-  Offset checkpointed_ = kNoOffset;  // log end at the last checkpoint
+  std::deque<Pending> pending_;  // appends that are not written yet, oldest first
+  std::vector<LoadedIndex> loaded_;
+  Offset checkpointed_ = kNoOffset;       // log end at the last checkpoint
   std::uint64_t checkpointed_bytes_ = 0;  // of the active segment then
 };
 

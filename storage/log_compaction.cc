@@ -98,7 +98,7 @@ bool Log::replace(const Replacement& replacement) {
   for (std::size_t i = 0; i < replacement.replaced.size(); ++i) {
     LogSegment& old = first[static_cast<std::ptrdiff_t>(i)];
     if (!old.index) old.index = std::make_shared<SegmentIndex>(*replacement.old_indexes[i]);
-    std::erase(loaded_, old.files->base_offset);
+    forget_loaded_index(old.files->base_offset);
   }
   replacing_ = Replacing{replacement.segment, replacement.replaced.size()};
   for (std::size_t i = 0; i < replacement.replaced.size(); ++i) {

@@ -57,8 +57,11 @@ ReadPlan Log::plan_for(std::size_t number, Offset from, Offset limit, std::size_
   plan.position = std::min(segment.index->read_position(relative), plan.end);
   if (number + 1 < state_.segments.size()) {
     plan.index = segment.index;
-    if (const auto used = std::find(loaded_.begin(), loaded_.end(), base); used != loaded_.end())
+    const auto used = std::ranges::find(loaded_, base, &LoadedIndex::segment_base);
+    if (used != loaded_.end()) {
+      used->idle_seconds = 0;
       std::rotate(used, used + 1, loaded_.end());
+    }
     return plan;
   }
   // The active segment's index grows on: the plan takes a copy of the few sums that it needs. They
@@ -143,20 +146,30 @@ void Log::install(const ReadPlan& plan, std::shared_ptr<SegmentIndex> index) {
   LogSegment& segment = state_.segments[segment_holding(plan.files->base_offset)];
   if (segment.files != plan.files || &segment == &active() || segment.index != nullptr) return;
   segment.index = std::move(index);
-  loaded_.push_back(segment.files->base_offset);
-  unload_indexes();
+  note_loaded_index(segment);
+}
+
+void Log::note_loaded_index(const LogSegment& segment) {
+  loaded_.push_back({segment.files->base_offset, segment.index->bytes()});
+  if (loaded_.size() > kLoadedIndexesMax) release_index(loaded_.front().segment_base);
+}
+
+void Log::forget_loaded_index(Offset segment_base) {
+  std::erase_if(loaded_,
+                [&](const LoadedIndex& index) { return index.segment_base == segment_base; });
+}
+
+void Log::age_indexes() {
+  for (LoadedIndex& index : loaded_) ++index.idle_seconds;
+}
+
+void Log::release_index(Offset segment_base) {
+  state_.segments[segment_holding(segment_base)].index.reset();
+  forget_loaded_index(segment_base);
 }
 
 void Log::release_indexes() {
-  for (const Offset base : loaded_) state_.segments[segment_holding(base)].index.reset();
-  loaded_.clear();
-}
-
-void Log::unload_indexes() {
-  while (loaded_.size() > kLoadedIndexesMax) {
-    state_.segments[segment_holding(loaded_.front())].index.reset();
-    loaded_.erase(loaded_.begin());
-  }
+  while (!loaded_.empty()) release_index(loaded_.back().segment_base);
 }
 
 }  // namespace millrace::storage

@@ -17,16 +17,19 @@ void Log::delete_records(Offset offset) {
 void Log::remove_segments_below(Offset offset) {
   state_.log_start = offset;
   state_.epochs.cut_start(offset);
+  state_.producers.markers().set_log_start(offset);
   durable_end_ = std::max(durable_end_, offset);
   DeleteSegmentsOp op{ref(), {}, offset, {}};
   // Compaction reads them, or is about to replace them: they go when it is over.
   while (!pass_ && !replacing_ && state_.segments.size() > 1 &&
          state_.segments.front().end_offset <= offset) {
     op.segments.push_back(state_.segments.front().files);
-    std::erase(loaded_, state_.segments.front().files->base_offset);
+    forget_loaded_index(state_.segments.front().files->base_offset);
     state_.segments.erase(state_.segments.begin());
   }
   op.stale_files = forget_snapshots();
+  if (config_.snapshots_markers && lowest_fetch_offset() < offset)
+    op.urgent_snapshot = snapshot_path(state_.directory, offset);
   forget_aborted_below(offset, op.stale_files);
   ops_.push_back(std::move(op));
 }

@@ -74,7 +74,8 @@ bool Log::truncate(const Cut& cut) {
   segment.max_timestamp_offset = cut.max_timestamp_offset;
   segment.bytes_since_entry = 0;
   restore_first_times(segment);
-  std::erase_if(loaded_, [&](Offset base) { return base >= cut.segment_base; });
+  std::erase_if(loaded_,
+                [&](const LoadedIndex& index) { return index.segment_base >= cut.segment_base; });
   state_.epochs.cut_end(cut.end);
   state_.producers = cut.producers;
   for (; !state_.snapshots.empty() && state_.snapshots.back() > cut.end;
@@ -91,7 +92,9 @@ bool Log::truncate(const Cut& cut) {
   return true;
 }
 
-void Log::restart_at(Offset offset) {
+void Log::restart_at(Offset offset, std::int64_t markers_before) {
+  if (offset == log_start())
+    markers_before = std::max(markers_before, offset - lowest_fetch_offset());
   begin_change(offset);
   LogSegment segment;
   segment.files = std::make_shared<SegmentFiles>(SegmentFiles{state_.directory, offset, nullptr});
@@ -107,6 +110,8 @@ void Log::restart_at(Offset offset) {
   fresh.segments.push_back(std::move(segment));
   fresh.log_start = fresh.high_watermark = durable_end_ = durable_log_start_ = offset;
   fresh.producers = ProducerState(config_.producers_max);
+  fresh.producers.markers().set_log_start(offset);
+  if (markers_before > 0) fresh.producers.markers().restore({{offset + -markers_before, offset}});
   state_ = std::move(fresh);
   aborted_start_ = Offset(0);
   pending_.clear();
@@ -126,6 +131,7 @@ void Log::on_truncated(const LogTruncated& event) {
   if (event.log != ref()) return;
   truncating_ = false;  // what is durable below the cut, the cut's round has said
   if (std::exchange(epochs_unsaved_, false)) write_epochs();
+  if (log_start() == log_end() && lowest_fetch_offset() < log_start()) snapshot_producers();
 }
 
 }  // namespace millrace::storage

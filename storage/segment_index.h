@@ -72,6 +72,12 @@ class SegmentIndex {
   [[nodiscard]] const std::vector<TimeEntry>& times() const { return times_; }
   [[nodiscard]] const std::vector<SumEntry>& sums() const { return sums_; }
 
+  /// The memory that it holds.
+  [[nodiscard]] std::uint64_t bytes() const {
+    return offsets_.capacity() * sizeof(OffsetEntry) + times_.capacity() * sizeof(TimeEntry) +
+           sums_.capacity() * sizeof(SumEntry);
+  }
+
   [[nodiscard]] std::vector<std::uint8_t> encode_offsets() const;
   [[nodiscard]] std::vector<std::uint8_t> encode_times() const;
 

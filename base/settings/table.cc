@@ -182,6 +182,7 @@ constexpr SettingSpec kSettings[] = {
   {"millrace.capacity.network.bytes.per.second", kLong, "0", kCluster, kWorks, "The same for the network, in each direction.", kFromZero},
   {"millrace.partitions.max", kInt, "10000", kCluster, kWorks, "Partitions of the node; more are refused.", {1, 1000000}},
   {"millrace.producers.per.partition.max", kInt, "10000", kCluster, kWorks, "Producers that a partition remembers.", kFromOne},
+  {"millrace.index.cache.bytes", kLong, "536870912", kCluster, kWorks, "Memory of a node for the indexes of full segments; an index that was not used for a minute is released anyway.", kFromZero},
   {"millrace.scrub.interval.ms", kLong, "604800000", kCluster, kWorks, "Every replica is read from the disk and checked within this time; 0: never.", {0, 31536000000}},
   {"millrace.scrub.bytes.per.second", kLong, "20000000", kCluster, kWorks, "What the scrubber of a node reads in a second at most.", kFromOne},
   {"millrace.slow.disk.threshold.ms", kInt, "100", kNode, kWorks, "A node whose syncs take longer than this, and five times as long as those of the others, gives up its leaderships and leaves the ISR where it is not needed; 0: never.", kFromZero},

@@ -242,6 +242,7 @@ class Partition {
   [[nodiscard]] Offset high_watermark() const { return high_watermark_; }
   [[nodiscard]] std::uint64_t bytes() const { return log_ ? log_->bytes() : 0; }
   [[nodiscard]] const storage::Log* log() const { return log_.get(); }
+  [[nodiscard]] storage::Log* log() { return log_.get(); }
   /// Nothing for a topic that is not compacted.
   [[nodiscard]] std::optional<CompactionStats> compaction_stats() const;
   [[nodiscard]] std::string describe() const;

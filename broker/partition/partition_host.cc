@@ -320,6 +320,14 @@ void PartitionHost::fence(const storage::DirectoryFenced& event) {
 
 void PartitionHost::on_cold_done(ColdDone done) {
   cold_reads_.finish(outbox_);
+  const auto* const read = std::get_if<Result<storage::ReadResult>>(&done.result);
+  const std::uint64_t index_bytes =
+      read != nullptr && *read && (*read)->loaded ? (*read)->loaded->bytes() : 0;
+  resume_cold_waiter(std::move(done));
+  if (index_bytes > 0) index_cache_.on_loaded(index_bytes, partitions_);
+}
+
+void PartitionHost::resume_cold_waiter(ColdDone done) {
   const auto waiter = cold_waiters_.find(done.token);
   CHECK(waiter != cold_waiters_.end());
   auto waiting = std::move(waiter->second);
@@ -403,6 +411,8 @@ void PartitionHost::on_tick() {
   }
   if (now.mono >= next_space_retry_) {
     next_space_retry_ = now.mono + kNoSpaceRetry;
+    static_assert(kNoSpaceRetry == std::chrono::seconds(1));
+    index_cache_.on_second(partitions_);
     for (auto& [id, partition] : partitions_) {
       partition->retry_after_no_space();
       partition->measure_write_rate(now.mono);

@@ -13,6 +13,7 @@
 #include "broker/messages.h"
 #include "broker/partition/cold_reads.h"
 #include "broker/partition/fetch_job.h"
+#include "broker/partition/index_cache.h"
 #include "broker/partition/outbox.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/shard_compaction.h"
@@ -114,6 +115,7 @@ class PartitionHost {
   [[nodiscard]] const storage::Compaction::Work& compaction_work() const {
     return compaction_.work();
   }
+  [[nodiscard]] IndexCache& index_cache() { return index_cache_; }
   [[nodiscard]] std::uint64_t scrubbed_bytes() const { return scrubber_.bytes_read(); }
   [[nodiscard]] std::string describe() const;
 
@@ -139,6 +141,7 @@ class PartitionHost {
                          const RoleElsewhere& role_elsewhere);
   void remove(const TopicPartitionId& id);
   void go_on(FetchJob job);
+  void resume_cold_waiter(ColdDone done);
   void finish(OffsetSearch search, Result<storage::FoundRecord> found);
   template <class Work>
   void start_cold(Work work, ColdWaiter waiter);
@@ -170,6 +173,7 @@ class PartitionHost {
   ShardReplication replication_;
   ShardCompaction compaction_;
   ShardScrubber scrubber_;
+  IndexCache index_cache_;
   Outbox outbox_;
 };
 

@@ -105,14 +105,18 @@ void add_damage_and_slowness(MetricsText& text, const NodeSample& sample) {
   using broker::PartitionStats;
   std::uint64_t read = 0;
   std::uint64_t found = 0;
+  std::uint64_t index_bytes = 0;
   bool is_slow = false;
   bool is_hung = false;
   for (const auto& shard : sample.shards) {
     read += shard.counters.scrubbed_bytes;
     found += shard.counters.damage_found;
+    index_bytes += shard.counters.index_cache_bytes;
     is_slow = is_slow || shard.counters.is_disk_slow;
     is_hung = is_hung || shard.counters.is_disk_hung;
   }
+  text.gauge("millrace_index_cache_bytes", "Memory of the loaded indexes of full segments.",
+             number(index_bytes));
   text.counter("millrace_scrub_read_bytes_total", "Bytes that the scrubber has read.",
                number(read));
   text.counter("millrace_damage_found_total", "Times that a read found damage in a replica here.",

@@ -17,4 +17,8 @@ void keep_freed_memory() {
   static_cast<void>(mallopt(M_MMAP_THRESHOLD, kArenaBlockBytesMax));
 }
 
+void return_freed_memory() {
+  static_cast<void>(malloc_trim(0));
+}
+
 }  // namespace millrace::node

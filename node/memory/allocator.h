@@ -7,4 +7,7 @@ namespace millrace::node {
 /// the next frame faults them in again. Requires: before the first thread.
 void keep_freed_memory();
 
+/// Returns the allocator's free pages to the system. Takes milliseconds; any thread.
+void return_freed_memory();
+
 }  // namespace millrace::node

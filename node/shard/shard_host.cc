@@ -6,6 +6,7 @@
 
 #include "controller/metadata/command.h"
 #include "node/log/log.h"
+#include "node/memory/allocator.h"
 
 namespace millrace::node {
 struct ShardHost::Timer {
@@ -191,6 +192,10 @@ void ShardHost::on_rebalance(const broker::GroupRebalance& rebalance) {
   log_info("a group rebalances", {{"group", rebalance.group_id},
                                   {"generation", rebalance.generation},
                                   {"reason", rebalance.reason}});
+}
+
+void ShardHost::return_memory() {
+  pool_.post_background([] { return_freed_memory(); });
 }
 
 void ShardHost::on_warning(const broker::PartitionWarning& warning) {

@@ -79,6 +79,7 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   void on_login(const broker::LoginReport& report) override;
   void on_audit(const broker::AuditReport& report) override;
   void on_rebalance(const broker::GroupRebalance& rebalance) override;
+  void return_memory() override;
   void on_warning(const broker::PartitionWarning& warning) override;
 
   [[nodiscard]] broker::Now now() const { return {clock_.now(), clock_.wall_now()}; }

@@ -1,0 +1,59 @@
+#include "broker/partition/index_cache.h"
+
+#include "broker/limits.h"
+#include "tests/support/broker_harness/requests.h"
+#include "tests/support/catch.h"
+
+namespace millrace::broker {
+namespace {
+
+using std::chrono::seconds;
+
+/// Four partitions with one sealed segment of 100 batches each, whose indexes are not loaded.
+struct SealedSegments {
+  explicit SealedSegments(std::map<std::string, std::string> settings = {})
+      : broker({.settings = std::move(settings)}) {
+    const auto segment_bytes = 100 * sim::make_batch({}).bytes.size();
+    id = broker.create_topic(
+        "t", 4, {{"segment.bytes", std::to_string(segment_bytes)}, {"retention.ms", "-1"}});
+    for (std::int32_t partition = 0; partition < 4; ++partition) {
+      for (int i = 0; i <= 100; ++i) sim::produce(broker, {.id = id, .partition = partition});
+    }
+    broker.restart(false);
+  }
+  void read(std::int32_t partition) {
+    REQUIRE(sim::fetch(broker, {.id = id, .partition = partition}).records->size() > 0);
+  }
+  std::uint64_t cached_bytes() { return broker.shard(0).counters().index_cache_bytes; }
+
+  sim::BrokerHarness broker;
+  TopicId id;
+};
+
+TEST_CASE("an index that no read has used for a minute is released") {
+  SealedSegments f;
+  f.read(0);
+  const std::uint64_t one_index = f.cached_bytes();
+  REQUIRE(one_index >= 800);
+  f.read(1);
+  f.broker.pass(kIndexIdleTime - seconds(5));
+  REQUIRE(f.cached_bytes() == 2 * one_index);
+  f.read(1);
+  f.broker.pass(seconds(10));
+  REQUIRE(f.cached_bytes() == one_index);
+  f.broker.pass(kIndexIdleTime);
+  REQUIRE(f.cached_bytes() == 0);
+}
+
+TEST_CASE("the indexes of all partitions share one budget") {
+  SealedSegments f(std::map<std::string, std::string>{{"millrace.index.cache.bytes", "3000"}});
+  for (std::int32_t partition = 0; partition < 4; ++partition) {
+    f.read(partition);
+    REQUIRE(f.cached_bytes() > 0);
+    REQUIRE(f.cached_bytes() <= 3000);
+    f.broker.pass(seconds(2));
+  }
+}
+
+}  // namespace
+}  // namespace millrace::broker
