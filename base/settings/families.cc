@@ -161,6 +161,22 @@ constexpr SettingFamily kFamilies[] = {
    "broker.id.generation.enable inter.broker.protocol.version log.message.downconversion.enable "
    "log.message.format.version log.message.timestamp.difference.max.ms reserved.broker.max.id",
    kNoEffect, "later releases of Kafka do without it too"},
+  {
+   "acks allow.auto.create.topics auto.commit.interval.ms auto.offset.reset batch.size "
+   "bootstrap.servers buffer.memory check.crcs client.dns.lookup client.id client.rack "
+   "default.api.timeout.ms delivery.timeout.ms enable.auto.commit enable.idempotence "
+   "enable.metrics.push exclude.internal.topics fetch.max.wait.ms fetch.min.bytes group.id "
+   "group.instance.id group.protocol group.remote.assignor heartbeat.interval.ms "
+   "interceptor.classes isolation.level key.deserializer key.serializer linger.ms max.block.ms "
+   "max.in.flight.requests.per.connection max.partition.fetch.bytes max.poll.interval.ms "
+   "max.poll.records max.request.size metadata.max.age.ms metadata.max.idle.ms "
+   "metadata.recovery.strategy partition.assignment.strategy "
+   "partitioner.adaptive.partitioning.enable partitioner.availability.timeout.ms "
+   "partitioner.class partitioner.ignore.keys receive.buffer.bytes reconnect.backoff.max.ms "
+   "reconnect.backoff.ms retries retry.backoff.max.ms retry.backoff.ms send.buffer.bytes "
+   "session.timeout.ms transaction.timeout.ms transactional.id value.deserializer "
+   "value.serializer",
+   kNoEffect, "it is a property of producers or consumers, which Kafka's brokers ignore too"},
   {"confluent.*", kNoEffect, "it belongs to another distribution of Kafka"},
   {"unstable.api.versions.enable unstable.feature.versions.enable", kNoEffect, "versions that are not stable are not served"},
 };
@@ -195,6 +211,15 @@ const SettingFamily* find_family(std::string_view name) {
   const auto* found = std::find_if(std::begin(kFamilies), std::end(kFamilies),
                                    [&](const auto& family) { return names(family, name); });
   return found == std::end(kFamilies) ? nullptr : found;
+}
+
+const SettingFamily* find_prefixed_client_property(std::string_view name) {
+  for (const std::string_view prefix : {"producer.", "consumer."}) {
+    if (!name.starts_with(prefix)) continue;
+    const SettingFamily* const clients = find_family("acks");
+    if (names(*clients, name.substr(prefix.size()))) return clients;
+  }
+  return nullptr;
 }
 
 }  // namespace millrace

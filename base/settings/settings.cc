@@ -205,6 +205,7 @@ Result<std::optional<std::string>> Settings::set(std::string_view name, std::str
   if (spec == nullptr) spec = find_listener_setting(name);
   if (spec == nullptr) {
     const auto* family = find_family(name);
+    if (family == nullptr) family = find_prefixed_client_property(name);
     if (family == nullptr) return fail(unknown_setting(name, SettingScope::kNode));
     if (family->effect == SettingEffect::kRefused)
       return fail(refused(name, family->why, family->instead));

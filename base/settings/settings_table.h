@@ -70,6 +70,8 @@ std::span<const SettingFamily> setting_families();
 std::vector<std::string_view> names_of(const SettingFamily& family);
 /// nullptr when there is none.
 const SettingFamily* find_family(std::string_view name);
+/// The family of the clients' properties, for a name such as producer.acks; otherwise null.
+const SettingFamily* find_prefixed_client_property(std::string_view name);
 
 /// nullptr when there is none. Broker and topic settings have names of their own, but for
 /// min.insync.replicas and others, hence the scope: kTopic, or anything else for the broker's.

@@ -29,7 +29,7 @@ class Answering {
       : metadata_(desk.metadata()), access_(desk.access(call)), call_(call), request_(request) {}
 
   MetadataResponse answer() {
-    response_.cluster_id = metadata_.image().cluster_id().to_string();
+    response_.cluster_id = metadata_.image().full_cluster_id().to_string();
     response_.controller_id = metadata_.controller_for(call_.context.listener);
     add_brokers();
     if (is_about_all()) {

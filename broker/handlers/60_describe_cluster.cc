@@ -50,7 +50,7 @@ void start_describe_cluster(Desk& desk, Call call, kafka::DescribeClusterRequest
     return;
   }
   DescribeClusterResponse response;
-  response.cluster_id = desk.metadata().image().cluster_id().to_string();
+  response.cluster_id = desk.metadata().image().full_cluster_id().to_string();
   response.controller_id = desk.metadata().controller_for(call.context.listener);
   add_brokers(desk, call, request.include_fenced_brokers, response);
   if (request.include_cluster_authorized_operations) {

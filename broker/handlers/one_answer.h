@@ -19,7 +19,7 @@ void refuse(Desk& desk, const Call& call, kafka::KafkaError error, std::string m
 
 /// Whether a request that may name its cluster means this one.
 inline bool is_this_cluster(Desk& desk, const std::optional<std::string>& cluster_id) {
-  return !cluster_id || *cluster_id == desk.metadata().image().cluster_id().to_string();
+  return !cluster_id || *cluster_id == desk.metadata().image().full_cluster_id().to_string();
 }
 
 /// Refuses a request whose sender may not alter the cluster, or that means another cluster.
@@ -35,7 +35,7 @@ bool check_alters_this_cluster(Desk& desk, const Call& call,
     refuse<Response>(
         desk, call, kafka::KafkaError::kInconsistentClusterId,
         fmt::format("this is cluster {}, not {}; check the addresses that you connect to",
-                    desk.metadata().image().cluster_id().to_string(), *cluster_id));
+                    desk.metadata().image().full_cluster_id().to_string(), *cluster_id));
     return false;
   }
   return true;

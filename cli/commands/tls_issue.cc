@@ -25,11 +25,11 @@ std::vector<std::string> own_hosts() {
   return hosts;
 }
 
-NodeCertificate wanted_by(const Invocation& invocation) {
+NodeCertificate wanted_by(const Invocation& invocation, const ClusterId& cluster_id) {
   auto hosts = invocation.all("--host");
   if (hosts.empty()) hosts = own_hosts();
   return {NodeId(static_cast<std::int32_t>(invocation.integer("--node").value_or(0))),
-          invocation.text_or("--cluster-id", ""), std::move(hosts),
+          cluster_id.uuid.to_string(), std::move(hosts),
           static_cast<int>(invocation.integer("--days").value_or(kDaysDefault))};
 }
 
@@ -67,9 +67,9 @@ Result<Identity> make_files(const std::string& directory, const std::string& nam
 Outcome issue(Context& context) {
   const auto& invocation = context.invocation();
   const auto directory = invocation.text_or("--dir", "");
-  const auto wanted = wanted_by(invocation);
-  if (const auto id = parse_id("--cluster-id", wanted.cluster_id); !id)
-    return Outcome::failed(id.error());
+  const auto cluster_id = parse_cluster_id(invocation.text_or("--cluster-id", ""));
+  if (!cluster_id) return Outcome::failed(cluster_id.error());
+  const auto wanted = wanted_by(invocation, *cluster_id);
   const auto name = fmt::format("node-{}", wanted.node.value());
   const auto made = make_files(directory, name, wanted, invocation);
   if (!made) return Outcome::failed(local_problem(made.error(), directory));

@@ -5,6 +5,8 @@
 #include <variant>
 #include <vector>
 
+#include "base/cluster_id.h"
+
 namespace millrace::cli {
 namespace {
 
@@ -23,7 +25,8 @@ Json with_since(Json item, const std::optional<Offset>& since) {
 }
 
 Json json_of(const ClusterRecord& record) {
-  return {{"type", "cluster"}, {"cluster_id", record.cluster_id.to_string()}};
+  return {{"type", "cluster"},
+          {"cluster_id", ClusterId{record.cluster_id, record.text}.to_string()}};
 }
 
 Json json_of(const TopicRecord& record) {

@@ -61,7 +61,7 @@ Answer<Plan> with_controllers(Plan plan, const std::string& list) {
 Answer<Plan> plan_of(const Invocation& invocation, storage::FileSystem& files) {
   CLI_TRY(check_mode(invocation));
   const auto cluster_id = invocation.text_or("--cluster-id", "");
-  CLI_TRY(parse_id("--cluster-id", cluster_id));
+  CLI_TRY(parse_cluster_id(cluster_id));
   const auto directory = chosen_directory(invocation, files);
   if (!directory) return problem(directory.error());
   if (!directory->node_id) {
@@ -196,12 +196,11 @@ Outcome format(Context& context) {
 }
 
 std::vector<Option> format_options() {
-  std::vector<Option> options = {
-      {.names = "-t,--cluster-id",
-       .value = "ID",
-       .text = "the cluster's id, the same for all its nodes; millrace storage random-uuid makes "
-               "one",
-       .required = true}};
+  std::vector<Option> options = {{.names = "-t,--cluster-id",
+                                  .value = "ID",
+                                  .text = "the cluster's id: any text, the same for all its nodes; "
+                                          "millrace storage random-uuid makes one",
+                                  .required = true}};
   for (auto& option : directory_options()) options.push_back(std::move(option));
   const std::vector<Option> rest = {
       {.names = "--node-id",

@@ -57,6 +57,7 @@ class ImageBuilder {
     if (!image_->cluster_id_.is_zero()) return misfit("a second cluster id");
     replace(hash_of_cluster(image_->cluster_id_), hash_of_cluster(record.cluster_id));
     image_->cluster_id_ = record.cluster_id;
+    image_->cluster_id_text_ = record.text;
     return {};
   }
 

@@ -29,6 +29,7 @@ std::string bytes_of(const StrongUuid<Tag>& id) {
 
 void fill(const ClusterRecord& from, pb::Record& to) {
   to.mutable_cluster()->set_id(bytes_of(from.cluster_id));
+  to.mutable_cluster()->set_text(from.text);
 }
 
 void fill(const TopicRecord& from, pb::Record& to) {
@@ -148,6 +149,8 @@ void fill(const ScramRecord& from, pb::Record& to) {
 std::uint32_t version_of(const MetadataRecord& record) {
   if (std::holds_alternative<AclRecord>(record) || std::holds_alternative<ScramRecord>(record))
     return kSecurityVersion;
+  const auto* cluster = std::get_if<ClusterRecord>(&record);
+  if (cluster != nullptr && !cluster->text.empty()) return kTextClusterIdVersion;
   const auto* config = std::get_if<ConfigRecord>(&record);
   if (config != nullptr && !config->group.empty()) return kConsumerGroupsVersion;
   if (config != nullptr && config->broker != kNoNode) return 2;
@@ -266,7 +269,7 @@ Result<std::vector<NodeId>> nodes_of(const google::protobuf::RepeatedField<std::
 
 Result<MetadataRecord> read(const pb::Cluster& from) {
   ASSIGN_OR_RETURN(const Uuid id, uuid_of(from.id()));
-  return MetadataRecord(ClusterRecord{id});
+  return MetadataRecord(ClusterRecord{id, from.text()});
 }
 
 Result<MetadataRecord> read(const pb::Topic& from) {
@@ -509,7 +512,9 @@ Result<MetadataRecord> read_kind(const pb::Record& from) {
 }
 
 Result<MetadataTransaction> read(const pb::Entry& from, std::uint32_t level = kMetadataVersion) {
-  RETURN_IF_ERROR(check_version(from.version(), level));
+  // The entry that forms the cluster sets the first level itself.
+  const bool forms_cluster = !from.records().empty() && !from.records(0).cluster().text().empty();
+  RETURN_IF_ERROR(check_version(from.version(), forms_cluster ? kMetadataVersion : level));
   RETURN_IF_ERROR(check_known(from));
   MetadataTransaction records;
   records.reserve(static_cast<std::size_t>(from.records_size()));

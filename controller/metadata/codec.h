@@ -13,7 +13,7 @@ namespace millrace::controller {
 
 /// The newest millrace.version that this program reads. What it writes carries the lowest version
 /// that knows all of it, so that older nodes stop only at what they cannot know.
-inline constexpr std::uint32_t kMetadataVersion = 3;
+inline constexpr std::uint32_t kMetadataVersion = 4;
 static_assert(kOwnVersions.max == kMetadataVersion);
 /// From here on partitions have several replicas, and their leaders alter the ISR.
 inline constexpr std::int16_t kReplicationVersion = 2;
@@ -27,6 +27,8 @@ inline constexpr std::int16_t kTransactionsVersion = 3;
 inline constexpr std::int16_t kConsumerGroupsVersion = 3;
 /// ... and from which a damaged follower asks its leader to scrub, and heartbeats tell sync times.
 inline constexpr std::int16_t kDiskFaultsVersion = 3;
+/// From this level on a cluster's id may be any text.
+inline constexpr std::int16_t kTextClusterIdVersion = 4;
 
 /// Kafka's feature by which clients choose their protocol of transactions: at level 2 each
 /// transaction has a producer epoch of its own (KIP-890). Nodes serve both at any level.

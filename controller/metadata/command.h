@@ -81,6 +81,7 @@ struct AlterConfigs {
 /// Gives a new cluster its id; refused when it has one.
 struct FormCluster {
   Uuid cluster_id;
+  std::string text{};  // see ClusterId
   friend bool operator==(const FormCluster&, const FormCluster&) = default;
 };
 /// A new incarnation. The broker leads nothing until it is unfenced.

@@ -93,6 +93,8 @@ bool tells_of_disk(const Command& command) {
 std::uint32_t version_of(const Request& request) {
   const auto* command = std::get_if<Command>(&request);
   if (command == nullptr) return 1;
+  const auto* form = std::get_if<FormCluster>(&command->body);
+  if (form != nullptr && !form->text.empty()) return 4;
   if (std::holds_alternative<CreateAcls>(command->body) ||
       std::holds_alternative<DeleteAcls>(command->body) ||
       std::holds_alternative<AlterScramCredentials>(command->body) || alters_group(*command) ||

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/cluster_id.h"
 #include "base/ids.h"
 #include "base/settings/settings.h"
 #include "controller/metadata/chunked.h"
@@ -67,6 +68,8 @@ class MetadataImage {
   /// Everything below is contained; the next record applied has this offset.
   [[nodiscard]] Offset end_offset() const { return end_offset_; }
   [[nodiscard]] const Uuid& cluster_id() const { return cluster_id_; }
+  /// With the text that clients get.
+  [[nodiscard]] ClusterId full_cluster_id() const { return {cluster_id_, cluster_id_text_}; }
   [[nodiscard]] ProducerId next_producer_id() const { return next_producer_id_; }
   [[nodiscard]] const SettingMap& cluster_configs() const { return cluster_configs_; }
   /// What was altered for single brokers; it goes before what holds for the cluster.
@@ -121,6 +124,7 @@ class MetadataImage {
 
   Offset end_offset_{0};
   Uuid cluster_id_;
+  std::string cluster_id_text_;  // not in the state hash: cluster_id_ is its digest
   ProducerId next_producer_id_{0};
   SettingMap cluster_configs_;
   std::map<NodeId, SettingMap> broker_configs_;  // none is empty

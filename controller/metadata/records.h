@@ -35,7 +35,7 @@ struct VersionRange {
 };
 
 /// What this program can take part in.
-inline constexpr VersionRange kOwnVersions{1, 3};
+inline constexpr VersionRange kOwnVersions{1, 4};
 
 /// The state of one partition that all agree on. As many replicas as people use need no memory
 /// beside it.
@@ -63,6 +63,7 @@ struct Partition {
 
 struct ClusterRecord {
   Uuid cluster_id;
+  std::string text{};  // see ClusterId
   friend bool operator==(const ClusterRecord&, const ClusterRecord&) = default;
 };
 struct TopicRecord {

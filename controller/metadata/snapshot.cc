@@ -43,7 +43,8 @@ void add_broker(const Broker& broker, Cutter& out) {
 
 std::vector<MetadataTransaction> records_of(const MetadataImage& image) {
   Cutter out;
-  if (!image.cluster_id().is_zero()) out.add(ClusterRecord{image.cluster_id()});
+  if (!image.cluster_id().is_zero())
+    out.add(ClusterRecord{image.cluster_id(), image.full_cluster_id().text});
   out.add(ProducerIdsRecord{image.next_producer_id()});
   add_configs(std::nullopt, image.cluster_configs(), out);
   for (const auto& [id, configs] : image.broker_configs()) {

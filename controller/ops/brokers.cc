@@ -50,7 +50,7 @@ Status check_cluster(const MetadataImage& image, const RegisterBroker& command) 
                 fmt::format("node {} is of cluster {}, this is cluster {}; point it at its own "
                             "cluster, or format an empty directory for this one",
                             command.broker.id.value(), command.cluster_id.to_string(),
-                            image.cluster_id().to_string()));
+                            image.full_cluster_id().to_string()));
   }
   const auto& versions = command.broker.versions;
   if (versions.contains(image.version_level())) return {};
@@ -111,10 +111,11 @@ std::size_t replicas_of(const MetadataImage& image, NodeId id) {
 
 Plan plan(const Context& context, const FormCluster& command) {
   if (!context.image.cluster_id().is_zero()) {
-    return refuse(ErrorCode::kAlreadyExists, fmt::format("the cluster has the id {} already",
-                                                         context.image.cluster_id().to_string()));
+    return refuse(ErrorCode::kAlreadyExists,
+                  fmt::format("the cluster has the id {} already",
+                              context.image.full_cluster_id().to_string()));
   }
-  return {{ClusterRecord{command.cluster_id},
+  return {{ClusterRecord{command.cluster_id, command.text},
            FeatureRecord{std::string(kVersionFeature), std::int16_t{kMetadataVersion}},
            FeatureRecord{std::string(kTransactionFeature), kTransactionLevelMax},
            FeatureRecord{std::string(kGroupFeature), kGroupLevelMax}},

@@ -94,9 +94,9 @@ void BrokerLife::tick() {
   if (session_) session_->tick(around_.clock.now(), around_.metadata.image()->end_offset());
 }
 
-Status BrokerLife::form(const Uuid& cluster_id) {
+Status BrokerLife::form(const ClusterId& cluster_id) {
   around_.readiness.set_waiting("registration", "waits for the metadata quorum");
-  const auto formed = ask_until_done({controller::FormCluster{cluster_id}},
+  const auto formed = ask_until_done({controller::FormCluster{cluster_id.uuid, cluster_id.text}},
                                      "the metadata quorum does not answer yet");
   if (!formed && formed.error().code != ErrorCode::kAlreadyExists) return fail(formed.error());
   return {};

@@ -34,7 +34,7 @@ class BrokerLife {
       : around_(surroundings), times_(times) {}
 
   /// Waits for a quorum, however long, and gives a new cluster its id. Errors as of join().
-  Status form(const Uuid& cluster_id);
+  Status form(const ClusterId& cluster_id);
   /// Has a command carried out, however long that takes. `what` goes to the log when it cannot be
   /// now. Errors: kShuttingDown, and what the controller said when it is final.
   Result<controller::CommandResult> carry_out(const controller::Command& command,

@@ -1,5 +1,6 @@
 #include "node/assembly/check_files.h"
 
+#include "base/cluster_id.h"
 #include "base/version.h"
 #include "node/assembly/foundation.h"
 #include "node/loops/system_clock.h"
@@ -18,8 +19,8 @@ std::optional<Uuid> recorded_cluster_id(const NodeConfig& config) {
   const auto directory = storage::configured_directory(*files, config.data_directory);
   const auto identity = storage::LogDirectory::identity_of(*files, directory);
   if (!identity || !*identity) return std::nullopt;
-  const auto id = Uuid::parse((*identity)->cluster_id);
-  return id ? std::optional(*id) : std::nullopt;
+  const auto id = ClusterId::parse((*identity)->cluster_id);
+  return id ? std::optional(id->uuid) : std::nullopt;
 }
 
 /// The certificates that clients are shown.

@@ -38,7 +38,7 @@ Result<std::unique_ptr<ClusterMember>> ClusterMember::open(storage::FileSystem& 
                                                            StopSignal& stop, Options options) {
   ASSIGN_OR_RETURN(auto store, QuorumStore::open(files, log_dir, clock.wall_now(), {}));
   ASSIGN_OR_RETURN(const auto recorded, recorded_cluster(*store));
-  if (recorded && *recorded != options.cluster_id) {
+  if (recorded && *recorded != options.cluster_id.uuid) {
     return fail(
         ErrorCode::kInvalidArgument,
         fmt::format("{0}/meta.properties names cluster {1}, but the metadata in {0} is that "
@@ -127,7 +127,7 @@ Status ClusterMember::start() {
 Status ClusterMember::start_peers() {
   const auto& listener = *options_.quorum.listener;
   Peers::Options options;
-  options.cluster_id = options_.cluster_id;
+  options.cluster_id = options_.cluster_id.uuid;
   options.self = {options_.node_id,
                   options_.directory_id,
                   options_.incarnation,
@@ -294,7 +294,7 @@ void ClusterMember::update_readiness() {
 
 controller::RegisterBroker ClusterMember::registration() const {
   controller::RegisterBroker command;
-  command.cluster_id = options_.cluster_id;
+  command.cluster_id = options_.cluster_id.uuid;
   command.broker.id = options_.node_id;
   command.broker.rack = options_.rack;
   command.broker.endpoints = options_.advertised;

@@ -30,7 +30,7 @@ class ClusterMember {
  public:
   struct Options {
     NodeId node_id;
-    Uuid cluster_id;
+    ClusterId cluster_id;
     DirectoryId directory_id;
     IncarnationId incarnation;
     std::string rack;

@@ -142,7 +142,7 @@ Status Node::Impl::open_directory() {
 Status Node::Impl::open_member() {
   ClusterMember::Options options;
   options.node_id = config.node_id;
-  ASSIGN_OR_RETURN(options.cluster_id, Uuid::parse(cluster_id));
+  ASSIGN_OR_RETURN(options.cluster_id, ClusterId::parse(cluster_id));
   options.directory_id = directory_id;
   options.incarnation = IncarnationId(Uuid::random(random));
   options.rack = config.settings.text("broker.rack");

@@ -106,6 +106,20 @@ class ContainerTest(unittest.TestCase):
             self.assertEqual(node.stop(), 0)
         self.assertEqual(len(ids), 1, ids)
 
+    def test_any_text_is_a_cluster_id(self):
+        """The first is in most compose files, and is not canonical base64. A producer's property only earns a warning."""
+        for number, cluster_id in enumerate(("MkU3OEVBNTcwNTJENDM2Qk", "my cluster/1")):
+            [peer] = harness.free_ports(1)
+            node = self.node({"KAFKA_NODE_ID": "1", "CLUSTER_ID": cluster_id, "KAFKA_CONTROLLER_QUORUM_VOTERS": f"1@localhost:{peer}",
+                              "KAFKA_CONTROLLER_LISTENER_NAMES": "CONTROLLER", "KAFKA_MAX_REQUEST_SIZE": "2000000"}, f"node{number}")
+            node.variables["KAFKA_LISTENERS"] = f"PLAINTEXT://{node.address},CONTROLLER://localhost:{peer}"
+            node.variables["KAFKA_ADVERTISED_LISTENERS"] = f"PLAINTEXT://{node.address}"
+            for _ in range(2):
+                node.start()
+                self.assertEqual(json.loads(node.millrace("cluster", "info", "-o", "json").stdout)["items"][0]["cluster_id"], cluster_id)
+                self.assertEqual(node.stop(), 0)
+            self.assertIn("max.request.size", node.log_tail(200))
+
     def test_variables_for_java_have_no_effect(self):
         java = {"KAFKA_HEAP_OPTS": "-Xmx1G", "KAFKA_OPTS": "-Da=b", "KAFKA_JMX_PORT": "9101", "KAFKA_JMX_HOSTNAME": "localhost",
                 "KAFKA_LOG4J_ROOT_LOGLEVEL": "WARN", "KAFKA_DEBUG": "y", "KAFKA_CLASSPATH": "/x"}

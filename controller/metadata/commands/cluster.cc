@@ -26,12 +26,13 @@ Result<AlterConfig> read_config(const pb::AlterConfig& from) {
 
 void fill(const FormCluster& from, pb::Request& to) {
   to.mutable_form_cluster()->set_cluster_id(bytes_of(from.cluster_id));
+  to.mutable_form_cluster()->set_cluster_id_text(from.text);
 }
 
 Result<FormCluster> read_form_cluster(const pb::Request& request) {
   const auto& from = request.form_cluster();
   ASSIGN_OR_RETURN(const auto id, uuid_of(from.cluster_id()));
-  return FormCluster{id};
+  return FormCluster{id, from.cluster_id_text()};
 }
 
 void fill(const AlterConfigs& from, pb::Request& to) {

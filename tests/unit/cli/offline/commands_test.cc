@@ -151,7 +151,7 @@ TEST_CASE("formatting that makes no sense is refused, and nothing is made") {
        "-t CLUSTER --log-dir DIR/d --node-id 1 --standalone --no-initial-controllers"},
       {"storage_format_no_node", "-t CLUSTER --log-dir DIR/d --standalone"},
       {"storage_format_no_directory", "-t CLUSTER --standalone"},
-      {"storage_format_bad_cluster", "-t nonsense --log-dir DIR/d --node-id 1 --standalone"},
+      {"storage_format_bad_cluster", "-t ' padded' --log-dir DIR/d --node-id 1 --standalone"},
       {"storage_format_not_listed",
        "-t CLUSTER --log-dir DIR/d --node-id 9 --initial-controllers CONTROLLERS"},
       {"storage_format_twice",

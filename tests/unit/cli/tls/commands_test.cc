@@ -72,7 +72,7 @@ TEST_CASE("what keeps a certificate from being made is said in one sentence") {
   world.require("tls_init_ca_usage", "tls init-ca --days 5");
   REQUIRE(world.run("tls init-ca --dir DIR/ca").exit_code == 0);
   world.require("tls_issue_bad_host", std::string(kIssue) + "--host node-2:9093");
-  world.require("tls_issue_bad_cluster", "tls issue --node 2 -t x --dir DIR/ca");
+  world.require("tls_issue_bad_cluster", "tls issue --node 2 -t ' padded' --dir DIR/ca");
   std::ofstream(world.directory.path() + "/ca/ca.key") << "nonsense";
   world.require("tls_issue_bad_authority", kIssue);
 }
