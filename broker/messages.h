@@ -139,6 +139,8 @@ struct OffsetAnswer {
   std::uint32_t slot = 0;
   std::optional<Error> error;
   storage::FoundRecord found;
+  /// For the start or end of the log: the offsets from here up to the found one hold no record.
+  Offset markers_from = kNoOffset;
 };
 
 /// OffsetForLeaderEpoch, DeleteRecords and DescribeLogDirs of one partition.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "controller/metadata/codec.h"
 #include "controller/metadata/effective_settings.h"
 
 namespace millrace::broker {
@@ -46,6 +47,7 @@ std::vector<HostedPartition> MetadataView::hosted_by(ShardIndex shard, std::size
       one.role = {state.leader, state.leader_epoch, state.partition_epoch, state.replicas,
                   state.isr,    state.elr,          state.min_isr};
       one.config = topic_traits.log;
+      one.config.snapshots_markers = image_->version_level() >= controller::kRecentMarkersVersion;
       one.config.segment_jitter_ms = draw_jitter_ms(id, one.config.segment_jitter_ms);
     }
   }

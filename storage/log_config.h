@@ -54,6 +54,8 @@ struct LogConfig {
   std::uint32_t producers_max = 10'000;
   /// producer.id.expiration.ms, 1 and more.
   std::int64_t producer_expiry_ms = 86'400'000;
+  /// Whether producer snapshots hold the RecentMarkers: from millrace.version 4 on.
+  bool snapshots_markers = false;
 };
 
 /// Batches of one segment; more of them roll it. Bounds the sums in memory to 8 MiB a segment.

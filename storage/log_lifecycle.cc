@@ -38,8 +38,9 @@ void Log::snapshot_producers() {
   if (!state_.snapshots.empty() && state_.snapshots.back() == log_end()) return;
   for (auto& [file, bytes] : state_.producers.aborted().take_full_files())
     ops_.push_back(ReplaceFileOp{ref(), file.path(state_.directory), std::move(bytes)});
-  ops_.push_back(ReplaceFileOp{ref(), snapshot_path(state_.directory, log_end()),
-                               encode_producer_snapshot(state_.producers)});
+  ops_.push_back(
+      ReplaceFileOp{ref(), snapshot_path(state_.directory, log_end()),
+                    encode_producer_snapshot(state_.producers, config_.snapshots_markers)});
   state_.snapshots.push_back(log_end());
   if (auto stale = forget_snapshots(); !stale.empty())
     ops_.push_back(DeleteSegmentsOp{ref(), {}, log_start(), std::move(stale)});

@@ -50,6 +50,7 @@ Result<Offset> load_snapshot(FileSystem& files, const ProducerReplay& replay,
     ASSIGN_OR_RETURN(auto aborted, load_aborted(files, replay, *snapshot));
     if (!aborted) continue;
     state.aborted() = std::move(*aborted);
+    state.markers().restore(snapshot->markers);
     for (const auto& [id, entry] : snapshot->producers) state.restore(id, entry, replay.now);
     return *at;
   }
@@ -121,6 +122,7 @@ Status replay_segment(const ReplaySegment& segment, std::uint64_t position, Offs
 
 Result<ProducerState> replay_producers(FileSystem& files, const ProducerReplay& replay) {
   ProducerState state(replay.producers_max);
+  state.markers().set_log_start(replay.log_start);
   ASSIGN_OR_RETURN(const Offset from, load_snapshot(files, replay, state));
   if (replay.segments.empty()) return state;
   ReplayStart start = find_start(replay.segments, from);

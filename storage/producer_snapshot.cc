@@ -19,6 +19,10 @@ static_assert(kEntryBytes == 8 + 2 + 4 + 8 + 4 + 8 + 4 + 8);
 // and the transactions that are in none.
 constexpr std::size_t kFileCountBytes = 4;
 constexpr std::size_t kFileBytes = 8 + 8 + 4;
+// Before them, where the log has recent markers: their count with this bit, and each range.
+constexpr std::uint32_t kMarkerCountBit = 1U << 31;
+constexpr std::size_t kMarkerCountBytes = 4;
+constexpr std::size_t kMarkerRangeBytes = 8 + 8;
 
 void write_entry(std::uint8_t* at, ProducerId id, const ProducerEntry& entry) {
   const ProducerBatch last = entry.batches.empty()
@@ -65,6 +69,40 @@ void write_aborted(const AbortedIndex& aborted, std::vector<std::uint8_t>& bytes
   bytes.insert(bytes.end(), unfiled.begin(), unfiled.end());
 }
 
+void write_markers(const RecentMarkers& markers, std::vector<std::uint8_t>& bytes) {
+  const std::size_t begin = bytes.size();
+  const auto ranges = markers.ranges();
+  bytes.resize(begin + kMarkerCountBytes + ranges.size() * kMarkerRangeBytes);
+  std::uint8_t* at = bytes.data() + begin;
+  store_be(at, static_cast<std::uint32_t>(ranges.size()) | kMarkerCountBit);
+  at += kMarkerCountBytes;
+  for (const RecentMarkers::Range& range : ranges) {
+    store_be(at, range.begin.value());
+    store_be(at + 8, range.end.value());
+    at += kMarkerRangeBytes;
+  }
+}
+
+/// Returns the bytes that follow the markers; all of them if the snapshot has none.
+Result<ByteView> read_markers(ByteView bytes, ProducerSnapshot& into) {
+  if (bytes.size() < kMarkerCountBytes) return bytes;
+  const auto field = load_be<std::uint32_t>(bytes.data());
+  if ((field & kMarkerCountBit) == 0) return bytes;
+  const std::size_t count = field & ~kMarkerCountBit;
+  bytes = bytes.subspan(kMarkerCountBytes);
+  if (count > RecentMarkers::kRangesMax || bytes.size() < count * kMarkerRangeBytes)
+    return fail(ErrorCode::kCorrupt, "the producer snapshot has a wrong count of markers");
+  for (std::size_t i = 0; i < count; ++i, bytes = bytes.subspan(kMarkerRangeBytes)) {
+    const RecentMarkers::Range range{Offset(load_be<std::int64_t>(bytes.data())),
+                                     Offset(load_be<std::int64_t>(bytes.data() + 8))};
+    const Offset last_end = into.markers.empty() ? kNoOffset : into.markers.back().end;
+    if (range.begin <= last_end || range.end <= range.begin)
+      return fail(ErrorCode::kCorrupt, "the markers in the producer snapshot are not in order");
+    into.markers.push_back(range);
+  }
+  return bytes;
+}
+
 Status read_aborted(ByteView bytes, ProducerSnapshot& into) {
   if (bytes.size() < kFileCountBytes ||
       load_be<std::uint32_t>(bytes.data()) > (bytes.size() - kFileCountBytes) / kFileBytes)
@@ -87,7 +125,7 @@ std::string snapshot_path(const std::string& directory, Offset offset) {
   return fmt::format("{}/{:020}.snapshot", directory, offset.value());
 }
 
-std::vector<std::uint8_t> encode_producer_snapshot(const ProducerState& state) {
+std::vector<std::uint8_t> encode_producer_snapshot(const ProducerState& state, bool with_markers) {
   std::vector<std::uint8_t> bytes(kEntriesAt);
   std::int32_t count = 0;
   for (const auto& [id, entry] : state.producers()) {
@@ -95,6 +133,7 @@ std::vector<std::uint8_t> encode_producer_snapshot(const ProducerState& state) {
     write_entry(bytes.data() + bytes.size() - kEntryBytes, id, entry);
     ++count;
   }
+  if (with_markers && !state.markers().ranges().empty()) write_markers(state.markers(), bytes);
   if (!state.aborted().empty()) write_aborted(state.aborted(), bytes);
   store_be(bytes.data(), kSnapshotVersion);
   store_be(bytes.data() + kCountAt, count);
@@ -119,8 +158,8 @@ Result<ProducerSnapshot> decode_producer_snapshot(ByteView bytes) {
   snapshot.producers.reserve(count);
   for (std::uint32_t i = 0; i < count; ++i)
     snapshot.producers.push_back(read_entry(bytes.data() + kEntriesAt + i * kEntryBytes));
-  if (bytes.size() > entries_end)
-    RETURN_IF_ERROR(read_aborted(bytes.subspan(entries_end), snapshot));
+  ASSIGN_OR_RETURN(const ByteView aborted, read_markers(bytes.subspan(entries_end), snapshot));
+  if (!aborted.empty()) RETURN_IF_ERROR(read_aborted(aborted, snapshot));
   return snapshot;
 }
 

@@ -121,6 +121,9 @@ std::optional<ProducerEntry> ProducerState::update(
     entry.open_from = header.base_offset;
     entry.open_since = now;
   }
+  if (opens) markers_.on_records(header, entry.open_from);
+  if (header.is_control())
+    markers_.on_marker(header.base_offset, entry.open_from, !marker || marker->is_commit);
   if (marker) close_transaction(entry, *marker, header.base_offset);
   enlist(header.producer_id, entry);
   return before;
@@ -150,6 +153,7 @@ void ProducerState::undo(ProducerId producer, std::optional<ProducerEntry> befor
 void ProducerState::undo_markers(Offset end) {
   while (!closing_.empty() && closing_.back().marker_offset >= end) closing_.pop_back();
   aborted_.cut_end(end);
+  markers_.truncate(end);
 }
 
 Offset ProducerState::last_stable_offset(Offset high_watermark) const {

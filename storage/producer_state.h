@@ -17,6 +17,7 @@
 #include "proto/kafka/records/batch_header.h"
 #include "proto/kafka/records/transaction_marker.h"
 #include "storage/aborted_index.h"
+#include "storage/recent_markers.h"
 
 namespace millrace::storage {
 
@@ -113,6 +114,8 @@ class ProducerState {
   }
   [[nodiscard]] const AbortedIndex& aborted() const { return aborted_; }
   [[nodiscard]] AbortedIndex& aborted() { return aborted_; }
+  [[nodiscard]] const RecentMarkers& markers() const { return markers_; }
+  [[nodiscard]] RecentMarkers& markers() { return markers_; }
 
  private:
   /// A transaction whose marker may not be committed.
@@ -134,6 +137,7 @@ class ProducerState {
   std::set<std::pair<Offset, ProducerId>> open_;
   std::deque<Closing> closing_;  // by marker offset
   AbortedIndex aborted_;
+  RecentMarkers markers_;
 };
 
 /// `<directory>/<20 digits of offset>.snapshot`
@@ -141,12 +145,14 @@ std::string snapshot_path(const std::string& directory, Offset offset);
 
 /// The file's content in Kafka's format, version 1: the last batch of each producer below its
 /// offset. Layout: docs/formats/producer_snapshot.md.
-std::vector<std::uint8_t> encode_producer_snapshot(const ProducerState& state);
+std::vector<std::uint8_t> encode_producer_snapshot(const ProducerState& state,
+                                                   bool with_markers = false);
 
 struct ProducerSnapshot {
   std::vector<std::pair<ProducerId, ProducerEntry>> producers;
   std::vector<AbortedFile> aborted_files;
   std::vector<AbortedTransaction> aborted;  // behind those of the files
+  std::vector<RecentMarkers::Range> markers;
 };
 /// Errors: kCorrupt (CRC, length, version).
 Result<ProducerSnapshot> decode_producer_snapshot(ByteView bytes);

@@ -68,7 +68,7 @@ void GroupHost::forget_if_read(const Asked& asked, Led& led, const OffsetAnswer&
   std::vector<OldOffset> others;
   std::partition_copy(asked.old.begin(), asked.old.end(), std::back_inserter(read),
                       std::back_inserter(others),
-                      [&](const OldOffset& old) { return old.offset >= end.found.offset; });
+                      [&](const OldOffset& old) { return old.offset >= end.markers_from; });
   led.groups->begin(now_);
   led.groups->forget(read);
   pass_on_actions(asked.id, led);

@@ -38,7 +38,8 @@ std::vector<LagAsk> LagTracker::take_questions() {
 void LagTracker::on_answer(const LagAnswer& answer, Now now) {
   const auto groups = positions_.find(answer.id);
   if (groups == positions_.end()) return;
-  const std::map<Offset, storage::RecordForecast> told(answer.unread.begin(), answer.unread.end());
+  std::map<Offset, LagAnswer::Unread> told;
+  for (const LagAnswer::Unread& unread : answer.unread) told.emplace(unread.committed, unread);
   for (auto& [group, position] : groups->second) {
     const auto own = told.find(position.committed);
     if (own != told.end() && std::exchange(position.is_asked, false))
@@ -47,24 +48,29 @@ void LagTracker::on_answer(const LagAnswer& answer, Now now) {
 }
 
 void LagTracker::update(Position& position, const LagAnswer& answer,
-                        storage::RecordForecast forecast, Now now) {
+                        const LagAnswer::Unread& unread, Now now) {
+  storage::RecordForecast forecast = unread.forecast;
+  // A leader may have forgotten markers that an earlier response has named.
+  const Offset known = position.answered == position.committed ? position.next_record : kNoOffset;
+  const Offset next_record = std::max(position.committed + unread.markers, known);
   const auto between = [](Offset from, Offset to) { return to > from ? to - from : 0; };
   GroupLag& lag = position.lag;
   // The first answer is the closest: later the index entry behind the record, or no index, speaks
   // for it.
-  const Offset first_unread = std::max(position.committed, answer.log_start);
+  const Offset first_unread = std::max(next_record, answer.log_start);
   if (first_unread == position.first_unread && lag.first_unread.written_by != kNoTimestamp)
     forecast.written_by = lag.first_unread.written_by;
-  lag.records = between(position.committed, answer.high_watermark);
-  lag.lost_records = between(position.committed, answer.log_start);
+  lag.records = between(next_record, answer.high_watermark);
+  lag.lost_records = between(next_record, answer.log_start);
   // What was lost before the first answer has been counted by the coordinator before this one.
   if (position.answered_at) {
     lag.lost_records_total +=
-        between(std::max(position.committed, position.counted_start), answer.log_start);
+        between(std::max(next_record, position.counted_start), answer.log_start);
   }
   const bool is_past = forecast.written_by >= TimestampMs(0) && forecast.written_by < now.wall;
   lag.age_ms = is_past ? now.wall - forecast.written_by : 0;
   lag.first_unread = forecast;
+  position.next_record = next_record;
   position.first_unread = first_unread;
   position.counted_start = std::max(position.counted_start, answer.log_start);
   position.answered_at = now.mono;

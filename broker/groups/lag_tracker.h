@@ -36,11 +36,12 @@ class LagTracker {
     bool is_asked = false;  // a later answer about `committed` is not about where the group is
     std::optional<MonotonicTime> answered_at;
     Offset answered = kNoOffset;      // what was committed then
+    Offset next_record = kNoOffset;   // `answered`, or the offset behind the markers there
     Offset first_unread = kNoOffset;  // that `lag` is about
     Offset counted_start{0};          // losses below are in lost_records_total
     GroupLag lag;
   };
-  static void update(Position& position, const LagAnswer& answer, storage::RecordForecast forecast,
+  static void update(Position& position, const LagAnswer& answer, const LagAnswer::Unread& unread,
                      Now now);
 
   std::map<TopicPartitionId, std::map<std::string, Position>> positions_;  // ... and by group

@@ -20,6 +20,8 @@ class Listing final : public PartitionGathering<OffsetAnswer, ListOffsetsRespons
  public:
   using PartitionGathering::PartitionGathering;
 
+  bool is_for_own_command = false;
+
   void fill(PartitionAnswer& to, const OffsetAnswer& from) override {
     if (from.error) {
       to.error_code = translate(from.error->code);
@@ -32,6 +34,7 @@ class Listing final : public PartitionGathering<OffsetAnswer, ListOffsetsRespons
     to.offset = from.found.offset;
     to.timestamp = from.found.timestamp;
     if (call_.version >= 4) to.leader_epoch = from.found.epoch;
+    if (is_for_own_command && from.markers_from != to.offset) to.markers_from = from.markers_from;
   }
 
  private:
@@ -87,6 +90,7 @@ void start_list_offsets(Desk& desk, Call call, ListOffsetsRequest request) {
   const Access access = desk.access(call);
   const auto times = times_named(request);
   auto listing = std::make_unique<Listing>(call);
+  listing->is_for_own_command = desk.software(call.id.connection).name == kOwnSoftware;
   for (const auto& topic : request.topics) {
     auto& topic_answer = listing->response.topics.emplace_back();
     topic_answer.name = topic.name;

@@ -163,17 +163,21 @@ Partition::ReadStart Partition::begin_read(const FetchPart& part, const FetchAsk
   start.part.high_watermark = knows_end() ? high_watermark_ : kNoOffset;
   start.part.last_stable_offset = knows_end() ? last_stable_offset() : kNoOffset;
   start.part.log_start = log_->log_start();
+  start.part.lowest_fetch_offset = log_->lowest_fetch_offset();
+  const Offset offset = part.offset >= start.part.lowest_fetch_offset
+                            ? std::max(part.offset, log_->log_start())
+                            : part.offset;
   start.part.compaction = log_->compaction().marks;
   const Offset committed = ask.read_committed ? last_stable_offset() : high_watermark_;
   const Offset limit = planted(Bug::kReadBeyondHighWatermark) ? log_->written_end() : committed;
   // What is committed stays so, whoever leads; whether there is more the next leader knows.
-  if (is_leader() && part.offset >= committed) {
+  if (is_leader() && offset >= committed) {
     if (const Status contact = check_contact(); !contact) {
       start.part.error = contact.error();
       return start;
     }
   }
-  auto plan = log_->plan_read(part.offset, limit, max_bytes);
+  auto plan = log_->plan_read(offset, limit, max_bytes);
   if (!plan) {
     start.part.error = std::move(plan).error();
     return start;
@@ -241,6 +245,8 @@ std::variant<OffsetAnswer, FindByTime> Partition::find_offset(const OffsetAsk& a
     if (!plans.empty()) return FindByTime{std::move(plans), wanted};
     if (!knows_end()) answer.error = end_not_known();
   }
+  if (!answer.error)
+    answer.markers_from = log_->producers().markers().skip_backward(answer.found.offset);
   return answer;
 }
 
@@ -438,13 +444,25 @@ void Partition::expire_waiters(MonotonicTime now, Outbox& outbox) {
   refuse_parked(verification_.take_expired(now), kafka::KafkaError::kRequestTimedOut, now, outbox);
 }
 
+Offset Partition::skip_markers(Offset offset) const {
+  return std::max(offset,
+                  std::min(log_->producers().markers().skip_forward(offset), high_watermark_));
+}
+
+std::int64_t Partition::markers_before(Offset end) const {
+  return end - log_->producers().markers().skip_backward(end);
+}
+
+/// A group's offset may be deleted only where every replica will remember that it was a marker.
+Offset Partition::read_end_of_groups(MonotonicTime now) const {
+  const Offset committed = readers_.read_end(log_->config().retention_groups, now);
+  return log_->config().snapshots_markers ? skip_markers(committed) : committed;
+}
+
 void Partition::maintain(Now now) {
   if (!log_ || fenced_) return;
   // A follower's log begins where its leader's does.
-  if (is_leader()) {
-    const Offset read_end = readers_.read_end(log_->config().retention_groups, now.mono);
-    log_->apply_retention(now.wall, high_watermark_, read_end);
-  }
+  if (is_leader()) log_->apply_retention(now.wall, high_watermark_, read_end_of_groups(now.mono));
   log_->roll_if_old(now.wall);
   log_->expire_producers(now.wall);
 }

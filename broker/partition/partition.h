@@ -283,6 +283,12 @@ class Partition {
   [[nodiscard]] Status check_deletion(Offset asked, Offset upto) const;
   [[nodiscard]] Status check_log() const;
   [[nodiscard]] Offset acked_end() const;
+  /// The first offset from `offset` on that may hold a record, as far as the log is committed.
+  [[nodiscard]] Offset skip_markers(Offset offset) const;
+  /// How many offsets directly below `end` hold no record.
+  [[nodiscard]] std::int64_t markers_before(Offset end) const;
+  /// Below it the groups of millrace.retention.groups have read every record.
+  [[nodiscard]] Offset read_end_of_groups(MonotonicTime now) const;
   [[nodiscard]] std::optional<storage::LeaderEpochCache::EpochEnd> divergence(
       const FetchPart& ask) const;
   void change_role(const PartitionRole& role, Now now, Outbox& outbox);

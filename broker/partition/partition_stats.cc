@@ -21,16 +21,19 @@ RetentionStats retention_stats(const storage::Log& log, double bytes_per_second)
 void Partition::on_replica(NodeId from, const LagAsk& ask, Now now, Outbox& outbox) {
   if (!check_leader(kNoLeaderEpoch) || !knows_end()) return;
   const storage::LogConfig& config = log_->config();
-  const storage::ForecastConditions conditions{
-      now.wall, write_rate_.per_second(), readers_.read_end(config.retention_groups, now.mono)};
+  const storage::ForecastConditions conditions{now.wall, write_rate_.per_second(),
+                                               read_end_of_groups(now.mono)};
   LagAnswer answer{id_, role_.leader_epoch, ask.session, log_->log_start(), high_watermark_, {}};
   answer.unread.reserve(ask.committed.size());
   for (const Offset committed : ask.committed) {
-    const Offset first = std::max(committed, answer.log_start);
-    answer.unread.emplace_back(
-        committed, first < high_watermark_
-                       ? storage::forecast_record(log_->segments(), config, first, conditions)
-                       : storage::RecordForecast());
+    const Offset next_record = skip_markers(committed);
+    const Offset first = skip_markers(std::max(next_record, answer.log_start));
+    answer.unread.push_back(
+        {committed,
+         first < high_watermark_
+             ? storage::forecast_record(log_->segments(), config, first, conditions)
+             : storage::RecordForecast(),
+         next_record - committed});
   }
   outbox.replica_messages.emplace_back(from, std::move(answer));
 }

@@ -124,8 +124,13 @@ struct LagAnswer {
   SessionNumber session;  // of the question
   Offset log_start;
   Offset high_watermark;
-  /// For each committed offset, of the first unread record that the log has.
-  std::vector<std::pair<Offset, storage::RecordForecast>> unread;
+  struct Unread {
+    Offset committed;
+    storage::RecordForecast forecast;  // of the first unread record that the log has
+    std::int64_t markers = 0;          // offsets from `committed` on that hold no record
+    friend bool operator==(const Unread&, const Unread&) = default;
+  };
+  std::vector<Unread> unread;
   friend bool operator==(const LagAnswer&, const LagAnswer&) = default;
 };
 
@@ -145,6 +150,7 @@ struct AttachAnswer {
   AttachOutcome outcome = AttachOutcome::kNotHere;
   Offset offset = kNoOffset;
   LeaderEpoch epoch = kNoLeaderEpoch;
+  std::int64_t markers_before = 0;  // with kReset: offsets directly below `offset` without a record
   friend bool operator==(const AttachAnswer&, const AttachAnswer&) = default;
 };
 

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "cli/commands/group_choice.h"
+#include "cli/commands/record_times.h"
 #include "cli/commands/topic_choice.h"
 #include "cli/commands/topic_configs.h"
 #include "cli/offline/machine.h"
@@ -28,18 +29,20 @@ Answer<std::map<GroupPartition, double>> shares_per_second(
   CLI_LET(starts, offsets_at(client, partitions, {OffsetSpec::Kind::kStart}));
   CLI_LET(recent, offsets_at(client, partitions, {OffsetSpec::Kind::kMoment, since.value()}));
   CLI_LET(ends, offsets_at(client, partitions, {OffsetSpec::Kind::kEnd}));
-  GroupOffsets young;  // that do not reach back as far as the window
+  WantedOffsets young;  // that do not reach back as far as the window
   for (const auto& id : partitions) {
     if (!starts.contains(id) || !recent.contains(id) || !ends.contains(id))
       return problem(no_offsets_of(id));
-    if (recent[id] == starts[id]) young[id] = starts[id];
+    if (recent[id] == starts[id]) young[id] = {starts[id]};
   }
   CLI_LET(oldest, times_at(client, young));
   std::map<GroupPartition, double> shares;
   for (const auto& id : partitions) {
     if (recent[id] == kNoOffset || ends[id] <= starts[id]) continue;
     const double seconds =
-        static_cast<double>(now - (oldest.contains(id) ? oldest[id] : since)) / 1000;
+        static_cast<double>(
+            now - (oldest.contains({id, starts[id]}) ? oldest[{id, starts[id]}] : since)) /
+        1000;
     shares[id] = static_cast<double>(ends[id] - recent[id]) /
                  static_cast<double>(ends[id] - starts[id]) /
                  std::max(seconds, kMeasuredSecondsMin);

@@ -3,11 +3,15 @@
 #include "proto/kafka/messages/find_coordinator.h"
 
 namespace millrace::cli {
+namespace {
+
+constexpr std::int16_t kFirstWithManyKeys = 4;
+
+}  // namespace
 
 Answer<FoundCoordinator> find_coordinator(Client& client, CoordinatorKind kind,
                                           const std::string& key) {
   auto response = client.ask<kafka::FindCoordinatorResponse>([&](std::int16_t version) {
-    constexpr std::int16_t kFirstWithManyKeys = 4;
     kafka::FindCoordinatorRequest request;
     request.key_type = static_cast<std::int8_t>(kind);
     if (version >= kFirstWithManyKeys) {
@@ -23,6 +27,21 @@ Answer<FoundCoordinator> find_coordinator(Client& client, CoordinatorKind kind,
                             response->node_id};
   const auto& found = response->coordinators.front();
   return FoundCoordinator{found.error_code, found.error_message.value_or(""), found.node_id};
+}
+
+Answer<KeysByCoordinator> find_coordinators(Client& client, CoordinatorKind kind,
+                                            std::span<const std::string> keys) {
+  CLI_LET(response, client.ask<kafka::FindCoordinatorResponse>([&](std::int16_t version) {
+    kafka::FindCoordinatorRequest request;
+    request.key_type = static_cast<std::int8_t>(kind);
+    if (version >= kFirstWithManyKeys) request.coordinator_keys.assign(keys.begin(), keys.end());
+    return request;
+  }));
+  KeysByCoordinator found;
+  for (const auto& each : response.coordinators) {
+    if (each.error_code == kafka::KafkaError::kNone) found[each.node_id].push_back(each.key);
+  }
+  return found;
 }
 
 bool is_coordinator_changing(kafka::KafkaError error) {

@@ -1,7 +1,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <span>
 #include <string>
+#include <vector>
 
 #include "cli/client/client.h"
 
@@ -18,6 +21,10 @@ struct FoundCoordinator {
 /// Asks once.
 Answer<FoundCoordinator> find_coordinator(Client& client, CoordinatorKind kind,
                                           const std::string& key);
+/// The keys by their coordinator, with one request. Keys without a coordinator are left out.
+using KeysByCoordinator = std::map<NodeId, std::vector<std::string>>;
+Answer<KeysByCoordinator> find_coordinators(Client& client, CoordinatorKind kind,
+                                            std::span<const std::string> keys);
 
 /// Whether asking again a little later may help.
 bool is_coordinator_changing(kafka::KafkaError error);

@@ -15,19 +15,18 @@ struct Reader {
   std::string client_id;
 };
 
-Json partition_json(const GroupPartition& id, const GroupOffsets& committed,
-                    const GroupOffsets& ends, const std::map<GroupPartition, Reader>& readers) {
+Json partition_json(const GroupPartition& id, const GroupOffsets& committed, const LogBounds& ends,
+                    const std::map<GroupPartition, Reader>& readers) {
   const auto offset = committed.find(id);
   const auto end = ends.find(id);
   const auto reader = readers.find(id);
   const bool has_offset = offset != committed.end() && offset->second >= Offset(0);
   Json row{{"topic", id.first}, {"partition", id.second.value()}};
   row["committed_offset"] = has_offset ? Json(offset->second.value()) : Json();
-  row["log_end"] = end != ends.end() ? Json(end->second.value()) : Json();
+  row["log_end"] = end != ends.end() ? Json(end->second.offset.value()) : Json();
   // Not known is not 0.
-  row["lag"] = has_offset && end != ends.end()
-                   ? Json(std::max<std::int64_t>(0, end->second - offset->second))
-                   : Json();
+  row["lag"] =
+      has_offset && end != ends.end() ? Json(end->second.records_behind(offset->second)) : Json();
   row["member_id"] = reader != readers.end() ? Json(reader->second.member_id) : Json();
   row["client_id"] = reader != readers.end() ? Json(reader->second.client_id) : Json();
   return row;
@@ -70,7 +69,7 @@ Answer<Json> described(Client& client, const std::string& name) {
   std::vector<GroupPartition> partitions;
   partitions.reserve(all.size());
   for (const auto& [partition, is_there] : all) partitions.push_back(partition);
-  const auto ends = offsets_at(client, partitions, {.kind = OffsetSpec::Kind::kEnd});
+  const auto ends = bounds_at(client, partitions, {.kind = OffsetSpec::Kind::kEnd});
   if (!ends) return problem(ends.error());
   Json rows = Json::array();
   for (const auto& partition : partitions)
@@ -121,7 +120,8 @@ std::vector<Field> group_partition_fields() {
           {"partition", FieldType::kInteger, "partition"},
           {"committed_offset", FieldType::kInteger, "next record that the group reads", true},
           {"log_end", FieldType::kInteger, "end of what consumers may read", true},
-          {"lag", FieldType::kInteger, "records between the two", true},
+          {"lag", FieldType::kInteger,
+           "offsets between the two; 0 if only markers and aborted records are left", true},
           {"member_id", FieldType::kString, "member that reads it", true},
           {"client_id", FieldType::kString, "its client.id", true},
           {"target_member_id", FieldType::kString, "member that should read it", true}};

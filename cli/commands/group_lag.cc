@@ -1,65 +1,76 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <chrono>
+#include <set>
 
 #include "cli/commands/commands.h"
 #include "cli/commands/group_choice.h"
 #include "cli/commands/group_lag_sum.h"
 #include "cli/commands/group_view.h"
 #include "cli/commands/quorum_view.h"
+#include "cli/commands/record_times.h"
 #include "cli/offline/machine.h"
 
 namespace millrace::cli {
 namespace {
 
-PartitionLag lag_of(const GroupPartition& id, Offset committed, const GroupOffsets& ends,
-                    const GroupTimes& unread, TimestampMs now) {
-  PartitionLag lag{.id = id, .has_commit = committed >= Offset(0)};
-  const auto end = ends.find(id);
-  if (!lag.has_commit || end == ends.end()) return lag;
-  lag.records = std::max<std::int64_t>(0, end->second - committed);
-  const auto since = unread.find(id);
-  if (lag.records == 0) {
-    lag.seconds = 0;
-  } else if (since != unread.end() && since->second >= TimestampMs(0)) {
-    lag.seconds = std::max<std::int64_t>(0, now - since->second) / 1000;
+/// The logs that groups read, as their leaders describe them.
+struct ReadLogs {
+  LogBounds starts;
+  LogBounds ends;
+  RecordTimes unread;
+
+  /// Nothing if the group has read every record, or if that is not known.
+  [[nodiscard]] std::optional<Offset> first_unread(const GroupPartition& id,
+                                                   Offset committed) const {
+    const auto end = ends.find(id);
+    if (committed < Offset(0) || end == ends.end() || end->second.records_behind(committed) == 0)
+      return std::nullopt;
+    const auto start = starts.find(id);
+    return start == starts.end() ? committed : std::max(committed, start->second.offset);
   }
-  return lag;
+};
+
+Answer<ReadLogs> logs_of(Client& client, const GroupPositions& positions) {
+  std::set<GroupPartition> distinct;
+  for (const auto& [name, offsets] : positions) {
+    if (!offsets) continue;
+    for (const auto& [partition, offset] : *offsets) distinct.insert(partition);
+  }
+  const std::vector<GroupPartition> partitions(distinct.begin(), distinct.end());
+  CLI_LET(ends, bounds_at(client, partitions, {.kind = OffsetSpec::Kind::kEnd}));
+  CLI_LET(starts, bounds_at(client, partitions, {.kind = OffsetSpec::Kind::kStart}));
+  ReadLogs logs{std::move(starts), std::move(ends), {}};
+  WantedOffsets wanted;
+  for (const auto& [name, offsets] : positions) {
+    if (!offsets) continue;
+    for (const auto& [partition, committed] : *offsets) {
+      if (const auto first = logs.first_unread(partition, committed))
+        wanted[partition].insert(*first);
+    }
+  }
+  CLI_LET(unread, times_at(client, std::move(wanted)));
+  logs.unread = std::move(unread);
+  return logs;
 }
 
-Answer<std::vector<PartitionLag>> lags_of_group(Client& client, const std::string& name) {
-  const auto coordinator = coordinator_of(client, name);
-  if (!coordinator) return problem(coordinator.error());
-  const auto group = describe_group(*coordinator, name);
-  if (!group) return problem(group.error());
-  auto committed = committed_offsets(client, *coordinator, name);
-  if (!committed) return problem(committed.error());
-  // What a member reads and has not committed yet has a lag that nobody knows.
-  for (const auto& member : group->members) {
-    for (const auto& partition : assigned_partitions(member.member_assignment))
-      committed->emplace(partition, kNoOffset);
+PartitionLag lag_of(const GroupPartition& id, Offset committed, const ReadLogs& logs,
+                    TimestampMs now) {
+  PartitionLag lag{.id = id, .has_commit = committed >= Offset(0)};
+  const auto end = logs.ends.find(id);
+  if (!lag.has_commit || end == logs.ends.end()) return lag;
+  lag.records = end->second.records_behind(committed);
+  const auto first = logs.first_unread(id, committed);
+  if (!first) {
+    lag.seconds = 0;
+    return lag;
   }
-  std::vector<GroupPartition> partitions;
-  partitions.reserve(committed->size());
-  for (const auto& [partition, offset] : *committed) partitions.push_back(partition);
-  const auto ends = offsets_at(client, partitions, {.kind = OffsetSpec::Kind::kEnd});
-  if (!ends) return problem(ends.error());
-  CLI_LET(starts, offsets_at(client, partitions, {.kind = OffsetSpec::Kind::kStart}));
-  GroupOffsets behind;
-  for (const auto& [partition, offset] : *committed) {
-    const auto end = ends->find(partition);
-    if (end != ends->end() && offset >= Offset(0) && offset < end->second)
-      behind[partition] = std::max(offset, starts[partition]);
-  }
-  const auto unread = times_at(client, behind);
-  if (!unread) return problem(unread.error());
-  std::vector<PartitionLag> lags;
-  for (const auto& [partition, offset] : *committed) {
-    lags.push_back(lag_of(partition, offset, *ends, *unread, wall_now()));
-    if (behind.contains(partition)) lags.back().deleted = behind[partition] - offset;
-  }
-  return lags;
+  if (const auto start = logs.starts.find(id); start != logs.starts.end())
+    lag.deleted = start->second.records_behind(committed);
+  const auto since = logs.unread.find({id, *first});
+  if (since != logs.unread.end() && since->second >= TimestampMs(0))
+    lag.seconds = std::max<std::int64_t>(0, now - since->second) / 1000;
+  return lag;
 }
 
 Json group_json(const std::string& name, const std::vector<PartitionLag>& partitions,
@@ -112,25 +123,32 @@ Outcome show_lag(Context& context) {
   auto client = context.client();
   if (!client) return Outcome::failed(client.error());
   const auto max = context.invocation().integer("--max");
+  const auto positions = positions_of(**client, context.invocation().arguments());
+  if (!positions) return Outcome::failed(positions.error());
+  const auto logs = logs_of(**client, *positions);
+  if (!logs) return Outcome::failed(logs.error());
   Outcome outcome;
   for (const auto& name : context.invocation().arguments()) {
-    const auto partitions = lags_of_group(**client, name);
-    if (!partitions) {
-      outcome.errors.push_back(partitions.error());
+    const Answer<GroupOffsets>& offsets = positions->at(name);
+    if (!offsets) {
+      outcome.errors.push_back(offsets.error());
       continue;
     }
-    const auto lag = sum_of(*partitions);
+    std::vector<PartitionLag> partitions;
+    for (const auto& [partition, committed] : *offsets)
+      partitions.push_back(lag_of(partition, committed, *logs, wall_now()));
+    const auto lag = sum_of(partitions);
     // Not every group reads topics: those of Kafka Connect only share out work.
-    if (partitions->empty() && context.invocation().has("--all")) continue;
+    if (partitions.empty() && context.invocation().has("--all")) continue;
     if (max) {
-      if (auto failed = check_max(name, lag, !partitions->empty(), *max))
+      if (auto failed = check_max(name, lag, !partitions.empty(), *max))
         outcome.errors.push_back(std::move(*failed));
     }
-    outcome.items.push_back(group_json(name, *partitions, lag));
-    for (auto& line : left_out(name, lag, partitions->size()))
+    outcome.items.push_back(group_json(name, partitions, lag));
+    for (auto& line : left_out(name, lag, partitions.size()))
       outcome.table_footer.push_back(std::move(line));
     std::int64_t deleted = 0;
-    for (const auto& each : *partitions) deleted += each.deleted;
+    for (const auto& each : partitions) deleted += each.deleted;
     if (deleted > 0)
       outcome.table_footer.push_back(
           fmt::format("{}: {} unread records are deleted", name, deleted));

@@ -4,14 +4,15 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
+#include <span>
 #include <thread>
+#include <tuple>
 
 #include "cli/commands/coordinator_lookup.h"
 #include "proto/kafka/codec/consumer_protocol.h"
-#include "proto/kafka/messages/fetch.h"
 #include "proto/kafka/messages/list_offsets.h"
 #include "proto/kafka/messages/offset_fetch.h"
-#include "proto/kafka/records/record_reader.h"
 
 namespace millrace::cli {
 namespace {
@@ -21,8 +22,8 @@ using kafka::KafkaError;
 constexpr std::chrono::milliseconds kAskAgain{100};
 /// Another node coordinates the groups of one that died within this.
 constexpr std::chrono::seconds kTakeOverTime{5};
-constexpr std::int16_t kFirstWithManyGroups = 8;   // of OffsetFetch
-constexpr std::size_t kBatchBytesMax = 256 << 20;  // decompressed
+constexpr std::int16_t kFirstWithManyGroups = 8;  // of OffsetFetch
+constexpr std::size_t kGroupsPerRequest = 1000;
 constexpr std::int64_t kLatest = -1;
 constexpr std::int64_t kEarliest = -2;
 
@@ -35,57 +36,93 @@ std::string attempt(const std::string& group) {
   return "cannot look at group " + group;
 }
 
-/// The newest version tells the ids of topics alone.
-template <class Topics>
-Answer<void> name_topics(Client& client, Topics& topics) {
-  const bool are_named = std::none_of(topics.begin(), topics.end(),
-                                      [](const auto& topic) { return topic.name.empty(); });
-  if (are_named) return {};
-  const auto metadata = client.metadata_of_all();
-  if (!metadata) return problem(metadata.error());
-  std::map<TopicId, std::string> names;
-  for (const auto& topic : metadata->topics) names[topic.topic_id] = topic.name.value_or("");
-  std::erase_if(topics, [&](const auto& topic) { return !names.contains(topic.topic_id); });
-  for (auto& topic : topics) topic.name = names.at(topic.topic_id);
-  return {};
-}
-
 std::int64_t timestamp_of(const OffsetSpec& at) {
   if (at.kind == OffsetSpec::Kind::kStart) return kEarliest;
   return at.kind == OffsetSpec::Kind::kMoment ? at.value : kLatest;
 }
 
-kafka::FetchRequest one_batch(const GroupPartition& id, TopicId topic_id, Offset from) {
-  kafka::FetchRequest request;
-  request.max_wait_ms = 0;
-  request.min_bytes = 0;
-  request.max_bytes = 1;
-  auto& topic = request.topics.emplace_back();
-  topic.topic = id.first;
-  topic.topic_id = topic_id;
-  auto& partition = topic.partitions.emplace_back();
-  partition.partition = id.second;
-  partition.fetch_offset = from;
-  partition.partition_max_bytes = 1;
-  return request;
+/// The newest version of OffsetFetch names topics by id.
+class TopicsById {
+ public:
+  explicit TopicsById(Client& client) : client_(client) {}
+
+  /// Leaves out the topics that have been deleted meanwhile.
+  template <class Topics>
+  Answer<void> add_offsets(const Topics& topics, GroupOffsets& offsets) {
+    for (const auto& topic : topics) {
+      std::string name = topic.name;
+      if constexpr (requires { topic.topic_id; }) {
+        if (name.empty()) {
+          CLI_TRY(load());
+          const auto known = names_->find(topic.topic_id);
+          if (known == names_->end()) continue;
+          name = known->second;
+        }
+      }
+      for (const auto& partition : topic.partitions)
+        offsets[{name, partition.partition_index}] = partition.committed_offset;
+    }
+    return {};
+  }
+
+ private:
+  Answer<void> load() {
+    if (names_) return {};
+    CLI_LET(metadata, client_.metadata_of_all());
+    names_.emplace();
+    for (const auto& topic : metadata.topics) (*names_)[topic.topic_id] = topic.name.value_or("");
+    return {};
+  }
+
+  Client& client_;
+  std::optional<std::map<TopicId, std::string>> names_;
+};
+
+void add_assigned(const kafka::DescribeGroupsResponse::DescribedGroup& group,
+                  GroupOffsets& offsets) {
+  for (const auto& member : group.members) {
+    for (const auto& partition : assigned_partitions(member.member_assignment))
+      offsets.emplace(partition, kNoOffset);
+  }
 }
 
-/// Of the first record at or after `from`.
-std::optional<TimestampMs> time_in(const std::optional<BytesChain>& records, Offset from) {
-  if (!records || records->empty()) return std::nullopt;
-  const auto bytes = records->flatten();
-  const auto header = kafka::parse_batch_header(ByteView(bytes));
-  if (!header || header->total_bytes() > bytes.size()) return std::nullopt;
-  std::vector<std::uint8_t> storage;
-  const auto body = kafka::batch_body(*header, ByteView(bytes).first(header->total_bytes()),
-                                      kBatchBytesMax, storage);
-  if (!body) return std::nullopt;
-  kafka::RecordReader reader(*header, *body);
-  kafka::RecordView record;
-  while (reader.next(record).value_or(false)) {
-    if (record.offset >= from) return record.timestamp;
+Answer<GroupOffsets> position_of(Client& client, const std::string& name) {
+  CLI_LET(coordinator, coordinator_of(client, name));
+  CLI_LET(group, describe_group(coordinator, name));
+  CLI_LET(offsets, committed_offsets(client, coordinator, name));
+  add_assigned(group, offsets);
+  return offsets;
+}
+
+/// Adds the groups about which the coordinator responds without an error.
+Answer<void> add_positions(NodeSession& coordinator, const std::vector<std::string>& groups,
+                           TopicsById& names, GroupPositions& positions) {
+  CLI_LET(described, coordinator.ask<kafka::DescribeGroupsResponse>([&](std::int16_t) {
+    kafka::DescribeGroupsRequest request;
+    request.groups = groups;
+    return request;
+  }));
+  CLI_LET(fetched, coordinator.ask<kafka::OffsetFetchResponse>([&](std::int16_t version) {
+    kafka::OffsetFetchRequest request;
+    if (version < kFirstWithManyGroups) return request;
+    for (const std::string& group : groups) {
+      request.groups.emplace_back().group_id = group;
+      request.groups.back().topics.reset();
+    }
+    return request;
+  }));
+  std::map<std::string, GroupOffsets> committed;
+  for (const auto& group : fetched.groups) {
+    if (group.error_code == KafkaError::kNone)
+      CLI_TRY(names.add_offsets(group.topics, committed[group.group_id]));
   }
-  return std::nullopt;
+  for (const auto& group : described.groups) {
+    const auto offsets = committed.find(group.group_id);
+    if (group.error_code != KafkaError::kNone || offsets == committed.end()) continue;
+    add_assigned(group, offsets->second);
+    positions.emplace(group.group_id, std::move(offsets->second));
+  }
+  return {};
 }
 
 }  // namespace
@@ -151,17 +188,11 @@ Answer<GroupOffsets> committed_offsets(Client& client, const GroupCoordinator& c
   if (!response) return problem(std::move(response).error());
   GroupOffsets offsets;
   KafkaError error = response->error_code;
-  const auto add = [&](const auto& topics) {
-    for (const auto& topic : topics) {
-      for (const auto& partition : topic.partitions)
-        offsets[{topic.name, partition.partition_index}] = partition.committed_offset;
-    }
-  };
-  add(response->topics);
-  for (auto& one : response->groups) {
+  TopicsById names(client);
+  CLI_TRY(names.add_offsets(response->topics, offsets));
+  for (const auto& one : response->groups) {
     error = one.error_code;
-    if (auto named = name_topics(client, one.topics); !named) return problem(named.error());
-    add(one.topics);
+    CLI_TRY(names.add_offsets(one.topics, offsets));
   }
   if (error != KafkaError::kNone) return problem(refused_by_node(error, "", group, attempt(group)));
   return offsets;
@@ -169,11 +200,20 @@ Answer<GroupOffsets> committed_offsets(Client& client, const GroupCoordinator& c
 
 Answer<GroupOffsets> offsets_at(Client& client, const std::vector<GroupPartition>& partitions,
                                 const OffsetSpec& at) {
+  CLI_LET(bounds, bounds_at(client, partitions, at));
+  GroupOffsets offsets;
+  for (const auto& [partition, bound] : bounds) offsets.emplace(partition, bound.offset);
+  return offsets;
+}
+
+Answer<LogBounds> bounds_at(Client& client, const std::vector<GroupPartition>& partitions,
+                            const OffsetSpec& at) {
+  const std::set<GroupPartition> wanted(partitions.begin(), partitions.end());
   std::vector<std::string> names;
-  for (const auto& [topic, partition] : partitions) {
+  for (const auto& [topic, partition] : wanted) {
     if (names.empty() || names.back() != topic) names.push_back(topic);
   }
-  GroupOffsets offsets;
+  LogBounds offsets;
   if (names.empty()) return offsets;
   auto metadata = client.metadata_of(names);
   if (!metadata) return problem(std::move(metadata).error());
@@ -181,9 +221,7 @@ Answer<GroupOffsets> offsets_at(Client& client, const std::vector<GroupPartition
   for (const auto& topic : metadata->topics) {
     for (const auto& partition : topic.partitions) {
       const GroupPartition id{topic.name.value_or(""), partition.partition_index};
-      const bool is_wanted =
-          std::find(partitions.begin(), partitions.end(), id) != partitions.end();
-      if (!is_wanted || partition.leader_id == kNoNode) continue;
+      if (!wanted.contains(id) || partition.leader_id == kNoNode) continue;
       requests[partition.leader_id].replica_id = kNoNode;
       auto& asked = requests[partition.leader_id].topics;
       if (asked.empty() || asked.back().name != id.first) asked.emplace_back().name = id.first;
@@ -200,39 +238,34 @@ Answer<GroupOffsets> offsets_at(Client& client, const std::vector<GroupPartition
     if (!response) return problem(std::move(response).error());
     for (const auto& topic : response->topics) {
       for (const auto& partition : topic.partitions) {
-        if (partition.error_code == KafkaError::kNone)
-          offsets[{topic.name, partition.partition_index}] = partition.offset;
+        if (partition.error_code != KafkaError::kNone) continue;
+        offsets[{topic.name, partition.partition_index}] = {
+            partition.offset,
+            partition.markers_from == kNoOffset ? partition.offset : partition.markers_from};
       }
     }
   }
   return offsets;
 }
 
-Answer<GroupTimes> times_at(Client& client, const GroupOffsets& offsets) {
-  GroupTimes times;
-  std::vector<std::string> names;
-  for (const auto& [partition, offset] : offsets) {
-    if (names.empty() || names.back() != partition.first) names.push_back(partition.first);
-  }
-  if (names.empty()) return times;
-  auto metadata = client.metadata_of(names);
-  if (!metadata) return problem(std::move(metadata).error());
-  for (const auto& topic : metadata->topics) {
-    for (const auto& partition : topic.partitions) {
-      const GroupPartition id{topic.name.value_or(""), partition.partition_index};
-      const auto offset = offsets.find(id);
-      if (offset == offsets.end() || partition.leader_id == kNoNode) continue;
-      auto session = client.advertised_node(*metadata, partition.leader_id);
-      if (!session) return problem(std::move(session).error());
-      auto response = (*session)->ask<kafka::FetchResponse>(
-          [&](std::int16_t) { return one_batch(id, topic.topic_id, offset->second); });
-      if (!response) return problem(std::move(response).error());
-      if (response->responses.empty() || response->responses[0].partitions.empty()) continue;
-      if (const auto time = time_in(response->responses[0].partitions[0].records, offset->second))
-        times[id] = *time;
+Answer<GroupPositions> positions_of(Client& client, const std::vector<std::string>& groups) {
+  GroupPositions positions;
+  CLI_LET(cluster, client.cluster_metadata());
+  TopicsById names(client);
+  for (std::size_t first = 0; first < groups.size(); first += kGroupsPerRequest) {
+    const auto some =
+        std::span(groups).subspan(first, std::min(kGroupsPerRequest, groups.size() - first));
+    CLI_LET(by_coordinator, find_coordinators(client, CoordinatorKind::kGroup, some));
+    for (const auto& [node, its_groups] : by_coordinator) {
+      // After a failure each group is requested alone below, which retries and reports the cause.
+      if (const auto session = client.advertised_node(cluster, node))
+        std::ignore = add_positions(**session, its_groups, names, positions);
     }
   }
-  return times;
+  for (const std::string& group : groups) {
+    if (!positions.contains(group)) positions.emplace(group, position_of(client, group));
+  }
+  return positions;
 }
 
 std::vector<GroupPartition> assigned_partitions(const SharedBytes& assignment) {

@@ -14,7 +14,18 @@ namespace millrace::cli {
 
 using GroupPartition = std::pair<std::string, PartitionIndex>;  // topic, partition
 using GroupOffsets = std::map<GroupPartition, Offset>;
-using GroupTimes = std::map<GroupPartition, TimestampMs>;
+
+/// The start or the end of a log.
+struct LogBound {
+  Offset offset;
+  Offset markers_from;  // the offsets from here up to `offset` hold transaction markers, no records
+
+  /// How far a group with that committed offset is behind the bound.
+  [[nodiscard]] std::int64_t records_behind(Offset committed) const {
+    return committed >= markers_from ? 0 : offset - committed;
+  }
+};
+using LogBounds = std::map<GroupPartition, LogBound>;
 
 /// The node that coordinates the group; waits a little for one that is being found or that loads.
 struct GroupCoordinator {
@@ -31,9 +42,13 @@ Answer<GroupOffsets> committed_offsets(Client& client, const GroupCoordinator& c
 /// leader or that are gone are left out.
 Answer<GroupOffsets> offsets_at(Client& client, const std::vector<GroupPartition>& partitions,
                                 const OffsetSpec& at);
-/// When the record at each offset was written, or the next that is there. Partitions that cannot
-/// tell are left out.
-Answer<GroupTimes> times_at(Client& client, const GroupOffsets& offsets);
+Answer<LogBounds> bounds_at(Client& client, const std::vector<GroupPartition>& partitions,
+                            const OffsetSpec& at);
+
+/// What a group has committed. A partition that a member reads without a commit has kNoOffset.
+using GroupPositions = std::map<std::string, Answer<GroupOffsets>>;
+/// Needs a few requests for each coordinator, however many groups there are.
+Answer<GroupPositions> positions_of(Client& client, const std::vector<std::string>& groups);
 /// The partitions that a member of a consumer group reads, from its assignment.
 std::vector<GroupPartition> assigned_partitions(const SharedBytes& assignment);
 

@@ -32,15 +32,40 @@ Answer<void> Consumer::start() {
   }
   topic_.reset(rd_kafka_topic_new(handle_.get(), options_.topic.c_str(), nullptr));
   queue_.reset(rd_kafka_queue_new(handle_.get()));
-  for (const auto partition : options_.partitions) {
-    const auto offset = first_offset(partition);
-    if (!offset) return problem(offset.error());
-    if (rd_kafka_consume_start_queue(topic_.get(), partition, *offset, queue_.get()) != 0) {
+  CLI_LET(offsets, first_offsets());
+  for (const auto& [partition, offset] : offsets) {
+    CLI_TRY(note_if_behind_stable_end(partition, offset));
+    if (rd_kafka_consume_start_queue(topic_.get(), partition, offset, queue_.get()) != 0) {
       return problem(rd_problem(rd_kafka_last_error(), options_.topic,
                                 fmt::format("cannot read {}/{}", options_.topic, partition)));
     }
     started_.insert(partition);
   }
+  return {};
+}
+
+Answer<PartitionOffsets> Consumer::first_offsets() {
+  if (options_.offset.kind == OffsetSpec::Kind::kBeforeEnd) {
+    std::map<std::int32_t, OffsetRange> logs;
+    for (const auto partition : options_.partitions) {
+      CLI_LET(bounds, bounds_of(partition));
+      logs.emplace(partition, bounds);
+    }
+    return find_last_records(*topic_, *queue_, logs, options_.offset.value, timeout_);
+  }
+  PartitionOffsets offsets;
+  for (const auto partition : options_.partitions) {
+    CLI_LET(offset, first_offset(partition));
+    offsets.emplace(partition, offset);
+  }
+  return offsets;
+}
+
+Answer<void> Consumer::note_if_behind_stable_end(std::int32_t partition, std::int64_t offset) {
+  if (!options_.quick_end || offset <= 0 || options_.offset.kind == OffsetSpec::Kind::kBeforeEnd)
+    return {};
+  CLI_LET(bounds, bounds_of(partition));
+  if (offset > bounds.end) behind_stable_end_.emplace(partition, offset);
   return {};
 }
 
@@ -53,15 +78,15 @@ Answer<std::int64_t> Consumer::first_offset(std::int32_t partition) {
     case OffsetSpec::Kind::kAt:
       return options_.offset.value;
     case OffsetSpec::Kind::kBeforeEnd:
-      return offset_before_end(partition);
+      break;  // first_offsets() finds those of all partitions together
     case OffsetSpec::Kind::kMoment:
       return offset_at_moment(partition);
   }
   return RD_KAFKA_OFFSET_BEGINNING;
 }
 
-Answer<Consumer::Bounds> Consumer::bounds_of(std::int32_t partition) {
-  Bounds bounds{};
+Answer<OffsetRange> Consumer::bounds_of(std::int32_t partition) {
+  OffsetRange bounds{};
   const auto error = rd_kafka_query_watermark_offsets(handle_.get(), options_.topic.c_str(),
                                                       partition, &bounds.start, &bounds.end,
                                                       static_cast<int>(timeout_.count()));
@@ -69,12 +94,6 @@ Answer<Consumer::Bounds> Consumer::bounds_of(std::int32_t partition) {
   return problem(
       rd_problem(error, options_.topic,
                  fmt::format("asking for the offsets of {}/{} failed", options_.topic, partition)));
-}
-
-Answer<std::int64_t> Consumer::offset_before_end(std::int32_t partition) {
-  const auto bounds = bounds_of(partition);
-  if (!bounds) return problem(bounds.error());
-  return std::max(bounds->start, bounds->end - options_.offset.value);
 }
 
 Answer<std::int64_t> Consumer::offset_at_moment(std::int32_t partition) {
@@ -107,6 +126,7 @@ Answer<Consumer::Event> Consumer::on_message(const rd_kafka_message_t& message, 
     case RD_KAFKA_RESP_ERR_NO_ERROR:
       last_news_ = std::chrono::steady_clock::now();
       at_end_.erase(message.partition);
+      behind_stable_end_.erase(message.partition);
       asked_.erase(message.partition);
       fill_record(options_.topic, message, record);
       return Event::kRecord;
@@ -137,6 +157,12 @@ Problem Consumer::read_problem(const rd_kafka_message_t& message) const {
 
 Answer<Consumer::Event> Consumer::on_quiet() {
   CLI_TRY(check_reachable(trouble_, options_.topic, timeout_));
+  for (const auto& [partition, offset] : behind_stable_end_) {
+    // A fetch has shown that the offset exists; one beyond the log is reported as out of range.
+    if (rd_fetched_high_watermark(handle_.get(), options_.topic, partition) >= offset)
+      at_end_.insert(partition);
+  }
+  if (!behind_stable_end_.empty() && at_end_.size() == started_.size()) return Event::kAllAtEnd;
   // librdkafka tries for ever what a node refuses for the moment, a broken log among it.
   const bool is_silent = std::chrono::steady_clock::now() - last_news_ >= timeout_;
   if (options_.quick_end && is_silent && !trouble_.down_since())

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/records/last_records.h"
 #include "cli/records/record_source.h"
 #include "cli/text/offset_spec.h"
 
@@ -34,19 +35,16 @@ class Consumer final : public RecordSource {
   Consumer(const Globals& globals, Options options)
       : options_(std::move(options)), timeout_(globals.timeout) {}
   Answer<void> start();
+  Answer<PartitionOffsets> first_offsets();
   Answer<std::int64_t> first_offset(std::int32_t partition);
-  Answer<std::int64_t> offset_before_end(std::int32_t partition);
   Answer<std::int64_t> offset_at_moment(std::int32_t partition);
   Answer<Event> on_message(const rd_kafka_message_t& message, Record& record);
   Answer<Event> on_quiet();
   Answer<void> look_for_silent_partition();
   Problem offset_problem(std::int32_t partition);
   [[nodiscard]] Problem read_problem(const rd_kafka_message_t& message) const;
-  struct Bounds {
-    std::int64_t start;
-    std::int64_t end;
-  };
-  Answer<Bounds> bounds_of(std::int32_t partition);
+  Answer<void> note_if_behind_stable_end(std::int32_t partition, std::int64_t offset);
+  Answer<OffsetRange> bounds_of(std::int32_t partition);
 
   Options options_;
   std::chrono::milliseconds timeout_;
@@ -57,6 +55,8 @@ class Consumer final : public RecordSource {
       nullptr, rd_kafka_queue_destroy};
   std::set<std::int32_t> started_;
   std::set<std::int32_t> at_end_;
+  /// Where reading begins behind an open transaction. librdkafka reports no end for these.
+  PartitionOffsets behind_stable_end_;
   std::set<std::int32_t> asked_;  // silent for long, and their leaders said that all is well
   std::chrono::steady_clock::time_point last_news_ = std::chrono::steady_clock::now();
 };

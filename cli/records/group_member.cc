@@ -56,6 +56,7 @@ class GroupMember final : public RecordSource, public RdTrouble {
                             rd_kafka_message_destroy);
     if (message == nullptr || is_transient(message->err)) {
       CLI_TRY(check_reachable(*this, options_.topic, timeout_));
+      if (options_.quick_end && wait_ms > 0) note_commits_behind_stable_end();
     } else if (message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
       assigned_[message->partition] = {message->offset, true};
     } else {
@@ -98,7 +99,32 @@ class GroupMember final : public RecordSource, public RdTrouble {
   struct Position {
     std::int64_t next = RD_KAFKA_OFFSET_INVALID;
     bool is_at_end = false;
+    bool is_commit_checked = false;
   };
+
+  /// librdkafka reports no end where the group's offset lies behind an open transaction. Asked once
+  /// for each partition that is silent after its first fetch.
+  void note_commits_behind_stable_end() {
+    const int timeout_ms = static_cast<int>(timeout_.count());
+    for (auto& [partition, position] : assigned_) {
+      if (position.next >= 0 || position.is_commit_checked ||
+          rd_fetched_high_watermark(handle_.get(), options_.topic, partition) < 0)
+        continue;
+      position.is_commit_checked = true;
+      const auto committed = no_partitions();
+      const auto* const asked =
+          rd_kafka_topic_partition_list_add(committed.get(), options_.topic.c_str(), partition);
+      std::int64_t start = 0;
+      std::int64_t stable_end = 0;
+      position.is_at_end =
+          rd_kafka_committed(handle_.get(), committed.get(), timeout_ms) ==
+              RD_KAFKA_RESP_ERR_NO_ERROR &&
+          rd_kafka_query_watermark_offsets(handle_.get(), options_.topic.c_str(), partition, &start,
+                                           &stable_end, timeout_ms) == RD_KAFKA_RESP_ERR_NO_ERROR &&
+          asked->offset > stable_end &&
+          asked->offset <= rd_fetched_high_watermark(handle_.get(), options_.topic, partition);
+    }
+  }
 
   static void on_rebalance(rd_kafka_t* handle, rd_kafka_resp_err_t event,
                            rd_kafka_topic_partition_list_t* partitions, void* trouble) {

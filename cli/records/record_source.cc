@@ -76,4 +76,12 @@ Answer<void> check_reachable(const RdTrouble& trouble, const std::string& topic,
                   "millrace cluster info shows whether the cluster is back"});
 }
 
+std::int64_t rd_fetched_high_watermark(rd_kafka_t* handle, const std::string& topic,
+                                       std::int32_t partition) {
+  std::int64_t low = RD_KAFKA_OFFSET_INVALID;
+  std::int64_t high = RD_KAFKA_OFFSET_INVALID;
+  rd_kafka_get_watermark_offsets(handle, topic.c_str(), partition, &low, &high);
+  return high;
+}
+
 }  // namespace millrace::cli

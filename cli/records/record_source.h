@@ -36,4 +36,8 @@ bool is_transient(rd_kafka_resp_err_t error);
 Answer<void> check_reachable(const RdTrouble& trouble, const std::string& topic,
                              std::chrono::milliseconds timeout);
 
+/// As the last fetch of the partition said; negative before the first.
+std::int64_t rd_fetched_high_watermark(rd_kafka_t* handle, const std::string& topic,
+                                       std::int32_t partition);
+
 }  // namespace millrace::cli

@@ -29,6 +29,8 @@ inline constexpr std::int16_t kConsumerGroupsVersion = 3;
 inline constexpr std::int16_t kDiskFaultsVersion = 3;
 /// From this level on a cluster's id may be any text.
 inline constexpr std::int16_t kTextClusterIdVersion = 4;
+/// From this level on producer snapshots say which offsets are transaction markers.
+inline constexpr std::int16_t kRecentMarkersVersion = 4;
 
 /// Kafka's feature by which clients choose their protocol of transactions: at level 2 each
 /// transaction has a producer epoch of its own (KIP-890). Nodes serve both at any level.

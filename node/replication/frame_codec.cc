@@ -93,9 +93,10 @@ struct PutBody {
     auto* into = to->mutable_lag_answer();
     into->set_log_start(from.log_start.value());
     into->set_high_watermark(from.high_watermark.value());
-    for (const auto& [committed, forecast] : from.unread) {
+    for (const auto& [committed, forecast, markers] : from.unread) {
       auto* unread = into->add_unread();
       unread->set_committed(committed.value());
+      unread->set_markers(static_cast<std::uint64_t>(markers));
       unread->set_written_by(forecast.written_by.value());
       if (forecast.deleted_by_time_in_ms != storage::kNeverMs)
         unread->set_deleted_by_time_in_ms(forecast.deleted_by_time_in_ms);
@@ -116,6 +117,7 @@ struct PutBody {
     into->set_outcome(static_cast<std::uint32_t>(from.outcome));
     into->set_offset(from.offset.value());
     into->set_epoch(from.epoch.value());
+    into->set_markers_before(static_cast<std::uint64_t>(from.markers_before));
   }
   void operator()(const broker::ReplicaData& from) const {
     auto* into = to->mutable_data();
@@ -247,7 +249,11 @@ broker::LagAnswer body_of(const wire::LagAnswer& from, Reader& read) {
       forecast.deleted_by_time_in_ms = each.deleted_by_time_in_ms();
     if (each.has_deleted_by_size_in_ms())
       forecast.deleted_by_size_in_ms = each.deleted_by_size_in_ms();
-    answer.unread.emplace_back(read.offset(each.committed()), forecast);
+    const Offset committed = read.offset(each.committed());
+    read.require(each.markers() == 0 ||
+                 (committed < answer.high_watermark &&
+                  each.markers() <= static_cast<std::uint64_t>(answer.high_watermark - committed)));
+    answer.unread.push_back({committed, forecast, static_cast<std::int64_t>(each.markers())});
   }
   read.require(answer.unread.size() <= broker::kLagOffsetsMax);
   return answer;
@@ -258,6 +264,9 @@ broker::AttachAnswer body_of(const wire::AttachAnswer& from, Reader& read) {
   answer.outcome = read.one_of(from.outcome(), broker::AttachOutcome::kNotHere);
   answer.offset = read.offset(from.offset());
   answer.epoch = read.epoch(from.epoch());
+  answer.markers_before = static_cast<std::int64_t>(from.markers_before());
+  read.require(answer.markers_before >= 0 &&
+               answer.markers_before <= std::max<std::int64_t>(answer.offset.value(), 0));
   return answer;
 }
 

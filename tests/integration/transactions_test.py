@@ -91,6 +91,33 @@ class OperatorTest(harness.NodeTest):
         self.assertEqual(self.items("transaction", "abort", "ours", "--yes")[0]["result"], "not open")
         self.assertIn("there is no transactional id 'nope'", self.node.millrace("transaction", "describe", "nope", check=False).stderr)
 
+    def test_markers_are_not_records_for_the_command(self):
+        self.node.create_topic("marked")
+        producer = confluent_kafka.Producer({"bootstrap.servers": self.node.address, "transactional.id": "marked", "log_level": 0})
+        producer.init_transactions(30)
+        for value, end in (("a", producer.commit_transaction), ("b", producer.commit_transaction), ("aborted", producer.abort_transaction)):
+            producer.begin_transaction()
+            producer.produce("marked", value)
+            self.assertEqual(producer.flush(30), 0)
+            end(30)
+        harness.wait_until(lambda: self.items("topic", "offsets", "marked")[0]["log_end"] == 6, "the last marker")
+        self.assertEqual(self.node.millrace("consume", "marked", "--offset", "-1", "-e").stdout, "b\n")
+        self.assertEqual(self.node.millrace("consume", "marked", "--offset", "-2", "-e").stdout, "a\nb\n")
+
+        for offset, lag in (("1", 5), ("3", 0)):  # behind a, and behind b
+            self.node.millrace("group", "seek", "marked", "marked", "--to", offset)
+            [group] = self.items("group", "lag", "marked")
+            self.assertEqual((group["lag"], group["lag_seconds"] is None), (lag, False))
+        self.node.millrace("topic", "delete-records", "marked", "--before", "end", "--yes")
+        self.assertNotIn("deleted", self.node.millrace("group", "lag", "marked").stdout)
+
+        producer.begin_transaction()
+        for value in "xyz":
+            producer.produce("marked", value)
+        self.assertEqual(producer.flush(30), 0)
+        self.assertEqual(self.node.millrace("consume", "marked", "--offset", "8", "-e").stdout, "")
+        producer.abort_transaction(30)
+
     def test_an_abort_past_the_coordinator(self):
         self.begin("past")
         producer_id = self.items("transaction", "describe", "past")[0]["producer_id"]

@@ -87,6 +87,20 @@ TEST_CASE("high watermark: comes down before what was cut can be written again")
   REQUIRE(life.log().checkpointed_high_watermark() == Offset(5));
 }
 
+TEST_CASE("a log that begins anew remembers the markers below its start") {
+  sim::SimFileSystem files(1, {0, 0, 0});
+  DirectoryLife::form(files);
+  DirectoryLife life = open(files);
+  life.log().restart_at(Offset(50), 2);
+  life.write();
+  REQUIRE(life.log().lowest_fetch_offset() == Offset(48));
+  life.log().restart_at(Offset(50));
+  life.write();
+  REQUIRE(life.log().lowest_fetch_offset() == Offset(48));
+  life.log().restart_at(Offset(60));
+  REQUIRE(life.log().lowest_fetch_offset() == Offset(60));
+}
+
 TEST_CASE("high watermark: a restart higher up does not raise that of the old log") {
   sim::SimFileSystem files(1, {0, 0, 0});
   DirectoryLife::form(files);

@@ -11,6 +11,7 @@ struct Rounds {
     int committed = 0;
     int log_start = 0;
     int written_by = 1'000;
+    int markers = 0;
   };
   GroupLag ask(Round round) {
     now = {now.mono + kLagInterval, now.wall + 5'000};
@@ -22,7 +23,7 @@ struct Rounds {
     const storage::RecordForecast forecast{TimestampMs(round.written_by)};
     tracker.on_answer({.log_start = Offset(round.log_start),
                        .high_watermark = Offset(100),
-                       .unread = {{Offset(round.committed), forecast}}},
+                       .unread = {{Offset(round.committed), forecast, round.markers}}},
                       now);
     return tracker.lag("g", {}, now.mono).value_or(GroupLag{.records = -1});
   }
@@ -65,6 +66,16 @@ TEST_CASE("each record that is deleted unread is counted once") {
   const GroupLag after_reset = rounds.ask({.committed = 50, .log_start = 40});
   REQUIRE(after_reset.lost_records == 0);
   REQUIRE(after_reset.lost_records_total == 8);
+}
+
+TEST_CASE("transaction markers at the committed offset are neither lag nor lost records") {
+  Rounds rounds;
+  REQUIRE(rounds.ask({.committed = 99, .written_by = -1, .markers = 1}).records == 0);
+  // Retention has deleted the marker, and a new leader does not know that it was one.
+  const GroupLag lag = rounds.ask({.committed = 99, .log_start = 100, .written_by = -1});
+  REQUIRE(lag.records == 0);
+  REQUIRE(lag.lost_records == 0);
+  REQUIRE(lag.lost_records_total == 0);
 }
 
 TEST_CASE("a lag is unknown when the leader is silent or the offset is gone") {

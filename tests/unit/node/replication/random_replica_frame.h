@@ -71,10 +71,13 @@ inline broker::ReplicaMessage random_replica_message(Random& random) {
     case 1:
       return broker::AckReplica{id,           epoch(),       session,  offset(),
                                 data_class(), random.next(), offset(), random.chance(1, 2)};
-    case 2:
-      return broker::AttachAnswer{id,       epoch(),
+    case 2: {
+      broker::AttachAnswer answer{id,       epoch(),
                                   session,  static_cast<broker::AttachOutcome>(random.below(6)),
                                   offset(), epoch()};
+      answer.markers_before = answer.offset.value() / 2;
+      return answer;
+    }
     default: {
       BytesChain batches(random_records(random));
       batches.append(random_records(random));
