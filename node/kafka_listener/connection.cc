@@ -10,10 +10,16 @@ namespace {
 /// Bytes that one connection may receive before the others of its loop get their turn.
 constexpr std::size_t kReadBytesPerTurn = 2 << 20;
 constexpr std::size_t kPiecesPerWrite = 64;
-constexpr std::int16_t kFetchKey = 1;
 
-bool may_have_huge_reply(const SharedBytes& frame) {
-  return frame.size() >= sizeof kFetchKey && load_be<std::int16_t>(frame.data()) == kFetchKey;
+std::optional<kafka::ApiKey> api_of(const SharedBytes& frame) {
+  if (frame.size() < sizeof(std::int16_t)) return std::nullopt;
+  return static_cast<kafka::ApiKey>(load_be<std::int16_t>(frame.data()));
+}
+
+/// Whether a request may begin while earlier ones of the same API wait for their commit. These
+/// reach the log of each partition in the order of their dispatch, and read nothing else.
+bool overlaps_with_itself(std::optional<kafka::ApiKey> api) {
+  return api == kafka::ApiKey::kProduce || api == kafka::ApiKey::kOffsetCommit;
 }
 
 }  // namespace
@@ -102,6 +108,7 @@ void Connection::dispatch() {
   while (!closed_ && !draining_ && !waiting_.empty() && may_dispatch(waiting_.front())) {
     auto frame = std::move(waiting_.front());
     waiting_.pop_front();
+    last_api_ = api_of(frame);
     const auto sequence = replies_.open(frame.size());
     timer_.on_dispatch(frame.view(), received_at_, host_.now());
     host_.handler().on_request({id_, sequence}, context_, std::move(frame));
@@ -112,8 +119,10 @@ void Connection::dispatch() {
 bool Connection::may_dispatch(const SharedBytes& frame) const {
   if (replies_.in_flight() == 0) return true;
   if (!context_.is_authenticated) return false;
+  const auto api = api_of(frame);
+  if (replies_.unanswered() > 0 && (api != last_api_ || !overlaps_with_itself(api))) return false;
   const auto& limits = host_.limits();
-  return !may_have_huge_reply(frame) && replies_.in_flight() < limits.in_flight_requests_max &&
+  return api != kafka::ApiKey::kFetch && replies_.in_flight() < limits.in_flight_requests_max &&
          replies_.request_bytes() + frame.size() <= limits.in_flight_bytes_max &&
          replies_.unwritten_bytes() < limits.in_flight_bytes_max;
 }

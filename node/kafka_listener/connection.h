@@ -2,8 +2,10 @@
 
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 
+#include "broker/handlers/table.h"
 #include "node/kafka_listener/byte_stream.h"
 #include "node/kafka_listener/frame_reader.h"
 #include "node/kafka_listener/limits.h"
@@ -48,11 +50,11 @@ class ConnectionHost {
 ///
 /// Owner: the loop's ConnectionSet; lives on that loop. Invariants:
 /// 1. While idle it holds no buffer.
-/// 2. Requests are handed over in order of arrival, at most limits().in_flight_requests_max at a
-/// time.
-/// 3. A request whose reply may be huge (a fetch) is handed over only when nothing else is in
-/// flight,
-///    so a connection holds at most one such reply.
+/// 2. Requests take effect in the order of arrival: a request is dispatched when all earlier ones
+///    have their response. Only Produce behind Produce and OffsetCommit behind OffsetCommit
+///    overlap, up to limits().in_flight_requests_max.
+/// 3. A fetch, whose response may be huge, is dispatched only when all earlier responses are
+///    written, so a connection holds at most one such response.
 /// 4. Until the client has logged in, where it has to, one request is in flight at most.
 /// 5. After close() the handler is never called for it again.
 class Connection final : private ByteStream::Events {
@@ -103,6 +105,7 @@ class Connection final : private ByteStream::Events {
   std::deque<SharedBytes> waiting_;  // received, not handed over yet
   MonotonicTime received_at_;        // of all of them: nothing is read while any waits
   ReplyQueue replies_;
+  std::optional<kafka::ApiKey> last_api_;  // of the request that was dispatched last
   RequestTimer timer_;
   std::uint64_t reply_bytes_charged_ = 0;
   broker::RequestContext context_;

@@ -7,6 +7,7 @@ namespace millrace::node {
 std::uint64_t ReplyQueue::open(std::size_t request_bytes) {
   slots_.emplace_back().request_bytes = request_bytes;
   request_bytes_ += request_bytes;
+  ++unanswered_;
   return first_sequence_ + slots_.size() - 1;
 }
 
@@ -15,6 +16,7 @@ void ReplyQueue::fill(std::uint64_t sequence, broker::Reply reply) {
   auto& slot = slots_[sequence - first_sequence_];
   CHECK(!slot.ready);
   slot.ready = true;
+  --unanswered_;
   if (reply.kind == broker::Reply::Kind::kSend) {
     slot.sends = true;
     slot.frame = std::move(reply.frame);

@@ -35,7 +35,9 @@ class ReplyQueue {
 
   /// Requests whose reply has not been written completely.
   [[nodiscard]] std::size_t in_flight() const { return slots_.size(); }
-  /// Bytes of those requests.
+  /// Requests that have been opened and not filled.
+  [[nodiscard]] std::size_t unanswered() const { return unanswered_; }
+  /// Bytes of the requests in flight.
   [[nodiscard]] std::uint64_t request_bytes() const { return request_bytes_; }
   /// Reply bytes that wait to be written, whether or not it is their turn.
   [[nodiscard]] std::uint64_t unwritten_bytes() const { return unwritten_bytes_; }
@@ -66,6 +68,7 @@ class ReplyQueue {
 
   std::deque<Slot> slots_;
   std::uint64_t first_sequence_ = 0;  // of slots_.front()
+  std::size_t unanswered_ = 0;
   std::uint64_t request_bytes_ = 0;
   std::uint64_t unwritten_bytes_ = 0;
 };

@@ -76,7 +76,7 @@ TEST_CASE("several requests are in flight and answered in order") {
   FakePeer peer;
   Bench bench;
   bench.connect(1, peer);
-  peer.to_node = request(kProduce) + request(kProduce) + request(3);
+  peer.to_node = request(kProduce) + request(kProduce) + request(kProduce);
   bench.settle({&peer});
   REQUIRE(bench.handler.requests.size() == 3);
   std::swap(bench.handler.requests[0], bench.handler.requests[1]);
@@ -130,7 +130,29 @@ TEST_CASE("a fetch waits until nothing else is in flight") {
   REQUIRE(bench.handler.requests.size() == 1);
   bench.answer("data");
   bench.settle({&peer});
-  REQUIRE(bench.handler.requests.size() == 2);
+  REQUIRE(bench.handler.requests.size() == 1);
+}
+
+TEST_CASE("a request waits for the responses to the earlier ones of its connection") {
+  constexpr std::int16_t kOffsetCommit = 8;
+  constexpr std::int16_t kOffsetFetch = 9;
+  constexpr std::int16_t kJoinGroup = 11;
+  FakePeer peer;
+  Bench bench;
+  bench.connect(1, peer);
+  for (const std::int16_t api : {kProduce, kProduce, kOffsetCommit, kOffsetCommit, kOffsetCommit,
+                                 kOffsetFetch, kJoinGroup, kJoinGroup, kProduce})
+    peer.to_node += request(api);
+  std::vector<std::size_t> together;
+  for (bench.settle({&peer}); !bench.handler.requests.empty();) {
+    together.push_back(bench.handler.requests.size());
+    for (std::size_t left = together.back(); left > 0; --left) {
+      REQUIRE(bench.handler.requests.size() == left);
+      bench.answer("ok");
+      bench.settle({&peer});
+    }
+  }
+  REQUIRE(together == std::vector<std::size_t>{2, 3, 1, 1, 1, 1});
 }
 
 TEST_CASE("a client that does not read its replies gets no more, and is closed after a while") {
