@@ -37,6 +37,15 @@ inline constexpr std::chrono::minutes kFetchSessionIdle{2};
 inline constexpr std::chrono::minutes kFetchWaitMax{5};
 /// What one admin request may take at most, whatever its timeout says.
 inline constexpr std::chrono::minutes kCommandWaitMax{10};
+/// How often one request may ask for the description of the same group, partition or resource.
+inline constexpr int kRepeatsInRequestMax = 4;
+/// Groups whose settings one DescribeConfigs may ask for. Any name has settings, also an unknown
+/// one.
+inline constexpr std::size_t kDescribedGroupConfigsMax = 10'000;
+/// Compressed bytes of one Produce request whose records are checked on the loop, and how far a
+/// batch may expand there. The I/O pool checks the other batches.
+inline constexpr std::size_t kPackedBytesOnLoopMax = 1 << 20;
+inline constexpr std::size_t kUnpackRatioOnLoopMax = 20;
 /// ACLs that one request may create, and filters by which it may delete them.
 inline constexpr std::size_t kAclCreationsMax = 10'000;
 inline constexpr std::size_t kAclFiltersMax = 1'000;

@@ -13,6 +13,7 @@
 #include "broker/groups/group_requests.h"
 #include "broker/groups/group_store.h"
 #include "broker/ports.h"
+#include "broker/record_check.h"
 #include "broker/sasl/password_check.h"
 #include "broker/shard_config.h"
 #include "broker/transactions/transaction.h"
@@ -64,6 +65,8 @@ struct AppendAnswer {
   Offset base_offset = kNoOffset;
   TimestampMs append_time = kNoTimestamp;
   Offset log_start = kNoOffset;
+  std::vector<std::int32_t>
+      invalid_records{};  // indexes in the batch of those that `error` is about
 };
 
 /// One partition of a fetch, as its owner needs it.
@@ -100,6 +103,7 @@ struct FetchedPart {
   /// With hides_empty_batches: no record is left up to the end, and `records` is one empty batch
   /// that moves the consumer's position there.
   bool has_only_empty_batch = false;
+  Offset lowest_fetch_offset = kNoOffset;  // see Log::lowest_fetch_offset()
 };
 struct FetchAnswer {
   std::uint64_t token = 0;
@@ -352,7 +356,7 @@ struct ShardMessage {
                CompactionDone, CommandDone, PasswordChecked, MetadataPublished, ControllerSilence,
                WriterReport, ReplicaMessages, ReplicaStreamChanged, LagAnswer, TransactionAsk,
                TransactionAnswer, DescribeTransactionAsk, DescribeTransactionAnswer,
-               ListTransactionsAsk, ListTransactionsAnswer, AbortAsk, DiskSlowness>
+               ListTransactionsAsk, ListTransactionsAnswer, AbortAsk, DiskSlowness, RecordsChecked>
       body;
 };
 

@@ -158,9 +158,10 @@ struct DamagedReplica {
   LeaderEpoch scrubbed_in = kNoLeaderEpoch;
 };
 
-struct ColdDone;       // broker/messages.h
-struct GroupStoreJob;  // broker/groups/group_store.h
-struct PasswordJob;    // broker/sasl/password_check.h
+struct ColdDone;        // broker/messages.h
+struct GroupStoreJob;   // broker/groups/group_store.h
+struct RecordCheckJob;  // broker/record_check.h
+struct PasswordJob;     // broker/sasl/password_check.h
 /// Any thread; blocks.
 ColdDone run_cold(storage::FileSystem& files, const ColdJob& job, storage::ReadMemory& memory);
 
@@ -206,6 +207,8 @@ class ShardPorts {
   virtual void run_store(GroupStoreJob job) = 0;
   /// For the I/O pool; answered by PasswordChecked. One at a time.
   virtual void check_password(PasswordJob job) = 0;
+  /// For the I/O pool; answered by RecordsChecked. One at a time.
+  virtual void check_records(RecordCheckJob job) = 0;
   virtual void on_login(const LoginReport& /*report*/) {}
   virtual void on_audit(const AuditReport& /*report*/) {}
   /// Members of a group join anew, for the log.

@@ -194,6 +194,7 @@ class Shard::Impl {
   }
 
   void on(PasswordChecked& checked) { desk_.on_password_checked(checked); }
+  void on(RecordsChecked& checked) { desk_.on_records_checked(std::move(checked)); }
 
   // For both.
   void on(OfflineChanged& changed) { metadata_.take_offline(changed); }
@@ -259,6 +260,7 @@ class Shard::Impl {
     for (auto& [token, command] : from_desk.commands) ports_.submit(token, std::move(command));
     for (auto& [request, reply] : from_desk.replies) ports_.reply(request, std::move(reply));
     if (from_desk.password) ports_.check_password(std::move(*from_desk.password));
+    if (from_desk.record_check) ports_.check_records(std::move(*from_desk.record_check));
     for (const auto& report : from_desk.logins) ports_.on_login(report);
     for (const auto& report : from_desk.audit) ports_.on_audit(report);
     for (auto& [to, message] : groups_.take_messages()) send(to, std::move(message));

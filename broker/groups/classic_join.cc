@@ -46,6 +46,30 @@ std::vector<JoinGroupResponse::JoinGroupResponseMember> rows_of(const Group& gro
   return rows;
 }
 
+/// Whether the group's record can hold the members' subscriptions with that of the request, and the
+/// group can keep all the protocols that they offer.
+bool has_room_for(const Group& group, const JoinGroupRequest& request) {
+  constexpr std::size_t kEntryBytes = 128;  // of memory, beside the name and the subscription
+  std::size_t stored = 0;
+  std::size_t offered = 0;
+  for (const auto& protocol : request.protocols) {
+    stored = std::max(stored, protocol.metadata.size());
+    offered += kEntryBytes + protocol.name.size() + protocol.metadata.size();
+  }
+  for (const auto& [id, member] : group.members) {
+    if (id == request.member_id ||
+        (member.instance_id && member.instance_id == request.group_instance_id))
+      continue;
+    std::size_t largest = 0;
+    for (const auto& [name, subscription] : member.protocols) {
+      largest = std::max(largest, subscription.size());
+      offered += kEntryBytes + name.size() + subscription.size();
+    }
+    stored += largest;
+  }
+  return stored <= kCoordinatorBatchBytesMax && offered <= kGroupProtocolBytesMax;
+}
+
 bool is_storable(const std::string& name) {
   return name.size() <= kGroupNameBytesMax;
 }
@@ -91,6 +115,8 @@ void ClassicRebalance::join(const GroupAsker& from, const GroupClient& client, s
                             const JoinGroupRequest& request) {
   if (!accepts(request))
     return refuse_join(from, KafkaError::kInconsistentGroupProtocol, request.member_id);
+  if (!has_room_for(group_, request))
+    return refuse_join(from, KafkaError::kGroupMaxSizeReached, request.member_id);
   if (request.member_id.empty()) return join_new(from, client, version, request);
   join_again(from, client, request);
 }

@@ -118,6 +118,8 @@ class Producing final : public Gathering<AppendAnswer> {
         to.error_code = KafkaError::kTransactionAbortable;
       to.error_message = from.error->message;
       to.base_offset = kNoOffset;
+      for (const std::int32_t index : from.invalid_records)
+        to.record_errors.push_back({index, from.error->message, {}});
       return;
     }
     to.base_offset = from.base_offset;
@@ -202,8 +204,9 @@ class Gate {
   }
 
   /// The append to ask the partition's owner for. Notes in `part` what is known of it.
-  [[nodiscard]] OrRefusal<AppendAsk> append(const controller::Topic& topic, PartitionIndex index,
-                                            SharedBytes records, Part& part) const {
+  [[nodiscard]] OrRefusal<RecordCheckQueue::Append> append(const controller::Topic& topic,
+                                                           PartitionIndex index,
+                                                           SharedBytes records, Part& part) {
     if (index.value() < 0 || index.value() >= std::ssize(topic.partitions)) {
       return refuse_batch(KafkaError::kUnknownTopicOrPartition,
                           fmt::format("topic '{}' has no partition {}", topic.name, index.value()));
@@ -215,7 +218,10 @@ class Gate {
     const TopicTraits& traits = desk_.metadata().traits(topic);
     kafka::ValidateOptions options = traits.validate;
     options.produce_version = call_.version;
+    const bool fits_loop = packed_bytes_ + records.size() <= kPackedBytesOnLoopMax;
+    options.unpack_now_bytes_max = fits_loop ? records.size() * kUnpackRatioOnLoopMax : 0;
     auto batch = kafka::validate_for_append(std::move(records), desk_.now().wall, options);
+    if (!batch || batch->header.compression_id() != 0) packed_bytes_ += part.bytes;
     if (!batch) {
       auto& [error, indexes] = batch.error();
       return tl::unexpected(ProduceRefusal{to_produce_error(error.code), std::move(error.message),
@@ -234,7 +240,9 @@ class Gate {
     ask.acks = request_.acks;
     ask.stamp_append_time = traits.stamps_append_time;
     ask.deadline = desk_.now().mono + std::chrono::milliseconds(std::max(0, request_.timeout_ms));
-    return ask;
+    std::optional<RecordCheckJob> check;
+    if (ask.batch.has_unchecked_records) check = {ask.batch, desk_.now().wall, options};
+    return RecordCheckQueue::Append{std::move(ask), std::move(check)};
   }
 
  private:
@@ -259,6 +267,7 @@ class Gate {
   const Call& call_;
   const ProduceRequest& request_;
   const bool may_use_id_;
+  std::size_t packed_bytes_ = 0;  // of the batches so far that may have been unpacked
 };
 
 }  // namespace
@@ -267,7 +276,7 @@ void start_produce(Desk& desk, Call call, ProduceRequest request) {
   const Token token = desk.next_token();
   const ConnectionId connection = call.id.connection;
   auto producing = std::make_unique<Producing>(std::move(call), request.acks);
-  const Gate gate(desk, producing->call(), request);
+  Gate gate(desk, producing->call(), request);
   for (const auto& asked : request.topic_data) {
     producing->add_topic(asked);
     const auto topic = gate.topic(asked);
@@ -278,19 +287,24 @@ void start_produce(Desk& desk, Call call, ProduceRequest request) {
       const auto header = kafka::parse_batch_header(records.view());
       const bool follows_first_batch =
           header && desk.first_batch(connection).on_batch(*header, desk.now().mono);
-      auto ask = topic ? gate.append(**topic, partition.index, std::move(records), part)
-                       : tl::unexpected(topic.error());
+      auto append = topic ? gate.append(**topic, partition.index, std::move(records), part)
+                          : tl::unexpected(topic.error());
       const std::uint32_t slot = producing->add_partition(partition.index, std::move(part));
-      if (!ask) {
-        producing->refuse(slot, ask.error());
+      if (!append) {
+        producing->refuse(slot, append.error());
         continue;
       }
-      ask->asker = desk.asker(token);
-      ask->slot = slot;
-      ask->follows_first_batch = follows_first_batch;
+      AppendAsk& ask = append->ask;
+      ask.asker = desk.asker(token);
+      ask.slot = slot;
+      ask.follows_first_batch = follows_first_batch;
       producing->expect();
-      const ShardIndex owner = desk.owner_of(ask->id);
-      desk.ask(owner, std::move(*ask));
+      if (append->check || desk.record_checks().holds(connection)) {
+        desk.record_checks().add(connection, std::move(*append));
+      } else {
+        const ShardIndex owner = desk.owner_of(ask.id);
+        desk.ask(owner, std::move(ask));
+      }
     }
   }
   if (producing->is_complete()) return producing->finish(desk);

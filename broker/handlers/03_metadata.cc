@@ -1,6 +1,8 @@
 #include "broker/handlers/03_metadata.h"
 
 #include <algorithm>
+#include <map>
+#include <set>
 
 #include "base/utf8.h"
 #include "broker/handlers/commanding.h"
@@ -78,6 +80,7 @@ class Answering {
   }
 
   void add_named(const std::string& name) {
+    if (!names_.insert(name).second) return;
     if (!access_.topic(Operation::kDescribe, name)) {
       refuse(name, {}, KafkaError::kTopicAuthorizationFailed);
     } else if (const controller::Topic* const topic = metadata_.image().topic(name)) {
@@ -90,6 +93,7 @@ class Answering {
   }
 
   void add_by_id(TopicId id) {
+    if (!ids_.insert(id).second) return;
     const controller::Topic* const topic = metadata_.image().topic(id);
     if (topic == nullptr) {
       refuse(std::nullopt, id, KafkaError::kUnknownTopicId);
@@ -146,6 +150,9 @@ class Answering {
   const Call& call_;
   const MetadataRequest& request_;
   MetadataResponse response_;
+  // As in Kafka, a name or an id that the request repeats is in the response once.
+  std::set<std::string_view> names_;
+  std::set<TopicId> ids_;
 };
 
 /// Waits until the topics that it created are there.
@@ -156,26 +163,23 @@ class CreatingFirst final : public Commanding {
 
   void finish(Desk& desk, const controller::CommandResult& result) override {
     MetadataResponse response = Answering(desk, call_, request_).answer();
+    std::map<std::string_view, KafkaError> errors;
     for (const auto& item : result.items) {
       // Somebody else was faster: fine. Otherwise the reason is more use than "unknown".
       if (!item.error || item.error->code == ErrorCode::kTopicAlreadyExists) continue;
-      set_error(response, item.name, to_kafka(item.error->code));
+      errors.emplace(item.name, to_kafka(item.error->code));
     }
-    for (const std::string& name : denied_) {
-      set_error(response, name, KafkaError::kTopicAuthorizationFailed);
+    for (const std::string& name : denied_)
+      errors.emplace(name, KafkaError::kTopicAuthorizationFailed);
+    for (TopicAnswer& topic : response.topics) {
+      if (!topic.name || topic.error_code != KafkaError::kUnknownTopicOrPartition) continue;
+      if (const auto error = errors.find(*topic.name); error != errors.end())
+        topic.error_code = error->second;
     }
     desk.reply(call_, response);
   }
 
  private:
-  static void set_error(MetadataResponse& response, const std::string& name, KafkaError error) {
-    for (TopicAnswer& topic : response.topics) {
-      if (topic.name == name && topic.error_code == KafkaError::kUnknownTopicOrPartition) {
-        topic.error_code = error;
-      }
-    }
-  }
-
   const MetadataRequest request_;
   const std::vector<std::string> denied_;
 };

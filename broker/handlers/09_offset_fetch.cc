@@ -3,6 +3,7 @@
 #include <map>
 
 #include "broker/handlers/group_call.h"
+#include "broker/handlers/repeat_limit.h"
 
 /// OffsetFetch: of one group, or of several from version 8 on, which other shards may coordinate.
 namespace millrace::broker {
@@ -125,6 +126,7 @@ class FetchingOffsets final : public Running {
 
 /// The partitions asked for, by name; those of unknown and denied topics are answered here.
 FetchOffsets asked_of(Desk& desk, const Call& call, const GroupPart& group, GroupRow& row) {
+  RepeatLimit<std::pair<std::string, PartitionIndex>> repeats;
   FetchOffsets fetch{group.group_id, std::nullopt};
   fetch.member_id = group.member_id.value_or("");
   fetch.member_epoch = group.member_epoch;
@@ -149,8 +151,16 @@ FetchOffsets asked_of(Desk& desk, const Call& call, const GroupPart& group, Grou
       nothing.name = topic.name;
       nothing.topic_id = topic.topic_id;
     }
-    for (const PartitionIndex index : topic.partition_indexes)
-      fetch.partitions->emplace_back(name, index);
+    OffsetFetchRequest::OffsetFetchRequestTopics repeated{topic.name, topic.topic_id, {}, {}};
+    for (const PartitionIndex index : topic.partition_indexes) {
+      if (repeats.admits({name, index})) {
+        fetch.partitions->emplace_back(name, index);
+      } else {
+        repeated.partition_indexes.push_back(index);
+      }
+    }
+    if (!repeated.partition_indexes.empty())
+      row.topics.push_back(refused_topic(repeated, KafkaError::kInvalidRequest));
   }
   return fetch;
 }
@@ -164,12 +174,15 @@ void start_offset_fetch(Desk& desk, Call call, OffsetFetchRequest request) {
   auto fetching = std::make_unique<FetchingOffsets>(call);
   fetching->rows.resize(groups.size());
   if (call.version < kFirstWithError) fetching->asked = groups;
+  RepeatLimit<std::string_view> repeats;
   for (std::size_t slot = 0; slot < groups.size(); ++slot) {
     GroupRow& row = fetching->rows[slot];
     row.group_id = groups[slot].group_id;
     const GroupPlace place = find_group(desk, call, Operation::kDescribe, row.group_id);
     row.error_code = place.error;
-    if (place.error != KafkaError::kNone) continue;
+    if (place.error == KafkaError::kNone && !repeats.admits(groups[slot].group_id))
+      row.error_code = KafkaError::kInvalidRequest;
+    if (row.error_code != KafkaError::kNone) continue;
     FetchOffsets fetch = asked_of(desk, call, groups[slot], row);
     fetch.requires_stable = requires_stable;
     ask_group(desk, call, token, static_cast<std::uint32_t>(slot), place.id, std::move(fetch));

@@ -17,10 +17,17 @@ bool is_readable(const kafka::JoinGroupRequest& request) {
                      [](const auto& protocol) { return is_utf8(protocol.name); });
 }
 
+bool fits_a_group(const kafka::JoinGroupRequest& request) {
+  std::size_t bytes = 0;
+  for (const auto& protocol : request.protocols)
+    bytes += protocol.name.size() + protocol.metadata.size();
+  return bytes <= kCoordinatorBatchBytesMax;
+}
+
 }  // namespace
 
 void start_join_group(Desk& desk, Call call, kafka::JoinGroupRequest request) {
-  if (!is_readable(request)) {
+  if (!is_readable(request) || !fits_a_group(request)) {
     const auto refused =
         refusal(GroupRequest(std::move(request)), kafka::KafkaError::kInvalidRequest);
     return desk.reply(call, std::get<kafka::JoinGroupResponse>(refused));

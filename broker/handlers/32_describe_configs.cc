@@ -5,6 +5,7 @@
 #include "broker/handlers/config_resource.h"
 #include "broker/handlers/config_rows.h"
 #include "broker/handlers/lookup.h"
+#include "broker/handlers/repeat_limit.h"
 #include "broker/loggers.h"
 
 namespace millrace::broker {
@@ -84,6 +85,8 @@ void add_row(const DescribeConfigsRequest& request, const ConfigRow& row, Result
 void start_describe_configs(Desk& desk, Call call, DescribeConfigsRequest request) {
   const Access access = desk.access(call);
   DescribeConfigsResponse response;
+  RepeatLimit<std::pair<std::int8_t, std::string_view>> repeats;
+  std::size_t groups = 0;
   for (const auto& asked : request.resources) {
     Result& result = response.results.emplace_back();
     result.resource_type = asked.resource_type;
@@ -93,6 +96,17 @@ void start_describe_configs(Desk& desk, Call call, DescribeConfigsRequest reques
                                             asked.resource_type, asked.resource_name);
     if (result.error_code != KafkaError::kNone) {
       result.error_message = "not allowed to see these settings";
+      continue;
+    }
+    if (!repeats.admits({asked.resource_type, asked.resource_name})) {
+      result.error_code = KafkaError::kInvalidRequest;
+      result.error_message = "the request names this resource too often";
+      continue;
+    }
+    if (asked.resource_type == kGroupResource && ++groups > kDescribedGroupConfigsMax) {
+      result.error_code = KafkaError::kInvalidRequest;
+      result.error_message =
+          fmt::format("a request may name {} groups at most", kDescribedGroupConfigsMax);
       continue;
     }
     const auto& keys = asked.configuration_keys;

@@ -94,13 +94,14 @@ class Measuring final : public Gathering<SizeAnswer> {
   std::vector<Part> parts_;
 };
 
-bool is_wanted(const DescribeLogDirsRequest& request, const std::string& topic,
-               PartitionIndex partition) {
-  if (!request.topics) return true;
-  return std::any_of(request.topics->begin(), request.topics->end(), [&](const auto& asked) {
-    return asked.topic == topic && std::find(asked.partitions.begin(), asked.partitions.end(),
-                                             partition) != asked.partitions.end();
-  });
+std::set<std::pair<std::string_view, PartitionIndex>> partitions_named(
+    const DescribeLogDirsRequest& request) {
+  std::set<std::pair<std::string_view, PartitionIndex>> named;
+  if (!request.topics) return named;
+  for (const auto& topic : *request.topics) {
+    for (const PartitionIndex index : topic.partitions) named.emplace(topic.topic, index);
+  }
+  return named;
 }
 
 }  // namespace
@@ -113,6 +114,7 @@ void start_describe_log_dirs(Desk& desk, Call call, DescribeLogDirsRequest reque
     return;
   }
   const Token token = desk.next_token();
+  const auto named = partitions_named(request);
   auto measuring = std::make_unique<Measuring>(std::move(call));
   for (const controller::Topic* topic : desk.metadata().image().topics()) {
     for (std::size_t index = 0; index < topic->partitions.size(); ++index) {
@@ -120,7 +122,7 @@ void start_describe_log_dirs(Desk& desk, Call call, DescribeLogDirsRequest reque
       const TopicPartitionId id{topic->id, PartitionIndex(static_cast<std::int32_t>(index))};
       const bool is_here =
           std::find(replicas.begin(), replicas.end(), desk.config().node_id) != replicas.end();
-      if (!is_here || !is_wanted(request, topic->name, id.partition)) continue;
+      if (!is_here || (request.topics && !named.contains({topic->name, id.partition}))) continue;
       desk.ask(desk.owner_of(id),
                SizeAsk{desk.asker(token), measuring->add({topic->name, id}), id});
     }

@@ -3,6 +3,7 @@
 #include "broker/handlers/error_map.h"
 #include "broker/handlers/lookup.h"
 #include "broker/handlers/partition_gathering.h"
+#include "broker/handlers/repeat_limit.h"
 
 namespace millrace::broker {
 
@@ -38,6 +39,7 @@ void start_describe_producers(Desk& desk, Call call, kafka::DescribeProducersReq
   const Token token = desk.next_token();
   const Access access = desk.access(call);
   auto finding = std::make_unique<FindingProducers>(call);
+  RepeatLimit<TopicPartitionId> repeats;
   for (const auto& topic : request.topics) {
     auto& topic_answer = finding->response.topics.emplace_back();
     topic_answer.name = topic.name;
@@ -46,7 +48,9 @@ void start_describe_producers(Desk& desk, Call call, kafka::DescribeProducersReq
       auto& answer = topic_answer.partitions.emplace_back();
       answer.partition_index = asked;
       answer.error_code = found.error;
-      if (found.error != kafka::KafkaError::kNone) continue;
+      if (found.error == kafka::KafkaError::kNone && !repeats.admits(found.id))
+        answer.error_code = kafka::KafkaError::kInvalidRequest;
+      if (answer.error_code != kafka::KafkaError::kNone) continue;
       desk.ask(desk.owner_of(found.id),
                ProducersAsk{desk.asker(token), finding->expect_last(), found.id});
     }

@@ -1,5 +1,6 @@
 #include "broker/handlers/65_describe_transactions.h"
 
+#include "broker/handlers/repeat_limit.h"
 #include "broker/handlers/transaction_call.h"
 
 namespace millrace::broker {
@@ -54,6 +55,7 @@ void start_describe_transactions(Desk& desk, Call call,
   auto describing =
       std::make_unique<DescribingTransactions>(std::move(call), request.transactional_ids);
   const Access access = desk.access(describing->call());
+  RepeatLimit<std::string> repeats;
   for (std::uint32_t slot = 0; slot < request.transactional_ids.size(); ++slot) {
     std::string& id = request.transactional_ids[slot];
     const TransactionPlace place = find_transaction(desk.metadata(), id);
@@ -61,6 +63,8 @@ void start_describe_transactions(Desk& desk, Call call,
       describing->refuse(slot, KafkaError::kTransactionalIdAuthorizationFailed);
     } else if (place.error != KafkaError::kNone) {
       describing->refuse(slot, place.error);
+    } else if (!repeats.admits(id)) {
+      describing->refuse(slot, KafkaError::kInvalidRequest);
     } else {
       describing->expect();
       desk.ask(desk.owner_of(place.id),

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstddef>
-#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -9,11 +8,9 @@
 #include <vector>
 
 #include "broker/handlers/group_call.h"
+#include "broker/handlers/repeat_limit.h"
 
 namespace millrace::broker {
-
-/// How often one request may name the same group: each time copies all its members.
-inline constexpr int kDescriptionsOfGroupMax = 4;
 
 /// DescribeGroups or ConsumerGroupDescribe, while the coordinators of its groups answer.
 template <class Response>
@@ -52,7 +49,7 @@ void describe_groups(Desk& desk, const Call& call, const std::vector<std::string
   const Token token = desk.next_token();
   auto describing = std::make_unique<DescribingGroups<Response>>(call, censor);
   describing->response.groups.resize(group_ids.size());
-  std::map<std::string_view, int> times_named;
+  RepeatLimit<std::string_view> repeats;
   for (std::size_t slot = 0; slot < group_ids.size(); ++slot) {
     auto& row = describing->response.groups[slot];
     row.group_id = group_ids[slot];
@@ -60,8 +57,7 @@ void describe_groups(Desk& desk, const Call& call, const std::vector<std::string
       row.authorized_operations = desk.access(call).group_operations(row.group_id);
     const GroupPlace place = find_group(desk, call, Operation::kDescribe, row.group_id);
     row.error_code = place.error;
-    if (place.error == kafka::KafkaError::kNone &&
-        ++times_named[group_ids[slot]] > kDescriptionsOfGroupMax)
+    if (place.error == kafka::KafkaError::kNone && !repeats.admits(group_ids[slot]))
       row.error_code = kafka::KafkaError::kInvalidRequest;
     if (row.error_code != kafka::KafkaError::kNone) continue;
     ask_group(desk, call, token, static_cast<std::uint32_t>(slot), place.id,

@@ -72,6 +72,7 @@ void Desk::on_request(RequestId id, const RequestContext& context, SharedBytes f
     return;
   }
   call.context.client_id = as_utf8(start->header.client_id.value_or(""));  // others are told of it
+  reader.limit_as_request();
   dispatch(std::move(call), reader);
 }
 
@@ -180,6 +181,15 @@ void Desk::on_password_checked(PasswordChecked& checked) {
   on_answer(checked.token, checked);
 }
 
+void Desk::on_records_checked(RecordsChecked checked) {
+  auto released = record_checks_.on_checked(std::move(checked));
+  if (released.refusal) on_answer(released.refusal->token, *released.refusal);
+  for (AppendAsk& append : released.appends) {
+    const ShardIndex owner = owner_of(append.id);
+    ask(owner, std::move(append));
+  }
+}
+
 void Desk::report_login(LoginReport report) {
   auto& counted = counters_.logins[report.mechanism];
   ++(report.refusal.empty() ? counted.accepted : counted.refused);
@@ -206,6 +216,7 @@ void Desk::end_logins_without_credential() {
 
 DeskOutput Desk::take_output() {
   output_.password = passwords_.take_next();
+  output_.record_check = record_checks_.take_next();
   output_.audit = audit_.take();
   return std::exchange(output_, {});
 }

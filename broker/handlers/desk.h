@@ -15,6 +15,7 @@
 #include "broker/handlers/access.h"
 #include "broker/handlers/producer_ids.h"
 #include "broker/handlers/recent_first_batch.h"
+#include "broker/handlers/record_check_queue.h"
 #include "broker/handlers/running.h"
 #include "broker/handlers/table.h"
 #include "broker/limits.h"
@@ -34,6 +35,7 @@ struct DeskOutput {
   std::vector<std::pair<ShardIndex, ShardMessage>> messages;
   std::vector<std::pair<std::uint64_t, controller::Request>> commands;
   std::optional<PasswordJob> password;
+  std::optional<RecordCheckJob> record_check;
   std::vector<LoginReport> logins;
   std::vector<AuditReport> audit;
 };
@@ -95,6 +97,7 @@ class Desk {
   void ask(ShardIndex shard, Ask ask) {
     output_.messages.emplace_back(shard, ShardMessage{std::move(ask)});
   }
+  RecordCheckQueue& record_checks() { return record_checks_; }
   /// Hands a command to the controller; CommandDone comes back to the running request.
   void submit(Token token, controller::Request command) {
     output_.commands.emplace_back(token, std::move(command));
@@ -154,6 +157,7 @@ class Desk {
   }
   void on_command_done(CommandDone done);
   void on_password_checked(PasswordChecked& checked);
+  void on_records_checked(RecordsChecked checked);
   void on_metadata();
   void on_tick();
   [[nodiscard]] std::optional<MonotonicTime> next_deadline() const;
@@ -195,6 +199,7 @@ class Desk {
   Token producer_ids_asked_ = 0;  // the command that is under way
   std::set<Token> awaiting_producer_ids_;
   PasswordLine passwords_;
+  RecordCheckQueue record_checks_;
   std::uint64_t nonces_ = 0;                                         // given out
   std::shared_ptr<const controller::ScramCredentials> credentials_;  // that all logins hold by
   AuditTrail audit_;

@@ -180,6 +180,14 @@ void ShardHost::check_password(broker::PasswordJob job) {
   });
 }
 
+void ShardHost::check_records(broker::RecordCheckJob job) {
+  pool_.post([this, job = std::move(job)] {
+    std::vector<broker::ShardMessage> done;
+    done.push_back({broker::check_records(job)});
+    post(std::move(done));
+  });
+}
+
 void ShardHost::on_login(const broker::LoginReport& report) {
   audit_log_.write(report, clock_.now());
 }

@@ -76,6 +76,7 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   void on_refused_replica(const Error& why) override;
   void run_store(broker::GroupStoreJob job) override;
   void check_password(broker::PasswordJob job) override;
+  void check_records(broker::RecordCheckJob job) override;
   void on_login(const broker::LoginReport& report) override;
   void on_audit(const broker::AuditReport& report) override;
   void on_rebalance(const broker::GroupRebalance& rebalance) override;

@@ -92,6 +92,7 @@ std::optional<std::string> Reader::nullable_string(Lengths lengths, const char* 
   }
   std::string text(reinterpret_cast<const char*>(at_), static_cast<std::size_t>(size));
   at_ += size;
+  name_bytes_ = std::max(name_bytes_, text.size());
   return text;
 }
 
@@ -157,6 +158,14 @@ std::optional<std::size_t> Reader::array_count(Lengths lengths, std::size_t elem
     return std::nullopt;
   }
   if (!spend(count, element_size, field)) return std::nullopt;
+  const std::size_t copies = count * (std::max(name_bytes_, kShortNameBytes) - kShortNameBytes);
+  if (copies > name_copies_budget_) {
+    fail(field, ErrorCode::kLimitReached,
+         fmt::format("{} elements under a name of {} bytes are too many for one request", count,
+                     name_bytes_));
+    return std::nullopt;
+  }
+  name_copies_budget_ -= copies;
   return count;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -39,6 +40,13 @@ class Reader {
         end_(frame_.data() + frame_.size()),
         budget_(decoded_bytes_max) {}
 
+  /// Applies the limits of a client's request as well; see codec/limits.h.
+  void limit_as_request() {
+    budget_ = std::min(budget_, kDecodedRequestBytesMax);
+    name_copies_budget_ = kNameCopiesBytesMax;
+    name_bytes_ = 0;  // the header's client id names no elements
+  }
+
   [[nodiscard]] bool ok() const { return !error_.has_value(); }
   /// kMalformed or kLimitReached with the field's name, or success.
   [[nodiscard]] Status status() const;
@@ -74,7 +82,11 @@ class Reader {
     if (!count) return std::nullopt;
     std::vector<T> elements;
     elements.reserve(*count);
-    for (std::size_t i = 0; i < *count && ok(); ++i) read_one(elements.emplace_back());
+    const std::size_t outer_name_bytes = name_bytes_;
+    for (std::size_t i = 0; i < *count && ok(); ++i) {
+      read_one(elements.emplace_back());
+      name_bytes_ = outer_name_bytes;
+    }
     return elements;
   }
   template <class T, class ReadOne>
@@ -144,7 +156,9 @@ class Reader {
   SharedBytes frame_;
   const std::uint8_t* at_;
   const std::uint8_t* end_;
-  std::size_t budget_;  // bytes that may still be allocated
+  std::size_t budget_;          // bytes that may still be allocated
+  std::size_t name_bytes_ = 0;  // of the longest string in the structs that enclose the position
+  std::size_t name_copies_budget_ = SIZE_MAX;
   std::optional<Error> error_;
 };
 

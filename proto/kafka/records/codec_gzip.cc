@@ -41,12 +41,11 @@ Bytes compress_gzip(ByteView bytes, int level) {
   return out;
 }
 
-Result<Bytes> decompress_gzip(ByteView bytes, std::size_t limit_bytes) {
+Status decompress_gzip(ByteView bytes, BoundedOutput& output) {
   if (bytes.empty() || bytes.size() > UINT32_MAX) return damaged(kGzip);
   z_stream stream = stream_over(bytes);
   CHECK(inflateInit2(&stream, kGzipWindowBits) == Z_OK);
   const InflateEnd end{stream};
-  BoundedOutput output(limit_bytes);
   for (;;) {
     ASSIGN_OR_RETURN(const MutableByteView room, output.room());
     stream.next_out = room.data();
@@ -56,7 +55,7 @@ Result<Bytes> decompress_gzip(ByteView bytes, std::size_t limit_bytes) {
     const auto got = offered - stream.avail_out;
     output.wrote(got);
     if (state == Z_STREAM_END) {
-      if (stream.avail_in == 0) return output.finish();
+      if (stream.avail_in == 0) return {};
       if (inflateReset(&stream) != Z_OK) return damaged(kGzip);  // another member follows
     } else if (state != Z_OK || (got == 0 && stream.avail_in == 0)) {
       return damaged(kGzip);

@@ -39,12 +39,11 @@ Bytes compress_lz4(ByteView bytes, int level) {
   return out;
 }
 
-Result<Bytes> decompress_lz4(ByteView bytes, std::size_t limit_bytes) {
+Status decompress_lz4(ByteView bytes, BoundedOutput& output) {
   LZ4F_dctx* created = nullptr;
   CHECK(!LZ4F_isError(LZ4F_createDecompressionContext(&created, LZ4F_VERSION)));
   const std::unique_ptr<LZ4F_dctx, FreeLz4Context> context(created);
-  RETURN_IF_ERROR(take_header(context.get(), bytes, limit_bytes));
-  BoundedOutput output(limit_bytes);
+  RETURN_IF_ERROR(take_header(context.get(), bytes, output.limit()));
   for (;;) {
     ASSIGN_OR_RETURN(const MutableByteView room, output.room());
     std::size_t written = room.size();
@@ -54,7 +53,7 @@ Result<Bytes> decompress_lz4(ByteView bytes, std::size_t limit_bytes) {
     if (LZ4F_isError(hint)) return damaged(kLz4);
     output.wrote(written);
     bytes = bytes.subspan(taken);
-    if (hint == 0 && bytes.empty()) return output.finish();
+    if (hint == 0 && bytes.empty()) return {};
     if (written == 0 && taken == 0) return damaged(kLz4);
   }
 }

@@ -21,22 +21,21 @@ constexpr const char* kSnappy = "snappy";
 // nothing is allocated for it.
 constexpr std::size_t kRatioMax = 24;
 
-Status append_raw(ByteView block, std::size_t limit_bytes, Bytes& out) {
+Status append_raw(ByteView block, BoundedOutput& output) {
   const auto* input = reinterpret_cast<const char*>(block.data());
   std::size_t claimed = 0;
   if (snappy_uncompressed_length(input, block.size(), &claimed) != SNAPPY_OK ||
       claimed > block.size() * kRatioMax) {
     return damaged(kSnappy);
   }
-  if (claimed > limit_bytes - out.size()) return too_large(limit_bytes);
-  const std::size_t before = out.size();
-  out.resize(before + claimed);
+  ASSIGN_OR_RETURN(const MutableByteView out, output.room_for(claimed));
   std::size_t room = claimed;
-  if (snappy_uncompress(input, block.size(), reinterpret_cast<char*>(out.data() + before), &room) !=
+  if (snappy_uncompress(input, block.size(), reinterpret_cast<char*>(out.data()), &room) !=
           SNAPPY_OK ||
       room != claimed) {
     return damaged(kSnappy);
   }
+  output.wrote(claimed);
   return {};
 }
 
@@ -71,12 +70,8 @@ Bytes compress_snappy(ByteView bytes) {
   return out;
 }
 
-Result<Bytes> decompress_snappy(ByteView bytes, std::size_t limit_bytes) {
-  Bytes out;
-  if (!is_xerial(bytes)) {
-    RETURN_IF_ERROR(append_raw(bytes, limit_bytes, out));
-    return out;
-  }
+Status decompress_snappy(ByteView bytes, BoundedOutput& output) {
+  if (!is_xerial(bytes)) return append_raw(bytes, output);
   while (!bytes.empty()) {
     if (is_xerial(bytes)) {
       bytes = bytes.subspan(kXerialHeaderBytes);
@@ -86,10 +81,10 @@ Result<Bytes> decompress_snappy(ByteView bytes, std::size_t limit_bytes) {
     const auto length = load_be<std::uint32_t>(bytes.data());
     bytes = bytes.subspan(4);
     if (length > bytes.size()) return damaged(kSnappy);
-    RETURN_IF_ERROR(append_raw(bytes.first(length), limit_bytes, out));
+    RETURN_IF_ERROR(append_raw(bytes.first(length), output));
     bytes = bytes.subspan(length);
   }
-  return out;
+  return {};
 }
 
 }  // namespace millrace::kafka::codecs

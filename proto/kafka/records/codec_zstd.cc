@@ -28,14 +28,14 @@ Bytes compress_zstd(ByteView bytes, int level) {
   return out;
 }
 
-Result<Bytes> decompress_zstd(ByteView bytes, std::size_t limit_bytes) {
+Status decompress_zstd(ByteView bytes, BoundedOutput& output) {
   const std::unique_ptr<ZSTD_DCtx, FreeZstdContext> context(ZSTD_createDCtx());
   CHECK(context != nullptr);
   CHECK(!ZSTD_isError(ZSTD_DCtx_setParameter(context.get(), ZSTD_d_windowLogMax, kWindowLogMax)));
   const auto claimed = ZSTD_getFrameContentSize(bytes.data(), bytes.size());
   if (claimed == ZSTD_CONTENTSIZE_ERROR) return damaged(kZstd);
-  if (claimed != ZSTD_CONTENTSIZE_UNKNOWN && claimed > limit_bytes) return too_large(limit_bytes);
-  BoundedOutput output(limit_bytes);
+  if (claimed != ZSTD_CONTENTSIZE_UNKNOWN && claimed > output.limit())
+    return too_large(output.limit());
   ZSTD_inBuffer input{bytes.data(), bytes.size(), 0};
   for (;;) {
     ASSIGN_OR_RETURN(const MutableByteView room, output.room());
@@ -44,7 +44,7 @@ Result<Bytes> decompress_zstd(ByteView bytes, std::size_t limit_bytes) {
     const auto hint = ZSTD_decompressStream(context.get(), &out, &input);
     if (ZSTD_isError(hint)) return damaged(kZstd);
     output.wrote(out.pos);
-    if (hint == 0 && input.pos == input.size) return output.finish();
+    if (hint == 0 && input.pos == input.size) return {};
     if (out.pos == 0 && input.pos == taken_before) return damaged(kZstd);
   }
 }

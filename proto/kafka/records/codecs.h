@@ -5,41 +5,51 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "proto/kafka/records/compression.h"
 
 /// One pair a codec, each in a file of its own; compression.h is the interface.
 namespace millrace::kafka::codecs {
 
 using Bytes = std::vector<std::uint8_t>;
 
-Bytes compress_gzip(ByteView bytes, int level);
-Result<Bytes> decompress_gzip(ByteView bytes, std::size_t limit_bytes);
-
-Bytes compress_snappy(ByteView bytes);
-Result<Bytes> decompress_snappy(ByteView bytes, std::size_t limit_bytes);
-
-Bytes compress_lz4(ByteView bytes, int level);
-Result<Bytes> decompress_lz4(ByteView bytes, std::size_t limit_bytes);
-
-Bytes compress_zstd(ByteView bytes, int level);
-Result<Bytes> decompress_zstd(ByteView bytes, std::size_t limit_bytes);
-
-/// Output of a streaming decoder: grows step by step as bytes really arrive, up to a limit. One
-/// byte beyond the limit may be decoded, so that output of exactly the limit is told from too much.
+/// Output of a decoder, up to a limit. One byte beyond the limit may be decoded, so that output of
+/// exactly the limit is told from too much. Without a consumer it grows as bytes really arrive and
+/// holds all of them; with one it holds what the consumer has not taken.
 class BoundedOutput {
  public:
-  explicit BoundedOutput(std::size_t limit_bytes) : limit_(limit_bytes) {}
+  explicit BoundedOutput(std::size_t limit_bytes, UnpackedConsumer consumer = nullptr)
+      : limit_(limit_bytes), consumer_(std::move(consumer)) {}
 
-  /// Room for at least one byte more, or kRecordListTooLarge.
+  [[nodiscard]] std::size_t limit() const { return limit_; }
+  /// Room for at least one byte more. Errors: kRecordListTooLarge, and those of the consumer.
   Result<MutableByteView> room();
+  /// Room for exactly `count` bytes, with the same errors.
+  Result<MutableByteView> room_for(std::size_t count);
   void wrote(std::size_t count) { used_ += count; }
-  /// Everything written, or kRecordListTooLarge. The object is empty afterwards.
+  /// What was written and not consumed, with the same errors. The object is empty afterwards.
   Result<Bytes> finish();
 
  private:
+  Status drain();
+
   std::size_t limit_;
-  std::size_t used_ = 0;
+  UnpackedConsumer consumer_;
+  std::size_t consumed_ = 0;
+  std::size_t used_ = 0;  // of bytes_
   Bytes bytes_;
 };
+
+Bytes compress_gzip(ByteView bytes, int level);
+Status decompress_gzip(ByteView bytes, BoundedOutput& output);
+
+Bytes compress_snappy(ByteView bytes);
+Status decompress_snappy(ByteView bytes, BoundedOutput& output);
+
+Bytes compress_lz4(ByteView bytes, int level);
+Status decompress_lz4(ByteView bytes, BoundedOutput& output);
+
+Bytes compress_zstd(ByteView bytes, int level);
+Status decompress_zstd(ByteView bytes, BoundedOutput& output);
 
 tl::unexpected<Error> too_large(std::size_t limit_bytes);
 tl::unexpected<Error> damaged(const char* codec);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstring>
 
 #include "proto/kafka/records/codecs.h"
 
@@ -24,19 +25,56 @@ tl::unexpected<Error> damaged(const char* codec) {
               fmt::format("the {} data of a record batch is damaged", codec));
 }
 
+Status BoundedOutput::drain() {
+  if (consumed_ + used_ > limit_) return too_large(limit_);
+  if (!consumer_ || used_ == 0) return {};
+  ASSIGN_OR_RETURN(const std::size_t taken, consumer_(ByteView(bytes_).first(used_)));
+  std::memmove(bytes_.data(), bytes_.data() + taken, used_ - taken);
+  consumed_ += taken;
+  used_ -= taken;
+  return {};
+}
+
 Result<MutableByteView> BoundedOutput::room() {
-  if (used_ > limit_) return too_large(limit_);
+  RETURN_IF_ERROR(drain());
   if (used_ == bytes_.size()) {
     bytes_.resize(std::min(limit_ + 1, std::max(kFirstStepBytes, bytes_.size() * 2)));
   }
   return MutableByteView(bytes_).subspan(used_);
 }
 
+Result<MutableByteView> BoundedOutput::room_for(std::size_t count) {
+  RETURN_IF_ERROR(drain());
+  if (count > limit_ - consumed_ - used_) return too_large(limit_);
+  bytes_.resize(std::max(bytes_.size(), used_ + count));
+  return MutableByteView(bytes_).subspan(used_, count);
+}
+
 Result<Bytes> BoundedOutput::finish() {
-  if (used_ > limit_) return too_large(limit_);
+  RETURN_IF_ERROR(drain());
   bytes_.resize(used_);
   return std::move(bytes_);
 }
+
+namespace {
+
+Status unpack(Compression codec, ByteView bytes, BoundedOutput& output) {
+  switch (codec) {
+    case Compression::kGzip:
+      return decompress_gzip(bytes, output);
+    case Compression::kSnappy:
+      return decompress_snappy(bytes, output);
+    case Compression::kLz4:
+      return decompress_lz4(bytes, output);
+    case Compression::kZstd:
+      return decompress_zstd(bytes, output);
+    case Compression::kNone:
+      break;
+  }
+  CHECK_MSG(false, "codec out of range");
+}
+
+}  // namespace
 
 }  // namespace codecs
 
@@ -70,24 +108,15 @@ std::vector<std::uint8_t> compress(Compression codec, ByteView bytes, int level)
 }
 
 Result<std::vector<std::uint8_t>> decompress(Compression codec, ByteView bytes,
-                                             std::size_t limit_bytes) {
-  if (codec != Compression::kNone) {
-    limit_bytes = std::min(limit_bytes, decompressed_bytes_max(bytes.size()));
+                                             std::size_t limit_bytes, UnpackedConsumer consumer) {
+  if (codec == Compression::kNone) {
+    if (bytes.size() > limit_bytes) return codecs::too_large(limit_bytes);
+    return std::vector<std::uint8_t>(bytes.begin(), bytes.end());
   }
-  switch (codec) {
-    case Compression::kNone:
-      if (bytes.size() > limit_bytes) return codecs::too_large(limit_bytes);
-      return std::vector<std::uint8_t>(bytes.begin(), bytes.end());
-    case Compression::kGzip:
-      return codecs::decompress_gzip(bytes, limit_bytes);
-    case Compression::kSnappy:
-      return codecs::decompress_snappy(bytes, limit_bytes);
-    case Compression::kLz4:
-      return codecs::decompress_lz4(bytes, limit_bytes);
-    case Compression::kZstd:
-      return codecs::decompress_zstd(bytes, limit_bytes);
-  }
-  CHECK_MSG(false, "codec out of range");
+  codecs::BoundedOutput output(std::min(limit_bytes, decompressed_bytes_max(bytes.size())),
+                               std::move(consumer));
+  RETURN_IF_ERROR(codecs::unpack(codec, bytes, output));
+  return output.finish();
 }
 
 }  // namespace millrace::kafka

@@ -48,16 +48,16 @@ const char* RecordReader::read_record(const std::uint8_t* at, const std::uint8_t
   if (at != end) return "bytes follow its headers";
   last_delta_ = offset_delta;
   record.offset = header_.base_offset + offset_delta;
-  record.timestamp = timestamp_of(timestamp_delta);
+  record.timestamp = record_timestamp(header_, timestamp_delta);
   return nullptr;
 }
 
-TimestampMs RecordReader::timestamp_of(std::int64_t delta) const {
+TimestampMs record_timestamp(const BatchHeader& header, std::int64_t delta) {
   // With append time all records carry the batch's.
-  if (header_.timestamp_type() == TimestampType::kLogAppendTime) return header_.max_timestamp;
+  if (header.timestamp_type() == TimestampType::kLogAppendTime) return header.max_timestamp;
   // The sum may wrap for hostile deltas, not trap.
   return TimestampMs(
-      static_cast<std::int64_t>(static_cast<std::uint64_t>(header_.base_timestamp.value()) +
+      static_cast<std::int64_t>(static_cast<std::uint64_t>(header.base_timestamp.value()) +
                                 static_cast<std::uint64_t>(delta)));
 }
 

@@ -21,6 +21,9 @@ struct RecordView {
   RecordHeadersView headers;
 };
 
+/// The timestamp of the batch's record that has this delta.
+TimestampMs record_timestamp(const BatchHeader& header, std::int64_t delta);
+
 /// Walks the records of one batch and believes nothing: lengths must fit, offset deltas must count
 /// up from the last to at most last_offset_delta, as many records as the header says must be there,
 /// and no byte may be left over. Gaps between offset deltas are allowed: compaction makes them.
@@ -43,7 +46,6 @@ class RecordReader {
  private:
   /// What is wrong with the record; null when nothing is.
   const char* read_record(const std::uint8_t* at, const std::uint8_t* end, RecordView& record);
-  [[nodiscard]] TimestampMs timestamp_of(std::int64_t delta) const;
   [[nodiscard]] tl::unexpected<Error> invalid(const char* what) const;
 
   BatchHeader header_;

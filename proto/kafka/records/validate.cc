@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "proto/kafka/records/validate_records.h"
 
 namespace millrace::kafka {
@@ -142,10 +144,21 @@ tl::expected<ValidatedBatch, ValidationFailure> validate_for_append(
       return refuse(status.error());
   }
   ValidatedBatch batch{*header, records};
-  if (every_record) {
-    const auto max_timestamp = validate_records(batch, now, options);
-    if (!max_timestamp) return tl::unexpected(max_timestamp.error());
+  if (!every_record) return batch;
+  ValidateOptions at_once = options;
+  at_once.decompressed_bytes_max =
+      std::min(options.decompressed_bytes_max, options.unpack_now_bytes_max);
+  const bool may_defer =
+      is_compressed && at_once.decompressed_bytes_max < options.decompressed_bytes_max;
+  batch.has_unchecked_records = may_defer && at_once.decompressed_bytes_max == 0;
+  if (batch.has_unchecked_records) return batch;
+  const auto max_timestamp = validate_records(batch, now, at_once);
+  if (max_timestamp) {
     batch.header.max_timestamp = *max_timestamp;
+  } else if (may_defer && max_timestamp.error().error.code == ErrorCode::kRecordListTooLarge) {
+    batch.has_unchecked_records = true;
+  } else {
+    return tl::unexpected(max_timestamp.error());
   }
   return batch;
 }

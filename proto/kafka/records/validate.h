@@ -22,6 +22,8 @@ struct ValidateOptions {
   bool compacted = false;                            // keys are required; implies every_record
   bool every_record = false;                         // millrace.validate.records: unpacks, too
   std::size_t decompressed_bytes_max = kDecompressedBytesMax;
+  /// The records of a batch that expands further are left unchecked; see ValidatedBatch.
+  std::size_t unpack_now_bytes_max = kDecompressedBytesMax;
 };
 
 struct ValidatedBatch {
@@ -29,6 +31,8 @@ struct ValidatedBatch {
   /// producer wrote. assign() turns it into bytes.
   BatchHeader header;
   SharedBytes bytes;  // the whole batch as it came, sharing the memory it came in
+  /// The caller still has to run validate_records_in_pieces(), which also gives max_timestamp.
+  bool has_unchecked_records = false;
 };
 
 /// A Produce answer names at most so many records of a batch.

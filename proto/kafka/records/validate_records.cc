@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "proto/kafka/records/record_reader.h"
+#include "proto/kafka/records/record_scanner.h"
 
 namespace millrace::kafka {
 
@@ -25,6 +26,14 @@ struct Findings {
   Faults keyless;
   Faults out_of_bounds;
   TimestampMs max_timestamp = kNoTimestamp;
+
+  void add(const RecordScanner::Record& record, TimestampMs now, const ValidateOptions& options) {
+    max_timestamp = std::max(max_timestamp, record.timestamp);
+    if (options.compacted && !record.has_key) keyless.add(record.index);
+    if (options.timestamp_type == TimestampType::kCreateTime &&
+        !timestamp_in_bounds(record.timestamp, now, options))
+      out_of_bounds.add(record.index);
+  }
 };
 
 /// The CRC held, so the producer packed it so: a corrupt message it would send again and again.
@@ -69,7 +78,6 @@ tl::expected<TimestampMs, ValidationFailure> validate_records(const ValidatedBat
   const auto body =
       batch_body(batch.header, batch.bytes.view(), options.decompressed_bytes_max, storage);
   if (!body) return tl::unexpected<ValidationFailure>({final_answer(body.error()), {}});
-  const bool judge_time = options.timestamp_type == TimestampType::kCreateTime;
   RecordReader reader(batch.header, *body);
   RecordView record;
   Findings findings;
@@ -78,11 +86,18 @@ tl::expected<TimestampMs, ValidationFailure> validate_records(const ValidatedBat
     const auto more = reader.next(record);
     if (!more) return tl::unexpected<ValidationFailure>({more.error(), {}});
     if (!*more) return judge(std::move(findings));
-    findings.max_timestamp = std::max(findings.max_timestamp, record.timestamp);
-    if (options.compacted && !record.key) findings.keyless.add(index);
-    if (judge_time && !timestamp_in_bounds(record.timestamp, now, options))
-      findings.out_of_bounds.add(index);
+    findings.add({index, record.timestamp, record.key.has_value()}, now, options);
   }
+}
+
+tl::expected<TimestampMs, ValidationFailure> validate_records_in_pieces(
+    const ValidatedBatch& batch, TimestampMs now, const ValidateOptions& options) {
+  Findings findings;
+  const Status scanned = scan_records(
+      batch.header, batch.bytes.view(), options.decompressed_bytes_max,
+      [&](const RecordScanner::Record& record) { findings.add(record, now, options); });
+  if (!scanned) return tl::unexpected<ValidationFailure>({final_answer(scanned.error()), {}});
+  return judge(std::move(findings));
 }
 
 }  // namespace millrace::kafka

@@ -14,4 +14,9 @@ tl::expected<TimestampMs, ValidationFailure> validate_records(const ValidatedBat
                                                               TimestampMs now,
                                                               const ValidateOptions& options);
 
+/// The same verdict for a compressed batch, with little memory however far the batch expands. It
+/// may take a second; any thread.
+tl::expected<TimestampMs, ValidationFailure> validate_records_in_pieces(
+    const ValidatedBatch& batch, TimestampMs now, const ValidateOptions& options);
+
 }  // namespace millrace::kafka

@@ -106,6 +106,12 @@ class BrokerProcess::Ports final : public broker::ShardPorts {
                                                 ShardMessage{broker::check_password(job)});
     });
   }
+  void check_records(broker::RecordCheckJob job) override {
+    process_.post(process_.hop(), [this, job = std::move(job)] {
+      process_.lines_[shard_].shard->on_message(process_.around_.scheduler.clocks(),
+                                                ShardMessage{broker::check_records(job)});
+    });
+  }
   void let_go(TopicPartitionId id) override {
     auto& order = process_.lines_[shard_].to_writer;
     process_.post(order.arrival(now(), process_.hop()),

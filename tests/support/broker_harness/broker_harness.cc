@@ -43,6 +43,9 @@ class BrokerHarness::Ports final : public broker::ShardPorts {
   void run_store(broker::GroupStoreJob job) override {
     harness_.tell(shard_, ShardMessage{broker::run_store_job(harness_.group_store_, job)});
   }
+  void check_records(broker::RecordCheckJob job) override {
+    harness_.record_checks_.emplace_back(shard_, std::move(job));
+  }
   void check_password(broker::PasswordJob job) override {
     harness_.passwords_.emplace_back(shard_, std::move(job));
   }
@@ -248,6 +251,7 @@ void BrokerHarness::restart(bool power_cut) {
   cold_.clear();
   commands_.clear();
   passwords_.clear();
+  record_checks_.clear();
   connections_.clear();
   ask_connections_.clear();
   replies_.clear();
@@ -380,6 +384,14 @@ bool BrokerHarness::run_commands() {
   return true;
 }
 
+bool BrokerHarness::run_record_checks() {
+  if (!record_checks_run || record_checks_.empty()) return false;
+  const auto [shard, job] = std::move(record_checks_.front());
+  record_checks_.pop_front();
+  tell(shard, ShardMessage{broker::check_records(job)});
+  return true;
+}
+
 bool BrokerHarness::run_passwords() {
   if (!passwords_run || passwords_.empty()) return false;
   const auto [shard, job] = std::move(passwords_.front());
@@ -389,7 +401,8 @@ bool BrokerHarness::run_passwords() {
 }
 
 void BrokerHarness::settle() {
-  while (run_mail() || run_writer() || run_cold_reads() || run_commands() || run_passwords()) {
+  while (run_mail() || run_writer() || run_cold_reads() || run_commands() || run_passwords() ||
+         run_record_checks()) {
   }
 }
 

@@ -96,11 +96,12 @@ class BrokerHarness {
   void settle();
   /// Lets time pass, tick by tick.
   void pass(std::chrono::milliseconds time);
-  bool writer_runs = true;      // writes reach the disk
-  bool rounds_run = true;       // ... and become durable
-  bool cold_reads_run = true;   // reads that wait for the disk
-  bool controller_runs = true;  // commands are carried out
-  bool passwords_run = true;    // ... and passwords checked
+  bool writer_runs = true;        // writes reach the disk
+  bool rounds_run = true;         // ... and become durable
+  bool cold_reads_run = true;     // reads that wait for the disk
+  bool controller_runs = true;    // commands are carried out
+  bool passwords_run = true;      // ... and passwords checked
+  bool record_checks_run = true;  // ... and the records of batches that expand far
   /// What the quorum's leader says to a question about the quorum itself.
   std::function<controller::CommandResult(const controller::QuorumCommand&)> answer_quorum =
       [](const controller::QuorumCommand&) { return controller::CommandResult(); };
@@ -158,6 +159,7 @@ class BrokerHarness {
   bool run_cold_reads();
   bool run_commands();
   bool run_passwords();
+  bool run_record_checks();
   void deliver_events();
   void tell(std::size_t shard, broker::ShardMessage message);
 
@@ -177,6 +179,7 @@ class BrokerHarness {
   std::deque<storage::WriteOp> writes_;
   std::deque<std::pair<std::size_t, broker::ColdJob>> cold_;
   std::deque<std::pair<std::size_t, broker::PasswordJob>> passwords_;
+  std::deque<std::pair<std::size_t, broker::RecordCheckJob>> record_checks_;
   MemoryStore group_store_;
   struct Submitted {
     std::size_t shard;

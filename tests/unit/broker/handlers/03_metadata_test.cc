@@ -200,7 +200,7 @@ TEST_CASE("metadata: topics are created where node and client want it") {
   SECTION("several at once, one twice, one is there: one command") {
     broker.create_topic("b");
     const auto response = ask(broker, named({"c", "b", "a", "c"}, true));
-    REQUIRE(names_in(response) == Names{"c", "b", "a", "c"});
+    REQUIRE(names_in(response) == Names{"c", "b", "a"});
     for (const Topic& topic : response.topics) REQUIRE(topic.error_code == KafkaError::kNone);
     REQUIRE(broker.commands_seen() == 1);
   }

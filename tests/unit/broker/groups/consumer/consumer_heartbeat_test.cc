@@ -161,10 +161,10 @@ TEST_CASE("consumer group: one request describes it a limited number of times") 
   Consumer a(f.broker, "a");
   f.settle({&a});
   kafka::ConsumerGroupDescribeRequest request;
-  request.group_ids.assign(kDescriptionsOfGroupMax + 1, kGroup);
+  request.group_ids.assign(kRepeatsInRequestMax + 1, kGroup);
   const auto groups = f.broker.ask<kafka::ConsumerGroupDescribeResponse>(1, request).groups;
-  REQUIRE(groups.at(kDescriptionsOfGroupMax - 1).members.size() == 1);
-  REQUIRE(groups.at(kDescriptionsOfGroupMax).error_code == KafkaError::kInvalidRequest);
+  REQUIRE(groups.at(kRepeatsInRequestMax - 1).members.size() == 1);
+  REQUIRE(groups.at(kRepeatsInRequestMax).error_code == KafkaError::kInvalidRequest);
 }
 
 TEST_CASE("consumer group: refused until group.version is raised") {

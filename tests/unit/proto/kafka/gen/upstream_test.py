@@ -136,7 +136,7 @@ INTENDED_DIFFERENCES = [
     "ListOffsetsResponse: versions is 1-11 upstream, 0-11 here",
     "ListOffsetsResponse.Topics.Partitions: the list of fields is ['partition_index', 'error_code', 'timestamp', 'offset',"
     " 'leader_epoch'] upstream, ['partition_index', 'error_code', 'old_style_offsets', 'timestamp', 'offset',"
-    " 'leader_epoch'] here",
+    " 'leader_epoch', 'markers_from'] here",
     "AddPartitionsToTxnRequest: versions is 0-5 upstream, 0-3 here",
     "AddPartitionsToTxnResponse: versions is 0-5 upstream, 0-3 here",
     "DescribeLogDirsResponse: the list of fields is ['throttle_time_ms', 'error_code', 'results'] upstream,"
@@ -148,6 +148,8 @@ INTENDED_DIFFERENCES = [
     " 'offset_lag', 'is_future_key'] upstream, ['partition_index', 'partition_size', 'offset_lag', 'is_future_key',"
     " 'compacted_end', 'dirty_ratio', 'compaction_error', 'late_producer_id', 'late_transaction_offset',"
     " 'scrubbed_ms', 'damage', 'waits_for_repair'] here",
+    "ListTransactionsResponse.TransactionStates: the list of fields is ['transactional_id', 'producer_id', 'transaction_state'] upstream,"
+    " ['transactional_id', 'producer_id', 'transaction_state', 'open_ms'] here",
     f"ConsumerGroupDescribeResponse.Groups.Members: the list of fields is {DESCRIBED_MEMBER} upstream, {[*DESCRIBED_MEMBER, 'revoking']} here",
 ]
 

@@ -26,7 +26,7 @@ TEST_CASE("lz4 frames have the header that Kafka's clients read: independent blo
 TEST_CASE("a header with a wrong checksum, as Kafka's first format had it, is refused") {
   Bytes packed = compress_lz4(as_bytes("text"), 0);
   packed[6] ^= 1;
-  REQUIRE_ERROR(decompress_lz4(packed, kLimit), ErrorCode::kCorruptMessage);
+  REQUIRE_ERROR(decompress(Compression::kLz4, packed, kLimit), ErrorCode::kCorruptMessage);
 }
 
 TEST_CASE("every kind of frame is read: linked blocks, checksums, sizes, one after the other") {
@@ -38,12 +38,12 @@ TEST_CASE("every kind of frame is read: linked blocks, checksums, sizes, one aft
   preferences.frameInfo.blockChecksumFlag = LZ4F_blockChecksumEnabled;
   preferences.frameInfo.contentSize = content.size();
   Bytes packed = frame(preferences, content);
-  const auto unpacked = decompress_lz4(packed, kLimit);
+  const auto unpacked = decompress(Compression::kLz4, packed, kLimit);
   REQUIRE_OK(unpacked);
   REQUIRE(*unpacked == content);
   const Bytes copy = packed;
   packed.insert(packed.end(), copy.begin(), copy.end());
-  const auto twice = decompress_lz4(packed, kLimit);
+  const auto twice = decompress(Compression::kLz4, packed, kLimit);
   REQUIRE_OK(twice);
   REQUIRE(twice->size() == 2 * content.size());
 }
@@ -53,8 +53,8 @@ TEST_CASE("a size in an lz4 header beyond the limit is refused before anything i
   preferences.frameInfo.contentSize = 300'000;
   Bytes packed = frame(preferences, Bytes(300'000, 'y'));
   packed.resize(20);  // no whole block is left: only the header can be the reason
-  REQUIRE_ERROR(decompress_lz4(packed, 299'999), ErrorCode::kRecordListTooLarge);
-  REQUIRE_ERROR(decompress_lz4(packed, 300'000), ErrorCode::kCorruptMessage);
+  REQUIRE_ERROR(decompress(Compression::kLz4, packed, 299'999), ErrorCode::kRecordListTooLarge);
+  REQUIRE_ERROR(decompress(Compression::kLz4, packed, 300'000), ErrorCode::kCorruptMessage);
 }
 
 }  // namespace

@@ -33,7 +33,7 @@ TEST_CASE("snappy is read raw, framed, and in streams one after the other") {
       {Bytes{0}, ""},
   };
   for (const auto& [bytes, expected] : cases) {
-    const auto unpacked = decompress_snappy(bytes, kLimit);
+    const auto unpacked = decompress(Compression::kSnappy, bytes, kLimit);
     REQUIRE_OK(unpacked);
     REQUIRE(as_text(*unpacked) == expected);
   }
@@ -41,20 +41,24 @@ TEST_CASE("snappy is read raw, framed, and in streams one after the other") {
 
 TEST_CASE("a claimed size is not believed, neither of a block nor of its output") {
   const Bytes liar{0x80, 0x80, 0x80, 0x80, 0x08, 0x00};  // says that it holds 2^31 bytes
-  REQUIRE_ERROR(decompress_snappy(liar, std::size_t{1} << 40), ErrorCode::kCorruptMessage);
-  REQUIRE_ERROR(decompress_snappy(liar, kLimit), ErrorCode::kCorruptMessage);
-  REQUIRE_ERROR(decompress_snappy(kFraming + Bytes{0, 0, 0, 6} + kRaw, kLimit),
+  REQUIRE_ERROR(decompress(Compression::kSnappy, liar, std::size_t{1} << 40),
                 ErrorCode::kCorruptMessage);
-  REQUIRE_ERROR(decompress_snappy(kFraming + Bytes{0xff, 0xff, 0xff, 0xff} + kRaw, kLimit),
+  REQUIRE_ERROR(decompress(Compression::kSnappy, liar, kLimit), ErrorCode::kCorruptMessage);
+  REQUIRE_ERROR(decompress(Compression::kSnappy, kFraming + Bytes{0, 0, 0, 6} + kRaw, kLimit),
                 ErrorCode::kCorruptMessage);
-  REQUIRE_ERROR(decompress_snappy(kFraming + Bytes{0, 0, 0}, kLimit), ErrorCode::kCorruptMessage);
-  REQUIRE_ERROR(decompress_snappy({}, kLimit), ErrorCode::kCorruptMessage);
+  REQUIRE_ERROR(
+      decompress(Compression::kSnappy, kFraming + Bytes{0xff, 0xff, 0xff, 0xff} + kRaw, kLimit),
+      ErrorCode::kCorruptMessage);
+  REQUIRE_ERROR(decompress(Compression::kSnappy, kFraming + Bytes{0, 0, 0}, kLimit),
+                ErrorCode::kCorruptMessage);
+  REQUIRE_ERROR(decompress(Compression::kSnappy, {}, kLimit), ErrorCode::kCorruptMessage);
 }
 
 TEST_CASE("the limit holds over all blocks together") {
   const Bytes block = Bytes{0, 0, 0, 5} + kRaw;
-  REQUIRE_OK(decompress_snappy(kFraming + block + block, 16));
-  REQUIRE_ERROR(decompress_snappy(kFraming + block + block, 15), ErrorCode::kRecordListTooLarge);
+  REQUIRE_OK(decompress(Compression::kSnappy, kFraming + block + block, 16));
+  REQUIRE_ERROR(decompress(Compression::kSnappy, kFraming + block + block, 15),
+                ErrorCode::kRecordListTooLarge);
 }
 
 }  // namespace

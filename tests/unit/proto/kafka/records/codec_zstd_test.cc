@@ -32,7 +32,7 @@ TEST_CASE(
     const Bytes whole = compress_zstd(content, level);
     REQUIRE(ZSTD_getFrameContentSize(whole.data(), whole.size()) == content.size());
     packed.insert(packed.end(), whole.begin(), whole.end());
-    const auto unpacked = decompress_zstd(packed, kLimit);
+    const auto unpacked = decompress(Compression::kZstd, packed, kLimit);
     REQUIRE_OK(unpacked);
     REQUIRE(unpacked->size() == 2 * content.size());
   }
@@ -41,22 +41,22 @@ TEST_CASE(
 TEST_CASE("a size in a zstd header beyond the limit is refused before anything is unpacked") {
   Bytes packed = compress_zstd(Bytes(300'000, 'z'), 0);
   packed.resize(12);
-  REQUIRE_ERROR(decompress_zstd(packed, 299'999), ErrorCode::kRecordListTooLarge);
-  REQUIRE_ERROR(decompress_zstd(packed, 300'000), ErrorCode::kCorruptMessage);
+  REQUIRE_ERROR(decompress(Compression::kZstd, packed, 299'999), ErrorCode::kRecordListTooLarge);
+  REQUIRE_ERROR(decompress(Compression::kZstd, packed, 300'000), ErrorCode::kCorruptMessage);
 }
 
 TEST_CASE("without a size the limit holds while the output comes") {
-  REQUIRE_ERROR(decompress_zstd(streamed(Bytes(300'000, 'z'), 3), 299'999),
+  REQUIRE_ERROR(decompress(Compression::kZstd, streamed(Bytes(300'000, 'z'), 3), 299'999),
                 ErrorCode::kRecordListTooLarge);
 }
 
 TEST_CASE("a window beyond what any level uses is refused") {
   // Magic, then a frame header without size, and a window of 2^31 bytes.
   const Bytes packed{0x28, 0xb5, 0x2f, 0xfd, 0x00, 0xa8, 0x01, 0x00, 0x00};
-  REQUIRE_ERROR(decompress_zstd(packed, kLimit), ErrorCode::kCorruptMessage);
+  REQUIRE_ERROR(decompress(Compression::kZstd, packed, kLimit), ErrorCode::kCorruptMessage);
   Bytes allowed = packed;
   allowed[5] = 0x88;  // 2^27, an empty last block
-  REQUIRE_OK(decompress_zstd(allowed, kLimit));
+  REQUIRE_OK(decompress(Compression::kZstd, allowed, kLimit));
 }
 
 }  // namespace
