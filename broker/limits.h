@@ -149,9 +149,11 @@ inline constexpr std::size_t kOldOffsetsMax = 10'000;
 /// A transactional id: what fits a record's string.
 inline constexpr std::size_t kTransactionalIdBytesMax = 32'000;
 /// Transactional ids of one partition of __transaction_state, and their lengths together. A new one
-/// beyond is refused.
+/// beyond evicts the id that has been idle longest.
 inline constexpr std::size_t kTransactionalIdsMax = 100'000;
 inline constexpr std::size_t kTransactionalIdsBytesMax = 16 << 20;
+/// The share of those limits at which the node warns.
+inline constexpr double kTransactionalIdsWarningRatio = 0.8;
 /// Partitions of one transaction.
 inline constexpr std::size_t kTransactionPartitionsMax = 50'000;
 /// Requests that wait for the previous change of their transactional id, and for how long. The

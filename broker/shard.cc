@@ -96,6 +96,8 @@ class Shard::Impl {
     counters_.is_disk_hung = !metadata_.disk().hang.empty();
     counters_.groups = groups_.group_count();
     counters_.rebalances = groups_.rebalance_count();
+    counters_.transactional_ids_used = transactions_.used_id_ratio();
+    counters_.transactional_ids_evicted = transactions_.evicted_ids();
     return counters_;
   }
 

@@ -91,6 +91,8 @@ struct ShardCounters {
   std::uint64_t pending_fetch = 0;
   std::uint64_t groups = 0;  // a gauge: that are coordinated here
   std::uint64_t rebalances = 0;
+  double transactional_ids_used = 0;  // a gauge: share of the limit, in the fullest partition
+  std::uint64_t transactional_ids_evicted = 0;
   std::uint64_t isr_shrinks = 0;  // of partitions that are led here
   std::uint64_t isr_expands = 0;
   BytesByRack fetched_bytes;  // of records, by consumers

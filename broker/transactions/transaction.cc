@@ -87,15 +87,20 @@ TransactionDecision decide_one(const Transaction* current, const AddPartitions& 
 
 TransactionDecision decide_one(const Transaction* current, const EndTransaction& request,
                                TimestampMs now) {
-  const bool is_repeated = current != nullptr && request.raises_epoch &&
-                           is_previous(*current, request.producer) &&
-                           current->producer.epoch <= kProducerEpochMax;
+  const bool is_repeated =
+      current != nullptr && request.raises_epoch && is_previous(*current, request.producer);
   if (!is_repeated && (current == nullptr || !is_current(*current, request.producer)))
     return {error_of_stranger(current, request.producer)};
   const bool has_same_result =
       current->state ==
       (request.is_commit ? TransactionState::kCompleteCommit : TransactionState::kCompleteAbort);
-  if (has_same_result && (is_repeated || !request.raises_epoch)) return {.next = *current};
+  if (has_same_result && (is_repeated || !request.raises_epoch)) {
+    Transaction next = *current;
+    // A timeout has used up the epochs.
+    if (next.producer.epoch > kProducerEpochMax)
+      next.producer = {request.unused_id, ProducerEpoch(0)};
+    return {.next = std::move(next)};
+  }
   if (is_repeated) {
     // A commit comes too late only after a timeout, and INVALID_TXN_STATE would end Kafka Streams.
     return {current->state == TransactionState::kCompleteCommit ? KafkaError::kInvalidTxnState

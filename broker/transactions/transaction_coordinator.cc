@@ -28,6 +28,7 @@ void TransactionCoordinator::on_loaded() {
       entry.stored = completed(*entry.stored, now_.wall);
     id_bytes_ += id.size();
     enter_state(id, entry);
+    note_if_idle(id, entry);
   }
 }
 
@@ -93,9 +94,7 @@ void TransactionCoordinator::on_request(const std::string& id, TransactionReques
                                         std::optional<ConnectionId> connection, Answer answer) {
   auto at = entries_.find(id);
   if (at == entries_.end()) {
-    const bool is_full = entries_.size() >= kTransactionalIdsMax ||
-                         id_bytes_ + id.size() > kTransactionalIdsBytesMax;
-    if (is_full && std::holds_alternative<InitProducer>(request))
+    if (std::holds_alternative<InitProducer>(request) && !make_room(id.size()))
       return answer({KafkaError::kPolicyViolation});
     at = entries_.try_emplace(id).first;
     id_bytes_ += id.size();
@@ -106,6 +105,23 @@ void TransactionCoordinator::on_request(const std::string& id, TransactionReques
   queue.push_back(
       {std::move(request), connection, std::move(answer), now_.mono + kTransactionQueueTimeMax});
   advance(at);
+}
+
+bool TransactionCoordinator::make_room(std::size_t id_bytes) {
+  while (entries_.size() - leaving_ids_ >= kTransactionalIdsMax ||
+         id_bytes_ - leaving_id_bytes_ + id_bytes > kTransactionalIdsBytesMax) {
+    if (idle_.empty()) return false;
+    auto& [id, entry] = *entries_.find(std::string(idle_.begin()->second));
+    store(id, entry, std::nullopt, {});
+    busy_.insert(id);
+    ++evictions_;
+  }
+  return true;
+}
+
+void TransactionCoordinator::note_if_idle(const std::string& id, const Entry& entry) {
+  if (entry.stored && !entry.stored->is_ongoing() && !entry.stored->is_ending())
+    idle_.emplace(entry.stored->changed_at, id);
 }
 
 void TransactionCoordinator::on_markers_written(const std::string& id) {
@@ -145,11 +161,19 @@ void TransactionCoordinator::advance(Entries::iterator at) {
 }
 
 /// A client that has given up a connection repeats its request on a new one. When the first copy
-/// arrives after all, it would end or extend the next transaction.
+/// arrives after all, it would end or extend the next transaction. The request of a producer with
+/// another epoch is no such copy, however old its connection.
 bool TransactionCoordinator::is_late(Entry& entry, const Request& request) {
   if (!request.connection || planted(Bug::kLateEndTaken)) return false;
-  if (*request.connection < entry.last_adding) return true;
-  if (std::holds_alternative<AddPartitions>(request.body)) entry.last_adding = *request.connection;
+  const auto* const adding = std::get_if<AddPartitions>(&request.body);
+  const auto* const end = std::get_if<EndTransaction>(&request.body);
+  if (adding == nullptr && end == nullptr) return false;
+  const kafka::ProducerIdAndEpoch producer = adding != nullptr ? adding->producer : end->producer;
+  if (producer == entry.last_adder && *request.connection < entry.last_adding) return true;
+  if (adding != nullptr) {
+    entry.last_adding = *request.connection;
+    entry.last_adder = producer;
+  }
   return false;
 }
 
@@ -185,6 +209,11 @@ void TransactionCoordinator::store(const std::string& id, Entry& entry,
     waiting.push_back(std::move(request.answer));
     entry.queue.pop_front();
   }
+  if (entry.stored) idle_.erase({entry.stored->changed_at, id});
+  if (!next) {
+    ++leaving_ids_;
+    leaving_id_bytes_ += id.size();
+  }
   KeyedRecord record = encode_transaction_record(id, next ? &*next : nullptr);
   const std::size_t bytes = record.key.size() + (record.value ? record.value->size() : 0);
   appends_.push_back({++last_append_, {std::move(record)}, undecided_bytes_});
@@ -200,6 +229,10 @@ void TransactionCoordinator::on_outcome(std::uint64_t number, bool is_committed)
   Storing done = std::move(*entry.storing);
   entry.storing.reset();
   undecided_bytes_ -= done.bytes;
+  if (!done.next) {
+    --leaving_ids_;
+    leaving_id_bytes_ -= id.size();
+  }
   TransactionOutcome outcome;
   if (is_committed) {
     entry.stored = std::move(done.next);
@@ -213,11 +246,17 @@ void TransactionCoordinator::on_outcome(std::uint64_t number, bool is_committed)
     // Their records would be refused as well, and at once.
     refuse_waiting(entry, MonotonicTime::max(), outcome.error, outcome.error);
   }
+  note_if_idle(id, entry);
   for (Answer& answer : done.waiting) answer(outcome);
   advance(at);
 }
 
 // --- Operators ---
+
+double TransactionCoordinator::used_ratio() const {
+  return std::min(1.0, std::max(static_cast<double>(entries_.size()) / kTransactionalIdsMax,
+                                static_cast<double>(id_bytes_) / kTransactionalIdsBytesMax));
+}
 
 const Transaction* TransactionCoordinator::find(const std::string& id) const {
   const auto found = entries_.find(id);

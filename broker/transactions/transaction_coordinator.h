@@ -27,6 +27,8 @@ namespace millrace::broker {
 /// Invariants:
 ///  1. An id has at most one append under way, and its state changes when that is committed.
 ///  2. Requests about one id are decided in the order of their arrival, and answered once.
+///  3. At the limit of ids a new one evicts those that have been idle longest. An id with an open
+///     or ending transaction, or with a request under way, is never evicted.
 class TransactionCoordinator {
  public:
   using Answer = absl::AnyInvocable<void(const TransactionOutcome&)>;
@@ -59,6 +61,10 @@ class TransactionCoordinator {
   [[nodiscard]] std::optional<Transaction> describe(const std::string& id) const;
   void list(std::vector<ListedTransaction>& into) const;
   [[nodiscard]] std::size_t id_count() const { return entries_.size(); }
+  /// The share of the limit on ids, or on their bytes, that is used.
+  [[nodiscard]] double used_ratio() const;
+  /// How many ids were evicted since the last call.
+  std::uint64_t take_eviction_count() { return std::exchange(evictions_, 0); }
 
   std::vector<CoordinatorLogs::Append> take_appends() { return std::exchange(appends_, {}); }
   /// The ids whose transactions need their markers now.
@@ -83,7 +89,8 @@ class TransactionCoordinator {
     std::list<Request> queue;
     /// When it times out, is completed or expires, by its state.
     MonotonicTime due = MonotonicTime::max();
-    ConnectionId last_adding{0};  // the connection that added partitions last
+    ConnectionId last_adding{0};           // the connection that added partitions last, ...
+    kafka::ProducerIdAndEpoch last_adder;  // ... and its producer
 
     /// An ending transaction is due at no time until then. Requires: `stored`.
     [[nodiscard]] bool has_all_markers() const {
@@ -94,6 +101,9 @@ class TransactionCoordinator {
 
   /// Does what the id can do now, and forgets it if nothing is known of it.
   void advance(Entries::iterator at);
+  /// Evicts idle ids until a new one of that length fits. False if too few are idle.
+  bool make_room(std::size_t id_bytes);
+  void note_if_idle(const std::string& id, const Entry& entry);
   void decide_next(const std::string& id, Entry& entry);
   [[nodiscard]] static bool is_late(Entry& entry, const Request& request);
   void store(const std::string& id, Entry& entry, std::optional<Transaction> next,
@@ -109,6 +119,11 @@ class TransactionCoordinator {
   Entries entries_;
   std::size_t id_bytes_ = 0;  // of its keys
   std::set<std::pair<MonotonicTime, std::string>> due_;
+  /// Ids without a transaction or an append under way, by their last change; views of the keys.
+  std::set<std::pair<TimestampMs, std::string_view>> idle_;
+  std::size_t leaving_ids_ = 0;  // whose tombstones are under way, and their bytes
+  std::size_t leaving_id_bytes_ = 0;
+  std::uint64_t evictions_ = 0;
   std::set<std::string> busy_;                      // ids for which requests may wait
   std::map<std::uint64_t, std::string> undecided_;  // by the number of the append
   std::size_t undecided_bytes_ = 0;

@@ -2,9 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdlib>
 
 #include "broker/groups/java_text.h"
+#include "broker/limits.h"
 #include "broker/planted.h"
 
 namespace millrace::broker {
@@ -39,6 +41,16 @@ void TransactionHost::pass_on(const TopicPartitionId& id, Led& led) {
   for (const std::string& done : led.markers.take_done()) led.coordinator.on_markers_written(done);
   for (const auto& append : led.coordinator.take_appends()) logs_.append(id, append);
   for (auto& each : led.markers.take_messages()) for_leaders_.push_back(std::move(each));
+  evicted_ids_ += led.coordinator.take_eviction_count();
+  if (led.coordinator.used_ratio() >= kTransactionalIdsWarningRatio &&
+      !std::exchange(led.has_warned_of_ids, true)) {
+    logs_.warn(
+        id,
+        "transactional ids are near their limit, at which those idle longest are evicted: reuse "
+        "ids, or lower transactional.id.expiration.ms",
+        fmt::format("{} ids; the limit is {}, or {} bytes of names", led.coordinator.id_count(),
+                    kTransactionalIdsMax, kTransactionalIdsBytesMax));
+  }
 }
 
 // --- The logs ---
@@ -164,6 +176,12 @@ void TransactionHost::on_tick() {
     led.markers.resend(*image_, now_.mono);
     pass_on(id, led);
   }
+}
+
+double TransactionHost::used_id_ratio() const {
+  double ratio = 0;
+  for (const auto& [id, led] : led_) ratio = std::max(ratio, led.coordinator.used_ratio());
+  return ratio;
 }
 
 std::string TransactionHost::describe() const {

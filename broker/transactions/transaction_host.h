@@ -52,6 +52,9 @@ class TransactionHost final : private CoordinatorLogs::Host {
   std::vector<std::pair<NodeId, TransactionMessage>> take_for_leaders() {
     return std::exchange(for_leaders_, {});
   }
+  /// Of the fullest partition; see TransactionCoordinator::used_ratio().
+  [[nodiscard]] double used_id_ratio() const;
+  [[nodiscard]] std::uint64_t evicted_ids() const { return evicted_ids_; }
   [[nodiscard]] std::string describe() const;
 
  private:
@@ -63,6 +66,7 @@ class TransactionHost final : private CoordinatorLogs::Host {
     LeaderEpoch epoch;
     TransactionCoordinator coordinator;
     MarkerSender markers;
+    bool has_warned_of_ids = false;
   };
 
   void on_reset(const TopicPartitionId& id, LeaderEpoch epoch) override;
@@ -84,6 +88,7 @@ class TransactionHost final : private CoordinatorLogs::Host {
   controller::ImagePtr image_;
   CoordinatorLogs logs_;
   std::map<TopicPartitionId, Led> led_;
+  std::uint64_t evicted_ids_ = 0;
   std::vector<std::pair<ShardIndex, ShardMessage>> messages_;
   std::vector<std::pair<NodeId, TransactionMessage>> for_leaders_;
 };

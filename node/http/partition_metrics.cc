@@ -57,6 +57,19 @@ void add_replicas(MetricsText& text, const NodeSample& sample) {
                "Times that replicas joined the ISR of a partition led here.", number(expands));
 }
 
+void add_transactional_ids(MetricsText& text, const NodeSample& sample) {
+  double used = 0;
+  std::uint64_t evicted = 0;
+  for (const auto& shard : sample.shards) {
+    used = std::max(used, shard.counters.transactional_ids_used);
+    evicted += shard.counters.transactional_ids_evicted;
+  }
+  text.gauge("millrace_transactional_ids_used_ratio",
+             "Share of the limit on transactional ids, in the fullest partition led here.", used);
+  text.counter("millrace_transactional_ids_evicted_total",
+               "Idle transactional ids that were forgotten early to make room.", number(evicted));
+}
+
 void add_late_transactions(MetricsText& text, const NodeSample& sample) {
   const auto is_late = [](const broker::PartitionStats& each) {
     return each.is_leader && each.has_late_transaction;
@@ -201,6 +214,7 @@ void add_assignment(const PartitionGauges& add, const controller::Partition& sta
 void add_replica_metrics(MetricsText& text, const NodeSample& sample) {
   add_replicas(text, sample);
   add_late_transactions(text, sample);
+  add_transactional_ids(text, sample);
   add_compaction(text, sample);
   add_damage_and_slowness(text, sample);
 }

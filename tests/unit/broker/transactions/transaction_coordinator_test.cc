@@ -91,6 +91,48 @@ TEST_CASE("a coordinator bounds its ids and the requests that wait") {
   REQUIRE(c.store() == kTransactionalIdsMax);
 }
 
+TEST_CASE("a new id evicts the one that has been idle longest, and no open transaction") {
+  Coordinating c;
+  const kafka::ProducerIdAndEpoch producer{ProducerId(7), ProducerEpoch(0)};
+  std::int64_t now = 0;
+  const auto init = [&](const std::string& id) {
+    c.coordinator.begin({.wall = TimestampMs(++now)});
+    c.init(id);
+    c.store();
+  };
+  const auto begin = [&](const std::string& id) {
+    init(id);
+    c.ask(id, AddPartitions{producer, {{{TopicId(Uuid({1})), PartitionIndex(0)}, "t"}}});
+    c.store();
+  };
+  const auto commit = [&](const std::string& id) {
+    c.ask(id, EndTransaction{.producer = producer, .is_commit = true});
+    c.store();
+  };
+  begin("open");
+  begin("ending");
+  commit("ending");
+  for (std::size_t i = 3; i < kTransactionalIdsMax; ++i) init("sink-" + std::to_string(i));
+  begin("last checkpoint");
+  commit("last checkpoint");
+  c.coordinator.on_markers_written("last checkpoint");
+  commit("last checkpoint");
+  c.store();
+  REQUIRE(c.coordinator.used_ratio() == 1);
+  REQUIRE(c.coordinator.take_eviction_count() == 0);
+
+  for (int i = 0; i < 10; ++i) init("new-" + std::to_string(i));
+  REQUIRE(c.coordinator.take_eviction_count() == 10);
+  REQUIRE(c.coordinator.id_count() == kTransactionalIdsMax);
+  REQUIRE(c.coordinator.find("sink-12") == nullptr);
+  for (const char* id : {"open", "ending", "sink-13"}) REQUIRE(c.coordinator.find(id) != nullptr);
+
+  // Flink repeats its last commit after a restore.
+  const std::size_t succeeded = c.answers[KafkaError::kNone];
+  commit("last checkpoint");
+  REQUIRE(c.answers == std::map<KafkaError, std::size_t>{{KafkaError::kNone, succeeded + 1}});
+}
+
 TEST_CASE("a coordinator bounds the bytes of its ids, and forgotten ones make room") {
   Coordinating c;
   constexpr std::size_t kFitting = kTransactionalIdsBytesMax / kTransactionalIdBytesMax;

@@ -113,6 +113,13 @@ TEST_CASE("a producer gets another id when its epochs are used up") {
           KafkaError::kProducerFenced);
   REQUIRE(after(expired, InitProducer{last.producer, 1'000, ProducerId(8)}).producer ==
           producer(0, 8));
+
+  // After the timeout its commit is too late, and its abort gets the new id, also when repeated.
+  REQUIRE(decide(&expired, end, kNow).error == KafkaError::kProducerFenced);
+  const Transaction aborted =
+      after(expired, EndTransaction{last.producer, false, true, ProducerId(8)});
+  REQUIRE(aborted.producer == producer(0, 8));
+  REQUIRE(after(aborted, EndTransaction{last.producer, false, true, ProducerId(9)}) == aborted);
 }
 
 TEST_CASE("partitions are added by the current producer, up to the limit") {

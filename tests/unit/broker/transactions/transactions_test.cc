@@ -1,6 +1,7 @@
 #include "broker/limits.h"
 #include "proto/kafka/messages/add_offsets_to_txn.h"
 #include "proto/kafka/messages/add_partitions_to_txn.h"
+#include "proto/kafka/messages/delete_records.h"
 #include "proto/kafka/messages/delete_topics.h"
 #include "proto/kafka/messages/describe_log_dirs.h"
 #include "proto/kafka/messages/describe_transactions.h"
@@ -145,7 +146,7 @@ TEST_CASE("a consumer gets no batch without records, except one that ends the lo
     f.broker.pass(seconds(40));
   }
   const Offset end = sim::list_offset(f.broker, "state", -1).offset;
-  const Offset last_committed(2 * (kTransactions - 2));
+  const Offset last_committed(std::int64_t{2} * (kTransactions - 2));
   for (Offset from(0); from < end; from = from + 1) {
     const auto batches = sim::batches_in(
         sim::fetch(f.broker, {.topic = "state", .offset = from.value()}, 12).records);
@@ -320,6 +321,19 @@ TEST_CASE(
   REQUIRE(t.describe().transaction_state == "Ongoing");
 }
 
+TEST_CASE("a standby producer may use a connection that is older than its predecessor's") {
+  Fixture f;
+  Transactor t(f, false);
+  const ConnectionId standby = f.broker.connection_of(0);
+  f.broker.send(f.broker.connect(), 3, t.add_request());
+  f.broker.settle();
+  REQUIRE(t.init(10'000) == kOk);
+  const auto sent = f.broker.send(standby, 3, t.add_request());
+  f.broker.settle();
+  REQUIRE(f.broker.take_reply(sent)->kind == Reply::Kind::kSend);
+  REQUIRE(t.end(true) == kOk);
+}
+
 TEST_CASE("offsets count when their transaction commits, and are unstable until then") {
   Fixture f;
   Transactor t(f, GENERATE(false, true));
@@ -382,6 +396,39 @@ TEST_CASE("a member that was replaced cannot commit offsets in a transaction") {
   REQUIRE(t.commit_offset(1, generation, "another") == KafkaError::kUnknownMemberId);
   REQUIRE(t.commit_offset(1, generation, member.id) == kOk);
   REQUIRE(t.commit_offset(2) == kOk);  // of a producer that names no member
+}
+
+TEST_CASE("a consumer can fetch at a deleted marker, also after crashes") {
+  Fixture f;
+  Transactor t(f, true);
+  t.write();
+  REQUIRE(t.end(true) == kOk);
+  f.broker.pass(seconds(1));  // a transaction that is still completing would get its marker again
+  kafka::DeleteRecordsRequest request;
+  request.timeout_ms = 1'000;
+  request.topics = {{"orders", {{PartitionIndex(0), Offset(2), {}}}, {}}};
+  REQUIRE(f.broker.ask<kafka::DeleteRecordsResponse>(2, request)
+              .topics.at(0)
+              .partitions.at(0)
+              .error_code == kOk);
+  f.broker.restart(true);
+  std::int64_t markers = 0;
+  for (const std::size_t shard : {0, 1}) {
+    for (const PartitionStats& each : f.broker.shard(shard).partition_stats())
+      markers += each.topic == "orders" ? each.markers_at_end : 0;
+  }
+  REQUIRE(markers == 1);
+  REQUIRE(read_committed(f, 0).error_code == KafkaError::kOffsetOutOfRange);
+  REQUIRE(read_committed(f, 1).error_code == kOk);
+  Transactor later(f, true, "later");
+  for (std::size_t i = 0; i < 2 * storage::RecentMarkers::kRangesMax; ++i) {
+    later.write();
+    REQUIRE(later.end(true) == kOk);
+  }
+  f.broker.restart(true);
+  const auto fetched = read_committed(f, 1);
+  REQUIRE(fetched.error_code == kOk);
+  REQUIRE(fetched.records->size() > 0);
 }
 
 TEST_CASE("an idle transactional id expires") {
