@@ -44,6 +44,7 @@ Answer<void> check_key_value(const Option& option, const std::string& value) {
 Answer<void> check_one(const Option& option, const std::string& value) {
   switch (option.kind) {
     case ValueKind::kFlag:
+      return check_choice(option.key(), value, {"true", "false"});
     case ValueKind::kText:
       return {};
     case ValueKind::kInteger:

@@ -89,11 +89,25 @@ bool asks_for_help(CLI::App& root, CLI::App& leaf) {
   return leaf.get_parent() != nullptr && asks(*leaf.get_parent(), "--help");
 }
 
+/// Of --flag, or of --flag=TEXT: "true", "false", or the text if it means neither.
+std::string flag_value(const std::string& text) {
+  const std::string lower = CLI::detail::to_lower(text);
+  if (lower == "true" || lower == "1" || lower == "yes" || lower == "on") return "true";
+  if (lower == "false" || lower == "0" || lower == "no" || lower == "off") return "false";
+  return text;
+}
+
 Values values_of(CLI::App& app, const std::vector<Option>& options) {
   Values values;
   for (const auto& option : options) {
     const auto* parsed = app.get_option(option.key());
-    if (parsed->count() > 0) values[option.key()] = parsed->results();
+    if (parsed->count() == 0) continue;
+    std::vector<std::string> given = parsed->results();
+    if (option.kind == ValueKind::kFlag) {
+      given = {flag_value(given.back())};
+      if (given.back() == "false") continue;
+    }
+    values[option.key()] = std::move(given);
   }
   return values;
 }
@@ -253,7 +267,12 @@ Answer<Parsed> parse(const std::vector<std::string>& args, const Environment& en
   if (complaint) {
     return problem(usage_problem(at.path, *complaint, help_hint(at.path)));
   }
-  if (asks_for_help(*root, *at.leaf)) return Parsed{Parsed::Kind::kHelp, at.path, {}};
+  if (asks_for_help(*root, *at.leaf)) {
+    const auto rest = root->remaining(true);
+    if (!rest.empty() && !rest.front().starts_with('-'))
+      CLI_TRY(check_remaining({rest.front()}, at.path));
+    return Parsed{Parsed::Kind::kHelp, at.path, {}};
+  }
   if (asks(*root, "--version")) return Parsed{Parsed::Kind::kVersion, "", {}};
   if (asks_for_properties(*root)) return Parsed{Parsed::Kind::kProperties, "", {}};
   CLI_TRY(check_remaining(root->remaining(true), at.path));

@@ -28,6 +28,25 @@ TEST_CASE("global flags stand before and after the verb") {
   }
 }
 
+TEST_CASE("a flag with the value false is not set") {
+  const auto has_open = [](const std::string& flag) {
+    return parsed({"transaction", "list", flag}).value().invocation.has("--open");
+  };
+  REQUIRE(has_open("--open"));
+  REQUIRE(has_open("--open=true"));
+  REQUIRE_FALSE(has_open("--open=false"));
+  REQUIRE_FALSE(parsed({"topic", "delete", "t", "--yes=No"}).value().invocation.has("--yes"));
+  REQUIRE(complaint({"topic", "delete", "t", "--yes=maybe"})
+              .starts_with("--yes 'maybe': not one of true, false"));
+}
+
+TEST_CASE("help for an unknown command is a usage error") {
+  REQUIRE(complaint({"nosuch", "--help"}).starts_with("'nosuch' is not a millrace command"));
+  REQUIRE(complaint({"topic", "craete", "--help"})
+              .starts_with("'craete' is not a millrace topic command"));
+  REQUIRE(parsed({"topic", "create", "orders", "--help"}).value().kind == Parsed::Kind::kHelp);
+}
+
 TEST_CASE("names may look like verbs and nouns") {
   const auto invocation =
       parsed({"topic", "create", "list", "topic", "produce"}).value().invocation;
