@@ -21,6 +21,11 @@ bool is_transaction_state(std::string_view name) {
   return name == "PrepareEpochFence" || name == "Dead";
 }
 
+bool is_open(TransactionState state) {
+  return state == TransactionState::kOngoing || state == TransactionState::kPrepareCommit ||
+         state == TransactionState::kPrepareAbort;
+}
+
 class ListingTransactions final : public Gathering<ListTransactionsAnswer> {
  public:
   ListingTransactions(Call call, std::size_t shards, kafka::ListTransactionsRequest request)
@@ -37,16 +42,19 @@ class ListingTransactions final : public Gathering<ListTransactionsAnswer> {
     std::ranges::remove_copy_if(states_, std::back_inserter(response.unknown_state_filters),
                                 is_transaction_state);
     const Access access = desk.access(call_).unaudited();
+    const bool is_for_own_command = desk.software(call_.id.connection).name == kOwnSoftware;
     for (ListTransactionsAnswer& answer : answers_) {
       if (answer.is_loading) response.error_code = KafkaError::kCoordinatorLoadInProgress;
       for (ListedTransaction& each : answer.transactions) {
         if (!is_wanted(each, desk.now().wall) ||
             !access.transactional_id(Operation::kDescribe, each.transactional_id))
           continue;
-        response.transaction_states.push_back({std::move(each.transactional_id),
-                                               each.producer_id,
-                                               std::string(name_of(each.state)),
-                                               {}});
+        auto& row = response.transaction_states.emplace_back();
+        row.transactional_id = std::move(each.transactional_id);
+        row.producer_id = each.producer_id;
+        row.transaction_state = name_of(each.state);
+        if (is_for_own_command && is_open(each.state) && each.started_at != kNoTimestamp)
+          row.open_ms = std::max<std::int64_t>(0, desk.now().wall - each.started_at);
       }
     }
     if (response.error_code != KafkaError::kNone) response.transaction_states.clear();

@@ -204,6 +204,14 @@ groups:
           summary: "A consumer has asked for records that {{ $labels.topic }} does not have"
           runbook: docs/operations/alerts.md#consumeroutofrange
 
+      - alert: LateTransaction
+        expr: millrace_late_transaction_first_offset
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A transaction of producer {{ $labels.producer_id }} blocks read_committed in {{ $labels.topic }}-{{ $labels.partition }}"
+          runbook: docs/operations/alerts.md#latetransaction
+
       - alert: ConsumerLagging
         expr: |
           max by (cluster, consumergroup, topic) (millrace_group_lag_seconds) > 900
@@ -261,6 +269,14 @@ groups:
         annotations:
           summary: "One write in a hundred takes more than 500 ms on {{ $labels.instance }}"
           runbook: docs/operations/alerts.md#produceslow
+
+      - alert: TransactionalIdsNearLimit
+        expr: millrace_transactional_ids_used_ratio > 0.8
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} holds nearly as many transactional ids as it may"
+          runbook: docs/operations/alerts.md#transactionalidsnearlimit
 
       - alert: CompactionFails
         expr: kafka_log_logcleanermanager_uncleanable_partitions_count > 0

@@ -35,6 +35,8 @@ CASES = [
     ("ReplicasOffline", [(REPLICAS + "offlinereplicacount", "", 1, 0)]),
     ("ReplicaDamaged", [("millrace_damaged_replicas_waiting", "", 1, 0)]),
     ("DiskSlow", [("millrace_disk_slow", "", 1, 0)]),
+    ("LateTransaction", [("millrace_late_transaction_first_offset", "", 0, None)]),
+    ("TransactionalIdsNearLimit", [("millrace_transactional_ids_used_ratio", "", 0.81, 0.79)]),
     ("DiskHung", [("millrace_disk_hung", "", 1, 0)]),
     ("IsrFlapping", [(REPLICAS + "isrshrinks_total", "", "0+1", "0x110 500x2 1000x2 0x3"), ("kafka_brokers", "", 3, 3)]),
     ("NodeFenced", [(CONTROLLER + "fencedbrokercount", "", 1, 0)]),

@@ -73,6 +73,7 @@ class MonitoringTest(unittest.TestCase):
         text = prometheus.printed("rules") + prometheus.printed("dashboards") + (harness.ROOT / "docs/operations/alerts.md").read_text()
         used = set(re.findall(r"\b(?:kafka|millrace|process)_\w+", text))
         self.assertGreater(len(used), 30)
+        used.remove("millrace_late_transaction_first_offset")  # which exists only while a transaction is late
         self.assertEqual(used - set(self.prometheus.get("label/__name__/values")), set())
         self.assertEqual(self.prometheus.broken_rules(), [])
 

@@ -32,6 +32,8 @@ class ExactlyOnceTest(unittest.TestCase):
         for node in cluster.nodes:
             in_the_middle_of_a_round()
             node.kill()
+            listed = json.loads(cluster.millrace(cluster.addresses(), "transaction", "list", "-o", "json").stdout)["items"]
+            self.assertNotEqual(listed, [])
             in_the_middle_of_a_round()
             node.start()
             cluster.millrace(cluster.addresses(), "cluster", "health", "--wait", "60s")
@@ -79,7 +81,8 @@ class OperatorTest(harness.NodeTest):
 
     def test_our_commands(self):
         producer = self.begin("ours")
-        self.assertIn("ours", [each["name"] for each in self.items("transaction", "list", "--open")])
+        [listed] = [each for each in self.items("transaction", "list", "--open") if each["name"] == "ours"]
+        self.assertIn(listed["open_seconds"], range(60))
         [described] = self.items("transaction", "describe", "ours")
         self.assertEqual((described["state"], described["partitions"]), ("Ongoing", [{"topic": "ours", "partition": 0}]))
         self.assertRegex(self.node.millrace("transaction", "abort", "ours", check=False).stderr, r"(?s)not aborting .* add --yes\s*$")
