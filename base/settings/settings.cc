@@ -270,7 +270,6 @@ std::vector<SettingValue> Settings::topic_values(const SettingMap& overrides,
     if (synonym.name.empty()) break;
     for (auto& value : values(synonym.name)) {
       if (value.text.empty() && spec.is_number()) continue;
-      value.text = scaled(value.text, synonym);
       (value.source == SettingSource::kDefault ? defaults : result).push_back(std::move(value));
     }
   }
@@ -282,7 +281,12 @@ std::vector<SettingValue> Settings::topic_values(const SettingMap& overrides,
 }
 
 SettingValue Settings::topic_value(const SettingMap& overrides, std::string_view name) const {
-  return topic_values(overrides, name).front();
+  SettingValue value = std::move(topic_values(overrides, name).front());
+  for (const auto& synonym : spec_of(name, SettingScope::kTopic).synonyms) {
+    if (synonym.name == value.name && value.source != SettingSource::kTopic)
+      value.text = scaled(value.text, synonym);
+  }
+  return value;
 }
 bool Settings::topic_bool(const SettingMap& overrides, std::string_view name) const {
   return topic_value(overrides, name).text == "true";

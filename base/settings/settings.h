@@ -67,7 +67,8 @@ class Settings {
   /// A topic's value: its override, else the first broker setting that is set, else the default.
   /// Requires: a topic setting of the table.
   [[nodiscard]] SettingValue topic_value(const SettingMap& overrides, std::string_view name) const;
-  /// All values that could apply, the one that does first: the synonyms of DescribeConfigs.
+  /// All values that could apply, the one that does first, each in the unit of its own name: the
+  /// synonyms of DescribeConfigs.
   [[nodiscard]] std::vector<SettingValue> topic_values(const SettingMap& overrides,
                                                        std::string_view name) const;
   [[nodiscard]] std::vector<SettingValue> values(std::string_view name) const;

@@ -55,7 +55,10 @@ std::vector<ConfigRow> topic_config_rows(const Settings& settings, const Setting
     auto values = settings.topic_values(overrides, spec.name);
     if (min_isr && spec.name == "min.insync.replicas" && !overrides.contains("min.insync.replicas"))
       values.front().text = std::to_string(*min_isr);
-    rows.push_back(make_row(spec, std::move(values)));
+    const bool may_have_other_unit = values.front().name != spec.name;
+    ConfigRow& row = rows.emplace_back(make_row(spec, std::move(values)));
+    if (row.value && may_have_other_unit)
+      row.value = settings.topic_value(overrides, spec.name).text;
   }
   return rows;
 }

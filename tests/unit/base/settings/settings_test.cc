@@ -127,6 +127,8 @@ TEST_CASE("a topic's value comes from the nearest place") {
   REQUIRE(retention({}) == 6);
   REQUIRE(retention({{"retention.ms", "7"}}) == 7);
   REQUIRE(settings.topic_values({{"retention.ms", "7"}}, "retention.ms").size() == 6);
+  const SettingValue in_hours = Settings().topic_values({}, "retention.ms").front();
+  REQUIRE((in_hours.name == "log.retention.hours" && in_hours.text == "168"));
   settings.unset("log.retention.ms", SettingSource::kDynamicCluster);
   REQUIRE(retention({}) == 5);
 }
