@@ -11,24 +11,51 @@
 #include <vector>
 
 #include "base/version.h"
+#include "node/memory/allocator.h"
 
 namespace millrace::node {
+
+namespace {
+
+/// A sample takes several times more memory as an object than as text.
+constexpr std::size_t kUnrenderedSamplesMax = 1024;
+/// While a larger page is joined, the memory of its pieces is returned, so that it is not held
+/// twice.
+constexpr std::size_t kLargePageBytes = 8 << 20;
+
+/// The samples of one name: the earlier ones as text, the latest as objects.
+struct SampleFamily {
+  std::vector<prometheus::MetricFamily> latest{1};  // one; the serializer takes a list
+  std::vector<std::string> texts;
+
+  void render_latest() {
+    std::string text = prometheus::TextSerializer().Serialize(latest);
+    // The lines HELP and TYPE stand once.
+    while (!texts.empty() && text.starts_with('#')) text.erase(0, text.find('\n') + 1);
+    texts.push_back(std::move(text));
+    latest.front().metric.clear();
+  }
+};
+
+}  // namespace
 
 struct MetricsText::Impl {
   prometheus::ClientMetric& add(prometheus::MetricType type, std::string_view name,
                                 std::string_view help, Labels labels) {
-    auto& family = families[std::string(name)];
-    if (family.name.empty()) {
-      family.name = name;
-      family.help = help;
-      family.type = type;
+    auto found = families.find(name);
+    if (found == families.end()) {
+      found = families.try_emplace(std::string(name)).first;
+      found->second.latest.front() = {std::string(name), std::string(help), type, {}};
     }
-    auto& metric = family.metric.emplace_back();
+    auto& metrics = found->second.latest.front().metric;
+    if (metrics.size() == kUnrenderedSamplesMax) found->second.render_latest();
+    auto& metric = metrics.emplace_back();
+    metric.label.reserve(labels.size());
     for (const auto& [key, value] : labels) metric.label.push_back({std::string(key), value});
     return metric;
   }
 
-  std::map<std::string, prometheus::MetricFamily> families;
+  std::map<std::string, SampleFamily, std::less<>> families;
 };
 
 MetricsText::MetricsText() : impl_(std::make_unique<Impl>()) {}
@@ -53,11 +80,19 @@ void MetricsText::summary(std::string_view name, std::string_view help,
   }
 }
 
-std::string MetricsText::render() const {
-  std::vector<prometheus::MetricFamily> families;
-  families.reserve(impl_->families.size());
-  for (const auto& [name, family] : impl_->families) families.push_back(family);
-  return prometheus::TextSerializer().Serialize(families);
+std::string MetricsText::render() {
+  std::size_t bytes = 0;
+  for (auto& [name, family] : impl_->families) {
+    family.render_latest();
+    for (const std::string& text : family.texts) bytes += text.size();
+  }
+  std::string page;
+  page.reserve(bytes);
+  for (auto& [name, family] : std::exchange(impl_->families, {})) {
+    for (std::string& text : family.texts) page += std::exchange(text, {});
+    if (bytes > kLargePageBytes) return_freed_memory();
+  }
+  return page;
 }
 
 namespace {

@@ -26,7 +26,8 @@ class MetricsText {
   void summary(std::string_view name, std::string_view help, const DurationHistogram& durations,
                MonotonicTime now, Labels labels = {});
 
-  [[nodiscard]] std::string render() const;
+  /// Leaves it empty.
+  [[nodiscard]] std::string render();
 
  private:
   struct Impl;

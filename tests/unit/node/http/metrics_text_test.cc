@@ -15,6 +15,16 @@ TEST_CASE("samples are grouped by family and escaped") {
           "b_total{topic=\"a\\\"b\"} 3\nb_total{topic=\"c\"} 4\n");
 }
 
+TEST_CASE("a family of many samples has one header and every sample") {
+  MetricsText text;
+  std::string expected = "# HELP a Many.\n# TYPE a gauge\n";
+  for (int i = 0; i < 2'049; ++i) {
+    text.gauge("a", "Many.", 1, {{"n", std::to_string(i)}});
+    expected += "a{n=\"" + std::to_string(i) + "\"} 1\n";
+  }
+  REQUIRE(text.render() == expected);
+}
+
 TEST_CASE("the process describes itself") {
   MetricsText text;
   add_process_metrics(text, 1.0);
