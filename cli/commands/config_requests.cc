@@ -11,6 +11,7 @@ namespace millrace::cli {
 
 std::string ConfigResource::describe() const {
   if (type == kTopicResource) return "topic " + name;
+  if (type == kGroupResource) return "group " + name;
   return name.empty() ? "the cluster" : "node " + name;
 }
 

@@ -11,7 +11,7 @@
 /// Settings as the commands ask for them and change them.
 namespace millrace::cli {
 
-/// A topic, a node, its loggers, or (a broker without a name) the cluster.
+/// A topic, a group, a node, its loggers, or (a broker without a name) the cluster.
 struct ConfigResource {
   std::int8_t type = kBrokerResource;
   std::string name;

@@ -12,9 +12,9 @@ namespace millrace::cli {
 namespace {
 
 /// A node takes the deletion of any name, so a misspelled one would pass for done.
-Answer<void> check_unset_names(NodeSession& node, NodeId id,
+Answer<void> check_unset_names(NodeSession& node, const ConfigResource& resource,
                                const std::vector<ConfigChange>& changes) {
-  CLI_LET(configs, describe_configs(node, {kBrokerResource, to_string(id)}));
+  CLI_LET(configs, describe_configs(node, resource));
   std::vector<std::string> known;
   known.reserve(configs.size());
   for (const auto& config : configs) known.push_back(config.name);
@@ -33,14 +33,24 @@ bool has_no_effect(const std::string& name) {
 }
 
 Answer<Outcome> apply_changes(Context& context, const std::vector<ConfigChange>& changes) {
+  if (context.invocation().has("--group") && context.invocation().has("--node"))
+    return problem(usage_problem("--group", "--group and --node exclude each other"));
   CLI_LET(nodes, chosen_nodes(context));
   const NodeId id = nodes.ids.front();
   CLI_LET(node, nodes.client->advertised_node(nodes.cluster, id));
-  if (!changes.front().value) CLI_TRY(check_unset_names(*node, id, changes));
   const bool is_of_node = context.invocation().has("--node");
   const bool is_dry = context.invocation().has("--dry-run");
-  CLI_TRY(
-      change_configs(*node, {kBrokerResource, is_of_node ? to_string(id) : ""}, changes, is_dry));
+  const auto group = context.invocation().text("--group");
+  for (const auto& change : changes) {
+    if (!group && change.name.starts_with("consumer.") &&
+        find_setting("group." + change.name, SettingScope::kNode) != nullptr)
+      return problem({ExitCode::kFailed, "INVALID_CONFIG", change.name,
+                      change.name + " is a setting of one group", "name the group with --group"});
+  }
+  ConfigResource resource{group ? kGroupResource : kBrokerResource, group.value_or(to_string(id))};
+  if (!changes.front().value) CLI_TRY(check_unset_names(*node, resource, changes));
+  if (!group && !is_of_node) resource.name.clear();
+  CLI_TRY(change_configs(*node, resource, changes, is_dry));
   Outcome outcome;
   for (const auto& [name, value] : changes) {
     if (value && has_no_effect(name))
@@ -68,6 +78,9 @@ Answer<Outcome> unset_settings(Context& context) {
 
 std::vector<Option> config_change_options() {
   return {node_option("for this node alone, not for the cluster"),
+          {.names = "--group",
+           .value = "GROUP",
+           .text = "for this consumer group, not for the cluster"},
           {.names = "--dry-run",
            .text = "let the cluster check everything, change nothing",
            .kind = ValueKind::kFlag}};
@@ -75,7 +88,7 @@ std::vector<Option> config_change_options() {
 
 Shape config_change_shape() {
   return {.fields = {{"name", FieldType::kString, "name of the setting"},
-                     {"node_id", FieldType::kInteger, "null for the cluster", true},
+                     {"node_id", FieldType::kInteger, "null for the cluster or a group", true},
                      {"change", FieldType::kString, "what was changed"},
                      {"result", FieldType::kString, "altered or would alter"}},
           .columns = {{"NODE", "node_id"}, {"RESULT", "result"}, {"CHANGE", "change"}},
@@ -87,7 +100,7 @@ Shape config_change_shape() {
 Command config_set_command() {
   return {
       .path = "config set",
-      .summary = "Change settings of the cluster or of one node",
+      .summary = "Change settings of the cluster, a node or a group",
       .details =
           "All or none, without a restart; they outlast restarts. Times and sizes may have units. "
           "millrace topic alter changes the settings of a topic.",
@@ -96,7 +109,9 @@ Command config_set_command() {
       .shape = config_change_shape(),
       .examples = {{"millrace config set log.retention.ms=3d",
                     "for topics without a retention of their own"},
-                   {"millrace config set max.connections=5000 --node 2", "for one node"}},
+                   {"millrace config set max.connections=5000 --node 2", "for one node"},
+                   {"millrace config set consumer.session.timeout.ms=15s --group billing",
+                    "for one consumer group"}},
       .answer = or_failed<set_settings>,
   };
 }

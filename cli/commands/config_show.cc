@@ -15,6 +15,8 @@ std::string source_name(std::int8_t source) {
   switch (static_cast<SettingSource>(source)) {
     case SettingSource::kTopic:
       return "topic";
+    case SettingSource::kGroup:
+      return "group";
     case SettingSource::kDynamicBroker:
       return "node";
     case SettingSource::kDynamicCluster:
@@ -48,25 +50,29 @@ void add_setting(const DescribedConfig& config, std::optional<NodeId> node,
 using SettingItems = std::map<std::string, std::vector<Json>>;  // by name
 
 Answer<void> read_settings(const ChosenNodes& nodes, NodeId id,
-                           const std::optional<std::string>& topic, SettingItems& items) {
+                           const std::optional<ConfigResource>& other, SettingItems& items) {
   CLI_LET(node, nodes.client->advertised_node(nodes.cluster, id));
-  const ConfigResource resource{topic ? kTopicResource : kBrokerResource,
-                                topic.value_or(to_string(id))};
+  const ConfigResource resource = other.value_or(ConfigResource{kBrokerResource, to_string(id)});
   CLI_LET(configs, describe_configs(*node, resource));
   for (const auto& config : configs)
-    add_setting(config, topic ? std::nullopt : std::optional(id), items[config.name]);
+    add_setting(config, other ? std::nullopt : std::optional(id), items[config.name]);
   return {};
 }
 
 Answer<Outcome> show_settings(Context& context) {
   const auto& invocation = context.invocation();
   const auto& asked = invocation.arguments();
+  if (invocation.has("--topic") && invocation.has("--group"))
+    return problem(usage_problem("--group", "--group and --topic exclude each other"));
+  std::optional<ConfigResource> other;  // than the nodes
+  if (const auto topic = invocation.text("--topic")) other = {kTopicResource, *topic};
+  if (const auto group = invocation.text("--group")) other = {kGroupResource, *group};
   CLI_LET(nodes, chosen_nodes(context));
-  if (invocation.has("--topic")) nodes.ids.resize(1);
+  if (other) nodes.ids.resize(1);
   Outcome outcome{.notes = nodes.notes};
   SettingItems items;
   for (const NodeId id : nodes.ids) {
-    if (const auto read = read_settings(nodes, id, invocation.text("--topic"), items); !read)
+    if (const auto read = read_settings(nodes, id, other, items); !read)
       outcome.errors.push_back(read.error());
   }
   std::vector<std::string> known;
@@ -100,13 +106,18 @@ Command config_show_command() {
                   {.names = "--topic",
                    .value = "TOPIC",
                    .text = "the settings of this topic instead"},
+                  {.names = "--group",
+                   .value = "GROUP",
+                   .text = "the settings of this consumer group instead"},
                   {.names = "--all",
                    .text = "also those that have their default",
                    .kind = ValueKind::kFlag}},
       .shape = {.fields = {{"name", FieldType::kString, "name of the setting"},
                            {"value", FieldType::kString, "its value; (hidden) for a secret", true},
-                           {"source", FieldType::kString, "topic, node, cluster, file or default"},
-                           {"node_ids", FieldType::kIntegers, "where it holds; empty for a topic"},
+                           {"source", FieldType::kString,
+                            "topic, group, node, cluster, file or default"},
+                           {"node_ids", FieldType::kIntegers,
+                            "where it holds; empty for a topic or a group"},
                            {"read_only", FieldType::kBoolean,
                             "whether a change takes the file and a restart"}},
                 .columns = {{"NAME", "name"},

@@ -6,9 +6,12 @@
 #include <system_error>
 
 #include "cli/commands/commands.h"
+#include "cli/commands/group_choice.h"
 #include "cli/commands/group_view.h"
 #include "cli/offline/machine.h"
 #include "cli/records/line_reader.h"
+#include "cli/text/encoding.h"
+#include "cli/text/nearest.h"
 #include "cli/text/offset_list.h"
 #include "proto/kafka/messages/offset_commit.h"
 
@@ -192,6 +195,17 @@ Answer<void> check_usage(const Invocation& invocation) {
                   : usage_problem("TOPIC", "no topic is given", "write GROUP TOPIC"));
 }
 
+/// Compares the name with those of the groups that exist.
+std::string new_group_warning(const std::string& group, const Outcome& listed, bool is_dry) {
+  std::vector<std::string> names;
+  for (const Json& item : listed.items) {
+    if (item["name"] != group) names.push_back(item["name"].get<std::string>());
+  }
+  const std::string hint = did_you_mean(group, names);
+  return escape_cell(fmt::format("warning: group {} did not exist, and {} created{}{}", group,
+                                 is_dry ? "would be" : "was", hint.empty() ? "" : "; ", hint));
+}
+
 Outcome seek(Context& context) {
   const auto& invocation = context.invocation();
   if (auto usage = check_usage(invocation); !usage) return Outcome::failed(usage.error());
@@ -215,6 +229,9 @@ Outcome seek(Context& context) {
       return Outcome::failed(done.error());
   }
   Outcome outcome;
+  const bool is_new =
+      seen ? seen->group_state == "Dead" : seen.error().code == "GROUP_ID_NOT_FOUND";
+  if (is_new) outcome.notes.push_back(new_group_warning(group, list_groups(context), is_dry));
   for (const auto& [partition, offset] : *offsets) {
     const auto old = before->find(partition);
     const bool had_offset = old != before->end() && old->second >= Offset(0);
@@ -235,7 +252,8 @@ Command group_seek_command() {
       .summary = "Move a group to another place of a topic",
       .details =
           "For groups without members: its consumers go on from there when they start again. "
-          "An offset outside of a partition becomes its nearest end.",
+          "An offset outside of a partition becomes its nearest end. -N and --shift count offsets, "
+          "so transaction markers too. A group that does not exist is created, with a warning.",
       .argument = {.name = "GROUP [TOPIC]",
                    .text = "the group, and the topic that it reads",
                    .min = 1,

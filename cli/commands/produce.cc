@@ -152,6 +152,10 @@ Outcome produce(Context& context) {
   const auto blank = send_input(context, *rules, lines, **producer);
   (*producer)->finish();
   auto outcome = outcome_of(topic, **producer);
+  for (Problem& error : outcome.errors) {
+    if (!error.code.ends_with("TIMED_OUT")) continue;
+    if (const auto cause = lack_of_replicas(context, topic)) error.message += ": " + *cause;
+  }
   if (blank > 0 && !rules->json) {
     outcome.notes.push_back(fmt::format("{} blank line{} became {}", blank, blank == 1 ? "" : "s",
                                         blank == 1 ? "an empty record" : "empty records"));

@@ -7,6 +7,9 @@
 #include <set>
 #include <thread>
 
+#include "cli/commands/node_conditions.h"
+#include "cli/commands/topic_configs.h"
+#include "cli/commands/topic_items.h"
 #include "cli/records/property_names.h"
 
 namespace millrace::cli {
@@ -57,6 +60,7 @@ Answer<void> look_at_topic(Client& client, const std::string& topic,
   has_leaders = true;
   auto metadata = client.metadata_of({topic});
   if (!metadata) return problem(std::move(metadata).error());
+  if (partitions.empty()) CLI_TRY(check_leaders_have_listener(*metadata));
   for (const auto& found : metadata->topics) {
     if (found.error_code != KafkaError::kNone) {
       return problem(refused_by_node(found.error_code, "", topic, "cannot use topic " + topic));
@@ -89,6 +93,24 @@ Answer<void> check_topic_is_usable(Context& context, const std::string& topic,
     if (looked || has_leaders || is_late || context.interrupted()) return looked;
     std::this_thread::sleep_for(kLookAgain);
   }
+}
+
+std::optional<std::string> lack_of_replicas(Context& context, const std::string& topic) {
+  if (is_login_of_librdkafka(context.globals().properties)) return std::nullopt;
+  const auto connected = context.client();
+  if (!connected) return std::nullopt;
+  Client client = (*connected)->with_timeout(kFailoverMax);
+  const auto metadata = client.metadata_of({topic});
+  if (!metadata || metadata->topics.empty()) return std::nullopt;
+  const auto configs = topic_configs(client, {topic});
+  if (!configs || !configs->contains(topic)) return std::nullopt;
+  for (const auto& partition : metadata->topics.front().partitions) {
+    const int needed = min_isr_in(partition, configs->at(topic).min_insync_replicas);
+    if (partition.leader_id == kNoNode || std::ssize(partition.isr_nodes) >= needed) continue;
+    return fmt::format("partition {} has {} in-sync replicas, and min.insync.replicas is {}",
+                       partition.partition_index.value(), partition.isr_nodes.size(), needed);
+  }
+  return std::nullopt;
 }
 
 }  // namespace millrace::cli

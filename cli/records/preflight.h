@@ -15,4 +15,8 @@ namespace millrace::cli {
 Answer<void> check_topic_is_usable(Context& context, const std::string& topic,
                                    const std::vector<long long>& partitions);
 
+/// After a produce has timed out: which partition has fewer in-sync replicas than
+/// min.insync.replicas. librdkafka retries that refusal and reports only the timeout.
+std::optional<std::string> lack_of_replicas(Context& context, const std::string& topic);
+
 }  // namespace millrace::cli

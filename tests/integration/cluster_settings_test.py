@@ -54,6 +54,8 @@ class ClusterSettingsTest(unittest.TestCase):
 
         self.set_min_isr(3)
         harness.wait_until(lambda: self.write("three") == "NOT_ENOUGH_REPLICAS", "the leader to follow")
+        refused = harness.run([harness.BIN / "millrace", "-b", self.cluster.addresses(), "--timeout", "2s", "produce", "three"], stdin="x", check=False)
+        self.assertIn("has 2 in-sync replicas, and min.insync.replicas is 3", refused.stderr)
         self.set_min_isr(2)
         harness.wait_until(lambda: self.write("three") is None, "the leader to follow")
 

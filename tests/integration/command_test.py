@@ -184,6 +184,20 @@ class CommandTest(harness.NodeTest if not CLUSTER else unittest.TestCase):
         self.assertEqual(self.document(*seek, "--dry-run")["items"][0]["result"], "would move")
         self.assertEqual(self.document(*seek)["items"][0]["result"], "moved")
 
+    def test_a_seek_that_creates_a_group_names_the_nearest(self):
+        self.node.create_topic("sought")
+        seek = lambda group: self.node.millrace("group", "seek", group, "sought", "--to", "start").stderr
+        self.assertIn("group invoicing did not exist, and was created", seek("invoicing"))
+        self.assertNotIn("warning", seek("invoicing"))
+        self.assertIn("did you mean invoicing?", seek("invoicng"))
+
+    def test_settings_of_a_group(self):
+        shown = lambda: self.node.millrace("config", "show", "--group", "timed", "-o", "tsv").stdout
+        self.node.millrace("config", "set", "consumer.session.timeout.ms=15s", "--group", "timed")
+        self.assertRegex(shown(), r"consumer.session.timeout.ms\t15000\tgroup")
+        self.node.millrace("config", "unset", "consumer.session.timeout.ms", "--group", "timed")
+        self.assertEqual(shown(), "")
+
     def test_cluster_info(self):
         item = self.document("cluster", "info")["items"][0]
         self.assertTrue(item["cluster_id"])
