@@ -39,6 +39,10 @@ inline constexpr std::chrono::minutes kFetchWaitMax{5};
 inline constexpr std::chrono::minutes kCommandWaitMax{10};
 /// How often one request may ask for the description of the same group, partition or resource.
 inline constexpr int kRepeatsInRequestMax = 4;
+/// Repeated descriptions in one response, of all things together.
+inline constexpr int kRepeatedDescriptionsMax = 1'000;
+/// What the members of a classic group may offer, with all their protocols together.
+inline constexpr std::size_t kGroupProtocolBytesMax = 96 << 20;
 /// Groups whose settings one DescribeConfigs may ask for. Any name has settings, also an unknown
 /// one.
 inline constexpr std::size_t kDescribedGroupConfigsMax = 10'000;
@@ -117,6 +121,8 @@ inline constexpr std::size_t kOwnedPartitionsMax = 1'000'000;
 /// all its members together send one in kEarlyHeartbeatSpacing at most.
 inline constexpr std::chrono::milliseconds kEarlyHeartbeatInterval{100};
 inline constexpr std::chrono::microseconds kEarlyHeartbeatSpacing{500};
+/// A shard that has not run for longer than this was paused; the sessions of members are extended.
+inline constexpr std::chrono::milliseconds kCoordinatorPauseTime{500};
 /// Retention times and intervals of groups, from settings and commits: longer ones count as this.
 /// People write the largest number for "never".
 inline constexpr std::chrono::milliseconds kGroupTimeMax = std::chrono::years{100};

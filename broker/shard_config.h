@@ -174,6 +174,7 @@ struct PartitionStats {
   std::optional<OpenTransaction> oldest_transaction{};
   bool has_late_transaction = false;  // that one is open for longer than any may be
   ScrubStats scrub{};
+  std::int64_t markers_at_end = 0;  // offsets directly below the high watermark that hold no record
 };
 
 }  // namespace millrace::broker

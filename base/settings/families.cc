@@ -80,11 +80,6 @@ constexpr SettingFamily kFamilies[] = {
    "metadata.max.idle.interval.ms metadata.max.retention.bytes metadata.max.retention.ms",
    kNoEffect, "the metadata log is kept otherwise here"},
   {
-   "group.consumer.max.assignment.interval.ms group.consumer.max.heartbeat.interval.ms "
-   "group.consumer.max.session.timeout.ms group.consumer.min.assignment.interval.ms "
-   "group.consumer.min.heartbeat.interval.ms group.consumer.min.session.timeout.ms",
-   kNoEffect, "whoever may alter the settings of a group may choose any value"},
-  {
    "group.coordinator.append.linger.ms "
    "group.coordinator.background.threads group.coordinator.cached.buffer.max.bytes "
    "group.coordinator.rebalance.protocols group.coordinator.threads "
@@ -170,6 +165,7 @@ constexpr SettingFamily kFamilies[] = {
    "interceptor.classes isolation.level key.deserializer key.serializer linger.ms max.block.ms "
    "max.in.flight.requests.per.connection max.partition.fetch.bytes max.poll.interval.ms "
    "max.poll.records max.request.size metadata.max.age.ms metadata.max.idle.ms "
+   "metadata.recovery.rebootstrap.trigger.ms security.protocol share.acknowledgement.mode "
    "metadata.recovery.strategy partition.assignment.strategy "
    "partitioner.adaptive.partitioning.enable partitioner.availability.timeout.ms "
    "partitioner.class partitioner.ignore.keys receive.buffer.bytes reconnect.backoff.max.ms "

@@ -33,6 +33,26 @@ void Group::become_consumer_group(std::unique_ptr<ConsumerGroup> converted) {
   first_join_end.reset();
 }
 
+void Group::extend_deadlines(Duration pause) {
+  const auto extend = [&](std::optional<MonotonicTime>& deadline) {
+    if (deadline) *deadline += pause;
+  };
+  for (auto& [member_id, end] : expected) end += pause;
+  for (auto& [member_id, each] : members) {
+    each.session_end += pause;
+    extend(each.sync_end);
+  }
+  if (phase == Phase::kPreparingRebalance) phase_end += pause;
+  extend(first_join_end);
+  if (!consumer) return;
+  for (const auto& [member_id, each] : consumer->members()) {
+    MemberSession& session = consumer->session(member_id);
+    session.end += pause;
+    extend(session.revoke_end);
+    extend(session.rejoin_end);
+  }
+}
+
 bool Group::all_know(const std::string& protocol_name) const {
   return std::all_of(members.begin(), members.end(), [&](const auto& each) {
     return each.second.subscription(protocol_name) != nullptr;

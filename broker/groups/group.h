@@ -86,6 +86,7 @@ struct Group {
   MonotonicTime phase_end;
   /// The first generation waits for members that start at the same time, until this at most.
   std::optional<MonotonicTime> first_join_end;
+  bool is_ticking = false;  // see GroupCoordinator::ticking_
 
   [[nodiscard]] GroupMember* member(const std::string& member_id);
   [[nodiscard]] std::size_t member_count() const {
@@ -100,6 +101,8 @@ struct Group {
   [[nodiscard]] Duration rebalance_timeout() const;
   [[nodiscard]] GroupState state() const;
   void restore(const GroupState& state, MonotonicTime now);
+  /// Gives the members that much more time for whatever they owe.
+  void extend_deadlines(Duration pause);
   void begin_storing(const NamedPartition& partition) { ++storing[partition]; }
   void end_storing(const NamedPartition& partition);
   /// A commit or deletion outside of any transaction is in the log.

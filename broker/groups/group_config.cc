@@ -25,17 +25,22 @@ std::vector<std::string> assignors_named(const std::vector<std::string>& names) 
 
 }  // namespace
 
-ConsumerTimes ConsumerTimes::with(const SettingMap& of_group) const {
-  const auto own_or = [&](std::string_view name, Duration usual) -> Duration {
+ConsumerTimes GroupConfig::times_of(const SettingMap& of_group) const {
+  const auto own_or_usual = [&](std::string_view name,
+                                Duration ConsumerTimes::* which) -> Duration {
     const auto own = of_group.find(name);
-    if (own == of_group.end()) return usual;
-    std::int32_t ms = whole_ms(usual);
+    if (own == of_group.end()) return consumer_times.*which;
+    std::int32_t ms = whole_ms(consumer_times.*which);
     std::from_chars(own->second.data(), own->second.data() + own->second.size(), ms);
-    return std::chrono::milliseconds(ms);
+    // The bounds may have changed since the value was set.
+    return std::max(consumer_times_min.*which,
+                    std::min<Duration>(std::chrono::milliseconds(ms), consumer_times_max.*which));
   };
-  const Duration timeout = own_or(controller::kGroupSessionTimeout, session);
-  return {timeout, std::min(own_or(controller::kGroupHeartbeatInterval, heartbeat), timeout / 2),
-          own_or(controller::kGroupAssignmentInterval, assignment)};
+  const Duration timeout = own_or_usual(controller::kGroupSessionTimeout, &ConsumerTimes::session);
+  return {timeout,
+          std::min(own_or_usual(controller::kGroupHeartbeatInterval, &ConsumerTimes::heartbeat),
+                   timeout / 2),
+          own_or_usual(controller::kGroupAssignmentInterval, &ConsumerTimes::assignment)};
 }
 
 GroupConfig GroupConfig::from(const Settings& settings) {
@@ -51,6 +56,7 @@ GroupConfig GroupConfig::from(const Settings& settings) {
     return policy == lower || policy == upper || policy == "bidirectional" ||
            policy == "BIDIRECTIONAL";
   };
+  const auto retention_max = ms("millrace.offsets.retention.max.ms");
   return {
       ms("group.min.session.timeout.ms"),
       ms("group.max.session.timeout.ms"),
@@ -59,8 +65,13 @@ GroupConfig GroupConfig::from(const Settings& settings) {
       count("offset.metadata.max.bytes"),
       ms("offsets.retention.minutes", std::chrono::milliseconds(std::chrono::minutes(1)).count()),
       ms("offsets.retention.check.interval.ms"),
+      retention_max.count() < 0 ? std::nullopt : std::optional<Duration>(retention_max),
       {ms("group.consumer.session.timeout.ms"), ms("group.consumer.heartbeat.interval.ms"),
        ms("group.consumer.assignment.interval.ms")},
+      {ms("group.consumer.min.session.timeout.ms"), ms("group.consumer.min.heartbeat.interval.ms"),
+       ms("group.consumer.min.assignment.interval.ms")},
+      {ms("group.consumer.max.session.timeout.ms"), ms("group.consumer.max.heartbeat.interval.ms"),
+       ms("group.consumer.max.assignment.interval.ms")},
       ms("group.consumer.regex.refresh.interval.ms"),
       count("group.consumer.max.size"),
       assignors_named(settings.get_list("group.consumer.assignors")),

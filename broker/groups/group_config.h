@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,9 +26,6 @@ struct ConsumerTimes {
   Duration session{};
   Duration heartbeat{};
   Duration assignment{};  // between two target assignments, at least
-
-  /// With a group's own settings laid over them. A session has two heartbeats at least.
-  [[nodiscard]] ConsumerTimes with(const SettingMap& of_group) const;
 };
 
 /// What the node's settings say about groups.
@@ -41,15 +39,20 @@ struct GroupConfig {
   std::size_t metadata_length_max = 0;  // of a committed offset, as Java counts
   Duration retention{};                 // of committed offsets that nobody needs
   Duration retention_check{};
+  std::optional<Duration> retention_max{};  // of committed offsets with records left to read
 
   // Of consumer groups (KIP-848):
   ConsumerTimes consumer_times{};
+  ConsumerTimes consumer_times_min{};  // of a single group's settings
+  ConsumerTimes consumer_times_max{};
   Duration pattern_refresh{};
   std::size_t consumers_max = 0;
   std::vector<std::string> assignors{};  // the default first; never empty
   bool may_upgrade = false;              // a classic group with members
   bool may_downgrade = false;
 
+  /// With a group's own settings laid over the node's. A session has two heartbeats at least.
+  [[nodiscard]] ConsumerTimes times_of(const SettingMap& of_group) const;
   static GroupConfig from(const Settings& settings);
 };
 

@@ -21,13 +21,21 @@ std::string_view trimmed(std::string_view text) {
 
 Group* GroupCoordinator::find(const std::string& id) {
   const auto found = groups_.find(id);
-  return found == groups_.end() ? nullptr : &found->second;
+  if (found == groups_.end()) return nullptr;
+  if (!std::exchange(found->second.is_ticking, true))
+    ticking_.emplace(found->first, &found->second);
+  return &found->second;
 }
 
 Group& GroupCoordinator::make(const std::string& id) {
-  Group& group = groups_[id];
-  group.id = id;
-  return group;
+  if (Group* const known = find(id)) return *known;
+  groups_[id].id = id;
+  return *find(id);
+}
+
+void GroupCoordinator::erase(const std::string& id) {
+  ticking_.erase(id);
+  groups_.erase(groups_.find(id));
 }
 
 template <class Action>
@@ -56,7 +64,7 @@ Status GroupCoordinator::replay(ByteView key, std::optional<ByteView> value, Pro
       // Offsets go by records of their own.
       const auto left = groups_.find(group->group_id);
       if (left != groups_.end() && left->second.offsets.empty() && left->second.pending.empty())
-        groups_.erase(left);
+        erase(group->group_id);
     }
   } else {
     return replay_consumer_record(key, value, restored_consumers_);
@@ -74,9 +82,10 @@ void GroupCoordinator::on_loaded() {
     if (stored.exists) install(make(id), std::make_unique<ConsumerGroup>(id, stored));
   }
   // Those whose offsets were all deleted.
-  std::erase_if(groups_, [](const auto& each) {
-    return !each.second.consumer && each.second.generation == 0 && each.second.is_idle();
-  });
+  for (auto next = groups_.begin(); next != groups_.end();) {
+    const Group& group = (next++)->second;
+    if (!group.consumer && group.generation == 0 && group.is_idle()) erase(group.id);
+  }
 }
 
 // --- Requests ---
@@ -111,7 +120,7 @@ void GroupCoordinator::handle(const GroupAsker& from, const GroupClient& client,
   const bool is_new = group == nullptr;
   if (is_new) group = &make(request.group_id);
   with_classic_members(*group, [&](auto members) { members.join(from, client, version, request); });
-  if (is_new && group->is_idle()) groups_.erase(request.group_id);  // it was refused
+  if (is_new && group->is_idle()) erase(request.group_id);  // it was refused
 }
 
 void GroupCoordinator::handle(const GroupAsker& from, std::int16_t version,
@@ -242,14 +251,30 @@ void GroupCoordinator::list(const std::vector<std::string>& states,
 
 void GroupCoordinator::on_tick() {
   actions_.on_tick();
-  for (auto& [id, group] : groups_) {
-    if (group.consumer) {
-      ConsumerRebalance(*group.consumer, actions_, around_.topics).on_tick();
-      ConsumerWriter(group, around_).on_tick();
-    } else if (!group.members.empty() || !group.expected.empty() || group.phase != Phase::kEmpty) {
-      members_of(group).on_tick();
-    }
+  for (auto each = ticking_.begin(); each != ticking_.end();) {
+    Group& group = *each->second;
+    group.is_ticking = tick(group);
+    each = group.is_ticking ? std::next(each) : ticking_.erase(each);
   }
+}
+
+bool GroupCoordinator::tick(Group& group) {
+  if (!group.consumer) {
+    const auto is_waiting = [&] {
+      return !group.members.empty() || !group.expected.empty() || group.phase != Phase::kEmpty;
+    };
+    if (is_waiting()) members_of(group).on_tick();
+    return is_waiting();
+  }
+  std::erase_if(group.expected, [&](const auto& each) { return each.second <= actions_.now.mono; });
+  ConsumerRebalance(*group.consumer, actions_, around_.topics).on_tick();
+  ConsumerWriter writer(group, around_);
+  writer.on_tick();
+  return group.member_count() > 0 || !group.expected.empty() || writer.has_unstored_changes();
+}
+
+void GroupCoordinator::extend_deadlines(Duration pause) {
+  for (const auto& [id, group] : ticking_) group->extend_deadlines(pause);
 }
 
 void GroupCoordinator::resign() {

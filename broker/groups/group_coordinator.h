@@ -63,6 +63,8 @@ class GroupCoordinator {
   /// Groups that have neither members nor offsets.
   void delete_idle_groups();
   void on_tick();
+  /// The shard has not run for `pause`. Heartbeats could not be read, so that time does not count.
+  void extend_deadlines(Duration pause);
   /// Another node coordinates these groups now.
   void resign();
 
@@ -76,6 +78,9 @@ class GroupCoordinator {
  private:
   Group* find(const std::string& id);
   Group& make(const std::string& id);
+  void erase(const std::string& id);
+  /// Returns whether the group needs further ticks.
+  bool tick(Group& group);
   ClassicRebalance members_of(Group& group) { return {group, actions_, find_}; }
   /// Calls `action` with what serves classic requests in this group.
   template <class Action>
@@ -121,6 +126,8 @@ class GroupCoordinator {
 
   GroupActions actions_;
   std::map<std::string, Group> groups_;
+  /// Groups that were looked up, until a tick finds that they wait for nothing. Views of their ids.
+  std::map<std::string_view, Group*> ticking_;
   std::map<ProducerId, std::set<std::string>> awaiting_marker_;  // groups with pending offsets
   std::map<std::string, GroupState> restored_;                   // while the partition is read
   StoredConsumerGroups restored_consumers_;                      // likewise

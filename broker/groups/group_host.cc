@@ -40,6 +40,14 @@ PartitionIndex offsets_partition_of(const std::string& group_id, std::int32_t pa
   return PartitionIndex((java_hash(group_id) & INT32_MAX) % partitions);
 }
 
+void GroupHost::begin(Now now) {
+  if (const Duration gap = now.mono - now_.mono; gap > kCoordinatorPauseTime) {
+    for (auto& [id, led] : led_) led.groups->extend_deadlines(gap);
+  }
+  now_ = now;
+  logs_.begin(now);
+}
+
 // --- Which partitions are led here ---
 
 void GroupHost::on_metadata(const MetadataView& metadata, NodeId self) {

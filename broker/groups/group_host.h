@@ -37,10 +37,7 @@ class GroupHost final : private CoordinatorLogs::Host {
         logs_(kOffsetsTopic, self, shard_count, TokenOwner::kGroupLogs, *this),
         archive_(self) {}
 
-  void begin(Now now) {
-    now_ = now;
-    logs_.begin(now);
-  }
+  void begin(Now now);
   void on_metadata(const MetadataView& metadata, NodeId self);
   /// Gets the answers with its tokens.
   [[nodiscard]] CoordinatorLogs& logs() { return logs_; }

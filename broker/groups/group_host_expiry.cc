@@ -33,8 +33,15 @@ void GroupHost::look_for_old_offsets(const TopicPartitionId& id, Led& led) {
   led.groups->forget_topics(is_topic_there(), kNewTopicKnown);
   pass_on_actions(id, led);
   std::map<NamedPartition, std::vector<OldOffset>> by_partition;
-  for (OldOffset& old : led.groups->old_offsets())
-    by_partition[old.partition].push_back(std::move(old));
+  std::vector<OldOffset> abandoned;
+  const auto exempt = config_.retention_max ? retention_groups(*image_) : std::set<std::string>();
+  for (OldOffset& old : led.groups->old_offsets()) {
+    const bool is_abandoned = config_.retention_max && old.age >= *config_.retention_max &&
+                              !exempt.contains(old.group_id);
+    (is_abandoned ? abandoned : by_partition[old.partition]).push_back(std::move(old));
+  }
+  led.groups->forget(abandoned);
+  pass_on_actions(id, led);
   for (auto& [partition, old] : by_partition) {
     const controller::Topic* const topic = image_->topic(std::string_view(partition.first));
     if (topic == nullptr) continue;
@@ -86,7 +93,7 @@ void GroupHost::forget_if_deleted(const Asked& asked, Led& led, const FetchedPar
   if (part.log_start == kNoOffset) return;
   std::vector<OldOffset> deleted;
   std::copy_if(asked.old.begin(), asked.old.end(), std::back_inserter(deleted),
-               [&](const OldOffset& old) { return old.offset < part.log_start; });
+               [&](const OldOffset& old) { return old.offset < part.lowest_fetch_offset; });
   led.groups->begin(now_);
   led.groups->forget(deleted);
   pass_on_actions(asked.id, led);

@@ -228,7 +228,7 @@ void GroupCoordinator::delete_group(const std::string& id, GroupActions::Told to
                    end_deletion(*left, partitions, is_committed);
                    // Somebody may have joined or committed meanwhile: that is stored behind the
                    // deletion.
-                   if (is_committed && left->is_idle() && !left->consumer) groups_.erase(id);
+                   if (is_committed && left->is_idle() && !left->consumer) erase(id);
                  });
 }
 
@@ -241,7 +241,7 @@ void GroupCoordinator::delete_if_idle(const std::string& id) {
     });
   }
   if (group->generation > 0) return delete_group(id, [](KafkaError) {});
-  groups_.erase(id);  // it never had members, and no record
+  erase(id);  // it never had members, and no record
 }
 
 }  // namespace millrace::broker

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,5 +24,8 @@ using FindCommitted = std::function<std::optional<Offset>(
 /// that nobody knows.
 std::vector<AddressedProgress> group_progress_news(const controller::MetadataImage& image,
                                                    const FindCommitted& committed);
+
+/// The groups that any topic names in millrace.retention.groups.
+std::set<std::string> retention_groups(const controller::MetadataImage& image);
 
 }  // namespace millrace::broker

@@ -30,6 +30,8 @@ struct GroupClient {
   std::string id;
   std::string host;
   std::string principal{};
+  /// False where the client may use its heartbeat interval as the timeout of its heartbeats.
+  bool takes_short_intervals = true;
 };
 
 using NamedPartition = std::pair<std::string, PartitionIndex>;

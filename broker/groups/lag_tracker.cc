@@ -17,6 +17,7 @@ void LagTracker::note(const std::string& group, const TopicPartitionId& id, Offs
 
 std::vector<LagAsk> LagTracker::take_questions() {
   std::vector<LagAsk> questions;
+  unanswered_.clear();
   for (auto& [id, groups] : positions_) {
     std::erase_if(groups, [](const auto& each) { return !each.second.is_noted; });
     std::set<Offset> offsets;
@@ -25,6 +26,7 @@ std::vector<LagAsk> LagTracker::take_questions() {
       position.is_noted = false;
       position.is_asked = true;
     }
+    if (!groups.empty()) unanswered_[id] = groups.size();
     std::size_t count = 0;
     for (const Offset offset : offsets) {
       if (count++ % kLagOffsetsMax == 0) questions.emplace_back().id = id;
@@ -36,15 +38,17 @@ std::vector<LagAsk> LagTracker::take_questions() {
 }
 
 void LagTracker::on_answer(const LagAnswer& answer, Now now) {
-  const auto groups = positions_.find(answer.id);
-  if (groups == positions_.end()) return;
-  std::map<Offset, LagAnswer::Unread> told;
-  for (const LagAnswer::Unread& unread : answer.unread) told.emplace(unread.committed, unread);
-  for (auto& [group, position] : groups->second) {
+  const auto waiting = unanswered_.find(answer.id);
+  if (waiting == unanswered_.end()) return;
+  std::map<Offset, const LagAnswer::Unread*> told;
+  for (const LagAnswer::Unread& unread : answer.unread) told.emplace(unread.committed, &unread);
+  for (auto& [group, position] : positions_.at(answer.id)) {
     const auto own = told.find(position.committed);
-    if (own != told.end() && std::exchange(position.is_asked, false))
-      update(position, answer, own->second, now);
+    if (own == told.end() || !std::exchange(position.is_asked, false)) continue;
+    update(position, answer, *own->second, now);
+    --waiting->second;
   }
+  if (waiting->second == 0) unanswered_.erase(waiting);
 }
 
 void LagTracker::update(Position& position, const LagAnswer& answer,

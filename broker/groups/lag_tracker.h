@@ -45,6 +45,8 @@ class LagTracker {
                      Now now);
 
   std::map<TopicPartitionId, std::map<std::string, Position>> positions_;  // ... and by group
+  /// Positions that wait for a response. The trackers of a shard all see each other's responses.
+  std::map<TopicPartitionId, std::size_t> unanswered_;
 };
 
 }  // namespace millrace::broker

@@ -17,14 +17,20 @@ OffsetExpiry::OffsetExpiry(const Group& group, Duration retention)
 
 std::optional<TimestampMs> OffsetExpiry::end_of(const std::string& topic,
                                                 const CommittedOffset& committed) const {
-  const auto kept = committed.retention.value_or(retention_).count();
+  const auto since = unused_since(topic, committed);
+  if (!since) return std::nullopt;
+  return *since + committed.retention.value_or(retention_).count();
+}
+
+std::optional<TimestampMs> OffsetExpiry::unused_since(const std::string& topic,
+                                                      const CommittedOffset& committed) const {
   if (group_.phase == Group::Phase::kEmpty && group_.member_count() == 0) {
     const TimestampMs emptied_at =
         group_.consumer ? group_.consumer->epochs().target_at : group_.changed_at;
-    return std::max(emptied_at, committed.committed_at) + kept;
+    return std::max(emptied_at, committed.committed_at);
   }
   if (!subscribed_ || subscribed_->contains(topic)) return std::nullopt;
-  return committed.committed_at + kept;
+  return committed.committed_at;
 }
 
 std::vector<OldOffset> GroupCoordinator::old_offsets() {
@@ -34,7 +40,10 @@ std::vector<OldOffset> GroupCoordinator::old_offsets() {
     const OffsetExpiry expiry(at->second, actions_.config.retention);
     for (const auto& [partition, committed] : at->second.offsets) {
       const auto end = expiry.end_of(partition.first, committed);
-      if (end && *end <= actions_.now.wall) old.push_back({at->first, partition, committed.offset});
+      if (!end || *end > actions_.now.wall) continue;
+      const std::chrono::milliseconds age(actions_.now.wall -
+                                          *expiry.unused_since(partition.first, committed));
+      old.push_back({at->first, partition, committed.offset, age});
     }
   }
   // The next time everything from the start again, once it came to the end.

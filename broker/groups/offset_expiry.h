@@ -16,6 +16,7 @@ struct OldOffset {
   std::string group_id;
   NamedPartition partition;
   Offset offset;
+  std::chrono::milliseconds age{};  // since the group last used it
 };
 
 /// The expiry of one group's offsets, as long as the group stays as it is. The group outlives it.
@@ -28,6 +29,9 @@ class OffsetExpiry {
   /// and while the members rebalance.
   [[nodiscard]] std::optional<TimestampMs> end_of(const std::string& topic,
                                                   const CommittedOffset& committed) const;
+  /// When that retention time began.
+  [[nodiscard]] std::optional<TimestampMs> unused_since(const std::string& topic,
+                                                        const CommittedOffset& committed) const;
 
  private:
   const Group& group_;

@@ -24,9 +24,13 @@ GroupPlace find_group(Desk& desk, const Call& call, Operation operation,
 
 void ask_group(Desk& desk, const Call& call, Token token, std::uint32_t slot,
                const TopicPartitionId& id, GroupRequest request) {
+  // librdkafka does not, and its bindings give it many names; it always sends one.
+  const std::string& software = desk.software(call.id.connection).name;
+  const bool takes_short_intervals =
+      software.empty() || software == "apache-kafka-java" || software == "kgo";
   desk.ask(desk.owner_of(id), GroupAsk{desk.asker(token), slot, id,
                                        GroupClient{call.context.client_id, call.context.client_host,
-                                                   call.context.principal},
+                                                   call.context.principal, takes_short_intervals},
                                        call.version, std::move(request)});
 }
 

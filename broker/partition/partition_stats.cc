@@ -54,6 +54,7 @@ PartitionStats Partition::stats() const {
     stats.log_end = log_->log_end();
     stats.bytes = log_->bytes();
     stats.segments = log_->segment_count();
+    stats.markers_at_end = markers_before(high_watermark_);
     stats.retention = retention_stats(*log_, write_rate_.per_second());
   }
   stats.is_leader = is_leader();

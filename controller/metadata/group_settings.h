@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/settings/settings.h"
 #include "base/settings/settings_table.h"
 
 /// Settings that a single consumer group can have. The default of each is the node's setting of the
@@ -27,6 +28,11 @@ inline const SettingSpec* default_of_group_setting(std::string_view name) {
     if (each == name) return find_setting("group." + std::string(name), SettingScope::kNode);
   }
   return nullptr;
+}
+
+/// The node's setting that bounds a group's: `bound` is "min" or "max". Requires: a group setting.
+inline std::string bound_of_group_setting(std::string_view name, std::string_view bound) {
+  return "group.consumer." + std::string(bound) + std::string(name.substr(name.find('.')));
 }
 
 }  // namespace millrace::controller

@@ -158,7 +158,7 @@ Status check_named_once(const std::string& name, std::set<std::string>& earlier)
   return fail(ErrorCode::kInvalidRequest, name + " is named twice");
 }
 
-Status change_of_group(const ConfigChange& change, SettingMap& configs) {
+Status change_of_group(const Settings& settings, const ConfigChange& change, SettingMap& configs) {
   const SettingSpec* const spec = default_of_group_setting(change.name);
   if (spec == nullptr) {
     return fail(ErrorCode::kInvalidConfig,
@@ -174,12 +174,19 @@ Status change_of_group(const ConfigChange& change, SettingMap& configs) {
   SettingSpec of_group = *spec;
   of_group.name = change.name;
   ASSIGN_OR_RETURN(configs[change.name], check_setting(of_group, *change.value));
-  return {};
+  const std::string min = bound_of_group_setting(change.name, "min");
+  const std::string max = bound_of_group_setting(change.name, "max");
+  const std::int64_t value = std::stoll(configs[change.name]);
+  if (value >= settings.get_long(min) && value <= settings.get_long(max)) return {};
+  return fail(ErrorCode::kInvalidConfig,
+              fmt::format("{} must be from {} ({}) to {} ({})", change.name, settings.get_long(min),
+                          min, settings.get_long(max), max));
 }
 
 /// `new_groups`: those that have got their first settings earlier in this command.
-Result<MetadataTransaction> alter_group(const MetadataImage& image, const AlterConfig& group,
+Result<MetadataTransaction> alter_group(const Context& context, const AlterConfig& group,
                                         bool replace_all, std::size_t& new_groups) {
+  const MetadataImage& image = context.image;
   if (image.version_level() < kConsumerGroupsVersion) {
     return fail(ErrorCode::kUnsupportedVersion,
                 fmt::format("settings of a group need {} {}, the cluster is at {}", kVersionFeature,
@@ -195,7 +202,7 @@ Result<MetadataTransaction> alter_group(const MetadataImage& image, const AlterC
   std::set<std::string> names;
   for (const auto& change : group.changes) {
     RETURN_IF_ERROR(check_named_once(change.name, names));
-    RETURN_IF_ERROR(change_of_group(change, after));
+    RETURN_IF_ERROR(change_of_group(context.settings, change, after));
   }
   if (before.empty() && !after.empty() &&
       image.group_configs().size() + ++new_groups > kGroupsWithSettingsMax) {
@@ -209,7 +216,7 @@ Result<MetadataTransaction> alter_group(const MetadataImage& image, const AlterC
 Result<MetadataTransaction> alter(const Context& context, const AlterConfig& resource,
                                   bool replace_all, std::size_t& new_groups) {
   if (resource.resource == ConfigResource::kGroup)
-    return alter_group(context.image, resource, replace_all, new_groups);
+    return alter_group(context, resource, replace_all, new_groups);
   const bool is_topic = resource.resource == ConfigResource::kTopic;
   const auto* topic = is_topic ? context.image.topic(resource.name) : nullptr;
   if (is_topic && topic == nullptr) {
@@ -254,7 +261,11 @@ MetadataTransaction min_isr_changes(const Context& context, const MetadataTransa
   const auto& of_cluster = (*image)->cluster_configs();
   if (const auto found = of_cluster.find(kMinIsrSetting); found != of_cluster.end())
     (void)settings.set(kMinIsrSetting, found->second, SettingSource::kDynamicCluster);
-  return follow_min_isr(settings, **image);
+  if (of_cluster != context.image.cluster_configs()) return follow_min_isr(settings, **image);
+  std::vector<const Topic*> changed;
+  for (const auto& [before, after] : (*image)->topics_changed_since(context.image))
+    changed.push_back(after);
+  return follow_min_isr(settings, changed);
 }
 
 }  // namespace

@@ -12,14 +12,19 @@ namespace {
 
 using broker::GroupStats;
 using NamedPartition = std::pair<std::string, PartitionIndex>;
-using Ends = std::map<NamedPartition, Offset>;
+struct LogEnd {
+  Offset high_watermark;
+  Offset records_end;  // only transaction markers follow
+};
+using Ends = std::map<NamedPartition, LogEnd>;
 
 Ends ends_of(const NodeSample& sample) {
   Ends ends;
   for (const auto& shard : sample.shards) {
     for (const auto& each : shard.partitions) {
       if (each.is_in_sync && !each.is_offline)
-        ends[{each.topic, each.id.partition}] = each.high_watermark;
+        ends[{each.topic, each.id.partition}] = {each.high_watermark,
+                                                 each.high_watermark + -each.markers_at_end};
     }
   }
   return ends;
@@ -29,7 +34,9 @@ Ends ends_of(const NodeSample& sample) {
 std::optional<std::int64_t> lag_of(const GroupStats::Committed& committed, const Ends& ends) {
   if (committed.offset < Offset(0)) return std::nullopt;
   if (const auto end = ends.find({committed.topic, committed.partition}); end != ends.end())
-    return std::max<std::int64_t>(0, end->second - committed.offset);
+    return committed.offset >= end->second.records_end
+               ? 0
+               : end->second.high_watermark - committed.offset;
   if (committed.lag) return committed.lag->records;
   return std::nullopt;
 }
@@ -112,7 +119,7 @@ void add_offset_expiry(MetricsText& text, const GroupStats& group, const Ends& e
   Duration least = Duration::max();
   for (const auto& committed : group.offsets) {
     const auto end = ends.find({committed.topic, committed.partition});
-    if (committed.until_expiry && end != ends.end() && end->second <= committed.offset)
+    if (committed.until_expiry && end != ends.end() && end->second.records_end <= committed.offset)
       least = std::min(least, *committed.until_expiry);
   }
   if (least == Duration::max()) return;

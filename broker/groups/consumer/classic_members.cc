@@ -49,13 +49,13 @@ KafkaError ClassicMembers::check_join(const kafka::JoinGroupRequest& request) co
   if (request.member_id.empty()) return KafkaError::kNone;
   if (member != nullptr && !member->profile.classic) return KafkaError::kUnknownMemberId;
   if (!request.group_instance_id) {
-    // An unknown id may have come with MEMBER_ID_REQUIRED. With partitions it is of a removed
-    // member, which would commit for them once more.
+    // An unknown id with partitions is that of a removed member, which would commit for them once
+    // more. It has to take a new id; some clients name their old partitions under that one, too.
     const auto subscription = kafka::decode_subscription(request.protocols.front().metadata);
-    const bool was_removed = member == nullptr && subscription &&
-                             std::ranges::any_of(subscription->owned, [](const auto& topic) {
-                               return !topic.partitions.empty();
-                             });
+    const bool was_removed =
+        member == nullptr && !group_.expected.contains(request.member_id) && subscription &&
+        std::ranges::any_of(subscription->owned,
+                            [](const auto& topic) { return !topic.partitions.empty(); });
     return was_removed ? KafkaError::kUnknownMemberId : KafkaError::kNone;
   }
   const ConsumerMember* const instance = consumers_.static_member(request.group_instance_id);
@@ -81,9 +81,12 @@ void ClassicMembers::join(const GroupAsker& from, const GroupClient& client, std
   if (const auto full = check_limits(consumers_, actions.config, response.member_id, *profile))
     return actions.answer(from, refusal(request, full->error));
   if (needs_member_id(request, version)) {
+    if (group_.expected.size() < actions.config.consumers_max)
+      group_.expected[response.member_id] = actions.now.mono + joining.session_timeout;
     response.error_code = KafkaError::kMemberIdRequired;
     return actions.answer(from, std::move(response));
   }
+  group_.expected.erase(response.member_id);
   const ConsumerMember& member = rebalance_.update(response.member_id, std::move(*profile));
   const auto& [protocol, subscription] = joining.protocols.front();
   rebalance_.renew_session(member);

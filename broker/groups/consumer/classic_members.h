@@ -19,7 +19,8 @@ class ClassicMembers {
  public:
   /// Both outlive it. Requires: group.consumer.
   ClassicMembers(Group& group, const ConsumerSurroundings& around)
-      : consumers_(*group.consumer),
+      : group_(group),
+        consumers_(*group.consumer),
         around_(around),
         rebalance_(consumers_, around.actions, around.topics),
         writer_(group, around) {}
@@ -42,6 +43,7 @@ class ClassicMembers {
   [[nodiscard]] bool must_rejoin(const ConsumerMember& member) const;
   [[nodiscard]] MonotonicTime rebalance_end(const ConsumerMember& member) const;
 
+  Group& group_;
   ConsumerGroup& consumers_;
   const ConsumerSurroundings& around_;
   ConsumerRebalance rebalance_;

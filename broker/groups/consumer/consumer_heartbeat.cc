@@ -172,7 +172,8 @@ void ConsumerHeartbeat::stay(ConsumerGroup& group, ConsumerGroupHeartbeatRespons
   const bool has_missed_answer = report_.epoch != member.assignment.epoch;
   const bool has_other_partitions = rebalance.advance(member, report_);
   response.member_epoch = member.assignment.epoch.value();
-  response.heartbeat_interval_ms = std::max(1, whole_ms(rebalance.heartbeat_interval(member)));
+  response.heartbeat_interval_ms =
+      std::max(1, whole_ms(rebalance.heartbeat_interval(member, client_)));
   if (has_other_partitions || has_missed_answer || is_full(request_)) {
     response.assignment.emplace().topic_partitions =
         rows_by_topic<ConsumerGroupHeartbeatResponse::TopicPartitions>(

@@ -60,7 +60,7 @@ std::optional<GroupRefusal> check_limits(const ConsumerGroup& group, const Group
 }
 
 ConsumerTimes ConsumerRebalance::times() const {
-  return actions_.config.consumer_times.with(topics_.image().configs_of_group(group_.id()));
+  return actions_.config.times_of(topics_.image().configs_of_group(group_.id()));
 }
 
 // --- Members ---
@@ -211,8 +211,10 @@ void ConsumerRebalance::start_sessions() {
   }
 }
 
-Duration ConsumerRebalance::heartbeat_interval(const ConsumerMember& member) const {
+Duration ConsumerRebalance::heartbeat_interval(const ConsumerMember& member,
+                                               const GroupClient& client) const {
   const Duration usual = times().heartbeat;
+  if (!client.takes_short_intervals) return usual;
   const Duration soon = std::max<Duration>(
       kEarlyHeartbeatInterval,
       kEarlyHeartbeatSpacing * static_cast<std::int64_t>(group_.members().size()));

@@ -44,7 +44,8 @@ class ConsumerRebalance {
   bool advance(const ConsumerMember& member, const MemberReport& report);
   void renew_session(const ConsumerMember& member);
   /// When the member should send its next heartbeat: sooner than usual if it will have news then.
-  [[nodiscard]] Duration heartbeat_interval(const ConsumerMember& member) const;
+  [[nodiscard]] Duration heartbeat_interval(const ConsumerMember& member,
+                                            const GroupClient& client) const;
 
   /// After loading or converting: every member gets its full timeouts.
   void start_sessions();

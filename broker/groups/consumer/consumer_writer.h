@@ -45,6 +45,10 @@ class ConsumerWriter {
   /// After every change.
   void maybe_store();
   void on_tick();
+  [[nodiscard]] bool has_unstored_changes() const {
+    return queue_.under_way || !queue_.next.changes.empty() || queue_.next.is_classic ||
+           !queue_.next.waiters.empty();
+  }
   void resign();
 
  private:

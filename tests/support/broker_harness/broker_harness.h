@@ -96,6 +96,11 @@ class BrokerHarness {
   void settle();
   /// Lets time pass, tick by tick.
   void pass(std::chrono::milliseconds time);
+  /// Lets time pass while the process stands still.
+  void pause(std::chrono::milliseconds time) {
+    now_.mono += time;
+    now_.wall = now_.wall + time.count();
+  }
   bool writer_runs = true;        // writes reach the disk
   bool rounds_run = true;         // ... and become durable
   bool cold_reads_run = true;     // reads that wait for the disk

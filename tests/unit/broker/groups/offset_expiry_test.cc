@@ -57,6 +57,21 @@ TEST_CASE("an offset that is committed while its expiry is being stored stays") 
   REQUIRE(f.committed() == Offset(5));
 }
 
+TEST_CASE(
+    "an offset with unread records expires at the maximum age, unless retention waits for its "
+    "group") {
+  auto settings = kQuickly;
+  settings["millrace.offsets.retention.max.ms"] = "150000";
+  Expiring f(settings, 1);
+  const bool is_exempt = GENERATE(false, true);
+  if (is_exempt) f.broker.create_topic("other", 1, {{"millrace.retention.groups", kGroup}});
+  REQUIRE(f.commit(2) == KafkaError::kNone);
+  f.pass_minutes(2);
+  REQUIRE(f.committed() == Offset(2));
+  f.pass_minutes(2);
+  REQUIRE(f.committed() == (is_exempt ? Offset(2) : kNoOffset));
+}
+
 TEST_CASE("an offset stays while its group can read on from there") {
   Expiring f;
   REQUIRE(f.commit(2) == KafkaError::kNone);

@@ -4,6 +4,7 @@
 #include "broker/limits.h"
 #include "controller/metadata/codec.h"
 #include "controller/metadata/group_settings.h"
+#include "proto/kafka/messages/api_versions.h"
 #include "proto/kafka/messages/describe_configs.h"
 #include "proto/kafka/messages/incremental_alter_configs.h"
 #include "tests/unit/broker/groups/consumer/consumer_fixture.h"
@@ -293,6 +294,62 @@ TEST_CASE("consumer group: a group's own settings take the place of the node's")
   REQUIRE(a.interval_ms == 1'500);
   f.broker.pass(seconds(4));
   REQUIRE(a.heartbeat() == KafkaError::kUnknownMemberId);
+}
+
+TEST_CASE("consumer group: the node bounds a group's own settings") {
+  Fixture f(1, {{"group.consumer.min.session.timeout.ms", "10000"},
+                {"group.consumer.max.session.timeout.ms", "60000"}});
+  const auto alter = [&](const char* value) {
+    kafka::IncrementalAlterConfigsRequest request;
+    request.resources = {{32, kGroup, {{"consumer.session.timeout.ms", 0, value, {}}}, {}}};
+    return f.broker.ask<kafka::IncrementalAlterConfigsResponse>(1, request)
+        .responses.at(0)
+        .error_code;
+  };
+  REQUIRE(alter("9999") == KafkaError::kInvalidConfig);
+  REQUIRE(alter("60001") == KafkaError::kInvalidConfig);
+  REQUIRE(alter("60000") == KafkaError::kNone);
+
+  Settings settings;
+  REQUIRE(settings.set("group.consumer.max.session.timeout.ms", "20000"));
+  REQUIRE(
+      GroupConfig::from(settings).times_of({{"consumer.session.timeout.ms", "60000"}}).session ==
+      seconds(20));
+}
+
+TEST_CASE("consumer group: a pause of the coordinator does not end sessions") {
+  ConsumerFixture f;
+  Consumer a(f.broker, "a");
+  f.settle({&a});
+  f.broker.pause(seconds(100));
+  f.broker.pass(seconds(1));
+  REQUIRE(a.heartbeat() == KafkaError::kNone);
+  f.broker.pause(seconds(100));
+  f.broker.pass(seconds(46));
+  REQUIRE(a.heartbeat() == KafkaError::kUnknownMemberId);
+}
+
+TEST_CASE("classic group: a pause of the coordinator does not end sessions") {
+  Fixture f;
+  Member member(f.broker);
+  enter(f, member);
+  f.broker.pause(seconds(100));
+  f.broker.pass(seconds(1));
+  REQUIRE(member.heartbeat() == KafkaError::kNone);
+}
+
+TEST_CASE("consumer group: librdkafka gets the usual heartbeat interval while it waits") {
+  ConsumerFixture f;
+  kafka::ApiVersionsRequest hello;
+  hello.client_software_name = "confluent-kafka-python";
+  hello.client_software_version = "2.16.0";
+  f.broker.ask<kafka::ApiVersionsResponse>(3, hello);
+  Consumer a(f.broker, "a");
+  Consumer b(f.broker, "b");
+  REQUIRE(a.heartbeat() == KafkaError::kNone);
+  REQUIRE(b.heartbeat() == KafkaError::kNone);
+  REQUIRE(b.partitions().empty());
+  REQUIRE(b.interval_ms == 5'000);
 }
 
 TEST_CASE("consumer group: a limited number of groups have settings") {

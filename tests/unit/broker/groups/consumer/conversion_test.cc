@@ -143,6 +143,13 @@ TEST_CASE("conversion: a removed classic member that rejoins with its partitions
   classic.begin_join();
   REQUIRE(classic.end_join());
   REQUIRE(classic.joined.error_code == KafkaError::kUnknownMemberId);
+
+  // As franz-go does: it takes a new id and still names its old partitions.
+  classic.id.clear();
+  classic.begin_join();
+  REQUIRE(classic.end_join());
+  REQUIRE(classic.joined.error_code == KafkaError::kNone);
+  REQUIRE(f.describe_consumers().members.size() == 2);
 }
 
 TEST_CASE("conversion: a join that waits is told to join again") {
