@@ -346,7 +346,11 @@ def main():
     options = parser.parse_args()
     if not os.environ.get("MILLRACE_OPTIONS_ONLY"):  # ./dev asks so before it installs and builds
         options.action(options)
+        sys.stdout.flush()
 
 
 if __name__ == "__main__":
-    main()
+    try:
+        main()
+    except BrokenPipeError:  # the reader of the output, such as head, has ended
+        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
