@@ -3,8 +3,8 @@
 namespace millrace::broker {
 
 void AclAuthorizer::on_acls(const std::shared_ptr<const controller::Acls>& acls) {
-  if (rules_ && rules_->acls() == acls) return;
-  rules_ = std::make_unique<const controller::AclRules>(acls, policy_);
+  if (rules_) return rules_->update(acls);
+  rules_ = std::make_unique<controller::AclRules>(acls, policy_);
 }
 
 AclDecision AclAuthorizer::decide(const RequestContext& who, Operation operation, ResourceType type,

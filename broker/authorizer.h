@@ -40,7 +40,7 @@ class AclAuthorizer final : public Authorizer {
 
  private:
   const controller::AccessPolicy policy_;
-  std::unique_ptr<const controller::AclRules> rules_;
+  std::unique_ptr<controller::AclRules> rules_;
 };
 
 }  // namespace millrace::broker

@@ -14,8 +14,15 @@ bool MetadataView::take(controller::ImagePtr image) {
   const bool are_settings_new = !image_ || image_->cluster_configs() != image->cluster_configs() ||
                                 image_->broker_configs() != image->broker_configs();
   if (are_settings_new) effective_ = controller::effective_settings(node_settings_, *image, self_);
-  traits_.clear();
+  concerns_all_partitions_ = are_settings_new || image_->brokers() != image->brokers() ||
+                             image_->features() != image->features();
+  previous_ = image_ ? std::move(image_) : controller::MetadataImage::empty();
   image_ = std::move(image);
+  topic_changes_ = image_->topics_changed_since(*previous_);
+  if (concerns_all_partitions_) traits_.clear();
+  for (const auto& [before, after] : topic_changes_) {
+    if (before != nullptr) traits_.erase(before->id);
+  }
   return are_settings_new;
 }
 
@@ -29,29 +36,64 @@ const TopicTraits& MetadataView::traits(const controller::Topic& topic) {
   return traits_.emplace(topic.id, resolve_traits(effective_, topic)).first->second;
 }
 
-std::vector<HostedPartition> MetadataView::hosted_by(ShardIndex shard, std::size_t shard_count,
-                                                     Offset made_end) {
-  std::vector<HostedPartition> hosted;
-  for (const controller::Topic* topic : image_->topics()) {
-    for (std::size_t index = 0; index < topic->partitions.size(); ++index) {
-      const controller::Partition& state = topic->partitions[index];
-      const TopicPartitionId id{topic->id, PartitionIndex(static_cast<std::int32_t>(index))};
-      const auto& replicas = state.replicas;
-      if (std::find(replicas.begin(), replicas.end(), self_) == replicas.end()) continue;
-      if (shard_of(id, shard_count) != shard) continue;
-      const TopicTraits& topic_traits = traits(*topic);
-      HostedPartition& one = hosted.emplace_back();
-      one.id = id;
-      one.topic = topic->name;
-      one.is_made = topic->partitions_created_at[index] < made_end;
-      one.role = {state.leader, state.leader_epoch, state.partition_epoch, state.replicas,
-                  state.isr,    state.elr,          state.min_isr};
-      one.config = topic_traits.log;
-      one.config.snapshots_markers = image_->version_level() >= controller::kRecentMarkersVersion;
-      one.config.segment_jitter_ms = draw_jitter_ms(id, one.config.segment_jitter_ms);
+std::set<TopicPartitionId> MetadataView::changed_partitions() const {
+  std::set<TopicPartitionId> changed;
+  for (const auto& [before, after] : topic_changes_) {
+    const controller::Topic& topic = after != nullptr ? *after : *before;
+    const bool keeps_settings =
+        before != nullptr && after != nullptr && before->configs == after->configs;
+    for (std::size_t index = 0; index < topic.partitions.size(); ++index) {
+      const bool is_same =
+          keeps_settings && index < before->partitions.size() &&
+          before->partitions[index] == after->partitions[index] &&
+          before->partitions_created_at[index] == after->partitions_created_at[index];
+      if (!is_same) changed.insert({topic.id, PartitionIndex(static_cast<std::int32_t>(index))});
     }
   }
+  return changed;
+}
+
+HostedPartitions MetadataView::hosted_by(ShardIndex shard, std::size_t shard_count, Offset made_end,
+                                         const std::vector<OpenedLog>& opened) {
+  HostedPartitions hosted;
+  std::set<TopicPartitionId> waiting = std::exchange(not_made_, {});
+  if (concerns_all_partitions_) {
+    for (const controller::Topic* topic : image_->topics()) {
+      for (PartitionIndex index(0); std::cmp_less(index.value(), topic->partitions.size());
+           index = PartitionIndex(index.value() + 1)) {
+        if (shard_of({topic->id, index}, shard_count) == shard)
+          add_if_hosted(*topic, index, made_end, hosted.assigned);
+      }
+    }
+    return hosted;
+  }
+  std::set<TopicPartitionId>& scope = hosted.scope.emplace(changed_partitions());
+  scope.merge(waiting);
+  for (const OpenedLog& log : opened) scope.insert(log.id);
+  std::erase_if(scope, [&](const auto& id) { return shard_of(id, shard_count) != shard; });
+  for (const TopicPartitionId& id : scope) {
+    if (image_->partition(id) != nullptr)
+      add_if_hosted(*image_->topic(id.topic_id), id.partition, made_end, hosted.assigned);
+  }
   return hosted;
+}
+
+void MetadataView::add_if_hosted(const controller::Topic& topic, PartitionIndex index,
+                                 Offset made_end, std::vector<HostedPartition>& to) {
+  const auto position = static_cast<std::size_t>(index.value());
+  const controller::Partition& state = topic.partitions[position];
+  if (std::find(state.replicas.begin(), state.replicas.end(), self_) == state.replicas.end())
+    return;
+  HostedPartition& one = to.emplace_back();
+  one.id = {topic.id, index};
+  one.topic = topic.name;
+  one.is_made = topic.partitions_created_at[position] < made_end;
+  if (!one.is_made) not_made_.insert(one.id);
+  one.role = {state.leader, state.leader_epoch, state.partition_epoch, state.replicas,
+              state.isr,    state.elr,          state.min_isr};
+  one.config = traits(topic).log;
+  one.config.snapshots_markers = image_->version_level() >= controller::kRecentMarkersVersion;
+  one.config.segment_jitter_ms = draw_jitter_ms(one.id, one.config.segment_jitter_ms);
 }
 
 BrokerStandings MetadataView::broker_standings() const {

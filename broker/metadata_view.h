@@ -19,7 +19,7 @@ namespace millrace::broker {
 
 /// One metadata image as a shard uses it: settings of the cluster laid over those of the node,
 /// topics with resolved traits, endpoints by listener, and which of this node's partitions cannot
-/// be served. Owned by the Shard; a new image is taken over as a whole.
+/// be served. Owned by the Shard.
 class MetadataView {
  public:
   /// `settings` outlives the view.
@@ -35,12 +35,18 @@ class MetadataView {
   [[nodiscard]] const controller::ImagePtr& shared_image() const { return image_; }
   /// The node's settings with the cluster's dynamic ones.
   [[nodiscard]] const Settings& settings() const { return effective_; }
+  /// What the last take() has changed.
+  [[nodiscard]] const std::vector<controller::TopicChange>& topic_changes() const {
+    return topic_changes_;
+  }
   /// Valid until the next take().
   const TopicTraits& traits(const controller::Topic& topic);
 
-  /// Everything that `shard` of this node owns; see HostedPartition::is_made for `made_end`.
-  std::vector<HostedPartition> hosted_by(ShardIndex shard, std::size_t shard_count,
-                                         Offset made_end = Offset(INT64_MAX));
+  /// What the last take() may have changed among the partitions that `shard` of this node owns, and
+  /// those of `opened`. To be called after each take(), always for the same shard. See
+  /// HostedPartition::is_made for `made_end`.
+  HostedPartitions hosted_by(ShardIndex shard, std::size_t shard_count, Offset made_end,
+                             const std::vector<OpenedLog>& opened);
 
   /// Registered brokers, as replicas have to know them.
   [[nodiscard]] BrokerStandings broker_standings() const;
@@ -70,10 +76,18 @@ class MetadataView {
   }
 
  private:
+  [[nodiscard]] std::set<TopicPartitionId> changed_partitions() const;
+  void add_if_hosted(const controller::Topic& topic, PartitionIndex index, Offset made_end,
+                     std::vector<HostedPartition>& to);
+
   const NodeId self_;
   const Settings& node_settings_;
   Settings effective_;
   controller::ImagePtr image_;
+  controller::ImagePtr previous_;  // which topic_changes_ points into
+  std::vector<controller::TopicChange> topic_changes_;
+  bool concerns_all_partitions_ = false;  // the last change
+  std::set<TopicPartitionId> not_made_;   // hosted partitions that wait for their directories
   std::map<TopicId, TopicTraits> traits_;
   std::map<ShardIndex, std::set<TopicPartitionId>> offline_;  // by the shard that said so
   bool is_isolated_ = false;

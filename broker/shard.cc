@@ -230,8 +230,9 @@ class Shard::Impl {
   void on(MetadataPublished& published) {
     if (metadata_.take(std::move(published.image))) take_settings(metadata_.settings());
     host_.set_knows_scrub_asks(metadata_.image().version_level() >= controller::kDiskFaultsVersion);
-    host_.on_metadata(metadata_.hosted_by(index_, config_.shard_count, published.made_end),
-                      std::move(published.opened), metadata_.broker_standings(),
+    const HostedPartitions hosted =
+        metadata_.hosted_by(index_, config_.shard_count, published.made_end, published.opened);
+    host_.on_metadata(hosted, std::move(published.opened), metadata_.broker_standings(),
                       [this](const TopicPartitionId& id) { return role_elsewhere(id); });
     groups_.on_metadata(metadata_, config_.node_id);
     transactions_.on_metadata(metadata_.shared_image(), config_.node_id);

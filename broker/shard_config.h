@@ -65,6 +65,18 @@ struct TopicCounters {
   std::uint64_t failed_produce_requests = 0;
   std::uint64_t failed_fetch_requests = 0;
   std::uint64_t fetches_out_of_range = 0;
+
+  void add(const TopicCounters& other) {
+    messages_in += other.messages_in;
+    bytes_in += other.bytes_in;
+    bytes_out += other.bytes_out;
+    bytes_rejected += other.bytes_rejected;
+    produce_requests += other.produce_requests;
+    fetch_requests += other.fetch_requests;
+    failed_produce_requests += other.failed_produce_requests;
+    failed_fetch_requests += other.failed_fetch_requests;
+    fetches_out_of_range += other.fetches_out_of_range;
+  }
 };
 struct RequestCounters {
   std::uint64_t requests = 0;
@@ -83,7 +95,7 @@ struct LoginCounters {
   std::uint64_t refused = 0;
 };
 struct ShardCounters {
-  std::map<std::string, TopicCounters> topics;
+  std::map<std::string, TopicCounters> topics;      // the empty name has the sum of deleted topics
   std::map<std::string, RequestCounters> requests;  // by API name
   std::map<std::string, LoginCounters> logins;      // by mechanism
   std::uint64_t denials = 0;                        // by the authorizer

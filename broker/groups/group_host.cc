@@ -52,20 +52,18 @@ void GroupHost::begin(Now now) {
 
 void GroupHost::on_metadata(const MetadataView& metadata, NodeId self) {
   node_ = self;
-  notice_deleted_topics(metadata.shared_image());
+  notice_deleted_topics(metadata);
   logs_.on_metadata(image_, self);
   archive_.on_hosted(logs_.hosted());
 }
 
-void GroupHost::notice_deleted_topics(const controller::ImagePtr& image) {
-  const controller::ImagePtr before = std::exchange(image_, image);
+void GroupHost::notice_deleted_topics(const MetadataView& metadata) {
+  image_ = metadata.shared_image();
   std::map<std::string, TopicId> deleted;
-  if (before != nullptr && !led_.empty()) {
-    for (const auto* topic : before->topics()) {
-      if (image->topic(topic->id) == nullptr) deleted[topic->name] = topic->id;
-    }
+  for (const auto& [before, after] : metadata.topic_changes()) {
+    if (after == nullptr) deleted[before->name] = before->id;
   }
-  topics_.on_image(image, !deleted.empty());
+  topics_.on_image(image_, !deleted.empty());
   if (deleted.empty()) return;
   const auto is_there = [&](const std::string& name, const TopicId& id) {
     const auto found = deleted.find(name);

@@ -100,7 +100,7 @@ class GroupHost final : private CoordinatorLogs::Host {
   /// Passes on what the groups of a partition want done.
   void pass_on_actions(const TopicPartitionId& id, Led& led);
   void tell_progress();
-  void notice_deleted_topics(const controller::ImagePtr& image);
+  void notice_deleted_topics(const MetadataView& metadata);
 
   // group_host_lag.cc
   void ask_for_lags();
@@ -122,7 +122,7 @@ class GroupHost final : private CoordinatorLogs::Host {
   Now now_{};
   std::map<TopicPartitionId, Led> led_;
   Questions<Asked> questions_{TokenOwner::kGroups};
-  controller::ImagePtr image_;  // seen last, to notice which topics go
+  controller::ImagePtr image_;
   std::vector<std::pair<ShardIndex, ShardMessage>> messages_;
   std::vector<GroupStoreJob> jobs_;
   CoordinatorLogs logs_;

@@ -221,7 +221,19 @@ DeskOutput Desk::take_output() {
   return std::exchange(output_, {});
 }
 
+TopicCounters& Desk::topic_counters(const std::string& topic) {
+  if (const auto found = counters_.topics.find(topic); found != counters_.topics.end())
+    return found->second;
+  // A request may outlive its topic.
+  return counters_.topics[metadata_.image().topic(topic) == nullptr ? std::string() : topic];
+}
+
 void Desk::on_metadata() {
+  for (const auto& [before, after] : metadata_.topic_changes()) {
+    if (after != nullptr) continue;
+    if (const auto deleted = counters_.topics.extract(before->name))
+      counters_.topics[""].add(deleted.mapped());
+  }
   if (config_.authorizer != nullptr) config_.authorizer->on_acls(metadata_.image().acls());
   end_logins_without_credential();
   const std::set<Token> waiting = awaiting_metadata_;

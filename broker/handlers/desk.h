@@ -59,9 +59,7 @@ class Desk {
   [[nodiscard]] const ShardConfig& config() const { return config_; }
   [[nodiscard]] SessionCache& sessions() { return sessions_; }
   [[nodiscard]] ShardCounters& counters() { return counters_; }
-  [[nodiscard]] TopicCounters& topic_counters(const std::string& topic) {
-    return counters_.topics[topic];
-  }
+  [[nodiscard]] TopicCounters& topic_counters(const std::string& topic);
   [[nodiscard]] Access access(const Call& call) { return {config_.authorizer, call, &audit_}; }
   [[nodiscard]] AuditTrail& audit() { return audit_; }
   /// What the client of this connection called itself in ApiVersions.

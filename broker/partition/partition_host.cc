@@ -104,15 +104,15 @@ void PartitionHost::on_stream(const ReplicaStreamChanged& changed) {
   replication_.on_stream(changed, ids, now_, outbox_);
 }
 
-void PartitionHost::on_metadata(const std::vector<HostedPartition>& assigned,
-                                std::vector<OpenedLog> opened, BrokerStandings brokers,
-                                const RoleElsewhere& role_elsewhere) {
+void PartitionHost::on_metadata(const HostedPartitions& changed, std::vector<OpenedLog> opened,
+                                BrokerStandings brokers, const RoleElsewhere& role_elsewhere) {
+  const auto& [assigned, scope] = changed;
   replication_.set_brokers(std::move(brokers));
   // One that is to come back gets a new directory, for which the old one has to go first.
   std::set<TopicPartitionId> kept;
   for (const HostedPartition& hosted : assigned)
     if (hosted.is_made || !leaving_.contains(hosted.id)) kept.insert(hosted.id);
-  remove_unassigned(kept, role_elsewhere);
+  remove_unassigned(scope, kept, role_elsewhere);
   for (OpenedLog& log : opened) {
     if (!kept.contains(log.id)) {  // deleted or moved away while its directory was made
       outbox_.let_go.push_back(log.id);
@@ -133,14 +133,26 @@ void PartitionHost::on_metadata(const std::vector<HostedPartition>& assigned,
     partition->on_role(hosted.role, hosted.config, now_, outbox_);
     publish_changes(*partition);
   }
-  publish_offline();
+  if (!scope) return publish_offline();
+  std::set<TopicPartitionId> offline = offline_;
+  offline.insert(kept.begin(), kept.end());
+  std::erase_if(offline, [&](const TopicPartitionId& id) {
+    return find(id) == nullptr || !find(id)->is_offline();
+  });
+  publish_offline(std::move(offline));
 }
 
-void PartitionHost::remove_unassigned(const std::set<TopicPartitionId>& kept,
+void PartitionHost::remove_unassigned(const std::optional<std::set<TopicPartitionId>>& scope,
+                                      const std::set<TopicPartitionId>& kept,
                                       const RoleElsewhere& role_elsewhere) {
-  std::vector<TopicPartitionId> unassigned;
-  for (const auto& [id, partition] : partitions_)
-    if (!kept.contains(id)) unassigned.push_back(id);
+  std::set<TopicPartitionId> unassigned = leaving_;
+  if (scope) {
+    unassigned.insert(scope->begin(), scope->end());
+  } else {
+    for (const auto& [id, partition] : partitions_) unassigned.insert(id);
+  }
+  std::erase_if(unassigned,
+                [&](const auto& id) { return kept.contains(id) || !partitions_.contains(id); });
   for (const TopicPartitionId& id : unassigned) {
     if (partitions_.at(id)->may_go(role_elsewhere(id), now_, outbox_)) {
       remove(id);
@@ -171,6 +183,10 @@ void PartitionHost::publish_offline() {
   for (const auto& [id, partition] : partitions_) {
     if (partition->is_offline()) offline.insert(id);
   }
+  publish_offline(std::move(offline));
+}
+
+void PartitionHost::publish_offline(std::set<TopicPartitionId> offline) {
   if (offline == offline_) return;
   offline_ = std::move(offline);
   for (std::size_t shard = 0; shard < shard_count_; ++shard) {

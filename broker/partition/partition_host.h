@@ -34,6 +34,13 @@ struct HostedPartition {
   bool is_made = true;
 };
 
+/// What a metadata image means for the partitions of one shard.
+struct HostedPartitions {
+  std::vector<HostedPartition> assigned;  // those of the scope that the shard owns from now on
+  /// The partitions that may have changed; all if it is not set.
+  std::optional<std::set<TopicPartitionId>> scope{};
+};
+
 /// The partitions that one shard owns: brings what is asked and reported to the right one, and
 /// keeps what several of them share (watches, disk reads, the bound on unwritten bytes). Owned by
 /// the Shard, lives on its loop. Everything it wants done is in the outbox when a call returns.
@@ -70,9 +77,8 @@ class PartitionHost {
   /// The role of a partition that has no replica here any more; without a leader when it is
   /// deleted.
   using RoleElsewhere = std::function<PartitionRole(const TopicPartitionId&)>;
-  /// `assigned` is everything that this shard owns from now on, `opened` the logs of those that are
-  /// new.
-  void on_metadata(const std::vector<HostedPartition>& assigned, std::vector<OpenedLog> opened,
+  /// `opened` are the logs of the partitions that are new.
+  void on_metadata(const HostedPartitions& hosted, std::vector<OpenedLog> opened,
                    BrokerStandings brokers, const RoleElsewhere& role_elsewhere);
 
   /// See ReplicaSurroundings.
@@ -137,7 +143,8 @@ class PartitionHost {
   void publish_changes(Partition& partition);
   void publish_damage(Partition& partition);
   void tell(const std::vector<Asker>& askers);
-  void remove_unassigned(const std::set<TopicPartitionId>& kept,
+  void remove_unassigned(const std::optional<std::set<TopicPartitionId>>& scope,
+                         const std::set<TopicPartitionId>& kept,
                          const RoleElsewhere& role_elsewhere);
   void remove(const TopicPartitionId& id);
   void go_on(FetchJob job);
@@ -149,6 +156,7 @@ class PartitionHost {
   void maybe_scrub();
   void on_scrubbed(const storage::ScrubPlan& plan, Result<storage::ScrubStep> step);
   void publish_offline();
+  void publish_offline(std::set<TopicPartitionId> offline);
   void fence(const storage::DirectoryFenced& event);
 
   const ShardIndex self_;

@@ -4,11 +4,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 
 #include "base/result.h"
+#include "controller/metadata/shared_set.h"
 
 /// Access control lists as the metadata holds them. All numbers are Kafka's, on the wire and in the
 /// log.
@@ -69,9 +69,12 @@ std::string_view name_of(Operation operation);
 /// `Allow User:alice Read on Topic 'orders' from *`.
 std::string describe(const Acl& acl);
 
-using Acls = std::set<Acl>;
+using Acls = SharedSet<Acl>;
 
-/// Rules that a cluster may have; each change of one copies the list of them.
+/// From this millrace.version on, the host of an ACL can be a network.
+inline constexpr std::int16_t kAclNetworksVersion = 4;
+
+/// Rules that a cluster may have.
 inline constexpr std::size_t kAclsMax = 50'000;
 
 /// Of a resource's name, a principal or a host. Longer names are covered by a prefix.

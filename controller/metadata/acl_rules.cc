@@ -33,10 +33,6 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(begin, text.find_last_not_of(kSpaces) + 1 - begin);
 }
 
-bool have_one_pattern(const Acl& a, const Acl& b) {
-  return a.resource == b.resource && a.pattern == b.pattern && a.name == b.name;
-}
-
 }  // namespace
 
 Result<SuperUsers> parse_super_users(std::string_view text) {
@@ -81,37 +77,42 @@ struct AclRules::Client {
 
 AclRules::AclRules(std::shared_ptr<const Acls> acls, AccessPolicy policy)
     : acls_(std::move(acls)), policy_(std::move(policy)) {
-  rules_.reserve(acls_->size());
-  for (const Acl& acl : *acls_) {
-    const bool has_host = acl.host != kAnyName;
-    has_hosts_ = has_hosts_ || has_host;
-    rules_.push_back({&acl, has_host ? parse_ip_address(acl.host) : std::nullopt});
-  }
-  // The list is sorted by resource first, so the rules of one pattern stand together.
-  for (auto begin = rules_.begin(); begin != rules_.end();) {
-    const auto end = std::find_if(begin, rules_.end(), [&](const Rule& rule) {
-      return !have_one_pattern(*rule.acl, *begin->acl);
-    });
-    index(Rules(begin, end));
-    begin = end;
-  }
-  for (auto& [type, rules] : by_type_) {
-    auto& lengths = rules.prefix_lengths;
-    std::sort(lengths.begin(), lengths.end(), std::greater<>());
-    lengths.erase(std::unique(lengths.begin(), lengths.end()), lengths.end());
-  }
+  for (const Acl& acl : *acls_) add(acl);
 }
 
-void AclRules::index(Rules of_pattern) {
-  const Acl& pattern = *of_pattern.front().acl;
-  OfType& rules = by_type_[pattern.resource];
-  if (pattern.pattern == PatternType::kLiteral) {
-    rules.literal.emplace(pattern.name, of_pattern);
-  } else {
-    rules.prefixed.emplace(pattern.name, of_pattern);
-    rules.prefix_lengths.push_back(pattern.name.size());
-  }
-  for (const Rule& rule : of_pattern) rules.by_principal[rule.acl->principal].push_back(&rule);
+void AclRules::update(std::shared_ptr<const Acls> acls) {
+  if (acls == acls_) return;
+  acls->changes_since(
+      *acls_, [this](const Acl& acl) { remove(acl); }, [this](const Acl& acl) { add(acl); });
+  acls_ = std::move(acls);
+}
+
+void AclRules::add(const Acl& acl) {
+  const bool has_host = acl.host != kAnyName;
+  if (has_host) ++acls_with_host_;
+  const Rule rule{&acl, has_host ? parse_ip_address(acl.host) : std::nullopt};
+  OfType& rules = by_type_[acl.resource];
+  const bool is_prefixed = acl.pattern == PatternType::kPrefixed;
+  (is_prefixed ? rules.prefixed : rules.literal)[acl.name][acl.principal].insert(rule);
+  rules.by_principal[acl.principal].insert(rule);
+  if (is_prefixed) ++rules.prefix_lengths[acl.name.size()];
+}
+
+void AclRules::remove(const Acl& acl) {
+  if (acl.host != kAnyName) --acls_with_host_;
+  const auto remove_from = [&](Rules& rules) {
+    std::set<Rule>& of_principal = rules.at(acl.principal);
+    of_principal.erase({&acl, std::nullopt});
+    if (of_principal.empty()) rules.erase(acl.principal);
+  };
+  OfType& rules = by_type_.at(acl.resource);
+  const bool is_prefixed = acl.pattern == PatternType::kPrefixed;
+  RulesByName& by_name = is_prefixed ? rules.prefixed : rules.literal;
+  remove_from(by_name.at(acl.name));
+  if (by_name.at(acl.name).empty()) by_name.erase(acl.name);
+  remove_from(rules.by_principal);
+  if (is_prefixed && --rules.prefix_lengths.at(acl.name.size()) == 0)
+    rules.prefix_lengths.erase(acl.name.size());
 }
 
 const AclRules::OfType& AclRules::of_type(ResourceType type) const {
@@ -127,14 +128,14 @@ std::optional<AclDecision> AclRules::decide_by_principal(std::string_view princi
 }
 
 AclRules::Client AclRules::client(std::string_view principal, std::string_view host) const {
-  return {principal, host, has_hosts_ ? parse_ip_address(host) : std::nullopt};
+  return {principal, host, acls_with_host_ > 0 ? parse_ip_address(host) : std::nullopt};
 }
 
 void AclRules::add_prefixes(const OfType& rules, std::string_view name, Candidates& to) {
-  for (const std::size_t length : rules.prefix_lengths) {
+  for (const auto& [length, count] : rules.prefix_lengths) {
     if (length > name.size()) continue;
     const auto found = rules.prefixed.find(name.substr(0, length));
-    if (found != rules.prefixed.end()) to.push_back(found->second);
+    if (found != rules.prefixed.end()) to.push_back(&found->second);
   }
 }
 
@@ -143,7 +144,7 @@ AclRules::Candidates AclRules::for_resource(const OfType& rules, std::string_vie
   Candidates found;
   const auto add_literal = [&](std::string_view literal) {
     const auto place = rules.literal.find(literal);
-    if (place != rules.literal.end()) found.push_back(place->second);
+    if (place != rules.literal.end()) found.push_back(&place->second);
   };
   add_literal(name);
   add_prefixes(rules, name, found);
@@ -159,7 +160,7 @@ AclRules::Candidates AclRules::covering(const OfType& rules, const Acl& pattern)
     add_prefixes(rules, pattern.name, found);
   }
   const auto all = rules.literal.find(kAnyName);
-  if (all != rules.literal.end()) found.push_back(all->second);
+  if (all != rules.literal.end()) found.push_back(&all->second);
   return found;
 }
 
@@ -172,12 +173,11 @@ bool AclRules::fits(const Rule& rule, const Client& client, Operation operation)
 
 const Acl* AclRules::find(const Candidates& candidates, const Client& client, Operation operation,
                           Permission permission) {
-  const auto principal_of = [](const Rule& rule) -> std::string_view {
-    return rule.acl->principal;
-  };
-  for (const Rules rules : candidates) {
+  for (const Rules* const rules : candidates) {
     for (const std::string_view principal : {client.principal, kAnyPrincipal}) {
-      for (const Rule& rule : std::ranges::equal_range(rules, principal, {}, principal_of)) {
+      const auto found = rules->find(principal);
+      if (found == rules->end()) continue;
+      for (const Rule& rule : found->second) {
         if (rule.acl->permission == permission && fits(rule, client, operation)) return rule.acl;
       }
     }
@@ -211,9 +211,9 @@ AclDecision AclRules::decide_any(std::string_view principal, std::string_view ho
   for (const std::string_view whose : {principal, kAnyPrincipal}) {
     const auto found = rules.by_principal.find(whose);
     if (found == rules.by_principal.end()) continue;
-    for (const Rule* const rule : found->second) {
-      const Acl& acl = *rule->acl;
-      if (acl.permission == Permission::kDeny || !fits(*rule, asking, operation)) continue;
+    for (const Rule& rule : found->second) {
+      const Acl& acl = *rule.acl;
+      if (acl.permission == Permission::kDeny || !fits(rule, asking, operation)) continue;
       const Acl* const denial = find(covering(rules, acl), asking, operation, Permission::kDeny);
       if (denial == nullptr) return {true, DecidedBy::kAcl, &acl};
       denied = {false, DecidedBy::kAcl, denial};

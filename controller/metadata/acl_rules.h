@@ -8,10 +8,8 @@
 #include <memory>
 #include <optional>
 #include <set>
-#include <span>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "base/ip_address.h"
 #include "base/result.h"
@@ -53,15 +51,18 @@ struct AclDecision {
 /// Why, in a few words: `no ACL allows it`.
 std::string describe(const AclDecision& decision);
 
-/// Answers questions about access by one list of ACLs. Immutable, so any thread may ask; made anew
-/// when the list changes. A question costs a few look-ups: the name, '*', and one prefix of the
-/// name for each length that a prefixed ACL has.
+/// Answers questions about access by one list of ACLs. One thread at a time. A question costs a few
+/// look-ups: the name, '*', and one prefix of the name for each length that a prefixed ACL has.
 class AclRules {
  public:
   /// Requires: every ACL passes check_acl().
   AclRules(std::shared_ptr<const Acls> acls, AccessPolicy policy);
   AclRules(const AclRules&) = delete;
   AclRules& operator=(const AclRules&) = delete;
+
+  /// Takes a time that follows the number of ACLs that have changed. Earlier decisions are invalid
+  /// afterwards.
+  void update(std::shared_ptr<const Acls> acls);
 
   /// `principal` is TYPE:NAME, `host` an address. Where several ACLs decide alike, it names that of
   /// the very resource before those with longer, then shorter prefixes, and '*' last.
@@ -81,20 +82,24 @@ class AclRules {
   struct Rule {
     const Acl* acl;
     std::optional<IpAddress> host;  // unless the ACL is for all hosts
+
+    friend bool operator<(const Rule& a, const Rule& b) { return *a.acl < *b.acl; }
   };
-  using Rules = std::span<const Rule>;  // of one pattern, sorted by principal
-  using RulesByName = std::map<std::string_view, Rules>;
+  using Rules = std::map<std::string, std::set<Rule>, std::less<>>;  // by principal; none is empty
+  using RulesByName = std::map<std::string, Rules, std::less<>>;
   /// The ACLs of one type of resource.
   struct OfType {
     RulesByName literal;
     RulesByName prefixed;
-    std::vector<std::size_t> prefix_lengths;  // the longest first
-    std::map<std::string_view, std::vector<const Rule*>> by_principal;
+    std::map<std::size_t, std::size_t, std::greater<>>
+        prefix_lengths;  // and how many ACLs have each
+    Rules by_principal;
   };
-  using Candidates = absl::InlinedVector<Rules, 8>;
+  using Candidates = absl::InlinedVector<const Rules*, 8>;
   struct Client;
 
-  void index(Rules of_pattern);
+  void add(const Acl& acl);
+  void remove(const Acl& acl);
   [[nodiscard]] const OfType& of_type(ResourceType type) const;
   [[nodiscard]] std::optional<AclDecision> decide_by_principal(std::string_view principal) const;
   [[nodiscard]] Client client(std::string_view principal, std::string_view host) const;
@@ -107,9 +112,8 @@ class AclRules {
 
   std::shared_ptr<const Acls> acls_;
   AccessPolicy policy_;
-  std::vector<Rule> rules_;  // in the order of the ACLs
   std::map<ResourceType, OfType> by_type_;
-  bool has_hosts_ = false;  // otherwise no address has to be understood
+  std::size_t acls_with_host_ = 0;  // without any, no address has to be parsed
 };
 
 }  // namespace millrace::controller

@@ -141,15 +141,16 @@ class ImageBuilder {
   }
 
   void apply_to_group(const ConfigRecord& record) {
-    auto& groups = own(image_->group_configs_);
-    SettingMap& configs = groups[record.group];
+    SettingMap configs = image_->configs_of_group(record.group);
     if (const auto old = configs.extract(record.name))
       replace(hash_of_group_config(record.group, record.name, old.mapped()), 0);
     if (record.value) {
       configs.emplace(record.name, *record.value);
       replace(0, hash_of_group_config(record.group, record.name, *record.value));
     }
-    if (configs.empty()) groups.erase(record.group);
+    auto& groups = own(image_->group_configs_);
+    groups.erase(record.group);
+    if (!configs.empty()) groups.insert({record.group, std::move(configs)});
   }
 
   Status apply_one(const ConfigRecord& record) {
@@ -240,8 +241,7 @@ class ImageBuilder {
 
   Status apply_one(const AclRecord& record) {
     auto& acls = own(image_->acls_);
-    const bool is_changed =
-        record.is_removed ? acls.erase(record.acl) > 0 : acls.insert(record.acl).second;
+    const bool is_changed = record.is_removed ? acls.erase(record.acl) : acls.insert(record.acl);
     if (!is_changed) return misfit("an ACL that is there already, or not there to be removed");
     if (record.is_removed) {
       replace(hash_of(record.acl), 0);
@@ -257,13 +257,13 @@ class ImageBuilder {
     auto& credentials = own(image_->scram_credentials_);
     if (const auto old = credentials.find(record.id); old != credentials.end()) {
       replace(hash_of(old->first, old->second), 0);
-      credentials.erase(old);
+      credentials.erase(record.id);
     } else if (!record.credential) {
       return misfit("a SCRAM credential that is not there to be removed");
     }
     if (!record.credential) return {};
     replace(0, hash_of(record.id, *record.credential));
-    credentials.emplace(record.id, *record.credential);
+    credentials.insert({record.id, *record.credential});
     return {};
   }
 
@@ -293,6 +293,8 @@ class ImageBuilder {
   void store(const std::shared_ptr<const Topic>& topic) {
     put(image_->by_name_[MetadataImage::bucket_of(topic->name)], topic->name, topic);
     put(image_->by_id_[MetadataImage::bucket_of(topic->id)], topic->id, topic);
+    Offset& last_created_at = image_->last_created_at_[MetadataImage::bucket_of(topic->id)];
+    last_created_at = std::max(last_created_at, topic->last_created_at);
   }
 
   template <class Map, class Key>

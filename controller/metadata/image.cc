@@ -102,15 +102,38 @@ const Partition* MetadataImage::partition(const TopicPartitionId& id) const {
 }
 
 std::vector<const Topic*> MetadataImage::topics() const {
-  std::vector<const Topic*> all;
-  all.reserve(topic_count_);
-  for (const auto& bucket : by_name_) {
-    if (!bucket) continue;
-    for (const auto& [name, topic] : *bucket) all.push_back(topic.get());
+  return topics_created_from(Offset(0));
+}
+
+std::vector<const Topic*> MetadataImage::topics_created_from(Offset offset) const {
+  std::vector<const Topic*> found;
+  for (std::size_t bucket = 0; bucket < kBuckets; ++bucket) {
+    if (!by_id_[bucket] || last_created_at_[bucket] < offset) continue;
+    for (const auto& [id, topic] : *by_id_[bucket]) {
+      if (topic->last_created_at >= offset) found.push_back(topic.get());
+    }
   }
-  std::sort(all.begin(), all.end(),
+  std::sort(found.begin(), found.end(),
             [](const Topic* a, const Topic* b) { return a->name < b->name; });
-  return all;
+  return found;
+}
+
+std::vector<TopicChange> MetadataImage::topics_changed_since(const MetadataImage& before) const {
+  std::vector<TopicChange> changes;
+  for (std::size_t bucket = 0; bucket < kBuckets; ++bucket) {
+    if (by_id_[bucket] == before.by_id_[bucket]) continue;
+    if (before.by_id_[bucket]) {
+      for (const auto& [id, old] : *before.by_id_[bucket]) {
+        if (const Topic* const now = topic(id); now != old.get())
+          changes.push_back({old.get(), now});
+      }
+    }
+    if (!by_id_[bucket]) continue;
+    for (const auto& [id, now] : *by_id_[bucket]) {
+      if (before.topic(id) == nullptr) changes.push_back({nullptr, now.get()});
+    }
+  }
+  return changes;
 }
 
 const Topic* MetadataImage::colliding_topic(std::string_view name) const {

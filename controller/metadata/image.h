@@ -15,6 +15,7 @@
 #include "base/settings/settings.h"
 #include "controller/metadata/chunked.h"
 #include "controller/metadata/records.h"
+#include "controller/metadata/shared_set.h"
 
 namespace millrace::controller {
 
@@ -48,8 +49,14 @@ struct Broker {
 /// The feature that gates records, frames between nodes and file formats.
 inline constexpr std::string_view kVersionFeature = "millrace.version";
 
-using GroupConfigs = std::map<std::string, SettingMap>;  // by group; none is empty
-using ScramCredentials = std::map<ScramId, ScramCredential>;
+using GroupConfigs = SharedMap<std::string, SettingMap>;  // by group; none is empty
+using ScramCredentials = SharedMap<ScramId, ScramCredential>;
+
+/// One topic in two images; null in the image that lacks it.
+struct TopicChange {
+  const Topic* before = nullptr;
+  const Topic* after = nullptr;
+};
 
 class MetadataImage;
 using ImagePtr = std::shared_ptr<const MetadataImage>;
@@ -102,6 +109,10 @@ class MetadataImage {
   [[nodiscard]] const Partition* partition(const TopicPartitionId& id) const;
   /// All topics, sorted by name.
   [[nodiscard]] std::vector<const Topic*> topics() const;
+  /// Those with a partition that was created at that offset or later, sorted by name.
+  [[nodiscard]] std::vector<const Topic*> topics_created_from(Offset offset) const;
+  /// The topics that the two images do not share, in a time that follows their number.
+  [[nodiscard]] std::vector<TopicChange> topics_changed_since(const MetadataImage& before) const;
   [[nodiscard]] std::size_t topic_count() const { return topic_count_; }
   [[nodiscard]] std::size_t partition_count() const { return partition_count_; }
   /// A topic whose metric name is the same ('.' and '_' are), or nullptr.
@@ -138,6 +149,8 @@ class MetadataImage {
   std::uint64_t items_hash_ = 0;                                 // of all items, without the end
   std::array<std::shared_ptr<const ByName>, kBuckets> by_name_;  // by metric name; null: empty
   std::array<std::shared_ptr<const ById>, kBuckets> by_id_;
+  std::array<Offset, kBuckets>
+      last_created_at_{};  // no topic in that bucket of by_id_ has a later one
   std::size_t topic_count_ = 0;
   std::size_t partition_count_ = 0;
 };

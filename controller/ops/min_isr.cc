@@ -19,8 +19,13 @@ bool waits_for_elr(const Partition& partition, std::int32_t min_isr) {
 }  // namespace
 
 MetadataTransaction follow_min_isr(const Settings& settings, const MetadataImage& image) {
+  return follow_min_isr(settings, image.topics());
+}
+
+MetadataTransaction follow_min_isr(const Settings& settings,
+                                   const std::vector<const Topic*>& topics) {
   MetadataTransaction records;
-  for (const auto* topic : image.topics()) {
+  for (const auto* topic : topics) {
     std::size_t replicas = 0;  // nearly always the same in all partitions of a topic
     std::int32_t min_isr = 0;
     for (std::size_t i = 0; i < topic->partitions.size(); ++i) {

@@ -17,5 +17,8 @@ inline constexpr std::size_t kMinIsrChangesMax = 100'000;
 /// a leader keeps a larger value while its ELR has members: with the smaller one they could not be
 /// elected.
 MetadataTransaction follow_min_isr(const Settings& settings, const MetadataImage& image);
+/// The same for some topics.
+MetadataTransaction follow_min_isr(const Settings& settings,
+                                   const std::vector<const Topic*>& topics);
 
 }  // namespace millrace::controller

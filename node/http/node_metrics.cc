@@ -43,24 +43,22 @@ void add_topics(MetricsText& text, const NodeSample& sample) {
        "Produce requests that failed."},
       {"failedfetchrequests", &TopicCounters::failed_fetch_requests, "Fetch requests that failed."},
   };
-  const auto topics = sum_over_shards(sample, &broker::ShardCounters::topics,
-                                      [](TopicCounters& sum, const TopicCounters& one) {
-                                        sum.fetches_out_of_range += one.fetches_out_of_range;
-                                        for (const auto& each : kColumns) {
-                                          sum.*each.value += one.*each.value;
-                                        }
-                                      });
+  const auto topics =
+      sum_over_shards(sample, &broker::ShardCounters::topics,
+                      [](TopicCounters& sum, const TopicCounters& one) { sum.add(one); });
   for (const auto& column : kColumns) {
     const auto name = std::string("kafka_server_brokertopicmetrics_") + column.name + "_total";
     std::uint64_t all = 0;
     for (const auto& [topic, counters] : topics) {
-      text.counter(name, column.help, number(counters.*column.value), {{"topic", topic}});
+      if (!topic.empty())
+        text.counter(name, column.help, number(counters.*column.value), {{"topic", topic}});
       all += counters.*column.value;
     }
     // The sample without a topic is the sum over all of them, as Kafka has it.
     text.counter(name, column.help, number(all));
   }
   for (const auto& [topic, counters] : topics) {
+    if (topic.empty()) continue;
     text.counter("millrace_fetches_out_of_range_total",
                  "Fetches of offsets that the log does not have.",
                  number(counters.fetches_out_of_range), {{"topic", topic}});

@@ -7,8 +7,7 @@ namespace millrace::node {
 std::vector<storage::AssignedPartition> assigned_partitions(const controller::MetadataImage& image,
                                                             NodeId node, Offset from) {
   std::vector<storage::AssignedPartition> assigned;
-  for (const auto* topic : image.topics()) {
-    if (topic->last_created_at < from) continue;
+  for (const auto* topic : image.topics_created_from(from)) {
     for (std::size_t i = 0; i < topic->partitions.size(); ++i) {
       const auto created_at = topic->partitions_created_at[i];
       const auto& replicas = topic->partitions[i].replicas;

@@ -43,7 +43,7 @@ void MetadataOracle::on_entry(const MetadataImage& before,
     std::visit([&](const auto& each) { judge(step, each); }, record);
   if (step.brokers_change) check_all_leaders(after);
   check_twins(after);
-  if (step.min_isr_changes) check_min_isr(after);
+  check_min_isr(step);
 }
 
 void MetadataOracle::judge(Step&, const controller::ClusterRecord&) {}
@@ -88,7 +88,10 @@ void MetadataOracle::judge_partition(Step& step, const TopicPartitionId& id) {
 }
 
 void MetadataOracle::judge(Step& step, const controller::ConfigRecord& record) {
-  step.min_isr_changes |= record.name == "min.insync.replicas";
+  if (record.name == "min.insync.replicas") {
+    if (record.topic) step.min_isr_of_topics_changes.insert(*record.topic);
+    step.min_isr_of_cluster_changes |= !record.topic && record.broker == kNoNode;
+  }
   if (record.value) values_.emplace(*record.value, step.at);
 }
 
@@ -148,13 +151,19 @@ void MetadataOracle::check_twins(const MetadataImage& image) {
 }
 
 /// The topic's own value, else the cluster's, else 2 of three replicas and 1 of fewer; never more
-/// than there are replicas.
-void MetadataOracle::check_min_isr(const MetadataImage& image) {
+/// than there are replicas. Checked for the topics that a change of the setting concerns: a
+/// partition of another topic may have waited for its ELR, and then follows at a later tick of the
+/// controller.
+void MetadataOracle::check_min_isr(const Step& step) {
+  if (!step.min_isr_of_cluster_changes && step.min_isr_of_topics_changes.empty()) return;
+  const MetadataImage& image = step.after;
   const auto set_in = [](const SettingMap& configs) {
     const auto found = configs.find("min.insync.replicas");
     return found == configs.end() ? 0 : std::stoi(found->second);
   };
   for (const auto* topic : image.topics()) {
+    if (!step.min_isr_of_cluster_changes && !step.min_isr_of_topics_changes.contains(topic->id))
+      continue;
     for (const auto& state : topic->partitions) {
       const auto replicas = static_cast<int>(state.replicas.size());
       int wanted = set_in(topic->configs);

@@ -60,7 +60,8 @@ class MetadataOracle {
     const controller::MetadataImage& after;
     Offset at;
     bool brokers_change = false;
-    bool min_isr_changes = false;
+    bool min_isr_of_cluster_changes = false;
+    std::set<TopicId> min_isr_of_topics_changes;
   };
 
   void judge(Step& step, const controller::ClusterRecord& record);
@@ -81,7 +82,7 @@ class MetadataOracle {
                     const controller::Partition& state);
   void check_all_leaders(const controller::MetadataImage& image);
   void check_twins(const controller::MetadataImage& image);
-  void check_min_isr(const controller::MetadataImage& image);
+  void check_min_isr(const Step& step);
 
   /// An answer without an error.
   struct Answered {

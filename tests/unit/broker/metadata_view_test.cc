@@ -47,5 +47,44 @@ TEST_CASE("metadata view: whom a client shall send changes to") {
   REQUIRE(view.controller_for("NOWHERE") == kNoNode);
 }
 
+TEST_CASE("metadata view: a change concerns only the partitions that it touches") {
+  const auto topic_id = [](int number) {
+    return TopicId(Uuid({static_cast<std::uint8_t>(number)}));
+  };
+  const auto partition = [&](int topic, int index, int epoch = 0) {
+    controller::PartitionRecord record{{topic_id(topic), PartitionIndex(index)}, {}};
+    record.state.replicas = record.state.isr = {kSelf};
+    record.state.leader = kSelf;
+    record.state.leader_epoch = LeaderEpoch(epoch);
+    return record;
+  };
+  const Settings settings;
+  MetadataView view(kSelf, settings);
+  controller::ImagePtr current = image({});
+  const auto change = [&](const controller::MetadataTransaction& records,
+                          Offset made_end = Offset(INT64_MAX)) {
+    current = controller::apply_records(*current, records).value();
+    view.take(current);
+    return view.hosted_by(ShardIndex(0), 1, made_end, {});
+  };
+  const auto first =
+      change({controller::TopicRecord{topic_id(1), "a"}, partition(1, 0), partition(1, 1)});
+  REQUIRE((!first.scope && first.assigned.size() == 2));
+  REQUIRE(change({partition(1, 1, 5)}).scope == std::set{partition(1, 1).id});
+  REQUIRE(change({controller::ConfigRecord{topic_id(1), "retention.ms", "7"}}).assigned.size() ==
+          2);
+
+  // A partition stays in the scope until its directory is made.
+  REQUIRE_FALSE(change({controller::TopicRecord{topic_id(2), "b"}, partition(2, 0)}, Offset(0))
+                    .assigned.at(0)
+                    .is_made);
+  REQUIRE(change({}).assigned.at(0).is_made);
+  REQUIRE(change({}).scope.value().empty());
+
+  const auto deletion = change({controller::RemoveTopicRecord{topic_id(2)}});
+  REQUIRE((deletion.assigned.empty() && deletion.scope == std::set{partition(2, 0).id}));
+  REQUIRE_FALSE(change({controller::BrokerFenceRecord{NodeId(3), true}}).scope);
+}
+
 }  // namespace
 }  // namespace millrace::broker

@@ -343,9 +343,9 @@ Twin::Codes Twin::apply(const UpdateFeatures& command, const CommandResult&, con
   std::set<std::string> names;
   for (const auto& change : command.changes) {
     std::optional<ErrorCode> code;
-    if (!names.insert(change.name).second || change.name == "x" || change.level < 3) {
+    if (!names.insert(change.name).second || change.name == "x" || change.level < 4) {
       code = ErrorCode::kInvalidRequest;
-    } else if (change.level > 3) {
+    } else if (change.level > 4) {
       code = ErrorCode::kUnsupportedVersion;
     }
     codes.push_back(code);
@@ -520,7 +520,7 @@ void Twin::check(const MetadataImage& image) const {
   REQUIRE(image.next_producer_id().value() == next_producer_id_);
   REQUIRE(std::equal(image.cluster_configs().begin(), image.cluster_configs().end(),
                      cluster_configs_.begin(), cluster_configs_.end()));
-  REQUIRE((*image.acls() == std::set<Acl>(acls_.begin(), acls_.end())));
+  REQUIRE(std::ranges::equal(*image.acls(), std::set<Acl>(acls_.begin(), acls_.end())));
   REQUIRE(image.scram_credentials()->size() == scram_keys_.size());
   for (const auto& [user, key] : scram_keys_) {
     REQUIRE(image.scram_credentials()->at({user, ScramMechanism::kSha256}).stored_key == key);

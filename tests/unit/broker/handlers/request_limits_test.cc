@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "broker/handlers/repeat_limit.h"
 #include "broker/limits.h"
 #include "proto/kafka/messages/describe_configs.h"
 #include "proto/kafka/messages/describe_producers.h"
@@ -59,6 +60,17 @@ TEST_CASE("request limits: a repeated name is described only a few times") {
   REQUIRE(described == kRepeatsInRequestMax);
 }
 
+TEST_CASE("request limits: the counters of a deleted topic are kept only as a sum") {
+  sim::BrokerHarness broker;
+  const TopicId id = broker.create_topic("t");
+  sim::produce(broker, {.id = id}, {.records = 3});
+  broker.commit({controller::RemoveTopicRecord{id}});
+  broker.settle();
+  const auto& topics = broker.shard(0).counters().topics;
+  REQUIRE(topics.size() == 1);
+  REQUIRE(topics.at("").messages_in == 3);
+}
+
 TEST_CASE("request limits: DescribeConfigs describes a limited number of groups") {
   sim::BrokerHarness broker;
   kafka::DescribeConfigsRequest request;
@@ -85,13 +97,13 @@ TEST_CASE("request limits: a long name above many partitions closes the connecti
 
 TEST_CASE("request limits: a group takes no more subscriptions than it can store") {
   Fixture node;
-  const auto join = [&](std::size_t subscription_bytes) {
+  const auto join = [&](std::size_t subscription_bytes, std::size_t protocols = 1) {
     kafka::JoinGroupRequest request;
     request.group_id = kGroup;
     request.session_timeout_ms = request.rebalance_timeout_ms = 30'000;
     request.protocol_type = "consumer";
-    request.protocols = {
-        {"range", SharedBytes::own(std::vector<std::uint8_t>(subscription_bytes)), {}}};
+    request.protocols.assign(
+        protocols, {"range", SharedBytes::own(std::vector<std::uint8_t>(subscription_bytes)), {}});
     const RequestId sent = node.broker.send(node.broker.connect(), 3, request);
     node.broker.settle();
     const auto reply = node.broker.take_reply(sent);
@@ -101,6 +113,20 @@ TEST_CASE("request limits: a group takes no more subscriptions than it can store
   REQUIRE(join(kCoordinatorBatchBytesMax + 1) == KafkaError::kInvalidRequest);
   REQUIRE(join(kCoordinatorBatchBytesMax / 2 + 1) == KafkaError::kNone);
   REQUIRE(join(kCoordinatorBatchBytesMax / 2) == KafkaError::kGroupMaxSizeReached);
+  // Each of these members offers 30 MB, of which the group's record would hold 30 KB.
+  REQUIRE(join(30'000, 1'000) == KafkaError::kNone);
+  REQUIRE(join(30'000, 1'000) == KafkaError::kNone);
+  REQUIRE(join(30'000, 1'000) == KafkaError::kGroupMaxSizeReached);
+}
+
+TEST_CASE("request limits: a request that repeats many names gets a limited number of repeats") {
+  RepeatLimit<int> limit;
+  int admitted = 0;
+  for (int name = 0; name < 5'000; ++name) {
+    REQUIRE(limit.admits(name));
+    admitted += limit.admits(name) ? 1 : 0;
+  }
+  REQUIRE(admitted == kRepeatedDescriptionsMax);
 }
 
 TEST_CASE("request limits: a batch that expands far holds up only its own connection") {

@@ -157,7 +157,7 @@ void ReplicaGroup::publish_to(NodeId id, std::vector<OpenedLog> opened, bool is_
   std::vector<HostedPartition> assigned;
   if (contains(role.replicas, id))
     assigned.push_back({ReplicaGroup::id(), "t", role, config_, is_made});
-  node.host->on_metadata(assigned, std::move(opened), std::move(brokers),
+  node.host->on_metadata({assigned}, std::move(opened), std::move(brokers),
                          [this](const TopicPartitionId&) { return role; });
 }
 

@@ -42,9 +42,9 @@ TEST_CASE("credential lookup: a login holds as long as the credential is the sam
   controller::ScramCredentials all{{id, make_credential(ScramHash::kSha256, "pencil")}};
   const std::vector<UsedCredential> used{{id, all.at(id).stored_key}};
   REQUIRE(still_hold(used, all));
-  all[id] = make_credential(ScramHash::kSha256, "pencil", "another salt");
+  all = {{id, make_credential(ScramHash::kSha256, "pencil", "another salt")}};
   REQUIRE_FALSE(still_hold(used, all));
-  all.clear();
+  all = {};
   REQUIRE_FALSE(still_hold(used, all));
 }
 

@@ -37,7 +37,7 @@ struct Judged {
   std::size_t answers = 0;
 
   void begin(std::istream& line) {
-    acls.clear();
+    acls = {};
     policy = {};
     policy.allow_without_acls = read_word(line) == "open";
     const auto super_user = read_word(line);

@@ -255,6 +255,29 @@ bool is_explained(const AclDecision& decision, const AccessQuestion& question) {
          (decision.acl->permission == kAllow) == decision.is_allowed;
 }
 
+TEST_CASE("ACLs: rules that were updated decide as new ones do") {
+  RandomAccess random(41);
+  auto acls = std::make_shared<const Acls>();
+  AclRules updated(acls, {});
+  for (int round = 0; round < 300; ++round) {
+    Acls next = *acls;
+    for (const Acl& acl : random.acls()) {
+      next.insert(acl);
+      if (const auto other = acls->lower_bound(acl); other != acls->end()) next.erase(*other);
+    }
+    acls = std::make_shared<const Acls>(std::move(next));
+    updated.update(acls);
+    const AclRules fresh(acls, {});
+    for (int i = 0; i < 20; ++i) {
+      const AccessQuestion q = random.question();
+      REQUIRE(updated.decide(q.principal, q.host, q.operation, q.type, q.name) ==
+              fresh.decide(q.principal, q.host, q.operation, q.type, q.name));
+      REQUIRE(updated.decide_any(q.principal, q.host, q.operation, q.type) ==
+              fresh.decide_any(q.principal, q.host, q.operation, q.type));
+    }
+  }
+}
+
 /// Fails with a text of the first case in which the two differ.
 void compare_with_reference(std::uint64_t seed, int lists, int questions) {
   RandomAccess random(seed);
