@@ -41,22 +41,32 @@ std::optional<std::string> take_quoted(std::string_view& text) {
   return std::nullopt;
 }
 
+bool starts_comment(std::string_view text) {
+  return text.starts_with("//") || text.starts_with("/*");
+}
+
 std::string take_word(std::string_view& text) {
   std::size_t end = 0;
-  while (end < text.size() && !is_jaas_blank(text[end]) && text[end] != '=' && text[end] != ';')
+  while (end < text.size() && !is_jaas_blank(text[end]) && text[end] != '=' && text[end] != ';' &&
+         !starts_comment(text.substr(end)))
     ++end;
   std::string word(text.substr(0, end));
   text.remove_prefix(end);
   return word;
 }
 
-/// The words, with '=' and ';' as words of their own; nothing when a quote does not end.
+/// The words, with '=' and ';' as words of their own and without comments; nothing when a quote
+/// does not end.
 std::optional<std::vector<std::string>> jaas_words(std::string_view text) {
   std::vector<std::string> words;
   while (true) {
     while (!text.empty() && is_jaas_blank(text.front())) text.remove_prefix(1);
     if (text.empty()) return words;
-    if (text.front() == '"' || text.front() == '\'') {
+    if (starts_comment(text)) {
+      const std::string_view end = text[1] == '/' ? "\n" : "*/";
+      const auto at = text.find(end, 2);
+      text.remove_prefix(at == std::string_view::npos ? text.size() : at + end.size());
+    } else if (text.front() == '"' || text.front() == '\'') {
       auto value = take_quoted(text);
       if (!value) return std::nullopt;
       words.push_back(std::move(*value));

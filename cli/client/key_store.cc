@@ -86,18 +86,20 @@ Answer<OpenedStore> open_pkcs12(const std::string& bytes, const std::string& fil
   const StoreBundle bundle(d2i_PKCS12_bio(memory.get(), nullptr));
   ERR_clear_error();
   if (bundle == nullptr) return problem(unusable_store(file, "it is neither PEM nor PKCS12"));
-  if (PKCS12_verify_mac(bundle.get(), password.c_str(), -1) != 1) {
+  // Java checks the integrity only where there are a MAC and a password; OpenSSL insists on it.
+  const bool is_checked = PKCS12_mac_present(bundle.get()) != 0 && !password.empty();
+  if (!is_checked) PKCS12_set_mac(bundle.get(), password.c_str(), -1, nullptr, 0, 1, nullptr);
+  const auto wrong_password = [&] {
     ERR_clear_error();
     return problem(unusable_store(file, "its password is wrong",
                                   "it is set with ssl.truststore.password or "
                                   "ssl.keystore.password"));
-  }
+  };
+  if (PKCS12_verify_mac(bundle.get(), password.c_str(), -1) != 1) return wrong_password();
   OpenedStore opened;
   if (open_store(bundle.get(), password, opened)) return opened;
-  // Java 8 and others encrypt with ciphers that OpenSSL has put aside.
-  const bool has_legacy = OSSL_PROVIDER_load(nullptr, "default") != nullptr &&
-                          OSSL_PROVIDER_load(nullptr, "legacy") != nullptr;
-  if (has_legacy && open_store(bundle.get(), password, opened)) return opened;
+  if (load_old_algorithms() && open_store(bundle.get(), password, opened)) return opened;
+  if (!is_checked) return wrong_password();
   ERR_clear_error();
   return problem(unusable_store(file, "it is encrypted in a way that OpenSSL does not read here"));
 }
@@ -122,6 +124,25 @@ std::string certificates_of(const OpenedStore& store) {
 }
 
 }  // namespace
+
+/// OpenSSL reports this error only for a certificate from the trust store. It goes on to check the
+/// signatures and the host, but not the dates of that certificate.
+std::optional<std::string> judge_as_java_does(int& error, std::string_view der) {
+  if (error == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT) {
+    const auto* bytes = reinterpret_cast<const unsigned char*>(der.data());
+    const StoreCertificate trusted(d2i_X509(nullptr, &bytes, static_cast<long>(der.size())));
+    if (trusted && X509_cmp_timeframe(nullptr, X509_get0_notBefore(trusted.get()),
+                                      X509_get0_notAfter(trusted.get())) == 0)
+      error = X509_V_OK;
+  }
+  if (error == X509_V_OK) return std::nullopt;
+  return X509_verify_cert_error_string(error);
+}
+
+bool load_old_algorithms() {
+  return OSSL_PROVIDER_load(nullptr, "default") != nullptr &&
+         OSSL_PROVIDER_load(nullptr, "legacy") != nullptr;
+}
 
 Answer<std::string> trusted_certificates(const std::string& file, const std::string& password) {
   const auto bytes = read_store(file);

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "cli/problem.h"
 
@@ -21,5 +23,12 @@ Answer<PemFiles> own_certificate(const std::string& file, const std::string& pas
 
 /// PEM as people put it into a setting, on one line or with other line ends, in lines again.
 std::string pem_in_lines(const std::string& text);
+
+/// Java 8 and others encrypt with algorithms that OpenSSL has put aside. False if they are missing.
+bool load_old_algorithms();
+
+/// For a verify callback: clears `error` where a chain ends at a trusted certificate that is valid
+/// and no root. Returns why the certificate is refused, or nothing.
+std::optional<std::string> judge_as_java_does(int& error, std::string_view der);
 
 }  // namespace millrace::cli

@@ -5,6 +5,9 @@
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/ssl/context.hpp>
 
+#include "base/trust_store.h"
+#include "cli/client/key_store.h"
+
 namespace millrace::cli {
 namespace {
 
@@ -30,8 +33,7 @@ std::optional<std::string> load_authorities(ssl::context& context, const TlsOpti
     return unusable("the system's certificates", "", error);
   }
   context.load_verify_file(options.ca_file, error);
-  // As Java does: a certificate in the file is trusted, whoever signed it.
-  X509_STORE_set_flags(SSL_CTX_get_cert_store(context.native_handle()), X509_V_FLAG_PARTIAL_CHAIN);
+  trust_as_java_does(SSL_CTX_get_cert_store(context.native_handle()));
   return unusable("ssl.ca.location", options.ca_file, error);
 }
 
@@ -45,6 +47,8 @@ std::optional<std::string> load_own_certificate(ssl::context& context, const Tls
     context.set_password_callback(
         [password = options.key_password](auto, auto) { return password; }, error);
     context.use_private_key_file(options.key_file, ssl::context::pem, error);
+    if (error && load_old_algorithms())
+      context.use_private_key_file(options.key_file, ssl::context::pem, error);
   }
   return unusable("ssl.key.location", options.key_file, error);
 }

@@ -6,6 +6,7 @@
 #include <array>
 
 #include "cli/client/endpoint.h"
+#include "cli/client/key_store.h"
 #include "cli/records/property_names.h"
 #include "proto/kafka/codec/api.h"
 
@@ -42,6 +43,14 @@ rd_kafka_resp_err_t on_response(rd_kafka_t*, int, const char*, std::int32_t, std
 rd_kafka_resp_err_t on_new(rd_kafka_t* handle, const rd_kafka_conf_t*, void* trouble, char*,
                            std::size_t) {
   return rd_kafka_interceptor_add_on_response_received(handle, "millrace", on_response, trouble);
+}
+
+int on_certificate(rd_kafka_t*, const char*, std::int32_t, int* error, int, const char* der,
+                   std::size_t der_bytes, char* why, std::size_t why_bytes, void*) {
+  const auto refusal = judge_as_java_does(*error, {der, der_bytes});
+  if (!refusal) return 1;
+  *fmt::format_to_n(why, why_bytes - 1, "{}", *refusal).out = '\0';
+  return 0;
 }
 
 // Its log lines repeat what on_error says.
@@ -136,6 +145,7 @@ Answer<RdConfiguration> rd_configuration(const Globals& globals, RdTrouble& trou
   rd_kafka_conf_set_opaque(raw, &trouble);
   rd_kafka_conf_set_error_cb(raw, on_error);
   rd_kafka_conf_set_log_cb(raw, no_log);
+  rd_kafka_conf_set_ssl_cert_verify_cb(raw, on_certificate);
   rd_kafka_conf_interceptor_add_on_new(raw, "millrace", on_new, &trouble);
   CLI_TRY(rd_set(raw, "bootstrap.servers", joined(*endpoints)));
   CLI_TRY(rd_set(raw, "client.id", "millrace"));

@@ -75,6 +75,10 @@ CertificateSample judge_certificate(const CertificateExpiry& in_use, TimestampMs
         "the certificate of listener {} {} on {}; replace the file of its ssl.keystore.location, "
         "which needs no restart",
         in_use.listener, left <= 0 ? "expired" : "expires", utc_text(in_use.expires_at));
+  } else if (!in_use.doubt.empty()) {
+    sample.state = CertificateState::kExpiresSoon;  // the state that health shows as a warning
+    sample.problem = fmt::format("clients may refuse the certificate of listener {}: {}",
+                                 in_use.listener, in_use.doubt);
   }
   return sample;
 }

@@ -12,6 +12,7 @@ struct CertificateExpiry {
   TimestampMs expires_at;
   TimestampMs begins_at;
   std::string complaint;  // why its files were not taken at the last look; empty: they were
+  std::string doubt{};    // why some clients may refuse the certificate in use
 };
 
 }  // namespace millrace::node

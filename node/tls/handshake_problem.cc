@@ -50,9 +50,13 @@ int note_refused_certificate(int is_good, X509_STORE_CTX* context) {
   if (is_good == 1) return 1;
   const auto* certificate = X509_STORE_CTX_get_current_cert(context);
   const auto subject = certificate != nullptr ? subject_name(*certificate) : std::string();
-  const auto text = fmt::format("the client's certificate is not accepted: {}, at '{}'",
-                                X509_verify_cert_error_string(X509_STORE_CTX_get_error(context)),
-                                subject.substr(0, kSubjectBytesMax));
+  const int error = X509_STORE_CTX_get_error(context);
+  const bool is_weak = error == X509_V_ERR_EE_KEY_TOO_SMALL ||
+                       error == X509_V_ERR_CA_KEY_TOO_SMALL || error == X509_V_ERR_CA_MD_TOO_WEAK;
+  const auto text =
+      fmt::format("the client's certificate is not accepted: {}, at '{}'{}",
+                  X509_verify_cert_error_string(error), subject.substr(0, kSubjectBytesMax),
+                  is_weak ? kWeakCertificateAdvice : "");
   ERR_raise_data(ERR_LIB_USER, 1, "%s", text.c_str());
   return 0;
 }

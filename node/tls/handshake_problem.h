@@ -6,6 +6,10 @@
 
 namespace millrace::node {
 
+inline constexpr const char* kWeakCertificateAdvice =
+    "; RSA keys of 1,024 bits and signatures with SHA-1 or MD5 are refused on purpose: issue it "
+    "again with 2,048 bits and SHA-256";
+
 /// For SSL_CTX_set_verify: keeps what is wrong with a client's certificate for handshake_problem().
 int note_refused_certificate(int is_good, X509_STORE_CTX* context);
 

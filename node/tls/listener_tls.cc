@@ -15,6 +15,14 @@ bool has_expired(const TlsServer& server) {
   return server.expires_at <= SystemClock().wall_now();
 }
 
+/// Where clients are sent a valid intermediate now, an expired issuer is no cross-certificate of a
+/// root: the renewal has joined a new certificate with an old copy of the intermediate.
+bool has_stale_issuer(const TlsServer& renewed, const TlsServer& current) {
+  return renewed.ends_in_outdated_certificate && renewed.intermediates == 1 &&
+         current.intermediates > 0 && !current.ends_in_outdated_certificate &&
+         !has_expired(current);
+}
+
 std::string date_of(const TlsServer& server) {
   return date_text(X509_get0_notAfter(server.certificate.get()));
 }
@@ -44,15 +52,31 @@ std::shared_ptr<const TlsServer> ListenerTls::current() const {
 CertificateExpiry ListenerTls::expiry() const {
   const MutexLock lock(mutex_);
   const auto begins_at = moment_of(X509_get0_notBefore(current_->certificate.get()));
-  return {options_.listener, current_->expires_at, begins_at.value_or(TimestampMs(0)), complaint_};
+  std::string doubt;
+  if (current_->ends_in_outdated_certificate)
+    doubt = "the last certificate of its chain has expired; remove it or replace it";
+  if (!has_host(*current_)) doubt = "it lacks the advertised host " + advertised_host_;
+  return {options_.listener, current_->expires_at, begins_at.value_or(TimestampMs(0)), complaint_,
+          std::move(doubt)};
+}
+
+bool ListenerTls::has_host(const TlsServer& server) const {
+  return advertised_host_.empty() || is_certified_for(*server.certificate, advertised_host_);
 }
 
 void ListenerTls::take(std::shared_ptr<const TlsServer> server) {
-  if (!advertised_host_.empty() && !is_certified_for(*server->certificate, advertised_host_)) {
+  if (!has_host(*server)) {
     log_warn(
         "the certificate of a listener lacks the host that clients are told, and they will refuse "
         "it: issue one with this name, or tell another in advertised.listeners",
         {{"listener", options_.listener}, {"host", advertised_host_}});
+  }
+  if (server->ends_in_outdated_certificate) {
+    log_warn(
+        "the last certificate in the chain of a listener has expired: that is harmless for a "
+        "cross-certificate of the root; otherwise clients refuse the chain, and it needs the "
+        "authority's current certificate",
+        {{"listener", options_.listener}});
   }
   const MutexLock lock(mutex_);
   current_ = std::move(server);
@@ -81,9 +105,19 @@ void ListenerTls::look() {
   auto server = make_tls_server(options_, seen_);
   if (!server) {
     complain(server.error());
-  } else if (has_expired(**server) && !has_expired(*current())) {
+  } else if ((has_expired(**server) && !has_expired(*current())) ||
+             has_stale_issuer(**server, *current())) {
     complain({ErrorCode::kInvalidConfig,
               "the new certificate, or one that vouches for it, has expired"});
+  } else if (has_host(*current()) && !has_host(**server)) {
+    complain({ErrorCode::kInvalidConfig, "the new certificate lacks the advertised host " +
+                                             advertised_host_ + ", so clients would refuse it"});
+  } else if (X509_cmp_current_time(X509_get0_notBefore((*server)->certificate.get())) > 0 &&
+             !has_expired(*current())) {
+    seen_ = {};  // the next look tries it again
+    complain({ErrorCode::kInvalidConfig,
+              "the new certificate is not valid before " +
+                  date_text(X509_get0_notBefore((*server)->certificate.get()))});
   } else {
     log_info("a listener has new certificates",
              {{"listener", options_.listener}, {"expires", date_of(**server)}});

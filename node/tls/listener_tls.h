@@ -17,7 +17,8 @@ namespace millrace::node {
 /// Shared by the listener, which asks for current(), and TlsRefresh, which calls look().
 class ListenerTls {
  public:
-  /// `advertised_host` is what clients connect to: a certificate that lacks it gives a warning.
+  /// `advertised_host` is what clients connect to: a certificate that lacks it gives a warning, and
+  /// does not replace one that has it.
   /// Errors: those of make_tls_server.
   static Result<std::shared_ptr<ListenerTls>> open(TlsOptions options, std::string advertised_host);
 
@@ -32,6 +33,7 @@ class ListenerTls {
  private:
   ListenerTls(TlsOptions options, std::string advertised_host)
       : options_(std::move(options)), advertised_host_(std::move(advertised_host)) {}
+  [[nodiscard]] bool has_host(const TlsServer& server) const;
   void take(std::shared_ptr<const TlsServer> server);
   void complain(const Error& error);
 

@@ -43,18 +43,31 @@ auto unreadable_store(std::string message) {
 
 }  // namespace
 
-Result<StoreContent> read_pkcs12(std::string_view bytes, const std::string& password) {
+Result<StoreContent> read_pkcs12(std::string_view bytes, const std::string& password,
+                                 const std::string& key_password) {
   PKCS12* raw = PKCS12_init_ex(NID_pkcs7_data, old_algorithms(), nullptr);
   const Bio bio(BIO_new_mem_buf(bytes.data(), static_cast<int>(bytes.size())));
   const Pkcs12 store(d2i_PKCS12_bio(bio.get(), &raw));
   if (!store) return unreadable_store("this is neither PEM nor PKCS12: " + take_openssl_error());
+  // Java checks the integrity only where there are a MAC and a password; OpenSSL insists on it.
+  const bool is_checked = PKCS12_mac_present(store.get()) == 1 && !password.empty();
+  const bool is_intact = !is_checked || PKCS12_verify_mac(store.get(), password.c_str(), -1) == 1;
   EVP_PKEY* key = nullptr;
   X509* certificate = nullptr;
   STACK_OF(X509)* others = nullptr;
-  if (PKCS12_parse(store.get(), password.c_str(), &key, &certificate, &others) != 1) {
+  const auto parses_with = [&](const std::string& secret) {
+    return PKCS12_parse(store.get(), secret.c_str(), &key, &certificate, &others) == 1;
+  };
+  const auto parses_with_new_mac = [&](const std::string& secret) {
+    PKCS12_set_mac(store.get(), secret.c_str(), -1, nullptr, 0, 1, nullptr);
+    return parses_with(secret);
+  };
+  if (!parses_with(password) &&
+      !(is_intact && (parses_with_new_mac(password) || parses_with_new_mac(key_password)))) {
     return unreadable_store("the store cannot be opened (" + take_openssl_error() +
                             "); look at its password");
   }
+  static_cast<void>(take_openssl_error());  // of the attempts that failed
   const PrivateKey own_key(key);
   const Certificate own_certificate(certificate);
   const CertificateStack own_others(others);
@@ -64,6 +77,12 @@ Result<StoreContent> read_pkcs12(std::string_view bytes, const std::string& pass
   for (int i = 0; i < sk_X509_num(others); ++i)
     content.certificates.push_back(moved_over(sk_X509_value(others, i)));
   return content;
+}
+
+PrivateKey read_pem_key(BIO& pem, pem_password_cb* give_password, void* password) {
+  const PrivateKey key(PEM_read_bio_PrivateKey_ex(&pem, nullptr, give_password, password,
+                                                  old_algorithms(), nullptr));
+  return moved_over(key.get());
 }
 
 }  // namespace millrace::node

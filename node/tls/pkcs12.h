@@ -1,5 +1,7 @@
 #pragma once
 
+#include <openssl/pem.h>
+
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +19,10 @@ struct StoreContent {
 
 /// Reads a PKCS #12 store, also one under the old algorithms of Java 8 that OpenSSL 3 has set
 /// aside. Errors: kInvalidConfig, half a sentence without the name of the store.
-Result<StoreContent> read_pkcs12(std::string_view bytes, const std::string& password);
+Result<StoreContent> read_pkcs12(std::string_view bytes, const std::string& password,
+                                 const std::string& key_password = "");
+
+/// Reads a key in PEM, also one under those old algorithms. Null if it cannot be read.
+PrivateKey read_pem_key(BIO& pem, pem_password_cb* give_password, void* password);
 
 }  // namespace millrace::node

@@ -78,10 +78,22 @@ Result<PrincipalRules::Rule> PrincipalRules::make_rule(const std::string& patter
                     " in place of ( where a group is not used",
                     pattern, groups, kGroupsMax));
   }
+  if (const auto at = replacement.find("${");
+      at != std::string_view::npos && (at == 0 || replacement[at - 1] != '\\'))
+    return refuse(fmt::format(
+        "'{}' would make every client the same user; refer to a group by its number, as in $1",
+        replacement));
+  const std::string rewrite = rewrite_of(replacement, groups);
+  if (RE2::MaxSubmatch(rewrite) == 0 && rewrite != rewrite_of(replacement, kGroupsMax)) {
+    return refuse(
+        fmt::format("'{}' refers to a group that the pattern '{}' does not have, so every client "
+                    "would be the same user; put the part that names the user in parentheses",
+                    replacement, pattern));
+  }
   const auto letter_case = letters == "L"   ? Case::kLower
                            : letters == "U" ? Case::kUpper
                                             : Case::kAsIs;
-  return Rule{std::move(compiled), rewrite_of(replacement, groups), letter_case};
+  return Rule{std::move(compiled), rewrite, letter_case};
 }
 
 Result<PrincipalRules> PrincipalRules::parse(std::string_view text) {

@@ -50,7 +50,7 @@ int give_password(char* buffer, int size, int /*writing*/, void* password) {
 
 PrivateKey key_in(const std::string& pem, std::string password) {
   const Bio bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
-  return PrivateKey(PEM_read_bio_PrivateKey(bio.get(), nullptr, &give_password, &password));
+  return read_pem_key(*bio, &give_password, &password);
 }
 
 /// Those that begin, whether or not they can be read.
@@ -64,7 +64,7 @@ std::size_t count_certificates(std::string_view pem) {
 }
 
 Result<StoreContent> open_pkcs12(std::string_view bytes, const TlsStoreOptions& options) {
-  auto content = read_pkcs12(bytes, options.password);
+  auto content = read_pkcs12(bytes, options.password, options.key_password);
   if (!content) return bad(options, content.error().message);
   return content;
 }
@@ -95,6 +95,12 @@ Result<StoreContent> content_of(std::string_view bytes, const TlsStoreOptions& o
 /// The certificate of `key` and those that vouch for it, one after the other.
 std::vector<Certificate> chain_of(const EVP_PKEY& key, std::vector<Certificate> from) {
   std::vector<Certificate> chain;
+  // Of two certificates for one key or authority, an expired one is the second choice.
+  std::vector<Certificate> expired;
+  for (Certificate& each : std::exchange(from, {}))
+    (X509_cmp_current_time(X509_get0_notAfter(each.get())) > 0 ? from : expired)
+        .push_back(std::move(each));
+  std::ranges::move(expired, std::back_inserter(from));
   auto next = std::find_if(from.begin(), from.end(), [&](const auto& each) {
     return X509_check_private_key(each.get(), &key) == 1;
   });

@@ -6,7 +6,9 @@
 
 #include <algorithm>
 #include <limits>
+#include <span>
 
+#include "base/trust_store.h"
 #include "node/tls/handshake_problem.h"
 #include "node/tls/stores.h"
 
@@ -30,6 +32,7 @@ bool is_of_tls13(std::string_view name) {
 Suites suites_of(const std::vector<std::string>& names) {
   Suites suites;
   for (const auto& name : names) {
+    if (name.ends_with("_SCSV")) continue;  // a signal in Java's lists, not a suite
     auto& list = is_of_tls13(name) ? suites.tls13 : suites.tls12;
     const std::string known = is_of_tls13(name) ? name : OPENSSL_cipher_name(name.c_str());
     list += (list.empty() ? "" : ":") + (known == "(NONE)" ? name : known);
@@ -61,18 +64,21 @@ Status set_key_pair(SSL_CTX* context, const KeyPair& pair, const TlsOptions& opt
   for (std::size_t i = 1; i < pair.chain.size(); ++i)
     taken = taken && SSL_CTX_add1_chain_cert(context, pair.chain[i].get()) == 1;
   if (taken) return {};
+  const int reason = ERR_GET_REASON(ERR_peek_last_error());
+  const bool is_weak = reason == SSL_R_EE_KEY_TOO_SMALL || reason == SSL_R_CA_KEY_TOO_SMALL ||
+                       reason == SSL_R_CA_MD_TOO_WEAK;
   return refuse(options.key_store.setting,
-                fmt::format("OpenSSL does not take the certificate: {}", take_openssl_error()));
+                fmt::format("OpenSSL does not take the certificate: {}{}", take_openssl_error(),
+                            is_weak ? kWeakCertificateAdvice : ""));
 }
 
-/// As Java does, any certificate in the store is trusted by itself, whether or not it is a root.
 void set_clients(SSL_CTX* context, const std::vector<Certificate>& trusted, ClientAuth auth) {
   auto* const store = SSL_CTX_get_cert_store(context);
   for (const auto& each : trusted) {
     X509_STORE_add_cert(store, each.get());
     SSL_CTX_add_client_CA(context, each.get());
   }
-  X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
+  trust_as_java_does(store);
   const int must = auth == ClientAuth::kRequired ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0;
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | must, &note_refused_certificate);
 }
@@ -92,7 +98,15 @@ void set_behaviour(SSL_CTX* context) {
   SSL_CTX_set_num_tickets(context, 1);
 }
 
-TimestampMs first_end(const std::vector<Certificate>& chain) {
+/// Public authorities end their chains with a cross-certificate of their root, also after it has
+/// expired. An authority that issues after its certificate's end has another one, which clients
+/// know.
+bool ends_in_outdated_certificate(const std::vector<Certificate>& chain) {
+  return chain.size() > 1 && ASN1_TIME_compare(X509_get0_notAfter(chain.back().get()),
+                                               X509_get0_notBefore(chain.front().get())) < 0;
+}
+
+TimestampMs first_end(std::span<const Certificate> chain) {
   auto first = TimestampMs(std::numeric_limits<std::int64_t>::max());
   for (const auto& each : chain)
     first = std::min(first, moment_of(X509_get0_notAfter(each.get())).value_or(first));
@@ -124,7 +138,13 @@ Result<std::shared_ptr<const TlsServer>> make_tls_server(const TlsOptions& optio
     set_clients(context, trusted, options.client_auth);
   }
   server->principal_rules = options.principal_rules;
-  server->expires_at = first_end(pair.chain);
+  server->intermediates = static_cast<std::size_t>(
+      std::count_if(pair.chain.begin() + 1, pair.chain.end(),
+                    [](const Certificate& each) { return X509_self_signed(each.get(), 0) != 1; }));
+  server->ends_in_outdated_certificate = ends_in_outdated_certificate(pair.chain);
+  server->expires_at =
+      first_end(std::span(pair.chain)
+                    .first(pair.chain.size() - (server->ends_in_outdated_certificate ? 1 : 0)));
   server->certificate = std::move(pair.chain[0]);
   return std::shared_ptr<const TlsServer>(std::move(server));
 }

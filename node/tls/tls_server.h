@@ -19,6 +19,9 @@ struct TlsServer {
   std::optional<PrincipalRules> principal_rules;  // nothing: SASL tells who the client is
   Certificate certificate;
   TimestampMs expires_at;  // the first end in the chain that clients are shown
+  /// The last of the chain had expired before the first was issued; `expires_at` leaves it out.
+  bool ends_in_outdated_certificate = false;
+  std::size_t intermediates = 0;  // certificates of the chain between the first and a root
 };
 
 /// What the stores of a listener hold.

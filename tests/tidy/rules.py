@@ -42,7 +42,7 @@ EXCEPTIONS = {
 # Headers of libraries, by the folders and files that may include them. What is not named here is
 # free for all: the standard library, fmt, abseil, tl::expected.
 LIBRARIES = {
-    r"(boost|openssl)/.*": ["node", "cli/client", "cli/tls", "base/scram_keys.cc", "tests"],
+    r"(boost|openssl)/.*": ["node", "cli/client", "cli/tls", "base/scram_keys.cc", "base/trust_store.cc", "tests"],
     r"google/protobuf/.*|.*\.pb\.h": ["controller/metadata/codec.cc", "controller/metadata/command_codec.cc",
                                        "controller/metadata/commands", "node/peer", "node/replication/frame_codec.cc"],
     r"grpc(pp)?/.*": ["node/peer", "tests/unit/node/peer"],

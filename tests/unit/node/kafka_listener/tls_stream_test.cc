@@ -160,10 +160,10 @@ TEST_CASE("a client that is turned down is told why, each time") {
   Bench bench(ClientAuth::kRequired);
   const TestCa foreign;  // of the same name, so that its signature is what does not fit
   const TestCa::Wish expired{.begins = std::chrono::hours(-9), .ends = std::chrono::hours(-1)};
-  for (const std::string says : {"certificate required", "certificate expired", "decrypt error"}) {
+  for (const std::string says : {"certificate required", "certificate expired", "unknown ca"}) {
     TlsClient::Options options;
     if (says == "certificate expired") options = bench.with(bench.ca, expired);
-    if (says == "decrypt error") options = bench.with(foreign);
+    if (says == "unknown ca") options = bench.with(foreign);
     for (int round = 0; round < 30; ++round) {
       TlsClient client(bench.port, options);
       client.send(framed(std::string(5000, 'x')));  // it has not heard yet

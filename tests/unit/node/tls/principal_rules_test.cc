@@ -35,6 +35,9 @@ TEST_CASE("rules make names of users out of subjects") {
 
 TEST_CASE("rules that cannot be followed are refused") {
   for (const auto& [rules, says] : std::vector<std::pair<const char*, const char*>>{
+           {"RULE:^CN=.*$/$1/", "every client would be the same user"},
+           {"RULE:^CN=(.*)$/user-$2/", "every client would be the same user"},
+           {"RULE:^CN=(.*)$/${1}/", "every client the same user"},
            {"RULE:^CN=(?!admin).*/$1/", "look-ahead"},
            {"RULE:(a)\\1/x/", "references to groups"},
            {"RULE:(/x/", "missing )"},
