@@ -83,7 +83,34 @@ bool read_ipv6(std::string_view text, std::array<std::uint8_t, kBytes>& to) {
   return true;
 }
 
+bool is_ipv4(const IpAddress& address) {
+  constexpr std::array<std::uint8_t, kBytes - kIpv4Bytes> kMapped{0, 0, 0, 0, 0,    0,
+                                                                  0, 0, 0, 0, 0xff, 0xff};
+  return std::equal(kMapped.begin(), kMapped.end(), address.bytes.begin());
+}
+
 }  // namespace
+
+bool IpNetwork::contains(const IpAddress& other) const {
+  if (is_ipv4(address) != is_ipv4(other)) return false;
+  for (std::size_t bit = 0; bit < prefix_bits; bit += 8) {
+    const unsigned differing = address.bytes.at(bit / 8) ^ other.bytes.at(bit / 8);
+    if (differing >> (8 - std::min<std::size_t>(8, prefix_bits - bit)) != 0) return false;
+  }
+  return true;
+}
+
+std::optional<IpNetwork> parse_ip_network(std::string_view text) {
+  const std::string_view first = take_until('/', text);
+  const auto address = parse_ip_address(first);
+  const auto bits = read_number(text, 10, 3);
+  if (!address || !bits || !address->zone.empty()) return std::nullopt;
+  // As in Kafka, an IPv4 network has to be written as one.
+  if (is_ipv4(*address) == (first.find(':') != std::string_view::npos)) return std::nullopt;
+  const std::size_t prefix_bits = *bits + (is_ipv4(*address) ? 8 * (kBytes - kIpv4Bytes) : 0);
+  if (prefix_bits > 8 * kBytes) return std::nullopt;
+  return IpNetwork{*address, prefix_bits};
+}
 
 std::optional<IpAddress> parse_ip_address(std::string_view text) {
   IpAddress address;

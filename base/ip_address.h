@@ -20,4 +20,16 @@ struct IpAddress {
 /// Nothing where the text is no address: names are never looked up.
 std::optional<IpAddress> parse_ip_address(std::string_view text);
 
+/// Such as 10.0.0.0/8 or 2001:db8::/32.
+struct IpNetwork {
+  IpAddress address;
+  std::size_t prefix_bits = 0;  // of its 16 bytes
+
+  /// No IPv6 network contains an IPv4 address.
+  [[nodiscard]] bool contains(const IpAddress& other) const;
+};
+
+/// Nothing where the text is not ADDRESS/BITS. The address may have bits set behind the prefix.
+std::optional<IpNetwork> parse_ip_network(std::string_view text);
+
 }  // namespace millrace

@@ -2,9 +2,11 @@
 
 namespace millrace::broker {
 
-void AclAuthorizer::on_acls(const std::shared_ptr<const controller::Acls>& acls) {
-  if (rules_) return rules_->update(acls);
-  rules_ = std::make_unique<controller::AclRules>(acls, policy_);
+void AclAuthorizer::on_acls(const std::shared_ptr<const controller::Acls>& acls,
+                            bool matches_networks) {
+  if (!rules_) rules_ = std::make_unique<controller::AclRules>(acls, policy_);
+  rules_->update(acls);
+  rules_->set_matches_networks(matches_networks);
 }
 
 AclDecision AclAuthorizer::decide(const RequestContext& who, Operation operation, ResourceType type,

@@ -19,7 +19,8 @@ class Authorizer {
  public:
   virtual ~Authorizer() = default;
   /// With every new image. Earlier decisions are invalid afterwards.
-  virtual void on_acls(const std::shared_ptr<const controller::Acls>& /*acls*/) {}
+  virtual void on_acls(const std::shared_ptr<const controller::Acls>& /*acls*/,
+                       bool /*matches_networks*/) {}
   [[nodiscard]] virtual AclDecision decide(const RequestContext& who, Operation operation,
                                            ResourceType type, std::string_view name) const = 0;
   /// Whether the operation is allowed on some resource of this type, existing or not.
@@ -32,7 +33,7 @@ class AclAuthorizer final : public Authorizer {
  public:
   explicit AclAuthorizer(controller::AccessPolicy policy) : policy_(std::move(policy)) {}
 
-  void on_acls(const std::shared_ptr<const controller::Acls>& acls) override;
+  void on_acls(const std::shared_ptr<const controller::Acls>& acls, bool matches_networks) override;
   [[nodiscard]] AclDecision decide(const RequestContext& who, Operation operation,
                                    ResourceType type, std::string_view name) const override;
   [[nodiscard]] AclDecision decide_any(const RequestContext& who, Operation operation,

@@ -107,6 +107,10 @@ Values values_of(CLI::App& app, const std::vector<Option>& options) {
       given = {flag_value(given.back())};
       if (given.back() == "false") continue;
     }
+    for (std::string& value : given) {  // Kafka's tools write choices in upper case
+      const std::string lower = CLI::detail::to_lower(value);
+      if (std::ranges::count(option.choices, lower) > 0) value = lower;
+    }
     values[option.key()] = std::move(given);
   }
   return values;

@@ -1,17 +1,20 @@
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 
 namespace millrace {
 
-/// A malformed argument as an error may show it: without what follows the word "password".
+/// An argument as a message may show it: without what follows a word that names a secret.
 inline std::string without_password(std::string_view argument) {
-  constexpr std::string_view kWord = "password";
-  const auto at = argument.find(kWord);
-  if (at == std::string_view::npos || at + kWord.size() == argument.size())
-    return std::string(argument);
-  return std::string(argument.substr(0, at + kWord.size())) + "...";
+  std::size_t end = argument.size();
+  for (const std::string_view word :
+       {"password", "jaas.config", "keystore.key", "key.pem", "secret.key", "client.secret"}) {
+    if (const auto at = argument.find(word); at != std::string_view::npos)
+      end = std::min(end, at + word.size());
+  }
+  return std::string(argument.substr(0, end)) + (end < argument.size() ? "..." : "");
 }
 
 }  // namespace millrace

@@ -170,7 +170,7 @@ constexpr SettingSpec kSettings[] = {
   {"sasl.enabled.mechanisms", kList, "SCRAM-SHA-256,SCRAM-SHA-512,PLAIN", kNode, kWorks, "What clients can log in with at listeners with SASL; some or all of the default.", kAny, "", "GSSAPI"},
   {"sasl.jaas.config", kPassword, "", kNode, kWorks, "More users for PLAIN, user_NAME=\"PASSWORD\" each, as Kafka has them. Those of the cluster can use PLAIN in any case."},
   {"sasl.server.callback.handler.class", kString, "", kNode, kRefused, "Java code that checks logins."},
-  {"connections.max.reauth.ms", kLong, "0", kNode, kWorks, "How long a login lasts; 0: as long as the connection. Clients can log in again on the same connection."},
+  {"connections.max.reauth.ms", kLong, "0", kNode, kWorks, "How long a login lasts; 0: as long as the connection. Clients can log in again on the same connection. With listener.name.NAME.MECHANISM. in front it holds for one mechanism."},
   {"connection.failed.authentication.delay.ms", kInt, "100", kNode, kWorks, "When a client is told that its login failed.", kFromZero},
   // Ours
   {"millrace.durability", kString, "fsync", kCluster, kWorks, "What an acknowledgement means: fsync, the records survive a power cut; memory, as Kafka does, they may not.", kAny, "fsync|memory", "memory"},

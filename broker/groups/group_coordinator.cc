@@ -197,8 +197,8 @@ void GroupCoordinator::add_stats(std::vector<GroupStats>& into) const {
   }
 }
 
-void GroupCoordinator::handle(const GroupAsker& from, std::int16_t version,
-                              const DescribeGroup& request) {
+void GroupCoordinator::handle(const GroupAsker& from, const GroupClient& client,
+                              std::int16_t version, const DescribeGroup& request) {
   constexpr std::int16_t kFirstWithNotFound = 6;
   kafka::DescribeGroupsResponse::DescribedGroup described;
   described.group_id = request.group_id;
@@ -213,7 +213,8 @@ void GroupCoordinator::handle(const GroupAsker& from, std::int16_t version,
   }
   if (group->consumer)
     return actions_.answer(
-        from, describe_as_classic(*group->consumer, actions_.config, around_.topics.image()));
+        from, describe_as_classic(*group->consumer, actions_.config, around_.topics,
+                                  {.principal = client.principal, .client_host = client.host}));
   described.group_state = group->state_name();
   described.protocol_type = group->protocol_type;
   const bool is_stable = group->phase == Phase::kStable;

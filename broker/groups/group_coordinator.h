@@ -92,7 +92,8 @@ class GroupCoordinator {
   void handle(const GroupAsker& from, const kafka::HeartbeatRequest& request);
   void handle(const GroupAsker& from, std::int16_t version,
               const kafka::LeaveGroupRequest& request);
-  void handle(const GroupAsker& from, std::int16_t version, const DescribeGroup& request);
+  void handle(const GroupAsker& from, const GroupClient& client, std::int16_t version,
+              const DescribeGroup& request);
 
   // consumer_requests.cc
   void handle(const GroupAsker& from, const GroupClient& client, std::int16_t version,

@@ -63,7 +63,10 @@ bool check(Desk& desk, const Access& access, const controller::TopicRef& ref,
     return false;
   }
   const std::string& name = topic != nullptr ? topic->name : *answer.name;
-  const bool may_delete = access.cluster_or_topic(Operation::kDelete, name);
+  // Delete implies Describe, which can still be denied. The right on the cluster covers all topics.
+  const bool may_delete = access.cluster_or_topic(Operation::kDelete, name) &&
+                          (access.unaudited().cluster(Operation::kDelete) ||
+                           access.unaudited().topic(Operation::kDescribe, name));
   // Who may not even see the topic does not learn its name.
   if (!answer.name && (may_delete || access.unaudited().topic(Operation::kDescribe, name)))
     answer.name = name;

@@ -27,7 +27,8 @@ std::vector<ConfigRow> rows_of(Desk& desk,
     const controller::Topic* const topic = metadata.image().topic(asked.resource_name);
     if (topic != nullptr) {
       return topic_config_rows(metadata.settings(), topic->configs,
-                               topic->partitions.front().min_isr);
+                               topic->partitions.front().min_isr,
+                               asked.configuration_keys.value_or(std::vector<std::string>()));
     }
     result.error_code = is_topic_name(asked.resource_name) ? KafkaError::kUnknownTopicOrPartition
                                                            : KafkaError::kInvalidTopicException;

@@ -66,8 +66,7 @@ class Authenticating final : public Running {
     desk.report_login(make_login_report(call_, login.mechanism(), done.login.user));
     auto principal = "User:" + done.login.user;
     login.log_in(std::move(done.login), desk.now().mono);
-    answer(desk, done.token, login.listener().login_time_max.value_or(Duration(0)),
-           std::move(principal));
+    answer(desk, done.token, login.login_time_max().value_or(Duration(0)), std::move(principal));
   }
 
   void refuse(Desk& desk, const LoginRefusal& refusal) {

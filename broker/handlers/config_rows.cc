@@ -1,5 +1,7 @@
 #include "broker/handlers/config_rows.h"
 
+#include <algorithm>
+
 #include "controller/metadata/group_settings.h"
 #include "controller/metadata/replication.h"
 
@@ -48,10 +50,12 @@ ConfigRow make_row(const SettingSpec& spec, std::vector<SettingValue> values) {
 }  // namespace
 
 std::vector<ConfigRow> topic_config_rows(const Settings& settings, const SettingMap& overrides,
-                                         std::optional<std::int32_t> min_isr) {
+                                         std::optional<std::int32_t> min_isr,
+                                         std::span<const std::string> only) {
   std::vector<ConfigRow> rows;
   for (const SettingSpec& spec : all_settings()) {
     if (spec.scope != SettingScope::kTopic) continue;
+    if (!only.empty() && std::ranges::find(only, spec.name) == only.end()) continue;
     auto values = settings.topic_values(overrides, spec.name);
     if (min_isr && spec.name == "min.insync.replicas" && !overrides.contains("min.insync.replicas"))
       values.front().text = std::to_string(*min_isr);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,7 +27,8 @@ struct ConfigRow {
 /// Every setting that a topic has. `min_isr` is the min.insync.replicas that its partitions have in
 /// force, where it has any: that shows unless it is set for the topic itself.
 std::vector<ConfigRow> topic_config_rows(const Settings& settings, const SettingMap& overrides,
-                                         std::optional<std::int32_t> min_isr);
+                                         std::optional<std::int32_t> min_isr,
+                                         std::span<const std::string> only = {});
 /// Every setting of the node; of those that nobody has set what new topics get now.
 std::vector<ConfigRow> broker_config_rows(const Settings& settings,
                                           const controller::MetadataImage& image);

@@ -234,7 +234,9 @@ void Desk::on_metadata() {
     if (const auto deleted = counters_.topics.extract(before->name))
       counters_.topics[""].add(deleted.mapped());
   }
-  if (config_.authorizer != nullptr) config_.authorizer->on_acls(metadata_.image().acls());
+  if (config_.authorizer != nullptr)
+    config_.authorizer->on_acls(metadata_.image().acls(), metadata_.image().version_level() >=
+                                                              controller::kAclNetworksVersion);
   end_logins_without_credential();
   const std::set<Token> waiting = awaiting_metadata_;
   for (const Token token : waiting) {

@@ -15,8 +15,13 @@ struct SaslListener {
   std::vector<SaslMechanism> mechanisms;  // in the order that clients are told
   /// Users of PLAIN that stand in the configuration, with their passwords. Secret.
   std::map<std::string, std::string, std::less<>> plain_users;
-  /// connections.max.reauth.ms; nothing: a login lasts as long as its connection.
-  std::optional<Duration> login_time_max;
+  /// connections.max.reauth.ms. With another mechanism a login lasts as long as its connection.
+  std::map<SaslMechanism, Duration> login_times;
+
+  [[nodiscard]] std::optional<Duration> login_time_max(SaslMechanism mechanism) const {
+    const auto found = login_times.find(mechanism);
+    return found == login_times.end() ? std::nullopt : std::optional(found->second);
+  }
 };
 
 /// What a node's shards have to know to log clients in. Immutable; outlives them.

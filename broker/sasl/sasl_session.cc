@@ -88,7 +88,7 @@ void SaslSession::log_in(Login login, MonotonicTime now) {
   mechanism_ = exchange_->mechanism();
   exchange_.reset();
   login_ = std::move(login);
-  if (listener_.login_time_max) login_end_ = now + *listener_.login_time_max;
+  if (const auto time = login_time_max()) login_end_ = now + *time;
 }
 
 }  // namespace millrace::broker

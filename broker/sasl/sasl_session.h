@@ -51,6 +51,10 @@ class SaslSession {
   [[nodiscard]] std::string_view mechanism() const;
   [[nodiscard]] const SaslListener& listener() const { return listener_; }
   [[nodiscard]] const std::optional<Login>& login() const { return login_; }
+  /// Requires: the client has logged in.
+  [[nodiscard]] std::optional<Duration> login_time_max() const {
+    return listener_.login_time_max(*mechanism_);
+  }
   /// The exchange is over and has succeeded.
   void log_in(Login login, MonotonicTime now);
   /// Its credential is gone: every further request is out of turn.

@@ -23,6 +23,7 @@ struct AccessQuestion {
   std::int8_t resource_type = 0;
   std::string resource_name;
   std::string host;
+  bool networks_match = true;
 };
 
 Answer<std::int8_t> number_named(const std::vector<AclWord>& words, const std::string& text,
@@ -40,6 +41,10 @@ Answer<AccessQuestion> question_in(const Invocation& invocation) {
   AccessQuestion question;
   question.principal = principal_named(words[0]);
   question.host = invocation.text_or("--host", "*");
+  if (question.host != "*" && !parse_ip_address(question.host))
+    return problem(usage_problem("--host",
+                                 fmt::format("--host '{}' is no IP address", question.host),
+                                 "nodes know their clients by address only"));
   const auto operation = number_named(operation_words(), words[1], "OPERATION");
   if (!operation) return problem(operation.error());
   question.operation = *operation;
@@ -112,7 +117,8 @@ Answer<Verdict> judge(const AccessQuestion& question, const AccessSettings& sett
                     "a node has super.users that cannot be read: " + super_users.error().message,
                     ""});
   }
-  const controller::AclRules rules(acls, {std::move(*super_users), settings.is_open});
+  controller::AclRules rules(acls, {std::move(*super_users), settings.is_open});
+  rules.set_matches_networks(question.networks_match);
   const auto decision = rules.decide(
       question.principal, question.host, static_cast<controller::Operation>(question.operation),
       static_cast<controller::ResourceType>(question.resource_type), question.resource_name);
@@ -179,7 +185,7 @@ Outcome verdict_outcome(const AccessQuestion& question, const Verdict& verdict) 
 }
 
 Outcome check_access(Context& context) {
-  const auto question = question_in(context.invocation());
+  auto question = question_in(context.invocation());
   if (!question) return Outcome::failed(question.error());
   auto client = context.client();
   if (!client) return Outcome::failed(client.error());
@@ -199,6 +205,9 @@ Outcome check_access(Context& context) {
     if (!acls) return Outcome::failed(acls.error());
     found = std::move(*acls);
   }
+  if (std::ranges::any_of(
+          found, [](const AclEntry& acl) { return parse_ip_network(acl.host).has_value(); }))
+    question->networks_match = networks_match(**client);
   const auto acls = rules_in(found);
   const auto first = judge(*question, nodes.begin()->second, acls);
   if (!first) return Outcome::failed(first.error());
@@ -209,7 +218,7 @@ Outcome check_access(Context& context) {
       std::any_of(found.begin(), found.end(), [](const AclEntry& acl) { return acl.host != "*"; });
   if (has_hosts && question->host == "*") {
     outcome.notes.emplace_back(
-        "rules for single addresses were left out: --host ADDRESS asks for one");
+        "rules for single addresses and networks were left out: --host ADDRESS asks for one");
   }
   return outcome;
 }
@@ -230,10 +239,10 @@ Command acl_check_command() {
                    .text = "who, what and with which resource",
                    .min = 3,
                    .max = 4},
-      .options = {{.names = "--host",
-                   .value = "ADDRESS",
-                   .text =
-                       "from this address; without it rules for single addresses do not count"}},
+      .options =
+          {{.names = "--host",
+            .value = "ADDRESS",
+            .text = "from this address; without it rules for addresses and networks do not count"}},
       .shape = {.fields = {{"allowed", FieldType::kBoolean, "whether the user may"},
                            {"principal", FieldType::kString, "the user, as User:NAME"},
                            {"operation", FieldType::kString, "what"},

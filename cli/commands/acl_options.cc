@@ -239,8 +239,8 @@ std::vector<Option> acl_entry_options() {
       repeated("--allow-principal", "USER",
                "who may, as User:NAME or NAME alone; '*' stands for everybody"),
       repeated("--deny-principal", "USER", "who may not, whatever other rules allow"),
-      repeated("--allow-host", "ADDRESS", "only from this address"),
-      repeated("--deny-host", "ADDRESS", "not from this address"),
+      repeated("--allow-host", "ADDRESS", "only from this address or network"),
+      repeated("--deny-host", "ADDRESS", "not from this address or network"),
       repeated("--operation", "NAME",
                "read, write, create, delete, alter, describe, alter-configs, describe-configs, "
                "cluster-action, idempotent-write, two-phase-commit, create-tokens, "
@@ -327,8 +327,9 @@ Answer<std::vector<AclFilter>> described_filters(const Invocation& invocation,
 }
 
 std::optional<std::string> why_without_effect(const AclEntry& acl) {
-  if (acl.host != "*" && !parse_ip_address(acl.host))
-    return fmt::format("the host '{}' matches no client: it has to be one IP address", acl.host);
+  if (acl.host != "*" && !parse_ip_address(acl.host) && !parse_ip_network(acl.host))
+    return fmt::format("the host '{}' matches no client: it has to be an IP address or a network",
+                       acl.host);
   if (!acl.principal.starts_with("User:") || acl.principal.starts_with("User: "))
     return fmt::format("'{}' matches no client: their principals are exactly User:NAME",
                        acl.principal);

@@ -4,6 +4,9 @@
 
 #include <set>
 
+#include "base/version.h"
+#include "controller/metadata/acl.h"
+#include "proto/kafka/messages/api_versions.h"
 #include "proto/kafka/messages/describe_acls.h"
 
 namespace millrace::cli {
@@ -56,6 +59,19 @@ Answer<std::vector<AclEntry>> find_acls(Client& client, const std::vector<AclFil
     }
   }
   return std::vector<AclEntry>(found.begin(), found.end());
+}
+
+bool networks_match(Client& client) {
+  const auto versions = client.ask<kafka::ApiVersionsResponse>([](std::int16_t) {
+    kafka::ApiVersionsRequest request;
+    request.client_software_name = "millrace";
+    request.client_software_version = program_version();
+    return request;
+  });
+  return !versions || std::ranges::none_of(versions->finalized_features, [](const auto& feature) {
+    return feature.name == "millrace.version" &&
+           feature.max_version_level < controller::kAclNetworksVersion;
+  });
 }
 
 std::string principal_named(const std::string& text) {

@@ -89,6 +89,7 @@ Answer<void> look_at_topics(Client& client, Health& health, const Nodes& known) 
   CLI_TRY(check_sees_all_topics(client));
   auto metadata = client.metadata_of_all();
   if (!metadata) return problem(metadata.error());
+  CLI_TRY(check_leaders_have_listener(*metadata));
   sort_topics(metadata->topics);
   append(health.reasons, leaderless_topics(metadata->topics));
   auto logs = find_offline_logs(client, *metadata);
@@ -103,6 +104,11 @@ Answer<void> look_at_topics(Client& client, Health& health, const Nodes& known) 
   append(health.reasons, bad_certificates(conditions));
   append(health.warnings, expiring_certificates(conditions));
   append(health.reasons, missing_authorizers(conditions));
+  if (std::ranges::any_of(conditions,
+                          [](const auto& node) { return node.second.has_authorizer; }) &&
+      !networks_match(client))
+    append(health.warnings,
+           unenforced_networks(find_acls(client, {any_acl()}).value_or(std::vector<AclEntry>())));
   append(health.reasons, late_transactions(ask_late_transactions(client, *metadata, conditions)));
   std::erase_if(metadata->brokers,
                 [&](const auto& broker) { return !conditions.contains(broker.node_id); });
@@ -116,7 +122,7 @@ Answer<void> look_at_topics(Client& client, Health& health, const Nodes& known) 
     health.racks = rack_views(known.nodes, {}, {}, quorum);
     return {};
   }
-  const auto configs = topic_configs(client, names);
+  const auto configs = topic_configs(client, names, {"min.insync.replicas"});
   if (!configs) return problem(configs.error());
   health.racks = rack_views(known.nodes, metadata->topics, *configs, quorum);
   append(health.reasons, take_refusing(metadata->topics, *configs));
@@ -244,7 +250,7 @@ std::vector<Field> reason_fields() {
   return {{"kind", FieldType::kString,
            "no_quorum_leader, voter_missing, few_voters, rack_decides, broker_fenced, no_leader, "
            "log_offline, node_unreachable, disk_full, disk_slow, damaged, damaged_waiting, "
-           "certificate, no_authorizer, writes_refused, "
+           "certificate, no_authorizer, acl_network, writes_refused, "
            "late_transaction, no_margin or under_replicated"},
           {"subject", FieldType::kString, "the node or topic that it is about"},
           {"message", FieldType::kString, "what is wrong and what to do"}};
@@ -285,7 +291,7 @@ Command cluster_health_command() {
                             false, rack_fields()},
                            {"warnings", FieldType::kObjects,
                             "what will make it unhealthy: certificates that expire soon, fewer "
-                            "than three voters",
+                            "than three voters; and ACLs for networks that do not match yet",
                             false, reason_fields()}},
                 .columns = {{"KIND", "reasons.kind"},
                             {"SUBJECT", "reasons.subject"},

@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "base/ip_address.h"
 #include "cli/text/duration.h"
 
 namespace millrace::cli {
@@ -299,6 +300,18 @@ HealthReasons missing_authorizers(const std::map<NodeId, NodeCondition>& nodes) 
               fmt::format("node {} has no authorizer, so that everybody may do everything there; "
                           "set authorizer.class.name as on node {}, and restart it",
                           to_string(node), to_string(guarded->first))));
+  }
+  return reasons;
+}
+
+HealthReasons unenforced_networks(const std::vector<AclEntry>& acls) {
+  HealthReasons reasons;
+  for (const AclEntry& acl : acls) {
+    if (!parse_ip_network(acl.host)) continue;
+    reasons.push_back({"acl_network", "network " + acl.host,
+                       fmt::format("this ACL matches no client now, and will from millrace.version "
+                                   "4 on: {}; delete it first if that is not wanted",
+                                   acl_sentence(acl))});
   }
   return reasons;
 }

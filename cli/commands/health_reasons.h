@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/commands/acl_rules_view.h"
 #include "cli/commands/node_conditions.h"
 #include "cli/commands/node_items.h"
 #include "cli/commands/offline_logs.h"
@@ -60,6 +61,8 @@ HealthReasons bad_certificates(const std::map<NodeId, NodeCondition>& nodes);
 HealthReasons expiring_certificates(const std::map<NodeId, NodeCondition>& nodes);
 /// no_authorizer: nodes where everybody may do everything, while others have an authorizer.
 HealthReasons missing_authorizers(const std::map<NodeId, NodeCondition>& nodes);
+/// acl_network: ACLs whose host is a network, in a cluster where networks do not match yet.
+HealthReasons unenforced_networks(const std::vector<AclEntry>& acls);
 /// late_transaction: one reason a partition.
 HealthReasons late_transactions(const std::vector<LateTransaction>& late);
 /// writes_refused: partitions that refuse acks=all because replicas are out of sync, one reason a

@@ -23,12 +23,13 @@ Answer<HealthReasons> find_reasons(Client& client, NodeId node) {
   CLI_TRY(check_sees_all_topics(client));
   auto metadata = client.metadata_of_all();
   if (!metadata) return problem(metadata.error());
+  CLI_TRY(check_leaders_have_listener(*metadata));
   sort_topics(metadata->topics);
   std::vector<std::string> names;
   for (const auto& topic : metadata->topics) names.push_back(topic.name.value_or(""));
   std::map<std::string, TopicConfigs> configs;
   if (!names.empty()) {
-    auto told = topic_configs(client, names);
+    auto told = topic_configs(client, names, {"min.insync.replicas"});
     if (!told) return problem(told.error());
     configs = std::move(*told);
   }

@@ -70,6 +70,19 @@ Answer<void> check_sees_all_topics(Client& client) {
                   "it needs describe and describe-configs on the topic '*'"});
 }
 
+Answer<void> check_leaders_have_listener(const kafka::MetadataResponse& metadata) {
+  for (const auto& topic : metadata.topics) {
+    for (const auto& partition : topic.partitions) {
+      if (partition.error_code != kafka::KafkaError::kListenerNotFound) continue;
+      return problem({ExitCode::kFailed, "LISTENER_NOT_FOUND", "",
+                      "some partitions are led by nodes that lack the listener that this command "
+                      "is connected to",
+                      "connect to a listener that all nodes have, or add this one to the others"});
+    }
+  }
+  return {};
+}
+
 std::map<NodeId, NodeCondition> ask_conditions(Client& client,
                                                const kafka::MetadataResponse& metadata) {
   std::map<NodeId, NodeCondition> conditions;

@@ -47,6 +47,8 @@ std::vector<LateTransaction> ask_late_transactions(Client& client,
 
 /// For commands whose answer is about all topics: a problem where ACLs hide some from this client.
 Answer<void> check_sees_all_topics(Client& client);
+/// Fails where leaders lack the listener that was asked: their partitions look as if they had none.
+Answer<void> check_leaders_have_listener(const kafka::MetadataResponse& metadata);
 
 /// Adds brokers that are fenced and that the quorum hears: clients are not told of them, but they
 /// are there to be asked why.

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/settings/secrets.h"
 #include "base/settings/settings_table.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/config_resource.h"
@@ -78,7 +79,7 @@ CreatePartitionsRequest partitions_request(const Invocation& invocation, std::in
 std::vector<std::string> config_changes(const Invocation& invocation) {
   std::vector<std::string> changes;
   for (const auto& [key, value] : invocation.pairs("--config"))
-    changes.push_back(fmt::format("set {}={}", key, setting_value(key, value)));
+    changes.push_back("set " + without_password(key + "=" + setting_value(key, value)));
   for (const auto& key : invocation.all("--delete-config")) changes.push_back("delete " + key);
   return changes;
 }

@@ -11,7 +11,8 @@ namespace {
 using kafka::DescribeConfigsRequest;
 using kafka::DescribeConfigsResponse;
 
-constexpr std::int8_t kSetOnTopic = 1;  // a setting's source in DescribeConfigs
+constexpr std::size_t kTopicsPerConfigRequest = 500;  // the node answers on one loop
+constexpr std::int8_t kSetOnTopic = 1;                // a setting's source in DescribeConfigs
 
 TopicConfigs configs_of(const DescribeConfigsResponse::DescribeConfigsResult& result) {
   TopicConfigs configs;
@@ -37,20 +38,19 @@ TopicConfigs configs_of(const DescribeConfigsResponse::DescribeConfigsResult& re
 }  // namespace
 
 Answer<std::map<std::string, TopicConfigs>> topic_configs(Client& client,
-                                                          const std::vector<std::string>& topics) {
-  DescribeConfigsRequest request;
-  for (const auto& name : topics) {
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = kTopicResource;
-    resource.resource_name = name;
-    resource.configuration_keys = std::nullopt;
-  }
-  auto response = client.ask<DescribeConfigsResponse>([&](std::int16_t) { return request; });
-  if (!response) return problem(std::move(response).error());
+                                                          const std::vector<std::string>& topics,
+                                                          const std::vector<std::string>& only) {
   std::map<std::string, TopicConfigs> configs;
-  for (const auto& result : response->results) {
-    if (result.error_code != kafka::KafkaError::kNone) continue;
-    configs[result.resource_name] = configs_of(result);
+  for (auto next = topics.begin(); next != topics.end();) {
+    DescribeConfigsRequest request;
+    for (; next != topics.end() && request.resources.size() < kTopicsPerConfigRequest; ++next)
+      request.resources.push_back(
+          {kTopicResource, *next, only.empty() ? std::nullopt : std::optional(only)});
+    CLI_LET(response, client.ask<DescribeConfigsResponse>([&](std::int16_t) { return request; }));
+    for (const auto& result : response.results) {
+      if (result.error_code == kafka::KafkaError::kNone)
+        configs[result.resource_name] = configs_of(result);
+    }
   }
   return configs;
 }

@@ -19,7 +19,9 @@ struct TopicConfigs {
 };
 
 /// The settings of topics that exist, by name. Topics whose settings may not be read are left out.
-Answer<std::map<std::string, TopicConfigs>> topic_configs(Client& client,
-                                                          const std::vector<std::string>& topics);
+/// With `only`, just these settings are requested.
+Answer<std::map<std::string, TopicConfigs>> topic_configs(
+    Client& client, const std::vector<std::string>& topics,
+    const std::vector<std::string>& only = {});
 
 }  // namespace millrace::cli

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "cli/commands/node_conditions.h"
 #include "cli/commands/node_items.h"
 #include "proto/kafka/messages/list_partition_reassignments.h"
 
@@ -74,6 +75,7 @@ Answer<ClusterPlacement> read_placement(Client& client) {
   placement.moving = std::move(*moving);
   auto metadata = client.metadata_of_all();
   if (!metadata) return problem(metadata.error());
+  CLI_TRY(check_leaders_have_listener(*metadata));
   placement.metadata = std::move(*metadata);
   for (const auto& topic : placement.metadata.topics) {
     const auto name = topic.name.value_or("");

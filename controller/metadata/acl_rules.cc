@@ -73,6 +73,7 @@ struct AclRules::Client {
   std::string_view principal;
   std::string_view host;
   std::optional<IpAddress> address;
+  bool matches_networks;
 };
 
 AclRules::AclRules(std::shared_ptr<const Acls> acls, AccessPolicy policy)
@@ -90,7 +91,8 @@ void AclRules::update(std::shared_ptr<const Acls> acls) {
 void AclRules::add(const Acl& acl) {
   const bool has_host = acl.host != kAnyName;
   if (has_host) ++acls_with_host_;
-  const Rule rule{&acl, has_host ? parse_ip_address(acl.host) : std::nullopt};
+  const Rule rule{&acl, has_host ? parse_ip_address(acl.host) : std::nullopt,
+                  parse_ip_network(acl.host)};
   OfType& rules = by_type_[acl.resource];
   const bool is_prefixed = acl.pattern == PatternType::kPrefixed;
   (is_prefixed ? rules.prefixed : rules.literal)[acl.name][acl.principal].insert(rule);
@@ -128,7 +130,8 @@ std::optional<AclDecision> AclRules::decide_by_principal(std::string_view princi
 }
 
 AclRules::Client AclRules::client(std::string_view principal, std::string_view host) const {
-  return {principal, host, acls_with_host_ > 0 ? parse_ip_address(host) : std::nullopt};
+  return {principal, host, acls_with_host_ > 0 ? parse_ip_address(host) : std::nullopt,
+          matches_networks_};
 }
 
 void AclRules::add_prefixes(const OfType& rules, std::string_view name, Candidates& to) {
@@ -166,8 +169,10 @@ AclRules::Candidates AclRules::covering(const OfType& rules, const Acl& pattern)
 
 bool AclRules::fits(const Rule& rule, const Client& client, Operation operation) {
   const Acl& acl = *rule.acl;
-  const bool is_from_there =
-      acl.host == kAnyName || (rule.host ? rule.host == client.address : acl.host == client.host);
+  const bool is_in_network = client.matches_networks && rule.network && client.address &&
+                             rule.network->contains(*client.address);
+  const bool is_from_there = acl.host == kAnyName || is_in_network ||
+                             (rule.host ? rule.host == client.address : acl.host == client.host);
   return is_from_there && covers(acl, operation);
 }
 

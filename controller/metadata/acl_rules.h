@@ -63,6 +63,8 @@ class AclRules {
   /// Takes a time that follows the number of ACLs that have changed. Earlier decisions are invalid
   /// afterwards.
   void update(std::shared_ptr<const Acls> acls);
+  /// Until this is set, an ACL whose host is a network matches no client; see kAclNetworksVersion.
+  void set_matches_networks(bool matches) { matches_networks_ = matches; }
 
   /// `principal` is TYPE:NAME, `host` an address. Where several ACLs decide alike, it names that of
   /// the very resource before those with longer, then shorter prefixes, and '*' last.
@@ -82,6 +84,7 @@ class AclRules {
   struct Rule {
     const Acl* acl;
     std::optional<IpAddress> host;  // unless the ACL is for all hosts
+    std::optional<IpNetwork> network{};
 
     friend bool operator<(const Rule& a, const Rule& b) { return *a.acl < *b.acl; }
   };
@@ -113,6 +116,7 @@ class AclRules {
   std::shared_ptr<const Acls> acls_;
   AccessPolicy policy_;
   std::map<ResourceType, OfType> by_type_;
+  bool matches_networks_ = false;
   std::size_t acls_with_host_ = 0;  // without any, no address has to be parsed
 };
 

@@ -3,6 +3,7 @@
 #include <map>
 #include <set>
 
+#include "base/ip_address.h"
 #include "controller/metadata/security_level.h"
 #include "controller/ops/ops.h"
 #include "controller/ops/refusal.h"
@@ -18,6 +19,20 @@ std::optional<Error> check_level(const MetadataImage& image) {
   if (auto reason = why_no_security(image))
     return Error{ErrorCode::kUnsupportedVersion, std::move(*reason)};
   return std::nullopt;
+}
+
+/// Only for new ACLs: earlier releases have stored any text as a host.
+std::optional<Error> check_network(const MetadataImage& image, const std::string& host) {
+  if (host.find('/') == std::string::npos) return std::nullopt;
+  if (!parse_ip_network(host))
+    return Error{
+        ErrorCode::kInvalidRequest,
+        fmt::format("the host '{}' is no network such as 10.0.0.0/8 or 2001:db8::/32", host)};
+  if (image.version_level() >= kAclNetworksVersion) return std::nullopt;
+  return Error{
+      ErrorCode::kUnsupportedVersion,
+      fmt::format("a network as the host of an ACL needs {0} {1}; see millrace feature raise {0}",
+                  kVersionFeature, kAclNetworksVersion)};
 }
 
 ItemResult refused(Error error) {
@@ -56,6 +71,8 @@ Plan plan(const Context& context, const CreateAcls& command) {
       item.error = checked.error();
     } else if (now.contains(acl) || added.contains(acl)) {
       // As Kafka has it: what is wanted is there.
+    } else if (auto error = check_network(context.image, acl.host)) {
+      item.error = std::move(error);
     } else if (now.size() + added.size() >= kAclsMax) {
       item.error = Error{
           ErrorCode::kPolicyViolation,

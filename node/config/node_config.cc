@@ -120,6 +120,8 @@ void check_security(const std::vector<Property>& properties,
   for (const auto& each : properties) {
     if (const auto checked = check_security_name(each, config.listeners); !checked)
       problems.add(each.source + ": " + checked.error().message);
+    if (auto warning = why_never_read(each, config.listeners))
+      config.warnings.push_back(std::move(*warning));
   }
   if (config.settings.text("ssl.client.auth") == "none") return;
   for (const auto& each : config.listeners.clients) {

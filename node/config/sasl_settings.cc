@@ -38,31 +38,33 @@ Result<std::vector<broker::SaslMechanism>> mechanisms_of(const Settings& setting
                           setting, listener.name));
 }
 
-/// Kafka wants the mechanism in the name; without it the line holds for all.
-std::string jaas_setting_of(const Settings& settings, const ListenerSpec& listener) {
-  auto of_plain = fmt::format("listener.name.{}.plain.{}",
-                              absl::AsciiStrToLower(std::string(listener.name)), kJaasSetting);
-  if (settings.is_set(of_plain)) return of_plain;
-  return listener_setting_name(settings, listener.name, kJaasSetting);
+/// The name that holds for a mechanism: Kafka's with the mechanism in it, or else the listener's.
+std::string mechanism_setting_name(const Settings& settings, const ListenerSpec& listener,
+                                   broker::SaslMechanism mechanism, std::string_view key) {
+  auto own = absl::AsciiStrToLower(
+      fmt::format("listener.name.{}.{}.{}", listener.name, name_of(mechanism), key));
+  return settings.is_set(own) ? own : listener_setting_name(settings, listener.name, key);
 }
 
 Result<broker::SaslListener> sasl_listener_of(const Settings& settings,
                                               const ListenerSpec& listener) {
   broker::SaslListener sasl;
   ASSIGN_OR_RETURN(sasl.mechanisms, mechanisms_of(settings, listener));
-  const auto jaas = jaas_setting_of(settings, listener);
+  const auto jaas =
+      mechanism_setting_name(settings, listener, broker::SaslMechanism::kPlain, kJaasSetting);
   if (const auto text = settings.text(jaas); !text.empty()) {
     auto users = parse_plain_users(text);
     if (!users) return fail_in(jaas, users.error());
     sasl.plain_users = std::move(*users);
   }
-  const auto login_time_ms = settings.get_long(
-      listener_setting_name(settings, listener.name, "connections.max.reauth.ms"));
   // People write the largest number for "never".
   constexpr std::int64_t kLongestMs =
       std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::years(100)).count();
-  if (login_time_ms > 0 && login_time_ms < kLongestMs)
-    sasl.login_time_max = std::chrono::milliseconds(login_time_ms);
+  for (const auto mechanism : sasl.mechanisms) {
+    const auto ms = settings.get_long(
+        mechanism_setting_name(settings, listener, mechanism, "connections.max.reauth.ms"));
+    if (ms > 0 && ms < kLongestMs) sasl.login_times[mechanism] = std::chrono::milliseconds(ms);
+  }
   return sasl;
 }
 

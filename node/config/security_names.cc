@@ -77,4 +77,28 @@ Status check_security_name(const Property& property, const ListenerMap& listener
                           property.key));
 }
 
+std::optional<std::string> why_never_read(const Property& property, const ListenerMap& listeners) {
+  const SettingSpec* const spec = find_listener_setting(property.key);
+  if (spec == nullptr || spec->effect != SettingEffect::kWorks) return std::nullopt;
+  const bool is_of_tls = spec->name.starts_with("ssl.");
+  const bool is_login_time = spec->name == "connections.max.reauth.ms";
+  const bool is_jaas = spec->name == "sasl.jaas.config";
+  // Kafka's files have a line without users for each SCRAM mechanism.
+  if (is_jaas && property.value.find("user_") == std::string::npos) return std::nullopt;
+  for (const auto& listener : listeners.clients) {
+    if (is_of_tls ? !listener.has_tls() : !listener.has_sasl()) continue;
+    const auto is_named = [&](std::string_view mechanism) {
+      return property.key == fmt::format("{}{}.{}{}", kListenerPrefix,
+                                         absl::AsciiStrToLower(listener.name), mechanism,
+                                         spec->name);
+    };
+    if (is_named("") || ((is_jaas || is_login_time) && is_named("plain.")) ||
+        (is_login_time && (is_named("scram-sha-256.") || is_named("scram-sha-512."))))
+      return std::nullopt;
+  }
+  return fmt::format(
+      "{}: {} has no effect: no listener for clients with {} reads it under this name",
+      property.source, property.key, is_of_tls ? "TLS" : "SASL");
+}
+
 }  // namespace millrace::node

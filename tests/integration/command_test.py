@@ -194,9 +194,15 @@ class CommandTest(harness.NodeTest if not CLUSTER else unittest.TestCase):
     def test_settings_of_a_group(self):
         shown = lambda: self.node.millrace("config", "show", "--group", "timed", "-o", "tsv").stdout
         self.node.millrace("config", "set", "consumer.session.timeout.ms=15s", "--group", "timed")
-        self.assertRegex(shown(), r"consumer.session.timeout.ms\t15000\tgroup")
+        self.assertRegex(shown(), r"^consumer.session.timeout.ms\tgroup\t.*\t15000$")
         self.node.millrace("config", "unset", "consumer.session.timeout.ms", "--group", "timed")
         self.assertEqual(shown(), "")
+
+    def test_an_error_does_not_echo_a_secret(self):
+        self.node.create_topic("discreet")
+        for command in (("topic", "alter", "discreet", "-c"), ("topic", "create", "other", "-c"), ("config", "set")):
+            done = self.node.millrace(*command, 'sasl.jaas.config=M required user_a="hunter2";', "-o", "json", check=False)
+            self.assertEqual((done.returncode, "hunter2" in done.stdout + done.stderr), (1, False), command)
 
     def test_cluster_info(self):
         item = self.document("cluster", "info")["items"][0]

@@ -182,7 +182,7 @@ class SecuredClientsTest(harness.NodeTest):
         self.assertEqual(acl("delete --allow-principal eve --resource-pattern-type prefixed --yes").returncode, 1)
         acl("delete --allow-principal eve --consumer --topic e --group e --yes")
         self.assertEqual([each["operation"] for each in json.loads(acl("list --principal eve -o json").stdout)["items"]], ["write"])
-        for useless in ("eve --deny-host 127.0.0.0/8 --topic e", "user:eve --topic e", "eve --topic e*"):
+        for useless in ("eve --deny-host localhost --topic e", "user:eve --topic e", "eve --topic e*"):
             done = acl(f"create --deny-principal {useless}")
             self.assertIn("warning: ", done.stdout + done.stderr)
 

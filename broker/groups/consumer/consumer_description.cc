@@ -54,8 +54,13 @@ ConsumerGroupDescribeResponse::DescribedGroup describe_consumer_group(
   return described;
 }
 
-kafka::DescribeGroupsResponse::DescribedGroup describe_as_classic(
-    const ConsumerGroup& group, const GroupConfig& config, const controller::MetadataImage& image) {
+kafka::DescribeGroupsResponse::DescribedGroup describe_as_classic(const ConsumerGroup& group,
+                                                                  const GroupConfig& config,
+                                                                  const TopicCatalog& topics,
+                                                                  const RequestContext& client) {
+  const auto is_hidden = [&](const std::string& topic) {
+    return !topics.may_describe(client, topic);
+  };
   kafka::DescribeGroupsResponse::DescribedGroup described;
   described.group_id = group.id();
   described.group_state = classic_state_name(group);
@@ -67,8 +72,15 @@ kafka::DescribeGroupsResponse::DescribedGroup describe_as_classic(
     row.group_instance_id = member.profile.instance_id;
     row.client_id = member.profile.client_id;
     row.client_host = "/" + member.profile.client_host;
-    row.member_metadata = kafka::encode_subscription(member.profile.subscription.topics);
-    row.member_assignment = classic_assignment(member, image);
+    std::vector<std::string> subscribed = member.profile.subscription.topics;
+    std::erase_if(subscribed, is_hidden);
+    row.member_metadata = kafka::encode_subscription(subscribed);
+    row.member_assignment = classic_assignment(member, topics.image());
+    auto assigned = kafka::decode_assignment(row.member_assignment)
+                        .value_or(kafka::ConsumerAssignment())
+                        .topics;
+    if (std::erase_if(assigned, [&](const auto& each) { return is_hidden(each.topic); }) > 0)
+      row.member_assignment = kafka::encode_assignment(assigned, 0);
   }
   return described;
 }

@@ -50,9 +50,14 @@ std::optional<std::string> pattern_problem(const std::string& pattern) {
 
 void TopicCatalog::on_image(controller::ImagePtr image, bool has_deleted_topics) {
   if (image_ == nullptr || has_deleted_topics || image->topic_count() != image_->topic_count() ||
-      image->acls() != image_->acls())
+      image->acls() != image_->acls() || image->version_level() != image_->version_level())
     ++version_;
   image_ = std::move(image);
+}
+
+bool TopicCatalog::may_describe(const RequestContext& client, std::string_view topic) const {
+  return authorizer_ == nullptr ||
+         authorizer_->decide(client, Operation::kDescribe, ResourceType::kTopic, topic).is_allowed;
 }
 
 PatternSearch TopicCatalog::begin_search(const std::string& pattern, RequestContext member) {
@@ -67,10 +72,7 @@ bool TopicCatalog::advance(PatternSearch& search) {
     const std::string& name = search.topics[search.next]->name;
     work_left_ -= instructions * static_cast<std::int64_t>(name.size());
     if (!RE2::FullMatch(name, *search.pattern)) continue;
-    if (authorizer_ == nullptr ||
-        authorizer_->decide(search.member, Operation::kDescribe, ResourceType::kTopic, name)
-            .is_allowed)
-      search.matches.push_back(name);
+    if (may_describe(search.member, name)) search.matches.push_back(name);
   }
   return search.next == search.topics.size();
 }

@@ -46,6 +46,7 @@ class TopicCatalog {
   /// Grows whenever a pattern may match other topics than before.
   [[nodiscard]] std::uint64_t version() const { return version_; }
 
+  [[nodiscard]] bool may_describe(const RequestContext& client, std::string_view topic) const;
   [[nodiscard]] bool has_work_left() const { return work_left_ > 0; }
   [[nodiscard]] PatternSearch begin_search(const std::string& pattern, RequestContext member);
   /// Goes on as far as this tick allows. Returns whether the search is complete.

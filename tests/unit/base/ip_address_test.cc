@@ -6,6 +6,22 @@
 
 namespace millrace {
 
+TEST_CASE("networks: which addresses they contain") {
+  const auto contains = [](const char* network, const char* address) {
+    return parse_ip_network(network).value().contains(parse_ip_address(address).value());
+  };
+  REQUIRE(contains("10.0.0.77/25", "10.0.0.127"));
+  REQUIRE_FALSE(contains("10.0.0.0/25", "10.0.0.128"));
+  REQUIRE(contains("0.0.0.0/0", "200.1.1.1"));
+  REQUIRE_FALSE(contains("0.0.0.0/0", "::1"));
+  REQUIRE_FALSE(contains("::/0", "10.0.0.1"));
+  REQUIRE(contains("2001:db8::/32", "2001:db8:ffff::1"));
+  REQUIRE_FALSE(contains("2001:db8::1/128", "2001:db8::2"));
+  for (const char* wrong : {"10.0.0.0", "10.0.0.0/", "10.0.0.0/33", "10.0.0/8", "::/129", "host/8",
+                            "10.0.0.0/8/8", "10.0.0.0/-1", "::ffff:10.0.0.0/104"})
+    REQUIRE_FALSE(parse_ip_network(wrong));
+}
+
 TEST_CASE("addresses: every spelling of one address is equal") {
   const std::vector<std::vector<const char*>> same{
       {"10.0.0.1", "::ffff:10.0.0.1", "::FFFF:a00:1", "0:0:0:0:0:ffff:0a00:0001"},

@@ -128,6 +128,20 @@ TEST_CASE("rights: DeleteTopics needs Delete on the topic or on the cluster") {
   REQUIRE(node.broker.image().topics().empty());
 }
 
+TEST_CASE("rights: DeleteTopics respects a denied Describe") {
+  AclNode node;
+  node.add(allow_ann(Operation::kAll, ResourceType::kTopic, "t"));
+  controller::Acl denial = allow_ann(Operation::kDescribe, ResourceType::kTopic, "t");
+  denial.permission = controller::Permission::kDeny;
+  node.add(denial);
+  node.become("User:ann");
+  kafka::DeleteTopicsRequest request;
+  request.topics.emplace_back().name = "t";
+  REQUIRE(node.broker.ask<kafka::DeleteTopicsResponse>(6, request).responses.at(0).error_code ==
+          kNoTopic);
+  REQUIRE(node.broker.image().topic_count() == 1);
+}
+
 TEST_CASE("rights: InitProducerId needs Write on a topic that need not exist, or IdempotentWrite") {
   AclNode node;
   node.add(allow_ann(Operation::kRead, ResourceType::kTopic, "*"));
@@ -145,7 +159,7 @@ TEST_CASE("rights: nothing is allowed before the ACLs are known, even where none
   AclAuthorizer authorizer(controller::AccessPolicy{.allow_without_acls = true});
   const RequestContext who;
   REQUIRE_FALSE(authorizer.decide(who, Operation::kRead, ResourceType::kTopic, "t").is_allowed);
-  authorizer.on_acls(std::make_shared<const controller::Acls>());
+  authorizer.on_acls(std::make_shared<const controller::Acls>(), true);
   REQUIRE(authorizer.decide(who, Operation::kRead, ResourceType::kTopic, "t").is_allowed);
 }
 

@@ -40,6 +40,12 @@ TEST_CASE("a flag with the value false is not set") {
               .starts_with("--yes 'maybe': not one of true, false"));
 }
 
+TEST_CASE("a choice may be in upper case") {
+  REQUIRE(parsed({"acl", "list", "--resource-pattern-type", "PREFIXED"})
+              .value()
+              .invocation.text("--resource-pattern-type") == "prefixed");
+}
+
 TEST_CASE("help for an unknown command is a usage error") {
   REQUIRE(complaint({"nosuch", "--help"}).starts_with("'nosuch' is not a millrace command"));
   REQUIRE(complaint({"topic", "craete", "--help"})

@@ -29,7 +29,9 @@ SaslConfig config_with(std::optional<Duration> login_time_max) {
   listener.mechanisms = {SaslMechanism::kScramSha256, SaslMechanism::kScramSha512,
                          SaslMechanism::kPlain};
   listener.plain_users = {{"configured", "from the file"}};
-  listener.login_time_max = login_time_max;
+  for (const auto mechanism : listener.mechanisms) {
+    if (login_time_max) listener.login_times[mechanism] = *login_time_max;
+  }
   SaslConfig config;
   config.listeners.emplace(BrokerHarness::kListener, std::move(listener));
   config.secret = "a secret of the process";

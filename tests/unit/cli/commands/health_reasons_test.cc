@@ -41,6 +41,16 @@ using Subjects = std::vector<std::string>;
 
 }  // namespace
 
+TEST_CASE("a leader that lacks the listener is not taken for a missing one") {
+  kafka::MetadataResponse metadata;
+  auto& partition = metadata.topics.emplace_back().partitions.emplace_back();
+  partition.leader_id = kNoNode;
+  partition.error_code = kafka::KafkaError::kLeaderNotAvailable;
+  REQUIRE(check_leaders_have_listener(metadata));
+  partition.error_code = kafka::KafkaError::kListenerNotFound;
+  REQUIRE(check_leaders_have_listener(metadata).error().code == "LISTENER_NOT_FOUND");
+}
+
 TEST_CASE("health: a voter is missing after 10 s, or when it was never heard of") {
   QuorumView quorum;
   quorum.leader = NodeId(1);

@@ -163,6 +163,23 @@ TEST_CASE("ACLs: the decision names what decided") {
           "no ACL is for this resource, and allow.everyone.if.no.acl.found is false");
 }
 
+TEST_CASE("ACLs: a network matches its clients once the cluster's version allows it") {
+  Acl allowed = about(kAllow, kRead, "t");
+  allowed.host = "10.0.0.0/8";
+  Acl denied = about(kDeny, kRead, "t");
+  denied.host = "10.1.0.0/16";
+  AclRules rules = rules_of({allowed, denied});
+  const auto may_from = [&](const char* host) {
+    return rules.decide("User:a", host, kRead, kTopic, "t").is_allowed;
+  };
+  REQUIRE_FALSE(may_from("10.0.0.1"));
+  rules.set_matches_networks(true);
+  REQUIRE(may_from("10.0.0.1"));
+  REQUIRE(may_from("::ffff:10.2.0.1"));
+  REQUIRE_FALSE(may_from("10.1.0.1"));
+  REQUIRE_FALSE(may_from("11.0.0.1"));
+}
+
 TEST_CASE("ACLs: whether any topic may be written") {
   struct AnyCase {
     Acls acls;

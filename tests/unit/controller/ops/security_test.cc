@@ -49,6 +49,16 @@ TEST_CASE("an ACL is created once, whoever asks again succeeds") {
   REQUIRE((f.acls() == Acls{allow("t")}));
 }
 
+TEST_CASE("a network as the host of an ACL has to be well formed, and waits for version 4") {
+  Secured f;
+  Acl acl = allow("t");
+  acl.host = "10.0.0.0/33";
+  REQUIRE(f.run(CreateAcls{{acl}}).items.at(0).error.value().code == ErrorCode::kInvalidRequest);
+  acl.host = "10.0.0.0/8";
+  REQUIRE(f.run(CreateAcls{{acl}}).items.at(0).error.value().code ==
+          ErrorCode::kUnsupportedVersion);
+}
+
 TEST_CASE("ACLs are deleted by filters, which tell what they found") {
   Secured f;
   auto prefixed = allow("or");

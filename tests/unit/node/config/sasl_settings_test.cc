@@ -19,6 +19,14 @@ Settings with(const std::vector<std::pair<std::string, std::string>>& values) {
   return settings;
 }
 
+TEST_CASE("comments in sasl.jaas.config are skipped") {
+  const auto users = parse_plain_users(
+                         "/* who's in */ PlainLoginModule required// user_old=\"x\"\n "
+                         "user_a=\"b//c\" /* ; */; // end")
+                         .value();
+  REQUIRE(users == decltype(users){{"a", "b//c"}});
+}
+
 TEST_CASE("SASL settings: without any, listeners with SASL have every mechanism") {
   const auto config = sasl_config_of(Settings(), kListeners);
   REQUIRE_OK(config);
@@ -27,7 +35,7 @@ TEST_CASE("SASL settings: without any, listeners with SASL have every mechanism"
   REQUIRE(inside.mechanisms == std::vector{SaslMechanism::kScramSha256, SaslMechanism::kScramSha512,
                                            SaslMechanism::kPlain});
   REQUIRE(inside.plain_users.empty());
-  REQUIRE_FALSE(inside.login_time_max);
+  REQUIRE(inside.login_times.empty());
   REQUIRE(config->refusal_delay == 100ms);
   const auto warnings = sasl_warnings(*config, kListeners);
   REQUIRE(warnings.size() == 1);
@@ -51,10 +59,10 @@ TEST_CASE("SASL settings: a listener's own go first") {
   const auto& outside = config->listeners.at("OUTSIDE");
   REQUIRE(inside.mechanisms == std::vector{SaslMechanism::kPlain});
   REQUIRE(inside.plain_users == Users{{"all", "1"}});
-  REQUIRE(inside.login_time_max == 1s);
+  REQUIRE(inside.login_time_max(inside.mechanisms.front()) == 1s);
   REQUIRE(outside.mechanisms == std::vector{SaslMechanism::kScramSha512});
   REQUIRE(outside.plain_users == Users{{"own", "2"}});
-  REQUIRE_FALSE(outside.login_time_max);
+  REQUIRE(outside.login_times.empty());
   REQUIRE(config->refusal_delay == 5ms);
 }
 

@@ -1,5 +1,7 @@
 #include "node/config/security_names.h"
 
+#include <fmt/format.h>
+
 #include "node/config/node_config.h"
 #include "tests/support/catch.h"
 
@@ -31,6 +33,65 @@ TEST_CASE("a mistake in a security setting stops a secured node, and no other") 
     REQUIRE(secured.error().message.starts_with("f:4: "));
     REQUIRE_FALSE(config_with("SASL_PLAINTEXT://:9093", name, value));
     REQUIRE_OK(config_with("PLAINTEXT://:9092", name, value));
+  }
+}
+
+/// Everything that the security settings decide.
+std::string security_of(const NodeConfig& config) {
+  std::string text =
+      fmt::format("{} {}", config.sasl.refusal_delay.count(), config.access.has_value());
+  if (config.access)
+    text +=
+        fmt::format("{} {}", config.access->super_users.size(), config.access->allow_without_acls);
+  for (const auto& listener : config.listeners.clients) {
+    const TlsOptions& tls = listener.tls.value();
+    for (const auto* store : {&tls.key_store, &tls.trust_store})
+      text += store->file + store->pem + store->password + store->key_password;
+    text += fmt::format("{} {} {} {}", static_cast<int>(tls.client_auth), tls.allows_tls12,
+                        tls.allows_tls13, tls.cipher_suites.size());
+    if (tls.principal_rules) text += tls.principal_rules->name_of("CN=a").value_or("");
+  }
+  for (const auto& [name, sasl] : config.sasl.listeners)
+    text += fmt::format("{} {} {}", sasl.mechanisms.size(), sasl.plain_users.size(),
+                        sasl.login_times.size());
+  return text;
+}
+
+TEST_CASE("every security setting that a node accepts has an effect, or a warning") {
+  const std::map<std::string_view, std::string> values{
+      {"ssl.client.auth", "requested"},
+      {"ssl.enabled.protocols", "TLSv1.3"},
+      {"ssl.principal.mapping.rules", "RULE:.*/b/"},
+      {"sasl.enabled.mechanisms", "PLAIN"},
+      {"sasl.jaas.config", "PlainLoginModule required user_a=\"b\";"},
+      {"super.users", "User:a"},
+      {"allow.everyone.if.no.acl.found", "true"},
+      {"authorizer.class.name", ""}};
+  const auto make = [](const std::string& name, const std::string& value) {
+    return make_node_config({{"listeners", "SSL://:9093,SASL_SSL://:9094", "f:1"},
+                             {"ssl.keystore.location", "/a.pem", "f:2"},
+                             {"ssl.truststore.location", "/b.pem", "f:3"},
+                             {"ssl.client.auth", "required", "f:4"},
+                             {"authorizer.class.name",
+                              "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "f:5"},
+                             {name, value, "f:6"}});
+  };
+  const NodeConfig usual = make("num.partitions", "1").value();
+  for (const SettingSpec& spec : all_settings()) {
+    const bool is_security = is_security_setting(spec.name) || values.contains(spec.name);
+    if (!is_security || spec.name.ends_with("store.type"))
+      continue;  // a store's content tells its type
+    for (const std::string prefix :
+         {"", "listener.name.ssl.", "listener.name.ssl.plain.", "listener.name.sasl_ssl.plain.",
+          "listener.name.sasl_ssl.scram-sha-512."}) {
+      const std::string name = prefix + std::string(spec.name);
+      CAPTURE(name);
+      const auto config = make(name, values.contains(spec.name) ? values.at(spec.name) : "7");
+      if (!config || security_of(*config) != security_of(usual)) continue;
+      REQUIRE(std::ranges::any_of(config->warnings, [&](const std::string& each) {
+        return each.find(name) != std::string::npos;
+      }));
+    }
   }
 }
 

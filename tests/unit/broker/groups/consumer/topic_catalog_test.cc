@@ -97,6 +97,14 @@ TEST_CASE(
   const auto hidden = broker.ask<kafka::ConsumerGroupDescribeResponse>(1, describe).groups.at(0);
   REQUIRE(hidden.error_code == KafkaError::kTopicAuthorizationFailed);
   REQUIRE(hidden.members.empty());
+  kafka::DescribeGroupsRequest as_classic;
+  as_classic.groups = {kGroup};
+  const SharedBytes assignment = broker.ask<kafka::DescribeGroupsResponse>(5, as_classic)
+                                     .groups.at(0)
+                                     .members.at(0)
+                                     .member_assignment;
+  REQUIRE(as_text(assignment.view()).find("second") != std::string_view::npos);
+  REQUIRE(as_text(assignment.view()).find("secret") == std::string_view::npos);
   broker.pass(seconds(2));
   REQUIRE(a.heartbeat() == KafkaError::kNone);
   REQUIRE(a.partitions() == Indexes{0});
