@@ -2,6 +2,7 @@
 # thing.
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
 list(APPEND sources
+  ${CMAKE_SOURCE_DIR}/node/disk/hung_disk.cc
   ${CMAKE_SOURCE_DIR}/node/metadata/broker_session.cc
   ${CMAKE_SOURCE_DIR}/node/metadata/slow_disk.cc
   ${CMAKE_SOURCE_DIR}/node/partitions/assignment.cc

@@ -394,10 +394,12 @@ void BrokerProcess::tick() {
 }
 
 void BrokerProcess::watch_disk(MonotonicTime now) {
-  const auto sync_time = directory_.sync_meter().sync_time(now);
-  if (slow_disk_.observe(sync_time, now)) {
+  const bool hang_has_changed = hung_disk_.observe(directory_.pending_operation(), now);
+  const auto sync_time = std::max(directory_.sync_meter().sync_time(now), hung_disk_.overdue_age());
+  if (slow_disk_.observe(sync_time, now) || hang_has_changed) {
     for (std::size_t i = 0; i < lines_.size(); ++i)
-      tell(i, kMetadata, ShardMessage{broker::DiskSlowness{slow_disk_.reason()}});
+      tell(i, kMetadata,
+           ShardMessage{broker::DiskSlowness{slow_disk_.reason(), hung_disk_.reason()}});
   }
   session_->set_disk(sync_time, slow_disk_.is_slow());
 }

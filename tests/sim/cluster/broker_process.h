@@ -9,6 +9,7 @@
 #include "base/random.h"
 #include "base/settings/settings.h"
 #include "broker/shard.h"
+#include "node/disk/hung_disk.h"
 #include "node/metadata/broker_session.h"
 #include "node/metadata/slow_disk.h"
 #include "tests/sim/cluster/cluster_oracle.h"
@@ -69,6 +70,7 @@ class BrokerProcess final : public ReplicaNetwork::Process {
 
   /// It would stop in order: SIGTERM.
   void leave();
+  void hang_disk(Duration time) { directory_.hang(time); }
   [[nodiscard]] bool is_leaving() const { return is_leaving_; }
 
   // For clients; nothing comes back when the process has not begun to serve.
@@ -146,6 +148,7 @@ class BrokerProcess final : public ReplicaNetwork::Process {
   IncarnationId incarnation_;
   DirectoryActor directory_;
   node::SlowDisk slow_disk_;
+  node::HungDisk hung_disk_;
   std::vector<Line> lines_;  // by shard
   InOrder store_line_;       // of the store of groups
   std::unique_ptr<node::BrokerSession> session_;

@@ -47,14 +47,12 @@ class ClusterOracle {
   /// Records below were deleted on demand, or may go by retention (INT64_MAX).
   void allow_start(const TopicPartitionId& id, Offset offset);
 
-  /// DeleteRecords has succeeded, so long ago that every disk has noted it.
+  /// DeleteRecords has succeeded.
   void on_deleted(const TopicPartitionId& id, Offset upto);
   /// This leader told a client that the log begins at `start`.
   void on_start_told(const TopicPartitionId& id, NodeId leader, LeaderEpoch epoch, Offset start);
   /// This leader says that no record is as new as the one at `read`, which a client has read.
   void on_not_found(const TopicPartitionId& id, NodeId leader, LeaderEpoch epoch, Offset read);
-  void on_crash() { ++crashes_; }
-  [[nodiscard]] std::uint64_t crashes() const { return crashes_; }
 
   /// Of the records with one key only the last has to stay.
   void allow_compaction(const TopicPartitionId& id) { partitions_[id].is_compacted = true; }
@@ -140,7 +138,6 @@ class ClusterOracle {
   std::vector<Batch> batches_;
   std::map<TopicPartitionId, PartitionFacts> partitions_;
   std::uint64_t acked_records_ = 0;
-  std::uint64_t crashes_ = 0;
   std::uint64_t leader_changes_ = 0;
 };
 

@@ -20,6 +20,9 @@ using std::chrono::milliseconds;
 constexpr Duration kDownMax = milliseconds(5'000);
 constexpr Duration kHealthySync = milliseconds(3);
 constexpr Duration kSlowSyncMax = milliseconds(2'500);
+/// A disk that is drawn to be slower than this also hangs, for so long.
+constexpr Duration kSyncOfHungDisk = milliseconds(2'000);
+constexpr Duration kHangTime = milliseconds(6'000);
 /// What is cut or full is so for this long at most.
 constexpr Duration kCutMax = milliseconds(8'000);
 constexpr Duration kPauseMax = milliseconds(6'000);
@@ -79,6 +82,8 @@ void ClusterWorld::make(ClusterTrouble trouble, Broker& broker) {
           random_.chance(1, 3)
               ? kHealthySync
               : Duration(random_.between(kHealthySync.count(), kSlowSyncMax.count()));
+      if (broker.process && broker.machine.sync_max > kSyncOfHungDisk)
+        broker.process->hang_disk(kHangTime);
       return;
     case ClusterTrouble::kFullDisk:
       return fill_disk(broker);
@@ -141,7 +146,6 @@ void ClusterWorld::elect_preferred() {
 }
 
 void ClusterWorld::crash(Broker& broker, Death death) {
-  oracle_.on_crash();
   if (broker.process) {
     network_.leave(broker.machine.id, death == Death::kKilled);
     if (death == Death::kKilled) {

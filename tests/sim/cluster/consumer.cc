@@ -18,7 +18,6 @@ constexpr std::int32_t kWaitMs = 400;
 constexpr std::int16_t kFetchVersion = 16;
 constexpr std::int16_t kListVersion = 8;
 constexpr std::int16_t kDeleteVersion = 2;
-constexpr Duration kDeletionNoted = std::chrono::seconds(3);
 constexpr std::int64_t kLatest = -1;
 constexpr std::int64_t kEarliest = -2;
 
@@ -122,18 +121,8 @@ void Consumer::delete_records(Offset upto) {
   client_.ask<kafka::DeleteRecordsResponse>(
       leader_->node, kDeleteVersion, request, [this, upto](const auto& response) {
         if (response && response->topics.at(0).partitions.at(0).error_code == KafkaError::kNone)
-          on_deleted(upto);
+          client_.around().oracle.on_deleted(id_, upto);
       });
-}
-
-/// A crash within this may cost a disk what it has not noted yet.
-void Consumer::on_deleted(Offset upto) {
-  auto& around = client_.around();
-  around.scheduler.after(kDeletionNoted,
-                         [&around, id = id_, upto, crashes = around.oracle.crashes()] {
-                           if (around.oracle.crashes() == crashes)
-                             around.oracle.on_deleted(id, upto);
-                         });
 }
 
 void Consumer::begin_anew() {

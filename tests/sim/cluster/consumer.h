@@ -41,7 +41,6 @@ class Consumer {
   void ask_for_start();
   void ask_for_end();
   void ask_by_time();
-  void on_deleted(Offset upto);
   void fetch();
   void on_fetched(const std::optional<kafka::FetchResponse>& response);
   void take(const kafka::FetchResponse::PartitionData& data);

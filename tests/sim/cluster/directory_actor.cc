@@ -117,7 +117,8 @@ bool DirectoryActor::is_leaving(const controller::MetadataImage& image,
 }
 
 void DirectoryActor::let_go(const TopicPartitionId& id) {
-  if (!writer_->quiet()) return exits_.post(Duration(1'000'000), [this, id] { let_go(id); });
+  if (!held_.empty() || !writer_->quiet())
+    return exits_.post(Duration(1'000'000), [this, id] { let_go(id); });
   writer_->remove_log(id);
   if (!writer_->note_removed(id)) {
     work();
@@ -130,7 +131,24 @@ void DirectoryActor::let_go(const TopicPartitionId& id) {
   lost_.erase(id);
 }
 
+void DirectoryActor::hang(Duration time) {
+  if (std::exchange(is_hung_, true)) return;
+  exits_.post(time, [this] {
+    is_hung_ = false;
+    for (auto& op : std::exchange(held_, {})) write(std::move(op));
+  });
+}
+
+std::optional<node::PendingDiskOperation> DirectoryActor::pending_operation() const {
+  if (held_.empty()) return std::nullopt;
+  return node::PendingDiskOperation{"write", exits_.now() - held_since_};
+}
+
 void DirectoryActor::write(storage::WriteOp op) {
+  if (is_hung_) {
+    if (held_.empty()) held_since_ = exits_.now();
+    return held_.push_back(std::move(op));
+  }
   writer_->submit(std::move(op));
   deliver();
   work();

@@ -10,6 +10,7 @@
 #include "base/settings/settings.h"
 #include "broker/messages.h"
 #include "controller/metadata/image.h"
+#include "node/disk/disk_operations.h"
 #include "node/writer/sync_meter.h"
 #include "storage/directory_writer.h"
 #include "storage/log_directory.h"
@@ -64,8 +65,14 @@ class DirectoryActor {
   void let_go(const TopicPartitionId& id);
 
   void write(storage::WriteOp op);
+  /// The writer blocks in its next write until that time has passed, before any commit round
+  /// begins.
+  void hang(Duration time);
+  [[nodiscard]] std::optional<node::PendingDiskOperation> pending_operation() const;
   /// Everything that was written is durable.
-  [[nodiscard]] bool is_idle() const { return writer_->idle() && writer_->quiet(); }
+  [[nodiscard]] bool is_idle() const {
+    return held_.empty() && writer_->idle() && writer_->quiet();
+  }
   [[nodiscard]] bool is_fenced() const { return writer_->fenced().has_value(); }
   Status mark_clean() { return directory_->mark_clean(); }
   [[nodiscard]] const node::SyncMeter& sync_meter() const { return sync_meter_; }
@@ -94,6 +101,9 @@ class DirectoryActor {
   bool may_rebuild_ = false;
   std::uint64_t rounds_ = 0;
   node::SyncMeter sync_meter_;
+  bool is_hung_ = false;
+  std::vector<storage::WriteOp> held_;  // by the hang, since held_since_
+  MonotonicTime held_since_;
   bool round_out_ = false;
   bool checkpoint_out_ = false;
   std::unique_ptr<storage::Checkpoint> checkpoint_done_;  // waits until no round is out
