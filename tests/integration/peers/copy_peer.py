@@ -1,6 +1,6 @@
-"""Copies the topic `in` to the topic NAME exactly once, and aborts every fifth transaction:  copy_peer.py ADDRESS NAME
+"""Copies the topic `in` to the topic NAME exactly once, and aborts every fifth transaction:  copy_peer.py ADDRESS NAME [TOPIC RECORDS]
 
-It ends at any error; whoever runs it starts it again.
+With TOPIC it copies that topic, in transactions of so many records at most. It ends at any error; whoever runs it starts it again.
 """
 
 import itertools
@@ -16,18 +16,18 @@ def rewind(consumer):
         consumer.seek(partition)
 
 
-def main(address, name):
+def main(address, name, topic="in", records="51"):
     common = {"bootstrap.servers": address, "reconnect.backoff.max.ms": 500, "topic.metadata.refresh.interval.ms": 2000}
     producer = Producer({**common, "transactional.id": name, "transaction.timeout.ms": 10_000})
     producer.init_transactions(30)
     consumer = Consumer({**common, "group.id": name, "group.instance.id": name, "auto.offset.reset": "earliest",
                          "enable.auto.commit": False, "session.timeout.ms": 6000})
-    consumer.subscribe(["in"])
+    consumer.subscribe([topic])
     for number in itertools.count(1):
         while (message := consumer.poll(1)) is None:
             pass
         producer.begin_transaction()
-        for left in range(50, -1, -1):
+        for left in reversed(range(int(records))):
             if message.error():
                 raise KafkaException(message.error())
             producer.produce(name, message.value(), partition=message.partition())
