@@ -23,6 +23,7 @@ MADE_AT_EACH_START = {".lock", ".reserve"}
 SETTINGS = {
     "millrace.journal.bytes": "1048576",
     "offsets.topic.num.partitions": "2",
+    "transaction.state.log.num.partitions": "2",
     "log.retention.check.interval.ms": "200",
     "log.cleaner.backoff.ms": "50",
     "log.cleaner.min.cleanable.ratio": "0.01",
@@ -34,6 +35,14 @@ TOPICS = {
     "trimmed": (1, TRIMMED),
     "recreated": (1, TRIMMED),
 }
+# Leaves a KIP-848 group with a member and an offset.
+JOIN_BY_HEARTBEAT = """
+import os, sys, confluent_kafka
+member = confluent_kafka.Consumer({"bootstrap.servers": sys.argv[1], "group.id": "heartbeats", "group.protocol": "consumer", "auto.offset.reset": "earliest"})
+member.subscribe(["segments"])
+member.commit(member.poll(30), asynchronous=False)
+os._exit(0)
+"""
 
 
 def write(node, topic, partitions, numbers, codec="none"):
@@ -46,6 +55,20 @@ def write(node, topic, partitions, numbers, codec="none"):
                          headers={"n": str(number)}, on_delivery=lambda error, _: error and errors.append(error))
         left = producer.flush(30)
         assert not left and not errors, f"{left} records not sent, {errors}"
+
+
+def write_transactions(node):
+    """A committed transaction, an aborted one, and another committed one with an offset of a group."""
+    node.create_topic("transactions", 1, retention_ms="-1")
+    producer = confluent_kafka.Producer({"bootstrap.servers": node.address, "transactional.id": "writer"})
+    producer.init_transactions(30)
+    group = confluent_kafka.Consumer({"bootstrap.servers": node.address, "group.id": "copiers"})
+    for number, end in enumerate((producer.commit_transaction, producer.abort_transaction, producer.commit_transaction)):
+        producer.begin_transaction()
+        producer.produce("transactions", f"transaction {number}")
+        producer.send_offsets_to_transaction([confluent_kafka.TopicPartition("segments", 0, number)], group.consumer_group_metadata(), 30)
+        assert producer.flush(30) == 0
+        end(30)
 
 
 def items(node, *arguments):
@@ -76,13 +99,18 @@ def committed(node):
     harness.wait_until(lambda: node.millrace("group", "list", check=False).returncode == 0, "the coordinators to load")
     groups = [item["name"] for item in items(node, "group", "list")]
     described = items(node, "group", "describe", *groups) if groups else []
-    return {item["name"]: {f"{each['topic']}-{each['partition']}": each["committed_offset"] for each in item["partitions"]}
+    return {item["name"]: {f"{each['topic']}-{each['partition']}": each["committed_offset"] for each in item["partitions"]
+                           if each["committed_offset"] is not None}
             for item in described}
 
 
 def contents(node):
     known = topics(node)
-    return {"topics": known, "groups": committed(node), "logs": logs(node),
+    groups = committed(node)
+    harness.wait_until(lambda: node.millrace("transaction", "list", check=False).returncode == 0, "the coordinators to load")
+    others = {"transactions": {item["name"]: item["state"] for item in items(node, "transaction", "list")},
+              "users": node.millrace("user", "list", "-o", "name", check=False).stdout.split()}
+    return {"topics": known, "groups": groups, "logs": logs(node), **{key: value for key, value in others.items() if value},
             "records": {f"{topic}-{partition}": records(node, topic, partition)
                         for topic, (partitions, _) in known.items() for partition in range(partitions)}}
 
@@ -95,6 +123,8 @@ def record(name, directory):
         for topic, (partitions, configs) in TOPICS.items():
             node.create_topic(topic, partitions, **configs)
             write(node, topic, partitions, range(60), "zstd")
+        write_transactions(node)
+        node.millrace("user", "create", "ann", "--password-file", "-", stdin="pencil")
         node.millrace("group", "seek", "tools", "segments", "--to", "10")
         restart(node)  # retention and compaction wait until records have left the journal
         harness.wait_until(lambda: logs(node)["trimmed-0"][0] > 0 and logs(node)["recreated-0"][0] > 0, "retention", 120)
@@ -103,6 +133,7 @@ def record(name, directory):
         write(node, "segments", 2, range(60, 66), "lz4")
         write(node, "compacted", 1, range(60, 65))
         member = join_and_commit(node, "readers", "segments")
+        harness.run(["env", f"PYTHONPATH={harness.require_client('python')}", "/usr/bin/python3", "-c", JOIN_BY_HEARTBEAT, node.address])
         recreate(node, "recreated")
         assert member.assignment(), "the group has no member any more"
         expected = contents(node)
