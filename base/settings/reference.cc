@@ -42,6 +42,13 @@ std::string takes(const SettingSpec& spec) {
   return text;
 }
 
+/// Two defaults follow the size of the cluster.
+std::string default_of(const SettingSpec& spec) {
+  if (spec.name == "default.replication.factor") return "`3` on three nodes";
+  if (spec.name == "min.insync.replicas") return "`2` on three nodes";
+  return cell(spec.fallback);
+}
+
 std::string remark(const SettingSpec& spec) {
   std::string text(spec.doc);
   if (!spec.kafka_default.empty()) {
@@ -64,7 +71,7 @@ void section(std::string& page, std::string_view title, SettingScope scope) {
   page += fmt::format("\n## {}\n\n| Name | Takes | Default | |\n|---|---|---|---|\n", title);
   for (const auto& spec : all_settings()) {
     if (spec.scope != scope) continue;
-    page += fmt::format("| `{}` | {} | {} | {} |\n", spec.name, takes(spec), cell(spec.fallback),
+    page += fmt::format("| `{}` | {} | {} | {} |\n", spec.name, takes(spec), default_of(spec),
                         remark(spec));
   }
 }

@@ -20,7 +20,7 @@ constexpr SettingRange kFromOne{1, kInfinite};
 // clang-format off: a table
 constexpr SettingSpec kSettings[] = {
   // Identity
-  {"process.roles", kList, "", kNode, kWorks, "What the node does: broker, controller or both. Empty means both."},
+  {"process.roles", kList, "", kNode, kWorks, "Empty, or broker,controller: every node is both, and one role alone is refused."},
   {"node.id", kInt, "1", kNode, kWorks, "The node's number, unique in the cluster.", {0, kIntMax}, "", "none"},
   {"broker.id", kInt, "", kNode, kWorks, "Kafka's old name of node.id, used where that is not set; negative: not set.", kAny, "", "-1"},
   {"broker.rack", kString, "", kNode, kWorks, "Rack or availability zone of the node, told to clients."},
@@ -148,7 +148,7 @@ constexpr SettingSpec kSettings[] = {
   {"authorizer.class.name", kString, "", kNode, kWorks, "org.apache.kafka.metadata.authorizer.StandardAuthorizer: the cluster's ACLs decide what clients may do. Empty: everybody may do everything."},
   {"super.users", kString, "", kNode, kWorks, "Principals that may do everything, whatever the ACLs say, separated by semicolons: User:admin;User:ops."},
   {"allow.everyone.if.no.acl.found", kBool, "false", kNode, kWorks, "Whether everybody may use a resource for which there is no ACL at all."},
-  {"principal.builder.class", kString, "", kNode, kNoEffect, "Makes users out of certificates."},
+  {"principal.builder.class", kString, "", kNode, kNoEffect, "Java code that makes users out of certificates. Kafka's default class is accepted; another is refused where a listener has TLS or SASL."},
   {"delegation.token.secret.key", kPassword, "", kNode, kNoEffect, "Key of delegation tokens."},
   // TLS for clients. Each can begin with listener.name.NAME. and then holds for that listener.
   {"ssl.keystore.location", kString, "", kNode, kWorks, "File with the certificate chain and the key that clients are shown: PEM or PKCS12. Read again when it changes."},
