@@ -10,7 +10,7 @@ add_executable(millrace main.cc)
 target_link_libraries(millrace PRIVATE millrace_cli)
 
 # Files of deploy/ that the command prints: cli/shipped_file.h.
-set(shipped aws/node.yaml aws/prices.properties aws/stack.yaml
+set(shipped aws/custom_resources.py aws/node.yaml aws/prices.properties aws/stack.yaml aws/vpc-existing.yaml aws/vpc-new.yaml
             monitoring/dashboard.json monitoring/prometheus.yml monitoring/rules.yml)
 list(TRANSFORM shipped PREPEND ${CMAKE_SOURCE_DIR}/deploy/ OUTPUT_VARIABLE shipped_paths)
 add_custom_command(OUTPUT shipped_file.cc

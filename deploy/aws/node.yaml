@@ -1,6 +1,5 @@
-# What stack.yaml gets for each node: parameters, conditions, resources. Nothing here may depend on the number of nodes:
-# a launch template that changes replaces its instance. cloud-init runs user data once, so it is a per-boot script, too,
-# until the package is installed.
+# What stack.yaml gets for each node: parameters, conditions, resources, and for nodes 1 to 3 the end of the last
+# resource. Nothing here may depend on the number of nodes: a launch template that changes replaces its instance.
 ---
   ExistingVolume@N@: {Type: String, Default: "", AllowedPattern: "(vol-[0-9a-f]+)?", Description: For node @N@ in place of the stack's own}
   PackageUrl@N@: {Type: String, Default: "", AllowedPattern: "(s3://[A-Za-z0-9/_.+~-]+)?", Description: To mend node @N@ alone}
@@ -19,7 +18,7 @@
     DeletionPolicy: RetainExceptOnCreate
     UpdateReplacePolicy: Retain
     Properties:
-      AvailabilityZone: !Ref Zone@ZONE@
+      AvailabilityZone: @ZONE_OF_SUBNET@
       VolumeType: gp3
       Encrypted: true
       Size: !Ref VolumeGiB
@@ -34,7 +33,7 @@
     Type: AWS::EC2::LaunchTemplate
     Properties:
       LaunchTemplateData:
-        ImageId: !If [CommonImage@N@, !Ref ImageId, !Ref ImageId@N@]
+        ImageId: !If [CommonImage@N@, !If [ChoosesImage, !GetAtt Image.Id, !Ref ImageId], !Ref ImageId@N@]
         InstanceType: !If [CommonType@N@, !Ref InstanceType, !Ref InstanceType@N@]
         IamInstanceProfile: {Arn: !GetAtt Profile.Arn}
         SecurityGroupIds: [!Ref NodeGroup]
@@ -55,22 +54,12 @@
               DOMAIN=${DomainName}
               AUTHORITY=${Authority}
               ADMIN_SECRET=${AdminPassword}
+              PACKAGE=${Package}
               END
-              . /etc/millrace-aws.conf
-              export DEBIAN_FRONTEND=noninteractive
-              systemctl mask millrace.service
-              again=/var/lib/cloud/scripts/per-boot/millrace
-              [ -e $again ] || install -D "$0" $again
-              until dpkg --configure -a && apt-get update && apt-get install -y awscli curl e2fsprogs jq openssl &&
-                aws s3 cp ${Package} /var/cache/millrace.deb && apt-get install -y /var/cache/millrace.deb; do
-                echo "millrace: cannot install ${Package}; the reason is above" >&2
-                ((++tries != 10)) || aws cloudformation signal-resource --stack-name $STACK_ID --status FAILURE \
-                  --logical-resource-id Node@N@ --unique-id "$(cat /var/lib/cloud/data/instance-id)"
-                sleep 30
-              done
-              /usr/lib/millrace/aws-node enable && rm $again
+              ${Install}
             - Volume: !If [MakesVolume@N@, !Ref Volume@N@, !Ref ExistingVolume@N@]
               Package: !If [CommonPackage@N@, !Ref PackageUrl, !Ref PackageUrl@N@]
+              Install: !FindInMap [UserData, Install, Script]
 
   Node@N@:
     Type: AWS::AutoScaling::AutoScalingGroup
@@ -93,3 +82,5 @@
         WaitOnResourceSignals: true
         PauseTime: PT1H
         SuspendProcesses: [HealthCheck, ReplaceUnhealthy, AZRebalance, AlarmNotification, ScheduledActions]
+---
+    CreationPolicy: {ResourceSignal: {Count: 1, Timeout: @CREATION_TIMEOUT@}}

@@ -3,25 +3,19 @@ AWSTemplateFormatVersion: "2010-09-09"
 Description: Millrace in three availability zones
 
 Parameters:
-  VpcId: {Type: "AWS::EC2::VPC::Id", Description: With DNS support and DNS host names}
-  SubnetA: {Type: "AWS::EC2::Subnet::Id", Description: "A private subnet in ZoneA, with a way out (NAT) to Debian's packages and AWS"}
-  ZoneA: {Type: "AWS::EC2::AvailabilityZone::Name"}
-  SubnetB: {Type: "AWS::EC2::Subnet::Id", Description: "A private subnet in ZoneB, with a way out (NAT) to Debian's packages and AWS"}
-  ZoneB: {Type: "AWS::EC2::AvailabilityZone::Name"}
-  SubnetC: {Type: "AWS::EC2::Subnet::Id", Description: "A private subnet in ZoneC, with a way out (NAT) to Debian's packages and AWS"}
-  ZoneC: {Type: "AWS::EC2::AvailabilityZone::Name"}
+@VPC_PARAMETERS@
   ImageId:
     # Not "the latest" from Parameter Store: that would replace all nodes at the first update after a new image.
-    Type: AWS::EC2::Image::Id
-    Description: Debian 12 or 13, for the processor of InstanceType
+    Type: String
+    Default: ""
+    AllowedPattern: (ami-[0-9a-f]+)?
+    Description: "Debian 12 or 13, for the processor of InstanceType. Empty: the newest Debian 13 at the stack's creation"
   InstanceType: {Type: String, Default: m7i.large, Description: A type with the Nitro system}
   PackageUrl:
     Type: String
     AllowedPattern: s3://[a-z0-9.-]+/[A-Za-z0-9/_.+~-]+\.deb
     ConstraintDescription: has to be s3://BUCKET/NAME.deb, without blanks or quotes
     Description: The package for the image's release and processor, with the version in its name
-  ClientSecurityGroupId: {Type: "AWS::EC2::SecurityGroup::Id", Description: Its members reach port 9092}
-  MonitoringSecurityGroupId: {Type: "AWS::EC2::SecurityGroup::Id", Description: Its members reach port 9644}
   VolumeGiB: {Type: Number, Default: 500, MinValue: 10}
   VolumeMiBps: {Type: Number, Default: 125, MinValue: 125}
   VolumeIops: {Type: Number, Default: 3000, MinValue: 3000}
@@ -33,33 +27,84 @@ Parameters:
 @PARAMETERS@
 
 Rules:
-  ThreeZones:
-    Assertions:
-      - Assert: {"Fn::Contains": [[!Ref ZoneA], {"Fn::ValueOf": [SubnetA, AvailabilityZone]}]}
-        AssertDescription: SubnetA is not in ZoneA
-      - Assert: {"Fn::Contains": [[!Ref ZoneB], {"Fn::ValueOf": [SubnetB, AvailabilityZone]}]}
-        AssertDescription: SubnetB is not in ZoneB
-      - Assert: {"Fn::Contains": [[!Ref ZoneC], {"Fn::ValueOf": [SubnetC, AvailabilityZone]}]}
-        AssertDescription: SubnetC is not in ZoneC
-      - Assert: !Not [!Equals [!Ref ZoneA, !Ref ZoneB]]
-        AssertDescription: ZoneA and ZoneB are the same
-      - Assert: !Not [!Equals [!Ref ZoneB, !Ref ZoneC]]
-        AssertDescription: ZoneB and ZoneC are the same
-      - Assert: !Not [!Equals [!Ref ZoneA, !Ref ZoneC]]
-        AssertDescription: ZoneA and ZoneC are the same
+@VPC_RULES@
 
 Conditions:
+  ChoosesImage: !Equals [!Ref ImageId, ""]
+@VPC_CONDITIONS@
 @CONDITIONS@
 
+Mappings:
+  UserData:
+    # cloud-init runs user data once, so this is a per-boot script, too, until the package is installed. apt-get update
+    # fails when Debian has retired one of the image's suites, and the others are enough.
+    Install:
+      Script: |
+        . /etc/millrace-aws.conf
+        export DEBIAN_FRONTEND=noninteractive
+        systemctl mask millrace.service
+        again=/var/lib/cloud/scripts/per-boot/millrace
+        [ -e $again ] || install -D "$0" $again
+        apt_install() { apt-get -o DPkg::Lock::Timeout=120 install -y "$@"; }
+        until rm -f /var/lib/apt/lists/*_*; dpkg --configure -a && { apt-get update || true; } &&
+          apt_install --no-upgrade awscli curl e2fsprogs jq openssl && aws s3 cp $PACKAGE /var/cache/millrace.deb &&
+          apt_install /var/cache/millrace.deb && /usr/lib/millrace/aws-node enable; do
+          echo "millrace: cannot install $PACKAGE on $(. /etc/os-release; echo $PRETTY_NAME), $(uname -m); the reason is above" >&2
+          ((++tries != 10)) || aws cloudformation signal-resource --stack-name $STACK_ID --status FAILURE \
+            --logical-resource-id Node$NODE --unique-id "$(cat /var/lib/cloud/data/instance-id)"
+          sleep 30
+        done
+        rm $again
+
 Resources:
+@VPC_RESOURCES@
   Names:
     Type: AWS::Route53::HostedZone
-    # The nodes write their own records, and a zone with records cannot be deleted.
-    DeletionPolicy: RetainExceptOnCreate
+    DeletionPolicy: Delete
     UpdateReplacePolicy: Retain
     Properties:
       Name: !Ref DomainName
-      VPCs: [{VPCId: !Ref VpcId, VPCRegion: !Ref "AWS::Region"}]
+      VPCs: [{VPCId: !Ref @VPC@, VPCRegion: !Ref "AWS::Region"}]
+
+  # The nodes write their own records, and a zone with records cannot be deleted.
+  NodeRecords:
+    Type: Custom::NodeRecords
+    Properties: {ServiceToken: !GetAtt Function.Arn, ServiceTimeout: 300, Zone: !Ref Names}
+
+  Image:
+    Type: Custom::Image
+    Condition: ChoosesImage
+    Properties: {ServiceToken: !GetAtt Function.Arn, ServiceTimeout: 300, InstanceType: !Ref InstanceType}
+
+  Function:
+    Type: AWS::Lambda::Function
+    Properties:
+      Runtime: python3.14
+      Handler: index.handler
+      Timeout: 120
+      MemorySize: 256
+      Role: !GetAtt FunctionRole.Arn
+      Code:
+        ZipFile: |
+@FUNCTION@
+
+  FunctionRole:
+    Type: AWS::IAM::Role
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: "2012-10-17"
+        Statement: [{Effect: Allow, Principal: {Service: lambda.amazonaws.com}, Action: "sts:AssumeRole"}]
+      Policies:
+        - PolicyName: function
+          PolicyDocument:
+            Version: "2012-10-17"
+            Statement:
+              - {Effect: Allow, Action: ["ec2:DescribeInstanceTypes", "ec2:DescribeInstanceTypeOfferings"], Resource: "*"}
+              - {Effect: Allow, Action: "ssm:GetParameter", Resource: !Sub "arn:${AWS::Partition}:ssm:${AWS::Region}:*:parameter/aws/service/debian/*"}
+              - {Effect: Allow, Action: "cloudformation:DescribeStacks", Resource: !Ref "AWS::StackId"}
+              - Effect: Allow
+                Action: ["route53:ListResourceRecordSets", "route53:ChangeResourceRecordSets"]
+                Resource: !Sub arn:${AWS::Partition}:route53:::hostedzone/${Names}
 
   Authority:
     Type: AWS::KMS::Key
@@ -86,7 +131,7 @@ Resources:
     Type: AWS::EC2::SecurityGroup
     Properties:
       GroupDescription: Millrace nodes
-      VpcId: !Ref VpcId
+      VpcId: !Ref @VPC@
       SecurityGroupIngress:
         - {IpProtocol: tcp, FromPort: 9092, ToPort: 9092, SourceSecurityGroupId: !Ref ClientSecurityGroupId}
         - {IpProtocol: tcp, FromPort: 9644, ToPort: 9644, SourceSecurityGroupId: !Ref MonitoringSecurityGroupId}
@@ -107,7 +152,9 @@ Resources:
           PolicyDocument:
             Version: "2012-10-17"
             Statement:
-              - {Effect: Allow, Action: "ec2:DescribeVolumes", Resource: "*"}
+              - Effect: Allow
+                Action: ["ec2:DescribeVolumes", "ec2:DescribeInstances", "ec2:DescribeInstanceTypes", "ec2:DescribeLaunchTemplates"]
+                Resource: "*"
               - Effect: Allow
                 Action: ec2:AttachVolume
                 Resource:
@@ -132,6 +179,15 @@ Resources:
               - Effect: Allow
                 Action: s3:GetObject
                 Resource: !Sub ["arn:${AWS::Partition}:s3:::${Bucket}/*.deb", {Bucket: !Select [2, !Split [/, !Ref PackageUrl]]}]
+              # For volumes and packages under a customer managed key. Only EC2 and S3 can use these rights.
+              - Effect: Allow
+                Action: kms:CreateGrant
+                Resource: "*"
+                Condition: {Bool: {"kms:GrantIsForAWSResource": "true"}}
+              - Effect: Allow
+                Action: ["kms:Decrypt", "kms:DescribeKey", "kms:GenerateDataKeyWithoutPlaintext", "kms:ReEncryptFrom", "kms:ReEncryptTo"]
+                Resource: "*"
+                Condition: {StringLike: {"kms:ViaService": ["ec2.*.amazonaws.com", "s3.*.amazonaws.com"]}}
               # Session Manager. AWS's managed policy would also open all parameters.
               - Effect: Allow
                 Action:
@@ -156,3 +212,5 @@ Outputs:
   AdminPasswordSecret: {Value: !Ref AdminPassword}
   HostedZoneId: {Value: !Ref Names}
   NodeSecurityGroupId: {Value: !Ref NodeGroup}
+  ImageId: {Value: !If [ChoosesImage, !GetAtt Image.Id, !Ref ImageId]}
+@VPC_OUTPUTS@

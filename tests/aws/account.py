@@ -5,25 +5,27 @@ data, which installs the real package, and then the real boot step. A volume is 
 """
 
 import contextlib
-import itertools
 import json
 import os
 import pathlib
 import signal
 import subprocess
-import tempfile
 import uuid
 
+import cloud
 import fake_tools
 import packages
 import stack_template
+from cloud import PASSWORD, STACK, zone_of
 from stack_template import harness
 from tls_files import Security
 
 DOMAIN = "millrace.test"
-PASSWORD = "firstPassword0123"
-STACK = "events"
 BOOT_SECONDS = 120
+BOOT_STEP = "$(sed -n s/^ExecStart=//p /etc/systemd/system/multi-user.target.wants/millrace-aws.service)"
+QUICK = {"PAUSE_SECONDS": 1, "SETTLE_SECONDS": 0, "ATTACH_SECONDS": 90, "SIGNAL_SECONDS": 100, "REPORT_SECONDS": 600}
+SCRIPTS = {"sleep": 'if [ "$1" = 30 ]; then exec /bin/sleep 0.1; fi; exec /bin/sleep "$@"',  # the pause of the user data
+           "sudo": 'exec "$@"'}
 MOUNTS = """
 for top in etc usr var; do
   mkdir -p $1/$top $1/work-$top
@@ -39,37 +41,33 @@ exec cat
 """
 
 
-def zone_of(node):
-    return "test-1" + "abc"[(node - 1) % 3]
-
-
-class Instance:
-    numbers = itertools.count(10)
-
-    def __init__(self, account, node, volume, zone):
-        self.account, self.node, self.volume, self.number = account, node, volume, next(self.numbers)
-        self.id, self.address = f"i-{self.number}", f"10.78.0.{self.number}"
+class Instance(cloud.Instance):
+    def __init__(self, account, node, volume, zone, kind="m7i.large", tags=()):
+        super().__init__(account, node, zone, kind, tags)
+        self.volume = volume
         self.directory = account.directory / self.id
         self.directory.mkdir()
         self.holder = self.booting = None
-        with account.state() as state:
-            state["instances"][self.id] = {"instance-id": self.id, "local-ipv4": self.address, "placement/availability-zone": zone,
-                                           "placement/availability-zone-id": zone.replace("-1", "-az")}
+        account.test.addCleanup(self.terminate, signal.SIGKILL)
 
     def power_on(self):
-        self.holder = subprocess.Popen(["unshare", "--mount", "--net", "sh", "-euc", MOUNTS, "sh", self.directory],
+        network = [] if self.account.loopback_only else ["--net"]
+        self.holder = subprocess.Popen(["unshare", "--mount", *network, "sh", "-euc", MOUNTS, "sh", self.directory],
                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         assert self.holder.stdout.readline() == "mounted\n"
+        self.run(f"mkdir -p /var/lib/cloud/data; echo {self.id} >/var/lib/cloud/data/instance-id")
+        if self.account.loopback_only:
+            return
         harness.run(["ip", "link", "add", self.id, "type", "veth", "peer", "name", "eth0", "address", f"02:00:00:00:00:{self.number:02x}", "netns", str(self.holder.pid)])
         harness.run(["ip", "link", "set", self.id, "master", "vpc", "up"])
         self.run(f"ip link set lo up; ip addr add {self.address}/24 dev eth0; ip link set eth0 up")
 
-    def _inside(self, script):
+    def inside(self, script):
         return ["nsenter", f"--target={self.holder.pid}", "--mount", "--net", "env", "-i", f"FAKE_ACCOUNT={self.account.directory}", f"FAKE_INSTANCE={self.id}",
                 f"PATH={self.account.directory}/bin:/usr/sbin:/usr/bin:/sbin:/bin", "bash", "-c", script]
 
     def run(self, script):
-        return harness.run(self._inside(script)).stdout
+        return harness.run(self.inside(script)).stdout
 
     def path(self, name):
         return pathlib.Path(f"/proc/{self.holder.pid}/root{name}")
@@ -77,15 +75,22 @@ class Instance:
     def boot(self, signals_again=True, **settings):
         """What systemd runs at each boot, and again after a failure. `settings` replace those of the user data."""
         with open(self.path("/etc/millrace-aws.conf"), "a") as file:
-            defaults = {"PAUSE_SECONDS": 0.3, "SETTLE_SECONDS": 0, "ATTACH_SECONDS": 90, "SIGNAL_SECONDS": 100, "VOLUME": self.volume}
-            file.writelines(f"{name}={value}\n" for name, value in {**defaults, **settings}.items())
+            file.writelines(f"{name}={value}\n" for name, value in {**QUICK, "VOLUME": self.volume, **settings}.items())
         with self.account.state() as state:
             state["signals"].pop(self.id, None)
         if signals_again:
             self.run("rm -f /var/lib/millrace-aws/*/signalled-*")
+        return self._start(f"exec {BOOT_STEP}")
+
+    def run_unattended(self, user_data, settings):
+        """As cloud-init and systemd do: the user data, and then the boot step until it succeeds."""
+        self.path("/run/user-data").write_text(user_data)
+        self.path("/run/settings").write_text("".join(f"{name}={value}\n" for name, value in {**QUICK, **settings}.items()))
+        return self._start(f"bash /run/user-data; cat /run/settings >>/etc/millrace-aws.conf; until {BOOT_STEP}; do sleep 1; done")
+
+    def _start(self, script):
         with open(self.directory / "console", "w") as console:
-            self.booting = subprocess.Popen(self._inside("exec $(sed -n s/^ExecStart=//p /etc/systemd/system/multi-user.target.wants/millrace-aws.service)"),
-                                            stdin=subprocess.DEVNULL, stdout=console, stderr=console)
+            self.booting = subprocess.Popen(self.inside(script), stdin=subprocess.DEVNULL, stdout=console, stderr=console, start_new_session=True)
         return self
 
     def console(self):
@@ -112,56 +117,63 @@ class Instance:
     def power_off(self, how=signal.SIGTERM):
         if self.holder is None:
             return
-        if self.booting is not None:
-            self.booting.kill()
+        if self.booting is not None and self.booting.poll() is None:
+            os.killpg(self.booting.pid, signal.SIGKILL)
             self.booting.wait()
         self.stop_node(how)
         self.run("! mountpoint -q /var/lib/millrace || umount --lazy /var/lib/millrace")
-        harness.run(["ip", "link", "del", self.id])
+        if not self.account.loopback_only:
+            harness.run(["ip", "link", "del", self.id])
         self.holder.communicate()
         self.holder = None
 
     def terminate(self, how=signal.SIGTERM):
         self.power_off(how)
-        with self.account.state() as state:
-            for volume in state["volumes"].values():
-                volume["Attachments"] = [each for each in volume["Attachments"] if each["InstanceId"] != self.id]
+        super().terminate()
 
 
-class Account:
+class Account(cloud.Cloud):
     address = ",".join(f"b{node}.{DOMAIN}:9092" for node in (1, 2, 3))
 
-    def __init__(self, test):
-        self.test = test
+    def __init__(self, test, loopback_only=False):
+        """With `loopback_only` the instances share the test's network, each with an address of 127.0.0.0/8."""
+        super().__init__(test)
+        self.loopback_only = loopback_only
         self.template = stack_template.load(2)
-        self.directory = pathlib.Path(test.enterContext(tempfile.TemporaryDirectory(prefix="millrace-aws-", dir="/tmp")))
-        self._mount("-t", "tmpfs", "none", self.directory)
-        (self.directory / "state.json").write_text(json.dumps({
-            "volumes": {}, "instances": {}, "parameters": {}, "names": {}, "signals": {}, "secrets": {"secret": PASSWORD}, "updates": False, "outages": [],
-            "rights": stack_template.allowed_actions(self.template), "objects": {f"s3://bucket/{name}.deb": path for name, path in packages.built().items()}}))
+        self.boot_settings = {}  # of the instances that a stack launches
+        with self.state() as state:
+            state.update(secrets={"secret": PASSWORD}, rights=stack_template.allowed_actions(self.template),
+                         objects={f"s3://bucket/{name}.deb": path for name, path in packages.built().items()},
+                         zones={"Z1": {"name": "direct", "vpcs": [], "records": {}}})
         (self.directory / "bin").mkdir()
         for tool in ("aws", "curl", "systemctl", "apt-get"):
             (self.directory / "bin" / tool).symlink_to(fake_tools.__file__)
-        (self.directory / "hosts").touch(0o644)
+        for name, script in SCRIPTS.items():
+            (self.directory / "bin" / name).write_text(f"#!/bin/sh\n{script}\n")
+            (self.directory / "bin" / name).chmod(0o755)
         self._mount("--bind", self.directory / "hosts", "/etc/hosts")
-        harness.run(["sh", "-ec", "ip link set lo up; ip link add vpc address 02:00:00:00:00:01 type bridge; ip addr add 10.78.0.1/24 dev vpc; ip link set vpc up"])
-        test.addCleanup(harness.run, ["ip", "link", "del", "vpc"])
+        harness.run(["ip", "link", "set", "lo", "up"])
+        if loopback_only:
+            self.network = "127.0.0"
+        else:
+            harness.run(["sh", "-ec", "ip link add vpc address 02:00:00:00:00:01 type bridge; ip addr add 10.78.0.1/24 dev vpc; ip link set vpc up"])
+            test.addCleanup(harness.run, ["ip", "link", "del", "vpc"])
         self.volumes = {}  # by node
         self.new_stack()
+
+    def prepare_directory(self):
+        self._mount("-t", "tmpfs", "none", self.directory)
 
     def _mount(self, *arguments):
         harness.run(["mount", *arguments])
         self.test.addCleanup(harness.run, ["umount", "--lazy", arguments[-1]])
 
-    def state(self):
-        return fake_tools.account_state(self.directory)
-
     def new_stack(self):
-        self.stack_id, self.authority = f"arn:aws:cloudformation:test-1:1:stack/{STACK}/{uuid.uuid4()}", str(uuid.uuid4())
-        harness.run(["openssl", "genpkey", "-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256", "-out", self.directory / self.authority])
+        """Without CloudFormation: for tests that launch and boot each instance themselves."""
+        self.stack_id, self.authority = f"arn:aws:cloudformation:test-1:1:stack/{STACK}/{uuid.uuid4()}", self.create_key()
 
     def create_volume(self, node, **facts):
-        volume = f"vol-{uuid.uuid4().hex[:17]}"
+        volume = super().create_volume(node, **facts)
         harness.run(["truncate", "-s", "1G", self.directory / volume])
         loop = harness.run(["losetup", "--find", "--show", self.directory / volume]).stdout.strip()
         # Detached while it is open, it goes with this process, however that ends.
@@ -169,21 +181,26 @@ class Account:
         harness.run(["losetup", "--detach", loop])
         for devices in self.directory.glob("i-*/dev"):
             harness.run(["cp", "-a", "--remove-destination", loop, devices])
-        tags = [{"Key": "millrace:cluster", "Value": STACK}, {"Key": "millrace:node", "Value": str(node)}]
         with self.state() as state:
-            state["volumes"][volume] = {"AvailabilityZone": zone_of(node), "Attachments": [], "SnapshotId": "", "Throughput": 125, "Tags": tags, "loop": loop, **facts}
+            state["volumes"][volume]["loop"] = loop
         return volume
+
+    def start_instance(self, node, zone, launch_data, tags):
+        instance = Instance(self, node, None, zone, launch_data["InstanceType"], tags)
+        instance.power_on()
+        if launch_data["ImageId"] == cloud.FOREIGN_IMAGE:
+            instance.run("touch /etc/apt/missing")
+        return instance.run_unattended(launch_data["UserData"], self.boot_settings)
 
     def device(self, volume):
         with self.state() as state:
             return state["volumes"][volume]["loop"]
 
-    def launch(self, node, package="current", zone=None, image=":"):
+    def launch(self, node, package="current", zone=None, image=":", kind="m7i.large"):
         """An instance that has run its user data; `image` is a script that runs before."""
         if node not in self.volumes:
             self.volumes[node] = self.create_volume(node)
-        instance = Instance(self, node, self.volumes[node], zone or zone_of(node))
-        self.test.addCleanup(instance.terminate, signal.SIGKILL)
+        instance = Instance(self, node, self.volumes[node], zone or zone_of(node), kind)
         instance.power_on()
         instance.run(image)
         instance.path("/run/user-data").write_text(stack_template.user_data(self.template, node, {
@@ -193,7 +210,7 @@ class Account:
         return instance
 
     def start_nodes(self, *nodes):
-        instances = [self.launch(node).boot() for node in nodes]
+        instances = [instance.boot() for instance in [self.launch(node) for node in nodes]]
         return {instance.node: instance.wait_until_healthy() for instance in instances}
 
     def admin(self, password=PASSWORD):

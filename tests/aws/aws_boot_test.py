@@ -7,7 +7,7 @@ import ssl
 import unittest
 
 from account import DOMAIN, STACK, Account
-from packages import NEWER_VERSION
+from packages import NEWER_VERSION, empty_package
 from stack_template import harness
 
 import namespaces  # found through stack_template
@@ -111,11 +111,11 @@ class BootTest(unittest.TestCase):
         self.check_untouched(instance, instance.volume, "holds the data of node 4")
 
     def test_missing_rights_and_a_service_that_is_down(self):
-        instance = self.account.launch(1)
+        instance = self.account.launch(3)
         with self.account.state() as state:
             state["outages"] = ["ssm:GetParameter"]
             rights = state["rights"]
-            state["parameters"].update({f"/millrace/{STACK}/empty/{self.account.stack_id[-36:]}/{node}": node for node in "23"})
+            state["parameters"].update({f"/millrace/{STACK}/empty/{self.account.stack_id[-36:]}/{node}": node for node in "12"})
         self.assertEqual(instance.boot().outcome(), (1, None))
         self.assertRegex(instance.console(), r"\Amillrace: ssm:GetParameter failed: .*InternalFailure.*\n\Z")
         for right in ("ec2:DescribeVolumes", "ssm:GetParameter", "ec2:AttachVolume", "route53:ChangeResourceRecordSets", "kms:GetPublicKey",
@@ -124,10 +124,68 @@ class BootTest(unittest.TestCase):
                 state.update(outages=[], rights=[each for each in rights if each != right])
             self.check_untouched(instance, instance.volume, f"lacks the right {right};")
 
+    def test_failures_that_do_not_pass_are_signalled(self):
+        instance = self.account.launch(1)
+        self.account.set(outages=["ec2:DescribeVolumes"])
+        self.assertEqual([instance.boot(FAILURES_MAX=2).outcome() for _ in range(2)], [(1, None), (1, ["Node1", "FAILURE"])])
+
+    def test_the_package_is_installed_when_a_suite_is_retired(self):
+        """With the real apt-get. One suite is gone, though the image still has its list; the other has what is needed."""
+        archive = self.account.directory / "archive"
+        for suite in ("main", "backports"):
+            (archive / suite).mkdir(parents=True)
+            empty_package(archive / suite / "awscli.deb", "awscli")
+            index = harness.run(["env", "--chdir", archive / suite, "dpkg-scanpackages", "."]).stdout.encode()
+            (archive / suite / "Packages").write_bytes(index)
+            (archive / suite / "Release").write_text(f"Date: Thu, 01 Jan 2026 00:00:00 UTC\nSHA256:\n {hashlib.sha256(index).hexdigest()} {len(index)} Packages\n")
+        self.account.directory.chmod(0o755)
+        image = f"""set -e; touch /etc/apt/real; rm -rf /etc/apt/sources.list.d/* /etc/apt/apt.conf.d/* /var/lib/apt/lists/*_*; dpkg --purge awscli
+            printf 'deb [trusted=yes] copy:{archive}/%s ./\\n' backports main >/etc/apt/sources.list
+            apt-get update; rm -r {archive}/backports; if apt-get update; then exit 1; fi"""
+        instance = self.account.launch(1, image=image)
+        self.assertEqual(instance.run("dpkg-query --show --showformat '${Package} ${db:Status-Status}\\n' awscli millrace"), "awscli installed\nmillrace installed\n")
+
+    def test_customer_managed_keys(self):
+        self.account.set(bucket_has_customer_key=True)
+        self.account.volumes[3] = self.account.create_volume(3, KmsKeyId="key-of-the-account")
+        instance, rights = self.account.launch(3), self.account.read("rights")
+        self.account.set(rights=[each for each in rights if each != "kms:CreateGrant"])
+        for undoes in (False, True):
+            self.account.set(undoes_attachments=undoes)
+            self.check_refused(instance, "cannot use the KMS key key-of-the-account of volume", ATTACH_SECONDS=3)
+        self.account.set(rights=rights)
+        self.check_refused(instance, "have not formed the cluster", SIGNAL_SECONDS=0)
+        self.assertEqual(self.account.read("volumes")[instance.volume]["Attachments"][0]["InstanceId"], instance.id)
+
+    def test_names_that_do_not_resolve_are_reported_while_the_node_waits(self):
+        self.account.set(resolves_names=False)
+        with self.account.state() as state:
+            state["parameters"].update({f"/millrace/{STACK}/empty/{self.account.stack_id[-36:]}/{node}": node for node in "12"})
+        instance = self.account.launch(3).boot(REPORT_SECONDS=1)
+        harness.wait_until(lambda: f"node 3 waits: b1.{DOMAIN} does not resolve; " in instance.console(), "the console log to name the cause", 100)
+        self.assertIsNone(instance.signal())
+
+    def test_the_capacity_settings_follow_the_instance_type(self):
+        instance, rights = self.account.launch(3), self.account.read("rights")
+        with self.account.state() as state:
+            state["parameters"].update({f"/millrace/{STACK}/empty/{self.account.stack_id[-36:]}/{node}": node for node in "12"})
+        volume = 125 << 20
+        for kind, may_ask, disk, network in (("m7i.large", True, 81_250_000, 97_625_000), ("m7i.large", False, 81_250_000, 97_625_000),
+                                             ("c8i.large", True, 81_250_000, 117_125_000), ("c6i.8xlarge", True, volume, 1_562_500_000),
+                                             ("c6i.large", True, 81_250_000, 0), ("c6i.large", False, volume, 0)):
+            with self.account.state() as state:
+                state["instances"][instance.id]["instance-type"] = kind
+                state["rights"] = [each for each in rights if may_ask or each != "ec2:DescribeInstanceTypes"]
+            instance.boot(SIGNAL_SECONDS=0).outcome()
+            self.assertEqual(instance.run("sed -n 's/^millrace.capacity.*=//p' /etc/millrace/millrace.properties").split(), [str(disk), str(network)], kind)
+            self.assertEqual("no alert watches it" in instance.console(), network == 0)
+
     def test_nothing_is_formed_before_all_three_voters_are_there(self):
         first, second, third, fourth = (self.account.launch(node) for node in (1, 2, 3, 4))
         waiting = [first.boot(), fourth.boot()]
-        self.check_untouched(second, second.volume, "have not formed the cluster", SIGNAL_SECONDS=4)
+        self.check_untouched(third, third.volume, "have not formed the cluster", SIGNAL_SECONDS=4)
+        harness.wait_until(first.signal, "node 1 to let CloudFormation go on")
+        self.assertEqual((first.signal(), fourth.signal()), ("SUCCESS", None))
         for instance in [second.boot(), third.boot(), *waiting]:
             instance.wait_until_healthy()
 
@@ -164,10 +222,10 @@ class BootTest(unittest.TestCase):
         for instance in self.nodes.values():
             instance.terminate()
         self.account.new_stack()
-        first = self.account.launch(1)
-        self.check_untouched(first, self.account.create_volume(1), "have not formed the cluster", SIGNAL_SECONDS=2)
-        first.boot()
-        self.account.start_nodes(2, 3)
+        third = self.account.launch(3)
+        self.check_untouched(third, self.account.create_volume(3), "have not formed the cluster", SIGNAL_SECONDS=2)
+        third.boot()
+        self.account.start_nodes(1, 2)
         self.check_records()
 
 

@@ -12,6 +12,15 @@ import subprocess
 import sys
 
 HOSTS_BYTES = 2048
+REGION = "test-1"
+# As the aws command of Debian 12 shows them: without BaselineBandwidthInGbps.
+INSTANCE_TYPES = {
+    name: {"ProcessorInfo": {"SupportedArchitectures": [processor]}, "EbsInfo": {"EbsOptimizedInfo": {"BaselineThroughputInMBps": ebs}},
+           "NetworkInfo": {"NetworkPerformance": network}}
+    for name, processor, ebs, network in [("m7i.large", "x86_64", 81.25, "Up to 12.5 Gigabit"), ("m7i.xlarge", "x86_64", 156.25, "Up to 12.5 Gigabit"),
+                                          ("m7i.2xlarge", "x86_64", 312.5, "Up to 12.5 Gigabit"), ("m7g.large", "arm64", 78.75, "Up to 12.5 Gigabit"),
+                                          ("c6i.large", "x86_64", 81.25, "Up to 12.5 Gigabit"), ("c6i.8xlarge", "x86_64", 1250, "12.5 Gigabit")]}
+INSTANCE_TYPES["c8i.large"] = {**INSTANCE_TYPES["c6i.large"], "NetworkInfo": {"NetworkCards": [{"BaselineBandwidthInGbps": 0.937}]}}  # as a newer command does
 
 
 @contextlib.contextmanager
@@ -34,6 +43,20 @@ class AwsError(Exception):
     pass
 
 
+def has_tags(tags, filters):
+    """Whether the tags pass those of the filters, written Name=tag:KEY,Values=VALUE, that are about tags."""
+    wanted = [each.removeprefix("Name=tag:").split(",Values=") for each in as_list(filters) if each.startswith("Name=tag:")]
+    return all({"Key": key, "Value": value} in tags for key, value in wanted)
+
+
+def as_list(value):
+    return value if isinstance(value, list) else [value]
+
+
+def link_device(volumes, volume_id):
+    os.symlink(volumes[volume_id]["loop"], f"/dev/disk/by-id/nvme-Amazon_Elastic_Block_Store_{volume_id.replace('-', '')}")
+
+
 class Aws:
     """Each method is an operation, with the flags that it may be given."""
 
@@ -51,8 +74,25 @@ class Aws:
             raise AwsError("VolumeInUse")
         if volume["AvailabilityZone"] != self.state["instances"][instance_id]["placement/availability-zone"]:
             raise AwsError("InvalidVolume.ZoneMismatch")
+        if "KmsKeyId" in volume and "kms:CreateGrant" not in self.state["rights"]:
+            if self.state["undoes_attachments"]:
+                return
+            raise AwsError("CustomerKeyHasBeenRevoked")
         volume["Attachments"] = [{"InstanceId": instance_id, "State": "attached"}]
-        os.symlink(volume["loop"], f"/dev/disk/by-id/nvme-Amazon_Elastic_Block_Store_{volume_id.replace('-', '')}")
+        link_device(self.state["volumes"], volume_id)
+
+    def ec2_describe_instance_types(self, instance_types, output):
+        if instance_types not in INSTANCE_TYPES:
+            raise AwsError("InvalidInstanceType")
+        return json.dumps({"InstanceTypes": [INSTANCE_TYPES[instance_types]]})
+
+    def ec2_describe_instances(self, filters, output):
+        return json.dumps({"Reservations": [{"Instances": [{"InstanceId": name, "Tags": each["Tags"]}]}
+                                            for name, each in self.state["instances"].items() if each["runs"] and has_tags(each["Tags"], filters)]})
+
+    def ec2_describe_launch_templates(self, launch_template_ids, output):
+        return json.dumps({"LaunchTemplates": [{"LaunchTemplateId": each, "LatestVersionNumber": len(self.state["launch_templates"][each])}
+                                               for each in as_list(launch_template_ids)]})
 
     def ssm_get_parameter(self, name, query, output):
         if name not in self.state["parameters"]:
@@ -67,7 +107,9 @@ class Aws:
     def route53_change_resource_record_sets(self, hosted_zone_id, change_batch):
         record = json.loads(change_batch)["Changes"][0]["ResourceRecordSet"]
         self.state["names"][record["Name"]] = record["ResourceRecords"][0]["Value"]
-        write_hosts(self.directory, self.state["names"])
+        self.state["zones"][hosted_zone_id]["records"][record["Name"]] = record
+        if self.state["resolves_names"]:
+            write_hosts(self.directory, self.state["names"])
 
     def kms_get_public_key(self, key_id, query, output):
         return self._openssl("pkey", "-in", self.directory / key_id, "-pubout", "-outform", "DER")
@@ -80,7 +122,7 @@ class Aws:
         return self.state["secrets"][secret_id]
 
     def cloudformation_signal_resource(self, stack_name, logical_resource_id, unique_id, status):
-        self.state["signals"][unique_id] = [logical_resource_id, status]
+        self.state["signals"].setdefault(unique_id, [logical_resource_id, status])  # CloudFormation acts on the first
         if not self.state["updates"]:
             raise AwsError("ValidationError")
 
@@ -90,14 +132,33 @@ class Aws:
 
 
 def flags_of(words):
+    """A flag without a value is True, one with several a list."""
     flags = {}
     while words:
         name, has_value, value = words.pop(0).removeprefix("--").partition("=")
-        flags[name.replace("-", "_")] = value if has_value or name.startswith("no-") else words.pop(0)
+        values = [value] if has_value else []
+        while words and not has_value and not words[0].startswith("--"):
+            values.append(words.pop(0))
+        flags[name.replace("-", "_")] = values[0] if len(values) == 1 else values or True
     return flags
 
 
+def real_aws(directory, command, service, operation, *words):
+    """Runs the real command, and then does on this machine what its request would cause in AWS."""
+    code = subprocess.call([command, service, operation, *words])
+    with account_state(directory) as state:
+        if code == 0 and operation == "attach-volume":
+            link_device(state["volumes"], flags_of(list(words))["volume_id"])
+        elif code == 0 and operation == "change-resource-record-sets":
+            Aws(directory, state).route53_change_resource_record_sets("Z1", flags_of(list(words))["change_batch"])
+    return code
+
+
 def aws(directory, service, operation, *words):
+    with account_state(directory) as state:
+        command = state.get("real_aws")
+    if command:
+        return real_aws(directory, command, service, operation, *words)
     action = "s3:GetObject" if service == "s3" else f"{service}:{operation.title().replace('-', '')}"
     with account_state(directory) as state:
         try:
@@ -106,6 +167,10 @@ def aws(directory, service, operation, *words):
             if action in state["outages"]:
                 raise AwsError("InternalFailure")
             if service == "s3":
+                if words[0] not in state["objects"]:
+                    raise AwsError("404")
+                if state["bucket_has_customer_key"] and "kms:Decrypt" not in state["rights"]:
+                    raise AwsError("AccessDenied")
                 return subprocess.call(["cp", state["objects"][words[0]], words[1]])
             answer = getattr(Aws(directory, state), f"{service}_{operation}".replace("-", "_"))(**flags_of(list(words)))
         except AwsError as error:
@@ -141,14 +206,23 @@ def systemctl(directory, *words):
     if os.path.realpath("/etc/systemd/system/millrace.service") == "/dev/null":
         return "Unit millrace.service is masked."
     command = pathlib.Path("/lib/systemd/system/millrace.service").read_text().partition("ExecStart=")[2].splitlines()[0].split()
+    with account_state(directory) as state:
+        address = state["instances"][os.environ["FAKE_INSTANCE"]]["local-ipv4"]
+    if address.startswith("127."):  # the instances share one network, so none may listen on all addresses
+        subprocess.check_call(["sed", "-i", f"/^listeners=/s,://:,://{address}:,g", "/etc/millrace/millrace.properties"])
     with open(directory / os.environ["FAKE_INSTANCE"] / "node.log", "ab") as log:
-        node = subprocess.Popen(command, user="millrace", group="millrace", extra_groups=[], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        node = subprocess.Popen(command, user="millrace", group="millrace", extra_groups=[], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                                start_new_session=True)
     pathlib.Path("/run/millraced.pid").write_text(str(node.pid))
     return 0
 
 
 def apt_get(directory, *words):
-    """Everything but the package is on this machine already."""
+    """Everything but the package is on this machine already. An image with /etc/apt/real has an archive of its own."""
+    if os.path.exists("/etc/apt/real"):
+        os.execv("/usr/bin/apt-get", ["apt-get", *words])
+    if os.path.exists("/etc/apt/missing"):
+        return "apt-get: command not found"
     return subprocess.call(["dpkg", "--force-unsafe-io", "--no-triggers", "--install", words[-1]]) if words[-1].endswith(".deb") else 0
 
 

@@ -14,7 +14,7 @@ NEWER_VERSION = "99.0.0"  # of millraced_newer: CMakeLists.txt
 
 @functools.cache
 def built():
-    """Paths by "current" and "newer". MILLRACE_PACKAGE names a package that is there already."""
+    """Paths by "current", "newer" and "foreign", which is for another processor. MILLRACE_PACKAGE names a package that is there already."""
     directory = pathlib.Path(tempfile.mkdtemp(prefix="millrace-packages-"))
     atexit.register(shutil.rmtree, directory)
     tree = directory / "tree"
@@ -25,4 +25,13 @@ def built():
         harness.run(["strip", "-o", tree / "usr" / "bin" / program, harness.BIN / f"{program}_newer"])
     harness.run(["sed", "-i", f"s/^Version: .*/Version: {NEWER_VERSION}/", tree / "DEBIAN" / "control"])
     harness.run(["dpkg-deb", "-Znone", "--build", tree, directory / "newer.deb"])
-    return {name: str(directory / f"{name}.deb") for name in ("current", "newer")}
+    empty_package(directory / "foreign.deb", "millrace", architecture="s390x")
+    return {name: str(directory / f"{name}.deb") for name in ("current", "newer", "foreign")}
+
+
+def empty_package(path, name, architecture="all"):
+    with tempfile.TemporaryDirectory() as tree:
+        pathlib.Path(tree, "DEBIAN").mkdir()
+        pathlib.Path(tree, "DEBIAN", "control").write_text(f"Package: {name}\nVersion: 1\nArchitecture: {architecture}\nMaintainer: none\nDescription: empty\n")
+        os.chmod(tree, 0o755)
+        harness.run(["dpkg-deb", "--build", tree, path])

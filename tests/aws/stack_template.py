@@ -20,20 +20,25 @@ class Loader(yaml.SafeLoader):
 Loader.add_multi_constructor("!", Loader.function)
 
 
-def printed(nodes_per_az):
-    return harness.run([harness.BIN / "millrace", "aws", "template", "--nodes-per-az", str(nodes_per_az)]).stdout
+def printed(nodes_per_az, *flags):
+    return harness.run([harness.BIN / "millrace", "aws", "template", "--nodes-per-az", str(nodes_per_az), *flags]).stdout
 
 
-def load(nodes_per_az):
-    return yaml.load(printed(nodes_per_az), Loader)
+def parse(text):
+    return yaml.load(text, Loader)
+
+
+def load(nodes_per_az, *flags):
+    return parse(printed(nodes_per_az, *flags))
 
 
 def user_data(template, node, values):
     text = template["Resources"][f"Template{node}"]["Properties"]["LaunchTemplateData"]["UserData"]["Fn::Base64"]["Sub"][0]
+    values = {**values, "Install": template["Mappings"]["UserData"]["Install"]["Script"]}
     return re.sub(r"\$\{(.*?)\}", lambda found: values[found[1]], text)
 
 
-def allowed_actions(template):
-    [policy] = template["Resources"]["Role"]["Properties"]["Policies"]
+def allowed_actions(template, role="Role"):
+    [policy] = template["Resources"][role]["Properties"]["Policies"]
     actions = [each["Action"] for each in policy["PolicyDocument"]["Statement"] if each["Effect"] == "Allow"]
     return [name for each in actions for name in ([each] if isinstance(each, str) else each)]

@@ -14,6 +14,13 @@ refuse() {
   exit 2
 }
 
+# report_wait TEXT: for a loop that waits. The console log is all that an operator sees of a node that does not come up.
+report_wait() {
+  [ "$SECONDS" -ge $((${REPORTED_AT:-0} + REPORT_SECONDS)) ] || return 0
+  REPORTED_AT=$SECONDS
+  say "node $NODE waits: $*"
+}
+
 instance_fact() {
   local url=http://169.254.169.254/latest token options=(--fail --silent --show-error --noproxy '*' --max-time 5 --retry 5)
   token=$(curl "${options[@]}" -X PUT -H 'X-aws-ec2-metadata-token-ttl-seconds: 60' "$url/api/token")
@@ -29,6 +36,7 @@ try_aws() {
   [[ -n $1 && $error =~ \(($1)\) ]] && return 0
   action=$2:$(sed -E 's/(^|-)(.)/\U\2/g' <<<"$3")
   case $error in
+    *CustomerKeyHasBeenRevoked*) refuse_for_volume_key ;;
     *AccessDenied* | *UnauthorizedOperation*)
       refuse "this instance lacks the right $action; compare its role with millrace aws template, and look for policies of the account that deny it"
       ;;
@@ -50,10 +58,21 @@ publish_name() {
   call_aws route53 change-resource-record-sets --hosted-zone-id "$HOSTED_ZONE" --change-batch "$change" >/dev/null
 }
 
-# Each status once: an instance that keeps refusing must not fail the update that replaces it. Outside an update
-# CloudFormation answers with a ValidationError.
+# A sentence about the first name of nodes 1 to 3 that does not resolve; nothing when all do.
+unresolved_name() {
+  local number
+  for number in 1 2 3; do
+    getent hosts "b$number.$DOMAIN" >/dev/null && continue
+    echo "b$number.$DOMAIN does not resolve; if node $number has started, check that the VPC has DNS support and DNS host names," \
+      "and that its DHCP options name Amazon's resolver or one that forwards $DOMAIN to it"
+    return
+  done
+}
+
+# Each status once, and nothing after SUCCESS: an instance that keeps refusing must not fail the update that replaces it.
+# When CloudFormation waits for no signal, it answers with a ValidationError.
 send_signal() {
-  [ ! -e "$STATE/signalled-$1" ] || return 0
+  [ ! -e "$STATE/signalled-$1" ] && [ ! -e "$STATE/signalled-SUCCESS" ] || return 0
   try_aws ValidationError cloudformation signal-resource --stack-name "$STACK_ID" --logical-resource-id "Node$NODE" \
     --unique-id "$INSTANCE" --status "$1"
   touch "$STATE/signalled-$1"

@@ -11,6 +11,8 @@ ask_cluster() { millrace --command-config "$CLIENT_CONFIG" -b "$@" -o json 2>/de
 # A new cluster takes three empty volumes: two of them would be a majority beside the data of an earlier stack.
 wait_until_formed_or_all_empty() {
   local number empty
+  note_if_cluster_is_new
+  signal_if_cluster_is_new
   for (( ; ; )); do
     FORMED_ID=$(parameter "$FORMED")
     [ -z "$FORMED_ID" ] || return 0
@@ -20,6 +22,7 @@ wait_until_formed_or_all_empty() {
       [ "$(wc -w <<<"$empty")" -lt 3 ] || return 0
     fi
     [ "$SECONDS" -lt "$SIGNAL_SECONDS" ] || refuse "nodes 1 to 3 have not formed the cluster; their console logs say why"
+    report_wait "a new cluster needs all of nodes 1 to 3"
     sleep "$PAUSE_SECONDS"
   done
 }
@@ -33,8 +36,12 @@ choose_cluster_id() {
     return 0
   fi
   CLUSTER_ID=$(on_disk cluster.id)
-  [ "$CLUSTER_ID" = "$of_stack" ] || put_once "$FORMED" "$CLUSTER_ID" # a volume of an earlier stack
   FORMED_ID=$(parameter "$FORMED")
+  if [ -z "$FORMED_ID" ] && [ "$CLUSTER_ID" != "$of_stack" ]; then # a volume of an earlier stack
+    put_once "$RESTORED" "$CLUSTER_ID"
+    put_once "$FORMED" "$CLUSTER_ID"
+    FORMED_ID=$(parameter "$FORMED")
+  fi
   if [ "${FORMED_ID:-$CLUSTER_ID}" != "$CLUSTER_ID" ]; then
     refuse "volume $VOLUME holds data of cluster $CLUSTER_ID, and this is cluster $FORMED_ID; give node $NODE its own volume"
   fi
@@ -65,7 +72,7 @@ prepare_empty_start() {
     return
   fi
   voters=$(ask_cluster "$(first_nodes 9094)" quorum describe | jq -r '.items[].voters[].node_id')
-  [ -n "$voters" ] || fail "volume $VOLUME is empty, and the cluster does not answer whether node $NODE votes; nothing was formatted"
+  [ -n "$voters" ] || fail "volume $VOLUME is empty, and the cluster does not answer whether node $NODE votes; nothing was formatted. $(unresolved_name)"
   if grep -qx "$NODE" <<<"$voters"; then
     refuse "node $NODE votes, and its volume $VOLUME is empty; nothing was formatted; if its data is lost for good," \
       "run millrace quorum remove-voter --node $NODE --force"
@@ -73,9 +80,9 @@ prepare_empty_start() {
 }
 
 write_settings() {
-  local zone_id mibps votes=false
+  local zone_id capacity votes=false
   zone_id=$(instance_fact placement/availability-zone-id)
-  mibps=$(volume_fact .Throughput)
+  capacity=$(capacity_settings)
   [ "$NODE" -gt 3 ] || votes=true
   cat >"$CONFIG.new" <<END
 # Written by $SELF at each boot. What millrace config set changes goes before this file.
@@ -86,7 +93,7 @@ default.replication.factor=3
 min.insync.replicas=2
 replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector
 millrace.http.listener=$ADDRESS:9644
-millrace.capacity.disk.bytes.per.second=$((${mibps:-0} * 1048576))
+$capacity
 
 listeners=CLIENTS://:9092,CONTROLLER://:9093,NODES://:9094
 advertised.listeners=CLIENTS://$NAME:9092,CONTROLLER://$NAME:9093,NODES://$NAME:9094
@@ -126,7 +133,12 @@ format_as_first_voter() {
 format_if_new() {
   if [ ! -f "$DATA/meta.properties" ]; then
     prepare_empty_start
-    if [ -z "$FORMED_ID" ]; then format_as_first_voter; else format_storage --no-initial-controllers; fi
+    if [ -z "$FORMED_ID" ]; then
+      format_as_first_voter
+    else
+      touch "$COPYING"
+      format_storage --no-initial-controllers
+    fi
   fi
   [ -n "$VOLUME_NODE" ] || put_once "volumes/$VOLUME" "$NODE"
 }
@@ -138,34 +150,4 @@ start_node() {
   systemctl --quiet unmask millrace.service
   systemctl --quiet disable millrace.service # at the next boot, too, it has to wait for its volume
   systemctl start --no-block millrace.service
-}
-
-# Nothing when this node serves in a healthy cluster.
-what_is_missing() {
-  local answer
-  if ! answer=$(curl --silent --show-error --fail-with-body --noproxy '*' --max-time 5 "http://$ADDRESS:9644/readyz" 2>&1); then
-    echo "node $NODE is not ready: $answer"
-  # For its first seconds, a quorum counts a voter that never started as heard of.
-  elif [ "$(ask_cluster "$NAME:9094" node list | jq '[.items[] | select(.node_id <= 3 and .fenced == false)] | length')" != 3 ]; then
-    echo "nodes 1 to 3 do not all serve"
-  elif [ "$(ask_cluster "$NAME:9094" quorum describe | jq '[.items[].voters[]] | length >= 3')" != true ]; then
-    echo "the quorum has no leader, or fewer than three voters"
-  # The cluster counts a full disk only once a write has failed.
-  elif [ "$(df --output=pcent "$MOUNT" | tr -dc 0-9)" -ge 99 ]; then
-    echo "volume $VOLUME is full"
-  else
-    answer=$(ask_cluster "$NAME:9094" cluster health)
-    jq -r 'select(.items[0].healthy != true) | .items[0].reasons[0].message // .errors[0].message // "no answer"' <<<"${answer:-null}"
-  fi
-}
-
-# The signal lets an update end the next instance.
-wait_for_health() {
-  local missing
-  for (( ; ; )); do
-    missing=$(what_is_missing)
-    [ -n "$missing" ] || return 0
-    [ "$SECONDS" -lt "$SIGNAL_SECONDS" ] || refuse "the cluster is not healthy, so no update may go on to the next node: $missing"
-    sleep "$PAUSE_SECONDS"
-  done
 }

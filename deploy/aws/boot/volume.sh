@@ -15,7 +15,7 @@ check_volume_is_own() {
   local zone
   if [ "$(volume_tag cluster)/$(volume_tag node)" != "$STACK/$NODE" ]; then
     refuse "volume $VOLUME has the tags millrace:cluster=$(volume_tag cluster) and millrace:node=$(volume_tag node)," \
-      "and this is node $NODE of $STACK; give each node a volume of its own, with its tags"
+      "and this is node $NODE of $STACK; give each node a volume of its own, and a stack on old volumes their stack's name"
   fi
   VOLUME_NODE=$(parameter "volumes/$VOLUME")
   [ "${VOLUME_NODE:-$NODE}" = "$NODE" ] || refuse "volume $VOLUME holds the data of node $VOLUME_NODE, and this is node $NODE; give it its own volume"
@@ -23,6 +23,11 @@ check_volume_is_own() {
   if [ "$zone" != "$(volume_fact .AvailabilityZone)" ]; then
     refuse "this instance is in $zone, and volume $VOLUME of node $NODE in $(volume_fact .AvailabilityZone); give the node a subnet in the zone of its volume"
   fi
+}
+
+refuse_for_volume_key() {
+  refuse "this instance cannot use the KMS key $(volume_fact .KmsKeyId) of volume $VOLUME; the key has to be enabled," \
+    "and its policy has to allow kms:CreateGrant to the account or to the nodes' role"
 }
 
 # The instance that this one replaces may hold the volume for minutes while it shuts down.
@@ -37,10 +42,13 @@ attach_volume() {
       [ "$told" = "$holder" ] || say "waiting for $holder to release volume $VOLUME"
       told=$holder
     elif [ "$SECONDS" -ge "$deadline" ]; then
+      # EC2 may accept an attachment and then undo it, when it cannot use the key.
+      [[ -n $holder || $(volume_fact .State) != available || -z $(volume_fact .KmsKeyId) ]] || refuse_for_volume_key
       refuse "volume $VOLUME is $(volume_fact .State), and $DEVICE does not appear; the instance type needs the Nitro system"
     elif [ -z "$holder" ]; then
       try_aws 'VolumeInUse|IncorrectState|IncorrectInstanceState' ec2 attach-volume --volume-id "$VOLUME" --instance-id "$INSTANCE" --device /dev/sdf >/dev/null
     fi
+    report_wait "volume $VOLUME is not attached yet"
     sleep "$PAUSE_SECONDS"
     read_volume
   done

@@ -28,13 +28,14 @@ resource "aws_cloudformation_stack" "millrace" {
   parameters    = var.parameters
   capabilities  = ["CAPABILITY_IAM"]
 
-  # An update may wait an hour for each node.
+  # The creation and an update may wait an hour for each node.
   timeouts {
+    create = "3h"
     update = "12h"
   }
 }
 
 output "outputs" {
-  description = "BootstrapServers, AuthorityParameter, AdminPasswordSecret, HostedZoneId and NodeSecurityGroupId"
+  description = "BootstrapServers, AuthorityParameter, AdminPasswordSecret, HostedZoneId, NodeSecurityGroupId, ImageId, and the ids of a VPC that the stack has made"
   value       = aws_cloudformation_stack.millrace.outputs
 }

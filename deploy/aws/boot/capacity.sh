@@ -1,0 +1,25 @@
+# Part of aws-node: what this instance and its volume sustain, for the alert CapacityAbove80Percent.
+# shellcheck shell=bash
+
+# listed_baseline TYPE NAME: from the instance types that millrace capacity plan knows.
+listed_baseline() { millrace capacity prices | awk -F= -v key="instance.$1.$2" '$1 == key { print $2 }'; }
+
+# Prints the two settings. EC2 is asked first, but the aws command of Debian 12 does not show the network's baseline, and
+# the role of an older template may not ask at all. Neither keeps the node from starting.
+capacity_settings() {
+  local type facts settings
+  type=$(instance_fact instance-type)
+  facts=$(aws ec2 describe-instance-types --instance-types "$type" --output json 2>/dev/null | jq -ce objects 2>/dev/null) || true
+  settings=$(jq -r --arg volume "$(volume_fact .Throughput)" --arg ebs "$(listed_baseline "$type" ebs_mb_per_second)" \
+    --arg network "$(listed_baseline "$type" network_gbit_per_second)" '
+    def number: (tonumber? // null);
+    .InstanceTypes[0] as $type
+    | ($type.EbsInfo.EbsOptimizedInfo.BaselineThroughputInMBps // ($ebs | number)) as $ebs_mb
+    | ($type.NetworkInfo.NetworkCards[0].BaselineBandwidthInGbps // ($network | number)
+       // ($type.NetworkInfo.NetworkPerformance // "" | rtrimstr(" Gigabit") | number) // 0) as $gbit
+    | ([($volume | number | values * 1048576), ($ebs_mb | values * 1e6)] | min // 0) as $disk
+    | "millrace.capacity.disk.bytes.per.second=\($disk | round)",
+      "millrace.capacity.network.bytes.per.second=\($gbit * 1e9 / 8 | round)"' <<<"${facts:-null}")
+  [[ $settings != *=0 ]] || say "the network baseline of $type is not known, so no alert watches it; set millrace.capacity.network.bytes.per.second"
+  echo "$settings"
+}

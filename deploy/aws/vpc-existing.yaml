@@ -1,0 +1,29 @@
+# What stack.yaml gets for a VPC that exists: parameters, rules, conditions, resources, outputs.
+---
+  VpcId: {Type: "AWS::EC2::VPC::Id", Description: With DNS support and DNS host names}
+  SubnetA: {Type: "AWS::EC2::Subnet::Id", Description: "A private subnet in ZoneA, with a way out (NAT) to Debian's packages and AWS"}
+  ZoneA: {Type: "AWS::EC2::AvailabilityZone::Name"}
+  SubnetB: {Type: "AWS::EC2::Subnet::Id", Description: "A private subnet in ZoneB, with a way out (NAT) to Debian's packages and AWS"}
+  ZoneB: {Type: "AWS::EC2::AvailabilityZone::Name"}
+  SubnetC: {Type: "AWS::EC2::Subnet::Id", Description: "A private subnet in ZoneC, with a way out (NAT) to Debian's packages and AWS"}
+  ZoneC: {Type: "AWS::EC2::AvailabilityZone::Name"}
+  ClientSecurityGroupId: {Type: "AWS::EC2::SecurityGroup::Id", Description: Its members reach port 9092}
+  MonitoringSecurityGroupId: {Type: "AWS::EC2::SecurityGroup::Id", Description: Its members reach port 9644}
+---
+  ThreeZones:
+    Assertions:
+      - Assert: {"Fn::Contains": [[!Ref ZoneA], {"Fn::ValueOf": [SubnetA, AvailabilityZone]}]}
+        AssertDescription: SubnetA is not in ZoneA
+      - Assert: {"Fn::Contains": [[!Ref ZoneB], {"Fn::ValueOf": [SubnetB, AvailabilityZone]}]}
+        AssertDescription: SubnetB is not in ZoneB
+      - Assert: {"Fn::Contains": [[!Ref ZoneC], {"Fn::ValueOf": [SubnetC, AvailabilityZone]}]}
+        AssertDescription: SubnetC is not in ZoneC
+      - Assert: !Not [!Equals [!Ref ZoneA, !Ref ZoneB]]
+        AssertDescription: ZoneA and ZoneB are the same
+      - Assert: !Not [!Equals [!Ref ZoneB, !Ref ZoneC]]
+        AssertDescription: ZoneB and ZoneC are the same
+      - Assert: !Not [!Equals [!Ref ZoneA, !Ref ZoneC]]
+        AssertDescription: ZoneA and ZoneC are the same
+---
+---
+---
