@@ -75,6 +75,9 @@ const std::vector<Command>& all_commands() {
       metrics_scrape_config_command(),
       capacity_plan_command(),
       capacity_prices_command(),
+      aws_create_command(),
+      aws_shell_command(),
+      aws_purge_command(),
       aws_template_command(),
       completion_command(),
       help_command(),
@@ -101,7 +104,7 @@ const std::vector<Noun>& all_nouns() {
       {"tls", "make the certificates of nodes"},
       {"metrics", "print alert rules, a dashboard and a scrape configuration"},
       {"capacity", "work out nodes, disks and monthly cost"},
-      {"aws", "print the template of a cluster in three AWS zones"},
+      {"aws", "create a cluster in three AWS zones, and clean up after it"},
   };
   return nouns;
 }

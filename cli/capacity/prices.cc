@@ -81,6 +81,14 @@ Answer<Prices> parse_prices(std::string_view text, const std::string& source) {
   return prices;
 }
 
+std::string processor_of(const std::string& instance_type) {
+  const auto after_generation =
+      instance_type.find_first_not_of("0123456789", instance_type.find_first_of("0123456789"));
+  const bool is_graviton =
+      after_generation != std::string::npos && instance_type[after_generation] == 'g';
+  return is_graviton || instance_type.starts_with("a1.") ? "arm64" : "amd64";
+}
+
 Answer<Prices> load_prices(const std::optional<std::string>& path) {
   if (!path) return parse_prices(shipped_file("aws/prices.properties"), "the built-in prices");
   std::error_code ignored;

@@ -27,6 +27,10 @@ struct Prices {
   std::map<std::string, InstanceType> instances;  // at least one
 };
 
+/// Debian's name for the processor of an instance type: "arm64" for Graviton, such as m7g.large,
+/// else "amd64".
+std::string processor_of(const std::string& instance_type);
+
 /// Problems name `source` and the line.
 Answer<Prices> parse_prices(std::string_view text, const std::string& source);
 /// Of the file; without one, those that the program was built with.

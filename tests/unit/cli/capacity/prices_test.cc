@@ -6,6 +6,13 @@
 
 namespace millrace::cli {
 
+TEST_CASE("the name of an instance type tells its processor") {
+  for (const char* type : {"m7g.large", "r7gd.xlarge", "im4gn.large", "g5g.xlarge", "a1.large"})
+    REQUIRE(processor_of(type) == "arm64");
+  for (const char* type : {"m7i.large", "m7i-flex.large", "g5.xlarge", "large", ""})
+    REQUIRE(processor_of(type) == "amd64");
+}
+
 TEST_CASE("prices are read as editors save them, and a mistake is named") {
   const auto text = shipped_file("aws/prices.properties");
   const auto saved =

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/aws/aws_cli.h"
+
+/// What the commands of `millrace aws` read about a CloudFormation stack.
+namespace millrace::cli {
+
+struct StackDescription {
+  std::string id;
+  std::string name;
+  std::string status;        // such as CREATE_COMPLETE
+  bool is_millrace = false;  // by the description of its template
+  std::map<std::string, std::string> parameters;
+  std::map<std::string, std::string> outputs;
+};
+
+struct StackResource {
+  std::string logical_id;
+  std::string physical_id;
+  std::string type;
+  std::string status;
+};
+
+/// The argument STACK, and its value. Problems: CloudFormation would not take that name.
+Argument stack_argument();
+Answer<std::string> stack_name_of(const Invocation& invocation);
+
+/// Nothing if no such stack exists.
+Answer<std::optional<StackDescription>> describe_stack(const AwsCli& aws,
+                                                       const std::string& name_or_id);
+/// All stacks of the region that are not deleted.
+Answer<std::vector<StackDescription>> describe_all_stacks(const AwsCli& aws);
+/// Nothing while the node has none.
+Answer<std::optional<std::string>> running_instance(const AwsCli& aws,
+                                                    const std::string& stack_name, long long node);
+Answer<std::vector<StackResource>> resources_of_stack(const AwsCli& aws, const std::string& id);
+
+/// The bucket that holds the packages of `millrace aws create`, below a prefix for each stack.
+struct PackageBucket {
+  std::string name;
+  std::string region;
+  bool exists = false;
+};
+/// Problems: another account owns a bucket of that name.
+Answer<PackageBucket> package_bucket(const AwsCli& aws);
+
+}  // namespace millrace::cli

@@ -1,0 +1,99 @@
+#include "cli/aws/stack_progress.h"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_split.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <ostream>
+#include <thread>
+
+namespace millrace::cli {
+namespace {
+
+constexpr std::chrono::seconds kStackPollInterval{10};
+/// In a row. One request that is throttled or lost does not end the wait.
+constexpr int kFailedPollsMax = 6;
+
+/// The last line of the boot step in the console log of a resource such as "Node2"; "" where there
+/// is none.
+std::string boot_step_line(const AwsCli& aws, const std::string& stack_name,
+                           const std::string& resource) {
+  int node = 0;
+  if (!resource.starts_with("Node") || !absl::SimpleAtoi(resource.substr(4), &node)) return "";
+  const auto instance = running_instance(aws, stack_name, node).value_or(std::nullopt);
+  if (!instance) return "";
+  const auto response =
+      aws.call({"ec2", "get-console-output", "--latest", "--instance-id", *instance});
+  const std::string log = response ? text_in(*response, "Output") : "";
+  std::string last;
+  for (const auto line : absl::StrSplit(log, '\n')) {
+    if (const auto begin = line.find("millrace: "); begin != std::string::npos)
+      last = std::string(absl::StripAsciiWhitespace(line.substr(begin)));
+  }
+  return last;
+}
+
+}  // namespace
+
+Answer<std::vector<Json>> StackProgress::new_events(const std::string& stack_id) {
+  CLI_LET(response,
+          aws_.call({"cloudformation", "describe-stack-events", "--stack-name", stack_id}));
+  auto events = list_in(response, "StackEvents");
+  std::erase_if(events, [&](const Json& event) {
+    return !seen_event_ids_.insert(text_in(event, "EventId")).second;
+  });
+  std::ranges::reverse(events);
+  return events;
+}
+
+Answer<void> StackProgress::skip_events(const std::string& stack_id) {
+  CLI_TRY(new_events(stack_id));
+  return {};
+}
+
+Answer<StackDescription> StackProgress::poll(const std::string& stack_id) {
+  // In this order, the events of an operation that has ended are complete.
+  CLI_LET(stack, describe_stack(aws_, stack_id));
+  if (!stack)
+    return problem(
+        {ExitCode::kFailed, "NO_SUCH_STACK", stack_id, "the stack no longer exists", ""});
+  CLI_LET(events, new_events(stack_id));
+  for (const auto& event : events) {
+    const auto resource = text_in(event, "LogicalResourceId");
+    const auto status = text_in(event, "ResourceStatus");
+    const auto type = text_in(event, "ResourceType");
+    const auto reason = text_in(event, "ResourceStatusReason");
+    if (status.ends_with("_FAILED") && (type != "AWS::CloudFormation::Stack" || failures_.empty()))
+      failures_.emplace_back(resource, reason);
+    if (type == "AWS::AutoScaling::AutoScalingGroup" && reason.empty())
+      progress_ << fmt::format("{} {}\n", resource, status) << std::flush;
+  }
+  return std::move(*stack);
+}
+
+Answer<StackDescription> StackProgress::wait(const std::string& stack_id) {
+  for (int failed_polls = 0;; std::this_thread::sleep_for(kStackPollInterval)) {
+    auto stack = poll(stack_id);
+    if (stack && !stack->status.ends_with("_IN_PROGRESS")) return stack;
+    failed_polls = stack ? 0 : failed_polls + 1;
+    if (failed_polls == kFailedPollsMax) {
+      stack.error().hint =
+          "the creation goes on; aws cloudformation describe-stack-events shows how far it is";
+      return stack;
+    }
+  }
+}
+
+std::vector<std::string> StackProgress::failures(const std::string& stack_name) const {
+  std::vector<std::string> lines;
+  for (const auto& [resource, reason] : failures_) {
+    lines.push_back(fmt::format("{}: {}", resource, reason));
+    if (const auto line = boot_step_line(aws_, stack_name, resource); !line.empty())
+      lines.push_back("its console log ends with: " + line);
+  }
+  return lines;
+}
+
+}  // namespace millrace::cli

@@ -1,0 +1,115 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <ostream>
+
+#include "cli/aws/leftovers.h"
+#include "cli/aws/stack.h"
+#include "cli/commands/commands.h"
+#include "cli/confirmation.h"
+#include "cli/context.h"
+
+namespace millrace::cli {
+namespace {
+
+Json leftover_json(const Leftover& leftover, const char* result) {
+  return {{"kind", leftover.kind},
+          {"id", leftover.id},
+          {"description", leftover.description},
+          {"result", result}};
+}
+
+std::string what_is_purged(const std::string& name, const StackLeftovers& leftovers) {
+  const auto count = std::ranges::count(leftovers.items, "volume", &Leftover::kind);
+  const auto volumes = fmt::format("{} volume{}", count, count == 1 ? "" : "s");
+  if (leftovers.stack_exists)
+    return fmt::format("{} that the running stack {} does not use", volumes, name);
+  return count == 0 ? "what is left of " + name
+                    : fmt::format("what is left of {} ({} with all records)", name, volumes);
+}
+
+Answer<void> confirm_purge(Context& context, const AwsCli& aws, const std::string& name,
+                           const StackLeftovers& leftovers) {
+  if (context.invocation().has("--yes")) return {};
+  for (const auto& each : leftovers.items)
+    context.io().err << fmt::format("{} {}: {}\n", each.kind, each.id, each.description);
+  CLI_TRY(confirm_deletion(context, what_is_purged(name, leftovers)));
+  // The question may have stood there for a long time.
+  CLI_LET(now, find_leftovers(aws, name));
+  if (now.items == leftovers.items) return {};
+  return problem({ExitCode::kFailed, "CHANGED", name,
+                  "the list has changed since it was shown, so nothing was deleted",
+                  "run the command again"});
+}
+
+Answer<void> delete_leftover(const AwsCli& aws, const Leftover& leftover) {
+  for (const auto& request : leftover.deletion) CLI_TRY(aws.call(request));
+  return {};
+}
+
+Answer<Outcome> purge_stack(Context& context) {
+  CLI_LET(name, stack_name_of(context.invocation()));
+  const AwsCli aws(context.invocation());
+  CLI_LET(leftovers, find_leftovers(aws, name));
+  Outcome outcome;
+  if (leftovers.items.empty()) {
+    outcome.notes.push_back(fmt::format(
+        "nothing unused is left of {} in this region; a stack that exists is deleted with "
+        "aws cloudformation delete-stack",
+        name));
+    return outcome;
+  }
+  if (context.invocation().has("--dry-run")) {
+    for (const auto& each : leftovers.items)
+      outcome.items.push_back(leftover_json(each, "would delete"));
+    return outcome;
+  }
+  CLI_TRY(confirm_purge(context, aws, name, leftovers));
+  for (const auto& each : leftovers.items) {
+    // A volume that stays needs the password, and the parameter that says that it holds data.
+    if (!outcome.errors.empty() && outcome.errors[0].target.starts_with("vol-") &&
+        each.kind != "volume")
+      break;
+    if (auto deleted = delete_leftover(aws, each)) {
+      outcome.items.push_back(leftover_json(each, "deleted"));
+    } else {
+      deleted.error().target = each.id;
+      outcome.errors.push_back(deleted.error());
+    }
+  }
+  return outcome;
+}
+
+}  // namespace
+
+Command aws_purge_command() {
+  return {
+      .path = "aws purge",
+      .summary = "Delete the volumes that a deleted stack has left",
+      .details =
+          "Deleting a stack keeps its volumes, the password of admin, the KMS key, its parameters "
+          "and its packages. This command lists them, asks, and deletes them; the records on the "
+          "volumes are lost for ever. While a stack of that name exists, it deletes only volumes "
+          "that this stack does not use.",
+      .argument = stack_argument(),
+      .options = AwsCli::options({yes_option(),
+                                  {.names = "--dry-run",
+                                   .text = "show what would be deleted, delete nothing",
+                                   .kind = ValueKind::kFlag}}),
+      .shape = {.fields = {{"kind", FieldType::kString,
+                            "volume, secret, key, hosted_zone, parameters or packages"},
+                           {"id", FieldType::kString, "its id or path in AWS"},
+                           {"description", FieldType::kString, "what it is"},
+                           {"result", FieldType::kString, "deleted, or would delete"}},
+                .columns = {{"KIND", "kind"},
+                            {"ID", "id"},
+                            {"DESCRIPTION", "description"},
+                            {"RESULT", "result"}},
+                .name = "id"},
+      .examples = {{"millrace aws purge trial --dry-run", "what is left"},
+                   {"millrace aws purge trial", "asks first"}},
+      .answer = or_failed<purge_stack>,
+  };
+}
+
+}  // namespace millrace::cli
