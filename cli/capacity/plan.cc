@@ -21,6 +21,8 @@ constexpr std::int64_t kIncludedMibps = 125;
 constexpr std::int64_t kIncludedIops = 3000;
 constexpr std::int64_t kIopsPerMibps = 4;
 constexpr std::int64_t kVolumeGibMin = 20;
+/// As deploy/aws/node.yaml has it.
+constexpr std::int64_t kRootVolumeGib = 16;
 
 std::int64_t rounded_up(double value) {
   return std::llround(std::ceil(value));
@@ -132,6 +134,10 @@ bool is_better_plan(const CapacityPlan& plan, const CapacityPlan& than) {
 }
 
 }  // namespace
+
+std::int64_t CapacityPlan::gp3_quota_tib() const {
+  return rounded_up(nodes * static_cast<double>(volume_gib + kRootVolumeGib) / 1024);
+}
 
 const IngressLimit& CapacityPlan::binding() const {
   return *std::max_element(limits.begin(), limits.end(),

@@ -16,6 +16,8 @@ inline constexpr int kNodesPerZoneMax = 10;
 /// Of gp3. AWS raises them now and then, so a user may ask for more.
 inline constexpr std::int64_t kVolumeMibpsMax = 2000;
 inline constexpr std::int64_t kVolumeGibMax = 65'536;
+/// All gp3 volumes of an account in one region, until AWS raises the quota on request.
+inline constexpr std::int64_t kDefaultGp3QuotaTib = 50;
 
 /// Bytes are counted once and as they are stored, after compression.
 struct Workload {
@@ -78,6 +80,8 @@ struct CapacityPlan {
   MonthlyCost cost;
 
   [[nodiscard]] bool fits() const { return strain <= 1 + 1e-9; }
+  /// The gp3 quota that the data volumes and the root volumes need.
+  [[nodiscard]] std::int64_t gp3_quota_tib() const;
   [[nodiscard]] const IngressLimit& binding() const;
 };
 

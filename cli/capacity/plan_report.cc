@@ -49,7 +49,14 @@ Json plan_json(const Workload& load, const CapacityPlan& plan, const Prices& pri
             {"producers", std::llround(cost.producers)},
             {"consumers", std::llround(cost.consumers)}}},
           {"prices_date", prices.date},
-          {"prices_region", prices.region}};
+          {"prices_region", prices.region},
+          {"gp3_quota_tib", plan.gp3_quota_tib()},
+          {"needs_higher_quota", plan.gp3_quota_tib() > kDefaultGp3QuotaTib}};
+}
+
+std::string plan_verdict(const CapacityPlan& plan) {
+  if (!plan.fits()) return "does not fit";
+  return plan.gp3_quota_tib() > kDefaultGp3QuotaTib ? "needs a higher quota" : "fits";
 }
 
 std::vector<std::string> plan_lines(const Workload& load, const CapacityPlan& plan,
@@ -59,7 +66,7 @@ std::vector<std::string> plan_lines(const Workload& load, const CapacityPlan& pl
       "",
       fmt::format("plan:      {} x {} ({} in each zone), each with gp3 of {} GiB and {} MiB/s: {}",
                   plan.nodes, plan.instance, plan.nodes / kZones, plan.volume_gib,
-                  plan.volume_mibps, plan.fits() ? "fits" : "does not fit"),
+                  plan.volume_mibps, plan_verdict(plan)),
       fmt::format("workload:  {:.4g} MB/s, peak {:.4g} MB/s, read {:.3g} times; {} kept, "
                   "replication factor {}",
                   load.bytes_per_second / 1e6, load.peak_bytes_per_second / 1e6,
@@ -81,9 +88,12 @@ std::vector<std::string> plan_lines(const Workload& load, const CapacityPlan& pl
                     cost.consumers));
   if (!plan.fits()) return lines;
   lines.push_back(
-      fmt::format("next:      millrace aws template --nodes-per-az {}", plan.nodes / kZones));
+      fmt::format("next:      millrace aws create events --package \"$(./dev package --release "
+                  "trixie --arch {})\" --nodes-per-az {} \\",
+                  processor_of(plan.instance), plan.nodes / kZones));
   lines.push_back(
-      fmt::format("           with InstanceType={} VolumeGiB={} VolumeMiBps={} VolumeIops={}",
+      fmt::format("           --set InstanceType={} --set VolumeGiB={} --set VolumeMiBps={} --set "
+                  "VolumeIops={}",
                   plan.instance, plan.volume_gib, plan.volume_mibps, plan.volume_iops));
   return lines;
 }
@@ -101,6 +111,12 @@ std::vector<std::string> plan_warnings(const Workload& load, const CapacityPlan&
   if (plan.volume_gib > kVolumeGibMax || plan.volume_mibps > kVolumeMibpsMax)
     warnings.push_back(fmt::format("warning: gp3 is known to reach {} GiB and {} MiB/s only",
                                    kVolumeGibMax, kVolumeMibpsMax));
+  if (plan.gp3_quota_tib() > kDefaultGp3QuotaTib)
+    warnings.push_back(
+        fmt::format("warning: the volumes take {} TiB, and an account's default quota of gp3 "
+                    "storage is {} TiB in a region; "
+                    "ask for more in Service Quotas before you deploy",
+                    plan.gp3_quota_tib(), kDefaultGp3QuotaTib));
   if (load.replication < kZones)
     warnings.emplace_back(
         "warning: with fewer than 3 replicas the loss of a zone stops writes, or leaves one copy");
@@ -127,45 +143,48 @@ Problem why_it_does_not_fit(const Workload& load, const CapacityPlan& plan) {
 
 Shape plan_shape() {
   using enum FieldType;
-  return {.fields = {{"fits", kBoolean,
-                      "whether the workload stays within every limit, less the headroom"},
-                     {"instance_type", kString, "of all nodes"},
-                     {"nodes", kInteger, "in all three zones"},
-                     {"volume_gib", kInteger, "size of each node's gp3 volume"},
-                     {"volume_mibps", kInteger, "its throughput"},
-                     {"volume_iops", kInteger, "its IOPS"},
-                     {"bytes_per_second", kInteger, "mean ingress, compressed"},
-                     {"retained_bytes", kInteger, "what retention keeps, counted once"},
-                     {"limits",
-                      kObjects,
-                      "the most ingress that each resource allows",
-                      false,
-                      {{"name", kString, "volume, ebs, network_in or network_out"},
-                       {"formula", kString, "MB/s of a node x nodes / times that each byte passes"},
-                       {"mb_per_second", kInteger, "with all zones"},
-                       {"zone_down_mb_per_second", kInteger, "without one zone"},
-                       {"used_percent", kInteger, "by the peak, of the smaller"},
-                       {"binds", kBoolean, "whether it is the tightest"}}},
-                     {"dollars_per_month",
-                      kObject,
-                      "for 730 hours",
-                      false,
-                      {{"total", kInteger, "the sum"},
-                       {"instances", kInteger, "machines"},
-                       {"volumes", kInteger, "data volumes"},
-                       {"replication", kInteger, "its traffic between zones"},
-                       {"producers", kInteger, "their traffic between zones"},
-                       {"consumers", kInteger, "their traffic between zones"}}},
-                     {"prices_date", kString, "when the prices were taken"},
-                     {"prices_region", kString, "where they hold"}},
-          .columns = {{"LIMIT", "limits.name"},
-                      {"FORMULA", "limits.formula"},
-                      {"MB/S", "limits.mb_per_second"},
-                      {"ZONE_DOWN", "limits.zone_down_mb_per_second"},
-                      {"USED_%", "limits.used_percent"},
-                      {"BINDS", "limits.binds"}},
-          .rows = "limits",
-          .name = "instance_type"};
+  return {
+      .fields = {{"fits", kBoolean,
+                  "whether the workload stays within every limit, less the headroom"},
+                 {"instance_type", kString, "of all nodes"},
+                 {"nodes", kInteger, "in all three zones"},
+                 {"volume_gib", kInteger, "size of each node's gp3 volume"},
+                 {"volume_mibps", kInteger, "its throughput"},
+                 {"volume_iops", kInteger, "its IOPS"},
+                 {"bytes_per_second", kInteger, "mean ingress, compressed"},
+                 {"retained_bytes", kInteger, "what retention keeps, counted once"},
+                 {"limits",
+                  kObjects,
+                  "the most ingress that each resource allows",
+                  false,
+                  {{"name", kString, "volume, ebs, network_in or network_out"},
+                   {"formula", kString, "MB/s of a node x nodes / times that each byte passes"},
+                   {"mb_per_second", kInteger, "with all zones"},
+                   {"zone_down_mb_per_second", kInteger, "without one zone"},
+                   {"used_percent", kInteger, "by the peak, of the smaller"},
+                   {"binds", kBoolean, "whether it is the tightest"}}},
+                 {"dollars_per_month",
+                  kObject,
+                  "for 730 hours",
+                  false,
+                  {{"total", kInteger, "the sum"},
+                   {"instances", kInteger, "machines"},
+                   {"volumes", kInteger, "data volumes"},
+                   {"replication", kInteger, "its traffic between zones"},
+                   {"producers", kInteger, "their traffic between zones"},
+                   {"consumers", kInteger, "their traffic between zones"}}},
+                 {"prices_date", kString, "when the prices were taken"},
+                 {"prices_region", kString, "where they hold"},
+                 {"gp3_quota_tib", kInteger, "the quota of gp3 storage that all volumes need"},
+                 {"needs_higher_quota", kBoolean, "whether that is above AWS's default of 50 TiB"}},
+      .columns = {{"LIMIT", "limits.name"},
+                  {"FORMULA", "limits.formula"},
+                  {"MB/S", "limits.mb_per_second"},
+                  {"ZONE_DOWN", "limits.zone_down_mb_per_second"},
+                  {"USED_%", "limits.used_percent"},
+                  {"BINDS", "limits.binds"}},
+      .rows = "limits",
+      .name = "instance_type"};
 }
 
 Outcome plan_report(const Workload& workload, const CapacityPlan& plan, const Prices& prices) {

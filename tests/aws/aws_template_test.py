@@ -76,6 +76,13 @@ class TemplateTest(unittest.TestCase):
     def test_a_new_vpc_needs_no_parameter_but_the_package(self):
         self.assertEqual([name for name, each in self.templates[1, "new"]["Parameters"].items() if "Default" not in each], ["PackageUrl"])
 
+    def test_a_plan_above_the_default_quota_does_not_say_that_it_fits(self):
+        plan = [harness.BIN / "millrace", "capacity", "plan", "--ingress", "1MB/s", "--nodes-per-az", "1", "--volume-gib"]
+        within, above = harness.run([*plan, "17050"]), harness.run([*plan, "17051"])  # with three root volumes, 50 TiB lie between
+        self.assertEqual(("MiB/s: fits" in within.stdout, "quota" in within.stdout + within.stderr), (True, False))
+        self.assertIn("MiB/s: needs a higher quota", above.stdout)
+        self.assertIn("the volumes take 51 TiB", above.stderr)
+
 
 if __name__ == "__main__":
     unittest.main()
