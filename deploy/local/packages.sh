@@ -27,6 +27,8 @@ test_packages=(
   kcat python3-kafka python3-snappy python3-lz4 python3-zstandard python3-pip python3-yaml
   debhelper mandoc systemd btrfs-progs openssl prometheus e2fsprogs iproute2 jq
 )
+# Needed by ./dev soak as well: the test against moto runs the real aws command.
+soak_packages=(awscli)
 test_commands=(javac:default-jdk-headless node:nodejs npm:npm go:golang-go)
 
 debian_release() {
@@ -121,6 +123,8 @@ set_up_commands() {
 set_up_bench() { set_up_commands "${bench_commands[@]}" -- "${bench_packages[@]}"; }
 
 set_up_ecosystem() { set_up_commands "${bench_commands[@]}" javac:default-jdk-headless Burrow:burrow -- python3-pip; }
+
+set_up_soak() { install_packages "${soak_packages[@]}"; }
 
 set_up_tests() {
   set_up_commands "${bench_commands[@]}" "${test_commands[@]}" -- "${bench_packages[@]}" "${test_packages[@]}"
