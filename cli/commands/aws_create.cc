@@ -105,7 +105,7 @@ Answer<StackRequest> stack_request_of(const Invocation& invocation) {
   return request;
 }
 
-/// This command gives every parameter anew, so it must not update a cluster that has been in use.
+/// This command resets omitted parameters, so it must not update a cluster that has been in use.
 Answer<void> check_creation_failed(const AwsCli& aws, const std::string& name,
                                    const StackDescription& stack) {
   if (!stack.is_millrace)

@@ -87,7 +87,7 @@ TEST_CASE("high watermark: comes down before what was cut can be written again")
   REQUIRE(life.log().checkpointed_high_watermark() == Offset(5));
 }
 
-TEST_CASE("a log that begins anew remembers the markers below its start") {
+TEST_CASE("a fully truncated log remembers the markers below its start") {
   sim::SimFileSystem files(1, {0, 0, 0});
   DirectoryLife::form(files);
   DirectoryLife life = open(files);
