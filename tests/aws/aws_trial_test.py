@@ -98,18 +98,45 @@ class TrialTest(unittest.TestCase):
         self.deploy(self.template, "--disable-rollback", InstanceType="m7i.xlarge", check=False)
         self.assertEqual((stack.status, stack.events[-1]["LogicalResourceId"]), ("UPDATE_FAILED", "Node1"))
 
+    def write_records_to_copy(self, stack):
+        self.on_node(stack, "topic create orders")
+        stack.instance(1).run(f"head -c 40M /dev/urandom | base64 --wrap 10000 | {ON_A_NODE} produce orders")
+
+    def slow_down_new_instances_of(self, slow_node):
+        start = self.account.start_instance
+
+        def start_behind_a_slow_link(node, *arguments):
+            instance = start(node, *arguments)
+            if node == slow_node:
+                harness.run(["tc", "qdisc", "add", "dev", instance.id, "root", "tbf", "rate", "2mbit", "burst", "128k", "latency", "50ms"])
+            return instance
+        self.account.start_instance = start_behind_a_slow_link
+
+    @LONG_ONLY
+    def test_an_update_stops_at_node_1_while_node_3_of_a_restored_cluster_copies(self):
+        """The cluster has never been healthy in this stack, but it serves, so nodes 1 and 2 may no longer signal early."""
+        stack = self.create()
+        self.write_records_to_copy(stack)
+        self.shell("aws cloudformation delete-stack --stack-name events")
+        self.slow_down_new_instances_of(3)
+        parameters = {**EXISTING_VPC, "DomainName": DOMAIN, **{f"ExistingVolume{node}": stack.resources[f"Volume{node}"].id for node in (1, 2)}}
+        restore = "millrace aws create events --package s3://my-bucket/OLD.deb " + " ".join(f"--set {name}={value}" for name, value in parameters.items())
+        self.shell(restore, check=False)
+        stack = self.workstation.stacks[-1]
+        self.on_node(stack, "quorum remove-voter --node 3 --force")
+        stack.instance(3).power_off()
+        self.shell(restore)
+        second = stack.instance(2)
+        self.account.boot_settings, stack.returns_failed_resources = {"SIGNAL_SECONDS": 20}, False
+        self.deploy(self.template, "--disable-rollback", InstanceType1="m7i.xlarge", InstanceType2="m7i.xlarge", check=False)
+        self.assertEqual((stack.status, stack.events[-1]["LogicalResourceId"]), ("UPDATE_FAILED", "Node1"))
+        self.assertIs(stack.instance(2), second)
+
     @LONG_ONLY
     def test_an_update_for_a_lost_volume_does_not_wait_for_the_copy(self):
         stack = self.create()
-        self.on_node(stack, "topic create orders")
-        stack.instance(1).run(f"head -c 40M /dev/urandom | base64 --wrap 10000 | {ON_A_NODE} produce orders")
-        start = self.account.start_instance
-
-        def start_behind_a_slow_link(*arguments):
-            instance = start(*arguments)
-            harness.run(["tc", "qdisc", "add", "dev", instance.id, "root", "tbf", "rate", "2mbit", "burst", "128k", "latency", "50ms"])
-            return instance
-        self.account.start_instance = start_behind_a_slow_link
+        self.write_records_to_copy(stack)
+        self.slow_down_new_instances_of(2)
         stack.instance(2).stop_node()
         self.on_node(stack, "quorum remove-voter --node 2 --force")
         self.deploy(self.template, "--disable-rollback", ExistingVolume2=self.account.create_volume(2))
