@@ -195,9 +195,13 @@ Status DirectoryWriter::discard(const std::string& path) {
 
 void DirectoryWriter::execute(LogState& log, DeleteSegmentsOp& op) {
   if (log.restarting) return;  // nothing is left to delete, and the log may begin lower
-  // After a failure the next checkpoint writes it.
-  if (const auto snapshot = deferred_.find(op.urgent_snapshot); snapshot != deferred_.end())
-    static_cast<void>(replace_whole_file(files_, snapshot->first, snapshot->second));
+  if (const auto snapshot = deferred_.find(op.urgent_snapshot); snapshot != deferred_.end()) {
+    const Status written = replace_whole_file(files_, snapshot->first, snapshot->second);
+    // On a full disk the deletion goes on, as it frees space, and a checkpoint writes the snapshot.
+    if (!written && written.error().code != ErrorCode::kNoSpace) return fence(written.error());
+    // A running checkpoint may still write an older snapshot of the same name over this one.
+    if (written && !checkpoint_out_) deferred_.erase(snapshot);
+  }
   log.log_start = std::max(log.log_start, op.log_start);
   log.pending.starts.push_back({op.log.id, log.log_start});
   want_round(op.log.id, log, log.ref);  // not the operation's, which may be of an older generation

@@ -105,7 +105,7 @@ class DirectoryWriter {
   /// try again after the next checkpoint. Requires: quiet().
   bool note_removed(const TopicPartitionId& id);
 
-  /// Writes to the page cache at once; syncs nothing.
+  /// Writes to the page cache at once; syncs nothing but DeleteSegmentsOp::urgent_snapshot.
   void submit(WriteOp op);
 
   /// A round for everything submitted since the last, or nothing: none is needed, one is out, or

@@ -176,6 +176,50 @@ TEST_CASE("a full disk takes back one write and drops what was queued behind it"
   REQUIRE_FALSE(f.writer->fenced().has_value());
 }
 
+TEST_CASE("a deletion writes its urgent snapshot first") {
+  const std::string path = "/d/t-0/00000000000000000001.snapshot";
+  Fixture f;
+  f.writer->submit(f.append(100));
+  REQUIRE(f.round());
+  const auto delete_records = [&] {
+    f.writer->submit(ReplaceFileOp{{f.id, 0}, path, {1, 2, 3}});
+    f.writer->submit(DeleteSegmentsOp{{f.id, 0}, {f.segment}, Offset(1), {}, path});
+  };
+  SECTION("the snapshot is durable, and no checkpoint writes it again") {
+    delete_records();
+    REQUIRE_FALSE(f.writer->has_deferred_files());
+    f.files.power_cut();
+    REQUIRE(f.files.size_of(path) == 3);
+  }
+  SECTION("an older snapshot of that name in a running checkpoint does not last") {
+    f.writer->submit(ReplaceFileOp{{f.id, 0}, path, {1}});
+    auto checkpoint = f.writer->start_checkpoint();
+    delete_records();
+    for (int i = 0; i < 2; ++i) {
+      checkpoint->run(run_in_order);
+      f.writer->finish_checkpoint(std::move(checkpoint));
+      checkpoint = f.writer->start_checkpoint();
+    }
+    REQUIRE(f.files.size_of(path) == 3);
+  }
+  SECTION("a full disk leaves the snapshot to a checkpoint, and the deletion goes on") {
+    f.files.fail_call(0, ErrorCode::kNoSpace);
+    delete_records();
+    REQUIRE(f.writer->has_deferred_files());
+    REQUIRE(f.round());
+    REQUIRE_FALSE(f.writer->fenced());
+    REQUIRE_ERROR(f.files.open(f.segment->path(".log"), OpenMode::kReadWrite),
+                  ErrorCode::kNotFound);
+  }
+  SECTION("a failed sync fences the directory, and the segment stays") {
+    f.files.fail_call(sim::DiskCall::kSync, 0, ErrorCode::kIo);
+    delete_records();
+    REQUIRE(f.writer->fenced());
+    REQUIRE_FALSE(f.round());
+    REQUIRE(f.files.size_of(f.segment->path(".log")) == 100);
+  }
+}
+
 TEST_CASE("any other failure, at any call, fences the directory and acks nothing more") {
   for (std::uint64_t call = 0; call < 6; ++call) {
     Fixture f;
