@@ -512,9 +512,7 @@ Result<MetadataRecord> read_kind(const pb::Record& from) {
 }
 
 Result<MetadataTransaction> read(const pb::Entry& from, std::uint32_t level = kMetadataVersion) {
-  // The entry that forms the cluster sets the first level itself.
-  const bool forms_cluster = !from.records().empty() && !from.records(0).cluster().text().empty();
-  RETURN_IF_ERROR(check_version(from.version(), forms_cluster ? kMetadataVersion : level));
+  RETURN_IF_ERROR(check_version(from.version(), level));
   RETURN_IF_ERROR(check_known(from));
   MetadataTransaction records;
   records.reserve(static_cast<std::size_t>(from.records_size()));

@@ -267,7 +267,10 @@ void MetadataHost::apply(const raft::Entry& entry) {
   controller::MetadataTransaction records;
   Status applied;
   if (const auto* command = std::get_if<raft::Command>(&entry.body)) {
-    const auto level = static_cast<std::uint32_t>(image()->version_level());
+    // No level is agreed before the entry that forms the cluster, which sets the first one.
+    const auto level = image()->cluster_id().is_zero()
+                           ? controller::kMetadataVersion
+                           : static_cast<std::uint32_t>(image()->version_level());
     auto decoded = controller::decode(command->bytes.view(), level);
     if (decoded) {
       records = std::move(*decoded);

@@ -40,6 +40,12 @@ MetadataTransaction one_of_each() {
 
 }  // namespace
 
+TEST_CASE("the level bounds an entry with a text cluster id like any other entry") {
+  const auto bytes = encode({ClusterRecord{Uuid({1}), "my cluster"}});
+  REQUIRE_OK(decode(bytes, kTextClusterIdVersion));
+  REQUIRE_ERROR(decode(bytes, kTextClusterIdVersion - 1), ErrorCode::kUnsupportedVersion);
+}
+
 TEST_CASE("every record survives its encoding") {
   const auto records = one_of_each();
   REQUIRE((decode(encode(records)).value() == records));

@@ -66,8 +66,8 @@ class TestClock final : public Clock {
 
 /// A host whose loop the test turns by hand, and whose creations it ends when it likes.
 struct Bench {
-  Bench() {
-    for (const auto& command : commands_of_a_start()) lead_and_run(command);
+  explicit Bench(const std::vector<controller::Command>& first_commands = commands_of_a_start()) {
+    for (const auto& command : first_commands) lead_and_run(command);
     host.hold();
     host.start_publishing(
         {.create =
@@ -347,6 +347,15 @@ TEST_CASE("an entry above the level that the cluster has agreed on stops the nod
   bench.commit();
   REQUIRE(bench.failed.has_value());
   REQUIRE(bench.failed->code == ErrorCode::kUnsupportedVersion);
+}
+
+TEST_CASE("a follower applies the entry that forms a cluster with a text id") {
+  Bench bench(std::vector<controller::Command>{});
+  auto bytes = controller::encode({controller::ClusterRecord{kTestCluster, "my cluster"}});
+  REQUIRE_OK(bench.quorum.append(raft::Command{SharedBytes::own(std::move(bytes))}));
+  bench.commit();
+  REQUIRE_FALSE(bench.failed.has_value());
+  REQUIRE(bench.host.image()->full_cluster_id().to_string() == "my cluster");
 }
 
 TEST_CASE("changes of the voters take their place among the commands") {
