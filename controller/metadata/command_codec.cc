@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "base/check.h"
+#include "controller/metadata/codec.h"
 #include "controller/metadata/commands/bodies.h"
 #include "controller/metadata/commands/parts.h"
 #include "proto/command.pb.h"
@@ -94,7 +95,7 @@ std::uint32_t version_of(const Request& request) {
   const auto* command = std::get_if<Command>(&request);
   if (command == nullptr) return 1;
   const auto* form = std::get_if<FormCluster>(&command->body);
-  if (form != nullptr && !form->text.empty()) return 4;
+  if (form != nullptr && !form->text.empty()) return kTextClusterIdVersion;
   if (std::holds_alternative<CreateAcls>(command->body) ||
       std::holds_alternative<DeleteAcls>(command->body) ||
       std::holds_alternative<AlterScramCredentials>(command->body) || alters_group(*command) ||
