@@ -161,6 +161,23 @@ TEST_CASE("an array's count is checked before anything is allocated") {
   }
 }
 
+TEST_CASE("the arrays of a request have a fixed budget, however large its frame is") {
+  // The frame's own budget is above the limit. Its first array has 64 elements, its second one.
+  std::vector<std::uint8_t> frame(kDecodedRequestBytesMax / kDecodedBytesPerFrameByte);
+  frame[3] = 64;
+  frame[7] = 1;
+  Reader reader = reader_of(std::move(frame));
+  const bool is_request = GENERATE(false, true);
+  if (is_request) reader.limit_as_request();
+  REQUIRE(reader.array_count(Lengths::kFixed, 1, kDecodedRequestBytesMax / 64, "a") == 64U);
+  reader.array_count(Lengths::kFixed, 1, 1, "b");
+  if (is_request) {
+    REQUIRE_ERROR(reader.status(), ErrorCode::kLimitReached);
+  } else {
+    REQUIRE_OK(reader.status());
+  }
+}
+
 TEST_CASE("tagged fields") {
   std::int16_t known = 0;
   const auto read = [&known](Reader& reader) {
