@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/crc32c.h"
+#include "proto/kafka/records/assemble_batch.h"
 #include "proto/kafka/records/compression.h"
 
 namespace millrace::storage {
@@ -10,16 +10,6 @@ namespace millrace::storage {
 namespace {
 
 constexpr std::int16_t kCompressionBits = 0x07;
-
-std::vector<std::uint8_t> make_batch(kafka::BatchHeader header, ByteView body) {
-  std::vector<std::uint8_t> batch(kafka::kBatchHeaderBytes + body.size());
-  std::copy(body.begin(), body.end(), batch.begin() + kafka::kBatchHeaderBytes);
-  header.batch_length = static_cast<std::int32_t>(batch.size() - kafka::kBatchLengthPrefixBytes);
-  kafka::write_batch_header(header, batch);
-  header.crc = crc32c(ByteView(batch).subspan(kafka::kBatchCrcStart));
-  kafka::write_batch_header(header, batch);
-  return batch;
-}
 
 }  // namespace
 
@@ -52,9 +42,9 @@ Result<SurvivingRecords> keep_records(const kafka::BatchHeader& header, ByteView
   left_header.record_count = left.count;
   // Read before: the codec is known.
   const auto codec = *kafka::compression_from_id(header.compression_id());
-  left.batch = make_batch(left_header, codec == kafka::Compression::kNone
-                                           ? left_body
-                                           : kafka::compress(codec, left_body));
+  left.batch = kafka::assemble_batch(left_header, codec == kafka::Compression::kNone
+                                                      ? left_body
+                                                      : kafka::compress(codec, left_body));
   return left;
 }
 
@@ -62,7 +52,7 @@ std::vector<std::uint8_t> empty_batch(kafka::BatchHeader header) {
   header.record_count = 0;
   header.base_timestamp = header.max_timestamp = kNoTimestamp;
   header.attributes = static_cast<std::int16_t>(header.attributes & ~kCompressionBits);
-  return make_batch(header, {});
+  return kafka::assemble_batch(header, {});
 }
 
 }  // namespace millrace::storage

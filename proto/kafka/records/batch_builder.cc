@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/crc32c.h"
+#include "proto/kafka/records/assemble_batch.h"
 #include "proto/kafka/records/compression.h"
 #include "proto/kafka/records/varint.h"
 
@@ -56,14 +56,8 @@ SharedBytes BatchBuilder::build() {
       options_.compression == Compression::kNone
           ? std::move(body_)
           : compress(options_.compression, body_, options_.level);
-  std::vector<std::uint8_t> batch(kBatchHeaderBytes + body.size());
-  std::copy(body.begin(), body.end(), batch.begin() + kBatchHeaderBytes);
   header_.last_offset_delta = header_.record_count - 1;
-  header_.batch_length = static_cast<std::int32_t>(batch.size() - kBatchLengthPrefixBytes);
-  write_batch_header(header_, batch);
-  header_.crc = crc32c(ByteView(batch).subspan(kBatchCrcStart));
-  write_batch_header(header_, batch);
-  return SharedBytes::own(std::move(batch));
+  return SharedBytes::own(assemble_batch(header_, body));
 }
 
 }  // namespace millrace::kafka

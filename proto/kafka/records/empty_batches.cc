@@ -1,8 +1,6 @@
 #include "proto/kafka/records/empty_batches.h"
 
-#include <vector>
-
-#include "base/crc32c.h"
+#include "proto/kafka/records/assemble_batch.h"
 
 namespace millrace::kafka {
 
@@ -34,17 +32,12 @@ BatchHeader last_batch_header(const BytesChain& batches) {
 }
 
 SharedBytes plain_empty_batch(BatchHeader header) {
-  header.batch_length = static_cast<std::int32_t>(kBatchHeaderBytes - kBatchLengthPrefixBytes);
   header.attributes = 0;
   header.producer_id = kNoProducerId;
   header.producer_epoch = kNoProducerEpoch;
   header.base_sequence = kNoSequence;
   header.record_count = 0;
-  std::vector<std::uint8_t> bytes(kBatchHeaderBytes);
-  write_batch_header(header, bytes);
-  header.crc = crc32c(ByteView(bytes).subspan(kBatchCrcStart));
-  write_batch_header(header, bytes);
-  return SharedBytes::own(std::move(bytes));
+  return SharedBytes::own(assemble_batch(header, {}));
 }
 
 }  // namespace millrace::kafka
