@@ -10,6 +10,10 @@ namespace {
 
 constexpr const char* kHungDiskSubject = "hung disk";
 
+std::chrono::microseconds capped_sync_time(std::chrono::microseconds time) {
+  return std::min(time, DiskMonitor::kSyncTimeMax);
+}
+
 }  // namespace
 
 DiskMonitor::DiskMonitor(Context context, Duration heartbeat_interval)
@@ -21,7 +25,8 @@ DiskMonitor::DiskMonitor(Context context, Duration heartbeat_interval)
 std::chrono::microseconds DiskMonitor::tick(bool compares_with_peers) {
   const MonotonicTime now = context_.clock.now();
   const bool hang_has_changed = hung_.observe(context_.operations.oldest(), now);
-  const auto own_time = std::max(context_.round_time(), hung_.overdue_age());
+  // The times of the other nodes arrive capped, so this node's is capped before the comparison.
+  const auto own_time = capped_sync_time(std::max(context_.round_time(), hung_.overdue_age()));
   const bool slowness_has_changed =
       slow_.observe(compares_with_peers ? own_time : std::chrono::microseconds(0), now);
   if (hang_has_changed) log_hang();
@@ -30,8 +35,7 @@ std::chrono::microseconds DiskMonitor::tick(bool compares_with_peers) {
   if (!compares_with_peers) return std::chrono::microseconds(0);
   // The other nodes see a slow probe at once, so that none of them is demoted for a stall that all
   // disks share. This node is demoted only by a probe that hangs.
-  return std::min<std::chrono::microseconds>(
-      std::max(own_time, probe_.tick(context_.round_count())), std::chrono::hours(1));
+  return std::max(own_time, capped_sync_time(probe_.tick(context_.round_count())));
 }
 
 void DiskMonitor::log_slowness() const {

@@ -20,6 +20,10 @@ namespace millrace::node {
 /// Owner: BrokerLife, on the metadata loop, which never waits for the disk.
 class DiskMonitor {
  public:
+  /// Longer sync times count as this one, because a heartbeat carries 32 bits of microseconds.
+  static constexpr std::chrono::microseconds kSyncTimeMax = std::chrono::hours(1);
+  static_assert(kSyncTimeMax.count() <= UINT32_MAX);
+
   /// Everything that is referred to outlives the metadata loop.
   struct Context {
     const Clock& clock;

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 namespace millrace::node {
 
 bool HungDisk::observe(const std::optional<PendingDiskOperation>& oldest, MonotonicTime now) {
@@ -15,9 +13,7 @@ bool HungDisk::observe(const std::optional<PendingDiskOperation>& oldest, Monoto
     reason_.clear();
     return true;
   }
-  // A heartbeat can carry an hour at most.
-  overdue_age_ = std::min<microseconds>(std::chrono::duration_cast<microseconds>(oldest->age),
-                                        std::chrono::hours(1));
+  overdue_age_ = std::chrono::duration_cast<microseconds>(oldest->age);
   overdue_since_ = overdue_since_.value_or(now);
   recovered_at_ = now + kRecoveryTime;
   if (is_hung() || now - *overdue_since_ < kConfirmTime) return false;

@@ -23,8 +23,7 @@ std::chrono::microseconds SyncMeter::sync_time(MonotonicTime now) const {
     // The round that is out takes the place of the oldest as soon as it is slower.
     time = std::min({last_[0], last_[1], std::max(last_[2], time)});
   }
-  return std::clamp<microseconds>(std::chrono::duration_cast<microseconds>(time), microseconds(1),
-                                  std::chrono::hours(1));
+  return std::max(std::chrono::duration_cast<microseconds>(time), microseconds(1));
 }
 
 }  // namespace millrace::node

@@ -29,7 +29,7 @@ class SyncMeter {
   /// `bytes_written`: of the directory since the start.
   void begin_round(std::uint64_t bytes_written, MonotonicTime now);
   void end_round(MonotonicTime now);
-  /// Of the fastest of the last three rounds; 0 when it is not known, and an hour at most.
+  /// Of the fastest of the last three rounds; 0 when it is not known.
   [[nodiscard]] std::chrono::microseconds sync_time(MonotonicTime now) const;
 
  private:
