@@ -5,6 +5,7 @@
 #include "controller/metadata/snapshot.h"
 #include "tests/support/catch.h"
 #include "tests/unit/controller/random_commands.h"
+#include "tests/unit/controller/topic_scan.h"
 #include "tests/unit/controller/twin.h"
 
 namespace millrace::controller {
@@ -27,6 +28,28 @@ Settings one_replica() {
   Settings settings;
   REQUIRE_OK(settings.set("default.replication.factor", "1"));
   return settings;
+}
+
+/// Replays the log and compares the topic queries with a full scan. Now and then the replay goes on
+/// from a snapshot, as that of a follower does.
+void check_topic_queries(const std::vector<MetadataTransaction>& log) {
+  constexpr std::int64_t kSnapshotEvery = 16;
+  TopicScan scan;
+  ImagePtr image = MetadataImage::empty();
+  ImagePtr snapshot = image;
+  const auto advance = [&](ImagePtr next) {
+    scan.check_created(*next);
+    scan.check_changed(*image, *next);
+    image = std::move(next);
+  };
+  for (const auto& entry : log) {
+    scan.note(entry);
+    advance(apply_records(*image, entry).value());
+    if (image->end_offset().value() % kSnapshotEvery != 0) continue;
+    scan.check_changed(*snapshot, *image);
+    snapshot = load_image(image->end_offset(), records_of(*image)).value();
+    advance(snapshot);
+  }
 }
 
 /// One life of a controller whose entries commit late and in groups; ends with a crash.
@@ -93,6 +116,8 @@ void run(std::uint64_t seed, Totals& totals) {
   auto replayed = MetadataImage::empty();
   for (const auto& entry : log) replayed = apply_records(*replayed, entry).value();
   REQUIRE(state_hash(*replayed) == state_hash(*controller.committed()));
+  INFO("seed " << seed);
+  check_topic_queries(log);
 }
 
 }  // namespace

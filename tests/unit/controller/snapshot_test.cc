@@ -6,6 +6,7 @@
 #include "controller/metadata/codec.h"
 #include "tests/support/catch.h"
 #include "tests/unit/controller/random_records.h"
+#include "tests/unit/controller/topic_scan.h"
 
 namespace millrace::controller {
 
@@ -13,14 +14,20 @@ TEST_CASE("an image equals the one that its records make") {
   for (std::uint64_t seed = 0; seed < 50; ++seed) {
     Random random(seed);
     auto image = MetadataImage::empty();
+    TopicScan scan;
     for (int i = 0; i < 40; ++i) {
-      auto next = apply_records(*image, random_fitting_transaction(random, *image));
+      const auto entry = random_fitting_transaction(random, *image);
+      auto next = apply_records(*image, entry);
       REQUIRE_OK(next);
+      scan.note(entry);
+      scan.check_created(**next);
+      scan.check_changed(*image, **next);
       image = *next;
     }
     const auto records = records_of(*image);
     const auto loaded = load_image(image->end_offset(), records);
     REQUIRE_OK(loaded);
+    scan.check_created(**loaded);
     REQUIRE((*loaded)->describe() == image->describe());
     REQUIRE(records_of(**loaded) == records);
     REQUIRE(state_hash(**loaded) == state_hash(*image));
