@@ -1,5 +1,6 @@
 #include "node/tls/listener_tls.h"
 
+#include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 
@@ -11,16 +12,20 @@ namespace {
 
 constexpr auto kLookInterval = std::chrono::seconds(1);
 
-bool has_expired(const TlsServer& server) {
-  return server.expires_at <= SystemClock().wall_now();
+bool has_expired(const TlsServer& server, TimestampMs now) {
+  return server.expires_at <= now;
+}
+
+TimestampMs valid_from(const TlsServer& server) {
+  return moment_of(X509_get0_notBefore(server.certificate.get())).value_or(TimestampMs(0));
 }
 
 /// Where clients are sent a valid intermediate now, an expired issuer is no cross-certificate of a
 /// root: the renewal has joined a new certificate with an old copy of the intermediate.
-bool has_stale_issuer(const TlsServer& renewed, const TlsServer& current) {
+bool has_stale_issuer(const TlsServer& renewed, const TlsServer& current, TimestampMs now) {
   return renewed.ends_in_outdated_certificate && renewed.intermediates == 1 &&
          current.intermediates > 0 && !current.ends_in_outdated_certificate &&
-         !has_expired(current);
+         !has_expired(current, now);
 }
 
 std::string date_of(const TlsServer& server) {
@@ -34,7 +39,7 @@ Result<std::shared_ptr<ListenerTls>> ListenerTls::open(TlsOptions options,
   std::shared_ptr<ListenerTls> tls(new ListenerTls(std::move(options), std::move(advertised_host)));
   ASSIGN_OR_RETURN(tls->seen_, read_tls_bytes(tls->options_));
   ASSIGN_OR_RETURN(auto server, make_tls_server(tls->options_, tls->seen_));
-  if (has_expired(*server)) {
+  if (has_expired(*server, SystemClock().wall_now())) {
     log_error(
         "the certificate of a listener has expired, or one that vouches for it: clients will not "
         "accept it; put a new one in its place, no restart is needed",
@@ -51,12 +56,11 @@ std::shared_ptr<const TlsServer> ListenerTls::current() const {
 
 CertificateExpiry ListenerTls::expiry() const {
   const MutexLock lock(mutex_);
-  const auto begins_at = moment_of(X509_get0_notBefore(current_->certificate.get()));
   std::string doubt;
   if (current_->ends_in_outdated_certificate)
     doubt = "the last certificate of its chain has expired; remove it or replace it";
   if (!has_host(*current_)) doubt = "it lacks the advertised host " + advertised_host_;
-  return {options_.listener, current_->expires_at, begins_at.value_or(TimestampMs(0)), complaint_,
+  return {options_.listener, current_->expires_at, valid_from(*current_), complaint_,
           std::move(doubt)};
 }
 
@@ -93,28 +97,28 @@ void ListenerTls::complain(const Error& error) {
             {{"listener", options_.listener}, {"reason", error.message}});
 }
 
-void ListenerTls::look() {
+void ListenerTls::look(TimestampMs now) {
   auto bytes = read_tls_bytes(options_);
   if (!bytes) {
     seen_ = {};
     complain(bytes.error());
     return;
   }
-  if (*bytes == seen_) return;
+  if (*bytes == seen_ && (!retry_at_ || now < *retry_at_)) return;
+  retry_at_.reset();
   seen_ = std::move(*bytes);
   auto server = make_tls_server(options_, seen_);
   if (!server) {
     complain(server.error());
-  } else if ((has_expired(**server) && !has_expired(*current())) ||
-             has_stale_issuer(**server, *current())) {
+  } else if ((has_expired(**server, now) && !has_expired(*current(), now)) ||
+             has_stale_issuer(**server, *current(), now)) {
     complain({ErrorCode::kInvalidConfig,
               "the new certificate, or one that vouches for it, has expired"});
   } else if (has_host(*current()) && !has_host(**server)) {
     complain({ErrorCode::kInvalidConfig, "the new certificate lacks the advertised host " +
                                              advertised_host_ + ", so clients would refuse it"});
-  } else if (X509_cmp_current_time(X509_get0_notBefore((*server)->certificate.get())) > 0 &&
-             !has_expired(*current())) {
-    seen_ = {};  // the next look tries it again
+  } else if (now < valid_from(**server) && !has_expired(*current(), now)) {
+    retry_at_ = std::min(valid_from(**server), current()->expires_at);
     complain({ErrorCode::kInvalidConfig,
               "the new certificate is not valid before " +
                   date_text(X509_get0_notBefore((*server)->certificate.get()))});
@@ -144,7 +148,7 @@ void TlsRefresh::look_later() {
   timer_->timer.expires_after(kLookInterval);
   timer_->timer.async_wait([this](const boost::system::error_code& error) {
     if (error) return;
-    for (const auto& each : listeners_) each->look();
+    for (const auto& each : listeners_) each->look(SystemClock().wall_now());
     look_later();
   });
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,8 +28,9 @@ class ListenerTls {
   [[nodiscard]] CertificateExpiry expiry() const;
 
   /// Takes what is in the files if it is new and in order; else what there was stays, with one line
-  /// in the log. One thread at a time.
-  void look();
+  /// in the log. A certificate that is not valid yet is taken when its date has come, or when the
+  /// current one has expired. One thread at a time.
+  void look(TimestampMs now);
 
  private:
   ListenerTls(TlsOptions options, std::string advertised_host)
@@ -39,7 +41,8 @@ class ListenerTls {
 
   const TlsOptions options_;
   const std::string advertised_host_;
-  TlsBytes seen_;  // by the last look, good or bad
+  TlsBytes seen_;                        // by the last look, good or bad
+  std::optional<TimestampMs> retry_at_;  // set while the certificate in seen_ is not valid yet
   mutable Mutex mutex_;
   std::string complaint_ ABSL_GUARDED_BY(mutex_);  // of the last look
   std::shared_ptr<const TlsServer> current_ ABSL_GUARDED_BY(mutex_);

@@ -1,5 +1,6 @@
 #include "node/tls/listener_tls.h"
 
+#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -11,6 +12,10 @@
 
 namespace millrace::node {
 namespace {
+
+TimestampMs hours_from_now(std::int64_t hours) {
+  return TimestampMs((std::time(nullptr) + hours * 3'600) * 1'000);
+}
 
 /// The files of a listener, which a test exchanges.
 struct Files {
@@ -44,22 +49,58 @@ TEST_CASE("new files serve new connections, and bad ones change nothing") {
   auto& tls = **opened;
   const auto first = tls.current();
   REQUIRE(tls.expiry().expires_at.value() == files.ca.last_expiry_ms());
-  tls.look();
+  tls.look(hours_from_now(0));
   REQUIRE(tls.current() == first);
 
   files.put("half of a file");
-  tls.look();
+  tls.look(hours_from_now(0));
   REQUIRE(tls.current() == first);
   std::filesystem::remove(files.path);
-  tls.look();
+  tls.look(hours_from_now(0));
   REQUIRE(tls.current() == first);
   files.put(TestCa::Wish{.begins = std::chrono::hours(-5), .ends = std::chrono::hours(-1)});
-  tls.look();
+  tls.look(hours_from_now(0));
   REQUIRE(tls.current() == first);
 
   files.put(TestCa::Wish{.ends = std::chrono::hours(48)});
-  tls.look();
+  tls.look(hours_from_now(0));
   REQUIRE(tls.current() != first);
+  REQUIRE(tls.expiry().expires_at.value() == files.ca.last_expiry_ms());
+}
+
+TEST_CASE("a certificate that is not valid yet waits while the current one is valid") {
+  using std::chrono::hours;
+  const Files files;
+  files.put(TestCa::Wish{.ends = hours(10)});
+  const auto opened = ListenerTls::open(files.options, "");
+  REQUIRE_OK(opened);
+  auto& tls = **opened;
+  const auto first = tls.current();
+  const auto keeps_first_after = [&](std::int64_t passed_hours) {
+    tls.look(hours_from_now(passed_hours));
+    return tls.current() == first;
+  };
+  files.put(TestCa::Wish{.begins = hours(20), .ends = hours(48)});
+  REQUIRE(keeps_first_after(0));
+  REQUIRE(tls.expiry().complaint.starts_with("the new certificate is not valid before "));
+
+  SECTION("it is taken when the current one has expired") {
+    REQUIRE(keeps_first_after(9));
+    REQUIRE_FALSE(keeps_first_after(11));
+  }
+  SECTION("one with an earlier date is taken on that date") {
+    files.put(TestCa::Wish{.begins = hours(2), .ends = hours(48)});
+    REQUIRE(keeps_first_after(1));
+    REQUIRE_FALSE(keeps_first_after(3));
+  }
+  SECTION("a valid one in its place is taken at once") {
+    files.put(TestCa::Wish{.ends = hours(48)});
+    REQUIRE_FALSE(keeps_first_after(0));
+  }
+  const auto second = tls.current();
+  tls.look(hours_from_now(21));
+  REQUIRE(tls.current() == second);
+  REQUIRE(tls.expiry().complaint.empty());
   REQUIRE(tls.expiry().expires_at.value() == files.ca.last_expiry_ms());
 }
 
