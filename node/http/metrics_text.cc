@@ -19,8 +19,8 @@ namespace {
 
 /// A sample takes several times more memory as an object than as text.
 constexpr std::size_t kUnrenderedSamplesMax = 1024;
-/// While a larger page is joined, the memory of its pieces is returned, so that it is not held
-/// twice.
+/// While a page is joined, the memory of its pieces is returned each time that it has grown by this
+/// much, so that a large page is not held twice.
 constexpr std::size_t kLargePageBytes = 8 << 20;
 
 /// The samples of one name: the earlier ones as text, the latest as objects.
@@ -88,9 +88,12 @@ std::string MetricsText::render() {
   }
   std::string page;
   page.reserve(bytes);
+  std::size_t trimmed_at = 0;
   for (auto& [name, family] : std::exchange(impl_->families, {})) {
     for (std::string& text : family.texts) page += std::exchange(text, {});
-    if (bytes > kLargePageBytes) return_freed_memory();
+    if (page.size() - trimmed_at <= kLargePageBytes) continue;
+    return_freed_memory();
+    trimmed_at = page.size();
   }
   return page;
 }
