@@ -123,6 +123,10 @@ Answer<Json> AwsCli::call(Words words, const std::string& input) const {
   CLI_LET(run, run_captured(command_line(std::move(words)), input));
   if (!run.succeeded) return problem(aws_failure(operation, run.err));
   if (!prints_json || absl::StripAsciiWhitespace(run.out).empty()) return Json::object();
+  if (is_too_deep(run.out))
+    return problem(aws_failure(
+        operation,
+        fmt::format("it printed JSON that is nested more than {} levels deep", kJsonDepthMax)));
   Json response = Json::parse(run.out, nullptr, /*allow_exceptions=*/false);
   if (!response.is_object()) return problem(aws_failure(operation, "it printed no JSON object"));
   return response;

@@ -59,24 +59,6 @@ Answer<std::vector<RecordHeader>> get_headers(const Json& object) {
   return headers;
 }
 
-/// Whether objects and lists lie in each other deeper than records do; reading them would take the
-/// stack.
-bool is_too_deep(std::string_view line) {
-  constexpr int kDepthMax = 200;
-  int depth = 0;
-  bool is_text = false;
-  for (std::size_t at = 0; at < line.size(); ++at) {
-    const char c = line[at];
-    if (is_text && c == '\\') ++at;
-    if (c == '"') is_text = !is_text;
-    if (is_text) continue;
-    if (c == '{' || c == '[') ++depth;
-    if (c == '}' || c == ']') --depth;
-    if (depth > kDepthMax) return true;
-  }
-  return false;
-}
-
 }  // namespace
 
 Json record_json(const Record& record) {
@@ -97,7 +79,9 @@ Json record_json(const Record& record) {
 }
 
 Answer<Record> record_from_json(std::string_view line) {
-  if (is_too_deep(line)) return problem(not_a_record("more than 200 objects within each other"));
+  if (is_too_deep(line))
+    return problem(
+        not_a_record(fmt::format("more than {} objects within each other", kJsonDepthMax)));
   const Json json = Json::parse(line, nullptr, false);
   if (!json.is_object()) return problem(not_a_record("not a JSON object"));
   // A misspelled name must not delete the key from a compacted topic.

@@ -133,6 +133,12 @@ class StackTest(unittest.TestCase):
         code, shown = self.workstation.run_at_terminal("millrace aws purge events", "y\n")
         self.assertEqual((code, "the list has changed" in shown, len(self.cloud.read("volumes"))), (1, True, 4))
 
+    def test_a_response_is_parsed_only_up_to_the_depth_limit(self):
+        for depth, code in ((200, 0), (201, 1), (200_000, 1)):
+            self.workstation.canned_output = {"describe-stacks": '{"Stacks": [], "Other": ' + "[" * (depth - 1) + "]" * (depth - 1) + "}"}
+            done = self.shell("millrace aws purge events --yes", check=False)
+            self.assertEqual((done.returncode, "nested more than 200 levels deep" in done.stderr), (code, code == 1), done.stderr)
+
     def test_create_leaves_a_failed_stack_of_something_else_alone(self):
         self.cloud.fails = lambda node, data: True
         stack = self.deploy(self.in_new_vpc.replace("Description: Millrace in", "Description: A shop in"), "--disable-rollback", PackageUrl=PACKAGE_URL, check=False)

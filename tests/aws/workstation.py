@@ -201,6 +201,7 @@ class Workstation:
     def __init__(self, cloud):
         self.cloud, self.stacks, self.calls, self.denied = cloud, [], [], set()
         self.before_request = lambda operation: None
+        self.canned_output = {}  # by operation: what the aws command prints in place of its response
         cloud.subnet_zones.update({f"subnet-{zone}": zone_of(node) for node, zone in enumerate("ABC", 1)})
         self.directory = cloud.directory / "workstation"
         (self.directory / "bin").mkdir(parents=True)
@@ -225,6 +226,8 @@ class Workstation:
             self.before_request(operation)
             if operation in self.denied:
                 raise AwsError("AccessDenied")
+            if operation in self.canned_output:
+                return {"out": self.canned_output[operation], "err": ""}
             response = getattr(Operations(self.cloud, self.stacks, request), f"{service}_{operation}".replace("-", "_"))(*arguments, **flags)
         except AwsError as error:
             return {"out": "", "err": f"\nAn error occurred ({error.args[0]}) when calling the {operation} operation: {error.args[-1]}\n"}
