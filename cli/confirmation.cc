@@ -15,14 +15,17 @@ struct ConfirmationWords {
   std::string_view alternative;  // to --yes
 };
 
-Answer<void> confirm(Context& context, const std::string& what, const ConfirmationWords& words) {
+Answer<void> confirm(Context& context, const std::string& what, const std::string& detail,
+                     const ConfirmationWords& words) {
   if (context.invocation().has("--yes")) return {};
   if (!context.io().interactive) {
     return problem(usage_problem(
         "--yes", fmt::format("not {} {} without --yes", words.gerund, what),
         fmt::format("a terminal would be asked; elsewhere add --yes{}", words.alternative)));
   }
-  context.io().err << fmt::format("{} {}? [y/N] ", words.imperative, what) << std::flush;
+  context.io().err << fmt::format("{} {}{}{}? [y/N] ", words.imperative, what,
+                                  detail.empty() ? "" : " ", detail)
+                   << std::flush;
   std::string answer;
   std::getline(context.io().in, answer);
   if (answer == "y" || answer == "Y" || answer == "yes") return {};
@@ -36,13 +39,14 @@ Option yes_option() {
   return {.names = "-y,--yes", .text = "do not ask", .kind = ValueKind::kFlag};
 }
 
-Answer<void> confirm_deletion(Context& context, const std::string& what) {
-  return confirm(context, what,
+Answer<void> confirm_deletion(Context& context, const std::string& what,
+                              const std::string& detail) {
+  return confirm(context, what, detail,
                  {"Delete", "deleting", "deleted", ", or see what would happen with --dry-run"});
 }
 
 Answer<void> confirm_abort(Context& context, const std::string& what) {
-  return confirm(context, what, {"Abort", "aborting", "aborted", ""});
+  return confirm(context, what, "", {"Abort", "aborting", "aborted", ""});
 }
 
 }  // namespace millrace::cli

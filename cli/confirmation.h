@@ -10,8 +10,9 @@ namespace millrace::cli {
 Option yes_option();
 
 /// Asks "Delete WHAT? [y/N]" where a person is there to answer. Problems: the answer is no, or
-/// nobody can be asked and --yes is missing.
-Answer<void> confirm_deletion(Context& context, const std::string& what);
+/// nobody can be asked and --yes is missing. `detail` follows WHAT in the question only.
+Answer<void> confirm_deletion(Context& context, const std::string& what,
+                              const std::string& detail = "");
 /// The same with "Abort WHAT?", for a command without --dry-run.
 Answer<void> confirm_abort(Context& context, const std::string& what);
 

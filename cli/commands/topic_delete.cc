@@ -2,12 +2,11 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <istream>
-#include <ostream>
 
 #include "cli/commands/commands.h"
 #include "cli/commands/topic_choice.h"
 #include "cli/commands/topic_items.h"
+#include "cli/confirmation.h"
 #include "cli/context.h"
 #include "proto/kafka/messages/delete_topics.h"
 
@@ -29,23 +28,6 @@ void refuse_or_accept_missing(const Invocation& invocation, const std::string& n
     return;
   }
   outcome.errors.push_back(refused_by_node(error, said, name, "cannot delete topic " + name));
-}
-
-// Asks a person, or refuses when there is none.
-Answer<void> confirmed(Context& context) {
-  const auto& invocation = context.invocation();
-  if (invocation.has("--yes")) return {};
-  const auto names = fmt::format("{}", fmt::join(invocation.arguments(), ", "));
-  if (!context.io().interactive) {
-    return problem(usage_problem("--yes", fmt::format("not deleting {} without --yes", names),
-                                 "a terminal would be asked; elsewhere add --yes, or see what "
-                                 "would happen with --dry-run"));
-  }
-  context.io().err << fmt::format("Delete {} with all records? [y/N] ", names) << std::flush;
-  std::string answer;
-  std::getline(context.io().in, answer);
-  if (answer == "y" || answer == "Y" || answer == "yes") return {};
-  return problem({ExitCode::kFailed, "NOT_CONFIRMED", "", "nothing was deleted", ""});
 }
 
 Outcome dry_run(Client& client, const Invocation& invocation) {
@@ -88,7 +70,9 @@ Outcome delete_topics(Context& context) {
   if (!client) return Outcome::failed(client.error());
   const auto& invocation = context.invocation();
   if (invocation.has("--dry-run")) return dry_run(**client, invocation);
-  if (auto sure = confirmed(context); !sure) return Outcome::failed(sure.error());
+  const auto names = fmt::format("{}", fmt::join(invocation.arguments(), ", "));
+  if (auto sure = confirm_deletion(context, names, "with all records"); !sure)
+    return Outcome::failed(sure.error());
   auto response = (*client)->change<DeleteTopicsResponse>(
       [&](std::int16_t version) {
         return request_of(invocation, version >= 6, (*client)->node_timeout_ms());
@@ -125,7 +109,7 @@ Command topic_delete_command() {
                   {.names = "--if-exists",
                    .text = "a topic that does not exist is no error",
                    .kind = ValueKind::kFlag},
-                  {.names = "-y,--yes", .text = "do not ask", .kind = ValueKind::kFlag},
+                  yes_option(),
                   {.names = "--dry-run",
                    .text = "show what would be deleted, delete nothing",
                    .kind = ValueKind::kFlag}},
