@@ -4,13 +4,17 @@
 
 namespace millrace::cli {
 
-TEST_CASE("an id is 22 characters and not all zeros") {
-  REQUIRE(parse_id("--x", "J8aAPcfLQt2bqs1JT_rMgQ").has_value());
-  for (const char* bad : {"", "short", "J8aAPcfLQt2bqs1JT/rMgQ", "AAAAAAAAAAAAAAAAAAAAAA"}) {
-    const auto id = parse_id("--x", bad);
+TEST_CASE("--cluster-id takes a UUID or any other printable text") {
+  for (const char* text : {"J8aAPcfLQt2bqs1JT_rMgQ", "production"})
+    REQUIRE(parse_cluster_id(text).value().to_string() == text);
+}
+
+TEST_CASE("an invalid cluster id is a usage error that names the flag") {
+  for (const char* text : {"", " padded", "two\nlines"}) {
+    const auto id = parse_cluster_id(text);
     REQUIRE_FALSE(id.has_value());
     REQUIRE(id.error().exit == ExitCode::kUsage);
-    REQUIRE(id.error().message == std::string("--x '") + bad + "' is not an id");
+    REQUIRE(id.error().message.starts_with("--cluster-id is not valid: "));
   }
 }
 
