@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/version.h"
+#include "cli/client/api_versions_request.h"
 #include "cli/client/login.h"
 #include "proto/kafka/messages/api_versions.h"
 #include "proto/kafka/messages/sasl_authenticate.h"
@@ -93,11 +93,7 @@ bool NodeSession::has(kafka::ApiKey key) const {
 }
 
 ConnectionResult<SharedBytes> NodeSession::ask_versions(std::int16_t version, Deadline deadline) {
-  kafka::ApiVersionsRequest request;
-  if (version >= 3) {
-    request.client_software_name = "millrace";
-    request.client_software_version = program_version();
-  }
+  const auto request = api_versions_request(version);
   const auto frame =
       kafka::encode_request(++correlation_id_, settings_.client_id, version, request);
   if (!frame) return not_kafka(frame.error().message);

@@ -206,8 +206,11 @@ Outcome check_access(Context& context) {
     found = std::move(*acls);
   }
   if (std::ranges::any_of(
-          found, [](const AclEntry& acl) { return parse_ip_network(acl.host).has_value(); }))
-    question->networks_match = networks_match(**client);
+          found, [](const AclEntry& acl) { return parse_ip_network(acl.host).has_value(); })) {
+    const auto matches = networks_match(**client);
+    if (!matches) return Outcome::failed(matches.error());
+    question->networks_match = *matches;
+  }
   const auto acls = rules_in(found);
   const auto first = judge(*question, nodes.begin()->second, acls);
   if (!first) return Outcome::failed(first.error());

@@ -4,8 +4,9 @@
 
 #include <set>
 
-#include "base/version.h"
+#include "cli/client/api_versions_request.h"
 #include "controller/metadata/acl.h"
+#include "controller/metadata/version_feature.h"
 #include "proto/kafka/messages/api_versions.h"
 #include "proto/kafka/messages/describe_acls.h"
 
@@ -61,15 +62,12 @@ Answer<std::vector<AclEntry>> find_acls(Client& client, const std::vector<AclFil
   return std::vector<AclEntry>(found.begin(), found.end());
 }
 
-bool networks_match(Client& client) {
-  const auto versions = client.ask<kafka::ApiVersionsResponse>([](std::int16_t) {
-    kafka::ApiVersionsRequest request;
-    request.client_software_name = "millrace";
-    request.client_software_version = program_version();
-    return request;
-  });
-  return !versions || std::ranges::none_of(versions->finalized_features, [](const auto& feature) {
-    return feature.name == "millrace.version" &&
+Answer<bool> networks_match(Client& client) {
+  CLI_LET(versions, client.ask<kafka::ApiVersionsResponse>(api_versions_request));
+  if (versions.error_code != kafka::KafkaError::kNone)
+    return problem(refused_by_node(versions.error_code, "", "", "cannot read the feature levels"));
+  return std::ranges::none_of(versions.finalized_features, [](const auto& feature) {
+    return feature.name == controller::kVersionFeature &&
            feature.max_version_level < controller::kAclNetworksVersion;
   });
 }

@@ -35,8 +35,9 @@ AclFilter any_acl();
 /// The rules that one of the filters fits, each once, in order.
 Answer<std::vector<AclEntry>> find_acls(Client& client, const std::vector<AclFilter>& filters);
 
-/// Whether the cluster's millrace.version lets networks match as hosts. True where it is not known.
-bool networks_match(Client& client);
+/// Whether the cluster's millrace.version lets networks match as hosts. True for a cluster without
+/// that feature. Problems: the ApiVersions request fails.
+Answer<bool> networks_match(Client& client);
 
 /// "User:ann" for "ann": most principals are users.
 std::string principal_named(const std::string& text);

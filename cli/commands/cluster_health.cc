@@ -105,10 +105,15 @@ Answer<void> look_at_topics(Client& client, Health& health, const Nodes& known) 
   append(health.warnings, expiring_certificates(conditions));
   append(health.reasons, missing_authorizers(conditions));
   if (std::ranges::any_of(conditions,
-                          [](const auto& node) { return node.second.has_authorizer; }) &&
-      !networks_match(client))
-    append(health.warnings,
-           unenforced_networks(find_acls(client, {any_acl()}).value_or(std::vector<AclEntry>())));
+                          [](const auto& node) { return node.second.has_authorizer; })) {
+    const auto matches = networks_match(client);
+    if (!matches) {
+      health.notes.push_back("ACLs for networks were not checked: " + matches.error().message);
+    } else if (!*matches) {
+      append(health.warnings,
+             unenforced_networks(find_acls(client, {any_acl()}).value_or(std::vector<AclEntry>())));
+    }
+  }
   append(health.reasons, late_transactions(ask_late_transactions(client, *metadata, conditions)));
   std::erase_if(metadata->brokers,
                 [&](const auto& broker) { return !conditions.contains(broker.node_id); });

@@ -4,7 +4,7 @@
 #include <charconv>
 #include <map>
 
-#include "base/version.h"
+#include "cli/client/api_versions_request.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/node_choice.h"
 #include "proto/kafka/messages/api_versions.h"
@@ -21,13 +21,10 @@ using Features = std::map<std::string, FeatureLevels>;
 
 Answer<Features> read_features(Context& context) {
   CLI_LET(nodes, chosen_nodes(context));
-  kafka::ApiVersionsRequest request;
-  request.client_software_name = "millrace";
-  request.client_software_version = program_version();
   Features features;
   for (const NodeId id : nodes.ids) {
     CLI_LET(node, nodes.client->advertised_node(nodes.cluster, id));
-    CLI_LET(told, node->ask<kafka::ApiVersionsResponse>([&](std::int16_t) { return request; }));
+    CLI_LET(told, node->ask<kafka::ApiVersionsResponse>(api_versions_request));
     for (const auto& each : told.supported_features)
       features[each.name].supported = std::min(features[each.name].supported, each.max_version);
     for (const auto& each : told.finalized_features)

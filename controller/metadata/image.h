@@ -16,6 +16,7 @@
 #include "controller/metadata/chunked.h"
 #include "controller/metadata/records.h"
 #include "controller/metadata/shared_set.h"
+#include "controller/metadata/version_feature.h"
 
 namespace millrace::controller {
 
@@ -45,9 +46,6 @@ struct Broker {
 
   friend bool operator==(const Broker&, const Broker&) = default;
 };
-
-/// The feature that gates records, frames between nodes and file formats.
-inline constexpr std::string_view kVersionFeature = "millrace.version";
 
 using GroupConfigs = SharedMap<std::string, SettingMap>;  // by group; none is empty
 using ScramCredentials = SharedMap<ScramId, ScramCredential>;

@@ -26,6 +26,7 @@ LAYERS = {
                          "node/replication", "proto/replication.pb.h"],
     # Plans and decisions of the controller, made for any cluster by what it tells.
     "cli": ["base", "cli", "controller/metadata/acl.h", "controller/metadata/acl_rules.h",
+            "controller/metadata/version_feature.h",
             "controller/placement/rack_loss.h", "controller/placement/replica_plan.h", "proto/kafka"],
     # Commands on the disk of a node that does not run: what they write must be what a node reads.
     "cli/offline": ["base", "cli", "controller/metadata", "node/metadata_log", "raft/types.h", "raft/voter_set.h",
