@@ -65,14 +65,14 @@ Answer<Outcome> purge_stack(Context& context) {
     return outcome;
   }
   CLI_TRY(confirm_purge(context, aws, name, leftovers));
+  bool has_kept_volume = false;
   for (const auto& each : leftovers.items) {
     // A volume that stays needs the password, and the parameter that says that it holds data.
-    if (!outcome.errors.empty() && outcome.errors[0].target.starts_with("vol-") &&
-        each.kind != "volume")
-      break;
+    if (has_kept_volume && each.kind != "volume") break;
     if (auto deleted = delete_leftover(aws, each)) {
       outcome.items.push_back(leftover_json(each, "deleted"));
     } else {
+      if (each.kind == "volume") has_kept_volume = true;
       deleted.error().target = each.id;
       outcome.errors.push_back(deleted.error());
     }

@@ -139,6 +139,14 @@ class StackTest(unittest.TestCase):
             done = self.shell("millrace aws purge events --yes", check=False)
             self.assertEqual((done.returncode, "nested more than 200 levels deep" in done.stderr), (code, code == 1), done.stderr)
 
+    def test_purge_deletes_nothing_if_aws_prints_no_list_of_stacks(self):
+        self.create()
+        self.shell(DELETE)
+        self.workstation.canned_output = {"describe-stacks": "{}"}
+        done = self.shell("millrace aws purge events --yes", check=False)
+        self.assertEqual((done.returncode, len(self.cloud.read("volumes"))), (1, 3))
+        self.assertIn("printed no list of stacks", done.stderr)
+
     def test_create_leaves_a_failed_stack_of_something_else_alone(self):
         self.cloud.fails = lambda node, data: True
         stack = self.deploy(self.in_new_vpc.replace("Description: Millrace in", "Description: A shop in"), "--disable-rollback", PackageUrl=PACKAGE_URL, check=False)
@@ -162,6 +170,7 @@ class StackTest(unittest.TestCase):
         self.assertRegex(shown, r"(?s)volume vol-\w+: 500 GiB of node 12 in test-1c, created 2026-12-01T10:00.*\(12 volumes with all records\)\? \[y/N\]")
         self.workstation.denied = {"delete-volume"}
         self.assertIn("lists the rights", self.shell("millrace aws purge events --yes", check=False).stderr)
+        self.assertEqual(len(self.cloud.read("secrets")), 1)  # the volumes that remain need the password
         self.workstation.denied = set()
         self.assertCountEqual(self.purged(), expected)
         self.assertEqual([self.cloud.read(name) for name in ("volumes", "secrets", "zones", "objects", "buckets")], [{}] * 5)
