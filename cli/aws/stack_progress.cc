@@ -15,6 +15,7 @@ namespace {
 constexpr std::chrono::seconds kStackPollInterval{10};
 /// In a row. One request that is throttled or lost does not end the wait.
 constexpr int kFailedPollsMax = 6;
+constexpr const char* kNoSuchStack = "NO_SUCH_STACK";
 
 /// The last line of the boot step in the console log of a resource such as "Node2"; "" where there
 /// is none.
@@ -57,8 +58,7 @@ Answer<StackDescription> StackProgress::poll(const std::string& stack_id) {
   // In this order, the events of an operation that has ended are complete.
   CLI_LET(stack, describe_stack(aws_, stack_id));
   if (!stack)
-    return problem(
-        {ExitCode::kFailed, "NO_SUCH_STACK", stack_id, "the stack no longer exists", ""});
+    return problem({ExitCode::kFailed, kNoSuchStack, stack_id, "the stack no longer exists", ""});
   CLI_LET(events, new_events(stack_id));
   for (const auto& event : events) {
     const auto resource = text_in(event, "LogicalResourceId");
@@ -77,6 +77,7 @@ Answer<StackDescription> StackProgress::wait(const std::string& stack_id) {
   for (int failed_polls = 0;; std::this_thread::sleep_for(kStackPollInterval)) {
     auto stack = poll(stack_id);
     if (stack && !stack->status.ends_with("_IN_PROGRESS")) return stack;
+    if (!stack && stack.error().code == kNoSuchStack) return stack;
     failed_polls = stack ? 0 : failed_polls + 1;
     if (failed_polls == kFailedPollsMax) {
       stack.error().hint =

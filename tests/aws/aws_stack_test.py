@@ -147,6 +147,12 @@ class StackTest(unittest.TestCase):
         self.assertEqual((done.returncode, len(self.cloud.read("volumes"))), (1, 3))
         self.assertIn("printed no list of stacks", done.stderr)
 
+    def test_create_stops_at_once_if_the_stack_disappears(self):
+        self.workstation.canned_output = {"describe-stacks": '{"Stacks": []}'}
+        done = self.create(check=False)
+        self.assertIn("the stack no longer exists", done.stderr)
+        self.assertNotIn("the creation goes on", done.stderr)
+
     def test_create_leaves_a_failed_stack_of_something_else_alone(self):
         self.cloud.fails = lambda node, data: True
         stack = self.deploy(self.in_new_vpc.replace("Description: Millrace in", "Description: A shop in"), "--disable-rollback", PackageUrl=PACKAGE_URL, check=False)
