@@ -3,60 +3,12 @@
 #include <algorithm>
 #include <list>
 
-#include "proto/kafka/messages/fetch.h"
-#include "proto/kafka/records/record_reader.h"
+#include "cli/commands/time_search.h"
 
 namespace millrace::cli {
 namespace {
 
-constexpr std::size_t kUnpackedBatchBytesMax = 256 << 20;
-constexpr std::int32_t kFirstFetchBytes = 4 << 10;  // of one partition
-constexpr std::int32_t kTimesResponseBytesMax = 4 << 20;
 constexpr std::size_t kPartitionsPerFetch = 1000;
-
-/// The search in one partition.
-struct TimeSearch {
-  GroupPartition id;
-  TopicId topic_id;
-  std::set<Offset> wanted;
-  Offset searched_end{0};
-  std::int32_t fetch_bytes = kFirstFetchBytes;
-
-  [[nodiscard]] Offset fetch_offset() const { return std::max(searched_end, *wanted.begin()); }
-
-  void read_batch(const kafka::BatchHeader& header, ByteView batch, RecordTimes& times) {
-    searched_end = header.end_offset();
-    if (header.is_control() || *wanted.begin() >= searched_end) return;
-    std::vector<std::uint8_t> storage;
-    const auto body = kafka::batch_body(header, batch, kUnpackedBatchBytesMax, storage);
-    if (!body) return wanted.clear();
-    kafka::RecordReader reader(header, *body);
-    kafka::RecordView record;
-    while (!wanted.empty() && reader.next(record).value_or(false)) {
-      while (!wanted.empty() && *wanted.begin() <= record.offset)
-        times[{id, wanted.extract(wanted.begin()).value()}] = record.timestamp;
-    }
-  }
-
-  /// The first partition of a fetch gets a whole batch of any size, so every fetch makes progress.
-  void read(const kafka::FetchResponse::PartitionData& fetched, bool is_first, RecordTimes& times) {
-    const Offset from = fetch_offset();
-    const auto bytes = fetched.records.value_or(BytesChain()).flatten();
-    for (ByteView rest(bytes); !rest.empty() && !wanted.empty();) {
-      const auto header = kafka::parse_batch_header(rest);
-      if (!header || header->total_bytes() > rest.size()) break;
-      read_batch(*header, rest.first(header->total_bytes()), times);
-      rest = rest.subspan(header->total_bytes());
-    }
-    if (searched_end > from) return;
-    if (fetched.error_code != kafka::KafkaError::kNone || from >= fetched.high_watermark ||
-        is_first) {
-      if (!wanted.empty()) wanted.erase(wanted.begin());
-    } else {
-      fetch_bytes = std::min(fetch_bytes * 4, kTimesResponseBytesMax);
-    }
-  }
-};
 
 Answer<void> fetch_times(NodeSession& leader, std::list<TimeSearch>& searches, RecordTimes& times) {
   kafka::FetchRequest request;

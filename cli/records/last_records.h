@@ -4,16 +4,12 @@
 #include <cstdint>
 #include <map>
 
+#include "cli/records/backward_search.h"
 #include "cli/records/rdkafka.h"
 
 namespace millrace::cli {
 
 using PartitionOffsets = std::map<std::int32_t, std::int64_t>;
-
-struct OffsetRange {
-  std::int64_t start;
-  std::int64_t end;
-};
 
 /// The offset from which each of the partitions has `count` records up to the end of its range, or
 /// its start if it has fewer. Markers, aborted transactions and compaction leave offsets without a
