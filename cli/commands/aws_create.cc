@@ -114,10 +114,10 @@ Answer<void> check_creation_failed(const AwsCli& aws, const std::string& name,
                     "choose another name"});
   if (stack.status == "CREATE_FAILED" || stack.status == "UPDATE_FAILED") {
     CLI_LET(resources, resources_of_stack(aws, stack.id));
-    const auto is_last_voter = [](const StackResource& each) {
+    const auto is_node_3_created = [](const StackResource& each) {
       return each.logical_id == "Node3" && each.status != "CREATE_FAILED";
     };
-    if (std::ranges::none_of(resources, is_last_voter)) return {};
+    if (std::ranges::none_of(resources, is_node_3_created)) return {};
   }
   std::string hint = "choose another name; docs/operations/aws.md says how to update a stack";
   if (stack.status.ends_with("_IN_PROGRESS")) hint = "wait until that has ended";
@@ -129,13 +129,18 @@ Answer<void> check_creation_failed(const AwsCli& aws, const std::string& name,
                   hint});
 }
 
-/// Uploads what CloudFormation and the nodes read from S3. Returns the flag that names the
-/// template.
-Answer<AwsCli::Words> upload(const AwsCli& aws, StackRequest& request, std::ostream& progress) {
-  request.parameters["PackageUrl"] = request.package;
+/// Where the nodes find the package, and how CloudFormation gets the template.
+struct StackSources {
+  std::string package_url;
+  AwsCli::Words template_flag;
+};
+
+/// Uploads the package and the template to S3, as far as they have to be read from there.
+Answer<StackSources> upload(const AwsCli& aws, const StackRequest& request,
+                            std::ostream& progress) {
+  StackSources sources{request.package, {"--template-body", request.template_text}};
   const bool uploads_template = request.template_text.size() > kDirectUploadBytesMax;
-  AwsCli::Words direct = {"--template-body", request.template_text};
-  if (!request.uploads_package() && !uploads_template) return direct;
+  if (!request.uploads_package() && !uploads_template) return sources;
   CLI_LET(bucket, package_bucket(aws));
   if (!bucket.exists) CLI_TRY(aws.call({"s3", "mb", "s3://" + bucket.name}));
   const auto folder = fmt::format("s3://{}/{}/", bucket.name, request.name);
@@ -145,19 +150,21 @@ Answer<AwsCli::Words> upload(const AwsCli& aws, StackRequest& request, std::ostr
     std::error_code error;
     const auto built =
         std::chrono::file_clock::to_sys(std::filesystem::last_write_time(request.package, error));
-    const auto url = request.parameters["PackageUrl"] =
+    sources.package_url =
         fmt::format("{}{}/{}", folder,
                     std::chrono::floor<std::chrono::seconds>(built).time_since_epoch().count(),
                     request.package_name());
-    progress << fmt::format("uploading the package to {}\n", url) << std::flush;
-    CLI_TRY(aws.call({"s3", "cp", std::filesystem::absolute(request.package).string(), url}));
+    progress << fmt::format("uploading the package to {}\n", sources.package_url) << std::flush;
+    CLI_TRY(aws.call(
+        {"s3", "cp", std::filesystem::absolute(request.package).string(), sources.package_url}));
   }
-  if (!uploads_template) return direct;
+  if (!uploads_template) return sources;
   CLI_TRY(aws.call({"s3", "cp", "-", folder + "template.yaml"}, request.template_text));
-  return AwsCli::Words{
+  sources.template_flag = {
       "--template-url",
       fmt::format("https://{}.s3.{}.amazonaws.com{}/{}/template.yaml", bucket.name, bucket.region,
                   bucket.region.starts_with("cn-") ? ".cn" : "", request.name)};
+  return sources;
 }
 
 /// Without a rollback, a failed node keeps its console log, and an update can correct the stack.
@@ -202,9 +209,10 @@ Answer<Outcome> create_stack(Context& context) {
     CLI_TRY(check_creation_failed(aws, request.name, *earlier));
     CLI_TRY(progress.skip_events(earlier->id));
   }
-  CLI_LET(template_flag, upload(aws, request, err));
-  CLI_LET(id,
-          start_operation(aws, earlier ? "update-stack" : "create-stack", request, template_flag));
+  CLI_LET(sources, upload(aws, request, err));
+  request.parameters["PackageUrl"] = sources.package_url;
+  CLI_LET(id, start_operation(aws, earlier ? "update-stack" : "create-stack", request,
+                              sources.template_flag));
   err << fmt::format(
              "creating the stack {}, one node after the other; that goes on if you stop this "
              "command\n",

@@ -47,10 +47,13 @@ Answer<Outcome> apply_changes(Context& context, const std::vector<ConfigChange>&
       return problem({ExitCode::kFailed, "INVALID_CONFIG", change.name,
                       change.name + " is a setting of one group", "name the group with --group"});
   }
-  ConfigResource resource{group ? kGroupResource : kBrokerResource, group.value_or(to_string(id))};
-  if (!changes.front().value) CLI_TRY(check_unset_names(*node, resource, changes));
-  if (!group && !is_of_node) resource.name.clear();
-  CLI_TRY(change_configs(*node, resource, changes, is_dry));
+  const ConfigResource described{group ? kGroupResource : kBrokerResource,
+                                 group.value_or(to_string(id))};
+  // The broker resource without a name holds the cluster-wide defaults.
+  const ConfigResource altered =
+      group || is_of_node ? described : ConfigResource{kBrokerResource, ""};
+  if (!changes.front().value) CLI_TRY(check_unset_names(*node, described, changes));
+  CLI_TRY(change_configs(*node, altered, changes, is_dry));
   Outcome outcome;
   for (const auto& [name, value] : changes) {
     if (value && has_no_effect(name))

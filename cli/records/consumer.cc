@@ -45,20 +45,33 @@ Answer<void> Consumer::start() {
 }
 
 Answer<PartitionOffsets> Consumer::first_offsets() {
-  if (options_.offset.kind == OffsetSpec::Kind::kBeforeEnd) {
-    std::map<std::int32_t, OffsetRange> logs;
-    for (const auto partition : options_.partitions) {
-      CLI_LET(bounds, bounds_of(partition));
-      logs.emplace(partition, bounds);
-    }
-    return find_last_records(*topic_, *queue_, logs, options_.offset.value, timeout_);
-  }
   PartitionOffsets offsets;
+  std::map<std::int32_t, OffsetRange> logs_to_search;
   for (const auto partition : options_.partitions) {
-    CLI_LET(offset, first_offset(partition));
-    offsets.emplace(partition, offset);
+    switch (options_.offset.kind) {
+      case OffsetSpec::Kind::kStart:
+        offsets[partition] = RD_KAFKA_OFFSET_BEGINNING;
+        break;
+      case OffsetSpec::Kind::kEnd:
+        offsets[partition] = RD_KAFKA_OFFSET_END;
+        break;
+      case OffsetSpec::Kind::kAt:
+        offsets[partition] = options_.offset.value;
+        break;
+      case OffsetSpec::Kind::kMoment: {
+        CLI_LET(offset, offset_at_moment(partition));
+        offsets[partition] = offset;
+        break;
+      }
+      case OffsetSpec::Kind::kBeforeEnd: {
+        CLI_LET(bounds, bounds_of(partition));
+        logs_to_search[partition] = bounds;
+        break;
+      }
+    }
   }
-  return offsets;
+  if (logs_to_search.empty()) return offsets;
+  return find_last_records(*topic_, *queue_, logs_to_search, options_.offset.value, timeout_);
 }
 
 Answer<void> Consumer::note_if_behind_stable_end(std::int32_t partition, std::int64_t offset) {
@@ -67,22 +80,6 @@ Answer<void> Consumer::note_if_behind_stable_end(std::int32_t partition, std::in
   CLI_LET(bounds, bounds_of(partition));
   if (offset > bounds.end) behind_stable_end_.emplace(partition, offset);
   return {};
-}
-
-Answer<std::int64_t> Consumer::first_offset(std::int32_t partition) {
-  switch (options_.offset.kind) {
-    case OffsetSpec::Kind::kStart:
-      return RD_KAFKA_OFFSET_BEGINNING;
-    case OffsetSpec::Kind::kEnd:
-      return RD_KAFKA_OFFSET_END;
-    case OffsetSpec::Kind::kAt:
-      return options_.offset.value;
-    case OffsetSpec::Kind::kBeforeEnd:
-      break;  // first_offsets() finds those of all partitions together
-    case OffsetSpec::Kind::kMoment:
-      return offset_at_moment(partition);
-  }
-  return RD_KAFKA_OFFSET_BEGINNING;
 }
 
 Answer<OffsetRange> Consumer::bounds_of(std::int32_t partition) {

@@ -36,7 +36,6 @@ class Consumer final : public RecordSource {
       : options_(std::move(options)), timeout_(globals.timeout) {}
   Answer<void> start();
   Answer<PartitionOffsets> first_offsets();
-  Answer<std::int64_t> first_offset(std::int32_t partition);
   Answer<std::int64_t> offset_at_moment(std::int32_t partition);
   Answer<Event> on_message(const rd_kafka_message_t& message, Record& record);
   Answer<Event> on_quiet();
