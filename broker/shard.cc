@@ -18,10 +18,12 @@ namespace millrace::broker {
 
 namespace {
 
-/// Of the one command about in-sync replicas that is under way; the desk counts from 1.
-constexpr std::uint64_t kIsrToken = UINT64_MAX;
-/// Of the commands about damaged replicas: nobody waits for their answers.
-constexpr std::uint64_t kDamageToken = UINT64_MAX - 1;
+/// Calls `action` with each item, and empties the list.
+template <class Item, class Action>
+void drain(std::vector<Item>& items, Action action) {
+  for (Item& item : items) action(item);
+  items.clear();
+}
 
 }  // namespace
 
@@ -36,16 +38,17 @@ class Shard::Impl {
         config_(std::move(config)),
         ports_(ports),
         metadata_(config_.node_id, *config_.settings),
-        desk_(index, config_, metadata_),
-        host_(index, config_.node_id, config_.shard_count, *config_.read_memory,
+        desk_(index, config_, metadata_, output_),
+        host_(index, config_.node_id, config_.shard_count, output_, *config_.read_memory,
               std::chrono::milliseconds(config_.settings->get_long("replica.lag.time.max.ms")),
               CompactionLimits::from(*config_.settings)),
         groups_(index, config_.shard_count, GroupConfig::from(*config_.settings),
-                config_.authorizer, Random(config_.seed + 1)),
-        transactions_(index, config_.shard_count,
-                      std::chrono::milliseconds(
-                          config_.settings->get_long("transactional.id.expiration.ms"))),
-        markers_(index, groups_) {}
+                config_.authorizer, Random(config_.seed + 1), output_),
+        transactions_(
+            index, config_.shard_count,
+            std::chrono::milliseconds(config_.settings->get_long("transactional.id.expiration.ms")),
+            output_),
+        markers_(index, groups_, output_) {}
 
   template <class Action>
   void handle(Now now, Action action) {
@@ -56,12 +59,12 @@ class Shard::Impl {
     transactions_.begin(now);
     markers_.begin(now);
     action();
-    pass_on();
+    drain_output();
     while (!mail_.empty()) {
       ShardMessage message = std::move(mail_.front());
       mail_.pop_front();
       std::visit([this](auto& body) { this->on(body); }, message.body);
-      pass_on();
+      drain_output();
     }
   }
 
@@ -257,59 +260,41 @@ class Shard::Impl {
         CompactionLimits::from(settings), ScrubLimits::from(settings, config_.shard_count));
   }
 
-  void pass_on() {
-    DeskOutput from_desk = desk_.take_output();
-    for (auto& [to, message] : from_desk.messages) send(to, std::move(message));
-    for (auto& [token, command] : from_desk.commands) ports_.submit(token, std::move(command));
-    for (auto& [request, reply] : from_desk.replies) ports_.reply(request, std::move(reply));
-    if (from_desk.password) ports_.check_password(std::move(*from_desk.password));
-    if (from_desk.record_check) ports_.check_records(std::move(*from_desk.record_check));
-    for (const auto& report : from_desk.logins) ports_.on_login(report);
-    for (const auto& report : from_desk.audit) ports_.on_audit(report);
-    for (auto& [to, message] : groups_.take_messages()) send(to, std::move(message));
-    for (auto& job : groups_.take_jobs()) ports_.run_store(std::move(job));
-    for (auto& [to, message] : groups_.take_for_leaders()) replicate(to, std::move(message));
-    for (const auto& rebalance : groups_.take_rebalances()) ports_.on_rebalance(rebalance);
-    pass_on_transactions();
-    for (CoordinatorLogs* logs : {&groups_.logs(), &transactions_.logs()}) {
-      for (const auto& warning : logs->take_warnings()) ports_.on_warning(warning);
-    }
-    Outbox from_host = host_.take_outbox();
-    for (auto& op : from_host.writes) ports_.write(std::move(op));
-    for (auto& job : from_host.cold_jobs) ports_.run_cold(std::move(job));
-    for (auto& job : from_host.compactions) ports_.run_compaction(std::move(job));
-    for (const auto& failed : from_host.failed_compactions) ports_.on_failed_compaction(failed);
-    for (auto& [to, message] : from_host.messages) send(to, std::move(message));
-    for (const auto& id : from_host.let_go) ports_.let_go(id);
-    for (const auto& each : from_host.unreadable) ports_.on_unreadable(each.why);
-    if (!from_host.damaged.empty()) report_damaged(from_host.damaged);
-    for (const auto& why : from_host.refused) ports_.on_refused_replica(why);
-    for (auto& [to, message] : from_host.replica_messages) replicate(to, std::move(message));
-    desk_.counters().isr_shrinks += from_host.isr_shrinks;
-    desk_.counters().isr_expands += from_host.isr_expands;
-    desk_.counters().damage_found += from_host.damage_found;
-    if (from_host.alter_partitions)
-      ports_.submit(kIsrToken, controller::Command{std::move(*from_host.alter_partitions)});
+  /// The only place where anything leaves the shard.
+  void drain_output() {
+    desk_.finish_event();
+    host_.finish_event();
+    drain_work();
+    drain_reports();
   }
 
-  void pass_on_transactions() {
-    for (auto& message : transactions_.logs().take_messages()) post(std::move(message));
-    for (auto& [to, message] : transactions_.take_messages()) send(to, std::move(message));
-    for (auto& [to, message] : transactions_.take_for_leaders()) replicate(to, std::move(message));
-    for (auto& [to, message] : markers_.take_messages()) send(to, std::move(message));
-    for (auto& [to, message] : markers_.take_answers()) replicate(to, std::move(message));
+  void drain_work() {
+    drain(output_.writes, [&](auto& op) { ports_.write(std::move(op)); });
+    drain(output_.cold_jobs, [&](auto& job) { ports_.run_cold(std::move(job)); });
+    drain(output_.compactions, [&](auto& job) { ports_.run_compaction(std::move(job)); });
+    drain(output_.group_store_jobs, [&](auto& job) { ports_.run_store(std::move(job)); });
+    if (output_.password_check) ports_.check_password(*std::exchange(output_.password_check, {}));
+    if (output_.record_check) ports_.check_records(*std::exchange(output_.record_check, {}));
+    drain(output_.messages, [&](auto& each) { send(each.first, std::move(each.second)); });
+    drain(output_.replica_messages,
+          [&](auto& each) { replicate(each.first, std::move(each.second)); });
+    drain(output_.commands, [&](auto& each) { ports_.submit(each.first, std::move(each.second)); });
+    drain(output_.replies, [&](auto& each) { ports_.reply(each.first, std::move(each.second)); });
+    drain(output_.let_go, [&](const auto& id) { ports_.let_go(id); });
   }
 
-  void report_damaged(const std::vector<DamagedReplica>& damaged) {
-    const auto* const self = metadata_.image().broker(config_.node_id);
-    if (self == nullptr || self->fenced) return;  // asked again later
-    controller::ReportUnreadable command{config_.node_id, self->epoch, {}};
-    for (const auto& each : damaged) {
-      command.partitions.push_back(each.id);
-      if (each.scrubbed_in != kNoLeaderEpoch) command.scrubbed_in[each.id] = each.scrubbed_in;
-      ports_.on_damaged_replica(each);
-    }
-    ports_.submit(kDamageToken, controller::Command{std::move(command)});
+  void drain_reports() {
+    drain(output_.failed_compactions, [&](const auto& each) { ports_.on_failed_compaction(each); });
+    drain(output_.unreadable, [&](const auto& each) { ports_.on_unreadable(each.why); });
+    drain(output_.damaged, [&](const auto& each) { ports_.on_damaged_replica(each); });
+    drain(output_.refused, [&](const auto& why) { ports_.on_refused_replica(why); });
+    drain(output_.rebalances, [&](const auto& each) { ports_.on_rebalance(each); });
+    drain(output_.warnings, [&](const auto& each) { ports_.on_warning(each); });
+    drain(output_.logins, [&](const auto& each) { ports_.on_login(each); });
+    drain(output_.audit, [&](const auto& each) { ports_.on_audit(each); });
+    desk_.counters().isr_shrinks += std::exchange(output_.isr_shrinks, 0);
+    desk_.counters().isr_expands += std::exchange(output_.isr_expands, 0);
+    desk_.counters().damage_found += std::exchange(output_.damage_found, 0);
   }
 
   /// A coordinator may be on the node that leads the partition.
@@ -331,6 +316,7 @@ class Shard::Impl {
   const ShardConfig config_;
   ShardPorts& ports_;
   Now now_;
+  ShardOutput output_;
   MetadataView metadata_;
   Desk desk_;
   PartitionHost host_;

@@ -83,8 +83,8 @@ Asker CoordinatorLogs::ask_about(const TopicPartitionId& id, const Led& led, std
 
 void CoordinatorLogs::ask_end(const TopicPartitionId& id, Led& led) {
   led.ask_again.reset();
-  messages_.push_back(
-      {OffsetAsk{ask_about(id, led), 0, id, led.epoch, kCommittedEnd, false, false, true}});
+  output_.send(self_,
+               OffsetAsk{ask_about(id, led), 0, id, led.epoch, kCommittedEnd, false, false, true});
 }
 
 /// A coordinator that served what precedes the corruption would return outdated state as current.
@@ -131,7 +131,7 @@ void CoordinatorLogs::read_on(const TopicPartitionId& id, Led& led) {
     led.is_loaded = true;
     return host_.on_loaded(id);
   }
-  messages_.push_back({fetch_after(ask_about(id, led), id, led.epoch, led.read)});
+  output_.send(self_, fetch_after(ask_about(id, led), id, led.epoch, led.read));
 }
 
 void CoordinatorLogs::on(const FetchAnswer& answer) {
@@ -182,7 +182,7 @@ void CoordinatorLogs::append(const TopicPartitionId& id, const Append& append) {
     AppendAnswer refused;
     refused.token = ask.asker.token;
     refused.error = Error{code, why};
-    messages_.push_back({std::move(refused)});
+    output_.send(self_, std::move(refused));
   };
   if (builder.body_bytes() > kCoordinatorBatchBytesMax)
     return refuse(ErrorCode::kMessageTooLarge, "more than one batch of a coordinator may have");
@@ -193,7 +193,7 @@ void CoordinatorLogs::append(const TopicPartitionId& id, const Append& append) {
   ask.batch = {kafka::read_batch_header(bytes.view()), bytes};
   ask.deadline = kUntilDecided;
   if (append.transaction) ask.transaction = append.transaction->claim;
-  messages_.push_back({std::move(ask)});
+  output_.send(self_, std::move(ask));
 }
 
 void CoordinatorLogs::on(const AppendAnswer& answer) {

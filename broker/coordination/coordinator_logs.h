@@ -11,7 +11,7 @@
 
 #include "broker/coordination/log_records.h"
 #include "broker/coordination/questions.h"
-#include "broker/messages.h"
+#include "broker/shard_output.h"
 #include "controller/metadata/image.h"
 #include "proto/kafka/errors/kafka_error.h"
 
@@ -60,8 +60,13 @@ class CoordinatorLogs {
 
   /// `topic` and `host` outlive it.
   CoordinatorLogs(std::string_view topic, ShardIndex self, std::size_t shard_count,
-                  TokenOwner tokens, Host& host)
-      : topic_(topic), self_(self), shard_count_(shard_count), questions_(tokens), host_(host) {}
+                  TokenOwner tokens, Host& host, ShardOutput& output)
+      : topic_(topic),
+        self_(self),
+        shard_count_(shard_count),
+        questions_(tokens),
+        host_(host),
+        output_(output) {}
 
   void begin(Now now) { now_ = now; }
   void on_metadata(controller::ImagePtr image, NodeId node);
@@ -88,13 +93,11 @@ class CoordinatorLogs {
   /// The partitions that have a replica on this shard, whether it leads or not.
   [[nodiscard]] std::set<TopicPartitionId> hosted() const;
 
-  /// For the partitions of this shard.
-  std::vector<ShardMessage> take_messages() { return std::exchange(messages_, {}); }
   /// For the operator; the host may add its own.
   void warn(const TopicPartitionId& id, std::string message, std::string reason) {
-    warnings_.push_back({std::string(topic_), id.partition, std::move(message), std::move(reason)});
+    output_.warnings.push_back(
+        {std::string(topic_), id.partition, std::move(message), std::move(reason)});
   }
-  std::vector<PartitionWarning> take_warnings() { return std::exchange(warnings_, {}); }
 
  private:
   /// One partition in one leader epoch.
@@ -126,13 +129,12 @@ class CoordinatorLogs {
   const std::size_t shard_count_;
   Questions<Asked> questions_;
   Host& host_;
+  ShardOutput& output_;
   Now now_{};
   controller::ImagePtr image_;
   NodeId node_ = kNoNode;
   bool is_isolated_ = false;
   std::map<TopicPartitionId, Led> led_;
-  std::vector<ShardMessage> messages_;
-  std::vector<PartitionWarning> warnings_;
 };
 
 }  // namespace millrace::broker

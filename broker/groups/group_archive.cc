@@ -16,7 +16,8 @@ constexpr std::chrono::seconds kLookInterval{10};
 void GroupArchive::on_hosted(const std::set<TopicPartitionId>& hosted) {
   std::erase_if(kept_, [&](const auto& each) {
     const bool is_gone = !hosted.contains(each.first);
-    if (is_gone) jobs_.push_back({tokens_.next(), each.first, GroupStoreJob::Forget()});
+    if (is_gone)
+      output_.group_store_jobs.push_back({tokens_.next(), each.first, GroupStoreJob::Forget()});
     return is_gone;
   });
   for (const TopicPartitionId& id : hosted) kept_.try_emplace(id);
@@ -41,14 +42,14 @@ std::uint64_t GroupArchive::ask_about(const TopicPartitionId& id, Kept& kept) {
 }
 
 void GroupArchive::run(const TopicPartitionId& id, Kept& kept, decltype(GroupStoreJob::work) work) {
-  jobs_.push_back({ask_about(id, kept), id, std::move(work)});
+  output_.group_store_jobs.push_back({ask_about(id, kept), id, std::move(work)});
 }
 
 void GroupArchive::fetch(const TopicPartitionId& id, Kept& kept) {
   FetchAsk ask = fetch_after({self_, ask_about(id, kept)}, id, kNoLeaderEpoch, *kept.stored);
   ask.from_follower = true;
   ask.read_committed = true;
-  messages_.emplace_back(self_, ShardMessage{std::move(ask)});
+  output_.messages.emplace_back(self_, ShardMessage{std::move(ask)});
 }
 
 /// Null when the partition has left this node since.
@@ -92,10 +93,6 @@ void GroupArchive::on(const GroupStoreDone& done, MonotonicTime now) {
     kept->stored = done.stored;
     if (done.stored == StoredEnd()) kept->stored->end = kept->begin;
   }
-}
-
-std::vector<std::pair<ShardIndex, ShardMessage>> GroupArchive::take_messages() {
-  return std::exchange(messages_, {});
 }
 
 }  // namespace millrace::broker

@@ -8,8 +8,7 @@
 
 #include "broker/coordination/tokens.h"
 #include "broker/groups/group_store.h"
-#include "broker/messages.h"
-#include "broker/ports.h"
+#include "broker/shard_output.h"
 
 namespace millrace::broker {
 
@@ -22,16 +21,13 @@ namespace millrace::broker {
 /// Invariant: at most one question or job is under way for a partition.
 class GroupArchive {
  public:
-  explicit GroupArchive(ShardIndex self) : self_(self) {}
+  GroupArchive(ShardIndex self, ShardOutput& output) : self_(self), output_(output) {}
 
   void on_hosted(const std::set<TopicPartitionId>& hosted);
   void on_tick(MonotonicTime now);
 
   void on(const FetchAnswer& answer, MonotonicTime now);
   void on(const GroupStoreDone& done, MonotonicTime now);
-
-  std::vector<std::pair<ShardIndex, ShardMessage>> take_messages();
-  std::vector<GroupStoreJob> take_jobs() { return std::exchange(jobs_, {}); }
 
  private:
   struct Kept {
@@ -49,11 +45,10 @@ class GroupArchive {
   void fetch(const TopicPartitionId& id, Kept& kept);
 
   const ShardIndex self_;
+  ShardOutput& output_;
   std::map<TopicPartitionId, Kept> kept_;
   std::map<std::uint64_t, TopicPartitionId> asked_;
   Tokens tokens_{TokenOwner::kGroupArchive};
-  std::vector<std::pair<ShardIndex, ShardMessage>> messages_;
-  std::vector<GroupStoreJob> jobs_;
 };
 
 }  // namespace millrace::broker

@@ -110,7 +110,8 @@ void GroupHost::on_reset(const TopicPartitionId& id, LeaderEpoch epoch) {
 }
 
 void GroupHost::on_end_known(const TopicPartitionId& id) {
-  jobs_.push_back({questions_.add({id, led_.at(id).epoch}), id, GroupStoreJob::Load()});
+  output_.group_store_jobs.push_back(
+      {questions_.add({id, led_.at(id).epoch}), id, GroupStoreJob::Load()});
 }
 
 void GroupHost::on(const GroupStoreDone& done) {
@@ -156,8 +157,9 @@ void GroupHost::on_loaded(const TopicPartitionId& id) {
 void GroupHost::on_ask(const GroupAsk& ask) {
   const GroupAsker from{ask.asker.shard.value(), ask.asker.token, ask.slot};
   if (const KafkaError error = logs_.refusal(ask.id); error != KafkaError::kNone) {
-    messages_.emplace_back(ask.asker.shard, ShardMessage{GroupAnswer{ask.asker.token, ask.slot,
-                                                                     refusal(ask.request, error)}});
+    output_.messages.emplace_back(
+        ask.asker.shard,
+        ShardMessage{GroupAnswer{ask.asker.token, ask.slot, refusal(ask.request, error)}});
     return;
   }
   Led& led = led_.at(ask.id);
@@ -175,18 +177,18 @@ void GroupHost::on_ask(const ListGroupsAsk& ask) {
       answer.error = KafkaError::kCoordinatorLoadInProgress;
     }
   }
-  messages_.emplace_back(ask.asker.shard, ShardMessage{std::move(answer)});
+  output_.messages.emplace_back(ask.asker.shard, ShardMessage{std::move(answer)});
 }
 
 void GroupHost::pass_on_actions(const TopicPartitionId& id, Led& led) {
   GroupActions& actions = led.groups->actions();
   for (const auto& one : actions.take_appends()) logs_.append(id, one);
   for (auto& [to, response] : actions.take_answers()) {
-    messages_.emplace_back(ShardIndex(to.shard),
-                           ShardMessage{GroupAnswer{to.token, to.slot, std::move(response)}});
+    output_.messages.emplace_back(
+        ShardIndex(to.shard), ShardMessage{GroupAnswer{to.token, to.slot, std::move(response)}});
   }
   for (auto& rebalance : actions.take_rebalances()) {
-    rebalances_.push_back(std::move(rebalance));
+    output_.rebalances.push_back(std::move(rebalance));
     ++rebalance_count_;
   }
 }
@@ -213,7 +215,7 @@ void GroupHost::tell_progress() {
     return led->second.groups->committed(group, {topic, partition});
   };
   for (auto& [leader, news] : group_progress_news(*image_, committed))
-    for_leaders_.emplace_back(leader, std::move(news));
+    output_.replica_messages.emplace_back(leader, std::move(news));
 }
 
 void GroupHost::on_tick() {
@@ -229,19 +231,6 @@ void GroupHost::on_tick() {
     pass_on_actions(id, led);
     if (led.next_expiry <= now_.mono) look_for_old_offsets(id, led);
   }
-}
-
-std::vector<std::pair<ShardIndex, ShardMessage>> GroupHost::take_messages() {
-  auto messages = std::exchange(messages_, {});
-  for (auto& each : logs_.take_messages()) messages.emplace_back(self_, std::move(each));
-  for (auto& each : archive_.take_messages()) messages.push_back(std::move(each));
-  return messages;
-}
-
-std::vector<GroupStoreJob> GroupHost::take_jobs() {
-  auto jobs = std::exchange(jobs_, {});
-  for (auto& each : archive_.take_jobs()) jobs.push_back(std::move(each));
-  return jobs;
 }
 
 std::size_t GroupHost::group_count() const {

@@ -28,14 +28,15 @@ PartitionIndex offsets_partition_of(const std::string& group_id, std::int32_t pa
 class GroupHost final : private CoordinatorLogs::Host {
  public:
   GroupHost(ShardIndex self, std::size_t shard_count, const GroupConfig& config,
-            const Authorizer* authorizer, Random random)
+            const Authorizer* authorizer, Random random, ShardOutput& output)
       : self_(self),
         shard_count_(shard_count),
         config_(config),
         topics_(authorizer),
         random_(random),
-        logs_(kOffsetsTopic, self, shard_count, TokenOwner::kGroupLogs, *this),
-        archive_(self) {}
+        output_(output),
+        logs_(kOffsetsTopic, self, shard_count, TokenOwner::kGroupLogs, *this, output),
+        archive_(self, output) {}
 
   void begin(Now now);
   void on_metadata(const MetadataView& metadata, NodeId self);
@@ -57,13 +58,6 @@ class GroupHost final : private CoordinatorLogs::Host {
   void on(const LagAnswer& answer);
   void on_tick();
 
-  std::vector<std::pair<ShardIndex, ShardMessage>> take_messages();
-  std::vector<GroupStoreJob> take_jobs();
-  /// For the leaders of partitions, on this node or others.
-  std::vector<std::pair<NodeId, ReplicaMessage>> take_for_leaders() {
-    return std::exchange(for_leaders_, {});
-  }
-  std::vector<GroupRebalance> take_rebalances() { return std::exchange(rebalances_, {}); }
   [[nodiscard]] std::vector<GroupStats> stats() const;
   [[nodiscard]] std::size_t group_count() const;
   /// Since the start.
@@ -123,14 +117,11 @@ class GroupHost final : private CoordinatorLogs::Host {
   std::map<TopicPartitionId, Led> led_;
   Questions<Asked> questions_{TokenOwner::kGroups};
   controller::ImagePtr image_;
-  std::vector<std::pair<ShardIndex, ShardMessage>> messages_;
-  std::vector<GroupStoreJob> jobs_;
+  ShardOutput& output_;
   CoordinatorLogs logs_;
   GroupArchive archive_;
   NodeId node_ = kNoNode;
   MonotonicTime next_news_;
-  std::vector<std::pair<NodeId, ReplicaMessage>> for_leaders_;
-  std::vector<GroupRebalance> rebalances_;
   std::uint64_t rebalance_count_ = 0;
 };
 

@@ -56,7 +56,7 @@ void GroupHost::look_for_old_offsets(const TopicPartitionId& id, Led& led) {
       continue;
     }
     const Asker asker = ask_about_old(id, led, about, std::move(old));
-    messages_.emplace_back(
+    output_.messages.emplace_back(
         shard_of(about, shard_count_),
         ShardMessage{OffsetAsk{asker, 0, about, kNoLeaderEpoch, kLogEnd, false, true}});
   }
@@ -84,7 +84,7 @@ void GroupHost::forget_if_read(const Asked& asked, Led& led, const OffsetAnswer&
   ask.asker = ask_about_old(asked.id, led, asked.about, std::move(others));
   ask.parts.push_back({0, asked.about, kNoLeaderEpoch, kNoLeaderEpoch, Offset(0), 0});
   ask.from_follower = true;
-  messages_.emplace_back(shard_of(asked.about, shard_count_), ShardMessage{std::move(ask)});
+  output_.messages.emplace_back(shard_of(asked.about, shard_count_), ShardMessage{std::move(ask)});
 }
 
 /// The records behind an offset that the log no longer has do not keep it: whoever came back with

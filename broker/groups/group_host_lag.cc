@@ -30,7 +30,7 @@ void GroupHost::ask_for_lags(Led& led) {
     ask.leader_epoch = state->leader_epoch;
     ask.session = SessionNumber(self_.value());
     if (others_answer || state->leader == node_)
-      for_leaders_.emplace_back(state->leader, std::move(ask));
+      output_.replica_messages.emplace_back(state->leader, std::move(ask));
   }
 }
 

@@ -17,11 +17,12 @@ bool changes_users(const Call& call) {
 
 }  // namespace
 
-Desk::Desk(ShardIndex self, const ShardConfig& config, MetadataView& metadata)
+Desk::Desk(ShardIndex self, const ShardConfig& config, MetadataView& metadata, ShardOutput& output)
     : self_(self),
       config_(config),
       metadata_(metadata),
-      sessions_(Random(config.seed), kFetchSessionsMax, kFetchSessionPartitionsMax) {}
+      sessions_(Random(config.seed), kFetchSessionsMax, kFetchSessionPartitionsMax),
+      output_(output) {}
 
 void Desk::on_request(RequestId id, const RequestContext& context, SharedBytes frame) {
   SaslSession* const login = sasl(id.connection, context.listener);
@@ -214,11 +215,10 @@ void Desk::end_logins_without_credential() {
   }
 }
 
-DeskOutput Desk::take_output() {
-  output_.password = passwords_.take_next();
+void Desk::finish_event() {
+  output_.password_check = passwords_.take_next();
   output_.record_check = record_checks_.take_next();
   output_.audit = audit_.take();
-  return std::exchange(output_, {});
 }
 
 TopicCounters& Desk::topic_counters(const std::string& topic) {

@@ -24,21 +24,11 @@
 #include "broker/sasl/sasl_config.h"
 #include "broker/sasl/sasl_session.h"
 #include "broker/shard_config.h"
+#include "broker/shard_output.h"
 #include "controller/metadata/command.h"
 #include "proto/kafka/codec/frame.h"
 
 namespace millrace::broker {
-
-/// What comes out of the request side of a shard while one event is handled, in order.
-struct DeskOutput {
-  std::vector<std::pair<RequestId, Reply>> replies;
-  std::vector<std::pair<ShardIndex, ShardMessage>> messages;
-  std::vector<std::pair<std::uint64_t, controller::Request>> commands;
-  std::optional<PasswordJob> password;
-  std::optional<RecordCheckJob> record_check;
-  std::vector<LoginReport> logins;
-  std::vector<AuditReport> audit;
-};
 
 /// Names one running request on this shard; never 0.
 using Token = std::uint64_t;
@@ -50,7 +40,7 @@ using Token = std::uint64_t;
 /// exists exactly while its request waits.
 class Desk {
  public:
-  Desk(ShardIndex self, const ShardConfig& config, MetadataView& metadata);
+  Desk(ShardIndex self, const ShardConfig& config, MetadataView& metadata, ShardOutput& output);
 
   // For handlers.
 
@@ -159,7 +149,7 @@ class Desk {
   void on_metadata();
   void on_tick();
   [[nodiscard]] std::optional<MonotonicTime> next_deadline() const;
-  DeskOutput take_output();
+  void finish_event();
   [[nodiscard]] const ShardCounters& counters() const { return counters_; }
   [[nodiscard]] std::string describe() const;
 
@@ -201,7 +191,7 @@ class Desk {
   std::uint64_t nonces_ = 0;                                         // given out
   std::shared_ptr<const controller::ScramCredentials> credentials_;  // that all logins hold by
   AuditTrail audit_;
-  DeskOutput output_;
+  ShardOutput& output_;
 };
 
 }  // namespace millrace::broker

@@ -4,7 +4,7 @@
 #include <deque>
 
 #include "broker/limits.h"
-#include "broker/partition/outbox.h"
+#include "broker/shard_output.h"
 
 namespace millrace::broker {
 
@@ -13,7 +13,7 @@ class ColdReads {
  public:
   explicit ColdReads(std::size_t running_max = kColdReadsMax) : running_max_(running_max) {}
 
-  void start(ColdJob job, Outbox& outbox) {
+  void start(ColdJob job, ShardOutput& outbox) {
     if (running_ >= running_max_) {
       line_.push_back(std::move(job));
       return;
@@ -23,7 +23,7 @@ class ColdReads {
   }
 
   /// One has come back.
-  void finish(Outbox& outbox) {
+  void finish(ShardOutput& outbox) {
     CHECK(running_ > 0);
     --running_;
     if (line_.empty()) return;

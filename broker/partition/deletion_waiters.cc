@@ -2,7 +2,7 @@
 
 namespace millrace::broker {
 
-void DeletionWaiters::answer_if(const std::function<bool(Waiter&)>& take, Outbox& outbox) {
+void DeletionWaiters::answer_if(const std::function<bool(Waiter&)>& take, ShardOutput& outbox) {
   for (Waiter& waiter : std::exchange(waiters_, {})) {
     if (take(waiter)) {
       outbox.send(waiter.asker, std::move(waiter.answer));
@@ -12,7 +12,7 @@ void DeletionWaiters::answer_if(const std::function<bool(Waiter&)>& take, Outbox
   }
 }
 
-void DeletionWaiters::complete(Offset log_start, Outbox& outbox) {
+void DeletionWaiters::complete(Offset log_start, ShardOutput& outbox) {
   answer_if(
       [&](Waiter& waiter) {
         waiter.answer.log_start = log_start;
@@ -21,7 +21,7 @@ void DeletionWaiters::complete(Offset log_start, Outbox& outbox) {
       outbox);
 }
 
-void DeletionWaiters::expire(MonotonicTime now, Outbox& outbox) {
+void DeletionWaiters::expire(MonotonicTime now, ShardOutput& outbox) {
   answer_if(
       [&](Waiter& waiter) {
         if (waiter.deadline > now) return false;
@@ -33,7 +33,7 @@ void DeletionWaiters::expire(MonotonicTime now, Outbox& outbox) {
       outbox);
 }
 
-void DeletionWaiters::fail_all(const Error& error, Outbox& outbox) {
+void DeletionWaiters::fail_all(const Error& error, ShardOutput& outbox) {
   answer_if(
       [&](Waiter& waiter) {
         waiter.answer.error = error;

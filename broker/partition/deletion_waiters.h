@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "broker/messages.h"
-#include "broker/partition/outbox.h"
+#include "broker/shard_output.h"
 
 namespace millrace::broker {
 
@@ -23,13 +23,13 @@ class DeletionWaiters {
   [[nodiscard]] bool empty() const { return waiters_.empty(); }
 
   /// No replica that may lead has a record below `log_start` any more.
-  void complete(Offset log_start, Outbox& outbox);
-  void expire(MonotonicTime now, Outbox& outbox);
-  void fail_all(const Error& error, Outbox& outbox);
+  void complete(Offset log_start, ShardOutput& outbox);
+  void expire(MonotonicTime now, ShardOutput& outbox);
+  void fail_all(const Error& error, ShardOutput& outbox);
 
  private:
   /// Answers those for which `take` says so; it sets the rest of their answer.
-  void answer_if(const std::function<bool(Waiter&)>& take, Outbox& outbox);
+  void answer_if(const std::function<bool(Waiter&)>& take, ShardOutput& outbox);
 
   std::vector<Waiter> waiters_;
 };

@@ -71,7 +71,7 @@ Status Partition::check_contact() const {
                           self_.value(), topic_, id_.partition.value()));
 }
 
-void Partition::on_replaceable(Outbox& outbox) {
+void Partition::on_replaceable(ShardOutput& outbox) {
   if (!is_leader()) return;
   if (const Status contact = check_contact(); !contact)
     waiters_.fail_idempotent(contact.error(), answers(outbox));
@@ -98,7 +98,7 @@ Status Partition::check_append(const AppendAsk& ask) const {
   return ask.marker ? check_marker(*ask.marker) : Status();
 }
 
-void Partition::refuse(const AppendAsk& ask, Error error, Outbox& outbox) const {
+void Partition::refuse(const AppendAsk& ask, Error error, ShardOutput& outbox) const {
   // A leader that was replaced lacks what its producers have sent to the new one since.
   if (error.code == ErrorCode::kOutOfOrderSequence && !followers_.is_followed())
     error.code = ErrorCode::kNotLeaderOrFollower;
@@ -106,7 +106,7 @@ void Partition::refuse(const AppendAsk& ask, Error error, Outbox& outbox) const 
                                             kNoTimestamp, log_ ? log_->log_start() : kNoOffset});
 }
 
-void Partition::append(AppendAsk ask, Now now, Outbox& outbox) {
+void Partition::append(AppendAsk ask, Now now, ShardOutput& outbox) {
   if (Status allowed = check_append(ask); !allowed)
     return refuse(ask, std::move(allowed).error(), outbox);
   if (ask.transaction && needs_verification(ask.batch.header))
@@ -115,7 +115,7 @@ void Partition::append(AppendAsk ask, Now now, Outbox& outbox) {
 }
 
 /// Requires: check_append() allows it.
-void Partition::store(AppendAsk ask, Now now, Outbox& outbox) {
+void Partition::store(AppendAsk ask, Now now, ShardOutput& outbox) {
   if (ask.follows_first_batch && log_->producers().find(ask.batch.header.producer_id) == nullptr) {
     // Not "out of order", which ends a producer that this log has forgotten.
     return refuse(
@@ -296,7 +296,7 @@ Status Partition::check_deletion(Offset asked, Offset upto) const {
               fmt::format("offset {} is outside [0, {}]", asked.value(), high_watermark_.value()));
 }
 
-void Partition::delete_records(const DeleteRecordsAsk& ask, Outbox& outbox) {
+void Partition::delete_records(const DeleteRecordsAsk& ask, ShardOutput& outbox) {
   DeleteRecordsAnswer answer{ask.asker.token, ask.slot, {}, kNoOffset};
   const Offset upto = ask.offset == kNoOffset ? high_watermark_ : ask.offset;
   if (const Status allowed = check_deletion(ask.offset, upto); !allowed) {
@@ -310,7 +310,7 @@ void Partition::delete_records(const DeleteRecordsAsk& ask, Outbox& outbox) {
 }
 
 /// Neither a crash nor the next leader may bring the records back.
-void Partition::complete_deletions(Outbox& outbox) {
+void Partition::complete_deletions(ShardOutput& outbox) {
   if (deletions_.empty()) return;
   const Offset start = log_->durable_log_start();
   deletions_.complete(planted(Bug::kDeletionNotAwaited)
@@ -335,7 +335,7 @@ Offset Partition::acked_end() const {
   return log_->damage() ? std::min(end, log_->damage()->first_offset) : end;
 }
 
-void Partition::advance(Now now, Outbox& outbox) {
+void Partition::advance(Now now, ShardOutput& outbox) {
   if (!log_ || fenced_) return;
   unwritten_bytes_ -= pop_below(unwritten_, log_->written_end());
   if (is_leader()) {
@@ -363,24 +363,24 @@ void Partition::maybe_advance_high_watermark() {
 }
 
 /// Not only when the high watermark moved: acks 0 and 1 do not wait for it.
-void Partition::complete_produce_waiters(Outbox& outbox) {
+void Partition::complete_produce_waiters(ShardOutput& outbox) {
   const Offset committed = planted(Bug::kAnsweredAtOnce) ? acked_end() : high_watermark_;
   waiters_.complete({log_->written_end(), acked_end(), committed}, log_->log_start(),
                     answers(outbox));
 }
 
-void Partition::on_event(const storage::LogWritten& event, Now now, Outbox& outbox) {
+void Partition::on_event(const storage::LogWritten& event, Now now, ShardOutput& outbox) {
   followers_.on_write(log_->written_end(), now.mono);
   log_->on_written(event);
   advance(now, outbox);
 }
 
-void Partition::on_event(const storage::LogDurable& event, Now now, Outbox& outbox) {
+void Partition::on_event(const storage::LogDurable& event, Now now, ShardOutput& outbox) {
   log_->on_durable(event);
   advance(now, outbox);
 }
 
-void Partition::on_event(const storage::LogTruncated& event, Now now, Outbox& outbox) {
+void Partition::on_event(const storage::LogTruncated& event, Now now, ShardOutput& outbox) {
   log_->on_truncated(event);
   unreadable_.reset();  // what could not be read may be gone, and its place taken
   compaction_error_.reset();
@@ -391,17 +391,19 @@ void Partition::on_event(const storage::LogTruncated& event, Now now, Outbox& ou
   advance(now, outbox);
 }
 
-void Partition::on_event(const storage::FileReplaced& /*event*/, Now /*now*/, Outbox& /*outbox*/) {}
+void Partition::on_event(const storage::FileReplaced& /*event*/, Now /*now*/,
+                         ShardOutput& /*outbox*/) {}
 
-void Partition::on_event(const storage::SegmentSaved& event, Now /*now*/, Outbox& /*outbox*/) {
+void Partition::on_event(const storage::SegmentSaved& event, Now /*now*/, ShardOutput& /*outbox*/) {
   log_->on_saved(event);
 }
 
-void Partition::on_event(const storage::SegmentsReplaced& event, Now /*now*/, Outbox& /*outbox*/) {
+void Partition::on_event(const storage::SegmentsReplaced& event, Now /*now*/,
+                         ShardOutput& /*outbox*/) {
   log_->on_replaced(event);
 }
 
-void Partition::on_event(const storage::LogWriteFailed& event, Now now, Outbox& outbox) {
+void Partition::on_event(const storage::LogWriteFailed& event, Now now, ShardOutput& outbox) {
   log_->on_write_failed(event);
   const Offset end = log_->log_end();
   const auto is_gone = [&](const Appended& appended) { return appended.end_offset > end; };
@@ -416,7 +418,7 @@ void Partition::on_event(const storage::LogWriteFailed& event, Now now, Outbox& 
   advance(now, outbox);
 }
 
-void Partition::on_event(const storage::DirectoryFenced& event, Now /*now*/, Outbox& outbox) {
+void Partition::on_event(const storage::DirectoryFenced& event, Now /*now*/, ShardOutput& outbox) {
   fenced_ = event.error;
   if (log_) log_->on_fenced(event.error);
   unwritten_.clear();
@@ -427,18 +429,18 @@ void Partition::on_event(const storage::DirectoryFenced& event, Now /*now*/, Out
                outbox);
 }
 
-void Partition::fail_waiters(const Error& error, Outbox& outbox) {
+void Partition::fail_waiters(const Error& error, ShardOutput& outbox) {
   waiters_.fail_all(error, answers(outbox));
   deletions_.fail_all(error, outbox);
   fail_parked(error, outbox);
 }
 
-void Partition::retire(const Error& error, Outbox& outbox) {
+void Partition::retire(const Error& error, ShardOutput& outbox) {
   fail_waiters(error, outbox);
   following_.follow({}, own_epoch(), outbox);
 }
 
-void Partition::expire_waiters(MonotonicTime now, Outbox& outbox) {
+void Partition::expire_waiters(MonotonicTime now, ShardOutput& outbox) {
   waiters_.expire(now, answers(outbox));
   deletions_.expire(now, outbox);
   refuse_parked(verification_.take_expired(now), kafka::KafkaError::kRequestTimedOut, now, outbox);
@@ -482,7 +484,7 @@ std::vector<storage::WriteOp> Partition::take_ops() {
   return log_ ? log_->take_ops() : std::vector<storage::WriteOp>();
 }
 
-ProduceWaiters::Answer Partition::answers(Outbox& outbox) const {
+ProduceWaiters::Answer Partition::answers(ShardOutput& outbox) const {
   return [&outbox](ShardIndex to, AppendAnswer answer) { outbox.send(to, std::move(answer)); };
 }
 

@@ -16,7 +16,6 @@
 #include "broker/messages.h"
 #include "broker/partition/deletion_waiters.h"
 #include "broker/partition/known_readers.h"
-#include "broker/partition/outbox.h"
 #include "broker/partition/partition_role.h"
 #include "broker/partition/produce_waiters.h"
 #include "broker/partition/replica_scrub.h"
@@ -25,6 +24,7 @@
 #include "broker/replication/followers.h"
 #include "broker/replication/session_with_leader.h"
 #include "broker/shard_config.h"
+#include "broker/shard_output.h"
 #include "storage/log.h"
 
 namespace millrace::broker {
@@ -68,9 +68,9 @@ class Partition {
 
   /// Takes over what metadata says: at once, or when the old leader has handed over to the new one.
   void on_role(const PartitionRole& role, const storage::LogConfig& config, Now now,
-               Outbox& outbox);
+               ShardOutput& outbox);
   /// The replica is to go, and others have the role that is given. False while it still hands over.
-  bool may_go(const PartitionRole& elsewhere, Now now, Outbox& outbox);
+  bool may_go(const PartitionRole& elsewhere, Now now, ShardOutput& outbox);
   /// Whether leader or epoch have changed since the last call: watchers have to look.
   bool take_leader_change() { return std::exchange(has_new_leader_, false); }
   [[nodiscard]] bool is_handing_over() const { return hand_over_.has_value(); }
@@ -79,7 +79,7 @@ class Partition {
   [[nodiscard]] bool awaits_followers() const;
 
   /// Answers through the outbox, at once or when its acks are there.
-  void append(AppendAsk ask, Now now, Outbox& outbox);
+  void append(AppendAsk ask, Now now, ShardOutput& outbox);
 
   /// One partition of a fetch: the answer but for its records, and the plan to read those.
   struct ReadStart {
@@ -100,38 +100,38 @@ class Partition {
   [[nodiscard]] ProducersAnswer producers(const ProducersAsk& ask) const;
   /// Answers through the outbox, when all replicas that may lead next have made the new log start
   /// durable.
-  void delete_records(const DeleteRecordsAsk& ask, Outbox& outbox);
+  void delete_records(const DeleteRecordsAsk& ask, ShardOutput& outbox);
 
-  void on_event(const storage::LogWritten& event, Now now, Outbox& outbox);
-  void on_event(const storage::LogDurable& event, Now now, Outbox& outbox);
-  void on_event(const storage::LogTruncated& event, Now now, Outbox& outbox);
-  void on_event(const storage::FileReplaced& event, Now now, Outbox& outbox);
-  void on_event(const storage::SegmentSaved& event, Now now, Outbox& outbox);
-  void on_event(const storage::SegmentsReplaced& event, Now now, Outbox& outbox);
-  void on_event(const storage::LogWriteFailed& event, Now now, Outbox& outbox);
-  void on_event(const storage::DirectoryFenced& event, Now now, Outbox& outbox);
+  void on_event(const storage::LogWritten& event, Now now, ShardOutput& outbox);
+  void on_event(const storage::LogDurable& event, Now now, ShardOutput& outbox);
+  void on_event(const storage::LogTruncated& event, Now now, ShardOutput& outbox);
+  void on_event(const storage::FileReplaced& event, Now now, ShardOutput& outbox);
+  void on_event(const storage::SegmentSaved& event, Now now, ShardOutput& outbox);
+  void on_event(const storage::SegmentsReplaced& event, Now now, ShardOutput& outbox);
+  void on_event(const storage::LogWriteFailed& event, Now now, ShardOutput& outbox);
+  void on_event(const storage::DirectoryFenced& event, Now now, ShardOutput& outbox);
 
   // As one replica of several: partition_replica.cc.
 
-  void on_replica(NodeId from, const AttachReplica& ask, Now now, Outbox& outbox);
-  void on_replica(NodeId from, const AckReplica& ack, Now now, Outbox& outbox);
-  void on_replica(NodeId from, const GroupProgress& progress, Now now, Outbox& outbox);
-  void on_replica(NodeId from, const AttachAnswer& answer, Now now, Outbox& outbox);
-  void on_replica(NodeId from, const ReplicaData& data, Now now, Outbox& outbox);
-  void on_stream(const ReplicaStreamChanged& changed, Now now, Outbox& outbox);
-  void on_cut(Result<storage::Cut> cut, Now now, Outbox& outbox);
+  void on_replica(NodeId from, const AttachReplica& ask, Now now, ShardOutput& outbox);
+  void on_replica(NodeId from, const AckReplica& ack, Now now, ShardOutput& outbox);
+  void on_replica(NodeId from, const GroupProgress& progress, Now now, ShardOutput& outbox);
+  void on_replica(NodeId from, const AttachAnswer& answer, Now now, ShardOutput& outbox);
+  void on_replica(NodeId from, const ReplicaData& data, Now now, ShardOutput& outbox);
+  void on_stream(const ReplicaStreamChanged& changed, Now now, ShardOutput& outbox);
+  void on_cut(Result<storage::Cut> cut, Now now, ShardOutput& outbox);
   /// Does what is due by time alone: attaches again, or ends a hand-over.
-  void on_tick(Now now, Outbox& outbox);
+  void on_tick(Now now, ShardOutput& outbox);
 
   /// The next data for this follower, at most `bytes_max` but at least one batch; nothing when it
   /// has all that can be sent now.
   std::optional<storage::ReadPlan> begin_feed(NodeId follower, std::size_t bytes_max,
-                                              Outbox& outbox);
+                                              ShardOutput& outbox);
   /// Requires: `read` is what begin_feed() planned, and the plan is not outdated. False when the
   /// follower has to begin anew first.
-  bool send_data(NodeId follower, const storage::ReadResult& read, Outbox& outbox);
+  bool send_data(NodeId follower, const storage::ReadResult& read, ShardOutput& outbox);
   /// Tells followers of a new high watermark or log start that data has not told them.
-  void send_ends(Outbox& outbox);
+  void send_ends(ShardOutput& outbox);
   std::optional<controller::IsrChange> propose_isr(MonotonicTime now);
   /// This leader has kept the follower waiting, so its lag counts from now. kNoNode: all followers.
   void restart_lag_clock(NodeId follower, MonotonicTime now) {
@@ -142,7 +142,7 @@ class Partition {
   // Transactions: partition_transactions.cc.
 
   /// Passes over the bodies that are not for a partition.
-  void on_replica(NodeId from, const TransactionMessage& message, Now now, Outbox& outbox);
+  void on_replica(NodeId from, const TransactionMessage& message, Now now, ShardOutput& outbox);
   /// Below it every transaction is committed or aborted: the end for read_committed.
   [[nodiscard]] Offset last_stable_offset() const;
   [[nodiscard]] std::optional<OpenTransaction> oldest_transaction() const;
@@ -165,7 +165,7 @@ class Partition {
 
   // For metrics: partition_stats.cc.
 
-  void on_replica(NodeId from, const LagAsk& ask, Now now, Outbox& outbox);
+  void on_replica(NodeId from, const LagAsk& ask, Now now, ShardOutput& outbox);
   /// Every second or so.
   void measure_write_rate(MonotonicTime now);
   [[nodiscard]] PartitionStats stats() const;
@@ -177,12 +177,13 @@ class Partition {
   [[nodiscard]] bool is_scrub_urgent() const { return is_leader() && scrub_.is_urgent(); }
   /// See ReplicaScrub::plan(). Requires: can_be_scrubbed().
   std::optional<storage::ScrubPlan> plan_scrub(Now now) { return scrub_.plan(*log_, now); }
-  void on_scrubbed(const storage::ScrubPlan& plan, Result<storage::ScrubStep> step, Outbox& outbox);
+  void on_scrubbed(const storage::ScrubPlan& plan, Result<storage::ScrubStep> step,
+                   ShardOutput& outbox);
   [[nodiscard]] ScrubStats scrub_stats() const;
   /// Every second or so.
-  void maybe_ask_for_scrub(MonotonicTime now, Outbox& outbox) const;
-  void on_replica(NodeId from, const ScrubAsk& ask, Now now, Outbox& outbox);
-  void on_replica(NodeId from, const ScrubAnswer& answer, Now now, Outbox& outbox);
+  void maybe_ask_for_scrub(MonotonicTime now, ShardOutput& outbox) const;
+  void on_replica(NodeId from, const ScrubAsk& ask, Now now, ShardOutput& outbox);
+  void on_replica(NodeId from, const ScrubAnswer& answer, Now now, ShardOutput& outbox);
 
   /// The record at `offset` is there and cannot be read. Remembered until the others can do without
   /// this replica.
@@ -197,17 +198,17 @@ class Partition {
 
   /// Another replica may lead by now: idempotent producers look for it at once, instead of waiting
   /// for an acknowledgement that may never come.
-  void on_replaceable(Outbox& outbox);
+  void on_replaceable(ShardOutput& outbox);
 
-  void expire_waiters(MonotonicTime now, Outbox& outbox);
+  void expire_waiters(MonotonicTime now, ShardOutput& outbox);
   /// Retention, and producers that are long silent.
   void maintain(Now now);
   /// After kNoSpace: lets the next append try again.
   void retry_after_no_space();
-  void fail_waiters(const Error& error, Outbox& outbox);
+  void fail_waiters(const Error& error, ShardOutput& outbox);
   /// Before the partition is destroyed: answers who waits, and lets its leader know that nothing is
   /// under way any more.
-  void retire(const Error& error, Outbox& outbox);
+  void retire(const Error& error, ShardOutput& outbox);
   /// Writes what makes the next start fast and syncs everything.
   void close();
 
@@ -268,15 +269,15 @@ class Partition {
   /// ... or, for the node itself, whether a follower has a log to tell of.
   [[nodiscard]] Status check_reader(LeaderEpoch asked, bool from_follower) const;
   [[nodiscard]] Status check_append(const AppendAsk& ask) const;
-  void store(AppendAsk ask, Now now, Outbox& outbox);
-  void refuse(const AppendAsk& ask, Error error, Outbox& outbox) const;
+  void store(AppendAsk ask, Now now, ShardOutput& outbox);
+  void refuse(const AppendAsk& ask, Error error, ShardOutput& outbox) const;
   [[nodiscard]] bool needs_verification(const kafka::BatchHeader& header) const;
   [[nodiscard]] Status check_parking(const AppendAsk& ask) const;
-  void park(AppendAsk ask, Now now, Outbox& outbox);
-  void ask_coordinators(Outbox& outbox);
+  void park(AppendAsk ask, Now now, ShardOutput& outbox);
+  void ask_coordinators(ShardOutput& outbox);
   void refuse_parked(const std::vector<AppendAsk>& parked, kafka::KafkaError why, MonotonicTime now,
-                     Outbox& outbox);
-  void fail_parked(const Error& error, Outbox& outbox);
+                     ShardOutput& outbox);
+  void fail_parked(const Error& error, ShardOutput& outbox);
   [[nodiscard]] Status check_marker(const WriteMarker& write) const;
   /// An error while another replica may lead without this node knowing.
   [[nodiscard]] Status check_contact() const;
@@ -291,28 +292,28 @@ class Partition {
   [[nodiscard]] Offset read_end_of_groups(MonotonicTime now) const;
   [[nodiscard]] std::optional<storage::LeaderEpochCache::EpochEnd> divergence(
       const FetchPart& ask) const;
-  void change_role(const PartitionRole& role, Now now, Outbox& outbox);
-  void take_role(const PartitionRole& role, Now now, Outbox& outbox);
+  void change_role(const PartitionRole& role, Now now, ShardOutput& outbox);
+  void take_role(const PartitionRole& role, Now now, ShardOutput& outbox);
   bool still_hands_over(MonotonicTime now);
-  void maybe_end_hand_over(Now now, Outbox& outbox);
-  void become_leader(Now now, Outbox& outbox);
-  void become_follower(Outbox& outbox);
+  void maybe_end_hand_over(Now now, ShardOutput& outbox);
+  void become_leader(Now now, ShardOutput& outbox);
+  void become_follower(ShardOutput& outbox);
   void maybe_start_epoch();
   [[nodiscard]] BrokerEpoch own_epoch() const;
   /// After every event: passes on how far log and replicas have come.
-  void advance(Now now, Outbox& outbox);
+  void advance(Now now, ShardOutput& outbox);
   void maybe_advance_high_watermark();
-  void complete_produce_waiters(Outbox& outbox);
-  void complete_deletions(Outbox& outbox);
+  void complete_produce_waiters(ShardOutput& outbox);
+  void complete_deletions(ShardOutput& outbox);
   [[nodiscard]] Offset feed_start() const;
-  void reset(NodeId follower, Offset to, Outbox& outbox);
+  void reset(NodeId follower, Offset to, ShardOutput& outbox);
   void keep_high_watermark_in_log();
   [[nodiscard]] bool can_leave_isr() const;
   [[nodiscard]] bool needs_scrubbed_leader() const;
   [[nodiscard]] bool has_scrubbed_leader(MonotonicTime now) const;
   void maybe_mark_damaged(MonotonicTime now);
   void follow_log_start();
-  [[nodiscard]] ProduceWaiters::Answer answers(Outbox& outbox) const;
+  [[nodiscard]] ProduceWaiters::Answer answers(ShardOutput& outbox) const;
   static std::uint64_t pop_below(std::deque<Appended>& appended, Offset end);
 
   const TopicPartitionId id_;

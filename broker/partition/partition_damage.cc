@@ -14,7 +14,7 @@
 namespace millrace::broker {
 
 void Partition::on_scrubbed(const storage::ScrubPlan& plan, Result<storage::ScrubStep> step,
-                            Outbox& outbox) {
+                            ShardOutput& outbox) {
   if (is_offline()) return;
   if (auto damage = scrub_.on_step(*log_, plan, std::move(step)))
     outbox.unreadable.push_back({id_, plan.read.from, std::move(*damage)});
@@ -70,7 +70,7 @@ bool Partition::has_scrubbed_leader(MonotonicTime now) const {
          now - scrubbed_leader_.at < kScrubAnswerAgeMax;
 }
 
-void Partition::maybe_ask_for_scrub(MonotonicTime now, Outbox& outbox) const {
+void Partition::maybe_ask_for_scrub(MonotonicTime now, ShardOutput& outbox) const {
   if (!needs_scrubbed_leader() || !around_.knows_scrub_asks || !following_.is_connected() ||
       has_scrubbed_leader(now))
     return;
@@ -78,14 +78,15 @@ void Partition::maybe_ask_for_scrub(MonotonicTime now, Outbox& outbox) const {
                                        ScrubAsk{id_, role_.leader_epoch, SessionNumber(0)});
 }
 
-void Partition::on_replica(NodeId from, const ScrubAsk& ask, Now now, Outbox& outbox) {
+void Partition::on_replica(NodeId from, const ScrubAsk& ask, Now now, ShardOutput& outbox) {
   if (!check_leader(ask.leader_epoch) || !contains(role_.replicas, from) || !can_be_scrubbed())
     return;
   if (scrub_.verify(*log_, role_.leader_epoch, now))
     outbox.replica_messages.emplace_back(from, ScrubAnswer{id_, role_.leader_epoch, ask.session});
 }
 
-void Partition::on_replica(NodeId from, const ScrubAnswer& answer, Now now, Outbox& /*outbox*/) {
+void Partition::on_replica(NodeId from, const ScrubAnswer& answer, Now now,
+                           ShardOutput& /*outbox*/) {
   if (planted(Bug::kScrubAnswerIgnored)) return;
   scrubbed_leader_ = {from, answer.leader_epoch, now.mono};
   next_damage_report_ = {};

@@ -59,7 +59,7 @@ void PartitionHost::start_cold(Work work, ColdWaiter waiter) {
   cold_reads_.start({token, std::move(work)}, outbox_);
 }
 
-Outbox PartitionHost::take_outbox() {
+void PartitionHost::finish_event() {
   std::erase_if(outbox_.unreadable, [this](const Unreadable& each) {
     Partition* const partition = find(each.id);
     if (partition == nullptr) return false;
@@ -73,7 +73,20 @@ Outbox PartitionHost::take_outbox() {
   }
   for (auto& cut : std::exchange(outbox_.cuts, {}))
     start_cold(std::move(cut.plan), Cutting{cut.id});
-  return std::exchange(outbox_, {});
+  if (!outbox_.damaged.empty()) report_damaged();
+}
+
+void PartitionHost::report_damaged() {
+  const BrokerStandings& brokers = replication_.around().brokers;
+  const auto self = brokers.find(node_);
+  if (self == brokers.end() || self->second.is_fenced)
+    return outbox_.damaged.clear();  // asked again later
+  controller::ReportUnreadable command{node_, self->second.epoch, {}};
+  for (const auto& each : outbox_.damaged) {
+    command.partitions.push_back(each.id);
+    if (each.scrubbed_in != kNoLeaderEpoch) command.scrubbed_in[each.id] = each.scrubbed_in;
+  }
+  outbox_.commands.emplace_back(kDamageToken, controller::Command{std::move(command)});
 }
 
 void PartitionHost::set_isolated(bool is_isolated) {

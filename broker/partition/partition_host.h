@@ -14,12 +14,12 @@
 #include "broker/partition/cold_reads.h"
 #include "broker/partition/fetch_job.h"
 #include "broker/partition/index_cache.h"
-#include "broker/partition/outbox.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/shard_compaction.h"
 #include "broker/partition/shard_replication.h"
 #include "broker/partition/shard_scrubber.h"
 #include "broker/partition/watches.h"
+#include "broker/shard_output.h"
 
 namespace millrace::broker {
 
@@ -48,7 +48,7 @@ class PartitionHost {
  public:
   /// `unwritten_bytes_max`: see kUnwrittenBytesMax.
   /// `replica_lag_max`: replica.lag.time.max.ms.
-  PartitionHost(ShardIndex self, NodeId node, std::size_t shard_count,
+  PartitionHost(ShardIndex self, NodeId node, std::size_t shard_count, ShardOutput& output,
                 storage::ReadMemory& read_memory, Duration replica_lag_max,
                 const CompactionLimits& compaction = {},
                 std::uint64_t unwritten_bytes_max = kUnwrittenBytesMax)
@@ -60,7 +60,8 @@ class PartitionHost {
         replication_(
             node, finder(), [this](Partition& partition) { publish_changes(partition); },
             read_memory, replica_lag_max),
-        compaction_(compaction) {}
+        compaction_(compaction),
+        outbox_(output) {}
 
   /// As they are from now on.
   void set_limits(Duration retention_interval, const CompactionLimits& compaction,
@@ -91,7 +92,7 @@ class PartitionHost {
     replication_.on_received(received, now_, outbox_);
   }
   void on_stream(const ReplicaStreamChanged& changed);
-  /// The answer to Outbox::alter_partitions.
+  /// The answer to the command with kIsrToken.
   void on_isr_done(const controller::CommandResult& result) { replication_.on_isr_done(result); }
 
   void on_ask(AppendAsk ask);
@@ -110,7 +111,8 @@ class PartitionHost {
   void on_tick();
   void close();
 
-  Outbox take_outbox();
+  /// Completes the output of the event; the Shard calls it before it drains the output.
+  void finish_event();
   [[nodiscard]] const std::map<TopicPartitionId, std::unique_ptr<Partition>>& partitions() const {
     return partitions_;
   }
@@ -153,6 +155,7 @@ class PartitionHost {
   template <class Work>
   void start_cold(Work work, ColdWaiter waiter);
   void send_clients_elsewhere();
+  void report_damaged();
   void maybe_scrub();
   void on_scrubbed(const storage::ScrubPlan& plan, Result<storage::ScrubStep> step);
   void publish_offline();
@@ -182,7 +185,7 @@ class PartitionHost {
   ShardCompaction compaction_;
   ShardScrubber scrubber_;
   IndexCache index_cache_;
-  Outbox outbox_;
+  ShardOutput& outbox_;
 };
 
 }  // namespace millrace::broker

@@ -19,7 +19,8 @@ constexpr std::chrono::milliseconds kHandOverMax = kReplicaStallMax;
 /// or may be gone without anybody having noticed.
 constexpr std::chrono::milliseconds kHandOverSilence{500};
 
-void count_isr_change(const PartitionRole& before, const PartitionRole& after, Outbox& outbox) {
+void count_isr_change(const PartitionRole& before, const PartitionRole& after,
+                      ShardOutput& outbox) {
   const auto stay = static_cast<std::size_t>(std::count_if(
       before.isr.begin(), before.isr.end(), [&](NodeId id) { return contains(after.isr, id); }));
   outbox.isr_shrinks += stay < before.isr.size() ? 1 : 0;
@@ -29,7 +30,7 @@ void count_isr_change(const PartitionRole& before, const PartitionRole& after, O
 }  // namespace
 
 void Partition::on_role(const PartitionRole& role, const storage::LogConfig& config, Now now,
-                        Outbox& outbox) {
+                        ShardOutput& outbox) {
   if (log_) log_->set_config(config);
   // A new log is whole.
   if (log_ && log_->bytes() == 0 && log_->scrub_progress() == storage::ScrubProgress())
@@ -37,14 +38,14 @@ void Partition::on_role(const PartitionRole& role, const storage::LogConfig& con
   change_role(role, now, outbox);
 }
 
-bool Partition::may_go(const PartitionRole& elsewhere, Now now, Outbox& outbox) {
+bool Partition::may_go(const PartitionRole& elsewhere, Now now, ShardOutput& outbox) {
   if (elsewhere.leader == kNoNode) return true;  // deleted
   // One that is about to lead hands on what it gets.
   if (is_leader() || hand_over_) change_role(elsewhere, now, outbox);
   return !hand_over_;
 }
 
-void Partition::change_role(const PartitionRole& role, Now now, Outbox& outbox) {
+void Partition::change_role(const PartitionRole& role, Now now, ShardOutput& outbox) {
   if (hand_over_ && role.leader_epoch > hand_over_->next.leader_epoch) {
     hand_over_->later = role;
   } else if (hand_over_) {
@@ -58,7 +59,7 @@ void Partition::change_role(const PartitionRole& role, Now now, Outbox& outbox) 
   maybe_end_hand_over(now, outbox);
 }
 
-void Partition::maybe_end_hand_over(Now now, Outbox& outbox) {
+void Partition::maybe_end_hand_over(Now now, ShardOutput& outbox) {
   if (!hand_over_ || still_hands_over(now.mono)) return;
   const HandOver done = std::move(*hand_over_);
   hand_over_.reset();
@@ -91,7 +92,7 @@ bool Partition::still_hands_over(MonotonicTime now) {
   return now < std::min(hand_over_->ends_by, hand_over_->silent_by);
 }
 
-void Partition::take_role(const PartitionRole& role, Now now, Outbox& outbox) {
+void Partition::take_role(const PartitionRole& role, Now now, ShardOutput& outbox) {
   const bool is_same = role == role_;
   const bool is_new_epoch = role.leader_epoch != role_.leader_epoch || role.leader != role_.leader;
   if (role.leader == self_ && !role_.replicas.empty()) count_isr_change(role_, role, outbox);
@@ -112,7 +113,7 @@ void Partition::take_role(const PartitionRole& role, Now now, Outbox& outbox) {
     on_replica(follower, ask, now, outbox);
 }
 
-void Partition::become_leader(Now now, Outbox& outbox) {
+void Partition::become_leader(Now now, ShardOutput& outbox) {
   following_.follow({}, own_epoch(), outbox);
   followers_ = Followers(self_, role_, now.mono);
   readers_.forget();
@@ -133,7 +134,7 @@ void Partition::maybe_start_epoch() {
     log_->start_epoch(role_.leader_epoch);
 }
 
-void Partition::become_follower(Outbox& outbox) {
+void Partition::become_follower(ShardOutput& outbox) {
   followers_ = {};
   leader_log_start_ = Offset(0);  // as far as it is known
   uncommitted_.clear();

@@ -22,7 +22,7 @@ ByteView one_run(const BytesChain& chain, std::vector<std::uint8_t>& flat) {
 
 // --- As leader ---
 
-void Partition::on_replica(NodeId from, const AttachReplica& ask, Now now, Outbox& outbox) {
+void Partition::on_replica(NodeId from, const AttachReplica& ask, Now now, ShardOutput& outbox) {
   if (ask.leader_epoch > role_.leader_epoch) {
     early_attaches_.insert_or_assign(from, ask);
     return advance(now, outbox);
@@ -55,18 +55,18 @@ void Partition::on_replica(NodeId from, const AttachReplica& ask, Now now, Outbo
   advance(now, outbox);
 }
 
-void Partition::on_replica(NodeId from, const AckReplica& ack, Now now, Outbox& outbox) {
+void Partition::on_replica(NodeId from, const AckReplica& ack, Now now, ShardOutput& outbox) {
   if (ack.leader_epoch != role_.leader_epoch || !is_leader() || !log_) return;
   if (followers_.on_ack(from, ack, log_->written_end(), now.mono)) advance(now, outbox);
 }
 
 void Partition::on_replica(NodeId /*from*/, const GroupProgress& progress, Now now,
-                           Outbox& /*outbox*/) {
+                           ShardOutput& /*outbox*/) {
   if (is_leader()) readers_.on_told(progress.group, progress.committed, now.mono);
 }
 
 std::optional<storage::ReadPlan> Partition::begin_feed(NodeId follower, std::size_t bytes_max,
-                                                       Outbox& outbox) {
+                                                       ShardOutput& outbox) {
   if (!is_leader() || !log_ || fenced_) return std::nullopt;
   const auto found = followers_.sessions().find(follower);
   if (found == followers_.sessions().end()) return std::nullopt;
@@ -90,7 +90,7 @@ Offset Partition::feed_start() const {
   return is_known ? first_batch_->base : log_->log_start();
 }
 
-void Partition::reset(NodeId follower, Offset to, Outbox& outbox) {
+void Partition::reset(NodeId follower, Offset to, ShardOutput& outbox) {
   FollowerProgress& session = followers_.sessions().at(follower);
   outbox.replica_messages.emplace_back(
       follower, AttachAnswer{id_, role_.leader_epoch, session.number(), AttachOutcome::kReset, to,
@@ -98,7 +98,7 @@ void Partition::reset(NodeId follower, Offset to, Outbox& outbox) {
   session.detach();
 }
 
-bool Partition::send_data(NodeId follower, const storage::ReadResult& read, Outbox& outbox) {
+bool Partition::send_data(NodeId follower, const storage::ReadResult& read, ShardOutput& outbox) {
   FollowerProgress& session = followers_.sessions().at(follower);
   std::vector<std::uint8_t> flat;
   const ByteView run = one_run(read.bytes, flat);
@@ -123,7 +123,7 @@ bool Partition::send_data(NodeId follower, const storage::ReadResult& read, Outb
   return true;
 }
 
-void Partition::send_ends(Outbox& outbox) {
+void Partition::send_ends(ShardOutput& outbox) {
   if (!is_leader() || !log_ || fenced_) return;
   for (auto& [node, session] : followers_.sessions()) {
     if (!session.wants_ends(high_watermark_, log_->log_start())) continue;
@@ -157,13 +157,13 @@ std::optional<controller::IsrChange> Partition::propose_isr(MonotonicTime now) {
 
 // --- As follower ---
 
-void Partition::on_replica(NodeId from, const AttachAnswer& answer, Now now, Outbox& outbox) {
+void Partition::on_replica(NodeId from, const AttachAnswer& answer, Now now, ShardOutput& outbox) {
   if (!log_ || fenced_ || is_leader() || from != following_.leader()) return;
   following_.on_answer(answer, *log_, high_watermark_, now.mono, outbox);
   advance(now, outbox);
 }
 
-void Partition::on_replica(NodeId from, const ReplicaData& data, Now now, Outbox& outbox) {
+void Partition::on_replica(NodeId from, const ReplicaData& data, Now now, ShardOutput& outbox) {
   if (!log_ || fenced_ || is_leader() || from != following_.leader()) {
     if (!data.batches.empty()) outbox.replica_messages.emplace_back(from, given_back(data));
     return;
@@ -182,7 +182,7 @@ void Partition::on_replica(NodeId from, const ReplicaData& data, Now now, Outbox
   advance(now, outbox);
 }
 
-void Partition::on_stream(const ReplicaStreamChanged& changed, Now now, Outbox& outbox) {
+void Partition::on_stream(const ReplicaStreamChanged& changed, Now now, ShardOutput& outbox) {
   if (!changed.is_leader && !changed.is_connected) {
     early_attaches_.erase(changed.node);
     followers_.on_stream_lost(changed.node);
@@ -193,14 +193,14 @@ void Partition::on_stream(const ReplicaStreamChanged& changed, Now now, Outbox& 
   }
 }
 
-void Partition::on_cut(Result<storage::Cut> cut, Now now, Outbox& outbox) {
+void Partition::on_cut(Result<storage::Cut> cut, Now now, ShardOutput& outbox) {
   if (!log_ || fenced_) return;
   following_.on_cut(std::move(cut), *log_, now, outbox);
   if (following_.is_cut_blocked() && following_.is_idle()) maybe_mark_damaged(now.mono);
   advance(now, outbox);
 }
 
-void Partition::on_tick(Now now, Outbox& outbox) {
+void Partition::on_tick(Now now, ShardOutput& outbox) {
   maybe_end_hand_over(now, outbox);
   if (!is_leader()) advance(now, outbox);
 }

@@ -18,7 +18,7 @@ RetentionStats retention_stats(const storage::Log& log, double bytes_per_second)
 
 }  // namespace
 
-void Partition::on_replica(NodeId from, const LagAsk& ask, Now now, Outbox& outbox) {
+void Partition::on_replica(NodeId from, const LagAsk& ask, Now now, ShardOutput& outbox) {
   if (!check_leader(kNoLeaderEpoch) || !knows_end()) return;
   const storage::LogConfig& config = log_->config();
   const storage::ForecastConditions conditions{now.wall, write_rate_.per_second(),

@@ -71,14 +71,14 @@ Status Partition::check_parking(const AppendAsk& ask) const {
                           header.producer_id.value(), header.base_sequence.value()));
 }
 
-void Partition::park(AppendAsk ask, Now now, Outbox& outbox) {
+void Partition::park(AppendAsk ask, Now now, ShardOutput& outbox) {
   if (const Status allowed = check_parking(ask); !allowed)
     return refuse(ask, allowed.error(), outbox);
   verification_.park(std::move(ask), now.mono);
   ask_coordinators(outbox);
 }
 
-void Partition::ask_coordinators(Outbox& outbox) {
+void Partition::ask_coordinators(ShardOutput& outbox) {
   for (auto& [number, claim, producer] : verification_.take_questions()) {
     outbox.replica_messages.emplace_back(
         claim.coordinator_node,
@@ -89,7 +89,7 @@ void Partition::ask_coordinators(Outbox& outbox) {
 }
 
 void Partition::on_replica(NodeId /*from*/, const TransactionMessage& message, Now now,
-                           Outbox& outbox) {
+                           ShardOutput& outbox) {
   const auto* const verified = std::get_if<PartitionVerified>(&message.body);
   if (verified == nullptr || message.leader_epoch != role_.leader_epoch) return;
   std::vector<AppendAsk> answered = verification_.take_answered(message.session, now.mono);
@@ -113,7 +113,7 @@ void Partition::on_replica(NodeId /*from*/, const TransactionMessage& message, N
 }
 
 void Partition::refuse_parked(const std::vector<AppendAsk>& parked, kafka::KafkaError why,
-                              MonotonicTime now, Outbox& outbox) {
+                              MonotonicTime now, ShardOutput& outbox) {
   const Error error = error_of_verification(why);
   for (const AppendAsk& ask : parked) {
     const bool is_new = log_->producers().find(ask.batch.header.producer_id) == nullptr;
@@ -123,7 +123,7 @@ void Partition::refuse_parked(const std::vector<AppendAsk>& parked, kafka::Kafka
   }
 }
 
-void Partition::fail_parked(const Error& error, Outbox& outbox) {
+void Partition::fail_parked(const Error& error, ShardOutput& outbox) {
   for (const AppendAsk& ask : verification_.take_expired(MonotonicTime::max()))
     refuse(ask, error, outbox);
 }

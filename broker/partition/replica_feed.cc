@@ -14,14 +14,15 @@ bool ReplicaFeed::Node::has_room(DataClass data_class) const {
   return lanes[static_cast<std::size_t>(data_class)].under_way < size;
 }
 
-void ReplicaFeed::feed(Partition& partition, Outbox& outbox) {
+void ReplicaFeed::feed(Partition& partition, ShardOutput& outbox) {
   LastRead last;
   for (const auto& [follower, session] : partition.followers().sessions()) {
     if (session.is_attached()) feed_one(partition, follower, last, outbox);
   }
 }
 
-void ReplicaFeed::feed_one(Partition& partition, NodeId follower, LastRead& last, Outbox& outbox) {
+void ReplicaFeed::feed_one(Partition& partition, NodeId follower, LastRead& last,
+                           ShardOutput& outbox) {
   const DataClass data_class = partition.followers().class_of(follower);
   Node& node = nodes_[follower];
   while (!reading_.contains({partition.id(), follower})) {
@@ -51,12 +52,13 @@ void ReplicaFeed::feed_one(Partition& partition, NodeId follower, LastRead& last
 }
 
 void ReplicaFeed::send(Partition& partition, NodeId follower, const storage::ReadResult& read,
-                       Outbox& outbox) {
+                       ShardOutput& outbox) {
   if (partition.send_data(follower, read, outbox))
     nodes_[follower].lane(partition.followers().class_of(follower)).under_way += read.bytes.size();
 }
 
-void ReplicaFeed::on_read(const ColdFeed& cold, Result<storage::ReadResult> read, Outbox& outbox) {
+void ReplicaFeed::on_read(const ColdFeed& cold, Result<storage::ReadResult> read,
+                          ShardOutput& outbox) {
   reading_.erase({cold.id, cold.follower});
   Partition* const partition = find_(cold.id);
   if (partition == nullptr) return;
@@ -83,7 +85,8 @@ std::vector<ReplicaFeed::Feed> ReplicaFeed::find_stalled_reads(Duration elapsed)
   return stalled;
 }
 
-void ReplicaFeed::on_taken(NodeId node, DataClass data_class, std::uint64_t bytes, Outbox& outbox) {
+void ReplicaFeed::on_taken(NodeId node, DataClass data_class, std::uint64_t bytes,
+                           ShardOutput& outbox) {
   const auto found = nodes_.find(node);
   if (found == nodes_.end()) return;
   Lane& lane = found->second.lane(data_class);

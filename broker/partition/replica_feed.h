@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "broker/partition/outbox.h"
 #include "broker/partition/partition.h"
 #include "broker/replication/messages.h"
+#include "broker/shard_output.h"
 #include "storage/read_plan.h"
 
 namespace millrace::broker {
@@ -41,12 +41,12 @@ class ReplicaFeed {
   /// The window that a node told last.
   void on_window(NodeId node, const ReplicationWindow& window) { nodes_[node].window = window; }
   /// The node has done with so much data.
-  void on_taken(NodeId node, DataClass data_class, std::uint64_t bytes, Outbox& outbox);
+  void on_taken(NodeId node, DataClass data_class, std::uint64_t bytes, ShardOutput& outbox);
   /// What was under way is lost, and nobody is attached any more.
   void on_stream_lost(NodeId node) { nodes_.erase(node); }
   /// Followers of the partition may have something to get.
-  void feed(Partition& partition, Outbox& outbox);
-  void on_read(const ColdFeed& cold, Result<storage::ReadResult> read, Outbox& outbox);
+  void feed(Partition& partition, ShardOutput& outbox);
+  void on_read(const ColdFeed& cold, Result<storage::ReadResult> read, ShardOutput& outbox);
 
   /// Adds `elapsed` to the time of each read that waits for the disk, and returns the feeds whose
   /// read has taken kLeaderStallTime or more.
@@ -74,8 +74,9 @@ class ReplicaFeed {
     storage::ReadResult result;
   };
 
-  void feed_one(Partition& partition, NodeId follower, LastRead& last, Outbox& outbox);
-  void send(Partition& partition, NodeId follower, const storage::ReadResult& read, Outbox& outbox);
+  void feed_one(Partition& partition, NodeId follower, LastRead& last, ShardOutput& outbox);
+  void send(Partition& partition, NodeId follower, const storage::ReadResult& read,
+            ShardOutput& outbox);
 
   const Find find_;
   storage::ReadMemory& memory_;

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "broker/limits.h"
-#include "broker/partition/outbox.h"
 #include "broker/planted.h"
+#include "broker/shard_output.h"
 
 namespace millrace::broker {
 

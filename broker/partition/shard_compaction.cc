@@ -18,7 +18,7 @@ CompactionLimits CompactionLimits::from(const Settings& settings) {
           settings.get_double("log.cleaner.io.max.bytes.per.second")};
 }
 
-void ShardCompaction::on_tick(const Partitions& partitions, Now now, Outbox& outbox) {
+void ShardCompaction::on_tick(const Partitions& partitions, Now now, ShardOutput& outbox) {
   if (next_ == MonotonicTime())
     next_ = now.mono + limits_.interval;  // after a start others go first
   if (!limits_.is_enabled || busy_with_ || now.mono < next_) return;
@@ -45,7 +45,7 @@ void ShardCompaction::on_tick(const Partitions& partitions, Now now, Outbox& out
                                 nullptr, limits_.bytes_per_second});
 }
 
-bool ShardCompaction::save_segments(const Partitions& partitions, Now now, Outbox& outbox) {
+bool ShardCompaction::save_segments(const Partitions& partitions, Now now, ShardOutput& outbox) {
   bool is_any_saved = false;
   for (const auto& [id, partition] : partitions) {
     if (!partition->save_for_compaction(now)) continue;
@@ -55,7 +55,8 @@ bool ShardCompaction::save_segments(const Partitions& partitions, Now now, Outbo
   return is_any_saved;
 }
 
-void ShardCompaction::on_done(CompactionDone done, Partition* partition, Now now, Outbox& outbox) {
+void ShardCompaction::on_done(CompactionDone done, Partition* partition, Now now,
+                              ShardOutput& outbox) {
   const auto work = done.job.pass->take_work();
   work_.bytes_read += work.bytes_read;
   work_.bytes_written += work.bytes_written;
@@ -77,7 +78,7 @@ void ShardCompaction::on_done(CompactionDone done, Partition* partition, Now now
   next_ = now.mono;  // another one may have waited
 }
 
-void ShardCompaction::after(const Partition& partition, Outbox& outbox) {
+void ShardCompaction::after(const Partition& partition, ShardOutput& outbox) {
   if (!waiting_ || waiting_->pass->id() != partition.id()) return;
   if (partition.fenced()) return forget(partition.id());
   if (partition.log()->replacing()) return;

@@ -6,8 +6,8 @@
 
 #include "base/settings/settings.h"
 #include "broker/messages.h"
-#include "broker/partition/outbox.h"
 #include "broker/partition/partition.h"
+#include "broker/shard_output.h"
 
 namespace millrace::broker {
 
@@ -37,18 +37,18 @@ class ShardCompaction {
   void set_limits(const CompactionLimits& limits) { limits_ = limits; }
 
   /// Looks for work. What a partition wants done is settled by the caller.
-  void on_tick(const Partitions& partitions, Now now, Outbox& outbox);
+  void on_tick(const Partitions& partitions, Now now, ShardOutput& outbox);
   /// `partition` is null when it has left the node since.
-  void on_done(CompactionDone done, Partition* partition, Now now, Outbox& outbox);
+  void on_done(CompactionDone done, Partition* partition, Now now, ShardOutput& outbox);
   /// Something happened to the partition.
-  void after(const Partition& partition, Outbox& outbox);
+  void after(const Partition& partition, ShardOutput& outbox);
   void forget(const TopicPartitionId& id);
 
   /// Since the start.
   [[nodiscard]] const storage::Compaction::Work& work() const { return work_; }
 
  private:
-  static bool save_segments(const Partitions& partitions, Now now, Outbox& outbox);
+  static bool save_segments(const Partitions& partitions, Now now, ShardOutput& outbox);
 
   CompactionLimits limits_;
   MonotonicTime next_;

@@ -3,7 +3,8 @@
 namespace millrace::broker {
 
 /// Windows belong to the node, whatever has become of the partition.
-void ShardReplication::take_credit(NodeId from, const ReplicaMessage& message, Outbox& outbox) {
+void ShardReplication::take_credit(NodeId from, const ReplicaMessage& message,
+                                   ShardOutput& outbox) {
   if (const auto* attach = std::get_if<AttachReplica>(&message)) {
     feed_.on_window(from, attach->window);
   } else if (const auto* ack = std::get_if<AckReplica>(&message)) {
@@ -11,7 +12,7 @@ void ShardReplication::take_credit(NodeId from, const ReplicaMessage& message, O
   }
 }
 
-void ShardReplication::on_received(const ReplicaMessages& received, Now now, Outbox& outbox) {
+void ShardReplication::on_received(const ReplicaMessages& received, Now now, ShardOutput& outbox) {
   for (const ReplicaMessage& message : received.messages) {
     take_credit(received.from, message, outbox);
     std::visit(
@@ -36,7 +37,7 @@ void ShardReplication::on_received(const ReplicaMessages& received, Now now, Out
 
 void ShardReplication::on_stream(const ReplicaStreamChanged& changed,
                                  const std::vector<TopicPartitionId>& ids, Now now,
-                                 Outbox& outbox) {
+                                 ShardOutput& outbox) {
   if (changed.is_leader && changed.is_connected) around_.leaders.insert(changed.node);
   if (changed.is_leader && !changed.is_connected) around_.leaders.erase(changed.node);
   if (!changed.is_leader && !changed.is_connected) feed_.on_stream_lost(changed.node);
@@ -48,11 +49,11 @@ void ShardReplication::on_stream(const ReplicaStreamChanged& changed,
 }
 
 void ShardReplication::on_read(const ReplicaFeed::ColdFeed& cold, Result<storage::ReadResult> read,
-                               Outbox& outbox) {
+                               ShardOutput& outbox) {
   feed_.on_read(cold, std::move(read), outbox);
 }
 
-void ShardReplication::after(Partition& partition, Outbox& outbox) {
+void ShardReplication::after(Partition& partition, ShardOutput& outbox) {
   const TopicPartitionId& id = partition.id();
   const bool has_followers = partition.is_leader() && !partition.followers().sessions().empty();
   if (has_followers) {
@@ -75,7 +76,7 @@ void ShardReplication::forget(const TopicPartitionId& id) {
   waiting_.erase(id);
 }
 
-void ShardReplication::on_tick(Now now, Outbox& outbox) {
+void ShardReplication::on_tick(Now now, ShardOutput& outbox) {
   for (const TopicPartitionId& id : std::exchange(moved_ends_, {}))
     if (Partition* const partition = find_(id)) partition->send_ends(outbox);
   const std::vector<TopicPartitionId> waiting(waiting_.begin(), waiting_.end());
@@ -101,13 +102,14 @@ void ShardReplication::discount_own_stalls(MonotonicTime now) {
   }
 }
 
-void ShardReplication::check_isrs(MonotonicTime now, Outbox& outbox) {
+void ShardReplication::check_isrs(MonotonicTime now, ShardOutput& outbox) {
   for (const TopicPartitionId& id : led_) {
     if (auto change = find_(id)->propose_isr(now)) isr_requests_.add(std::move(*change));
   }
   const auto self = around_.brokers.find(self_);
   if (self == around_.brokers.end()) return;
-  outbox.alter_partitions = isr_requests_.take_command(self_, self->second.epoch);
+  if (auto command = isr_requests_.take_command(self_, self->second.epoch))
+    outbox.commands.emplace_back(kIsrToken, controller::Command{std::move(*command)});
 }
 
 void ShardReplication::on_isr_done(const controller::CommandResult& result) {

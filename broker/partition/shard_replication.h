@@ -6,11 +6,11 @@
 #include <vector>
 
 #include "broker/limits.h"
-#include "broker/partition/outbox.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/replica_feed.h"
 #include "broker/replication/isr_requests.h"
 #include "broker/replication/messages.h"
+#include "broker/shard_output.h"
 
 namespace millrace::broker {
 
@@ -39,25 +39,26 @@ class ShardReplication {
   }
   void set_knows_scrub_asks(bool knows) { around_.knows_scrub_asks = knows; }
 
-  void on_received(const ReplicaMessages& received, Now now, Outbox& outbox);
+  void on_received(const ReplicaMessages& received, Now now, ShardOutput& outbox);
   /// `ids` are all partitions of the shard.
   void on_stream(const ReplicaStreamChanged& changed, const std::vector<TopicPartitionId>& ids,
-                 Now now, Outbox& outbox);
+                 Now now, ShardOutput& outbox);
   void on_isr_done(const controller::CommandResult& result);
-  void on_read(const ReplicaFeed::ColdFeed& cold, Result<storage::ReadResult> read, Outbox& outbox);
+  void on_read(const ReplicaFeed::ColdFeed& cold, Result<storage::ReadResult> read,
+               ShardOutput& outbox);
 
   /// Something happened to the partition.
-  void after(Partition& partition, Outbox& outbox);
+  void after(Partition& partition, ShardOutput& outbox);
   void forget(const TopicPartitionId& id);
-  void on_tick(Now now, Outbox& outbox);
+  void on_tick(Now now, ShardOutput& outbox);
 
   std::vector<ReplicaFeed::ColdFeed> take_cold() { return feed_.take_cold(); }
   [[nodiscard]] std::string describe() const { return feed_.describe(); }
 
  private:
-  void take_credit(NodeId from, const ReplicaMessage& message, Outbox& outbox);
+  void take_credit(NodeId from, const ReplicaMessage& message, ShardOutput& outbox);
   void discount_own_stalls(MonotonicTime now);
-  void check_isrs(MonotonicTime now, Outbox& outbox);
+  void check_isrs(MonotonicTime now, ShardOutput& outbox);
 
   const NodeId self_;
   const ReplicaFeed::Find find_;

@@ -66,7 +66,7 @@ void ShardScrubber::look_for_due(const Partitions& partitions, Now now) {
 }
 
 std::optional<storage::ScrubPlan> ShardScrubber::next_step(const Partitions& partitions, Now now,
-                                                           Outbox& outbox) {
+                                                           ShardOutput& outbox) {
   if (!started_at_) started_at_ = credited_at_ = now.mono;
   if (now.mono >= next_look_) look_for_due(partitions, now);
   const Seconds passed = now.mono - std::exchange(credited_at_, now.mono);

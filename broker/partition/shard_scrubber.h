@@ -31,7 +31,7 @@ class ShardScrubber {
 
   /// The step to begin now, if any. To be called with every tick and after on_step().
   std::optional<storage::ScrubPlan> next_step(const Partitions& partitions, Now now,
-                                              Outbox& outbox);
+                                              ShardOutput& outbox);
   void on_step(const Result<storage::ScrubStep>& step);
 
   /// Since the start.

@@ -25,7 +25,7 @@ LeaderEpoch last_epoch(const storage::Log& log) {
 
 }  // namespace
 
-void SessionWithLeader::follow(const Leader& leader, BrokerEpoch self, Outbox& outbox) {
+void SessionWithLeader::follow(const Leader& leader, BrokerEpoch self, ShardOutput& outbox) {
   take_arrived_below(Offset(INT64_MAX));
   give_back(outbox);
   taken_ = {};  // what could not be sent was lost with the stream
@@ -49,7 +49,7 @@ void SessionWithLeader::wait(MonotonicTime until) {
   cut_at_.reset();
 }
 
-void SessionWithLeader::advance(storage::Log& log, Offset acked_end, Now now, Outbox& outbox) {
+void SessionWithLeader::advance(storage::Log& log, Offset acked_end, Now now, ShardOutput& outbox) {
   report(log, acked_end, outbox);
   if (state_ == State::kAttaching && now.mono >= retry_at_) wait({});  // no answer came
   if (state_ == State::kWaiting) maybe_attach(log, acked_end, now.mono, outbox);
@@ -57,7 +57,7 @@ void SessionWithLeader::advance(storage::Log& log, Offset acked_end, Now now, Ou
 }
 
 void SessionWithLeader::maybe_attach(storage::Log& log, Offset acked_end, MonotonicTime now,
-                                     Outbox& outbox) {
+                                     ShardOutput& outbox) {
   const bool is_settled = log.written_end() == log.log_end() &&
                           log.durable_log_start() == log.log_start() &&
                           (!log.truncating() || planted(Bug::kCutNotAwaited));
@@ -102,7 +102,7 @@ void SessionWithLeader::maybe_drop_damage(storage::Log& log) {
 }
 
 void SessionWithLeader::on_answer(const AttachAnswer& answer, storage::Log& log,
-                                  Offset high_watermark, MonotonicTime now, Outbox& outbox) {
+                                  Offset high_watermark, MonotonicTime now, ShardOutput& outbox) {
   if (!is_of_this_session(answer.leader_epoch, answer.session)) return;
   // The leader's log start may pass a follower that catches up.
   const bool is_expected = state_ == State::kAttaching ||
@@ -134,7 +134,7 @@ void SessionWithLeader::on_answer(const AttachAnswer& answer, storage::Log& log,
 /// Committed records are cut only where this replica is neither in sync nor eligible: an operator
 /// has let another lead that lacked them.
 void SessionWithLeader::on_diverged(const AttachAnswer& answer, storage::Log& log,
-                                    Offset high_watermark, MonotonicTime now, Outbox& outbox) {
+                                    Offset high_watermark, MonotonicTime now, ShardOutput& outbox) {
   const Offset end = truncation_point(log.epochs(), log.log_end(), answer.epoch, answer.offset);
   if (is_expendable_ && end < log.log_start()) {
     if (log.written_end() != log.log_end()) return wait(now);  // told again when all is written
@@ -154,7 +154,7 @@ void SessionWithLeader::on_diverged(const AttachAnswer& answer, storage::Log& lo
 }
 
 void SessionWithLeader::on_reset(const AttachAnswer& answer, storage::Log& log, MonotonicTime now,
-                                 Outbox& outbox) {
+                                 ShardOutput& outbox) {
   if (answer.offset < Offset(0)) return refuse("begins before all offsets", now, outbox);
   // Nobody whose records are needed is told to drop them. Metadata that says otherwise may be on
   // its way here.
@@ -167,7 +167,7 @@ void SessionWithLeader::on_reset(const AttachAnswer& answer, storage::Log& log, 
   state_ = State::kRestarting;
 }
 
-void SessionWithLeader::maybe_plan_cut(storage::Log& log, TimestampMs wall, Outbox& outbox) {
+void SessionWithLeader::maybe_plan_cut(storage::Log& log, TimestampMs wall, ShardOutput& outbox) {
   if (locating_ || log.truncating() || log.written_end() != log.log_end()) return;
   if (*cut_at_ >= log.log_end()) return wait({});  // what was to go is gone
   locating_ = cut_at_;
@@ -175,7 +175,7 @@ void SessionWithLeader::maybe_plan_cut(storage::Log& log, TimestampMs wall, Outb
 }
 
 void SessionWithLeader::on_cut(Result<storage::Cut> cut, storage::Log& log, Now now,
-                               Outbox& outbox) {
+                               ShardOutput& outbox) {
   const auto located = std::exchange(locating_, std::nullopt);
   if (state_ != State::kTruncating || located != cut_at_) return;  // another leader has come
   if (!cut && is_expendable_ && log.damage()) {                    // more of it than was known
@@ -216,7 +216,7 @@ Status SessionWithLeader::append(const ReplicaData& data, storage::Log& log, Tim
 
 std::optional<SessionWithLeader::LeaderState> SessionWithLeader::on_data(const ReplicaData& data,
                                                                          storage::Log& log, Now now,
-                                                                         Outbox& outbox) {
+                                                                         ShardOutput& outbox) {
   const bool fits = is_of_this_session(data.leader_epoch, data.session) &&
                     state_ == State::kFollowing && data.from == log.log_end();
   Status stored;
@@ -233,7 +233,7 @@ std::optional<SessionWithLeader::LeaderState> SessionWithLeader::on_data(const R
   return std::nullopt;
 }
 
-void SessionWithLeader::report(const storage::Log& log, Offset acked_end, Outbox& outbox) {
+void SessionWithLeader::report(const storage::Log& log, Offset acked_end, ShardOutput& outbox) {
   take_arrived_below(log.written_end());
   const bool has_news = acked_end > reported_end_ || log.durable_log_start() > reported_start_ ||
                         is_slow_ != told_slow_;
@@ -247,7 +247,7 @@ void SessionWithLeader::report(const storage::Log& log, Offset acked_end, Outbox
   }
 }
 
-void SessionWithLeader::on_write_failed(Outbox& outbox) {
+void SessionWithLeader::on_write_failed(ShardOutput& outbox) {
   has_room_ = false;
   take_arrived_below(Offset(INT64_MAX));
   give_back(outbox);
@@ -259,7 +259,7 @@ void SessionWithLeader::on_room() {
   if (!told_room_ && (state_ == State::kFollowing || state_ == State::kAttaching)) wait({});
 }
 
-void SessionWithLeader::refuse(const std::string& what, MonotonicTime now, Outbox& outbox) {
+void SessionWithLeader::refuse(const std::string& what, MonotonicTime now, ShardOutput& outbox) {
   outbox.refused.push_back(
       {ErrorCode::kCorrupt,
        fmt::format("what node {} says of partition {} of topic {} {}", leader_.node.value(),
@@ -277,7 +277,7 @@ void SessionWithLeader::take_arrived_below(Offset end) {
 }
 
 /// One for each class that has something to give back; at least one when there is news.
-void SessionWithLeader::send_acks(bool has_news, Outbox& outbox) {
+void SessionWithLeader::send_acks(bool has_news, ShardOutput& outbox) {
   for (const DataClass data_class : {DataClass::kInSync, DataClass::kCatchUp}) {
     auto& bytes = taken_[static_cast<std::size_t>(data_class)];
     if (bytes == 0 && !has_news) continue;

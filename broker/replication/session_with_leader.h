@@ -8,8 +8,8 @@
 
 #include "base/clock.h"
 #include "base/ids.h"
-#include "broker/partition/outbox.h"
 #include "broker/replication/messages.h"
+#include "broker/shard_output.h"
 #include "storage/log.h"
 #include "storage/truncation.h"
 
@@ -55,7 +55,7 @@ class SessionWithLeader {
 
   /// From now on it is `leader` that is followed, by this node's incarnation `self`. What was under
   /// way of the leader before is over.
-  void follow(const Leader& leader, BrokerEpoch self, Outbox& outbox);
+  void follow(const Leader& leader, BrokerEpoch self, ShardOutput& outbox);
   void on_stream(bool is_connected);
   /// Whether this replica counts neither as in sync nor as eligible to lead. Only then damage in
   /// its log may be cut off, to be fetched again.
@@ -65,20 +65,20 @@ class SessionWithLeader {
 
   /// Reports what is durable or written since, and does what can be done now: attaching, planning a
   /// cut. To be called after every other call, every event of the log and every tick.
-  void advance(storage::Log& log, Offset acked_end, Now now, Outbox& outbox);
+  void advance(storage::Log& log, Offset acked_end, Now now, ShardOutput& outbox);
 
   void on_answer(const AttachAnswer& answer, storage::Log& log, Offset high_watermark,
-                 MonotonicTime now, Outbox& outbox);
+                 MonotonicTime now, ShardOutput& outbox);
   /// Nothing when it was dropped.
   std::optional<LeaderState> on_data(const ReplicaData& data, storage::Log& log, Now now,
-                                     Outbox& outbox);
+                                     ShardOutput& outbox);
   /// The cut that advance() asked for was located.
-  void on_cut(Result<storage::Cut> cut, storage::Log& log, Now now, Outbox& outbox);
+  void on_cut(Result<storage::Cut> cut, storage::Log& log, Now now, ShardOutput& outbox);
 
   /// A cut or a new beginning is durable.
   void on_truncated();
   /// The log took back what was not written; the disk is full.
-  void on_write_failed(Outbox& outbox);
+  void on_write_failed(ShardOutput& outbox);
   /// The disk may have room again.
   void on_room();
 
@@ -107,18 +107,19 @@ class SessionWithLeader {
     return epoch == leader_.epoch && session == session_;
   }
   void wait(MonotonicTime until);
-  void report(const storage::Log& log, Offset acked_end, Outbox& outbox);
-  void maybe_attach(storage::Log& log, Offset acked_end, MonotonicTime now, Outbox& outbox);
+  void report(const storage::Log& log, Offset acked_end, ShardOutput& outbox);
+  void maybe_attach(storage::Log& log, Offset acked_end, MonotonicTime now, ShardOutput& outbox);
   void maybe_drop_damage(storage::Log& log);
-  void maybe_plan_cut(storage::Log& log, TimestampMs wall, Outbox& outbox);
+  void maybe_plan_cut(storage::Log& log, TimestampMs wall, ShardOutput& outbox);
   void on_diverged(const AttachAnswer& answer, storage::Log& log, Offset high_watermark,
-                   MonotonicTime now, Outbox& outbox);
-  void on_reset(const AttachAnswer& answer, storage::Log& log, MonotonicTime now, Outbox& outbox);
-  void refuse(const std::string& what, MonotonicTime now, Outbox& outbox);
+                   MonotonicTime now, ShardOutput& outbox);
+  void on_reset(const AttachAnswer& answer, storage::Log& log, MonotonicTime now,
+                ShardOutput& outbox);
+  void refuse(const std::string& what, MonotonicTime now, ShardOutput& outbox);
   Status append(const ReplicaData& data, storage::Log& log, TimestampMs wall);
   void take(DataClass data_class, std::uint64_t bytes);
-  void give_back(Outbox& outbox) { send_acks(false, outbox); }
-  void send_acks(bool has_news, Outbox& outbox);
+  void give_back(ShardOutput& outbox) { send_acks(false, outbox); }
+  void send_acks(bool has_news, ShardOutput& outbox);
   void take_arrived_below(Offset end);
 
   const TopicPartitionId id_;

@@ -29,7 +29,7 @@ void MarkerWriter::write(Writing writing) {
   ask.leader_epoch = writing.leader_epoch;
   ask.marker = writing.write;
   writing_.emplace(ask.asker.token, std::move(writing));
-  messages_.emplace_back(self_, ShardMessage{std::move(ask)});
+  output_.messages.emplace_back(self_, ShardMessage{std::move(ask)});
 }
 
 void MarkerWriter::on(const AppendAnswer& outcome) {
@@ -43,13 +43,13 @@ void MarkerWriter::answer(const Writing& writing, AppendAnswer outcome) {
   if (const auto* const ask = std::get_if<AbortAsk>(&writing.asked)) {
     outcome.token = ask->asker.token;
     outcome.slot = ask->slot;
-    messages_.emplace_back(ask->asker.shard, ShardMessage{std::move(outcome)});
+    output_.messages.emplace_back(ask->asker.shard, ShardMessage{std::move(outcome)});
     return;
   }
   // A partition that has seen a later epoch of the producer has had this marker.
   const bool is_done = !outcome.error || outcome.error->code == ErrorCode::kInvalidProducerEpoch;
   const auto& [node, message] = std::get<FromCoordinator>(writing.asked);
-  answers_.emplace_back(node, message.reply(MarkerWritten{is_done}));
+  output_.replica_messages.emplace_back(node, message.reply(MarkerWritten{is_done}));
 }
 
 }  // namespace millrace::broker

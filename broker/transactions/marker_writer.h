@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "broker/coordination/tokens.h"
-#include "broker/messages.h"
+#include "broker/shard_output.h"
 
 namespace millrace::broker {
 
@@ -19,20 +19,14 @@ class GroupHost;
 class MarkerWriter {
  public:
   /// `groups` outlives it.
-  MarkerWriter(ShardIndex self, GroupHost& groups) : self_(self), groups_(groups) {}
+  MarkerWriter(ShardIndex self, GroupHost& groups, ShardOutput& output)
+      : self_(self), groups_(groups), output_(output) {}
 
   void begin(Now now) { now_ = now; }
   /// Requires: its body is a WriteMarker.
   void on_message(NodeId from, const TransactionMessage& message);
   void on_ask(const AbortAsk& ask);
   void on(const AppendAnswer& outcome);
-
-  std::vector<std::pair<ShardIndex, ShardMessage>> take_messages() {
-    return std::exchange(messages_, {});
-  }
-  std::vector<std::pair<NodeId, TransactionMessage>> take_answers() {
-    return std::exchange(answers_, {});
-  }
 
  private:
   using FromCoordinator = std::pair<NodeId, TransactionMessage>;
@@ -48,11 +42,10 @@ class MarkerWriter {
 
   const ShardIndex self_;
   GroupHost& groups_;
+  ShardOutput& output_;
   Now now_{};
   Tokens tokens_{TokenOwner::kMarkers};
   std::map<std::uint64_t, Writing> writing_;
-  std::vector<std::pair<ShardIndex, ShardMessage>> messages_;
-  std::vector<std::pair<NodeId, TransactionMessage>> answers_;
 };
 
 }  // namespace millrace::broker

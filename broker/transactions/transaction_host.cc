@@ -40,7 +40,8 @@ void TransactionHost::pass_on(const TopicPartitionId& id, Led& led) {
     led.markers.add(ending, *led.coordinator.find(ending), *image_, now_.mono);
   for (const std::string& done : led.markers.take_done()) led.coordinator.on_markers_written(done);
   for (const auto& append : led.coordinator.take_appends()) logs_.append(id, append);
-  for (auto& each : led.markers.take_messages()) for_leaders_.push_back(std::move(each));
+  for (auto& [leader, marker] : led.markers.take_messages())
+    output_.replica_messages.emplace_back(leader, std::move(marker));
   evicted_ids_ += led.coordinator.take_eviction_count();
   if (led.coordinator.used_ratio() >= kTransactionalIdsWarningRatio &&
       !std::exchange(led.has_warned_of_ids, true)) {
@@ -96,7 +97,8 @@ void TransactionHost::on_resigned(const TopicPartitionId& id) {
 
 void TransactionHost::on_ask(TransactionAsk ask) {
   auto answer = [this, asker = ask.asker](const TransactionOutcome& outcome) {
-    messages_.emplace_back(asker.shard, ShardMessage{TransactionAnswer{asker.token, outcome}});
+    output_.messages.emplace_back(asker.shard,
+                                  ShardMessage{TransactionAnswer{asker.token, outcome}});
   };
   if (const KafkaError error = logs_.refusal(ask.id); error != KafkaError::kNone)
     return answer({error});
@@ -114,13 +116,13 @@ void TransactionHost::on_ask(const DescribeTransactionAsk& ask) {
       answer.error = KafkaError::kTransactionalIdNotFound;
     }
   }
-  messages_.emplace_back(ask.asker.shard, ShardMessage{std::move(answer)});
+  output_.messages.emplace_back(ask.asker.shard, ShardMessage{std::move(answer)});
 }
 
 void TransactionHost::on_ask(const ListTransactionsAsk& ask) {
   ListTransactionsAnswer answer{ask.asker.token, ask.slot, logs_.loading_count() > 0, {}};
   for (const auto& [id, led] : led_) led.coordinator.list(answer.transactions);
-  messages_.emplace_back(ask.asker.shard, ShardMessage{std::move(answer)});
+  output_.messages.emplace_back(ask.asker.shard, ShardMessage{std::move(answer)});
 }
 
 // --- Leaders of partitions ---
@@ -145,7 +147,7 @@ void TransactionHost::verify(NodeId from, const TransactionMessage& message,
   if (image_ == nullptr || image_->partition(message.sender) == nullptr)
     error = KafkaError::kCoordinatorNotAvailable;
   if (error != KafkaError::kNone) {
-    for_leaders_.emplace_back(from, std::move(reply));
+    output_.replica_messages.emplace_back(from, std::move(reply));
     return;
   }
   Led& led = begin_with(message.id);
@@ -158,7 +160,7 @@ void TransactionHost::verify(NodeId from, const TransactionMessage& message,
         const bool is_overlooked =
             planted(Bug::kFencedEpochVerified) && outcome.error == KafkaError::kProducerFenced;
         reply.body = PartitionVerified{is_overlooked ? KafkaError::kNone : outcome.error};
-        for_leaders_.emplace_back(from, std::move(reply));
+        output_.replica_messages.emplace_back(from, std::move(reply));
       });
   pass_on(message.id, led);
 }

@@ -25,16 +25,17 @@ PartitionIndex transactions_partition_of(const std::string& transactional_id,
 class TransactionHost final : private CoordinatorLogs::Host {
  public:
   /// `id_expiry`: transactional.id.expiration.ms.
-  TransactionHost(ShardIndex self, std::size_t shard_count, Duration id_expiry)
+  TransactionHost(ShardIndex self, std::size_t shard_count, Duration id_expiry, ShardOutput& output)
       : id_expiry_(id_expiry),
-        logs_(kTransactionsTopic, self, shard_count, TokenOwner::kTransactionLogs, *this) {}
+        output_(output),
+        logs_(kTransactionsTopic, self, shard_count, TokenOwner::kTransactionLogs, *this, output) {}
 
   void begin(Now now) {
     now_ = now;
     logs_.begin(now);
   }
   void on_metadata(const controller::ImagePtr& image, NodeId self);
-  /// Gets the answers with its tokens, and has the messages for this shard's partitions.
+  /// Gets the answers with its tokens.
   [[nodiscard]] CoordinatorLogs& logs() { return logs_; }
 
   void on_ask(TransactionAsk ask);
@@ -45,13 +46,6 @@ class TransactionHost final : private CoordinatorLogs::Host {
   void on_stream(const ReplicaStreamChanged& changed);
   void on_tick();
 
-  std::vector<std::pair<ShardIndex, ShardMessage>> take_messages() {
-    return std::exchange(messages_, {});
-  }
-  /// For the leaders of partitions, on this node or others.
-  std::vector<std::pair<NodeId, TransactionMessage>> take_for_leaders() {
-    return std::exchange(for_leaders_, {});
-  }
   /// Of the fullest partition; see TransactionCoordinator::used_ratio().
   [[nodiscard]] double used_id_ratio() const;
   [[nodiscard]] std::uint64_t evicted_ids() const { return evicted_ids_; }
@@ -84,13 +78,12 @@ class TransactionHost final : private CoordinatorLogs::Host {
   void pass_on(const TopicPartitionId& id, Led& led);
 
   const Duration id_expiry_;
+  ShardOutput& output_;
   Now now_{};
   controller::ImagePtr image_;
   CoordinatorLogs logs_;
   std::map<TopicPartitionId, Led> led_;
   std::uint64_t evicted_ids_ = 0;
-  std::vector<std::pair<ShardIndex, ShardMessage>> messages_;
-  std::vector<std::pair<NodeId, TransactionMessage>> for_leaders_;
 };
 
 }  // namespace millrace::broker

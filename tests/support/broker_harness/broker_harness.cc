@@ -38,10 +38,12 @@ class BrokerHarness::Ports final : public broker::ShardPorts {
   void run_compaction(broker::CompactionJob job) override {
     sim::FreePace pace;
     auto next = job.pass->run(harness_.disk_, pace);
-    harness_.tell(shard_, ShardMessage{broker::CompactionDone{std::move(job), std::move(next)}});
+    harness_.mail_.emplace_back(
+        shard_, ShardMessage{broker::CompactionDone{std::move(job), std::move(next)}});
   }
   void run_store(broker::GroupStoreJob job) override {
-    harness_.tell(shard_, ShardMessage{broker::run_store_job(harness_.group_store_, job)});
+    harness_.mail_.emplace_back(shard_,
+                                ShardMessage{broker::run_store_job(harness_.group_store_, job)});
   }
   void check_records(broker::RecordCheckJob job) override {
     harness_.record_checks_.emplace_back(shard_, std::move(job));

@@ -120,7 +120,7 @@ class Node {
   explicit Node(std::int64_t log_start = 0) : log(log_start) { start(); }
 
   void start() {
-    archive_ = std::make_unique<GroupArchive>(ShardIndex(0));
+    archive_ = std::make_unique<GroupArchive>(ShardIndex(0), output_);
     archive_->on_hosted({kId});
   }
   /// The process ends: what the store has not flushed is gone.
@@ -151,11 +151,11 @@ class Node {
   void settle() {
     for (bool is_busy = true; is_busy;) {
       is_busy = false;
-      for (auto& [to, message] : archive_->take_messages()) {
+      for (auto& [to, message] : std::exchange(output_.messages, {})) {
         is_busy = true;
         archive_->on(log.answer(std::get<FetchAsk>(message.body)), now_);
       }
-      for (const GroupStoreJob& job : archive_->take_jobs()) {
+      for (const GroupStoreJob& job : std::exchange(output_.group_store_jobs, {})) {
         is_busy = true;
         archive_->on(run(job), now_);
       }
@@ -170,6 +170,7 @@ class Node {
     return done;
   }
 
+  ShardOutput output_;
   std::unique_ptr<GroupArchive> archive_;
   MonotonicTime now_{seconds(1)};
   bool is_store_broken_ = false;

@@ -70,7 +70,9 @@ std::unique_ptr<storage::Log> ReplicaGroup::open_log(Node& node) {
 void ReplicaGroup::start(NodeId id) {
   Node& node = nodes_.at(id);
   node.epoch = BrokerEpoch(++last_epoch_);
-  node.host = std::make_unique<PartitionHost>(kShard, id, 1, memory_, std::chrono::seconds(5));
+  node.output = std::make_unique<ShardOutput>();
+  node.host = std::make_unique<PartitionHost>(kShard, id, 1, *node.output, memory_,
+                                              std::chrono::seconds(5));
   node.host->set_limits(std::chrono::seconds(30), {}, {.bytes_per_second = 1e8});
   node.host->set_knows_scrub_asks(true);
   auto log = open_log(node);
@@ -261,9 +263,10 @@ bool ReplicaGroup::run(NodeId id) {
   Node& node = nodes_.at(id);
   if (!node.host) return false;
   node.host->begin(now_);
-  Outbox outbox = node.host->take_outbox();
+  node.host->finish_event();
+  ShardOutput outbox = std::exchange(*node.output, {});
   const bool has_worked = !outbox.writes.empty() || !outbox.cold_jobs.empty() ||
-                          !outbox.replica_messages.empty() || outbox.alter_partitions;
+                          !outbox.replica_messages.empty() || !outbox.commands.empty();
   for (auto& op : outbox.writes) node.writer->submit(std::move(op));
   for (auto& [shard, message] : outbox.messages) {
     if (auto* answer = std::get_if<AppendAnswer>(&message.body)) answers[answer->token] = *answer;
@@ -282,7 +285,10 @@ bool ReplicaGroup::run(NodeId id) {
   const bool reads = !node.cold_jobs.empty() && !hung_reads.contains(id);
   for (const auto& job : reads ? std::exchange(node.cold_jobs, {}) : std::vector<ColdJob>())
     node.host->on_cold_done(run_cold(*node.disk, job, memory_));
-  if (outbox.alter_partitions) carry_out(*outbox.alter_partitions);
+  for (const auto& [token, request] : outbox.commands) {
+    const auto& command = std::get<controller::Command>(request).body;
+    if (const auto* change = std::get_if<controller::AlterPartitions>(&command)) carry_out(*change);
+  }
   if (!outbox.damaged.empty()) relieve(id);
   return run_disk(id) || has_worked || reads;
 }

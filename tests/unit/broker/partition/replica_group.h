@@ -96,6 +96,7 @@ class ReplicaGroup {
   struct Node {
     std::unique_ptr<sim::SimFileSystem> disk;
     std::unique_ptr<storage::DirectoryWriter> writer;
+    std::unique_ptr<ShardOutput> output;
     std::unique_ptr<PartitionHost> host;  // null while it does not run
     BrokerEpoch epoch{0};
     std::optional<Offset> recorded_end;

@@ -28,24 +28,40 @@ struct CutPlan {
   storage::TruncationPlan plan;
 };
 
-/// What the partitions of a shard want done, in order. Filled while one event is handled, emptied
-/// by the Shard when it is done.
-struct Outbox {
+/// Of the one command about in-sync replicas that is under way; the desk counts from 1.
+inline constexpr std::uint64_t kIsrToken = UINT64_MAX;
+/// Of the commands about damaged replicas: nobody waits for their answers.
+inline constexpr std::uint64_t kDamageToken = UINT64_MAX - 1;
+
+/// Everything that the parts of a shard produce while they handle one event. Each list is in the
+/// order of production. The Shard owns the output, and drains it after each event.
+struct ShardOutput {
   std::vector<storage::WriteOp> writes;
-  std::vector<std::pair<ShardIndex, ShardMessage>> messages;
   std::vector<ColdJob> cold_jobs;
+  std::vector<CompactionJob> compactions;
+  std::vector<GroupStoreJob> group_store_jobs;
+  std::optional<PasswordJob> password_check;
+  std::optional<RecordCheckJob> record_check;
+  std::vector<std::pair<ShardIndex, ShardMessage>> messages;
+  std::vector<std::pair<NodeId, ReplicaMessage>> replica_messages;
+  std::vector<std::pair<std::uint64_t, controller::Request>> commands;
+  std::vector<std::pair<RequestId, Reply>> replies;
   std::vector<TopicPartitionId> let_go;
+
+  // For the node's log and its metrics.
+  std::vector<FailedCompaction> failed_compactions;
   std::vector<Unreadable> unreadable;  // see ShardPorts::on_unreadable
   std::vector<DamagedReplica> damaged;
-  std::vector<std::pair<NodeId, ReplicaMessage>> replica_messages;
-  std::vector<CutPlan> cuts;
-  std::optional<controller::AlterPartitions> alter_partitions;  // answered by on_isr_done
-  std::vector<CompactionJob> compactions;
-  std::vector<FailedCompaction> failed_compactions;
   std::vector<Error> refused;  // see ShardPorts::on_refused_replica
+  std::vector<GroupRebalance> rebalances;
+  std::vector<PartitionWarning> warnings;
+  std::vector<LoginReport> logins;
+  std::vector<AuditReport> audit;
   std::uint32_t isr_shrinks = 0;
   std::uint32_t isr_expands = 0;
   std::uint32_t damage_found = 0;
+
+  std::vector<CutPlan> cuts;  // PartitionHost::finish_event() turns them into cold jobs
 
   template <class Message>
   void send(ShardIndex to, Message message) {
