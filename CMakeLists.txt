@@ -12,6 +12,7 @@ enable_testing()
 
 # From the bottom layer to the top; tests/tidy checks the arrows on every #include.
 add_subdirectory(base)
+add_subdirectory(security)
 add_subdirectory(proto)
 add_subdirectory(storage)
 add_subdirectory(raft)

@@ -2,11 +2,12 @@
 
 #include <absl/strings/ascii.h>
 #include <fmt/format.h>
+#include <openssl/sha.h>
 
 #include <algorithm>
 #include <array>
 
-#include "base/scram_keys.h"
+#include "base/check.h"
 #include "base/utf8.h"
 
 namespace millrace {
@@ -21,7 +22,9 @@ Result<ClusterId> ClusterId::parse(std::string_view text) {
                             "and without a space at either end",
                             kClusterIdBytesMax));
   }
-  const std::string digest = scram_digest(ScramHash::kSha256, text);
+  std::array<std::uint8_t, SHA256_DIGEST_LENGTH> digest{};
+  CHECK(SHA256(reinterpret_cast<const std::uint8_t*>(text.data()), text.size(), digest.data()) !=
+        nullptr);
   std::array<std::uint8_t, Uuid::kBytes> bytes{};
   std::copy_n(digest.begin(), bytes.size(), bytes.begin());
   return ClusterId{Uuid(bytes), std::string(text)};

@@ -2,11 +2,11 @@
 
 #include <map>
 
-#include "base/scram_keys.h"
 #include "base/utf8.h"
 #include "broker/handlers/commanding.h"
 #include "broker/sasl/mechanism.h"
 #include "controller/metadata/security_level.h"
+#include "security/scram_keys.h"
 
 namespace millrace::broker {
 

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "base/scram_keys.h"
 #include "broker/sasl/mechanism.h"
+#include "security/scram_keys.h"
 
 namespace millrace::broker {
 namespace {

@@ -4,8 +4,8 @@
 #include <optional>
 #include <string_view>
 
-#include "base/scram_keys.h"
 #include "controller/metadata/scram_credential.h"
+#include "security/scram_keys.h"
 
 namespace millrace::broker {
 

@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "base/scram_keys.h"
+#include "security/scram_keys.h"
 
 namespace millrace::cli {
 

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/scram_keys.h"
+#include "security/scram_keys.h"
 
 namespace millrace::cli {
 

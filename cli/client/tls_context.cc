@@ -5,8 +5,8 @@
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/ssl/context.hpp>
 
-#include "base/trust_store.h"
 #include "cli/client/key_store.h"
+#include "security/trust_store.h"
 
 namespace millrace::cli {
 namespace {

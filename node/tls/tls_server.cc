@@ -8,9 +8,9 @@
 #include <limits>
 #include <span>
 
-#include "base/trust_store.h"
 #include "node/tls/handshake_problem.h"
 #include "node/tls/stores.h"
+#include "security/trust_store.h"
 
 namespace millrace::node {
 namespace {

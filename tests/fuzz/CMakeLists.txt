@@ -14,4 +14,4 @@ millrace_fuzzer(fuzz_peer_codec peer_codec_fuzz.cc ${top}/tests/unit/node/peer/r
 millrace_fuzzer(fuzz_replication_codec replication_codec_fuzz.cc ${top}/node/replication/frame_codec.cc
   RUNS 20000 DEPS millrace_storage millrace_replication_proto)
 millrace_fuzzer(fuzz_sasl_token sasl_token_fuzz.cc ${top}/broker/sasl/plain_token.cc ${top}/broker/sasl/scram_server.cc
-  RUNS 20000 DEPS millrace_controller)
+  RUNS 20000 DEPS millrace_controller millrace_security)

@@ -9,6 +9,7 @@ import re
 # prefixes too; "=" in front of one means exactly that layer, without what lies below it.
 LAYERS = {
     "base": ["base"],
+    "security": ["base", "security"],
     "proto/kafka/codec": ["base", "proto/kafka/codec", "proto/kafka/errors", "proto/kafka/messages"],
     "proto/kafka/errors": ["base", "proto/kafka/errors"],
     "proto/kafka/records": ["base", "proto/kafka/records"],
@@ -17,21 +18,23 @@ LAYERS = {
     "raft": ["base", "raft"],
     "controller": ["base", "controller"],
     "controller/metadata/commands": ["base", "controller/metadata", "proto/command.pb.h"],
-    "broker": ["base", "broker", "proto/kafka", "=storage", "controller/metadata"],
-    "node": ["base", "broker", "controller", "node", "proto/kafka/records", "raft", "storage"],
+    "broker": ["base", "broker", "proto/kafka", "=storage", "controller/metadata", "security/base64.h",
+               "security/scram_keys.h", "security/scram_message.h"],
+    "node": ["base", "broker", "controller", "node", "proto/kafka/records", "raft", "security", "storage"],
     "node/metadata_log": ["base", "controller", "node/metadata_log", "proto/kafka/records", "raft", "=storage"],
-    "node/peer": ["base", "node/log", "node/loops", "node/net", "node/peer", "node/tls", "proto/peer.pb.h", "raft"],
-    "node/tls": ["base", "node/log", "node/loops", "node/tls"],
+    "node/peer": ["base", "node/log", "node/loops", "node/net", "node/peer", "node/tls", "proto/peer.pb.h", "raft",
+                  "security"],
+    "node/tls": ["base", "node/log", "node/loops", "node/tls", "security"],
     "node/replication": ["base", "broker", "controller/metadata", "node/log", "node/loops", "node/net", "node/peer",
                          "node/replication", "proto/replication.pb.h"],
     # Plans and decisions of the controller, made for any cluster by what it tells.
     "cli": ["base", "cli", "controller/metadata/acl.h", "controller/metadata/acl_rules.h",
             "controller/metadata/version_feature.h",
-            "controller/placement/rack_loss.h", "controller/placement/replica_plan.h", "proto/kafka"],
+            "controller/placement/rack_loss.h", "controller/placement/replica_plan.h", "proto/kafka", "security"],
     # Commands on the disk of a node that does not run: what they write must be what a node reads.
     "cli/offline": ["base", "cli", "controller/metadata", "node/metadata_log", "raft/types.h", "raft/voter_set.h",
-                    "storage"],
-    "tests": ["base", "broker", "cli", "controller", "node", "proto", "raft", "storage", "tests"],
+                    "security", "storage"],
+    "tests": ["base", "broker", "cli", "controller", "node", "proto", "raft", "security", "storage", "tests"],
 }
 
 # Files that may include more than its layer.
@@ -43,7 +46,8 @@ EXCEPTIONS = {
 # Headers of libraries, by the folders and files that may include them. What is not named here is
 # free for all: the standard library, fmt, abseil, tl::expected.
 LIBRARIES = {
-    r"(boost|openssl)/.*": ["node", "cli/client", "cli/tls", "base/scram_keys.cc", "base/trust_store.cc", "tests"],
+    r"boost/.*": ["node", "cli/client", "tests"],
+    r"openssl/.*": ["security", "node", "cli/client", "cli/tls", "base/cluster_id.cc", "tests"],
     r"google/protobuf/.*|.*\.pb\.h": ["controller/metadata/codec.cc", "controller/metadata/command_codec.cc",
                                        "controller/metadata/commands", "node/peer", "node/replication/frame_codec.cc"],
     r"grpc(pp)?/.*": ["node/peer", "tests/unit/node/peer"],

@@ -1,7 +1,7 @@
 #include "broker/handlers/51_alter_user_scram_credentials.h"
 
-#include "base/scram_keys.h"
 #include "proto/kafka/messages/describe_user_scram_credentials.h"
+#include "security/scram_keys.h"
 #include "tests/support/broker_harness/broker_harness.h"
 #include "tests/support/catch.h"
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "base/scram_keys.h"
 #include "controller/metadata/scram_credential.h"
+#include "security/scram_keys.h"
 #include "tests/support/catch.h"
 
 namespace millrace::broker {

@@ -1,6 +1,6 @@
 #include "cli/offline/add_scram.h"
 
-#include "base/scram_keys.h"
+#include "security/scram_keys.h"
 #include "tests/support/catch.h"
 
 namespace millrace::cli {

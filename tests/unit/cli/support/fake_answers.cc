@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "base/scram_keys.h"
 #include "cli/text/encoding.h"
 #include "proto/kafka/messages/all.h"
+#include "security/scram_keys.h"
 
 namespace millrace::cli::test {
 namespace {

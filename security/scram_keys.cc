@@ -1,4 +1,4 @@
-#include "base/scram_keys.h"
+#include "security/scram_keys.h"
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>

@@ -1,4 +1,4 @@
-#include "base/trust_store.h"
+#include "security/trust_store.h"
 
 #include <openssl/err.h>
 #include <openssl/x509v3.h>

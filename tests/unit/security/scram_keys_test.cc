@@ -1,4 +1,4 @@
-#include "base/scram_keys.h"
+#include "security/scram_keys.h"
 
 #include <absl/strings/escaping.h>
 

@@ -1,0 +1,1 @@
+millrace_library(millrace_security DEPS millrace_base OpenSSL::SSL)

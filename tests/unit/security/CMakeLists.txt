@@ -1,0 +1,1 @@
+millrace_test(unit_security DEPS millrace_security LABELS unit)
