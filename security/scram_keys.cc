@@ -56,6 +56,13 @@ ScramKeys scram_keys(ScramHash hash, std::string_view salted_password) {
           scram_hmac(hash, salted_password, "Server Key")};
 }
 
+std::string scram_xor(std::string_view a, std::string_view b) {
+  CHECK(a.size() == b.size());
+  std::string result(a);
+  for (std::size_t i = 0; i < a.size(); ++i) result[i] = static_cast<char>(a[i] ^ b[i]);
+  return result;
+}
+
 bool equal_secrets(std::string_view a, std::string_view b) {
   return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
 }

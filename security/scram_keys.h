@@ -25,6 +25,9 @@ struct ScramKeys {
 };
 ScramKeys scram_keys(ScramHash hash, std::string_view salted_password);
 
+/// Turns ClientKey into ClientProof and back, given ClientSignature. Requires: equal sizes.
+std::string scram_xor(std::string_view a, std::string_view b);
+
 /// Takes as long for equal texts as for others of the same length.
 bool equal_secrets(std::string_view a, std::string_view b);
 

@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include "base/check.h"
-#include "cli/client/scram_client.h"
 #include "cli/client/scram_mechanism.h"
-#include "cli/text/encoding.h"
+#include "security/base64.h"
+#include "security/scram_client.h"
 
 namespace millrace::cli {
 namespace {
@@ -35,7 +35,7 @@ Answer<void> log_in_by_scram(ScramClient client, const std::string& node, const 
 Answer<void> log_in(const SaslOptions& options, const std::string& node, const SendToken& send) {
   if (const auto* mechanism = scram_mechanism_named(options.mechanism)) {
     return log_in_by_scram(ScramClient(mechanism->hash, options.user, options.password,
-                                       base64(random_bytes(kNonceBytes))),
+                                       to_base64(random_bytes(kNonceBytes))),
                            node, send);
   }
   CHECK(options.mechanism == "PLAIN");

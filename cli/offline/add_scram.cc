@@ -8,8 +8,8 @@
 #include <optional>
 
 #include "cli/client/scram_mechanism.h"
-#include "cli/text/encoding.h"
 #include "cli/text/nearest.h"
+#include "security/base64.h"
 
 namespace millrace::cli {
 namespace {

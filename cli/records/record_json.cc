@@ -2,7 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "cli/text/encoding.h"
+#include "base/utf8.h"
+#include "security/base64.h"
 
 namespace millrace::cli {
 namespace {
@@ -14,7 +15,7 @@ void put_bytes(Json& object, const std::string& name, const std::string& encodin
   } else if (is_utf8(*bytes)) {
     object[name] = *bytes;
   } else {
-    object[name] = base64(*bytes);
+    object[name] = to_base64(*bytes);
     object[encoding_name] = "base64";
   }
 }

@@ -1,7 +1,5 @@
 #include "cli/text/encoding.h"
 
-#include <absl/strings/escaping.h>
-#include <absl/strings/string_view.h>
 #include <fmt/format.h>
 
 #include <charconv>
@@ -35,18 +33,6 @@ std::optional<char> hex_byte(std::string_view digits) {
 }
 
 }  // namespace
-
-std::string base64(std::string_view bytes) {
-  return absl::Base64Escape(absl::string_view(bytes.data(), bytes.size()));
-}
-
-std::optional<std::string> from_base64(std::string_view text) {
-  std::string bytes;
-  if (!absl::Base64Unescape(absl::string_view(text.data(), text.size()), &bytes)) {
-    return std::nullopt;
-  }
-  return bytes;
-}
 
 std::string escape_cell(std::string_view text) {
   std::string cell;

@@ -9,10 +9,6 @@
 
 namespace millrace::cli {
 
-std::string base64(std::string_view bytes);
-/// Nothing when it is not base64.
-std::optional<std::string> from_base64(std::string_view text);
-
 /// Tab, line end, carriage return and backslash as \t, \n, \r and \\, so that a value stays in its
 /// cell of a tsv line.
 std::string escape_cell(std::string_view text);

@@ -1,6 +1,5 @@
 #include "cli/tls/sign_command.h"
 
-#include <absl/strings/escaping.h>
 #include <fmt/format.h>
 #include <spawn.h>
 #include <sys/mman.h>
@@ -14,6 +13,7 @@
 
 #include "cli/text/duration.h"
 #include "cli/tls/descriptor.h"
+#include "security/base64.h"
 
 namespace millrace::cli {
 namespace {
@@ -83,8 +83,7 @@ Result<std::string> run_signer(const std::string& command, const std::string& di
   const auto size = ::pread(out.number(), printed.data(), printed.size(), 0);
   if (size < 0) return cannot_run_signer(errno);
   printed.resize(static_cast<std::size_t>(size));
-  std::string decoded;
-  return absl::Base64Unescape(printed, &decoded) ? decoded : printed;
+  return from_base64(printed).value_or(printed);
 }
 
 }  // namespace

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "cli/text/encoding.h"
 #include "proto/kafka/messages/all.h"
+#include "security/base64.h"
 #include "security/scram_keys.h"
 
 namespace millrace::cli::test {
@@ -28,7 +28,7 @@ std::optional<std::string> answer_token(FakeLogin& login, const std::string& tok
   if (token.starts_with("n,,")) {
     const auto nonce = token.substr(token.find("r=") + 2);
     if (token.substr(3, token.find(",r=") - 3) != "n=" + login.user) return std::nullopt;
-    const auto answer = "r=" + nonce + "fake,s=" + base64("salt") + ",i=4096";
+    const auto answer = "r=" + nonce + "fake,s=" + to_base64("salt") + ",i=4096";
     login.said = token.substr(3) + "," + answer;
     return answer;
   }
@@ -40,9 +40,9 @@ std::optional<std::string> answer_token(FakeLogin& login, const std::string& tok
   const auto signature = scram_hmac(kHash, keys.stored_key, said);
   for (std::size_t i = 0; i < proof.size(); ++i)
     proof[i] = static_cast<char>(proof[i] ^ signature[i]);
-  if (login.is_impostor) return "v=" + base64(std::string(32, 'x'));
+  if (login.is_impostor) return "v=" + to_base64(std::string(32, 'x'));
   if (scram_digest(kHash, proof) != keys.stored_key) return std::nullopt;
-  return "v=" + base64(scram_hmac(kHash, keys.server_key, said));
+  return "v=" + to_base64(scram_hmac(kHash, keys.server_key, said));
 }
 
 controller::AclFilter filter_of(const kafka::DeleteAclsRequest::DeleteAclsFilter& from) {

@@ -16,13 +16,6 @@ TEST_CASE("UTF-8 is told from other bytes") {
   }
 }
 
-TEST_CASE("base64 goes there and back") {
-  const std::string bytes("\x00\xff\x10", 3);
-  REQUIRE(base64(bytes) == "AP8Q");
-  REQUIRE(from_base64("AP8Q") == bytes);
-  REQUIRE_FALSE(from_base64("!").has_value());
-}
-
 TEST_CASE("cells stay on one line and in one column") {
   REQUIRE(escape_cell("a\tb\nc\rd\\") == "a\\tb\\nc\\rd\\\\");
 }

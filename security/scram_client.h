@@ -6,8 +6,10 @@
 #include "base/result.h"
 #include "security/scram_keys.h"
 
-namespace millrace::cli {
+namespace millrace {
 
+/// Kafka's minimum. With fewer iterations, a false server could cheaply guess the password.
+inline constexpr std::int32_t kScramIterationsRequired = 4096;
 /// Longest work that a server may ask of a client: about a second.
 inline constexpr std::int32_t kScramIterationsAccepted = 1'000'000;
 
@@ -34,4 +36,4 @@ class ScramClient {
   std::string server_signature_;
 };
 
-}  // namespace millrace::cli
+}  // namespace millrace

@@ -1,8 +1,8 @@
-#include "cli/client/scram_client.h"
+#include "security/scram_client.h"
 
 #include "tests/support/catch.h"
 
-namespace millrace::cli {
+namespace millrace {
 namespace {
 
 constexpr std::string_view kServerFirst =
@@ -51,4 +51,4 @@ TEST_CASE("scram client: names may have any character") {
           "n,,n=a=3Db=2Cc,r=n");
 }
 
-}  // namespace millrace::cli
+}  // namespace millrace
