@@ -3,6 +3,8 @@
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
+#include "security/openssl_handles.h"
+
 namespace millrace {
 namespace {
 
@@ -20,6 +22,20 @@ int has_signed(X509_STORE_CTX* /*context*/, X509* certificate, X509* issuer) {
 void trust_as_java_does(X509_STORE* store) {
   X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
   X509_STORE_set_check_issued(store, &has_signed);
+}
+
+/// OpenSSL reports this error only for a certificate from the trust store. It goes on to check the
+/// signatures and the host, but not the dates of that certificate.
+std::optional<std::string> judge_as_java_does(int& error, std::string_view der) {
+  if (error == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT) {
+    const auto* bytes = reinterpret_cast<const unsigned char*>(der.data());
+    const Certificate trusted(d2i_X509(nullptr, &bytes, static_cast<long>(der.size())));
+    if (trusted && X509_cmp_timeframe(nullptr, X509_get0_notBefore(trusted.get()),
+                                      X509_get0_notAfter(trusted.get())) == 0)
+      error = X509_V_OK;
+  }
+  if (error == X509_V_OK) return std::nullopt;
+  return X509_verify_cert_error_string(error);
 }
 
 }  // namespace millrace

@@ -14,6 +14,7 @@
 #include "cli/client/key_store.h"
 #include "cli/client/memory_file.h"
 #include "cli/text/nearest.h"
+#include "security/pem_text.h"
 
 namespace millrace::cli {
 namespace {
@@ -216,7 +217,7 @@ class Translation {
     const auto file =
         inline_certificates.empty()
             ? trusted_certificates(store, value_of(values_, "ssl.truststore.password"))
-            : make_memory_file(pem_in_lines(inline_certificates));
+            : make_memory_file(tidy_pem(inline_certificates));
     if (!file) return problem(file.error());
     add("ssl.ca.location", *file);
     return {};
@@ -228,13 +229,14 @@ class Translation {
     const auto store = value_of(values_, "ssl.keystore.location");
     PemFiles files;
     if (!chain.empty() && !key.empty()) {
-      const auto chain_file = make_memory_file(pem_in_lines(chain));
-      const auto key_file = make_memory_file(pem_in_lines(key));
+      const auto chain_file = make_memory_file(tidy_pem(chain));
+      const auto key_file = make_memory_file(tidy_pem(key));
       if (!chain_file || !key_file)
         return problem(chain_file ? key_file.error() : chain_file.error());
       files = {*chain_file, *key_file};
     } else if (!store.empty()) {
-      auto read = own_certificate(store, value_of(values_, "ssl.keystore.password"));
+      auto read = own_certificate(store, value_of(values_, "ssl.keystore.password"),
+                                  value_of(values_, "ssl.key.password"));
       if (!read) return problem(read.error());
       files = std::move(*read);
     } else {

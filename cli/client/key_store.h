@@ -1,8 +1,6 @@
 #pragma once
 
-#include <optional>
 #include <string>
-#include <string_view>
 
 #include "cli/problem.h"
 
@@ -14,21 +12,12 @@ struct PemFiles {
   std::string key;
 };
 
-/// The certificates to trust in a store of Java's: PEM or PKCS12, whatever the name of the file
-/// says. Problems: it cannot be read, the password is wrong, or it is in the old format JKS.
+/// Returns a PEM file with the certificates of a trust store, which is PEM or PKCS #12. Problems:
+/// the store cannot be read, its password is wrong, or it is a JKS file.
 Answer<std::string> trusted_certificates(const std::string& file, const std::string& password);
 
-/// The certificate that a client shows, with those that signed it, and its key.
-Answer<PemFiles> own_certificate(const std::string& file, const std::string& password);
-
-/// PEM as people put it into a setting, on one line or with other line ends, in lines again.
-std::string pem_in_lines(const std::string& text);
-
-/// Java 8 and others encrypt with algorithms that OpenSSL has put aside. False if they are missing.
-bool load_old_algorithms();
-
-/// For a verify callback: clears `error` where a chain ends at a trusted certificate that is valid
-/// and no root. Returns why the certificate is refused, or nothing.
-std::optional<std::string> judge_as_java_does(int& error, std::string_view der);
+/// The same for the client's certificate chain and private key in a key store.
+Answer<PemFiles> own_certificate(const std::string& file, const std::string& password,
+                                 const std::string& key_password);
 
 }  // namespace millrace::cli

@@ -5,7 +5,7 @@
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/ssl/context.hpp>
 
-#include "cli/client/key_store.h"
+#include "security/legacy_algorithms.h"
 #include "security/trust_store.h"
 
 namespace millrace::cli {
@@ -47,7 +47,7 @@ std::optional<std::string> load_own_certificate(ssl::context& context, const Tls
     context.set_password_callback(
         [password = options.key_password](auto, auto) { return password; }, error);
     context.use_private_key_file(options.key_file, ssl::context::pem, error);
-    if (error && load_old_algorithms())
+    if (error && enable_legacy_algorithms())
       context.use_private_key_file(options.key_file, ssl::context::pem, error);
   }
   return unusable("ssl.key.location", options.key_file, error);

@@ -6,9 +6,9 @@
 #include <array>
 
 #include "cli/client/endpoint.h"
-#include "cli/client/key_store.h"
 #include "cli/records/property_names.h"
 #include "proto/kafka/codec/api.h"
+#include "security/trust_store.h"
 
 namespace millrace::cli {
 namespace {

@@ -14,22 +14,13 @@
 #include <memory>
 
 #include "base/check.h"
+#include "security/pem.h"
 
 namespace millrace::cli {
 namespace {
 
-template <auto Free>
-struct Freed {
-  template <class T>
-  void operator()(T* object) const {
-    Free(object);
-  }
-};
-using Key = std::unique_ptr<EVP_PKEY, Freed<EVP_PKEY_free>>;
-using Certificate = std::unique_ptr<X509, Freed<X509_free>>;
-using Memory = std::unique_ptr<BIO, Freed<BIO_free>>;
-using Name = std::unique_ptr<GENERAL_NAME, Freed<GENERAL_NAME_free>>;
-using Names = std::unique_ptr<GENERAL_NAMES, Freed<GENERAL_NAMES_free>>;
+using Name = std::unique_ptr<GENERAL_NAME, FreedBy<GENERAL_NAME_free>>;
+using Names = std::unique_ptr<GENERAL_NAMES, FreedBy<GENERAL_NAMES_free>>;
 
 constexpr long kSecondsADay = 86'400;
 constexpr long kClockDifference = 3'600;
@@ -38,36 +29,20 @@ constexpr int kSerialBytes = 16;
 constexpr std::size_t kHostNameMax = 253;
 
 tl::unexpected<Error> openssl_failed(const char* what) {
-  const auto code = ERR_peek_last_error();
-  ERR_clear_error();
-  const char* reason = ERR_reason_error_string(code);
-  return fail(ErrorCode::kIo, fmt::format("OpenSSL cannot {}: {}", what,
-                                          reason == nullptr ? "no reason given" : reason));
+  return fail(ErrorCode::kIo, fmt::format("OpenSSL cannot {}: {}", what, take_openssl_error()));
 }
 
-std::string text_of(BIO* memory) {
-  char* data = nullptr;
-  const auto count = BIO_get_mem_data(memory, &data);
-  return {data, static_cast<std::size_t>(count)};
+/// Null if the text has none.
+Certificate first_certificate_in(const std::string& pem) {
+  auto certificates = certificates_in(pem);
+  return certificates.empty() ? nullptr : std::move(certificates.front());
 }
 
-Memory memory_of(const std::string& text) {
-  return Memory(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
-}
-
-/// What PEM asks for when a key is encrypted: nobody is asked here.
-int no_password(char*, int, int, void*) {
-  return 0;
-}
-
-Result<Identity> to_pem(X509* certificate, EVP_PKEY* key) {
-  const Memory certificate_text(BIO_new(BIO_s_mem()));
-  const Memory key_text(BIO_new(BIO_s_mem()));
-  const bool done = PEM_write_bio_X509(certificate_text.get(), certificate) == 1 &&
-                    PEM_write_bio_PKCS8PrivateKey(key_text.get(), key, nullptr, nullptr, 0, nullptr,
-                                                  nullptr) == 1;
-  if (!done) return openssl_failed("write a certificate");
-  return Identity{text_of(certificate_text.get()), text_of(key_text.get())};
+Result<Identity> identity_of(X509* certificate, EVP_PKEY* key) {
+  Identity identity{to_pem(*certificate), to_pem(*key)};
+  if (identity.certificate.empty() || identity.key.empty())
+    return openssl_failed("write a certificate");
+  return identity;
 }
 
 bool set_serial(X509* certificate) {
@@ -159,15 +134,11 @@ bool add_subject_names(X509* certificate, const NodeCertificate& wanted) {
 
 struct Authority {
   Certificate certificate;
-  Key key;
+  PrivateKey key;
 };
 
 Result<Authority> read_authority(const Identity& pem, bool needs_key) {
-  const auto certificate_text = memory_of(pem.certificate);
-  const auto key_text = memory_of(pem.key);
-  Authority authority{
-      Certificate(PEM_read_bio_X509(certificate_text.get(), nullptr, no_password, nullptr)),
-      Key(PEM_read_bio_PrivateKey(key_text.get(), nullptr, no_password, nullptr))};
+  Authority authority{first_certificate_in(pem.certificate), private_key_in(pem.key)};
   X509* const certificate = authority.certificate.get();
   const bool fits = certificate != nullptr && X509_check_ca(certificate) == 1 &&
                     (!needs_key || (authority.key != nullptr &&
@@ -245,30 +216,31 @@ std::string node_uri(const std::string& cluster_id, NodeId node) {
 }
 
 Result<Identity> make_authority(int days) {
-  const Key key(EVP_EC_gen("P-256"));
+  const PrivateKey key(EVP_EC_gen("P-256"));
   if (key == nullptr) return openssl_failed("make a key");
   const auto certificate = unsigned_authority(key.get(), days);
   if (certificate == nullptr || X509_sign(certificate.get(), key.get(), EVP_sha256()) <= 0)
     return openssl_failed("make a certificate");
-  return to_pem(certificate.get(), key.get());
+  return identity_of(certificate.get(), key.get());
 }
 
 Result<Identity> make_authority(int days, const std::string& public_key, const Signer& signer) {
-  Key key(PEM_read_bio_PUBKEY(memory_of(public_key).get(), nullptr, no_password, nullptr));
-  if (key == nullptr) key.reset(d2i_PUBKEY_bio(memory_of(public_key).get(), nullptr));
+  const auto no_password = [](char*, int, int, void*) { return 0; };  // or OpenSSL would prompt
+  PrivateKey key(PEM_read_bio_PUBKEY(reading_bio(public_key).get(), nullptr, no_password, nullptr));
+  if (key == nullptr) key.reset(d2i_PUBKEY_bio(reading_bio(public_key).get(), nullptr));
   ERR_clear_error();
   if (key == nullptr || EVP_PKEY_is_a(key.get(), "EC") != 1) {
     return fail(ErrorCode::kInvalidArgument,
                 "the file of --public-key holds no public EC key; give one as PEM (BEGIN PUBLIC "
                 "KEY) or DER, such as P-256");
   }
-  const Key any_key(EVP_EC_gen("P-256"));
+  const PrivateKey any_key(EVP_EC_gen("P-256"));
   const auto certificate = unsigned_authority(key.get(), days);
   if (any_key == nullptr || certificate == nullptr ||
       X509_sign(certificate.get(), any_key.get(), EVP_sha256()) <= 0)
     return openssl_failed("make a certificate");
   RETURN_IF_ERROR(replace_signature(certificate.get(), key.get(), signer));
-  ASSIGN_OR_RETURN(auto identity, to_pem(certificate.get(), any_key.get()));
+  ASSIGN_OR_RETURN(auto identity, identity_of(certificate.get(), any_key.get()));
   return Identity{std::move(identity.certificate), ""};
 }
 
@@ -276,7 +248,7 @@ Result<Identity> issue_certificate(const Identity& authority, const NodeCertific
                                    const Signer& signer) {
   RETURN_IF_ERROR(check_hosts(wanted.hosts));
   ASSIGN_OR_RETURN(const auto issuer, read_authority(authority, signer == nullptr));
-  const Key key(EVP_EC_gen("P-256"));
+  const PrivateKey key(EVP_EC_gen("P-256"));
   if (key == nullptr) return openssl_failed("make a key");
   const auto name = fmt::format("millrace node {}", wanted.node.value());
   const auto certificate = begin_certificate(key.get(), name, wanted.days);
@@ -293,12 +265,11 @@ Result<Identity> issue_certificate(const Identity& authority, const NodeCertific
                     X509_sign(raw, signer ? key.get() : issuer.key.get(), EVP_sha256()) > 0;
   if (!done) return openssl_failed("make a certificate");
   if (signer) RETURN_IF_ERROR(replace_signature(raw, X509_get0_pubkey(ca), signer));
-  return to_pem(raw, key.get());
+  return identity_of(raw, key.get());
 }
 
 std::string last_day_of(const std::string& certificate) {
-  const auto text = memory_of(certificate);
-  const Certificate parsed(PEM_read_bio_X509(text.get(), nullptr, no_password, nullptr));
+  const Certificate parsed = first_certificate_in(certificate);
   CHECK(parsed != nullptr);
   std::tm time{};
   CHECK(ASN1_TIME_to_tm(X509_get0_notAfter(parsed.get()), &time) == 1);

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "node/peer/identity.h"
-#include "node/tls/certificate_chain.h"
+#include "security/certificate_chain.h"
 
 namespace grpc {
 class ChannelCredentials;

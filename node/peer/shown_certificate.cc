@@ -4,12 +4,14 @@
 
 #include <iterator>
 
+#include "security/pem.h"
+
 namespace millrace::node {
 namespace {
 
 /// "node 3", or what the certificate calls itself.
 std::string owner_of(const X509& certificate) {
-  for (const auto& uri : uris_of(certificate)) {
+  for (const auto& uri : subject_alt_uris(certificate)) {
     if (const auto name = parse_name_uri(uri)) return fmt::format("node {}", name->node.value());
   }
   return fmt::format("'{}'", common_name(certificate));
@@ -51,7 +53,7 @@ Status check_shown_certificate(const ShownCertificate& shown, std::string_view c
   const auto verdict = judge_chain(chain, certificates_in(ca), role, now);
   if (!verdict.holds())
     return fail(ErrorCode::kInvalidConfig, sentence_about(verdict, certificate));
-  const auto name = find_name(uris_of(certificate), cluster_id);
+  const auto name = find_name(subject_alt_uris(certificate), cluster_id);
   if (!name) return fail(name.error());
   return {};
 }

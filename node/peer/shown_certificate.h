@@ -3,7 +3,7 @@
 #include <string_view>
 
 #include "node/peer/identity.h"
-#include "node/tls/certificate_chain.h"
+#include "security/certificate_chain.h"
 
 namespace millrace::node {
 

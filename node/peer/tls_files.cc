@@ -11,8 +11,9 @@
 #include <cstdio>
 #include <cstring>
 
-#include "node/tls/certificate_chain.h"
-#include "node/tls/pem_text.h"
+#include "security/certificate_chain.h"
+#include "security/pem.h"
+#include "security/pem_text.h"
 
 namespace millrace::node {
 namespace {
@@ -123,7 +124,7 @@ Status check_dates(const X509& certificate, const std::string& path, const Certi
 }
 
 Status check_name(const X509& certificate, const std::string& path, const CertifiedName& self) {
-  const auto name = find_name(uris_of(certificate), self.cluster_id);
+  const auto name = find_name(subject_alt_uris(certificate), self.cluster_id);
   if (!name)
     return bad(fmt::format("'{}': {}; {}", path, name.error().message, how_to_issue(self)));
   if (name->node != self.node) {
@@ -239,7 +240,8 @@ Status check_tls_files(const PeerTls& files, NodeId node, const std::optional<Uu
   if (!cluster_id) {
     const auto text = read_file(files.certificate_file, "certificate", how_to_issue(self));
     const auto chain = certificates_in(text.value_or(""));
-    for (const auto& uri : chain.empty() ? std::vector<std::string>() : uris_of(*chain.front())) {
+    for (const auto& uri :
+         chain.empty() ? std::vector<std::string>() : subject_alt_uris(*chain.front())) {
       if (const auto name = parse_name_uri(uri)) self.cluster_id = name->cluster_id;
     }
   }

@@ -8,7 +8,7 @@
 #include <array>
 
 #include "base/utf8.h"
-#include "node/tls/certificate_chain.h"
+#include "security/certificate_chain.h"
 
 namespace millrace::node {
 namespace {

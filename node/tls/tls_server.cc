@@ -131,10 +131,10 @@ Result<std::shared_ptr<const TlsServer>> make_tls_server(const TlsOptions& optio
   if (context == nullptr) return fail(ErrorCode::kIo, "TLS: " + take_openssl_error());
   set_behaviour(context);
   RETURN_IF_ERROR(set_versions(context, options));
-  ASSIGN_OR_RETURN(auto pair, parse_key_store(bytes.key_store, options.key_store));
+  ASSIGN_OR_RETURN(auto pair, load_key_store(bytes.key_store, options.key_store));
   RETURN_IF_ERROR(set_key_pair(context, pair, options));
   if (options.client_auth != ClientAuth::kNone) {
-    ASSIGN_OR_RETURN(const auto trusted, parse_trust_store(bytes.trust_store, options.trust_store));
+    ASSIGN_OR_RETURN(const auto trusted, load_trust_store(bytes.trust_store, options.trust_store));
     set_clients(context, trusted, options.client_auth);
   }
   server->principal_rules = options.principal_rules;

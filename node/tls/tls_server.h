@@ -7,8 +7,8 @@
 #include <string>
 
 #include "base/clock.h"
-#include "node/tls/certificate_chain.h"
 #include "node/tls/tls_options.h"
+#include "security/certificate_chain.h"
 
 namespace millrace::node {
 

@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "tests/support/catch.h"
+#include "tests/support/source_path.h"
 #include "tests/unit/cli/support/fake_node.h"
 #include "tests/unit/cli/support/run_cli.h"
 #include "tests/unit/cli/support/tls_identity.h"
@@ -140,6 +141,18 @@ TEST_CASE("command config: certificates and keys come out of PEM and PKCS12 alik
   // In a setting, on one line.
   const auto in_line = translated("ssl.truststore.certificates=" + test::replaced(pem, "\n", " "));
   REQUIRE(content_of(in_line.at("ssl.ca.location")) == pem);
+}
+
+TEST_CASE("command config: a PEM store on one line is read, as a node reads it") {
+  const auto pem = content_of(source_path("tests/golden/certificates/locked_key.pem"));
+  const test::TlsIdentity names;  // for a name of a temporary file
+  const auto file = names.certificate_file() + ".line";
+  std::ofstream(file) << test::replaced(pem, "\n", " ");
+  const auto config = translated("ssl.truststore.location=" + file +
+                                 "\nssl.keystore.location=" + file + "\nssl.key.password=changeit");
+  for (const char* name : {"ssl.ca.location", "ssl.certificate.location"})
+    REQUIRE(content_of(config.at(name)).find("-----BEGIN CERTIFICATE-----\n") != std::string::npos);
+  REQUIRE(content_of(config.at("ssl.key.location")).starts_with("-----BEGIN PRIVATE KEY-----\n"));
 }
 
 TEST_CASE("command config: a store of Java's old format says how to convert it") {

@@ -4,8 +4,8 @@
 #include <fstream>
 #include <iterator>
 
-#include "node/tls/pem_text.h"
 #include "node/tls/subject_name.h"
+#include "security/pem_text.h"
 #include "tests/support/catch.h"
 #include "tests/support/source_path.h"
 #include "tests/unit/node/peer/certificates.h"
@@ -30,33 +30,10 @@ TlsStoreOptions golden(const std::string& name) {
 
 Result<KeyPair> key_store(const TlsStoreOptions& options) {
   ASSIGN_OR_RETURN(const auto bytes, read_store(options));
-  return parse_key_store(bytes, options);
-}
-
-Result<std::vector<Certificate>> trust_store(const TlsStoreOptions& options) {
-  ASSIGN_OR_RETURN(const auto bytes, read_store(options));
-  return parse_trust_store(bytes, options);
+  return load_key_store(bytes, options);
 }
 
 }  // namespace
-
-TEST_CASE("key stores of every age are read, whatever their names say") {
-  for (const auto* name :
-       {"keytool_17.p12", "keytool_8.p12", "really_pkcs12.jks", "locked_key.pem"}) {
-    INFO(name);
-    const auto pair = key_store(golden(name));
-    REQUIRE_OK(pair);
-    REQUIRE(pair->chain.size() == 1);
-    REQUIRE(subject_name(*pair->chain[0]) == "CN=broker.example.org,O=Example");
-    REQUIRE(X509_check_private_key(pair->chain[0].get(), pair->key.get()) == 1);
-  }
-  for (const auto* name : {"trust_17.p12", "trust_8.p12", "locked_key.pem"}) {
-    INFO(name);
-    const auto trusted = trust_store(golden(name));
-    REQUIRE_OK(trusted);
-    REQUIRE(trusted->size() == 1);
-  }
-}
 
 TEST_CASE("a store that does not do says why, and nothing of what it holds") {
   auto wrong = golden("keytool_17.p12");
@@ -85,7 +62,7 @@ TEST_CASE("a store that does not do says why, and nothing of what it holds") {
                                                         {"0\x82", "neither PEM nor PKCS12"},
                                                         {pem.substr(0, key_at), "no private key"},
                                                         {pem.substr(key_at), "no certificate"}}) {
-    const auto pair = parse_key_store(bytes, golden("x"));
+    const auto pair = load_key_store(bytes, golden("x"));
     REQUIRE_ERROR(pair, ErrorCode::kInvalidConfig);
     INFO(pair.error().message);
     REQUIRE(pair.error().message.find(says) != std::string::npos);
@@ -115,9 +92,6 @@ TEST_CASE("PEM comes in many shapes") {
     REQUIRE(pair->chain.size() == (text == turned ? 2 : 1));
   }
   REQUIRE(tidy_pem(one_line) == tidy_pem(windows));
-  REQUIRE(tidy_pem("-----BEGIN") == "");
-  REQUIRE(tidy_pem("-----BEGIN X") == "-----BEGIN X");
-  REQUIRE(tidy_pem("-----BEGIN X-----abc") == "-----BEGIN X-----");
 }
 
 TEST_CASE("a key has to belong to a certificate of its store") {

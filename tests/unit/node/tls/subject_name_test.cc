@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "node/tls/certificate_chain.h"
+#include "security/certificate_chain.h"
 #include "tests/support/catch.h"
 #include "tests/support/recorded.h"
 #include "tests/support/source_path.h"

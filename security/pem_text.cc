@@ -1,8 +1,10 @@
-#include "node/tls/pem_text.h"
+#include "security/pem_text.h"
 
 #include <absl/strings/ascii.h>
 
-namespace millrace::node {
+#include <algorithm>
+
+namespace millrace {
 namespace {
 
 constexpr std::string_view kBegin = "-----BEGIN ";
@@ -39,9 +41,21 @@ std::string wrapped(std::string_view body) {
   return lines + '\n';
 }
 
+std::string without_comment_lines(std::string_view text) {
+  std::string kept;
+  while (!text.empty()) {
+    const auto line = text.substr(0, std::min(text.find('\n'), text.size() - 1) + 1);
+    if (!line.starts_with('#')) kept += line;
+    text.remove_prefix(line.size());
+  }
+  return kept;
+}
+
 }  // namespace
 
-std::string tidy_pem(std::string_view text) {
+std::string tidy_pem(std::string_view original) {
+  const std::string uncommented = without_comment_lines(original);
+  std::string_view text = uncommented;
   std::string tidy;
   for (auto at = text.find(kBegin); at != std::string_view::npos; at = text.find(kBegin)) {
     text.remove_prefix(at);
@@ -57,4 +71,4 @@ std::string tidy_pem(std::string_view text) {
   return tidy;
 }
 
-}  // namespace millrace::node
+}  // namespace millrace

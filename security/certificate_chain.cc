@@ -1,23 +1,17 @@
-#include "node/tls/certificate_chain.h"
+#include "security/certificate_chain.h"
 
 #include <openssl/err.h>
-#include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
 #include <algorithm>
 #include <ctime>
 
-namespace millrace::node {
+namespace millrace {
 namespace {
 
 using Store = std::unique_ptr<X509_STORE, FreedBy<X509_STORE_free>>;
 using StoreContext = std::unique_ptr<X509_STORE_CTX, FreedBy<X509_STORE_CTX_free>>;
-
-/// OpenSSL would ask on the terminal.
-int no_password(char*, int, int, void*) {
-  return 0;
-}
 
 Certificate share(X509* certificate) {
   if (certificate != nullptr) X509_up_ref(certificate);
@@ -50,22 +44,6 @@ TimestampMs first_end(const STACK_OF(X509) * path) {
 
 }  // namespace
 
-std::string take_openssl_error() {
-  const auto* const reason = ERR_reason_error_string(ERR_peek_last_error());
-  ERR_clear_error();
-  return reason != nullptr ? reason : "OpenSSL gives no reason";
-}
-
-std::vector<Certificate> certificates_in(std::string_view pem) {
-  std::vector<Certificate> found;
-  const Bio bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
-  while (auto* each = PEM_read_bio_X509(bio.get(), nullptr, &no_password, nullptr)) {
-    found.emplace_back(each);
-  }
-  ERR_clear_error();  // the end of the text is one to OpenSSL
-  return found;
-}
-
 ChainVerdict judge_chain(const std::vector<Certificate>& chain, const std::vector<Certificate>& ca,
                          std::optional<TlsRole> role, std::optional<TimestampMs> now) {
   const Store store(X509_STORE_new());
@@ -94,7 +72,7 @@ ChainVerdict judge_chain(const std::vector<Certificate>& chain, const std::vecto
   return verdict;
 }
 
-std::vector<std::string> uris_of(const X509& certificate) {
+std::vector<std::string> subject_alt_uris(const X509& certificate) {
   std::vector<std::string> uris;
   auto* const names = static_cast<GENERAL_NAMES*>(
       X509_get_ext_d2i(&certificate, NID_subject_alt_name, nullptr, nullptr));
@@ -117,11 +95,9 @@ std::string common_name(const X509& certificate) {
 }
 
 std::string date_text(const ASN1_TIME* time) {
-  const Bio bio(BIO_new(BIO_s_mem()));
+  const Bio bio = writing_bio();
   ASN1_TIME_print(bio.get(), time);
-  char text[64];
-  const int length = BIO_read(bio.get(), text, sizeof text);
-  return {text, static_cast<std::size_t>(std::max(length, 0))};
+  return written_bytes(*bio);
 }
 
 std::optional<TimestampMs> moment_of(const ASN1_TIME* time) {
@@ -130,4 +106,4 @@ std::optional<TimestampMs> moment_of(const ASN1_TIME* time) {
   return TimestampMs(static_cast<std::int64_t>(timegm(&parts)) * 1000);
 }
 
-}  // namespace millrace::node
+}  // namespace millrace
