@@ -8,7 +8,7 @@
 #include <limits>
 
 #include "base/check.h"
-#include "base/settings/nearest.h"
+#include "base/nearest.h"
 #include "base/utf8.h"
 
 namespace millrace {

@@ -1,49 +1,12 @@
 #include "cli/text/nearest.h"
 
-#include <algorithm>
+#include "base/nearest.h"
 
 namespace millrace::cli {
-namespace {
-
-// Longer words are no typing mistakes; the table below stays small.
-constexpr std::size_t kWordMax = 64;
-
-}  // namespace
-
-std::size_t edit_distance(std::string_view a, std::string_view b) {
-  std::vector<std::size_t> before_last, last(b.size() + 1), row(b.size() + 1);
-  for (std::size_t j = 0; j <= b.size(); ++j) last[j] = j;
-  for (std::size_t i = 1; i <= a.size(); ++i) {
-    row[0] = i;
-    for (std::size_t j = 1; j <= b.size(); ++j) {
-      const std::size_t replace = last[j - 1] + (a[i - 1] == b[j - 1] ? 0 : 1);
-      row[j] = std::min({replace, last[j] + 1, row[j - 1] + 1});
-      const bool swapped = i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1];
-      if (swapped) row[j] = std::min(row[j], before_last[j - 2] + 1);
-    }
-    before_last = last;
-    last = row;
-  }
-  return last[b.size()];
-}
-
-std::string nearest(std::string_view typed, const std::vector<std::string>& candidates) {
-  std::string best;
-  std::size_t best_distance = std::max<std::size_t>(1, typed.size() / 3) + 1;
-  for (const auto& candidate : candidates) {
-    if (typed.size() > kWordMax || candidate.size() > kWordMax) continue;
-    const auto distance = edit_distance(typed, candidate);
-    if (distance < best_distance) {
-      best = candidate;
-      best_distance = distance;
-    }
-  }
-  return best;
-}
 
 std::string did_you_mean(std::string_view typed, const std::vector<std::string>& candidates) {
-  const auto found = nearest(typed, candidates);
-  return found.empty() ? "" : "did you mean " + found + "?";
+  const auto found = nearest_name(typed, {candidates.begin(), candidates.end()});
+  return found.empty() ? "" : "did you mean " + std::string(found) + "?";
 }
 
 }  // namespace millrace::cli
