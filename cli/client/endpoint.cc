@@ -2,8 +2,9 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
 #include <optional>
+
+#include "base/host_port.h"
 
 namespace millrace::cli {
 namespace {
@@ -14,38 +15,21 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(first, text.find_last_not_of(" \t") - first + 1);
 }
 
-std::optional<std::uint16_t> parse_port(std::string_view text) {
-  unsigned port = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), port);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  if (port == 0 || port > 65535) return std::nullopt;
-  return static_cast<std::uint16_t>(port);
-}
-
+/// Unlike a listener's address, a server's address needs a host and may leave out the port.
 std::optional<Endpoint> parse_one(std::string_view text, std::uint16_t default_port) {
-  std::string_view host = text;
-  std::string_view rest;
-  if (text.starts_with('[')) {
-    const auto close = text.find(']');
-    if (close == std::string_view::npos) return std::nullopt;
-    host = text.substr(1, close - 1);
-    rest = text.substr(close + 1);
-  } else if (const auto colon = text.find(':'); colon != std::string_view::npos) {
-    host = text.substr(0, colon);
-    rest = text.substr(colon);
-  }
-  if (host.empty() || host.find_first_of(" /@") != std::string_view::npos) return std::nullopt;
-  if (rest.empty()) return Endpoint{std::string(host), default_port};
-  const auto port = rest.front() == ':' ? parse_port(rest.substr(1)) : std::nullopt;
-  if (!port) return std::nullopt;
-  return Endpoint{std::string(host), *port};
+  const bool has_port = text.find(':') != std::string_view::npos && !text.ends_with(']');
+  const auto address =
+      parse_host_port(has_port ? std::string(text) : fmt::format("{}:{}", text, default_port));
+  if (!address || address->port == 0 || address->host.empty() ||
+      address->host.find_first_of("/@[]") != std::string::npos)
+    return std::nullopt;
+  return Endpoint{address->host, address->port};
 }
 
 }  // namespace
 
 std::string Endpoint::text() const {
-  const bool is_ipv6 = host.find(':') != std::string::npos;
-  return fmt::format("{}{}{}:{}", is_ipv6 ? "[" : "", host, is_ipv6 ? "]" : "", port);
+  return to_string(HostPort{host, port});
 }
 
 Answer<std::vector<Endpoint>> parse_endpoints(std::string_view text, std::string_view origin,

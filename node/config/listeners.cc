@@ -56,7 +56,7 @@ Result<std::pair<std::string, Endpoint>> parse_uri(const std::string& text, cons
     return fail(ErrorCode::kInvalidConfig,
                 fmt::format("{}: '{}' is not NAME://HOST:PORT", setting, text));
   }
-  auto endpoint = parse_endpoint(std::string_view(text).substr(slashes + 3));
+  auto endpoint = parse_host_port(std::string_view(text).substr(slashes + 3));
   if (!endpoint) return fail_in(setting, endpoint.error());
   return std::make_pair(absl::AsciiStrToUpper(text.substr(0, slashes)), std::move(*endpoint));
 }

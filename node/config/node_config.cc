@@ -146,7 +146,7 @@ Result<std::optional<Endpoint>> http_of(const Settings& settings, const Sources&
   constexpr const char* kName = "millrace.http.listener";
   const auto text = settings.text(kName);
   if (text.empty()) return std::optional<Endpoint>();
-  auto endpoint = parse_endpoint(text);
+  auto endpoint = parse_host_port(text);
   if (!endpoint) return fail_in(at(sources, kName) + kName, endpoint.error());
   return std::optional<Endpoint>(std::move(*endpoint));
 }

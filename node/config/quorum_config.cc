@@ -22,7 +22,7 @@ tl::unexpected<Error> refuse(std::string message) {
 
 /// An address that can be dialled.
 Result<Endpoint> parse_address(const char* setting, std::string_view text) {
-  auto endpoint = parse_endpoint(text);
+  auto endpoint = parse_host_port(text);
   if (!endpoint) return fail_in(setting, endpoint.error());
   if (is_wildcard(endpoint->host) || endpoint->port == 0)
     return refuse(fmt::format("{}: '{}' is no HOST:PORT that can be reached", setting, text));

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <charconv>
 #include <cstring>
 #include <memory>
 
@@ -16,16 +15,6 @@ namespace millrace::node {
 namespace {
 
 constexpr int kBacklog = 1024;
-
-Result<std::uint16_t> parse_port(std::string_view text, std::string_view whole) {
-  unsigned port = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), port);
-  if (error != std::errc() || end != text.data() + text.size() || port > 65535) {
-    return fail(ErrorCode::kInvalidConfig,
-                fmt::format("'{}' does not end in a port from 0 to 65535", whole));
-  }
-  return static_cast<std::uint16_t>(port);
-}
 
 std::uint16_t port_of(const sockaddr_storage& address) {
   if (address.ss_family == AF_INET6) {
@@ -115,32 +104,6 @@ int open_socket(const addrinfo& address) {
 }
 
 }  // namespace
-
-Result<Endpoint> parse_endpoint(std::string_view text) {
-  const auto colon = text.rfind(':');
-  if (colon == std::string_view::npos) {
-    return fail(ErrorCode::kInvalidConfig, fmt::format("'{}' is not HOST:PORT", text));
-  }
-  ASSIGN_OR_RETURN(const auto port, parse_port(text.substr(colon + 1), text));
-  std::string_view host = text.substr(0, colon);
-  if (host.size() >= 2 && host.front() == '[' && host.back() == ']') {
-    host = host.substr(1, host.size() - 2);
-  } else if (host.find(':') != std::string_view::npos) {
-    return fail(ErrorCode::kInvalidConfig,
-                fmt::format("'{}': an IPv6 address needs brackets, as in [::1]:9092", text));
-  }
-  constexpr std::size_t kHostBytesMax = 253;  // RFC 1035, as text
-  if (host.size() > kHostBytesMax || host.find(' ') != std::string_view::npos) {
-    return fail(ErrorCode::kInvalidConfig,
-                fmt::format("'{}' is no name of a host", host.substr(0, kHostBytesMax)));
-  }
-  return Endpoint{std::string(host), port};
-}
-
-std::string to_string(const Endpoint& endpoint) {
-  const bool is_ipv6 = endpoint.host.find(':') != std::string::npos;
-  return fmt::format(fmt::runtime(is_ipv6 ? "[{}]:{}" : "{}:{}"), endpoint.host, endpoint.port);
-}
 
 std::string address_text(const sockaddr_storage& address) {
   char text[INET6_ADDRSTRLEN] = "?";

@@ -5,21 +5,13 @@
 #include <cstdint>
 #include <string>
 
+#include "base/host_port.h"
 #include "base/result.h"
 
 namespace millrace::node {
 
-/// HOST:PORT as configuration has it. An empty host means all addresses.
-struct Endpoint {
-  std::string host;
-  std::uint16_t port = 0;
-
-  friend bool operator==(const Endpoint&, const Endpoint&) = default;
-};
-
-/// `host:port`, `[ipv6]:port` or `:port`. Errors: kInvalidConfig.
-Result<Endpoint> parse_endpoint(std::string_view text);
-std::string to_string(const Endpoint& endpoint);
+/// The address of a listener. An empty host means all addresses.
+using Endpoint = HostPort;
 
 /// A non-blocking socket bound to its address; closed by the destructor. Clients are refused until
 /// listen().
