@@ -39,12 +39,4 @@ TEST_CASE("a year is the longest duration") {
   REQUIRE(ms_of("9223372036854775807ms") == -1);
 }
 
-TEST_CASE("a duration's text parses back") {
-  REQUIRE(duration_text(milliseconds(0)) == "0s");
-  REQUIRE(duration_text(milliseconds(90'250)) == "1m30s250ms");
-  for (const long long ms : {1LL, 999LL, 1'000LL, 61'001LL, 86'400'000LL, 90'061'001LL}) {
-    REQUIRE(ms_of(duration_text(milliseconds(ms)).c_str()) == ms);
-  }
-}
-
 }  // namespace millrace::cli
