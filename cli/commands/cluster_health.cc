@@ -6,66 +6,26 @@
 #include <ostream>
 #include <thread>
 
+#include "cli/commands/cluster_snapshot.h"
 #include "cli/commands/commands.h"
-#include "cli/commands/health_causes.h"
-#include "cli/commands/health_reasons.h"
-#include "cli/commands/node_conditions.h"
-#include "cli/commands/stop_reasons.h"
 #include "cli/context.h"
 #include "cli/placement/cluster_placement.h"
 #include "cli/text/duration.h"
+#include "health/causes.h"
+#include "health/report.h"
 
 namespace millrace::cli {
 namespace {
 
+using health::HealthReasons;
 using Clock = std::chrono::steady_clock;
 using Milliseconds = std::chrono::milliseconds;
 
 constexpr Milliseconds kHealthPollInterval{500};
 
-struct Health {
-  HealthReasons reasons;
-  HealthReasons warnings;  // the cluster is healthy until then
-  std::vector<RackView> racks;
-  std::vector<std::string> notes;  // what could not be looked at
+struct Health : health::HealthReport {
+  std::vector<std::string> notes;  // what could not be checked, and reassignments
 };
-
-void append(HealthReasons& reasons, HealthReasons more) {
-  std::move(more.begin(), more.end(), std::back_inserter(reasons));
-}
-
-/// What racks are judged by.
-struct Nodes {
-  std::vector<NodeView> nodes;
-  std::optional<QuorumView> quorum;  // nothing: it has no leader
-};
-
-Answer<void> look_at_nodes(Client& client, Health& health, Nodes& known) {
-  const auto quorum = describe_quorum(client);
-  if (quorum) {
-    append(health.reasons, missing_voters(*quorum));
-    if (!quorum->tells_times) {
-      health.notes.emplace_back("this cluster does not tell when voters were heard of");
-    }
-  } else if (quorum.error().code == kNoQuorumLeader) {
-    health.reasons.push_back(no_quorum_leader());
-  } else {
-    return problem(quorum.error());
-  }
-  const auto brokers = registered_brokers(client);
-  if (!brokers) return problem(brokers.error());
-  if (quorum) {
-    append(health.warnings, few_voters(*quorum, brokers->nodes));
-    append(health.reasons, deciding_rack(*quorum, brokers->nodes));
-  }
-  append(health.reasons, fenced_brokers(brokers->nodes));
-  if (!brokers->tells_fenced) {
-    health.notes.emplace_back("this cluster does not tell which brokers are fenced");
-  }
-  known.nodes = brokers->nodes;
-  if (quorum) known.quorum = *quorum;
-  return {};
-}
 
 Answer<void> look_at_moves(Client& client, Health& health) {
   auto node = client.any_node();
@@ -85,63 +45,6 @@ Answer<void> look_at_moves(Client& client, Health& health) {
   return {};
 }
 
-Answer<void> look_at_topics(Client& client, Health& health, const Nodes& known) {
-  CLI_TRY(check_sees_all_topics(client));
-  auto metadata = client.metadata_of_all();
-  if (!metadata) return problem(metadata.error());
-  CLI_TRY(check_leaders_have_listener(*metadata));
-  sort_topics(metadata->topics);
-  append(health.reasons, leaderless_topics(metadata->topics));
-  auto logs = find_offline_logs(client, *metadata);
-  append(health.reasons, offline_topics(logs.found));
-  // Those that do not answer are not waited for again.
-  std::erase_if(metadata->brokers,
-                [&](const auto& broker) { return logs.unreachable.contains(broker.node_id); });
-  if (known.quorum) add_fenced_brokers(known.nodes, *known.quorum, *metadata);
-  const auto conditions = ask_conditions(client, *metadata);
-  append(health.reasons, full_disks(conditions));
-  append(health.reasons, slow_disks(conditions));
-  append(health.reasons, bad_certificates(conditions));
-  append(health.warnings, expiring_certificates(conditions));
-  append(health.reasons, missing_authorizers(conditions));
-  if (std::ranges::any_of(conditions,
-                          [](const auto& node) { return node.second.has_authorizer; })) {
-    const auto matches = networks_match(client);
-    if (!matches) {
-      health.notes.push_back("ACLs for networks were not checked: " + matches.error().message);
-    } else if (!*matches) {
-      append(health.warnings,
-             unenforced_networks(find_acls(client, {any_acl()}).value_or(std::vector<AclEntry>())));
-    }
-  }
-  append(health.reasons, late_transactions(ask_late_transactions(client, *metadata, conditions)));
-  std::erase_if(metadata->brokers,
-                [&](const auto& broker) { return !conditions.contains(broker.node_id); });
-  append(health.reasons, damaged_replicas(ScrubView(client, *metadata).damage()));
-  append(health.reasons, unreachable_nodes(logs.unreachable));
-  std::vector<std::string> names;
-  for (const auto& topic : metadata->topics) names.push_back(topic.name.value_or(""));
-  auto quorum = known.quorum;
-  if (quorum) quorum = without_fenced(*std::move(quorum), known.nodes);
-  if (names.empty()) {
-    health.racks = rack_views(known.nodes, {}, {}, quorum);
-    return {};
-  }
-  const auto configs = topic_configs(client, names, {"min.insync.replicas"});
-  if (!configs) return problem(configs.error());
-  health.racks = rack_views(known.nodes, metadata->topics, *configs, quorum);
-  append(health.reasons, take_refusing(metadata->topics, *configs));
-  append(health.reasons, topics_without_margin(metadata->topics, *configs));
-  append(health.reasons, under_replicated_topics(metadata->topics, *configs));
-  if (configs->size() < names.size()) {
-    health.notes.push_back(
-        fmt::format("the settings of {} topics may not be read: whether they have a replica to "
-                    "lose is not known",
-                    names.size() - configs->size()));
-  }
-  return {};
-}
-
 // Each look is a connection of its own: the last one may have been to a node that is down by now.
 Answer<Health> look(Context& context, Milliseconds timeout) {
   Invocation invocation = context.invocation();
@@ -149,10 +52,9 @@ Answer<Health> look(Context& context, Milliseconds timeout) {
   Context once(std::move(invocation), context.io(), context.environment());
   auto client = once.client();
   if (!client) return problem(client.error());
-  Health health;
-  Nodes known;
-  CLI_TRY(look_at_nodes(**client, health, known));
-  CLI_TRY(look_at_topics(**client, health, known));
+  std::vector<std::string> notes;
+  CLI_LET(cluster, read_cluster_snapshot(**client, notes));
+  Health health{health::evaluate_health(cluster), std::move(notes)};
   CLI_TRY(look_at_moves(**client, health));
   return health;
 }

@@ -5,33 +5,20 @@
 
 #include "cli/commands/commands.h"
 #include "cli/commands/group_choice.h"
-#include "cli/commands/group_lag_sum.h"
 #include "cli/commands/group_view.h"
 #include "cli/commands/quorum_view.h"
 #include "cli/commands/record_times.h"
 #include "cli/offline/machine.h"
+#include "health/lag.h"
 
 namespace millrace::cli {
 namespace {
 
-/// The logs that groups read, as their leaders describe them.
-struct ReadLogs {
-  LogBounds starts;
-  LogBounds ends;
-  RecordTimes unread;
+using health::GroupLag;
+using health::PartitionLag;
 
-  /// Nothing if the group has read every record, or if that is not known.
-  [[nodiscard]] std::optional<Offset> first_unread(const GroupPartition& id,
-                                                   Offset committed) const {
-    const auto end = ends.find(id);
-    if (committed < Offset(0) || end == ends.end() || end->second.records_behind(committed) == 0)
-      return std::nullopt;
-    const auto start = starts.find(id);
-    return start == starts.end() ? committed : std::max(committed, start->second.offset);
-  }
-};
-
-Answer<ReadLogs> logs_of(Client& client, const GroupPositions& positions) {
+/// A snapshot with the bounds and record times of the logs that the groups read.
+Answer<health::ClusterSnapshot> logs_of(Client& client, const GroupPositions& positions) {
   std::set<GroupPartition> distinct;
   for (const auto& [name, offsets] : positions) {
     if (!offsets) continue;
@@ -40,37 +27,18 @@ Answer<ReadLogs> logs_of(Client& client, const GroupPositions& positions) {
   const std::vector<GroupPartition> partitions(distinct.begin(), distinct.end());
   CLI_LET(ends, bounds_at(client, partitions, {.kind = OffsetSpec::Kind::kEnd}));
   CLI_LET(starts, bounds_at(client, partitions, {.kind = OffsetSpec::Kind::kStart}));
-  ReadLogs logs{std::move(starts), std::move(ends), {}};
+  health::ClusterSnapshot logs{.log_starts = std::move(starts), .log_ends = std::move(ends)};
   WantedOffsets wanted;
   for (const auto& [name, offsets] : positions) {
     if (!offsets) continue;
     for (const auto& [partition, committed] : *offsets) {
-      if (const auto first = logs.first_unread(partition, committed))
+      if (const auto first = health::first_unread(logs, partition, committed))
         wanted[partition].insert(*first);
     }
   }
   CLI_LET(unread, times_at(client, std::move(wanted)));
-  logs.unread = std::move(unread);
+  logs.record_times = std::move(unread);
   return logs;
-}
-
-PartitionLag lag_of(const GroupPartition& id, Offset committed, const ReadLogs& logs,
-                    TimestampMs now) {
-  PartitionLag lag{.id = id, .has_commit = committed >= Offset(0)};
-  const auto end = logs.ends.find(id);
-  if (!lag.has_commit || end == logs.ends.end()) return lag;
-  lag.records = end->second.records_behind(committed);
-  const auto first = logs.first_unread(id, committed);
-  if (!first) {
-    lag.seconds = 0;
-    return lag;
-  }
-  if (const auto start = logs.starts.find(id); start != logs.starts.end())
-    lag.deleted = start->second.records_behind(committed);
-  const auto since = logs.unread.find({id, *first});
-  if (since != logs.unread.end() && since->second >= TimestampMs(0))
-    lag.seconds = std::max<std::int64_t>(0, now - since->second) / 1000;
-  return lag;
 }
 
 Json group_json(const std::string& name, const std::vector<PartitionLag>& partitions,
@@ -136,7 +104,7 @@ Outcome show_lag(Context& context) {
     }
     std::vector<PartitionLag> partitions;
     for (const auto& [partition, committed] : *offsets)
-      partitions.push_back(lag_of(partition, committed, *logs, wall_now()));
+      partitions.push_back(health::partition_lag(*logs, partition, committed, wall_now()));
     const auto lag = sum_of(partitions);
     // Not every group reads topics: those of Kafka Connect only share out work.
     if (partitions.empty() && context.invocation().has("--all")) continue;

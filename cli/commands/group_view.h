@@ -7,6 +7,7 @@
 
 #include "cli/context.h"
 #include "cli/text/offset_spec.h"
+#include "health/cluster_snapshot.h"
 #include "proto/kafka/messages/describe_groups.h"
 
 /// What the commands about consumer groups ask of the cluster.
@@ -15,16 +16,8 @@ namespace millrace::cli {
 using GroupPartition = std::pair<std::string, PartitionIndex>;  // topic, partition
 using GroupOffsets = std::map<GroupPartition, Offset>;
 
-/// The start or the end of a log.
-struct LogBound {
-  Offset offset;
-  Offset markers_from;  // the offsets from here up to `offset` hold transaction markers, no records
+using health::LogBound;
 
-  /// How far a group with that committed offset is behind the bound.
-  [[nodiscard]] std::int64_t records_behind(Offset committed) const {
-    return committed >= markers_from ? 0 : offset - committed;
-  }
-};
 using LogBounds = std::map<GroupPartition, LogBound>;
 
 /// The node that coordinates the group; waits a little for one that is being found or that loads.

@@ -2,16 +2,18 @@
 
 #include <algorithm>
 
+#include "cli/commands/cluster_snapshot.h"
 #include "cli/commands/commands.h"
-#include "cli/commands/stop_reasons.h"
+#include "cli/commands/node_conditions.h"
 #include "cli/context.h"
 #include "cli/placement/cluster_placement.h"
 #include "cli/text/node_ids.h"
+#include "health/stop_reasons.h"
 
 namespace millrace::cli {
 namespace {
 
-Answer<HealthReasons> find_reasons(Client& client, NodeId node) {
+Answer<health::HealthReasons> find_reasons(Client& client, NodeId node) {
   const auto brokers = registered_brokers(client);
   if (!brokers) return problem(brokers.error());
   const auto quorum = describe_quorum(client);
@@ -20,23 +22,12 @@ Answer<HealthReasons> find_reasons(Client& client, NodeId node) {
   const bool is_voter = !quorum->of_node(node).empty();
   if (!is_voter && std::none_of(brokers->nodes.begin(), brokers->nodes.end(), is_it))
     return problem(no_such_node(node));
-  CLI_TRY(check_sees_all_topics(client));
-  auto metadata = client.metadata_of_all();
-  if (!metadata) return problem(metadata.error());
-  CLI_TRY(check_leaders_have_listener(*metadata));
-  sort_topics(metadata->topics);
-  std::vector<std::string> names;
-  for (const auto& topic : metadata->topics) names.push_back(topic.name.value_or(""));
-  std::map<std::string, TopicConfigs> configs;
-  if (!names.empty()) {
-    auto told = topic_configs(client, names, {"min.insync.replicas"});
-    if (!told) return problem(told.error());
-    configs = std::move(*told);
-  }
+  CLI_LET(metadata, read_all_metadata(client));
+  CLI_LET(configs, read_min_isr_configs(client, metadata.topics));
   auto reasons =
-      reasons_to_stay(node, metadata->topics, configs, without_fenced(*quorum, brokers->nodes));
-  add_fenced_brokers(brokers->nodes, *quorum, *metadata);
-  for (auto& reason : certificates_to_renew(node, ask_conditions(client, *metadata)))
+      health::reasons_to_stay(node, snapshot_of(brokers->nodes, *quorum, metadata.topics, configs));
+  add_fenced_brokers(brokers->nodes, *quorum, metadata);
+  for (auto& reason : health::certificates_to_renew(node, ask_conditions(client, metadata)))
     reasons.push_back(std::move(reason));
   return reasons;
 }

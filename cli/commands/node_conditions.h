@@ -6,40 +6,18 @@
 
 #include "cli/client/client.h"
 #include "cli/commands/node_items.h"
+#include "health/cluster_snapshot.h"
 
 namespace millrace::cli {
 
-/// Of the worst of a node's certificates, as certificate_state of DescribeLogDirs
-/// has it. Each is worse than the one before.
-enum class CertificateCondition : std::int8_t {
-  kGood = 0,
-  kExpiresSoon = 1,
-  kFilesBad = 2,  // the node could not start again
-  kExpired = 3,   // nor could it make a new connection
-};
-
-/// What a node says of itself.
-struct NodeCondition {
-  bool is_disk_full = false;  // it refuses records until there is space
-  CertificateCondition certificate = CertificateCondition::kGood;
-  std::string certificate_problem;  // what is wrong and what to do
-  bool has_authorizer = false;      // ACLs decide there; otherwise everybody may do everything
-  std::string slow_disk{};          // why it counts as slow; empty: it does not
-
-  friend bool operator==(const NodeCondition&, const NodeCondition&) = default;
-};
+using health::CertificateCondition;
+using health::LateTransaction;
+using health::NodeCondition;
 
 /// Asks every broker in `metadata`. One that cannot be asked, or does not tell, is left out.
 std::map<NodeId, NodeCondition> ask_conditions(Client& client,
                                                const kafka::MetadataResponse& metadata);
 
-/// A transaction that is open in a partition for longer than any may be.
-struct LateTransaction {
-  std::string topic;
-  PartitionIndex partition;
-  ProducerId producer;
-  Offset first_offset;
-};
 /// Asks the leaders among `nodes`, where the cluster has ever had a transaction.
 std::vector<LateTransaction> ask_late_transactions(Client& client,
                                                    const kafka::MetadataResponse& metadata,

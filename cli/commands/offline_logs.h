@@ -5,18 +5,11 @@
 #include <vector>
 
 #include "cli/client/client.h"
+#include "health/cluster_snapshot.h"
 
 namespace millrace::cli {
 
-/// A partition whose leader is there and cannot use its log, or not all of it: the disk failed or
-/// had no room for it, or the log is damaged.
-struct OfflineLog {
-  std::string topic;
-  PartitionIndex partition;
-  NodeId leader;
-
-  friend bool operator==(const OfflineLog&, const OfflineLog&) = default;
-};
+using health::OfflineLog;
 
 struct OfflineLogs {
   std::vector<OfflineLog> found;

@@ -11,34 +11,15 @@
 #include "cli/client/client.h"
 #include "cli/output/json.h"
 #include "cli/output/shape.h"
+#include "health/cluster_snapshot.h"
 
 /// The metadata quorum as its leader describes it: who votes, and how far every copy of the
 /// metadata log is. Shared by the commands about quorum, nodes and health.
 namespace millrace::cli {
 
-/// A voter that did not ask the leader for so long, or never, is missing.
-inline constexpr std::int64_t kVoterSilentMs = 10'000;
-
-/// One copy of the metadata log. What the cluster does not tell is absent.
-struct QuorumReplica {
-  NodeId node;
-  std::string_view role;  // "leader", "voter" or "observer"
-  std::optional<std::string> directory_id;
-  std::optional<std::int64_t> log_end_offset;
-  std::optional<std::int64_t> lag;  // behind the leader's log
-  std::optional<std::int64_t> last_fetch_ms_ago;
-  std::optional<std::int64_t> last_caught_up_ms_ago;
-
-  [[nodiscard]] bool is_silent() const {
-    return role != "leader" && last_fetch_ms_ago.value_or(kVoterSilentMs + 1) > kVoterSilentMs;
-  }
-};
-
-/// Whether the voter is known to take part: a new leader gives those that it has not heard of some
-/// seconds before it calls them silent, and knows no end of their logs until then.
-inline bool takes_part(const QuorumReplica& voter) {
-  return voter.role == "leader" || (!voter.is_silent() && voter.log_end_offset.has_value());
-}
+using health::majority_of;
+using health::QuorumReplica;
+using health::takes_part;
 
 struct QuorumView {
   NodeId leader;
@@ -60,11 +41,6 @@ inline constexpr std::string_view kNoQuorumLeader = "NOT_LEADER_OR_FOLLOWER";
 
 /// Asks for the quorum. Problems: kNoQuorumLeader, and what the cluster refuses.
 Answer<QuorumView> describe_quorum(Client& client);
-
-/// Voters without which the others can decide nothing.
-inline std::size_t majority_of(std::size_t voters) {
-  return voters / 2 + 1;
-}
 
 Json replica_json(const QuorumReplica& replica);
 /// The fields of replica_json.

@@ -9,19 +9,11 @@
 #include "cli/commands/topic_items.h"
 #include "cli/output/json.h"
 #include "cli/output/shape.h"
+#include "health/cluster_snapshot.h"
 
 namespace millrace::cli {
 
-/// A replica with records that cannot be read.
-struct ReplicaDamage {
-  std::string topic;
-  PartitionIndex partition;
-  NodeId node;
-  std::string what;  // file and byte
-  bool waits = false;
-  std::size_t replicas = 1;  // of the partition, as the next
-  std::size_t in_sync = 1;
-};
+using health::ReplicaDamage;
 
 /// When replicas were last read whole, and which are damaged, as their nodes tell.
 class ScrubView {

@@ -6,7 +6,7 @@
 #include <bit>
 
 #include "controller/metadata/reassignment.h"
-#include "controller/placement/rack_loss.h"
+#include "health/rack_loss.h"
 
 namespace millrace::node {
 namespace {
@@ -101,7 +101,7 @@ void add_isr_margin(MetricsText& text, const controller::Topic& topic, NodeId se
              number(least), {{"topic", topic.name}});
 }
 
-controller::RackLoss rack_loss_of(const ControllerSample& controller) {
+health::RackLoss rack_loss_of(const ControllerSample& controller) {
   std::map<NodeId, std::string> racks;
   std::vector<NodeId> silent;
   for (const auto& [id, broker] : controller.image->brokers()) {

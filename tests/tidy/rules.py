@@ -18,9 +18,10 @@ LAYERS = {
     "raft": ["base", "raft"],
     "controller": ["base", "controller"],
     "controller/metadata/commands": ["base", "controller/metadata", "proto/command.pb.h"],
+    "health": ["base", "health"],
     "broker": ["base", "broker", "proto/kafka", "=storage", "controller/metadata", "security/base64.h",
                "security/scram_keys.h", "security/scram_message.h"],
-    "node": ["base", "broker", "controller", "node", "proto/kafka/records", "raft", "security", "storage"],
+    "node": ["base", "broker", "controller", "health", "node", "proto/kafka/records", "raft", "security", "storage"],
     "node/metadata_log": ["base", "controller", "node/metadata_log", "proto/kafka/records", "raft", "=storage"],
     "node/peer": ["base", "node/log", "node/loops", "node/net", "node/peer", "node/tls", "proto/peer.pb.h", "raft",
                   "security"],
@@ -29,12 +30,13 @@ LAYERS = {
                          "node/replication", "proto/replication.pb.h"],
     # Plans and decisions of the controller, made for any cluster by what it tells.
     "cli": ["base", "cli", "controller/metadata/acl.h", "controller/metadata/acl_rules.h",
-            "controller/metadata/version_feature.h",
-            "controller/placement/rack_loss.h", "controller/placement/replica_plan.h", "proto/kafka", "security"],
+            "controller/metadata/version_feature.h", "controller/placement/replica_plan.h", "health",
+            "proto/kafka", "security"],
     # Commands on the disk of a node that does not run: what they write must be what a node reads.
     "cli/offline": ["base", "cli", "controller/metadata", "node/metadata_log", "raft/types.h", "raft/voter_set.h",
                     "security", "storage"],
-    "tests": ["base", "broker", "cli", "controller", "node", "proto", "raft", "security", "storage", "tests"],
+    "tests": ["base", "broker", "cli", "controller", "health", "node", "proto", "raft", "security", "storage",
+              "tests"],
 }
 
 # Files that may include more than its layer.
@@ -72,7 +74,7 @@ LIBRARIES = {
 HEAVY = r"(boost/asio|boost/beast|grpc|grpcpp|rocksdb|google/protobuf|spdlog|prometheus)[./].*|.*\.pb\.h"
 
 # Cores: everything they decide follows from their input. node/metadata_log is one too.
-CORES = ["raft", "controller", "broker", "storage", "proto/kafka", "node/metadata_log"]
+CORES = ["raft", "controller", "health", "broker", "storage", "proto/kafka", "node/metadata_log"]
 NOT_CORES = ["storage/posix", "storage/kv"]
 CORE_WORDS = {
     r"\bstd::(jthread|thread|mutex|shared_mutex|condition_variable|atomic|future|promise|async)\b":

@@ -1,8 +1,8 @@
-#include "cli/commands/health_reasons.h"
+#include "health/reasons.h"
 
 #include "tests/support/catch.h"
 
-namespace millrace::cli {
+namespace millrace::health {
 namespace {
 
 QuorumReplica voter(int node, std::optional<std::int64_t> fetch_ms_ago) {
@@ -14,15 +14,17 @@ QuorumReplica voter(int node, std::optional<std::int64_t> fetch_ms_ago) {
 }
 
 /// A topic with one partition for each pair of leader and replicas in sync, out of three.
-MetadataTopic topic(const std::string& name, const std::vector<std::pair<int, int>>& partitions) {
-  MetadataTopic topic;
+TopicState topic(const std::string& name, const std::vector<std::pair<int, int>>& partitions,
+                 std::optional<int> min_isr = std::nullopt) {
+  TopicState topic;
   topic.name = name;
+  topic.min_insync_replicas = min_isr;
   for (const auto& [leader, in_sync] : partitions) {
     auto& partition = topic.partitions.emplace_back();
-    partition.partition_index = PartitionIndex(static_cast<int>(topic.partitions.size()) - 1);
-    partition.leader_id = NodeId(leader);
-    for (int replica = 1; replica <= 3; ++replica) partition.replica_nodes.emplace_back(replica);
-    for (int replica = 1; replica <= in_sync; ++replica) partition.isr_nodes.emplace_back(replica);
+    partition.index = PartitionIndex(static_cast<int>(topic.partitions.size()) - 1);
+    partition.leader = NodeId(leader);
+    for (int replica = 1; replica <= 3; ++replica) partition.replicas.emplace_back(replica);
+    for (int replica = 1; replica <= in_sync; ++replica) partition.isr.emplace_back(replica);
   }
   return topic;
 }
@@ -41,27 +43,14 @@ using Subjects = std::vector<std::string>;
 
 }  // namespace
 
-TEST_CASE("a leader that lacks the listener is not taken for a missing one") {
-  kafka::MetadataResponse metadata;
-  auto& partition = metadata.topics.emplace_back().partitions.emplace_back();
-  partition.leader_id = kNoNode;
-  partition.error_code = kafka::KafkaError::kLeaderNotAvailable;
-  REQUIRE(check_leaders_have_listener(metadata));
-  partition.error_code = kafka::KafkaError::kListenerNotFound;
-  REQUIRE(check_leaders_have_listener(metadata).error().code == "LISTENER_NOT_FOUND");
-}
-
 TEST_CASE("health: a voter is missing after 10 s, or when it was never heard of") {
-  QuorumView quorum;
+  QuorumState quorum;
   quorum.leader = NodeId(1);
   quorum.voters = {voter(1, std::nullopt), voter(2, kVoterSilentMs), voter(3, kVoterSilentMs + 1),
                    voter(4, std::nullopt)};
   quorum.voters[0].role = "leader";
   REQUIRE(subjects(missing_voters(quorum), "voter_missing") == Subjects{"node 3", "node 4"});
-  // An observer may come and go.
-  quorum.observers = {voter(5, std::nullopt)};
-  REQUIRE(missing_voters(quorum).size() == 2);
-  quorum.tells_times = false;
+  quorum.has_fetch_times = false;
   REQUIRE(missing_voters(quorum).empty());
 }
 
@@ -113,9 +102,9 @@ TEST_CASE("health: fewer than three voters, where more nodes could vote") {
                                                                          {4, 5, false},
                                                                          {1, 3, false, 100}}) {
     CAPTURE(voters, count, first);
-    QuorumView quorum;
+    QuorumState quorum;
     for (int i = 0; i < voters; ++i) quorum.voters.push_back(voter(first + i, 0));
-    std::vector<NodeView> nodes(static_cast<std::size_t>(count));
+    std::vector<BrokerState> nodes(static_cast<std::size_t>(count));
     for (int i = 0; i < count; ++i) nodes[static_cast<std::size_t>(i)].id = NodeId(i + 1);
     REQUIRE(subjects(few_voters(quorum, nodes), "few_voters") ==
             (is_reason ? Subjects{"quorum"} : Subjects{}));
@@ -138,8 +127,8 @@ TEST_CASE("health: a rack decides alone only where it need not") {
                                                              {{"a", "b"}, 1, ""},
                                                              {{"a", "b", "b", "b"}, 4, "b"},
                                                              {{"a", "b", "c", "c", "c"}, 5, "c"}}) {
-    QuorumView quorum;
-    std::vector<NodeView> nodes;
+    QuorumState quorum;
+    std::vector<BrokerState> nodes;
     for (std::size_t i = 0; i < racks.size(); ++i) {
       const int id = static_cast<int>(i) + 1;
       if (id <= voters) quorum.voters.push_back(voter(id, 0));
@@ -154,16 +143,15 @@ TEST_CASE("health: a rack decides alone only where it need not") {
 }
 
 TEST_CASE("health: fenced brokers, where the cluster tells") {
-  std::vector<NodeView> nodes(3);
+  std::vector<BrokerState> nodes(3);
   for (int i = 0; i < 3; ++i) nodes[static_cast<std::size_t>(i)].id = NodeId(i);
-  nodes[0].fenced = false;
-  nodes[1].fenced = true;
+  nodes[1].is_fenced = true;
   REQUIRE(subjects(fenced_brokers(nodes), "broker_fenced") == Subjects{"node 1"});
 }
 
 TEST_CASE("health: partitions without a leader, one reason a topic") {
-  const std::vector<MetadataTopic> topics{topic("a", {{1, 3}, {-1, 1}, {-1, 1}}),
-                                          topic("b", {{1, 3}}), topic("c", {{-1, 1}})};
+  const std::vector<TopicState> topics{topic("a", {{1, 3}, {-1, 1}, {-1, 1}}), topic("b", {{1, 3}}),
+                                       topic("c", {{-1, 1}})};
   const auto reasons = leaderless_topics(topics);
   REQUIRE(subjects(reasons, "no_leader") == Subjects{"topic a", "topic c"});
   REQUIRE(reasons[0].message.starts_with("partitions 1, 2 of a have no leader"));
@@ -189,28 +177,19 @@ TEST_CASE("health: a margin is a replica in sync more than min.insync.replicas")
     int in_sync;
     bool has_margin;
   };
-  for (const auto& [min_isr, in_sync, has_margin] : std::vector<Case>{{1, 1, false},
-                                                                      {1, 2, true},
-                                                                      {2, 1, false},
-                                                                      {2, 2, false},
-                                                                      {2, 3, true},
-                                                                      {3, 2, true},
-                                                                      {3, 3, true}}) {
+  for (const auto& [min_isr, in_sync, has_margin] : std::vector<Case>{
+           {1, 1, false}, {1, 2, true}, {2, 2, false}, {2, 3, true}, {3, 2, true}, {3, 3, true}}) {
     CAPTURE(min_isr, in_sync);
-    std::map<std::string, TopicConfigs> configs;
-    configs["t"].min_insync_replicas = min_isr;
-    const auto reasons = topics_without_margin({topic("t", {{1, in_sync}})}, configs);
+    const auto reasons = topics_without_margin({topic("t", {{1, in_sync}}, min_isr)});
     REQUIRE(reasons.empty() == has_margin);
     if (!has_margin) REQUIRE(subjects(reasons, "no_margin") == Subjects{"topic t"});
   }
 }
 
 TEST_CASE("health: no margin without a leader or without known settings is not told twice") {
-  std::map<std::string, TopicConfigs> configs;
-  REQUIRE(topics_without_margin({topic("t", {{1, 1}})}, configs).empty());
-  configs["t"].min_insync_replicas = 2;
-  REQUIRE(topics_without_margin({topic("t", {{-1, 1}})}, configs).empty());
-  REQUIRE(topics_without_margin({topic("t", {{1, 1}})}, configs).size() == 1);
+  REQUIRE(topics_without_margin({topic("t", {{1, 2}})}).empty());
+  REQUIRE(topics_without_margin({topic("t", {{-1, 2}}, 2)}).empty());
+  REQUIRE(topics_without_margin({topic("t", {{1, 2}}, 2)}).size() == 1);
 }
 
 TEST_CASE("health: a partition with replicas out of sync is told once, as the worst that holds") {
@@ -227,12 +206,9 @@ TEST_CASE("health: a partition with replicas out of sync is told once, as the wo
                                                                 {3, 2, "writes_refused"},
                                                                 {3, 3, ""}}) {
     CAPTURE(min_isr, in_sync);
-    std::map<std::string, TopicConfigs> configs;
-    configs["t"].min_insync_replicas = min_isr;
-    std::vector<MetadataTopic> topics{topic("t", {{1, in_sync}, {-1, 1}})};
-    auto reasons = take_refusing(topics, configs);
-    for (const auto& more :
-         {topics_without_margin(topics, configs), under_replicated_topics(topics, configs)})
+    const std::vector<TopicState> topics{topic("t", {{1, in_sync}, {-1, 1}}, min_isr)};
+    auto reasons = topics_refusing_writes(topics);
+    for (const auto& more : {topics_without_margin(topics), under_replicated_topics(topics)})
       reasons.insert(reasons.end(), more.begin(), more.end());
     REQUIRE(subjects(reasons, kind) == (kind.empty() ? Subjects{} : Subjects{"topic t"}));
   }
@@ -257,4 +233,4 @@ TEST_CASE("a damaged replica is told with what its repair waits for") {
   says({replica(1, true, 2, 2), replica(2, true, 2, 2)}, "damaged_waiting", "every in-sync");
 }
 
-}  // namespace millrace::cli
+}  // namespace millrace::health

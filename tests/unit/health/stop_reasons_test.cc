@@ -1,8 +1,9 @@
-#include "cli/commands/stop_reasons.h"
+#include "health/stop_reasons.h"
 
 #include "tests/support/catch.h"
+#include "tests/unit/health/three_zones.h"
 
-namespace millrace::cli {
+namespace millrace::health {
 
 TEST_CASE("a stop is refused for the node's own certificate, and for others that expired") {
   const auto node = [](CertificateCondition state) {
@@ -25,24 +26,21 @@ TEST_CASE("a stop is refused for the node's own certificate, and for others that
 }
 
 TEST_CASE("a voter whose broker is fenced does not count, though it was heard of just now") {
-  QuorumView quorum;
-  std::vector<NodeView> nodes(3);
-  for (int i = 0; i < 3; ++i) {
-    auto& voter = quorum.voters.emplace_back();
-    voter.node = nodes[static_cast<std::size_t>(i)].id = NodeId(i + 1);
-    voter.role = i == 0 ? "leader" : "voter";
-    voter.last_fetch_ms_ago = 10;
-    voter.log_end_offset = 7;
-    nodes[static_cast<std::size_t>(i)].rack = std::string(1, static_cast<char>('a' + i));
-  }
-  REQUIRE(reasons_to_stay(NodeId(2), {}, {}, quorum).empty());
-  nodes[2].fenced = true;
-  const auto counted = without_fenced(quorum, nodes);
-  REQUIRE(reasons_to_stay(NodeId(2), {}, {}, counted).size() == 1);
-  const auto racks = rack_views(nodes, {}, {}, counted);
-  REQUIRE(racks.size() == 3);
-  REQUIRE_FALSE(racks[1].can_be_lost);
-  REQUIRE(racks[2].can_be_lost);
+  auto cluster = three_zones();
+  REQUIRE(reasons_to_stay(NodeId(2), cluster).empty());
+  cluster.brokers[2].is_fenced = true;
+  REQUIRE(reasons_to_stay(NodeId(2), cluster).at(0).kind == "no_majority");
 }
 
-}  // namespace millrace::cli
+TEST_CASE("a stop is refused if a partition would lose its leader or refuse writes") {
+  auto cluster = three_zones();
+  cluster.topics = {topic_on("alone", 1, 1, 1), topic_on("safe", 3, 3, 2),
+                    topic_on("tight", 3, 2, 2)};
+  const auto reasons = reasons_to_stay(NodeId(1), cluster);
+  REQUIRE(reasons.size() == 2);
+  REQUIRE(reasons[0].kind == "no_leader");
+  REQUIRE(reasons[1].kind == "writes_refused");
+  REQUIRE(reasons_to_stay(NodeId(3), cluster).empty());
+}
+
+}  // namespace millrace::health

@@ -1,8 +1,8 @@
-#include "controller/placement/rack_loss.h"
+#include "health/rack_loss.h"
 
 #include "tests/support/catch.h"
 
-namespace millrace::controller {
+namespace millrace::health {
 namespace {
 
 std::vector<NodeId> nodes(std::initializer_list<int> ids) {
@@ -39,4 +39,4 @@ TEST_CASE("a rack may not be lost with the majority of the voters that are heard
   REQUIRE_FALSE(single.racks().at("a").decides);
 }
 
-}  // namespace millrace::controller
+}  // namespace millrace::health

@@ -5,17 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "cli/commands/acl_rules_view.h"
-#include "cli/commands/node_conditions.h"
-#include "cli/commands/node_items.h"
-#include "cli/commands/offline_logs.h"
-#include "cli/commands/quorum_view.h"
-#include "cli/commands/scrub_view.h"
-#include "cli/commands/topic_configs.h"
-#include "cli/commands/topic_items.h"
+#include "health/cluster_snapshot.h"
 
-/// Why a cluster is not healthy, from what it tells about itself: pure functions.
-namespace millrace::cli {
+/// The individual checks of cluster health; health/report.h runs all of them.
+namespace millrace::health {
 
 struct HealthReason {
   std::string kind;            // see the functions below
@@ -32,17 +25,17 @@ using HealthReasons = std::vector<HealthReason>;
 /// no_quorum_leader.
 HealthReason no_quorum_leader();
 /// voter_missing: a voter was not heard of for kVoterSilentMs, or never.
-HealthReasons missing_voters(const QuorumView& quorum);
+HealthReasons missing_voters(const QuorumState& quorum);
 /// few_voters: fewer than three nodes vote although there are more, so that none may be lost. Not
 /// of controllers that are no brokers: there others cannot vote.
-HealthReasons few_voters(const QuorumView& quorum, const std::vector<NodeView>& nodes);
+HealthReasons few_voters(const QuorumState& quorum, const std::vector<BrokerState>& nodes);
 /// rack_decides: a rack holds a majority of the voters although the brokers' racks are enough to
 /// spread them better (as the controller decides it: controller/placement/voter_racks.h).
-HealthReasons deciding_rack(const QuorumView& quorum, const std::vector<NodeView>& nodes);
+HealthReasons deciding_rack(const QuorumState& quorum, const std::vector<BrokerState>& nodes);
 /// broker_fenced: a registered broker leads nothing.
-HealthReasons fenced_brokers(const std::vector<NodeView>& nodes);
+HealthReasons fenced_brokers(const std::vector<BrokerState>& nodes);
 /// no_leader: partitions that nobody leads, one reason a topic.
-HealthReasons leaderless_topics(const std::vector<MetadataTopic>& topics);
+HealthReasons leaderless_topics(const std::vector<TopicState>& topics);
 /// log_offline: partitions whose leader cannot use their log, one reason a topic and leader.
 HealthReasons offline_topics(const std::vector<OfflineLog>& logs);
 /// node_unreachable: nodes that lead partitions, by the cluster's account, and do not answer from
@@ -62,19 +55,17 @@ HealthReasons expiring_certificates(const std::map<NodeId, NodeCondition>& nodes
 /// no_authorizer: nodes where everybody may do everything, while others have an authorizer.
 HealthReasons missing_authorizers(const std::map<NodeId, NodeCondition>& nodes);
 /// acl_network: ACLs whose host is a network, in a cluster where networks do not match yet.
-HealthReasons unenforced_networks(const std::vector<AclEntry>& acls);
+HealthReasons unenforced_networks(const std::vector<NetworkAcl>& acls);
 /// late_transaction: one reason a partition.
 HealthReasons late_transactions(const std::vector<LateTransaction>& late);
 /// writes_refused: partitions that refuse acks=all because replicas are out of sync, one reason a
-/// topic. They are taken out of `topics`, so that nothing else is said of them.
-HealthReasons take_refusing(std::vector<MetadataTopic>& topics,
-                            const std::map<std::string, TopicConfigs>& configs);
+/// topic.
+HealthReasons topics_refusing_writes(const std::vector<TopicState>& topics);
 /// no_margin: topics with more replicas than min.insync.replicas, of whose partitions some have no
-/// replica in sync to lose. Topics without known settings are left out.
-HealthReasons topics_without_margin(const std::vector<MetadataTopic>& topics,
-                                    const std::map<std::string, TopicConfigs>& configs);
+/// replica in sync to lose. Partitions that refuse writes and topics without known settings are
+/// left out.
+HealthReasons topics_without_margin(const std::vector<TopicState>& topics);
 /// under_replicated: partitions with a replica out of sync that could lose another one.
-HealthReasons under_replicated_topics(const std::vector<MetadataTopic>& topics,
-                                      const std::map<std::string, TopicConfigs>& configs);
+HealthReasons under_replicated_topics(const std::vector<TopicState>& topics);
 
-}  // namespace millrace::cli
+}  // namespace millrace::health

@@ -1,4 +1,4 @@
-#include "cli/commands/health_causes.h"
+#include "health/causes.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -8,7 +8,7 @@
 #include <map>
 #include <string_view>
 
-namespace millrace::cli {
+namespace millrace::health {
 namespace {
 
 struct Phrase {
@@ -115,4 +115,4 @@ HealthReasons merge_by_cause(const HealthReasons& reasons) {
   return causes;
 }
 
-}  // namespace millrace::cli
+}  // namespace millrace::health

@@ -1,8 +1,8 @@
-#include "cli/commands/group_lag_sum.h"
+#include "health/lag.h"
 
 #include "tests/support/catch.h"
 
-namespace millrace::cli {
+namespace millrace::health {
 namespace {
 
 PartitionLag known(int partition, std::int64_t records, std::int64_t seconds) {
@@ -12,6 +12,25 @@ const PartitionLag kNeverCommitted{{"changelog", PartitionIndex(0)}, false, {}, 
 const PartitionLag kWithoutLeader{{"orders", PartitionIndex(9)}, true, {}, {}};
 
 }  // namespace
+
+TEST_CASE("the lag of a partition counts records, their age, and those that are deleted") {
+  const NamedPartition id{"orders", PartitionIndex(0)};
+  ClusterSnapshot cluster;
+  const auto lag_at = [&](int committed) {
+    return partition_lag(cluster, id, Offset(committed), TimestampMs(9000));
+  };
+  REQUIRE_FALSE(lag_at(4).records.has_value());
+  cluster.log_starts[id] = {Offset(10), Offset(10)};
+  cluster.log_ends[id] = {Offset(21), Offset(20)};
+  cluster.record_times[{id, Offset(10)}] = TimestampMs(2000);
+  REQUIRE(lag_at(4).records == 17);
+  REQUIRE(lag_at(4).deleted == 6);
+  REQUIRE(lag_at(4).seconds == 7);
+  REQUIRE_FALSE(lag_at(15).seconds.has_value());
+  REQUIRE(lag_at(20).records == 0);  // only a transaction marker follows
+  REQUIRE(lag_at(20).seconds == 0);
+  REQUIRE_FALSE(lag_at(-1).has_commit);
+}
 
 TEST_CASE("the lag of a group is that of the partitions where it is known") {
   const auto sum = sum_of({known(0, 5, 10), kNeverCommitted, known(1, 2, 40), kWithoutLeader});
@@ -41,4 +60,4 @@ TEST_CASE("an age that is not known does not hide the others") {
   REQUIRE(sum.unknown() == 0);
 }
 
-}  // namespace millrace::cli
+}  // namespace millrace::health

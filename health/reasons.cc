@@ -1,4 +1,4 @@
-#include "cli/commands/health_reasons.h"
+#include "health/reasons.h"
 
 #include <fmt/format.h>
 
@@ -6,10 +6,9 @@
 #include <set>
 #include <utility>
 
-#include "base/ip_address.h"
-#include "cli/text/duration.h"
+#include "base/duration_text.h"
 
-namespace millrace::cli {
+namespace millrace::health {
 namespace {
 
 // Partitions named in one sentence; there may be thousands.
@@ -20,11 +19,11 @@ struct FaultyPartitions {
   std::vector<std::int32_t> partitions;
   std::set<NodeId> lacking;  // whose replicas are not in sync, or have no leader among them
 
-  void add(const MetadataPartition& partition) {
-    partitions.push_back(partition.partition_index.value());
-    const auto& isr = partition.isr_nodes;
-    const bool is_led = partition.leader_id != kNoNode;
-    for (const NodeId node : partition.replica_nodes) {
+  void add(const PartitionState& partition) {
+    partitions.push_back(partition.index.value());
+    const auto& isr = partition.isr;
+    const bool is_led = partition.leader != kNoNode;
+    for (const NodeId node : partition.replicas) {
       if (!is_led || std::find(isr.begin(), isr.end(), node) == isr.end()) lacking.insert(node);
     }
   }
@@ -58,9 +57,8 @@ HealthReason about(NodeId node, std::string kind, std::string message) {
 }
 
 /// Somebody leads it, and not all others are in sync.
-bool is_under_replicated(const MetadataPartition& partition) {
-  return partition.leader_id != kNoNode &&
-         partition.isr_nodes.size() < partition.replica_nodes.size();
+bool is_under_replicated(const PartitionState& partition) {
+  return partition.leader != kNoNode && partition.isr.size() < partition.replicas.size();
 }
 
 HealthReasons certificates_where(const std::map<NodeId, NodeCondition>& nodes,
@@ -108,9 +106,9 @@ HealthReason no_quorum_leader() {
       "are down, or see whether they reach each other"};
 }
 
-HealthReasons missing_voters(const QuorumView& quorum) {
+HealthReasons missing_voters(const QuorumState& quorum) {
   HealthReasons reasons;
-  if (!quorum.tells_times) return reasons;
+  if (!quorum.has_fetch_times) return reasons;
   for (const auto& voter : quorum.voters) {
     if (!voter.is_silent()) continue;
     const auto id = to_string(voter.node);
@@ -124,7 +122,7 @@ HealthReasons missing_voters(const QuorumView& quorum) {
   return reasons;
 }
 
-HealthReasons few_voters(const QuorumView& quorum, const std::vector<NodeView>& nodes) {
+HealthReasons few_voters(const QuorumState& quorum, const std::vector<BrokerState>& nodes) {
   constexpr std::size_t kVotersWanted = 3;  // the fewest of which one may be lost
   const auto count = quorum.voters.size();
   const auto is_broker = [&](const QuorumReplica& voter) {
@@ -141,13 +139,13 @@ HealthReasons few_voters(const QuorumView& quorum, const std::vector<NodeView>& 
                        kVotersWanted - count)}};
 }
 
-HealthReasons deciding_rack(const QuorumView& quorum, const std::vector<NodeView>& nodes) {
+HealthReasons deciding_rack(const QuorumState& quorum, const std::vector<BrokerState>& nodes) {
   std::map<NodeId, std::string> rack_of;
   std::set<std::string> racks;
   for (const auto& node : nodes) {
-    if (!node.rack || node.rack->empty()) continue;
-    rack_of[node.id] = *node.rack;
-    racks.insert(*node.rack);
+    if (node.rack.empty()) continue;
+    rack_of[node.id] = node.rack;
+    racks.insert(node.rack);
   }
   const auto count = quorum.voters.size();
   if (count < 3 || racks.empty()) return {};
@@ -170,10 +168,10 @@ HealthReasons deciding_rack(const QuorumView& quorum, const std::vector<NodeView
   return {};
 }
 
-HealthReasons fenced_brokers(const std::vector<NodeView>& nodes) {
+HealthReasons fenced_brokers(const std::vector<BrokerState>& nodes) {
   HealthReasons reasons;
   for (const auto& node : nodes) {
-    if (!node.fenced.value_or(false)) continue;
+    if (!node.is_fenced) continue;
     const auto id = to_string(node.id);
     reasons.push_back(
         about(node.id, "broker_fenced",
@@ -184,15 +182,15 @@ HealthReasons fenced_brokers(const std::vector<NodeView>& nodes) {
   return reasons;
 }
 
-HealthReasons leaderless_topics(const std::vector<MetadataTopic>& topics) {
+HealthReasons leaderless_topics(const std::vector<TopicState>& topics) {
   HealthReasons reasons;
   for (const auto& topic : topics) {
     FaultyPartitions faulty;
     for (const auto& partition : topic.partitions) {
-      if (partition.leader_id == kNoNode) faulty.add(partition);
+      if (partition.leader == kNoNode) faulty.add(partition);
     }
     if (faulty.empty()) continue;
-    const auto name = topic.name.value_or("");
+    const auto& name = topic.name;
     reasons.push_back(faulty.reason(
         "no_leader", name,
         fmt::format("{} no leader and can be neither written nor read; start "
@@ -304,14 +302,13 @@ HealthReasons missing_authorizers(const std::map<NodeId, NodeCondition>& nodes) 
   return reasons;
 }
 
-HealthReasons unenforced_networks(const std::vector<AclEntry>& acls) {
+HealthReasons unenforced_networks(const std::vector<NetworkAcl>& acls) {
   HealthReasons reasons;
-  for (const AclEntry& acl : acls) {
-    if (!parse_ip_network(acl.host)) continue;
-    reasons.push_back({"acl_network", "network " + acl.host,
+  for (const NetworkAcl& acl : acls) {
+    reasons.push_back({"acl_network", "network " + acl.network,
                        fmt::format("this ACL matches no client now, and will from millrace.version "
                                    "4 on: {}; delete it first if that is not wanted",
-                                   acl_sentence(acl))});
+                                   acl.description)});
   }
   return reasons;
 }
@@ -332,20 +329,16 @@ HealthReasons late_transactions(const std::vector<LateTransaction>& late) {
   return reasons;
 }
 
-HealthReasons take_refusing(std::vector<MetadataTopic>& topics,
-                            const std::map<std::string, TopicConfigs>& configs) {
+HealthReasons topics_refusing_writes(const std::vector<TopicState>& topics) {
   HealthReasons reasons;
-  for (auto& topic : topics) {
-    const auto name = topic.name.value_or("");
-    const auto found = configs.find(name);
-    if (found == configs.end()) continue;
-    const auto min_isr = static_cast<std::size_t>(found->second.min_insync_replicas);
+  for (const auto& topic : topics) {
+    const auto& name = topic.name;
+    if (!topic.min_insync_replicas) continue;
+    const auto min_isr = static_cast<std::size_t>(*topic.min_insync_replicas);
     FaultyPartitions faulty;
-    std::erase_if(topic.partitions, [&](const MetadataPartition& partition) {
-      const bool refuses = is_under_replicated(partition) && partition.isr_nodes.size() < min_isr;
-      if (refuses) faulty.add(partition);
-      return refuses;
-    });
+    for (const auto& partition : topic.partitions) {
+      if (is_under_replicated(partition) && partition.isr.size() < min_isr) faulty.add(partition);
+    }
     if (faulty.empty()) continue;
     reasons.push_back(faulty.reason(
         "writes_refused", name,
@@ -357,16 +350,14 @@ HealthReasons take_refusing(std::vector<MetadataTopic>& topics,
   return reasons;
 }
 
-HealthReasons under_replicated_topics(const std::vector<MetadataTopic>& topics,
-                                      const std::map<std::string, TopicConfigs>& configs) {
+HealthReasons under_replicated_topics(const std::vector<TopicState>& topics) {
   HealthReasons reasons;
   for (const auto& topic : topics) {
-    const auto name = topic.name.value_or("");
-    const auto found = configs.find(name);
-    const int min_isr = found == configs.end() ? 0 : found->second.min_insync_replicas;
+    const auto& name = topic.name;
+    const int min_isr = topic.min_insync_replicas.value_or(0);
     FaultyPartitions faulty;
     for (const auto& partition : topic.partitions) {
-      if (is_under_replicated(partition) && std::cmp_greater(partition.isr_nodes.size(), min_isr))
+      if (is_under_replicated(partition) && std::cmp_greater(partition.isr.size(), min_isr))
         faulty.add(partition);
     }
     if (faulty.empty()) continue;
@@ -380,18 +371,16 @@ HealthReasons under_replicated_topics(const std::vector<MetadataTopic>& topics,
   return reasons;
 }
 
-HealthReasons topics_without_margin(const std::vector<MetadataTopic>& topics,
-                                    const std::map<std::string, TopicConfigs>& configs) {
+HealthReasons topics_without_margin(const std::vector<TopicState>& topics) {
   HealthReasons reasons;
   for (const auto& topic : topics) {
-    const auto name = topic.name.value_or("");
-    const auto found = configs.find(name);
-    if (found == configs.end()) continue;
-    const auto min_isr = static_cast<std::size_t>(found->second.min_insync_replicas);
+    const auto& name = topic.name;
+    if (!topic.min_insync_replicas) continue;
+    const auto min_isr = static_cast<std::size_t>(*topic.min_insync_replicas);
     FaultyPartitions faulty;
     for (const auto& partition : topic.partitions) {
-      const bool led = partition.leader_id != kNoNode;
-      if (led && partition.replica_nodes.size() > min_isr && partition.isr_nodes.size() <= min_isr)
+      const bool led = partition.leader != kNoNode;
+      if (led && partition.replicas.size() > min_isr && partition.isr.size() == min_isr)
         faulty.add(partition);
     }
     if (faulty.empty()) continue;
@@ -404,4 +393,4 @@ HealthReasons topics_without_margin(const std::vector<MetadataTopic>& topics,
   return reasons;
 }
 
-}  // namespace millrace::cli
+}  // namespace millrace::health

@@ -4,13 +4,13 @@
 #include <optional>
 #include <vector>
 
-#include "cli/commands/group_view.h"
+#include "health/cluster_snapshot.h"
 
-namespace millrace::cli {
+namespace millrace::health {
 
 /// How far a group is behind in one partition. Nothing where that is not known.
 struct PartitionLag {
-  GroupPartition id;
+  NamedPartition id;
   bool has_commit = false;
   std::optional<std::int64_t> records;
   std::optional<std::int64_t> seconds;
@@ -27,6 +27,15 @@ struct GroupLag {
   [[nodiscard]] int unknown() const { return without_commit + without_end; }
 };
 
+/// The offset of the first record that a group has not read and that the log still holds. Nothing
+/// if the group has read every record, or if the snapshot lacks the log end.
+std::optional<Offset> first_unread(const ClusterSnapshot& cluster, const NamedPartition& id,
+                                   Offset committed);
+
+/// The lag in seconds is known only if the snapshot has the record time of first_unread().
+PartitionLag partition_lag(const ClusterSnapshot& cluster, const NamedPartition& id,
+                           Offset committed, TimestampMs now);
+
 GroupLag sum_of(const std::vector<PartitionLag>& partitions);
 
-}  // namespace millrace::cli
+}  // namespace millrace::health

@@ -2,16 +2,16 @@
 
 #include <cstddef>
 #include <map>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "base/ids.h"
 
-namespace millrace::controller {
+namespace millrace::health {
 
 /// Whether the cluster goes on when a whole rack is lost now: every partition keeps enough replicas
-/// in sync to take writes, and the metadata quorum keeps a majority. Used by the nodes' metrics
-/// and, with what any cluster tells, by the command.
+/// in sync to take writes, and the metadata quorum keeps a majority.
 class RackLoss {
  public:
   struct Rack {
@@ -27,16 +27,15 @@ class RackLoss {
            const std::vector<NodeId>& silent);
 
   /// Whether it can lose any one rack.
-  bool add_partition(const std::vector<NodeId>& isr, std::size_t min_isr);
+  bool add_partition(std::span<const NodeId> isr, std::size_t min_isr);
 
   [[nodiscard]] const std::map<std::string, Rack>& racks() const { return racks_; }
 
  private:
-  [[nodiscard]] std::size_t outside(const std::string& rack,
-                                    const std::vector<NodeId>& nodes) const;
+  [[nodiscard]] std::size_t outside(const std::string& rack, std::span<const NodeId> nodes) const;
 
   const std::map<NodeId, std::string> rack_of_;
   std::map<std::string, Rack> racks_;
 };
 
-}  // namespace millrace::controller
+}  // namespace millrace::health

@@ -1,9 +1,9 @@
-#include "controller/placement/rack_loss.h"
+#include "health/rack_loss.h"
 
 #include <algorithm>
 #include <utility>
 
-namespace millrace::controller {
+namespace millrace::health {
 
 RackLoss::RackLoss(std::map<NodeId, std::string> racks, const std::vector<NodeId>& voters,
                    const std::vector<NodeId>& silent)
@@ -17,14 +17,14 @@ RackLoss::RackLoss(std::map<NodeId, std::string> racks, const std::vector<NodeId
     rack.decides = !voters.empty() && outside(name, heard) < voters.size() / 2 + 1;
 }
 
-std::size_t RackLoss::outside(const std::string& rack, const std::vector<NodeId>& nodes) const {
+std::size_t RackLoss::outside(const std::string& rack, std::span<const NodeId> nodes) const {
   return static_cast<std::size_t>(std::count_if(nodes.begin(), nodes.end(), [&](NodeId id) {
     const auto found = rack_of_.find(id);
     return found == rack_of_.end() || found->second != rack;
   }));
 }
 
-bool RackLoss::add_partition(const std::vector<NodeId>& isr, std::size_t min_isr) {
+bool RackLoss::add_partition(std::span<const NodeId> isr, std::size_t min_isr) {
   bool is_safe = true;
   for (auto& [name, rack] : racks_) {
     if (outside(name, isr) >= std::max<std::size_t>(min_isr, 1)) continue;
@@ -34,4 +34,4 @@ bool RackLoss::add_partition(const std::vector<NodeId>& isr, std::size_t min_isr
   return is_safe;
 }
 
-}  // namespace millrace::controller
+}  // namespace millrace::health

@@ -1,8 +1,8 @@
-#include "cli/commands/health_causes.h"
+#include "health/causes.h"
 
 #include "tests/support/catch.h"
 
-namespace millrace::cli {
+namespace millrace::health {
 namespace {
 
 HealthReason of_node(int node, const std::string& kind) {
@@ -58,4 +58,4 @@ TEST_CASE("health: a single reason is told as it is") {
   REQUIRE(merge_by_cause({}).empty());
 }
 
-}  // namespace millrace::cli
+}  // namespace millrace::health

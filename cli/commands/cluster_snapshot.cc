@@ -1,0 +1,127 @@
+#include "cli/commands/cluster_snapshot.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/ip_address.h"
+#include "cli/commands/acl_rules_view.h"
+#include "cli/commands/node_conditions.h"
+#include "cli/commands/offline_logs.h"
+#include "cli/commands/scrub_view.h"
+
+namespace millrace::cli {
+
+namespace {
+
+health::TopicState topic_state_of(const MetadataTopic& topic,
+                                  const std::map<std::string, TopicConfigs>& configs) {
+  health::TopicState state{.name = topic.name.value_or("")};
+  if (const auto found = configs.find(state.name); found != configs.end())
+    state.min_insync_replicas = found->second.min_insync_replicas;
+  for (const auto& partition : topic.partitions) {
+    state.partitions.push_back(
+        {.index = partition.partition_index,
+         .leader = partition.leader_id,
+         .replicas = {partition.replica_nodes.begin(), partition.replica_nodes.end()},
+         .isr = {partition.isr_nodes.begin(), partition.isr_nodes.end()},
+         .min_isr = min_isr_in(partition, state.min_insync_replicas.value_or(1)),
+         .replication_factor = static_cast<int>(partition.replica_nodes.size())});
+  }
+  return state;
+}
+
+/// Nothing if the quorum has no leader.
+Answer<std::optional<QuorumView>> read_quorum(Client& client) {
+  auto quorum = describe_quorum(client);
+  if (quorum) return std::optional(std::move(*quorum));
+  if (quorum.error().code == kNoQuorumLeader) return std::optional<QuorumView>();
+  return problem(quorum.error());
+}
+
+std::vector<health::NetworkAcl> read_unenforced_acls(Client& client,
+                                                     std::vector<std::string>& notes) {
+  const auto matches = networks_match(client);
+  if (!matches) notes.push_back("ACLs for networks were not checked: " + matches.error().message);
+  std::vector<health::NetworkAcl> acls;
+  if (!matches || *matches) return acls;
+  for (const auto& acl : find_acls(client, {any_acl()}).value_or(std::vector<AclEntry>())) {
+    if (parse_ip_network(acl.host)) acls.push_back({acl.host, acl_sentence(acl)});
+  }
+  return acls;
+}
+
+/// Fills in what only the individual nodes know. A node that does not respond is not asked again.
+void add_node_reports(Client& client, const std::vector<NodeView>& brokers,
+                      const std::optional<QuorumView>& quorum, kafka::MetadataResponse& metadata,
+                      health::ClusterSnapshot& cluster) {
+  auto logs = find_offline_logs(client, metadata);
+  cluster.offline_logs = std::move(logs.found);
+  cluster.unreachable_leaders = std::move(logs.unreachable);
+  std::erase_if(metadata.brokers, [&](const auto& broker) {
+    return cluster.unreachable_leaders.contains(broker.node_id);
+  });
+  if (quorum) add_fenced_brokers(brokers, *quorum, metadata);
+  cluster.conditions = ask_conditions(client, metadata);
+  cluster.late_transactions = ask_late_transactions(client, metadata, cluster.conditions);
+  std::erase_if(metadata.brokers,
+                [&](const auto& broker) { return !cluster.conditions.contains(broker.node_id); });
+  cluster.damaged_replicas = ScrubView(client, metadata).damage();
+}
+
+}  // namespace
+
+health::ClusterSnapshot snapshot_of(const std::vector<NodeView>& brokers,
+                                    const std::optional<QuorumView>& quorum,
+                                    const std::vector<MetadataTopic>& topics,
+                                    const std::map<std::string, TopicConfigs>& configs) {
+  health::ClusterSnapshot cluster;
+  for (const auto& broker : brokers)
+    cluster.brokers.push_back({broker.id, broker.rack.value_or(""), broker.fenced.value_or(false)});
+  if (quorum) cluster.quorum = {quorum->leader, quorum->voters, quorum->tells_times};
+  for (const auto& topic : topics) cluster.topics.push_back(topic_state_of(topic, configs));
+  return cluster;
+}
+
+Answer<kafka::MetadataResponse> read_all_metadata(Client& client) {
+  CLI_TRY(check_sees_all_topics(client));
+  CLI_LET(metadata, client.metadata_of_all());
+  CLI_TRY(check_leaders_have_listener(metadata));
+  sort_topics(metadata.topics);
+  return std::move(metadata);
+}
+
+Answer<std::map<std::string, TopicConfigs>> read_min_isr_configs(
+    Client& client, const std::vector<MetadataTopic>& topics) {
+  if (topics.empty()) return std::map<std::string, TopicConfigs>();
+  std::vector<std::string> names;
+  names.reserve(topics.size());
+  for (const auto& topic : topics) names.push_back(topic.name.value_or(""));
+  return topic_configs(client, names, {"min.insync.replicas"});
+}
+
+Answer<health::ClusterSnapshot> read_cluster_snapshot(Client& client,
+                                                      std::vector<std::string>& notes) {
+  CLI_LET(quorum, read_quorum(client));
+  if (quorum && !quorum->tells_times)
+    notes.emplace_back("this cluster does not tell when voters were heard of");
+  CLI_LET(brokers, registered_brokers(client));
+  if (!brokers.tells_fenced)
+    notes.emplace_back("this cluster does not tell which brokers are fenced");
+  CLI_LET(metadata, read_all_metadata(client));
+  CLI_LET(configs, read_min_isr_configs(client, metadata.topics));
+  auto cluster = snapshot_of(brokers.nodes, quorum, metadata.topics, configs);
+  add_node_reports(client, brokers.nodes, quorum, metadata, cluster);
+  if (std::ranges::any_of(cluster.conditions,
+                          [](const auto& node) { return node.second.has_authorizer; }))
+    cluster.unenforced_acls = read_unenforced_acls(client, notes);
+  if (configs.size() < metadata.topics.size()) {
+    notes.push_back(
+        fmt::format("the settings of {} topics may not be read: whether they have a replica to "
+                    "lose is not known",
+                    metadata.topics.size() - configs.size()));
+  }
+  return cluster;
+}
+
+}  // namespace millrace::cli

@@ -1,0 +1,1 @@
+millrace_library(millrace_health DEPS millrace_base)

@@ -1,0 +1,172 @@
+#pragma once
+
+#include <absl/container/inlined_vector.h>
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/ids.h"
+
+namespace millrace::health {
+
+/// A registered broker.
+struct BrokerState {
+  NodeId id;
+  std::string rack;  // empty if the broker has none
+  bool is_fenced = false;
+};
+
+/// A voter that did not ask the leader for so long, or never, is missing.
+inline constexpr std::int64_t kVoterSilentMs = 10'000;
+
+/// One copy of the metadata log. What the cluster does not tell is absent.
+struct QuorumReplica {
+  NodeId node;
+  std::string_view role;  // "leader", "voter" or "observer"
+  std::optional<std::string> directory_id;
+  std::optional<std::int64_t> log_end_offset;
+  std::optional<std::int64_t> lag;  // behind the leader's log
+  std::optional<std::int64_t> last_fetch_ms_ago;
+  std::optional<std::int64_t> last_caught_up_ms_ago;
+
+  [[nodiscard]] bool is_silent() const {
+    return role != "leader" && last_fetch_ms_ago.value_or(kVoterSilentMs + 1) > kVoterSilentMs;
+  }
+};
+
+/// Whether the voter is known to take part: a new leader gives those that it has not heard of some
+/// seconds before it calls them silent, and knows no end of their logs until then.
+inline bool takes_part(const QuorumReplica& voter) {
+  return voter.role == "leader" || (!voter.is_silent() && voter.log_end_offset.has_value());
+}
+
+/// Voters without which the others can decide nothing.
+inline std::size_t majority_of(std::size_t voters) {
+  return voters / 2 + 1;
+}
+
+/// The voters of the metadata quorum.
+struct QuorumState {
+  NodeId leader = kNoNode;  // kNoNode while the quorum has no leader
+  std::vector<QuorumReplica> voters;
+  /// False if the source does not know when the voters last fetched. No voter is missing then.
+  bool has_fetch_times = true;
+};
+
+struct PartitionState {
+  PartitionIndex index;
+  NodeId leader = kNoNode;
+  absl::InlinedVector<NodeId, 4> replicas;
+  absl::InlinedVector<NodeId, 4> isr;
+  /// The min.insync.replicas in force, which is at most the number of replicas.
+  int min_isr = 1;
+  /// The number of replicas. During a reassignment, the smaller of the numbers before and after it,
+  /// if the source knows them.
+  int replication_factor = 0;
+};
+
+struct TopicState {
+  std::string name;
+  std::optional<int> min_insync_replicas;  // nothing if the topic's settings may not be read
+  std::vector<PartitionState> partitions;  // by index
+};
+
+/// Of the worst of a node's certificates, as certificate_state of DescribeLogDirs
+/// has it. Each is worse than the one before.
+enum class CertificateCondition : std::int8_t {
+  kGood = 0,
+  kExpiresSoon = 1,
+  kFilesBad = 2,  // the node could not start again
+  kExpired = 3,   // nor could it make a new connection
+};
+
+/// What a node says of itself.
+struct NodeCondition {
+  bool is_disk_full = false;  // it refuses records until there is space
+  CertificateCondition certificate = CertificateCondition::kGood;
+  std::string certificate_problem;  // what is wrong and what to do
+  bool has_authorizer = false;      // ACLs decide there; otherwise everybody may do everything
+  std::string slow_disk{};          // why it counts as slow; empty: it does not
+
+  friend bool operator==(const NodeCondition&, const NodeCondition&) = default;
+};
+
+/// A transaction that is open in a partition for longer than any may be.
+struct LateTransaction {
+  std::string topic;
+  PartitionIndex partition;
+  ProducerId producer;
+  Offset first_offset;
+};
+
+/// A partition whose leader is there and cannot use its log, or not all of it: the disk failed or
+/// had no room for it, or the log is damaged.
+struct OfflineLog {
+  std::string topic;
+  PartitionIndex partition;
+  NodeId leader;
+
+  friend bool operator==(const OfflineLog&, const OfflineLog&) = default;
+};
+
+/// A replica with records that cannot be read.
+struct ReplicaDamage {
+  std::string topic;
+  PartitionIndex partition;
+  NodeId node;
+  std::string what;  // file and byte
+  bool waits = false;
+  std::size_t replicas = 1;  // of the partition, as the next
+  std::size_t in_sync = 1;
+};
+
+/// An ACL whose host is a network.
+struct NetworkAcl {
+  std::string network;
+  std::string description;  // the whole ACL in words
+};
+
+using NamedPartition = std::pair<std::string, PartitionIndex>;  // topic, partition
+
+/// The start or the end of a log.
+struct LogBound {
+  Offset offset;
+  Offset markers_from;  // the offsets from here up to `offset` hold transaction markers, no records
+
+  /// How far a group with that committed offset is behind the bound.
+  [[nodiscard]] std::int64_t records_behind(Offset committed) const {
+    return committed >= markers_from ? 0 : offset - committed;
+  }
+};
+
+/// The state of a cluster at one moment, as plain data. The command fills it from Kafka requests,
+/// and a node from its metadata image. What a source does not know stays empty, and produces no
+/// health reason.
+struct ClusterSnapshot {
+  // From the cluster's metadata.
+  std::vector<BrokerState> brokers;  // by id
+  QuorumState quorum;
+  std::vector<TopicState> topics;  // by name
+  /// ACLs that match no client because millrace.version is too low for networks.
+  std::vector<NetworkAcl> unenforced_acls;
+
+  // From the individual nodes.
+  std::map<NodeId, NodeCondition> conditions;
+  std::map<NodeId, std::string> unreachable_leaders;  // with the error
+  std::vector<OfflineLog> offline_logs;
+  std::vector<ReplicaDamage> damaged_replicas;
+  std::vector<LateTransaction> late_transactions;
+
+  // For the lag of consumer groups.
+  std::map<NamedPartition, LogBound> log_starts;
+  std::map<NamedPartition, LogBound> log_ends;
+  /// The timestamp of the first record at or after an offset.
+  std::map<std::pair<NamedPartition, Offset>, TimestampMs> record_times;
+};
+
+}  // namespace millrace::health

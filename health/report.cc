@@ -1,0 +1,42 @@
+#include "health/report.h"
+
+#include <algorithm>
+#include <iterator>
+
+namespace millrace::health {
+
+HealthReport evaluate_health(const ClusterSnapshot& cluster) {
+  HealthReport report;
+  const auto add = [&](HealthReasons more) {
+    std::ranges::move(more, std::back_inserter(report.reasons));
+  };
+  const auto warn = [&](HealthReasons more) {
+    std::ranges::move(more, std::back_inserter(report.warnings));
+  };
+  if (cluster.quorum.leader == kNoNode) {
+    add({no_quorum_leader()});
+  } else {
+    add(missing_voters(cluster.quorum));
+    add(deciding_rack(cluster.quorum, cluster.brokers));
+    warn(few_voters(cluster.quorum, cluster.brokers));
+  }
+  add(fenced_brokers(cluster.brokers));
+  add(leaderless_topics(cluster.topics));
+  add(offline_topics(cluster.offline_logs));
+  add(full_disks(cluster.conditions));
+  add(slow_disks(cluster.conditions));
+  add(bad_certificates(cluster.conditions));
+  add(missing_authorizers(cluster.conditions));
+  add(late_transactions(cluster.late_transactions));
+  add(damaged_replicas(cluster.damaged_replicas));
+  add(unreachable_nodes(cluster.unreachable_leaders));
+  add(topics_refusing_writes(cluster.topics));
+  add(topics_without_margin(cluster.topics));
+  add(under_replicated_topics(cluster.topics));
+  warn(expiring_certificates(cluster.conditions));
+  warn(unenforced_networks(cluster.unenforced_acls));
+  report.racks = zone_safety(cluster, SingleReplicas::kCount).racks;
+  return report;
+}
+
+}  // namespace millrace::health

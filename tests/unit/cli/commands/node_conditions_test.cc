@@ -1,0 +1,17 @@
+#include "cli/commands/node_conditions.h"
+
+#include "tests/support/catch.h"
+
+namespace millrace::cli {
+
+TEST_CASE("a leader that lacks the listener is not taken for a missing one") {
+  kafka::MetadataResponse metadata;
+  auto& partition = metadata.topics.emplace_back().partitions.emplace_back();
+  partition.leader_id = kNoNode;
+  partition.error_code = kafka::KafkaError::kLeaderNotAvailable;
+  REQUIRE(check_leaders_have_listener(metadata));
+  partition.error_code = kafka::KafkaError::kListenerNotFound;
+  REQUIRE(check_leaders_have_listener(metadata).error().code == "LISTENER_NOT_FOUND");
+}
+
+}  // namespace millrace::cli

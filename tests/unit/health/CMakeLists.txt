@@ -1,0 +1,1 @@
+millrace_test(unit_health DEPS millrace_health LABELS unit)
