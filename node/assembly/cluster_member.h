@@ -16,6 +16,7 @@
 #include "node/config/node_config.h"
 #include "node/metadata/metadata_host.h"
 #include "node/metadata_log/first_users.h"
+#include "node/metrics/node_metrics.h"
 #include "node/peer/peers.h"
 #include "node/quorum/quorum_host.h"
 #include "node/replication/replication_host.h"

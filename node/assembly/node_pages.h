@@ -10,9 +10,9 @@
 
 #include "node/assembly/cluster_member.h"
 #include "node/assembly/readiness.h"
-#include "node/http/load_meter.h"
 #include "node/http/pages.h"
 #include "node/kafka_listener/kafka_listener.h"
+#include "node/metrics/load_meter.h"
 #include "node/partitions/directory_host.h"
 #include "node/replication/replication_host.h"
 #include "node/shard/shard_host.h"

@@ -1,7 +1,7 @@
 #include "node/http/pages.h"
 
-#include "node/http/group_metrics.h"
-#include "node/http/partition_metrics.h"
+#include "node/metrics/group_metrics.h"
+#include "node/metrics/partition_metrics.h"
 
 namespace millrace::node {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "node/assembly/readiness.h"
 #include "node/http/http_server.h"
-#include "node/http/node_metrics.h"
+#include "node/metrics/node_metrics.h"
 
 namespace millrace::node {
 

@@ -10,8 +10,8 @@
 
 #include "broker/messages.h"
 #include "controller/controller.h"
-#include "node/http/node_metrics.h"
 #include "node/loops/loop.h"
+#include "node/metadata/controller_sample.h"
 #include "node/metadata/image_queue.h"
 #include "node/metadata/quorum_port.h"
 #include "node/metadata/request_router.h"

@@ -9,13 +9,13 @@
 #include <vector>
 
 #include "controller/metadata/command.h"
-#include "node/http/node_metrics.h"
 #include "node/log/log.h"
 #include "node/metadata/quorum_port.h"
 #include "node/quorum/commit_feed.h"
 #include "node/quorum/quorum_describer.h"
 #include "node/quorum/quorum_disk.h"
 #include "node/quorum/quorum_meter.h"
+#include "node/quorum/quorum_sample.h"
 #include "raft/raft.h"
 
 namespace millrace::node {

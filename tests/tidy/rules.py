@@ -56,7 +56,7 @@ LIBRARIES = {
     r"re2/.*": ["node/tls", "cli/commands/topic_choice.cc", "broker/handlers/66_list_transactions.cc",
                 "broker/groups/consumer/topic_catalog.cc"],
     r"rocksdb/.*": ["storage/kv"],
-    r"prometheus/.*": ["node/http", "tests"],
+    r"prometheus/.*": ["node/metrics", "tests"],
     r"spdlog/.*": ["node/log"],
     r"librdkafka/.*": ["cli/records", "tests"],
     r"(CLI|nlohmann)/.*": ["cli", "node", "tests"],

@@ -1,14 +1,14 @@
-#include "node/http/node_metrics.h"
+#include "node/metrics/node_metrics.h"
 
 #include <map>
 
-#include "node/http/capacity_metrics.h"
-#include "node/http/cluster_metrics.h"
-#include "node/http/connection_metrics.h"
-#include "node/http/metrics_text.h"
-#include "node/http/partition_metrics.h"
-#include "node/http/quorum_metrics.h"
-#include "node/http/replication_metrics.h"
+#include "node/metrics/capacity_metrics.h"
+#include "node/metrics/cluster_metrics.h"
+#include "node/metrics/connection_metrics.h"
+#include "node/metrics/metrics_text.h"
+#include "node/metrics/partition_metrics.h"
+#include "node/metrics/quorum_metrics.h"
+#include "node/metrics/replication_metrics.h"
 
 namespace millrace::node {
 namespace {

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "node/http/metrics_text.h"
-#include "node/http/node_metrics.h"
+#include "node/metrics/metrics_text.h"
+#include "node/metrics/node_metrics.h"
 
 namespace millrace::node {
 

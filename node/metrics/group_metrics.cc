@@ -1,11 +1,11 @@
-#include "node/http/group_metrics.h"
+#include "node/metrics/group_metrics.h"
 
 #include <algorithm>
 #include <map>
 #include <optional>
 #include <utility>
 
-#include "node/http/metrics_text.h"
+#include "node/metrics/metrics_text.h"
 
 namespace millrace::node {
 namespace {

@@ -1,4 +1,4 @@
-#include "node/http/replication_metrics.h"
+#include "node/metrics/replication_metrics.h"
 
 #include <string>
 #include <utility>

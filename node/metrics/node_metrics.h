@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "broker/shard_config.h"
-#include "controller/metadata/image.h"
 #include "node/kafka_listener/kafka_listener.h"
+#include "node/metadata/controller_sample.h"
 #include "node/peer/peer_counters.h"
-#include "node/quorum/recent_durations.h"
+#include "node/quorum/quorum_sample.h"
 #include "node/replication/replication_counters.h"
 #include "node/tls/certificate_expiry.h"
 #include "storage/directory_writer.h"
@@ -25,33 +25,6 @@ struct ShardSample {
   std::vector<broker::GroupStats> groups;  // where the page shows them
   ConnectionSample connections;
   double cpu_seconds = 0;  // of its loop
-};
-
-/// What the controller knows about the cluster.
-struct ControllerSample {
-  bool is_active = true;
-  controller::ImagePtr image = controller::MetadataImage::empty();
-  std::vector<NodeId> voters;
-  std::uint64_t timed_out_heartbeats = 0;  // brokers that this controller fenced for their silence
-  std::uint64_t unclean_elections = 0;     // that an operator asked this controller for
-};
-
-/// What a scrape and a description show of the quorum.
-struct QuorumSample {
-  std::string state;  // "leader", "follower", "observer", "candidate" or "prospective"
-  std::int32_t epoch = 0;
-  NodeId leader = kNoNode;
-  NodeId vote = kNoNode;
-  std::int64_t high_watermark = 0;
-  std::int64_t log_end = 0;
-  std::size_t voters = 0;
-  std::size_t observers = 0;                               // known to a leader
-  std::uint64_t elections = 0;                             // this node came to lead
-  std::uint64_t leaderships = 0;                           // anybody's that this node has learnt of
-  std::uint64_t unplanned_elections = 0;                   // see QuorumMeter
-  std::uint64_t appended = 0;                              // entries
-  std::optional<RecentDurations::Summary> commit_latency;  // of a leader
-  std::optional<RecentDurations::Summary> election_latency;
 };
 
 /// What a scrape shows of the connections to other nodes.

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "node/http/node_metrics.h"
+#include "node/metrics/node_metrics.h"
 
 namespace millrace::node {
 

@@ -2,8 +2,8 @@
 
 #include <string>
 
-#include "node/http/metrics_text.h"
-#include "node/http/node_metrics.h"
+#include "node/metrics/metrics_text.h"
+#include "node/metrics/node_metrics.h"
 
 namespace millrace::node {
 

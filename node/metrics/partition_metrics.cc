@@ -1,4 +1,4 @@
-#include "node/http/partition_metrics.h"
+#include "node/metrics/partition_metrics.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "node/http/quorum_metrics.h"
+#include "node/metrics/quorum_metrics.h"
 
 #include "tests/support/catch.h"
 

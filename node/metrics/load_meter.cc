@@ -1,9 +1,9 @@
-#include "node/http/load_meter.h"
+#include "node/metrics/load_meter.h"
 
 #include <algorithm>
 #include <fstream>
 
-#include "node/http/metrics_text.h"
+#include "node/metrics/metrics_text.h"
 
 namespace millrace::node {
 

@@ -1,4 +1,4 @@
-#include "node/http/group_metrics.h"
+#include "node/metrics/group_metrics.h"
 
 #include "tests/support/catch.h"
 

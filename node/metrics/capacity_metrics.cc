@@ -1,4 +1,4 @@
-#include "node/http/capacity_metrics.h"
+#include "node/metrics/capacity_metrics.h"
 
 #include <algorithm>
 #include <limits>

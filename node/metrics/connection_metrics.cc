@@ -1,4 +1,4 @@
-#include "node/http/connection_metrics.h"
+#include "node/metrics/connection_metrics.h"
 
 #include <array>
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "base/recent_rate.h"
-#include "node/http/node_metrics.h"
+#include "node/metrics/node_metrics.h"
 
 namespace millrace::node {
 

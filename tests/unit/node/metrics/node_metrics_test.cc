@@ -1,10 +1,10 @@
-#include "node/http/node_metrics.h"
+#include "node/metrics/node_metrics.h"
 
 #include <cmath>
 
 #include "controller/metadata/apply.h"
-#include "node/http/load_meter.h"
-#include "node/http/partition_metrics.h"
+#include "node/metrics/load_meter.h"
+#include "node/metrics/partition_metrics.h"
 #include "tests/support/catch.h"
 
 namespace millrace::node {

@@ -1,4 +1,4 @@
-#include "node/http/cluster_metrics.h"
+#include "node/metrics/cluster_metrics.h"
 
 #include <fmt/format.h>
 

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "node/http/metrics_text.h"
+#include "node/metrics/metrics_text.h"
 #include "node/replication/replication_counters.h"
 
 namespace millrace::node {

@@ -1,4 +1,4 @@
-#include "node/http/metrics_text.h"
+#include "node/metrics/metrics_text.h"
 
 #include "tests/support/catch.h"
 

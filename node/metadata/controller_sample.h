@@ -1,0 +1,19 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "controller/metadata/image.h"
+
+namespace millrace::node {
+
+/// What the controller knows about the cluster.
+struct ControllerSample {
+  bool is_active = true;
+  controller::ImagePtr image = controller::MetadataImage::empty();
+  std::vector<NodeId> voters;
+  std::uint64_t timed_out_heartbeats = 0;  // brokers that this controller fenced for their silence
+  std::uint64_t unclean_elections = 0;     // that an operator asked this controller for
+};
+
+}  // namespace millrace::node
