@@ -3,18 +3,61 @@
 #include "controller/metadata/effective_settings.h"
 #include "node/assembly/gather.h"
 #include "node/loops/threads.h"
+#include "node/metrics/group_metrics.h"
+#include "node/metrics/partition_metrics.h"
 #include "node/tls/listener_tls.h"
 
 namespace millrace::node {
+namespace {
 
-NodePages::NodePages(Ground ground) : ground_(std::move(ground)), pages_(ground_.readiness) {}
+constexpr const char* kMetricsContentType = "text/plain; version=0.0.4; charset=utf-8";
+
+HttpResponse still_starting() {
+  return {.status = 503, .body = "the node is starting\n"};
+}
+
+}  // namespace
+
+NodePages::NodePages(Ground ground) : ground_(std::move(ground)) {
+  add_routes();
+}
+
+void NodePages::add_routes() {
+  router_.add("/healthz", [](const HttpRequest&, HttpServer::Respond respond) {
+    std::move(respond)({.body = "ok\n"});
+  });
+  router_.add("/readyz", [this](const HttpRequest&, HttpServer::Respond respond) {
+    std::move(respond)({.status = ground_.readiness.is_ready() ? 200 : 503,
+                        .content_type = "application/json",
+                        .body = ground_.readiness.to_json()});
+  });
+  add_metrics_route("/metrics", &render_metrics, /*with_groups=*/false);
+  add_metrics_route("/metrics/partitions", &render_partition_metrics, /*with_groups=*/false);
+  add_metrics_route("/metrics/groups", &render_group_metrics, /*with_groups=*/true);
+  router_.add("/debug/state", [this](const HttpRequest&, HttpServer::Respond respond) {
+    if (!quorum_) return std::move(respond)(still_starting());
+    describe([respond = std::move(respond)](std::string text) mutable {
+      std::move(respond)({.body = std::move(text)});
+    });
+  });
+}
+
+void NodePages::add_metrics_route(const std::string& path, std::string (*render)(const NodeSample&),
+                                  bool with_groups) {
+  router_.add(path, [this, render, with_groups](const HttpRequest&, HttpServer::Respond respond) {
+    if (!quorum_) return std::move(respond)(still_starting());
+    sample(with_groups, [render, respond = std::move(respond)](const NodeSample& all) mutable {
+      std::move(respond)({.content_type = kMetricsContentType, .body = render(all)});
+    });
+  });
+}
 
 Status NodePages::start(ListeningSocket socket) {
   RETURN_IF_ERROR(socket.listen());
   address_ = to_string(socket.local());
   server_ = std::make_unique<HttpServer>(
-      loop_, std::move(socket), [this](const std::string& path, HttpServer::Respond respond) {
-        pages_.handle(path, std::move(respond));
+      loop_, std::move(socket), [this](const HttpRequest& request, HttpServer::Respond respond) {
+        router_.handle(request, std::move(respond));
       });
   server_->start();
   loop_.start();
@@ -22,12 +65,7 @@ Status NodePages::start(ListeningSocket socket) {
 }
 
 void NodePages::show(ClusterMember& member, Loop& loop) {
-  loop_.post([this, &member, &loop] {
-    quorum_.emplace(Quorum{member, loop});
-    pages_.set_sources(
-        {.sample = [this](bool with_groups, auto done) { sample(with_groups, std::move(done)); },
-         .describe = [this](auto done) { describe(std::move(done)); }});
-  });
+  loop_.post([this, &member, &loop] { quorum_.emplace(Quorum{member, loop}); });
 }
 
 void NodePages::show(Service service) {

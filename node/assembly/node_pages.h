@@ -10,7 +10,7 @@
 
 #include "node/assembly/cluster_member.h"
 #include "node/assembly/readiness.h"
-#include "node/http/pages.h"
+#include "node/http/router.h"
 #include "node/kafka_listener/kafka_listener.h"
 #include "node/metrics/load_meter.h"
 #include "node/partitions/directory_host.h"
@@ -66,12 +66,15 @@ class NodePages {
     Loop& loop;
   };
 
+  void add_routes();
+  void add_metrics_route(const std::string& path, std::string (*render)(const NodeSample&),
+                         bool with_groups);
   void sample(bool with_groups, absl::AnyInvocable<void(NodeSample) &&> done);
   void describe(absl::AnyInvocable<void(std::string) &&> done);
   void add_node(NodeSample& sample);
 
   const Ground ground_;
-  Pages pages_;  // this and the next three on the loop, once it runs
+  HttpRouter router_;  // this and the next three on the loop, once it runs
   std::optional<Quorum> quorum_;
   Service service_;
   LoadMeter load_{ground_.clock.now()};

@@ -55,9 +55,9 @@ class Session : public std::enable_shared_from_this<Session> {
       return reply({405, "text/plain", "only GET and HEAD\n"});
     }
     const std::string target(request.target());
-    (*handler_)(
-        target.substr(0, target.find('?')),
-        [self = shared_from_this()](HttpResponse response) { self->reply(std::move(response)); });
+    (*handler_)(parse_request_target(target), [self = shared_from_this()](HttpResponse response) {
+      self->reply(std::move(response));
+    });
   }
 
   void reply(HttpResponse from) {

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "node/http/http_request.h"
 #include "node/loops/loop.h"
 #include "node/net/endpoint.h"
 
@@ -26,9 +27,9 @@ class HttpServer {
   static constexpr std::size_t kHeaderBytesMax = 8 << 10;
 
   using Respond = absl::AnyInvocable<void(HttpResponse) &&>;
-  /// Gets the path without its query. `respond` must be called once, on the loop; destroying it
+  /// `respond` must be called once, on the loop; destroying it
   /// uncalled closes the connection.
-  using Handler = absl::AnyInvocable<void(const std::string& path, Respond respond)>;
+  using Handler = absl::AnyInvocable<void(const HttpRequest& request, Respond respond)>;
 
   HttpServer(Loop& loop, ListeningSocket socket, Handler handler);
   ~HttpServer();

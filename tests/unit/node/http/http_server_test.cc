@@ -13,7 +13,10 @@ struct Bench {
     REQUIRE_OK(socket->listen());
     port = socket->local().port;
     server = std::make_unique<HttpServer>(
-        loop, std::move(*socket), [](const std::string& path, HttpServer::Respond respond) {
+        loop, std::move(*socket), [](const HttpRequest& request, HttpServer::Respond respond) {
+          const std::string& path = request.path;
+          if (request.query.contains("echo"))
+            return std::move(respond)({.body = request.query.at("echo")});
           if (path == "/silent") return;
           std::move(respond)({path == "/missing" ? 404 : 200, "text/plain", "path " + path});
         });
@@ -51,6 +54,10 @@ TEST_CASE("the server answers GET and HEAD, and nothing else") {
   REQUIRE(has(bench.ask("GET /missing HTTP/1.0\r\n\r\n"), "404 Not Found"));
   REQUIRE(has(bench.ask("DELETE /x HTTP/1.0\r\n\r\n"), "405 Method Not Allowed"));
   REQUIRE(has(bench.ask("POST /x HTTP/1.1\r\nContent-Length: 5\r\n\r\nhello"), "413"));
+}
+
+TEST_CASE("the handler gets the query parameters") {
+  REQUIRE(Bench().ask("GET /a?echo=b%2Fc HTTP/1.0\r\n\r\n").ends_with("\r\n\r\nb/c"));
 }
 
 TEST_CASE("a connection serves several requests") {
