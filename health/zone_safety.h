@@ -25,6 +25,8 @@ struct RackSafety {
   std::string rack;
   bool can_be_lost = false;
   std::string message;  // the same in words, with the reason
+
+  friend bool operator==(const RackSafety&, const RackSafety&) = default;
 };
 
 struct ZoneSafety {

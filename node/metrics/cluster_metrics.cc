@@ -3,22 +3,17 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <bit>
 
 #include "controller/metadata/reassignment.h"
-#include "health/rack_loss.h"
+#include "health/image_snapshot.h"
+#include "health/replication_state.h"
+#include "health/zone_safety.h"
 
 namespace millrace::node {
 namespace {
 
 std::string of_controller(const char* name) {
   return std::string("kafka_controller_kafkacontroller_") + name;
-}
-
-/// While a partition moves, the smaller of the numbers before and after.
-std::int64_t replication_factor(const controller::Partition& state) {
-  return std::ssize(state.replicas) -
-         std::max(std::popcount(state.adding), std::popcount(state.removing));
 }
 
 void add_controller(MetricsText& text, const ControllerSample& controller) {
@@ -57,15 +52,12 @@ void add_brokers(MetricsText& text, const NodeSample& sample) {
               {"rack", self->rack}});
 }
 
-void add_partition_counts(MetricsText& text, const ControllerSample& controller) {
-  std::size_t offline = 0;
-  std::size_t offline_replicated = 0;
+void add_partition_counts(MetricsText& text, const ControllerSample& controller,
+                          const health::OfflinePartitions& offline) {
   std::size_t moving = 0;
   std::size_t not_preferred = 0;
   for (const auto* topic : controller.image->topics()) {
     for (const auto& state : topic->partitions) {
-      offline += state.leader == kNoNode ? 1 : 0;
-      offline_replicated += state.leader == kNoNode && replication_factor(state) > 1 ? 1 : 0;
       moving += controller::is_moving(state) ? 1 : 0;
       not_preferred += state.leader != state.replicas.front() ? 1 : 0;
     }
@@ -77,9 +69,9 @@ void add_partition_counts(MetricsText& text, const ControllerSample& controller)
   text.gauge(of_controller("globalpartitioncount"), "Partitions.",
              number(controller.image->partition_count()));
   text.gauge(of_controller("offlinepartitionscount"), "Partitions without a leader.",
-             number(offline));
+             number(offline.all));
   text.gauge("millrace_replicated_partitions_offline",
-             "Partitions with several replicas and no leader.", number(offline_replicated));
+             "Partitions with several replicas and no leader.", number(offline.replicated));
   text.gauge("millrace_partitions_moving", "Partitions on their way to other replicas.",
              number(moving));
   text.gauge(of_controller("preferredreplicaimbalancecount"),
@@ -87,66 +79,44 @@ void add_partition_counts(MetricsText& text, const ControllerSample& controller)
              controller.is_active ? number(not_preferred) : 0);
 }
 
-/// A partition without a replica to spare would stay at 0 for ever: it counts only below that.
-void add_isr_margin(MetricsText& text, const controller::Topic& topic, NodeId self) {
-  std::int64_t least = INT64_MAX;
-  for (const auto& state : topic.partitions) {
-    const std::int64_t margin = std::ssize(state.isr) - state.min_isr;
-    const bool counts = margin < 0 || replication_factor(state) > state.min_isr;
-    if (state.leader == self && counts) least = std::min(least, margin);
-  }
-  if (least == INT64_MAX) return;
+void add_isr_margin(MetricsText& text, const health::TopicState& topic, NodeId self) {
+  const auto margin = health::isr_margin(topic, self);
+  if (!margin) return;
   text.gauge("millrace_topic_isr_margin",
              "In-sync replicas above min.insync.replicas, where a partition led here has fewest.",
-             number(least), {{"topic", topic.name}});
+             number(*margin), {{"topic", topic.name}});
 }
 
-health::RackLoss rack_loss_of(const ControllerSample& controller) {
-  std::map<NodeId, std::string> racks;
-  std::vector<NodeId> silent;
-  for (const auto& [id, broker] : controller.image->brokers()) {
-    if (!broker.rack.empty()) racks.emplace(id, broker.rack);
-    if (broker.fenced) silent.push_back(id);
-  }
-  return {std::move(racks), controller.voters, silent};
-}
-
-void add_zone_safety(MetricsText& text, const NodeSample& sample) {
-  auto loss = rack_loss_of(sample.controller);
-  for (const auto* topic : sample.controller.image->topics()) {
-    std::map<std::string, std::size_t> unsafe;  // by reason
-    for (const auto& state : topic->partitions) {
-      if (replication_factor(state) <= 1) {
-        ++unsafe["one_replica"];
-      } else if (!loss.add_partition(state.isr, static_cast<std::size_t>(state.min_isr))) {
-        ++unsafe["too_few_in_sync"];
-      }
-    }
-    if (!sample.controller.is_active) continue;
-    for (const auto& [reason, count] : unsafe) {
+void add_zone_safety(MetricsText& text, const health::ZoneSafety& safety,
+                     bool is_active_controller) {
+  for (const auto& [topic, unsafe] : safety.topics) {
+    for (const auto& [reason, count] : {std::pair("one_replica", unsafe.one_replica),
+                                        std::pair("too_few_in_sync", unsafe.too_few_in_sync)}) {
+      if (!is_active_controller || count == 0) continue;
       text.gauge("millrace_topic_az_loss_unsafe_partitions",
                  "Partitions that would take no writes without one of the racks.", number(count),
-                 {{"topic", topic->name}, {"reason", reason}});
+                 {{"topic", topic}, {"reason", reason}});
     }
   }
-  const bool has_majority = sample.quorum.leader != kNoNode;
-  for (const auto& [name, rack] : loss.racks()) {
+  for (const auto& rack : safety.racks) {
     text.gauge("millrace_az_loss_safe",
                "1 where every replicated partition would take writes and the quorum keep its "
                "majority without this rack.",
-               number(has_majority && rack.is_safe_to_lose()), {{"az", name}});
+               number(rack.can_be_lost), {{"az", rack.rack}});
   }
 }
 
 }  // namespace
 
 void add_cluster_metrics(MetricsText& text, const NodeSample& sample) {
+  const auto cluster = health::snapshot_of_image(*sample.controller.image, sample.controller.voters,
+                                                 sample.quorum.leader);
   add_controller(text, sample.controller);
   add_brokers(text, sample);
-  add_partition_counts(text, sample.controller);
-  for (const auto* topic : sample.controller.image->topics())
-    add_isr_margin(text, *topic, sample.node_id);
-  add_zone_safety(text, sample);
+  add_partition_counts(text, sample.controller, health::count_offline_partitions(cluster));
+  for (const auto& topic : cluster.topics) add_isr_margin(text, topic, sample.node_id);
+  add_zone_safety(text, health::zone_safety(cluster, health::SingleReplicas::kIgnore),
+                  sample.controller.is_active);
 }
 
 }  // namespace millrace::node

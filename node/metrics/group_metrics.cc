@@ -5,18 +5,14 @@
 #include <optional>
 #include <utility>
 
+#include "health/cluster_snapshot.h"
 #include "node/metrics/metrics_text.h"
 
 namespace millrace::node {
 namespace {
 
 using broker::GroupStats;
-using NamedPartition = std::pair<std::string, PartitionIndex>;
-struct LogEnd {
-  Offset high_watermark;
-  Offset records_end;  // only transaction markers follow
-};
-using Ends = std::map<NamedPartition, LogEnd>;
+using Ends = std::map<health::NamedPartition, health::LogBound>;
 
 Ends ends_of(const NodeSample& sample) {
   Ends ends;
@@ -34,9 +30,7 @@ Ends ends_of(const NodeSample& sample) {
 std::optional<std::int64_t> lag_of(const GroupStats::Committed& committed, const Ends& ends) {
   if (committed.offset < Offset(0)) return std::nullopt;
   if (const auto end = ends.find({committed.topic, committed.partition}); end != ends.end())
-    return committed.offset >= end->second.records_end
-               ? 0
-               : end->second.high_watermark - committed.offset;
+    return end->second.records_behind(committed.offset);
   if (committed.lag) return committed.lag->records;
   return std::nullopt;
 }
@@ -119,7 +113,7 @@ void add_offset_expiry(MetricsText& text, const GroupStats& group, const Ends& e
   Duration least = Duration::max();
   for (const auto& committed : group.offsets) {
     const auto end = ends.find({committed.topic, committed.partition});
-    if (committed.until_expiry && end != ends.end() && end->second.records_end <= committed.offset)
+    if (committed.until_expiry && end != ends.end() && end->second.markers_from <= committed.offset)
       least = std::min(least, *committed.until_expiry);
   }
   if (least == Duration::max()) return;

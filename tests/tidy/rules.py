@@ -41,6 +41,7 @@ LAYERS = {
 
 # Files that may include more than its layer.
 EXCEPTIONS = {
+    "health/image_snapshot.cc": ["controller/metadata/image.h"],
     "controller/metadata/codec.cc": ["proto/metadata.pb.h"],
     "controller/metadata/command_codec.cc": ["proto/command.pb.h"],
 }

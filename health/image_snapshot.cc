@@ -1,0 +1,44 @@
+#include "health/image_snapshot.h"
+
+#include <algorithm>
+#include <bit>
+
+#include "controller/metadata/image.h"
+
+namespace millrace::health {
+
+namespace {
+
+TopicState topic_state_of(const controller::Topic& topic) {
+  TopicState state{.name = topic.name};
+  state.partitions.reserve(topic.partitions.size());
+  for (const auto& partition : topic.partitions) {
+    const int moving = std::max(std::popcount(partition.adding), std::popcount(partition.removing));
+    state.partitions.push_back(
+        {.index = PartitionIndex(static_cast<int>(state.partitions.size())),
+         .leader = partition.leader,
+         .replicas = {partition.replicas.begin(), partition.replicas.end()},
+         .isr = {partition.isr.begin(), partition.isr.end()},
+         .min_isr = partition.min_isr,
+         .replication_factor = static_cast<int>(partition.replicas.size()) - moving});
+    state.min_insync_replicas = std::max(state.min_insync_replicas.value_or(1), partition.min_isr);
+  }
+  return state;
+}
+
+}  // namespace
+
+ClusterSnapshot snapshot_of_image(const controller::MetadataImage& image,
+                                  const std::vector<NodeId>& voters, NodeId quorum_leader) {
+  ClusterSnapshot cluster;
+  for (const auto& [id, broker] : image.brokers())
+    cluster.brokers.push_back({id, broker.rack, broker.fenced});
+  cluster.quorum.leader = quorum_leader;
+  cluster.quorum.has_fetch_times = false;
+  for (const NodeId voter : voters)
+    cluster.quorum.voters.push_back({.node = voter, .role = "voter"});
+  for (const auto* topic : image.topics()) cluster.topics.push_back(topic_state_of(*topic));
+  return cluster;
+}
+
+}  // namespace millrace::health
