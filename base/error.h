@@ -5,7 +5,7 @@
 
 namespace millrace {
 
-/// What went wrong, in our own terms. `broker/handlers/error_map` is the only place that turns
+/// What went wrong, in our own terms. `broker/requests/error_map` is the only place that turns
 /// these into Kafka's error codes; `storage/posix` the only one that makes them from errno.
 enum class ErrorCode {
   // Arguments and state

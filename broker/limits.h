@@ -16,7 +16,7 @@ inline constexpr std::uint64_t kUnwrittenBytesMax = 256ULL << 20;
 /// min.bytes is more than one; the client comes back for the rest. What fits the core's cache costs
 /// one pass through memory instead of three, and a loop is not held up by one large answer. See
 /// docs/benchmarks.md.
-inline constexpr std::size_t kFetchAnswerBytes = 1 << 20;
+inline constexpr std::size_t kFetchResponseBytes = 1 << 20;
 /// Reads of one shard that wait for the disk. More of them stand in line.
 inline constexpr std::size_t kColdReadsMax = 64;
 /// The index of a sealed segment is released when no read has used it for this long.
@@ -26,7 +26,7 @@ inline constexpr std::chrono::seconds kMemoryReturnInterval{10};
 /// Fetches of one shard that wait for data. One more is answered at once with what there is.
 inline constexpr std::size_t kWaitingFetchesMax = 50'000;
 /// Requests of one shard that are being handled. One more is answered by closing its connection.
-inline constexpr std::size_t kRunningRequestsMax = 200'000;
+inline constexpr std::size_t kPendingRequestsMax = 200'000;
 /// max.incremental.fetch.session.cache.slots of one shard.
 inline constexpr std::size_t kFetchSessionsMax = 1'000;
 /// Partitions in all fetch sessions of one shard.
@@ -85,7 +85,7 @@ inline constexpr std::chrono::seconds kStepDownTime{10};
 /// When the controller is asked again to relieve a replica whose records are damaged.
 inline constexpr std::chrono::seconds kDamageReportInterval{10};
 /// How long a leader's pass without damage allows its only follower to drop damaged records.
-inline constexpr std::chrono::seconds kScrubAnswerAgeMax{5};
+inline constexpr std::chrono::seconds kScrubResponseAgeMax{5};
 
 /// How long after a producer's first batch for a partition those behind it may still be under way.
 inline constexpr std::chrono::seconds kFirstBatchMemory{5};

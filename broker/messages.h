@@ -34,7 +34,7 @@ struct CommandResult;
 namespace millrace::broker {
 
 /// Names a pending request on the shard that has it.
-struct Asker {
+struct ReplyAddress {
   ShardIndex shard;
   std::uint64_t token = 0;
 };
@@ -44,8 +44,8 @@ struct Asker {
 inline constexpr MonotonicTime kUntilDecided = MonotonicTime::max();
 
 /// Append one validated batch to a partition that the receiver owns.
-struct AppendAsk {
-  Asker asker;
+struct AppendRequest {
+  ReplyAddress reply_to;
   std::uint32_t slot = 0;
   TopicPartitionId id;
   kafka::ValidatedBatch batch;
@@ -58,7 +58,7 @@ struct AppendAsk {
   /// Its producer has just sent a first batch, which may have been refused: see RecentFirstBatch.
   bool follows_first_batch = false;
 };
-struct AppendAnswer {
+struct AppendResponse {
   std::uint64_t token = 0;
   std::uint32_t slot = 0;
   std::optional<Error> error;
@@ -70,7 +70,7 @@ struct AppendAnswer {
 };
 
 /// One partition of a fetch, as its owner needs it.
-struct FetchPart {
+struct PartitionFetch {
   std::uint32_t slot = 0;
   TopicPartitionId id;
   LeaderEpoch current_leader_epoch = kNoLeaderEpoch;  // -1: do not check
@@ -78,10 +78,10 @@ struct FetchPart {
   Offset offset;
   std::size_t max_bytes = 0;
 };
-struct FetchAsk {
-  Asker asker;
-  std::vector<FetchPart> parts;  // all owned by the receiver, in the order to fill them
-  std::size_t max_bytes = 0;     // of all parts together
+struct ShardFetchRequest {
+  ReplyAddress reply_to;
+  std::vector<PartitionFetch> parts;  // all owned by the receiver, in the order to fill them
+  std::size_t max_bytes = 0;          // of all parts together
   /// The first batch of the answer may be larger than that, up to this.
   std::size_t first_batch_bytes_max = 0;
   bool read_committed = false;  // only below the last stable offset
@@ -89,7 +89,7 @@ struct FetchAsk {
   /// For consumers: batches without records are left out, and the read goes on behind them.
   bool hides_empty_batches = false;
 };
-struct FetchedPart {
+struct PartitionFetchResult {
   std::uint32_t slot = 0;
   std::optional<Error> error;
   Offset high_watermark = kNoOffset;
@@ -105,20 +105,20 @@ struct FetchedPart {
   bool has_only_empty_batch = false;
   Offset lowest_fetch_offset = kNoOffset;  // see Log::lowest_fetch_offset()
 };
-struct FetchAnswer {
+struct ShardFetchResponse {
   std::uint64_t token = 0;
-  std::vector<FetchedPart> parts;
+  std::vector<PartitionFetchResult> parts;
 };
 
 /// Tell the asker once when these partitions together have `bytes` more to read than when their
 /// high watermarks were as given, or when one of them changes its leader, breaks or goes.
-struct WatchAsk {
-  Asker asker;
+struct WatchRequest {
+  ReplyAddress reply_to;
   std::vector<std::pair<TopicPartitionId, Offset>> parts;
   std::uint64_t bytes = 1;
 };
 struct WatchCancel {
-  Asker asker;
+  ReplyAddress reply_to;
 };
 struct WatchFired {
   std::uint64_t token = 0;
@@ -126,8 +126,8 @@ struct WatchFired {
 
 /// ListOffsets of one partition. `timestamp` is Kafka's: -1 latest, -2 earliest, -3 largest
 /// timestamp, -4 earliest local; others are times.
-struct OffsetAsk {
-  Asker asker;
+struct OffsetLookupRequest {
+  ReplyAddress reply_to;
   std::uint32_t slot = 0;
   TopicPartitionId id;
   LeaderEpoch current_leader_epoch = kNoLeaderEpoch;
@@ -138,7 +138,7 @@ struct OffsetAsk {
   /// A log that has lost committed records to corruption answers kStorageError, not its end.
   bool needs_whole_log = false;
 };
-struct OffsetAnswer {
+struct OffsetLookupResponse {
   std::uint64_t token = 0;
   std::uint32_t slot = 0;
   std::optional<Error> error;
@@ -148,50 +148,50 @@ struct OffsetAnswer {
 };
 
 /// OffsetForLeaderEpoch, DeleteRecords and DescribeLogDirs of one partition.
-struct EpochAsk {
-  Asker asker;
+struct EpochEndRequest {
+  ReplyAddress reply_to;
   std::uint32_t slot = 0;
   TopicPartitionId id;
   LeaderEpoch current_leader_epoch = kNoLeaderEpoch;
   LeaderEpoch epoch;
 };
-struct EpochAnswer {
+struct EpochEndResponse {
   std::uint64_t token = 0;
   std::uint32_t slot = 0;
   std::optional<Error> error;
   storage::LeaderEpochCache::EpochEnd end{kNoLeaderEpoch, kNoOffset};
 };
 /// DescribeProducers of one partition.
-struct ProducersAsk {
-  Asker asker;
+struct ProducerStateRequest {
+  ReplyAddress reply_to;
   std::uint32_t slot = 0;
   TopicPartitionId id;
 };
-struct ProducersAnswer {
+struct ProducerStateResponse {
   std::uint64_t token = 0;
   std::uint32_t slot = 0;
   std::optional<Error> error;
   std::vector<std::pair<ProducerId, storage::ProducerEntry>> producers;
 };
-struct DeleteRecordsAsk {
-  Asker asker;
+struct AdvanceLogStartRequest {
+  ReplyAddress reply_to;
   std::uint32_t slot = 0;
   TopicPartitionId id;
   Offset offset;           // -1: up to the high watermark
   MonotonicTime deadline;  // when waiting for the other replicas ends with kTimedOut
 };
-struct DeleteRecordsAnswer {
+struct AdvanceLogStartResponse {
   std::uint64_t token = 0;
   std::uint32_t slot = 0;
   std::optional<Error> error;
   Offset log_start = kNoOffset;
 };
-struct SizeAsk {
-  Asker asker;
+struct ReplicaInfoRequest {
+  ReplyAddress reply_to;
   std::uint32_t slot = 0;
   TopicPartitionId id;
 };
-struct SizeAnswer {
+struct ReplicaInfoResponse {
   std::uint64_t token = 0;
   std::uint32_t slot = 0;
   std::optional<Error> error;
@@ -202,26 +202,26 @@ struct SizeAnswer {
 };
 
 /// A request about one group, for the shard that has its partition of __consumer_offsets.
-struct GroupAsk {
-  Asker asker;
+struct GroupCoordinatorRequest {
+  ReplyAddress reply_to;
   std::uint32_t slot = 0;
   TopicPartitionId id;  // of __consumer_offsets
   GroupClient client;
   std::int16_t version = 0;
   GroupRequest request;
 };
-struct GroupAnswer {
+struct GroupCoordinatorResponse {
   std::uint64_t token = 0;
   std::uint32_t slot = 0;
   GroupResponse response;
 };
 /// The groups that a shard coordinates, in these states; all without any.
-struct ListGroupsAsk {
-  Asker asker;
+struct ShardGroupsRequest {
+  ReplyAddress reply_to;
   std::uint32_t slot = 0;
   std::vector<std::string> states;
 };
-struct ListGroupsAnswer {
+struct ShardGroupsResponse {
   std::uint64_t token = 0;
   std::uint32_t slot = 0;
   kafka::KafkaError error = kafka::KafkaError::kNone;
@@ -230,8 +230,8 @@ struct ListGroupsAnswer {
 
 /// A request about one transactional id, for the shard that has its partition of
 /// __transaction_state.
-struct TransactionAsk {
-  Asker asker;
+struct TransactionCoordinatorRequest {
+  ReplyAddress reply_to;
   TopicPartitionId id;
   std::string transactional_id;
   TransactionRequest request;
@@ -242,25 +242,25 @@ struct TransactionOutcome {
   kafka::ProducerIdAndEpoch producer{};  // that the client goes on with
   bool is_late = false;                  // the client has used a newer connection since
 };
-struct TransactionAnswer {
+struct TransactionCoordinatorResponse {
   std::uint64_t token = 0;
   TransactionOutcome outcome;
 };
-struct DescribeTransactionAsk {
-  Asker asker;
+struct TransactionStateRequest {
+  ReplyAddress reply_to;
   std::uint32_t slot = 0;
   TopicPartitionId id;
   std::string transactional_id;
 };
-struct DescribeTransactionAnswer {
+struct TransactionStateResponse {
   std::uint64_t token = 0;
   std::uint32_t slot = 0;
   kafka::KafkaError error = kafka::KafkaError::kNone;
   Transaction transaction;
 };
 /// The transactional ids that a shard coordinates.
-struct ListTransactionsAsk {
-  Asker asker;
+struct ShardTransactionsRequest {
+  ReplyAddress reply_to;
   std::uint32_t slot = 0;
 };
 struct ListedTransaction {
@@ -269,15 +269,15 @@ struct ListedTransaction {
   TransactionState state;
   TimestampMs started_at;
 };
-struct ListTransactionsAnswer {
+struct ShardTransactionsResponse {
   std::uint64_t token = 0;
   std::uint32_t slot = 0;
   bool is_loading = false;  // some are missing
   std::vector<ListedTransaction> transactions;
 };
-/// An operator's abort marker for one partition. Answered by AppendAnswer.
-struct AbortAsk {
-  Asker asker;
+/// An operator's abort marker for one partition. Answered by AppendResponse.
+struct AbortTransactionRequest {
+  ReplyAddress reply_to;
   std::uint32_t slot = 0;
   TopicPartitionId id;
   LeaderEpoch leader_epoch;
@@ -349,14 +349,17 @@ struct WriterReport {
 };
 
 struct ShardMessage {
-  std::variant<AppendAsk, AppendAnswer, FetchAsk, FetchAnswer, WatchAsk, WatchCancel, WatchFired,
-               OffsetAsk, OffsetAnswer, EpochAsk, EpochAnswer, ProducersAsk, ProducersAnswer,
-               DeleteRecordsAsk, DeleteRecordsAnswer, SizeAsk, SizeAnswer, GroupAsk, GroupAnswer,
-               ListGroupsAsk, ListGroupsAnswer, GroupStoreDone, OfflineChanged, ColdDone,
+  std::variant<AppendRequest, AppendResponse, ShardFetchRequest, ShardFetchResponse, WatchRequest,
+               WatchCancel, WatchFired, OffsetLookupRequest, OffsetLookupResponse, EpochEndRequest,
+               EpochEndResponse, ProducerStateRequest, ProducerStateResponse,
+               AdvanceLogStartRequest, AdvanceLogStartResponse, ReplicaInfoRequest,
+               ReplicaInfoResponse, GroupCoordinatorRequest, GroupCoordinatorResponse,
+               ShardGroupsRequest, ShardGroupsResponse, GroupStoreDone, OfflineChanged, ColdDone,
                CompactionDone, CommandDone, PasswordChecked, MetadataPublished, ControllerSilence,
-               WriterReport, ReplicaMessages, ReplicaStreamChanged, LagAnswer, TransactionAsk,
-               TransactionAnswer, DescribeTransactionAsk, DescribeTransactionAnswer,
-               ListTransactionsAsk, ListTransactionsAnswer, AbortAsk, DiskSlowness, RecordsChecked>
+               WriterReport, ReplicaMessages, ReplicaStreamChanged, LagResponse,
+               TransactionCoordinatorRequest, TransactionCoordinatorResponse,
+               TransactionStateRequest, TransactionStateResponse, ShardTransactionsRequest,
+               ShardTransactionsResponse, AbortTransactionRequest, DiskSlowness, RecordsChecked>
       body;
 };
 

@@ -28,7 +28,7 @@ struct CutPlan {
   storage::TruncationPlan plan;
 };
 
-/// Of the one command about in-sync replicas that is under way; the desk counts from 1.
+/// Of the one command about in-sync replicas that is under way; requests count from 1.
 inline constexpr std::uint64_t kIsrToken = UINT64_MAX;
 /// Of the commands about damaged replicas: nobody waits for their answers.
 inline constexpr std::uint64_t kDamageToken = UINT64_MAX - 1;
@@ -57,9 +57,10 @@ struct ShardOutput {
   std::vector<PartitionWarning> warnings;
   std::vector<LoginReport> logins;
   std::vector<AuditReport> audit;
-  std::uint32_t isr_shrinks = 0;
-  std::uint32_t isr_expands = 0;
-  std::uint32_t damage_found = 0;
+  // Counted since the start; these are not drained.
+  std::uint64_t isr_shrinks = 0;
+  std::uint64_t isr_expands = 0;
+  std::uint64_t damage_found = 0;
 
   std::vector<CutPlan> cuts;  // PartitionHost::finish_event() turns them into cold jobs
 

@@ -77,14 +77,15 @@ kafka::KafkaError CoordinatorLogs::refusal(const TopicPartitionId& id) const {
 
 // --- Loading ---
 
-Asker CoordinatorLogs::ask_about(const TopicPartitionId& id, const Led& led, std::uint64_t append) {
+ReplyAddress CoordinatorLogs::ask_about(const TopicPartitionId& id, const Led& led,
+                                        std::uint64_t append) {
   return {self_, questions_.add({id, led.epoch, append})};
 }
 
 void CoordinatorLogs::ask_end(const TopicPartitionId& id, Led& led) {
   led.ask_again.reset();
-  output_.send(self_,
-               OffsetAsk{ask_about(id, led), 0, id, led.epoch, kCommittedEnd, false, false, true});
+  output_.send(self_, OffsetLookupRequest{ask_about(id, led), 0, id, led.epoch, kCommittedEnd,
+                                          false, false, true});
 }
 
 /// A coordinator that served what precedes the corruption would return outdated state as current.
@@ -100,7 +101,7 @@ void CoordinatorLogs::retry_later(const TopicPartitionId& id, Led& led, const Er
       error.message);
 }
 
-void CoordinatorLogs::on(const OffsetAnswer& answer) {
+void CoordinatorLogs::on(const OffsetLookupResponse& answer) {
   Asked asked;
   Led* const led = questions_.take(answer.token, led_, asked);
   if (led == nullptr) return;
@@ -134,11 +135,11 @@ void CoordinatorLogs::read_on(const TopicPartitionId& id, Led& led) {
   output_.send(self_, fetch_after(ask_about(id, led), id, led.epoch, led.read));
 }
 
-void CoordinatorLogs::on(const FetchAnswer& answer) {
+void CoordinatorLogs::on(const ShardFetchResponse& answer) {
   Asked asked;
   Led* const led = questions_.take(answer.token, led_, asked);
   if (led == nullptr) return;
-  const FetchedPart& part = answer.parts.front();
+  const PartitionFetchResult& part = answer.parts.front();
   const Offset from = led->read.end;
   if (must_read_anew(part, from, led->purged_end)) {
     begin_anew(asked.id, *led, part.log_start);
@@ -176,11 +177,11 @@ void CoordinatorLogs::append(const TopicPartitionId& id, const Append& append) {
     builder.add(now_.wall, record.key.view(),
                 record.value ? std::optional(record.value->view()) : std::nullopt);
   }
-  AppendAsk ask;
-  ask.asker = ask_about(id, led_.at(id), append.number);
+  AppendRequest ask;
+  ask.reply_to = ask_about(id, led_.at(id), append.number);
   const auto refuse = [&](ErrorCode code, const char* why) {
-    AppendAnswer refused;
-    refused.token = ask.asker.token;
+    AppendResponse refused;
+    refused.token = ask.reply_to.token;
     refused.error = Error{code, why};
     output_.send(self_, std::move(refused));
   };
@@ -196,7 +197,7 @@ void CoordinatorLogs::append(const TopicPartitionId& id, const Append& append) {
   output_.send(self_, std::move(ask));
 }
 
-void CoordinatorLogs::on(const AppendAnswer& answer) {
+void CoordinatorLogs::on(const AppendResponse& answer) {
   Asked asked;
   if (questions_.take(answer.token, led_, asked) != nullptr)
     host_.on_outcome(asked.id, asked.append, answer.error);

@@ -78,9 +78,9 @@ class CoordinatorLogs {
   /// Requires: the partition is loaded.
   void append(const TopicPartitionId& id, const Append& append);
 
-  void on(const OffsetAnswer& answer);
-  void on(const FetchAnswer& answer);
-  void on(const AppendAnswer& answer);
+  void on(const OffsetLookupResponse& answer);
+  void on(const ShardFetchResponse& answer);
+  void on(const AppendResponse& answer);
   void on_tick();
 
   /// What a request for this partition's coordinator is refused with; kNone: it may be answered.
@@ -118,7 +118,7 @@ class CoordinatorLogs {
   };
 
   [[nodiscard]] std::optional<LeaderEpoch> led_in(const TopicPartitionId& id) const;
-  Asker ask_about(const TopicPartitionId& id, const Led& led, std::uint64_t append = 0);
+  ReplyAddress ask_about(const TopicPartitionId& id, const Led& led, std::uint64_t append = 0);
   void ask_end(const TopicPartitionId& id, Led& led);
   void retry_later(const TopicPartitionId& id, Led& led, const Error& error);
   void begin_anew(const TopicPartitionId& id, Led& led, Offset from);

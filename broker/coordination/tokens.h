@@ -7,7 +7,7 @@ namespace millrace::broker {
 /// The parts of a shard that ask partitions as clients do. The highest byte of a token names who
 /// gets the answer.
 enum class TokenOwner : std::uint8_t {
-  kDesk = 0,
+  kClientRequests = 0,
   kGroups,
   kGroupLogs,
   kGroupArchive,

@@ -69,8 +69,8 @@ class FetchSession {
   std::map<SessionKey, std::list<SessionPartition>::iterator> index_;
 };
 
-/// The sessions of one shard, so many and no more. Owned by the Desk. Nothing survives a crash:
-/// a client whose session is gone begins anew.
+/// The sessions of one shard, so many and no more. Owned by the HandlerContext. Nothing survives a
+/// crash: a client whose session is gone begins anew.
 class SessionCache {
  public:
   SessionCache(Random random, std::size_t sessions_max, std::size_t partitions_max)

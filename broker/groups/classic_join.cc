@@ -111,8 +111,8 @@ bool ClassicRebalance::accepts(const JoinGroupRequest& request) const {
                      [&](const auto& protocol) { return group_.all_know(protocol.name); });
 }
 
-void ClassicRebalance::join(const GroupAsker& from, const GroupClient& client, std::int16_t version,
-                            const JoinGroupRequest& request) {
+void ClassicRebalance::join(const GroupReplyAddress& from, const GroupClient& client,
+                            std::int16_t version, const JoinGroupRequest& request) {
   if (!accepts(request))
     return refuse_join(from, KafkaError::kInconsistentGroupProtocol, request.member_id);
   if (!has_room_for(group_, request))
@@ -121,7 +121,7 @@ void ClassicRebalance::join(const GroupAsker& from, const GroupClient& client, s
   join_again(from, client, request);
 }
 
-void ClassicRebalance::join_new(const GroupAsker& from, const GroupClient& client,
+void ClassicRebalance::join_new(const GroupReplyAddress& from, const GroupClient& client,
                                 std::int16_t version, const JoinGroupRequest& request) {
   const auto& instance = request.group_instance_id;
   if (instance && group_.instances.contains(*instance))
@@ -136,7 +136,7 @@ void ClassicRebalance::join_new(const GroupAsker& from, const GroupClient& clien
   add(id, from, client, request);
 }
 
-void ClassicRebalance::join_again(const GroupAsker& from, const GroupClient& client,
+void ClassicRebalance::join_again(const GroupReplyAddress& from, const GroupClient& client,
                                   const JoinGroupRequest& request) {
   if (group_.expected.erase(request.member_id) > 0)
     return add(request.member_id, from, client, request);
@@ -160,7 +160,7 @@ void ClassicRebalance::join_again(const GroupAsker& from, const GroupClient& cli
   maybe_complete_join();
 }
 
-void ClassicRebalance::add(const std::string& member_id, const GroupAsker& from,
+void ClassicRebalance::add(const std::string& member_id, const GroupReplyAddress& from,
                            const GroupClient& client, const JoinGroupRequest& request) {
   GroupMember& member = group_.members[member_id];
   member.id = member_id;
@@ -181,7 +181,7 @@ void ClassicRebalance::add(const std::string& member_id, const GroupAsker& from,
 
 /// The same consumer after a restart, under a new id: who had its old one is fenced. It goes on
 /// with the old assignment, unless it wants something else.
-void ClassicRebalance::replace_static(const GroupAsker& from, const GroupClient& client,
+void ClassicRebalance::replace_static(const GroupReplyAddress& from, const GroupClient& client,
                                       std::int16_t version, const JoinGroupRequest& request) {
   const std::string& instance = *request.group_instance_id;
   const std::string old_id = group_.instances.at(instance);
@@ -229,7 +229,7 @@ void ClassicRebalance::replace_static(const GroupAsker& from, const GroupClient&
   });
 }
 
-void ClassicRebalance::refuse_join(const GroupAsker& from, KafkaError error,
+void ClassicRebalance::refuse_join(const GroupReplyAddress& from, KafkaError error,
                                    std::string member_id) {
   JoinGroupResponse response;
   response.error_code = error;
@@ -238,7 +238,7 @@ void ClassicRebalance::refuse_join(const GroupAsker& from, KafkaError error,
 }
 
 /// The newest request is answered; one before it was given up by its client.
-void ClassicRebalance::wait_to_join(GroupMember& member, const GroupAsker& from) {
+void ClassicRebalance::wait_to_join(GroupMember& member, const GroupReplyAddress& from) {
   if (member.joining) refuse_join(*member.joining, KafkaError::kUnknownMemberId, member.id);
   member.joining = from;
 }
@@ -248,7 +248,7 @@ void ClassicRebalance::await_sync(GroupMember& member) {
   if (!member.sync_end) member.sync_end = actions_.now.mono + group_.rebalance_timeout();
 }
 
-void ClassicRebalance::answer_join(GroupMember& member, const GroupAsker& to) {
+void ClassicRebalance::answer_join(GroupMember& member, const GroupReplyAddress& to) {
   await_sync(member);
   JoinGroupResponse response;
   response.generation_id = group_.generation;

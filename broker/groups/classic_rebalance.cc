@@ -80,7 +80,7 @@ void ClassicRebalance::begin_generation() {
   }
 }
 
-void ClassicRebalance::sync(const GroupAsker& from, const SyncGroupRequest& request) {
+void ClassicRebalance::sync(const GroupReplyAddress& from, const SyncGroupRequest& request) {
   SyncGroupResponse refused;
   refused.error_code =
       check_member(request.member_id, request.group_instance_id, request.generation_id);
@@ -143,7 +143,8 @@ void ClassicRebalance::answer_syncs(KafkaError error) {
   }
 }
 
-void ClassicRebalance::answer_sync(GroupMember& member, const GroupAsker& to, KafkaError error) {
+void ClassicRebalance::answer_sync(GroupMember& member, const GroupReplyAddress& to,
+                                   KafkaError error) {
   SyncGroupResponse response;
   response.error_code = error;
   if (error == KafkaError::kNone) {

@@ -33,9 +33,9 @@ class ClassicRebalance {
   ClassicRebalance(Group& group, GroupActions& actions, const Find& find)
       : group_(group), actions_(actions), find_(find) {}
 
-  void join(const GroupAsker& from, const GroupClient& client, std::int16_t version,
+  void join(const GroupReplyAddress& from, const GroupClient& client, std::int16_t version,
             const kafka::JoinGroupRequest& request);
-  void sync(const GroupAsker& from, const kafka::SyncGroupRequest& request);
+  void sync(const GroupReplyAddress& from, const kafka::SyncGroupRequest& request);
   [[nodiscard]] kafka::KafkaError heartbeat(const kafka::HeartbeatRequest& request);
   [[nodiscard]] kafka::KafkaError leave(const std::string& member_id,
                                         const std::optional<std::string>& instance_id,
@@ -52,19 +52,19 @@ class ClassicRebalance {
 
  private:
   [[nodiscard]] bool accepts(const kafka::JoinGroupRequest& request) const;
-  void join_new(const GroupAsker& from, const GroupClient& client, std::int16_t version,
+  void join_new(const GroupReplyAddress& from, const GroupClient& client, std::int16_t version,
                 const kafka::JoinGroupRequest& request);
-  void join_again(const GroupAsker& from, const GroupClient& client,
+  void join_again(const GroupReplyAddress& from, const GroupClient& client,
                   const kafka::JoinGroupRequest& request);
-  void add(const std::string& member_id, const GroupAsker& from, const GroupClient& client,
+  void add(const std::string& member_id, const GroupReplyAddress& from, const GroupClient& client,
            const kafka::JoinGroupRequest& request);
-  void replace_static(const GroupAsker& from, const GroupClient& client, std::int16_t version,
-                      const kafka::JoinGroupRequest& request);
-  void refuse_join(const GroupAsker& from, kafka::KafkaError error, std::string member_id);
-  void wait_to_join(GroupMember& member, const GroupAsker& from);
+  void replace_static(const GroupReplyAddress& from, const GroupClient& client,
+                      std::int16_t version, const kafka::JoinGroupRequest& request);
+  void refuse_join(const GroupReplyAddress& from, kafka::KafkaError error, std::string member_id);
+  void wait_to_join(GroupMember& member, const GroupReplyAddress& from);
   void await_sync(GroupMember& member);
-  void answer_join(GroupMember& member, const GroupAsker& to);
-  void answer_sync(GroupMember& member, const GroupAsker& to, kafka::KafkaError error);
+  void answer_join(GroupMember& member, const GroupReplyAddress& to);
+  void answer_sync(GroupMember& member, const GroupReplyAddress& to, kafka::KafkaError error);
   void remove(const std::string& member_id, const std::string& reason);
   void prepare(const std::string& reason);
   void maybe_complete_join();

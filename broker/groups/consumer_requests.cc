@@ -16,7 +16,7 @@ void GroupCoordinator::install(Group& group, std::unique_ptr<ConsumerGroup> cons
   ConsumerRebalance(*group.consumer, actions_, around_.topics).start_sessions();
 }
 
-void GroupCoordinator::handle(const GroupAsker& from, const GroupClient& client,
+void GroupCoordinator::handle(const GroupReplyAddress& from, const GroupClient& client,
                               std::int16_t /*version*/,
                               const kafka::ConsumerGroupHeartbeatRequest& request) {
   const auto refuse = [&](const GroupRefusal& why) {
@@ -47,7 +47,7 @@ void GroupCoordinator::handle(const GroupAsker& from, const GroupClient& client,
   heartbeat.apply(joined, from);
 }
 
-void GroupCoordinator::handle_as_classic(Group& group, const GroupAsker& from,
+void GroupCoordinator::handle_as_classic(Group& group, const GroupReplyAddress& from,
                                          const GroupClient& client, std::int16_t version,
                                          GroupRequest request) {
   ConsumerWriter(group, around_)
@@ -57,7 +57,7 @@ void GroupCoordinator::handle_as_classic(Group& group, const GroupAsker& from,
       });
 }
 
-void GroupCoordinator::handle(const GroupAsker& from, const DescribeConsumerGroup& request) {
+void GroupCoordinator::handle(const GroupReplyAddress& from, const DescribeConsumerGroup& request) {
   const Group* const group = find(request.group_id);
   if (group != nullptr && group->consumer)
     return actions_.answer(

@@ -21,7 +21,7 @@ namespace millrace::broker {
 inline constexpr const char* kConsumerProtocolType = "consumer";
 
 /// Whom to answer: a request that waits on some shard.
-struct GroupAsker {
+struct GroupReplyAddress {
   std::uint16_t shard = 0;
   std::uint64_t token = 0;
   std::uint32_t slot = 0;
@@ -40,8 +40,8 @@ struct GroupMember {
   MonotonicTime session_end;  // while it waits for no answer
   /// Has joined the generation, and has to ask for its assignment until then.
   std::optional<MonotonicTime> sync_end;
-  std::optional<GroupAsker> joining;  // waits for the next generation
-  std::optional<GroupAsker> syncing;  // waits for its assignment
+  std::optional<GroupReplyAddress> joining;  // waits for the next generation
+  std::optional<GroupReplyAddress> syncing;  // waits for its assignment
 
   [[nodiscard]] bool is_waiting() const { return joining || syncing; }
   [[nodiscard]] const SharedBytes* subscription(const std::string& protocol) const;

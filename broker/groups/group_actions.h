@@ -39,7 +39,7 @@ class GroupActions {
   const GroupConfig config;
   Now now{};
 
-  void answer(const GroupAsker& to, GroupResponse response) {
+  void answer(const GroupReplyAddress& to, GroupResponse response) {
     answers_.emplace_back(to, std::move(response));
   }
   /// Every record is stored, or none.
@@ -59,7 +59,7 @@ class GroupActions {
     return prefix + "-" + Uuid::random(random_).to_string();
   }
 
-  std::vector<std::pair<GroupAsker, GroupResponse>> take_answers() {
+  std::vector<std::pair<GroupReplyAddress, GroupResponse>> take_answers() {
     return std::exchange(answers_, {});
   }
   std::vector<Append> take_appends() { return std::exchange(appends_, {}); }
@@ -82,7 +82,7 @@ class GroupActions {
   std::map<std::uint64_t, Undecided> undecided_;  // by number of the append, as the next
   std::map<std::uint64_t, Waiting> waiting_;
   std::size_t undecided_bytes_ = 0;
-  std::vector<std::pair<GroupAsker, GroupResponse>> answers_;
+  std::vector<std::pair<GroupReplyAddress, GroupResponse>> answers_;
   std::vector<Append> appends_;
   std::vector<GroupRebalance> rebalances_;
 };

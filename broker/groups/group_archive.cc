@@ -46,7 +46,8 @@ void GroupArchive::run(const TopicPartitionId& id, Kept& kept, decltype(GroupSto
 }
 
 void GroupArchive::fetch(const TopicPartitionId& id, Kept& kept) {
-  FetchAsk ask = fetch_after({self_, ask_about(id, kept)}, id, kNoLeaderEpoch, *kept.stored);
+  ShardFetchRequest ask =
+      fetch_after({self_, ask_about(id, kept)}, id, kNoLeaderEpoch, *kept.stored);
   ask.from_follower = true;
   ask.read_committed = true;
   output_.messages.emplace_back(self_, ShardMessage{std::move(ask)});
@@ -63,11 +64,11 @@ GroupArchive::Kept* GroupArchive::asked_by(std::uint64_t token, TopicPartitionId
   return &found->second;
 }
 
-void GroupArchive::on(const FetchAnswer& answer, MonotonicTime now) {
+void GroupArchive::on(const ShardFetchResponse& answer, MonotonicTime now) {
   TopicPartitionId id;
   Kept* const kept = asked_by(answer.token, id);
   if (kept == nullptr || !kept->stored) return;
-  const FetchedPart& part = answer.parts.front();
+  const PartitionFetchResult& part = answer.parts.front();
   kept->next = now + kGroupArchiveInterval;
   const bool begins_too_late =
       !part.error && kept->stored->epoch == kNoLeaderEpoch && part.log_start < kept->stored->end;

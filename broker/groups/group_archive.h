@@ -26,7 +26,7 @@ class GroupArchive {
   void on_hosted(const std::set<TopicPartitionId>& hosted);
   void on_tick(MonotonicTime now);
 
-  void on(const FetchAnswer& answer, MonotonicTime now);
+  void on(const ShardFetchResponse& answer, MonotonicTime now);
   void on(const GroupStoreDone& done, MonotonicTime now);
 
  private:

@@ -90,7 +90,7 @@ void GroupCoordinator::on_loaded() {
 
 // --- Requests ---
 
-void GroupCoordinator::on_request(const GroupAsker& from, const GroupClient& client,
+void GroupCoordinator::on_request(const GroupReplyAddress& from, const GroupClient& client,
                                   std::int16_t version, const GroupRequest& request) {
   std::visit(
       [&](const auto& one) {
@@ -105,7 +105,7 @@ void GroupCoordinator::on_request(const GroupAsker& from, const GroupClient& cli
       request);
 }
 
-void GroupCoordinator::handle(const GroupAsker& from, const GroupClient& client,
+void GroupCoordinator::handle(const GroupReplyAddress& from, const GroupClient& client,
                               std::int16_t version, const kafka::JoinGroupRequest& request) {
   const auto session = std::chrono::milliseconds(request.session_timeout_ms);
   Group* group = find(request.group_id);
@@ -123,7 +123,7 @@ void GroupCoordinator::handle(const GroupAsker& from, const GroupClient& client,
   if (is_new && group->is_idle()) erase(request.group_id);  // it was refused
 }
 
-void GroupCoordinator::handle(const GroupAsker& from, std::int16_t version,
+void GroupCoordinator::handle(const GroupReplyAddress& from, std::int16_t version,
                               const kafka::SyncGroupRequest& request) {
   constexpr std::int16_t kFirstWithProtocol = 5;
   if (version >= kFirstWithProtocol && !(request.protocol_type && request.protocol_name))
@@ -134,7 +134,8 @@ void GroupCoordinator::handle(const GroupAsker& from, std::int16_t version,
   with_classic_members(*group, [&](auto members) { members.sync(from, request); });
 }
 
-void GroupCoordinator::handle(const GroupAsker& from, const kafka::HeartbeatRequest& request) {
+void GroupCoordinator::handle(const GroupReplyAddress& from,
+                              const kafka::HeartbeatRequest& request) {
   Group* const group = find(request.group_id);
   kafka::HeartbeatResponse response;
   response.error_code =
@@ -144,7 +145,7 @@ void GroupCoordinator::handle(const GroupAsker& from, const kafka::HeartbeatRequ
   actions_.answer(from, response);
 }
 
-void GroupCoordinator::handle(const GroupAsker& from, std::int16_t version,
+void GroupCoordinator::handle(const GroupReplyAddress& from, std::int16_t version,
                               const kafka::LeaveGroupRequest& request) {
   constexpr std::int16_t kFirstWithMembers = 3;
   Group* const group = find(request.group_id);
@@ -197,7 +198,7 @@ void GroupCoordinator::add_stats(std::vector<GroupStats>& into) const {
   }
 }
 
-void GroupCoordinator::handle(const GroupAsker& from, const GroupClient& client,
+void GroupCoordinator::handle(const GroupReplyAddress& from, const GroupClient& client,
                               std::int16_t version, const DescribeGroup& request) {
   constexpr std::int16_t kFirstWithNotFound = 6;
   kafka::DescribeGroupsResponse::DescribedGroup described;

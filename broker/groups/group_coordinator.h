@@ -41,7 +41,7 @@ class GroupCoordinator {
   /// Members that were there get a full session.
   void on_loaded();
 
-  void on_request(const GroupAsker& from, const GroupClient& client, std::int16_t version,
+  void on_request(const GroupReplyAddress& from, const GroupClient& client, std::int16_t version,
                   const GroupRequest& request);
   void list(const std::vector<std::string>& states,
             std::vector<kafka::ListGroupsResponse::ListedGroup>& into) const;
@@ -86,29 +86,30 @@ class GroupCoordinator {
   template <class Action>
   auto with_classic_members(Group& group, Action action);
 
-  void handle(const GroupAsker& from, const GroupClient& client, std::int16_t version,
+  void handle(const GroupReplyAddress& from, const GroupClient& client, std::int16_t version,
               const kafka::JoinGroupRequest& request);
-  void handle(const GroupAsker& from, std::int16_t version, const kafka::SyncGroupRequest& request);
-  void handle(const GroupAsker& from, const kafka::HeartbeatRequest& request);
-  void handle(const GroupAsker& from, std::int16_t version,
+  void handle(const GroupReplyAddress& from, std::int16_t version,
+              const kafka::SyncGroupRequest& request);
+  void handle(const GroupReplyAddress& from, const kafka::HeartbeatRequest& request);
+  void handle(const GroupReplyAddress& from, std::int16_t version,
               const kafka::LeaveGroupRequest& request);
-  void handle(const GroupAsker& from, const GroupClient& client, std::int16_t version,
+  void handle(const GroupReplyAddress& from, const GroupClient& client, std::int16_t version,
               const DescribeGroup& request);
 
   // consumer_requests.cc
-  void handle(const GroupAsker& from, const GroupClient& client, std::int16_t version,
+  void handle(const GroupReplyAddress& from, const GroupClient& client, std::int16_t version,
               const kafka::ConsumerGroupHeartbeatRequest& request);
-  void handle(const GroupAsker& from, const DescribeConsumerGroup& request);
+  void handle(const GroupReplyAddress& from, const DescribeConsumerGroup& request);
   /// Makes an empty consumer group a classic one, and then handles the request.
-  void handle_as_classic(Group& group, const GroupAsker& from, const GroupClient& client,
+  void handle_as_classic(Group& group, const GroupReplyAddress& from, const GroupClient& client,
                          std::int16_t version, GroupRequest request);
   void install(Group& group, std::unique_ptr<ConsumerGroup> consumers);
 
   // group_offsets.cc
-  void handle(const GroupAsker& from, std::int16_t version, const CommitOffsets& request);
-  void handle(const GroupAsker& from, const FetchOffsets& request);
-  void handle(const GroupAsker& from, const DeleteOffsets& request);
-  void handle(const GroupAsker& from, const DeleteGroup& request);
+  void handle(const GroupReplyAddress& from, std::int16_t version, const CommitOffsets& request);
+  void handle(const GroupReplyAddress& from, const FetchOffsets& request);
+  void handle(const GroupReplyAddress& from, const DeleteOffsets& request);
+  void handle(const GroupReplyAddress& from, const DeleteGroup& request);
   [[nodiscard]] kafka::KafkaError check_commit(const CommitOffsets& request, std::int16_t version);
   using Offsets = std::vector<std::pair<NamedPartition, CommittedOffset>>;
   void end_commit(const std::string& group_id, Offsets offsets, ProducerId producer,

@@ -87,13 +87,13 @@ void GroupHost::on_resigned(const TopicPartitionId& id) {
 
 // --- Answers of partitions ---
 
-void GroupHost::on(const OffsetAnswer& answer) {
+void GroupHost::on(const OffsetLookupResponse& answer) {
   Asked asked;
   if (Led* const led = questions_.take(answer.token, led_, asked))
     forget_if_read(asked, *led, answer);
 }
 
-void GroupHost::on(const FetchAnswer& answer) {
+void GroupHost::on(const ShardFetchResponse& answer) {
   if (owner_of_token(answer.token) == TokenOwner::kGroupArchive)
     return archive_.on(answer, now_.mono);
   Asked asked;
@@ -154,12 +154,12 @@ void GroupHost::on_loaded(const TopicPartitionId& id) {
 
 // --- Requests ---
 
-void GroupHost::on_ask(const GroupAsk& ask) {
-  const GroupAsker from{ask.asker.shard.value(), ask.asker.token, ask.slot};
+void GroupHost::on_ask(const GroupCoordinatorRequest& ask) {
+  const GroupReplyAddress from{ask.reply_to.shard.value(), ask.reply_to.token, ask.slot};
   if (const KafkaError error = logs_.refusal(ask.id); error != KafkaError::kNone) {
     output_.messages.emplace_back(
-        ask.asker.shard,
-        ShardMessage{GroupAnswer{ask.asker.token, ask.slot, refusal(ask.request, error)}});
+        ask.reply_to.shard, ShardMessage{GroupCoordinatorResponse{ask.reply_to.token, ask.slot,
+                                                                  refusal(ask.request, error)}});
     return;
   }
   Led& led = led_.at(ask.id);
@@ -168,8 +168,8 @@ void GroupHost::on_ask(const GroupAsk& ask) {
   pass_on_actions(ask.id, led);
 }
 
-void GroupHost::on_ask(const ListGroupsAsk& ask) {
-  ListGroupsAnswer answer{ask.asker.token, ask.slot, KafkaError::kNone, {}};
+void GroupHost::on_ask(const ShardGroupsRequest& ask) {
+  ShardGroupsResponse answer{ask.reply_to.token, ask.slot, KafkaError::kNone, {}};
   for (const auto& [id, led] : led_) {
     if (logs_.is_loaded(id)) {
       led.groups->list(ask.states, answer.groups);
@@ -177,7 +177,7 @@ void GroupHost::on_ask(const ListGroupsAsk& ask) {
       answer.error = KafkaError::kCoordinatorLoadInProgress;
     }
   }
-  output_.messages.emplace_back(ask.asker.shard, ShardMessage{std::move(answer)});
+  output_.messages.emplace_back(ask.reply_to.shard, ShardMessage{std::move(answer)});
 }
 
 void GroupHost::pass_on_actions(const TopicPartitionId& id, Led& led) {
@@ -185,7 +185,8 @@ void GroupHost::pass_on_actions(const TopicPartitionId& id, Led& led) {
   for (const auto& one : actions.take_appends()) logs_.append(id, one);
   for (auto& [to, response] : actions.take_answers()) {
     output_.messages.emplace_back(
-        ShardIndex(to.shard), ShardMessage{GroupAnswer{to.token, to.slot, std::move(response)}});
+        ShardIndex(to.shard),
+        ShardMessage{GroupCoordinatorResponse{to.token, to.slot, std::move(response)}});
   }
   for (auto& rebalance : actions.take_rebalances()) {
     output_.rebalances.push_back(std::move(rebalance));

@@ -43,8 +43,8 @@ class GroupHost final : private CoordinatorLogs::Host {
   /// Gets the answers with its tokens.
   [[nodiscard]] CoordinatorLogs& logs() { return logs_; }
 
-  void on_ask(const GroupAsk& ask);
-  void on_ask(const ListGroupsAsk& ask);
+  void on_ask(const GroupCoordinatorRequest& ask);
+  void on_ask(const ShardGroupsRequest& ask);
 
   /// See CoordinatorLogs::is_loading(); false for partitions of other topics.
   [[nodiscard]] bool is_loading(const TopicPartitionId& id) const { return logs_.is_loading(id); }
@@ -52,10 +52,10 @@ class GroupHost final : private CoordinatorLogs::Host {
   void on_marker(const TopicPartitionId& id, LeaderEpoch epoch,
                  const kafka::TransactionMarker& marker);
 
-  void on(const OffsetAnswer& answer);
-  void on(const FetchAnswer& answer);
+  void on(const OffsetLookupResponse& answer);
+  void on(const ShardFetchResponse& answer);
   void on(const GroupStoreDone& done);
-  void on(const LagAnswer& answer);
+  void on(const LagResponse& answer);
   void on_tick();
 
   [[nodiscard]] std::vector<GroupStats> stats() const;
@@ -103,10 +103,10 @@ class GroupHost final : private CoordinatorLogs::Host {
   // group_host_expiry.cc
   [[nodiscard]] GroupCoordinator::IsTopicThere is_topic_there() const;
   void look_for_old_offsets(const TopicPartitionId& id, Led& led);
-  Asker ask_about_old(const TopicPartitionId& id, const Led& led, const TopicPartitionId& about,
-                      std::vector<OldOffset> old);
-  void forget_if_read(const Asked& asked, Led& led, const OffsetAnswer& end);
-  void forget_if_deleted(const Asked& asked, Led& led, const FetchedPart& part);
+  ReplyAddress ask_about_old(const TopicPartitionId& id, const Led& led,
+                             const TopicPartitionId& about, std::vector<OldOffset> old);
+  void forget_if_read(const Asked& asked, Led& led, const OffsetLookupResponse& end);
+  void forget_if_deleted(const Asked& asked, Led& led, const PartitionFetchResult& part);
 
   const ShardIndex self_;
   const std::size_t shard_count_;

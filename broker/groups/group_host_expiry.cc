@@ -55,21 +55,21 @@ void GroupHost::look_for_old_offsets(const TopicPartitionId& id, Led& led) {
       pass_on_actions(id, led);
       continue;
     }
-    const Asker asker = ask_about_old(id, led, about, std::move(old));
-    output_.messages.emplace_back(
-        shard_of(about, shard_count_),
-        ShardMessage{OffsetAsk{asker, 0, about, kNoLeaderEpoch, kLogEnd, false, true}});
+    const ReplyAddress reply_to = ask_about_old(id, led, about, std::move(old));
+    output_.messages.emplace_back(shard_of(about, shard_count_),
+                                  ShardMessage{OffsetLookupRequest{
+                                      reply_to, 0, about, kNoLeaderEpoch, kLogEnd, false, true}});
   }
 }
 
-Asker GroupHost::ask_about_old(const TopicPartitionId& id, const Led& led,
-                               const TopicPartitionId& about, std::vector<OldOffset> old) {
+ReplyAddress GroupHost::ask_about_old(const TopicPartitionId& id, const Led& led,
+                                      const TopicPartitionId& about, std::vector<OldOffset> old) {
   return {self_, questions_.add({id, led.epoch, about, std::move(old)})};
 }
 
 /// Where the replica cannot tell, the offsets stay. The partition is asked
 /// for its start if something lies behind some of them.
-void GroupHost::forget_if_read(const Asked& asked, Led& led, const OffsetAnswer& end) {
+void GroupHost::forget_if_read(const Asked& asked, Led& led, const OffsetLookupResponse& end) {
   if (end.error) return;
   std::vector<OldOffset> read;
   std::vector<OldOffset> others;
@@ -80,8 +80,8 @@ void GroupHost::forget_if_read(const Asked& asked, Led& led, const OffsetAnswer&
   led.groups->forget(read);
   pass_on_actions(asked.id, led);
   if (others.empty()) return;
-  FetchAsk ask;  // of no records
-  ask.asker = ask_about_old(asked.id, led, asked.about, std::move(others));
+  ShardFetchRequest ask;  // of no records
+  ask.reply_to = ask_about_old(asked.id, led, asked.about, std::move(others));
   ask.parts.push_back({0, asked.about, kNoLeaderEpoch, kNoLeaderEpoch, Offset(0), 0});
   ask.from_follower = true;
   output_.messages.emplace_back(shard_of(asked.about, shard_count_), ShardMessage{std::move(ask)});
@@ -89,7 +89,7 @@ void GroupHost::forget_if_read(const Asked& asked, Led& led, const OffsetAnswer&
 
 /// The records behind an offset that the log no longer has do not keep it: whoever came back with
 /// it would begin by auto.offset.reset, as without one.
-void GroupHost::forget_if_deleted(const Asked& asked, Led& led, const FetchedPart& part) {
+void GroupHost::forget_if_deleted(const Asked& asked, Led& led, const PartitionFetchResult& part) {
   if (part.log_start == kNoOffset) return;
   std::vector<OldOffset> deleted;
   std::copy_if(asked.old.begin(), asked.old.end(), std::back_inserter(deleted),

@@ -24,7 +24,7 @@ void GroupHost::ask_for_lags(Led& led) {
     }
   }
   const bool others_answer = image_->version_level() >= controller::kLagVersion;
-  for (LagAsk& ask : led.lags.take_questions()) {
+  for (LagRequest& ask : led.lags.take_questions()) {
     const controller::Partition* const state = image_->partition(ask.id);
     if (state == nullptr || state->leader == kNoNode) continue;
     ask.leader_epoch = state->leader_epoch;
@@ -34,7 +34,7 @@ void GroupHost::ask_for_lags(Led& led) {
   }
 }
 
-void GroupHost::on(const LagAnswer& answer) {
+void GroupHost::on(const LagResponse& answer) {
   for (auto& [id, led] : led_) led.lags.on_answer(answer, now_);
 }
 

@@ -49,7 +49,7 @@ KafkaError GroupCoordinator::check_commit(const CommitOffsets& request, std::int
   return KafkaError::kNone;
 }
 
-void GroupCoordinator::handle(const GroupAsker& from, std::int16_t version,
+void GroupCoordinator::handle(const GroupReplyAddress& from, std::int16_t version,
                               const CommitOffsets& request) {
   const KafkaError error = check_commit(request, version);
   if (error != KafkaError::kNone) return actions_.answer(from, refusal(request, error));
@@ -122,7 +122,7 @@ void GroupCoordinator::on_marker(const kafka::TransactionMarker& marker) {
   }
 }
 
-void GroupCoordinator::handle(const GroupAsker& from, const FetchOffsets& request) {
+void GroupCoordinator::handle(const GroupReplyAddress& from, const FetchOffsets& request) {
   const Group* const group = find(request.group_id);
   FetchedOffsets fetched;
   if (group != nullptr && group->consumer)
@@ -148,7 +148,7 @@ void GroupCoordinator::handle(const GroupAsker& from, const FetchOffsets& reques
   actions_.answer(from, std::move(fetched));
 }
 
-void GroupCoordinator::handle(const GroupAsker& from, const DeleteOffsets& request) {
+void GroupCoordinator::handle(const GroupReplyAddress& from, const DeleteOffsets& request) {
   const Group* const group = find(request.group_id);
   if (group == nullptr)
     return actions_.answer(from, refusal(request, KafkaError::kGroupIdNotFound));
@@ -202,7 +202,7 @@ void GroupCoordinator::delete_offsets(const std::string& group_id,
                  });
 }
 
-void GroupCoordinator::handle(const GroupAsker& from, const DeleteGroup& request) {
+void GroupCoordinator::handle(const GroupReplyAddress& from, const DeleteGroup& request) {
   Group* const group = find(request.group_id);
   if (group == nullptr) return actions_.answer(from, KafkaError::kGroupIdNotFound);
   if (group->member_count() > 0) return actions_.answer(from, KafkaError::kNonEmptyGroup);

@@ -15,8 +15,8 @@ void LagTracker::note(const std::string& group, const TopicPartitionId& id, Offs
   position.is_noted = true;
 }
 
-std::vector<LagAsk> LagTracker::take_questions() {
-  std::vector<LagAsk> questions;
+std::vector<LagRequest> LagTracker::take_questions() {
+  std::vector<LagRequest> questions;
   unanswered_.clear();
   for (auto& [id, groups] : positions_) {
     std::erase_if(groups, [](const auto& each) { return !each.second.is_noted; });
@@ -37,11 +37,11 @@ std::vector<LagAsk> LagTracker::take_questions() {
   return questions;
 }
 
-void LagTracker::on_answer(const LagAnswer& answer, Now now) {
+void LagTracker::on_answer(const LagResponse& answer, Now now) {
   const auto waiting = unanswered_.find(answer.id);
   if (waiting == unanswered_.end()) return;
-  std::map<Offset, const LagAnswer::Unread*> told;
-  for (const LagAnswer::Unread& unread : answer.unread) told.emplace(unread.committed, &unread);
+  std::map<Offset, const LagResponse::Unread*> told;
+  for (const LagResponse::Unread& unread : answer.unread) told.emplace(unread.committed, &unread);
   for (auto& [group, position] : positions_.at(answer.id)) {
     const auto own = told.find(position.committed);
     if (own == told.end() || !std::exchange(position.is_asked, false)) continue;
@@ -51,8 +51,8 @@ void LagTracker::on_answer(const LagAnswer& answer, Now now) {
   if (waiting->second == 0) unanswered_.erase(waiting);
 }
 
-void LagTracker::update(Position& position, const LagAnswer& answer,
-                        const LagAnswer::Unread& unread, Now now) {
+void LagTracker::update(Position& position, const LagResponse& answer,
+                        const LagResponse::Unread& unread, Now now) {
   storage::RecordForecast forecast = unread.forecast;
   // A leader may have forgotten markers that an earlier response has named.
   const Offset known = position.answered == position.committed ? position.next_record : kNoOffset;

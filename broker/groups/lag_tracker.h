@@ -18,8 +18,8 @@ class LagTracker {
   /// Before each round, for every committed offset.
   void note(const std::string& group, const TopicPartitionId& id, Offset committed);
   /// The questions of a round, without epoch and session. Forgets what was not noted for it.
-  std::vector<LagAsk> take_questions();
-  void on_answer(const LagAnswer& answer, Now now);
+  std::vector<LagRequest> take_questions();
+  void on_answer(const LagResponse& answer, Now now);
 
   /// Nothing without an answer in the last kLagAgeMax.
   [[nodiscard]] std::optional<GroupLag> lag(const std::string& group, const TopicPartitionId& id,
@@ -41,8 +41,8 @@ class LagTracker {
     Offset counted_start{0};          // losses below are in lost_records_total
     GroupLag lag;
   };
-  static void update(Position& position, const LagAnswer& answer, const LagAnswer::Unread& unread,
-                     Now now);
+  static void update(Position& position, const LagResponse& answer,
+                     const LagResponse::Unread& unread, Now now);
 
   std::map<TopicPartitionId, std::map<std::string, Position>> positions_;  // ... and by group
   /// Positions that wait for a response. The trackers of a shard all see each other's responses.

@@ -2,9 +2,10 @@
 
 #include <algorithm>
 
-#include "broker/handlers/error_map.h"
-#include "broker/handlers/leader_hints.h"
-#include "broker/handlers/transaction_call.h"
+#include "broker/handler_support/leader_hints.h"
+#include "broker/handler_support/transaction_forwarding.h"
+#include "broker/requests/error_map.h"
+#include "broker/requests/fan_out_request.h"
 #include "proto/kafka/records/batch_header.h"
 
 /// Produce: checks each partition's batch against its topic, gives it to the partition's owner and
@@ -46,9 +47,9 @@ struct Part {
   bool is_refused = false;  // its owner was not asked
 };
 
-class Producing final : public Gathering<AppendAnswer> {
+class PendingProduce final : public FanOutRequest<AppendResponse> {
  public:
-  Producing(Call call, std::int16_t acks) : Gathering(std::move(call), 0), acks_(acks) {}
+  PendingProduce(Call call, std::int16_t acks) : FanOutRequest(std::move(call), 0), acks_(acks) {}
 
   void add_topic(const ProduceRequest::TopicProduceData& asked) {
     auto& answer = response_.responses.emplace_back();
@@ -62,7 +63,7 @@ class Producing final : public Gathering<AppendAnswer> {
     part.partition = partitions.size();
     partitions.emplace_back().index = index;
     parts_.push_back(std::move(part));
-    answers_.emplace_back();
+    responses_.emplace_back();
     return static_cast<std::uint32_t>(parts_.size() - 1);
   }
   void refuse(std::size_t slot, const ProduceRefusal& refusal) {
@@ -75,30 +76,30 @@ class Producing final : public Gathering<AppendAnswer> {
       answer.record_errors.push_back({index, refusal.message, {}});
   }
 
-  void finish(Desk& desk) override {
+  void finish(HandlerContext& context) override {
     bool is_isolated = false;
     bool has_stored = false;
     for (std::size_t slot = 0; slot < parts_.size(); ++slot) {
       if (!parts_[slot].is_refused) fill(slot);
-      count(desk, slot);
+      count(context, slot);
       has_stored = has_stored || answer_of(slot).error_code == KafkaError::kNone;
-      is_isolated = is_isolated || has_to_ask_elsewhere(desk.metadata(), parts_[slot].id,
+      is_isolated = is_isolated || has_to_ask_elsewhere(context.metadata(), parts_[slot].id,
                                                         answer_of(slot).error_code);
       if (!parts_[slot].id.topic_id.is_zero()) {
-        add_leader_hint(desk.metadata(), call_, kProduceHints, parts_[slot].id, answer_of(slot),
+        add_leader_hint(context.metadata(), call_, kProduceHints, parts_[slot].id, answer_of(slot),
                         response_.node_endpoints);
       }
     }
     if (is_isolated && !has_stored) {
-      desk.close(call_, kAskElsewhere);
+      context.close(call_, kAskElsewhere);
     } else if (acks_ != 0) {
-      desk.reply(call_, response_);
+      context.reply(call_, response_);
     } else if (const auto* failed = first_failure()) {
       // The only way to make a producer without acks look for the leader.
-      desk.close(call_,
-                 fmt::format("produce with acks=0 failed: {}", failed->error_message.value_or("")));
+      context.close(
+          call_, fmt::format("produce with acks=0 failed: {}", failed->error_message.value_or("")));
     } else {
-      desk.reply_nothing(call_);
+      context.reply_nothing(call_);
     }
   }
 
@@ -109,7 +110,7 @@ class Producing final : public Gathering<AppendAnswer> {
 
   void fill(std::size_t slot) {
     auto& to = answer_of(slot);
-    const AppendAnswer& from = answers_[slot];
+    const AppendResponse& from = responses_[slot];
     to.log_start_offset = from.log_start;
     if (from.error) {
       to.error_code = to_produce_error(from.error->code);
@@ -126,10 +127,10 @@ class Producing final : public Gathering<AppendAnswer> {
     to.log_append_time_ms = from.append_time;
   }
 
-  void count(Desk& desk, std::size_t slot) {
+  void count(HandlerContext& context, std::size_t slot) {
     const Part& part = parts_[slot];
     if (part.id.topic_id.is_zero()) return;  // no topic of ours: names must not fill the memory
-    TopicCounters& counters = desk.topic_counters(part.topic_name);
+    TopicCounters& counters = context.topic_counters(part.topic_name);
     ++counters.produce_requests;
     if (answer_of(slot).error_code == KafkaError::kNone) {
       counters.messages_in += static_cast<std::uint64_t>(part.records);
@@ -170,9 +171,9 @@ tl::unexpected<ProduceRefusal> refuse_batch(KafkaError error, std::string messag
 /// Decides what of one request may be appended.
 class Gate {
  public:
-  Gate(Desk& desk, const Call& call, const ProduceRequest& request)
-      : desk_(desk),
-        access_(desk.access(call)),
+  Gate(HandlerContext& context, const Call& call, const ProduceRequest& request)
+      : context_(context),
+        access_(context.access(call)),
         call_(call),
         request_(request),
         may_use_id_(request.transactional_id &&
@@ -185,7 +186,7 @@ class Gate {
       return refuse_batch(KafkaError::kTransactionalIdAuthorizationFailed,
                           "not allowed to write with the transactional id");
     }
-    const auto& image = desk_.metadata().image();
+    const auto& image = context_.metadata().image();
     const bool is_by_id = call_.version >= kProduceByTopicId;
     const auto* const topic = is_by_id ? image.topic(asked.topic_id) : image.topic(asked.name);
     if (is_by_id && topic == nullptr)
@@ -215,12 +216,12 @@ class Gate {
     part.id = {topic.id, index};
     if (request_.acks < -1 || request_.acks > 1)
       return refuse_batch(KafkaError::kInvalidRequiredAcks, "acks must be -1, 0 or 1");
-    const TopicTraits& traits = desk_.metadata().traits(topic);
+    const TopicTraits& traits = context_.metadata().traits(topic);
     kafka::ValidateOptions options = traits.validate;
     options.produce_version = call_.version;
     const bool fits_loop = packed_bytes_ + records.size() <= kPackedBytesOnLoopMax;
     options.unpack_now_bytes_max = fits_loop ? records.size() * kUnpackRatioOnLoopMax : 0;
-    auto batch = kafka::validate_for_append(std::move(records), desk_.now().wall, options);
+    auto batch = kafka::validate_for_append(std::move(records), context_.now().wall, options);
     if (!batch || batch->header.compression_id() != 0) packed_bytes_ += part.bytes;
     if (!batch) {
       auto& [error, indexes] = batch.error();
@@ -229,7 +230,7 @@ class Gate {
     }
     part.records = batch->header.record_count;
     part.is_transactional = batch->header.is_transactional();
-    AppendAsk ask;
+    AppendRequest ask;
     if (part.is_transactional) {
       auto claimed = claim();
       if (!claimed) return tl::unexpected(std::move(claimed).error());
@@ -239,9 +240,10 @@ class Gate {
     ask.batch = std::move(*batch);
     ask.acks = request_.acks;
     ask.stamp_append_time = traits.stamps_append_time;
-    ask.deadline = desk_.now().mono + std::chrono::milliseconds(std::max(0, request_.timeout_ms));
+    ask.deadline =
+        context_.now().mono + std::chrono::milliseconds(std::max(0, request_.timeout_ms));
     std::optional<RecordCheckJob> check;
-    if (ask.batch.has_unchecked_records) check = {ask.batch, desk_.now().wall, options};
+    if (ask.batch.has_unchecked_records) check = {ask.batch, context_.now().wall, options};
     return RecordCheckQueue::Append{std::move(ask), std::move(check)};
   }
 
@@ -251,7 +253,8 @@ class Gate {
       return refuse_batch(KafkaError::kTransactionalIdAuthorizationFailed,
                           "a transactional batch needs its transactional id in the request");
     }
-    const TransactionPlace place = find_transaction(desk_.metadata(), *request_.transactional_id);
+    const TransactionPlace place =
+        find_transaction(context_.metadata(), *request_.transactional_id);
     if (place.error == KafkaError::kCoordinatorNotAvailable)
       return refuse_batch(KafkaError::kNotEnoughReplicas,
                           "the transaction has no coordinator now; nothing was stored");
@@ -262,7 +265,7 @@ class Gate {
                             call_.version >= kProduceThatAdds};
   }
 
-  Desk& desk_;
+  HandlerContext& context_;
   const Access access_;
   const Call& call_;
   const ProduceRequest& request_;
@@ -272,11 +275,11 @@ class Gate {
 
 }  // namespace
 
-void start_produce(Desk& desk, Call call, ProduceRequest request) {
-  const Token token = desk.next_token();
+void start_produce(HandlerContext& context, Call call, ProduceRequest request) {
+  const Token token = context.pending().next_token();
   const ConnectionId connection = call.id.connection;
-  auto producing = std::make_unique<Producing>(std::move(call), request.acks);
-  Gate gate(desk, producing->call(), request);
+  auto producing = std::make_unique<PendingProduce>(std::move(call), request.acks);
+  Gate gate(context, producing->call(), request);
   for (const auto& asked : request.topic_data) {
     producing->add_topic(asked);
     const auto topic = gate.topic(asked);
@@ -286,7 +289,7 @@ void start_produce(Desk& desk, Call call, ProduceRequest request) {
       part.bytes = records.size();
       const auto header = kafka::parse_batch_header(records.view());
       const bool follows_first_batch =
-          header && desk.first_batch(connection).on_batch(*header, desk.now().mono);
+          header && context.clients().first_batch(connection).on_batch(*header, context.now().mono);
       auto append = topic ? gate.append(**topic, partition.index, std::move(records), part)
                           : tl::unexpected(topic.error());
       const std::uint32_t slot = producing->add_partition(partition.index, std::move(part));
@@ -294,21 +297,21 @@ void start_produce(Desk& desk, Call call, ProduceRequest request) {
         producing->refuse(slot, append.error());
         continue;
       }
-      AppendAsk& ask = append->ask;
-      ask.asker = desk.asker(token);
+      AppendRequest& ask = append->ask;
+      ask.reply_to = context.reply_address(token);
       ask.slot = slot;
       ask.follows_first_batch = follows_first_batch;
       producing->expect();
-      if (append->check || desk.record_checks().holds(connection)) {
-        desk.record_checks().add(connection, std::move(*append));
+      if (append->check || context.record_checks().holds(connection)) {
+        context.record_checks().add(connection, std::move(*append));
       } else {
-        const ShardIndex owner = desk.owner_of(ask.id);
-        desk.ask(owner, std::move(ask));
+        const ShardIndex owner = context.owner_of(ask.id);
+        context.send_to_shard(owner, std::move(ask));
       }
     }
   }
-  if (producing->is_complete()) return producing->finish(desk);
-  desk.keep(token, std::move(producing));
+  if (producing->is_complete()) return producing->finish(context);
+  context.pending().add(token, std::move(producing));
 }
 
 }  // namespace millrace::broker

@@ -1,10 +1,10 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/produce.h"
 
 namespace millrace::broker {
 
-void start_produce(Desk& desk, Call call, kafka::ProduceRequest request);
+void start_produce(HandlerContext& context, Call call, kafka::ProduceRequest request);
 
 }  // namespace millrace::broker

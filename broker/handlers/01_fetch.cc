@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <numeric>
 
-#include "broker/handlers/error_map.h"
-#include "broker/handlers/fetch_scope.h"
-#include "broker/handlers/leader_hints.h"
+#include "broker/handler_support/fetch_scope.h"
+#include "broker/handler_support/leader_hints.h"
 #include "broker/limits.h"
+#include "broker/requests/error_map.h"
 
 /// Fetch: asks the owners of the partitions for what they have; with too little, watches them until
 /// they grow or the client's patience ends, and asks again.
@@ -25,24 +25,22 @@ constexpr std::uint64_t kGrowthParts = 4;
 
 /// What counts towards min.bytes. A consumer that ignores an empty batch fetches the same offset
 /// again, and would never pause if that ended the wait.
-std::size_t bytes_with_records(const FetchedPart& part) {
+std::size_t bytes_with_records(const PartitionFetchResult& part) {
   return part.has_only_empty_batch ? 0 : part.records.size();
 }
 
 /// States: kReading until every owner has answered; then answered, or kWaiting until a watch fires
 /// (back to kReading) or the deadline comes (answered, after one more reading where something may
 /// have been overlooked).
-class Fetching final : public Running {
+class PendingFetch final : public PendingRequest {
  public:
-  using Running::on;
-
-  Fetching(Call call, Token token, const FetchRequest& request, FetchScope scope,
-           std::size_t bytes_max, MonotonicTime deadline)
-      : Running(std::move(call)),
+  PendingFetch(Call call, Token token, const FetchRequest& request, FetchScope scope,
+               std::size_t bytes_max, MonotonicTime deadline)
+      : PendingRequest(std::move(call)),
         token_(token),
         deadline_(deadline),
         scope_(std::move(scope)),
-        answers_(scope_.slots.size()),
+        responses_(scope_.slots.size()),
         bytes_max_(std::min<std::size_t>(bytes_max,
                                          static_cast<std::size_t>(std::max(0, request.max_bytes)))),
         bytes_min_(std::min<std::uint64_t>(
@@ -51,90 +49,97 @@ class Fetching final : public Running {
         rack_(request.rack_id) {}
 
   /// Begins to read. True when there is nobody to ask.
-  bool read(Desk& desk) {
+  bool read(HandlerContext& context) {
     state_ = State::kReading;
-    std::map<ShardIndex, FetchAsk> asks;
+    std::map<ShardIndex, ShardFetchRequest> asks;
     std::optional<ShardIndex> first_owner;
     for (const std::size_t slot : order()) {
       const FetchSlot& one = scope_.slots[slot];
-      answers_[slot] = {};
+      responses_[slot] = {};
       if (one.refusal != KafkaError::kNone) continue;
-      FetchPart part;
+      PartitionFetch part;
       part.slot = static_cast<std::uint32_t>(slot);
       part.id = one.id;
       part.current_leader_epoch = one.asked.current_leader_epoch;
       part.last_fetched_epoch = one.asked.last_fetched_epoch;
       part.offset = one.asked.fetch_offset;
       part.max_bytes = static_cast<std::size_t>(std::max(0, one.asked.max_bytes));
-      const ShardIndex owner = desk.owner_of(one.id);
+      const ShardIndex owner = context.owner_of(one.id);
       if (!first_owner) first_owner = owner;
       asks[owner].parts.push_back(part);
     }
     owners_ = outstanding_ = asks.size();
     for (auto& [shard, ask] : asks) {
-      ask.asker = desk.asker(token_);
+      ask.reply_to = context.reply_address(token_);
       ask.max_bytes = std::max<std::size_t>(1, answer_bytes_max() / owners_);
       // One batch goes into an answer whatever its size, or it could never be read.
       ask.first_batch_bytes_max = shard == *first_owner ? SIZE_MAX : bytes_max_ / owners_;
       ask.read_committed = read_committed_;
       ask.from_follower = !rack_.empty();
       ask.hides_empty_batches = true;
-      desk.ask(shard, std::move(ask));
+      context.send_to_shard(shard, std::move(ask));
     }
     return owners_ == 0;
   }
 
-  bool on(Desk& desk, FetchAnswer& answer) override {
+  bool on_any_response(HandlerContext& context, AnyResponse response) override {
+    if (auto* const typed = response.get_if<ShardFetchResponse>())
+      return on_response(context, *typed);
+    return on_response(context, response.get<WatchFired>());
+  }
+
+  bool on_response(HandlerContext& context, ShardFetchResponse& answer) {
     CHECK(state_ == State::kReading && outstanding_ > 0);
-    for (FetchedPart& part : answer.parts) {
+    for (PartitionFetchResult& part : answer.parts) {
       const std::size_t slot = part.slot;
-      answers_[slot] = std::move(part);
+      responses_[slot] = std::move(part);
     }
     if (--outstanding_ > 0) return false;
-    if (!withheld_ && (withheld_ = withheld_slot())) return read(desk);
+    if (!withheld_ && (withheld_ = withheld_slot())) return read(context);
     cut_to_limit();
     withheld_.reset();
-    if (is_enough() || desk.now().mono >= deadline_ || !watch(desk)) {
-      reply(desk);
+    if (is_enough() || context.now().mono >= deadline_ || !watch(context)) {
+      reply(context);
       return true;
     }
     return false;
   }
 
-  bool on(Desk& desk, WatchFired& /*fired*/) override {
+  bool on_response(HandlerContext& context, WatchFired& /*fired*/) {
     if (state_ != State::kWaiting) return false;  // of a watch that was called off too late
-    stop_watching(desk);
-    return read(desk);
+    stop_watching(context);
+    return read(context);
   }
 
-  bool on_deadline(Desk& desk) override {
+  bool on_deadline(HandlerContext& context) override {
     if (state_ == State::kReading) return false;  // the answers will find that time is up
-    stop_watching(desk);
+    stop_watching(context);
     // Less than min.bytes may have come, and watch() has dropped an empty batch.
-    if (bytes_min_ > 1 || std::ranges::any_of(answers_, &FetchedPart::has_only_empty_batch))
-      return read(desk);
-    reply(desk);
+    if (bytes_min_ > 1 ||
+        std::ranges::any_of(responses_, &PartitionFetchResult::has_only_empty_batch))
+      return read(context);
+    reply(context);
     return true;
   }
 
-  void on_abandoned(Desk& desk) override {
-    if (state_ == State::kWaiting) stop_watching(desk);
+  void on_abandoned(HandlerContext& context) override {
+    if (state_ == State::kWaiting) stop_watching(context);
   }
 
-  void reply(Desk& desk);
+  void reply(HandlerContext& context);
   /// Nothing to wait for: an error or an empty request answers at once, and so does a partition
   /// that has more than its part of an answer may take.
   [[nodiscard]] bool is_enough() const {
     std::uint64_t bytes = 0;
-    for (std::size_t slot = 0; slot < answers_.size(); ++slot) {
-      const FetchedPart& part = answers_[slot];
+    for (std::size_t slot = 0; slot < responses_.size(); ++slot) {
+      const PartitionFetchResult& part = responses_[slot];
       if (scope_.slots[slot].refusal != KafkaError::kNone || part.error || part.diverging ||
           part.has_more || scope_.slots[slot].nearer != kNoNode) {
         return true;
       }
       bytes += bytes_with_records(part);
     }
-    return answers_.empty() || bytes >= bytes_min_;
+    return responses_.empty() || bytes >= bytes_min_;
   }
 
  private:
@@ -142,14 +147,14 @@ class Fetching final : public Running {
 
   /// Our own limit is for those who take any answer: who asks for many bytes could wait for ever.
   [[nodiscard]] std::size_t answer_bytes_max() const {
-    return bytes_min_ > 1 ? bytes_max_ : std::min(bytes_max_, owners_ * kFetchAnswerBytes);
+    return bytes_min_ > 1 ? bytes_max_ : std::min(bytes_max_, owners_ * kFetchResponseBytes);
   }
   /// Where filling begins. As the client says (KIP-74), unless it is our own limit that ends an
   /// answer: so as not to starve the same partitions every time, it is then anywhere, by the token.
   /// A session sees to it by its own order.
   [[nodiscard]] std::size_t first_slot() const {
     constexpr std::uint64_t kSpread = 0x9E3779B97F4A7C15;  // 2^64 by the golden ratio
-    const bool is_cut_by_client = bytes_min_ > 1 || bytes_max_ <= kFetchAnswerBytes;
+    const bool is_cut_by_client = bytes_min_ > 1 || bytes_max_ <= kFetchResponseBytes;
     if (scope_.session_id != 0 || is_cut_by_client) return 0;
     return static_cast<std::size_t>((token_ * kSpread >> 32) % scope_.slots.size());
   }
@@ -168,8 +173,8 @@ class Fetching final : public Running {
   [[nodiscard]] std::optional<std::size_t> withheld_slot() const {
     std::optional<std::size_t> withheld;
     for (const std::size_t slot : order()) {
-      if (!answers_[slot].records.empty()) return std::nullopt;
-      if (answers_[slot].has_more && !withheld) withheld = slot;
+      if (!responses_[slot].records.empty()) return std::nullopt;
+      if (responses_[slot].has_more && !withheld) withheld = slot;
     }
     return withheld;
   }
@@ -177,7 +182,7 @@ class Fetching final : public Running {
   void cut_to_limit() {
     std::size_t bytes = 0;
     for (const std::size_t slot : order()) {
-      FetchedPart& part = answers_[slot];
+      PartitionFetchResult& part = responses_[slot];
       if (part.records.empty()) continue;
       if (bytes > 0 && bytes + part.records.size() > bytes_max_) {
         part.records = {};
@@ -187,42 +192,45 @@ class Fetching final : public Running {
       bytes += part.records.size();
     }
   }
-  bool watch(Desk& desk) {
-    if (!desk.try_wait_for_data()) return false;
+  bool watch(HandlerContext& context) {
+    if (context.counters().pending_fetch >= kWaitingFetchesMax) return false;
+    ++context.counters().pending_fetch;
     state_ = State::kWaiting;
     std::uint64_t bytes = 0;
-    std::map<ShardIndex, WatchAsk> watches;
-    for (std::size_t slot = 0; slot < answers_.size(); ++slot) {
-      bytes += bytes_with_records(answers_[slot]);
-      answers_[slot].records = {};  // read again when there is more
-      answers_[slot].aborted.clear();
-      watches[desk.owner_of(scope_.slots[slot].id)].parts.emplace_back(
-          scope_.slots[slot].id, answers_[slot].high_watermark);
+    std::map<ShardIndex, WatchRequest> watches;
+    for (std::size_t slot = 0; slot < responses_.size(); ++slot) {
+      bytes += bytes_with_records(responses_[slot]);
+      responses_[slot].records = {};  // read again when there is more
+      responses_[slot].aborted.clear();
+      watches[context.owner_of(scope_.slots[slot].id)].parts.emplace_back(
+          scope_.slots[slot].id, responses_[slot].high_watermark);
     }
     const std::uint64_t missing = bytes_min_ - bytes;
     for (auto& [shard, watch] : watches) {
-      watch.asker = desk.asker(token_);
+      watch.reply_to = context.reply_address(token_);
       watch.bytes =
           owners_ == 1 ? missing : std::max<std::uint64_t>(1, missing / (owners_ * kGrowthParts));
       watching_.push_back(shard);
-      desk.ask(shard, std::move(watch));
+      context.send_to_shard(shard, std::move(watch));
     }
     return true;
   }
 
-  void stop_watching(Desk& desk) {
-    for (const ShardIndex shard : watching_) desk.ask(shard, WatchCancel{desk.asker(token_)});
+  void stop_watching(HandlerContext& context) {
+    for (const ShardIndex shard : watching_)
+      context.send_to_shard(shard, WatchCancel{context.reply_address(token_)});
     watching_.clear();
-    desk.stop_waiting_for_data();
+    --context.counters().pending_fetch;
   }
 
   [[nodiscard]] FetchResponse::PartitionData answer_of(std::size_t slot);
-  void count(Desk& desk, const FetchSlot& slot, const FetchResponse::PartitionData& data) const;
+  void count(HandlerContext& context, const FetchSlot& slot,
+             const FetchResponse::PartitionData& data) const;
 
   const Token token_;
   const MonotonicTime deadline_;
   const FetchScope scope_;
-  std::vector<FetchedPart> answers_;  // by slot
+  std::vector<PartitionFetchResult> responses_;  // by slot
   const std::size_t bytes_max_;
   const std::uint64_t bytes_min_;
   const bool read_committed_;
@@ -234,8 +242,8 @@ class Fetching final : public Running {
   std::vector<ShardIndex> watching_;
 };
 
-FetchResponse::PartitionData Fetching::answer_of(std::size_t slot) {
-  FetchedPart& part = answers_[slot];
+FetchResponse::PartitionData PendingFetch::answer_of(std::size_t slot) {
+  PartitionFetchResult& part = responses_[slot];
   FetchResponse::PartitionData data;
   data.partition_index = scope_.slots[slot].asked.key.partition;
   data.error_code = scope_.slots[slot].refusal;
@@ -264,41 +272,41 @@ FetchResponse::PartitionData Fetching::answer_of(std::size_t slot) {
   return data;
 }
 
-void Fetching::count(Desk& desk, const FetchSlot& slot,
-                     const FetchResponse::PartitionData& data) const {
+void PendingFetch::count(HandlerContext& context, const FetchSlot& slot,
+                         const FetchResponse::PartitionData& data) const {
   if (slot.id.topic_id.is_zero()) return;
-  TopicCounters& counters = desk.topic_counters(slot.topic_name);
+  TopicCounters& counters = context.topic_counters(slot.topic_name);
   ++counters.fetch_requests;
   if (data.error_code != KafkaError::kNone) ++counters.failed_fetch_requests;
   if (data.error_code == KafkaError::kOffsetOutOfRange) ++counters.fetches_out_of_range;
   counters.bytes_out += data.records->size();
-  const auto* self = desk.metadata().image().broker(desk.config().node_id);
+  const auto* self = context.metadata().image().broker(context.config().node_id);
   const bool is_known = !rack_.empty() && self != nullptr && !self->rack.empty();
-  auto& by_rack = desk.counters().fetched_bytes;
+  auto& by_rack = context.counters().fetched_bytes;
   (!is_known             ? by_rack.unknown
    : self->rack == rack_ ? by_rack.same
                          : by_rack.other) += data.records->size();
 }
 
-void Fetching::reply(Desk& desk) {
+void PendingFetch::reply(HandlerContext& context) {
   FetchResponse response;
   response.error_code = scope_.error;
   response.session_id = scope_.session_id;
-  FetchSession* const session = desk.sessions().find(scope_.session_id);
-  const bool has_records = std::any_of(answers_.begin(), answers_.end(),
+  FetchSession* const session = context.fetch_sessions().find(scope_.session_id);
+  const bool has_records = std::any_of(responses_.begin(), responses_.end(),
                                        [](const auto& part) { return !part.records.empty(); });
-  for (std::size_t slot = 0; slot < answers_.size(); ++slot) {
+  for (std::size_t slot = 0; slot < responses_.size(); ++slot) {
     const FetchSlot& one = scope_.slots[slot];
     FetchResponse::PartitionData data = answer_of(slot);
-    count(desk, one, data);
-    if (!has_records && has_to_ask_elsewhere(desk.metadata(), one.id, data.error_code))
-      return desk.close(call_, kAskElsewhere);
-    add_leader_hint(desk.metadata(), call_, kFetchHints, one.id, data, response.node_endpoints);
+    count(context, one, data);
+    if (!has_records && has_to_ask_elsewhere(context.metadata(), one.id, data.error_code))
+      return context.close(call_, kAskElsewhere);
+    add_leader_hint(context.metadata(), call_, kFetchHints, one.id, data, response.node_endpoints);
     const bool is_news =
         session == nullptr ||
         session->note_answer(one.asked.key, data.high_watermark, data.log_start_offset,
                              data.error_code != KafkaError::kNone, !data.records->empty()) ||
-        answers_[slot].diverging.has_value() || one.nearer != kNoNode;
+        responses_[slot].diverging.has_value() || one.nearer != kNoNode;
     if (scope_.is_incremental && !is_news) continue;
     if (response.responses.empty() || response.responses.back().topic != one.asked.key.topic ||
         response.responses.back().topic_id != one.asked.key.topic_id) {
@@ -308,7 +316,7 @@ void Fetching::reply(Desk& desk) {
     }
     response.responses.back().partitions.push_back(std::move(data));
   }
-  desk.reply(call_, response);
+  context.reply(call_, response);
 }
 
 /// A replica of Kafka's own protocol: ours replicate between nodes, on another port.
@@ -323,31 +331,31 @@ void refuse_all(FetchScope& scope, KafkaError error) {
 
 }  // namespace
 
-void start_fetch(Desk& desk, Call call, FetchRequest request) {
+void start_fetch(HandlerContext& context, Call call, FetchRequest request) {
   FetchScope scope;
   if (is_follower(request)) {
     request.session_id = 0;
     request.session_epoch = -1;
-    scope = resolve_fetch_scope(desk, call, request);
+    scope = resolve_fetch_scope(context, call, request);
     refuse_all(scope, KafkaError::kClusterAuthorizationFailed);
   } else {
-    scope = resolve_fetch_scope(desk, call, request);
-    choose_replicas(desk, call, request.rack_id, scope);
+    scope = resolve_fetch_scope(context, call, request);
+    choose_replicas(context, call, request.rack_id, scope);
   }
-  const Token token = desk.next_token();
+  const Token token = context.pending().next_token();
   const MonotonicTime deadline =
-      desk.now().mono +
+      context.now().mono +
       std::min<Duration>(std::chrono::milliseconds(std::max(0, request.max_wait_ms)),
                          kFetchWaitMax);
   const auto bytes_max =
-      static_cast<std::size_t>(desk.metadata().settings().get_long("fetch.max.bytes"));
-  auto fetching = std::make_unique<Fetching>(std::move(call), token, request, std::move(scope),
-                                             bytes_max, deadline);
-  if (fetching->read(desk)) {
-    fetching->reply(desk);
+      static_cast<std::size_t>(context.metadata().settings().get_long("fetch.max.bytes"));
+  auto fetching = std::make_unique<PendingFetch>(std::move(call), token, request, std::move(scope),
+                                                 bytes_max, deadline);
+  if (fetching->read(context)) {
+    fetching->reply(context);
     return;
   }
-  desk.keep(token, std::move(fetching), deadline);
+  context.pending().add(token, std::move(fetching), deadline);
 }
 
 }  // namespace millrace::broker

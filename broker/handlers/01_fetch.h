@@ -1,10 +1,10 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/fetch.h"
 
 namespace millrace::broker {
 
-void start_fetch(Desk& desk, Call call, kafka::FetchRequest request);
+void start_fetch(HandlerContext& context, Call call, kafka::FetchRequest request);
 
 }  // namespace millrace::broker

@@ -2,9 +2,9 @@
 
 #include <map>
 
-#include "broker/handlers/error_map.h"
-#include "broker/handlers/lookup.h"
-#include "broker/handlers/partition_gathering.h"
+#include "broker/handler_support/lookup.h"
+#include "broker/requests/error_map.h"
+#include "broker/requests/partition_fan_out_request.h"
 
 namespace millrace::broker {
 
@@ -16,13 +16,14 @@ using kafka::ListOffsetsResponse;
 
 constexpr std::int8_t kCommittedOnly = 1;
 
-class Listing final : public PartitionGathering<OffsetAnswer, ListOffsetsResponse> {
+class PendingListOffsets final
+    : public PartitionFanOutRequest<OffsetLookupResponse, ListOffsetsResponse> {
  public:
-  using PartitionGathering::PartitionGathering;
+  using PartitionFanOutRequest::PartitionFanOutRequest;
 
   bool is_for_own_command = false;
 
-  void fill(PartitionAnswer& to, const OffsetAnswer& from) override {
+  void fill(PartitionResult& to, const OffsetLookupResponse& from) override {
     if (from.error) {
       to.error_code = translate(from.error->code);
       return;
@@ -85,18 +86,18 @@ KafkaError check(const ListOffsetsRequest& request, TimestampMs timestamp, int t
 
 }  // namespace
 
-void start_list_offsets(Desk& desk, Call call, ListOffsetsRequest request) {
-  const Token token = desk.next_token();
-  const Access access = desk.access(call);
+void start_list_offsets(HandlerContext& context, Call call, ListOffsetsRequest request) {
+  const Token token = context.pending().next_token();
+  const Access access = context.access(call);
   const auto times = times_named(request);
-  auto listing = std::make_unique<Listing>(call);
-  listing->is_for_own_command = desk.software(call.id.connection).name == kOwnSoftware;
+  auto listing = std::make_unique<PendingListOffsets>(call);
+  listing->is_for_own_command = context.clients().software(call.id.connection).name == kOwnSoftware;
   for (const auto& topic : request.topics) {
     auto& topic_answer = listing->response.topics.emplace_back();
     topic_answer.name = topic.name;
     for (const auto& asked : topic.partitions) {
       const Lookup found =
-          find_partition(desk, access, Operation::kDescribe, topic.name, asked.partition_index);
+          find_partition(context, access, Operation::kDescribe, topic.name, asked.partition_index);
       auto& answer = topic_answer.partitions.emplace_back();
       answer.partition_index = asked.partition_index;
       answer.error_code = found.error != KafkaError::kNone
@@ -104,13 +105,14 @@ void start_list_offsets(Desk& desk, Call call, ListOffsetsRequest request) {
                               : check(request, asked.timestamp,
                                       times.at({topic.name, asked.partition_index}), call.version);
       if (answer.error_code != KafkaError::kNone) continue;
-      desk.ask(
-          desk.owner_of(found.id),
-          OffsetAsk{desk.asker(token), listing->expect_last(), found.id, asked.current_leader_epoch,
-                    asked.timestamp.value(), request.isolation_level == kCommittedOnly});
+      context.send_to_shard(
+          context.owner_of(found.id),
+          OffsetLookupRequest{context.reply_address(token), listing->expect_last(), found.id,
+                              asked.current_leader_epoch, asked.timestamp.value(),
+                              request.isolation_level == kCommittedOnly});
     }
   }
-  finish_or_keep(desk, token, std::move(listing));
+  finish_or_wait(context, token, std::move(listing));
 }
 
 }  // namespace millrace::broker

@@ -1,10 +1,10 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/list_offsets.h"
 
 namespace millrace::broker {
 
-void start_list_offsets(Desk& desk, Call call, kafka::ListOffsetsRequest request);
+void start_list_offsets(HandlerContext& context, Call call, kafka::ListOffsetsRequest request);
 
 }  // namespace millrace::broker

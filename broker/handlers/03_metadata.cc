@@ -5,8 +5,8 @@
 #include <set>
 
 #include "base/utf8.h"
-#include "broker/handlers/commanding.h"
-#include "broker/handlers/lookup.h"
+#include "broker/handler_support/lookup.h"
+#include "broker/requests/controller_request.h"
 
 /// Metadata: brokers, topics, partitions. Any shard answers from its image. Unknown topics are
 /// created first where the client and auto.create.topics.enable ask for it.
@@ -27,8 +27,11 @@ using TopicAnswer = MetadataResponse::MetadataResponseTopic;
 /// Makes one answer out of the shard's image.
 class Answering {
  public:
-  Answering(Desk& desk, const Call& call, const MetadataRequest& request)
-      : metadata_(desk.metadata()), access_(desk.access(call)), call_(call), request_(request) {}
+  Answering(HandlerContext& context, const Call& call, const MetadataRequest& request)
+      : metadata_(context.metadata()),
+        access_(context.access(call)),
+        call_(call),
+        request_(request) {}
 
   MetadataResponse answer() {
     response_.cluster_id = metadata_.image().full_cluster_id().to_string();
@@ -156,13 +159,15 @@ class Answering {
 };
 
 /// Waits until the topics that it created are there.
-class CreatingFirst final : public Commanding {
+class PendingAutoCreate final : public ControllerRequest {
  public:
-  CreatingFirst(Call call, MetadataRequest request, std::vector<std::string> denied)
-      : Commanding(std::move(call)), request_(std::move(request)), denied_(std::move(denied)) {}
+  PendingAutoCreate(Call call, MetadataRequest request, std::vector<std::string> denied)
+      : ControllerRequest(std::move(call)),
+        request_(std::move(request)),
+        denied_(std::move(denied)) {}
 
-  void finish(Desk& desk, const controller::CommandResult& result) override {
-    MetadataResponse response = Answering(desk, call_, request_).answer();
+  void finish(HandlerContext& context, const controller::CommandResult& result) override {
+    MetadataResponse response = Answering(context, call_, request_).answer();
     std::map<std::string_view, KafkaError> errors;
     for (const auto& item : result.items) {
       // Somebody else was faster: fine. Otherwise the reason is more use than "unknown".
@@ -176,7 +181,7 @@ class CreatingFirst final : public Commanding {
       if (const auto error = errors.find(*topic.name); error != errors.end())
         topic.error_code = error->second;
     }
-    desk.reply(call_, response);
+    context.reply(call_, response);
   }
 
  private:
@@ -190,17 +195,17 @@ struct ToCreate {
   std::vector<std::string> denied;
 };
 
-ToCreate list_to_create(Desk& desk, const Call& call, const MetadataRequest& request) {
+ToCreate list_to_create(HandlerContext& context, const Call& call, const MetadataRequest& request) {
   ToCreate to_create;
   const bool is_wanted = call.version < 4 || request.allow_auto_topic_creation;
   if (!is_wanted || !request.topics ||
-      !desk.metadata().settings().get_bool("auto.create.topics.enable")) {
+      !context.metadata().settings().get_bool("auto.create.topics.enable")) {
     return to_create;
   }
-  const Access access = desk.access(call);
+  const Access access = context.access(call);
   for (const auto& topic : *request.topics) {
     if (!topic.name || !is_topic_name(*topic.name) || is_internal_topic(*topic.name)) continue;
-    if (desk.metadata().image().topic(*topic.name) != nullptr) continue;
+    if (context.metadata().image().topic(*topic.name) != nullptr) continue;
     if (!access.unaudited().topic(Operation::kDescribe, *topic.name)) continue;
     const bool allowed = access.cluster_or_topic(Operation::kCreate, *topic.name);
     (allowed ? to_create.names : to_create.denied).push_back(*topic.name);
@@ -213,17 +218,17 @@ ToCreate list_to_create(Desk& desk, const Call& call, const MetadataRequest& req
 
 }  // namespace
 
-void start_metadata(Desk& desk, Call call, MetadataRequest request) {
-  ToCreate to_create = list_to_create(desk, call, request);
+void start_metadata(HandlerContext& context, Call call, MetadataRequest request) {
+  ToCreate to_create = list_to_create(context, call, request);
   auto creating =
-      std::make_unique<CreatingFirst>(std::move(call), std::move(request), to_create.denied);
+      std::make_unique<PendingAutoCreate>(std::move(call), std::move(request), to_create.denied);
   if (to_create.names.empty()) {
-    creating->finish(desk, {});
+    creating->finish(context, {});
     return;
   }
   controller::CreateTopics command;
   for (std::string& name : to_create.names) command.topics.emplace_back().name = std::move(name);
-  submit_and_keep(desk, std::move(creating), controller::Command{std::move(command)},
+  submit_and_wait(context, std::move(creating), controller::Command{std::move(command)},
                   kCommandTimeoutMs);
 }
 

@@ -1,10 +1,10 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/metadata.h"
 
 namespace millrace::broker {
 
-void start_metadata(Desk& desk, Call call, kafka::MetadataRequest request);
+void start_metadata(HandlerContext& context, Call call, kafka::MetadataRequest request);
 
 }  // namespace millrace::broker

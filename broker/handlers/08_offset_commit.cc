@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/utf8.h"
-#include "broker/handlers/committing.h"
-#include "broker/handlers/lookup.h"
+#include "broker/handler_support/lookup.h"
+#include "broker/handler_support/pending_offset_commit.h"
 #include "broker/limits.h"
 
 namespace millrace::broker {
@@ -24,16 +24,16 @@ std::optional<std::chrono::milliseconds> retention_of(const OffsetCommitRequest&
 }
 
 /// The topic's name, or why its offsets are not taken.
-KafkaError resolve(Desk& desk, const Call& call,
+KafkaError resolve(HandlerContext& context, const Call& call,
                    const OffsetCommitRequest::OffsetCommitRequestTopic& asked, std::string& name) {
-  const controller::MetadataImage& image = desk.metadata().image();
+  const controller::MetadataImage& image = context.metadata().image();
   name = asked.name;
   if (call.version >= kCommitsByTopicId) {
     const controller::Topic* const topic = image.topic(asked.topic_id);
     if (topic == nullptr) return KafkaError::kUnknownTopicId;
     name = topic->name;
   }
-  if (!desk.access(call).topic(Operation::kRead, name))
+  if (!context.access(call).topic(Operation::kRead, name))
     return KafkaError::kTopicAuthorizationFailed;
   return image.topic(std::string_view(name)) == nullptr ? KafkaError::kUnknownTopicOrPartition
                                                         : KafkaError::kNone;
@@ -41,23 +41,23 @@ KafkaError resolve(Desk& desk, const Call& call,
 
 }  // namespace
 
-void start_offset_commit(Desk& desk, Call call, OffsetCommitRequest request) {
-  const GroupPlace place = find_group(desk, call, Operation::kRead, request.group_id);
+void start_offset_commit(HandlerContext& context, Call call, OffsetCommitRequest request) {
+  const GroupPlace place = find_group(context, call, Operation::kRead, request.group_id);
   const bool is_denied = place.error == KafkaError::kGroupAuthorizationFailed;
   CommitOffsets commit{request.group_id,
                        request.generation_id_or_member_epoch,
                        request.member_id,
                        request.group_instance_id,
                        {}};
-  auto committing = std::make_unique<Committing<OffsetCommitResponse>>(call);
+  auto committing = std::make_unique<PendingOffsetCommit<OffsetCommitResponse>>(call);
   for (const auto& asked : request.topics) {
     if (asked.partitions.empty()) continue;
     auto& topic = committing->response.topics.emplace_back();
     topic.name = asked.name;
     topic.topic_id = asked.topic_id;
     std::string name;
-    const KafkaError error = is_denied ? place.error : resolve(desk, call, asked, name);
-    const controller::Topic* const known = desk.metadata().image().topic(std::string_view(name));
+    const KafkaError error = is_denied ? place.error : resolve(context, call, asked, name);
+    const controller::Topic* const known = context.metadata().image().topic(std::string_view(name));
     for (const auto& partition : asked.partitions) {
       auto& answer = topic.partitions.emplace_back();
       answer.partition_index = partition.partition_index;
@@ -75,7 +75,7 @@ void start_offset_commit(Desk& desk, Call call, OffsetCommitRequest request) {
                                  known->id, retention_of(request)}});
     }
   }
-  commit_offsets(desk, place, std::move(commit), std::move(committing));
+  commit_offsets(context, place, std::move(commit), std::move(committing));
 }
 
 }  // namespace millrace::broker

@@ -1,10 +1,10 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/offset_commit.h"
 
 namespace millrace::broker {
 
-void start_offset_commit(Desk& desk, Call call, kafka::OffsetCommitRequest request);
+void start_offset_commit(HandlerContext& context, Call call, kafka::OffsetCommitRequest request);
 
 }  // namespace millrace::broker

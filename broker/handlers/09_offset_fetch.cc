@@ -2,8 +2,8 @@
 
 #include <map>
 
-#include "broker/handlers/group_call.h"
-#include "broker/handlers/repeat_limit.h"
+#include "broker/handler_support/group_forwarding.h"
+#include "broker/handler_support/repeat_limit.h"
 
 /// OffsetFetch: of one group, or of several from version 8 on, which other shards may coordinate.
 namespace millrace::broker {
@@ -45,24 +45,23 @@ OffsetFetchResponse::OffsetFetchResponseTopics refused_topic(
   return topic;
 }
 
-class FetchingOffsets final : public Running {
+class PendingOffsetFetch final : public PendingRequestFor<GroupCoordinatorResponse> {
  public:
-  using Running::on;
-  using Running::Running;
+  using PendingRequestFor::PendingRequestFor;
 
   std::vector<GroupRow> rows;
   std::size_t outstanding = 0;
   /// Of a version whose answers have errors of partitions alone.
   std::vector<GroupPart> asked;
 
-  bool on(Desk& desk, GroupAnswer& answer) override {
-    fill(desk, rows[answer.slot], std::get<FetchedOffsets>(answer.response));
+  bool on_response(HandlerContext& context, GroupCoordinatorResponse& answer) override {
+    fill(context, rows[answer.slot], std::get<FetchedOffsets>(answer.response));
     if (--outstanding > 0) return false;
-    finish(desk);
+    finish(context);
     return true;
   }
 
-  void finish(Desk& desk) {
+  void finish(HandlerContext& context) {
     OffsetFetchResponse response;
     if (call_.version >= kFirstWithManyGroups) {
       response.groups = std::move(rows);
@@ -83,7 +82,7 @@ class FetchingOffsets final : public Running {
         }
       }
     }
-    desk.reply(call_, response);
+    context.reply(call_, response);
   }
 
  private:
@@ -94,13 +93,13 @@ class FetchingOffsets final : public Running {
     for (const auto& topic : *asked.front().topics) topics.push_back(refused_topic(topic, error));
     return topics;
   }
-  void fill(Desk& desk, GroupRow& row, const FetchedOffsets& fetched) const {
+  void fill(HandlerContext& context, GroupRow& row, const FetchedOffsets& fetched) const {
     row.error_code = fetched.error;
-    const controller::MetadataImage& image = desk.metadata().image();
+    const controller::MetadataImage& image = context.metadata().image();
     std::map<std::string, std::size_t> places;
     for (const auto& [partition, committed] : fetched.offsets) {
       const auto& [name, index] = partition;
-      if (!desk.access(call_).unaudited().topic(Operation::kDescribe, name)) continue;
+      if (!context.access(call_).unaudited().topic(Operation::kDescribe, name)) continue;
       const auto [place, is_new] = places.emplace(name, row.topics.size());
       if (is_new) {
         auto& topic = row.topics.emplace_back();
@@ -125,7 +124,8 @@ class FetchingOffsets final : public Running {
 };
 
 /// The partitions asked for, by name; those of unknown and denied topics are answered here.
-FetchOffsets asked_of(Desk& desk, const Call& call, const GroupPart& group, GroupRow& row) {
+FetchOffsets asked_of(HandlerContext& context, const Call& call, const GroupPart& group,
+                      GroupRow& row) {
   RepeatLimit<std::pair<std::string, PartitionIndex>> repeats;
   FetchOffsets fetch{group.group_id, std::nullopt};
   fetch.member_id = group.member_id.value_or("");
@@ -135,14 +135,14 @@ FetchOffsets asked_of(Desk& desk, const Call& call, const GroupPart& group, Grou
   for (const auto& topic : *group.topics) {
     std::string name = topic.name;
     if (call.version >= kOffsetsByTopicId) {
-      const controller::Topic* const known = desk.metadata().image().topic(topic.topic_id);
+      const controller::Topic* const known = context.metadata().image().topic(topic.topic_id);
       if (known == nullptr) {
         row.topics.push_back(refused_topic(topic, KafkaError::kUnknownTopicId));
         continue;
       }
       name = known->name;
     }
-    if (!desk.access(call).topic(Operation::kDescribe, name)) {
+    if (!context.access(call).topic(Operation::kDescribe, name)) {
       row.topics.push_back(refused_topic(topic, KafkaError::kTopicAuthorizationFailed));
       continue;
     }
@@ -167,29 +167,30 @@ FetchOffsets asked_of(Desk& desk, const Call& call, const GroupPart& group, Grou
 
 }  // namespace
 
-void start_offset_fetch(Desk& desk, Call call, OffsetFetchRequest request) {
+void start_offset_fetch(HandlerContext& context, Call call, OffsetFetchRequest request) {
   const bool requires_stable = request.require_stable;
   const std::vector<GroupPart> groups = groups_of(std::move(request), call.version);
-  const Token token = desk.next_token();
-  auto fetching = std::make_unique<FetchingOffsets>(call);
+  const Token token = context.pending().next_token();
+  auto fetching = std::make_unique<PendingOffsetFetch>(call);
   fetching->rows.resize(groups.size());
   if (call.version < kFirstWithError) fetching->asked = groups;
   RepeatLimit<std::string_view> repeats;
   for (std::size_t slot = 0; slot < groups.size(); ++slot) {
     GroupRow& row = fetching->rows[slot];
     row.group_id = groups[slot].group_id;
-    const GroupPlace place = find_group(desk, call, Operation::kDescribe, row.group_id);
+    const GroupPlace place = find_group(context, call, Operation::kDescribe, row.group_id);
     row.error_code = place.error;
     if (place.error == KafkaError::kNone && !repeats.admits(groups[slot].group_id))
       row.error_code = KafkaError::kInvalidRequest;
     if (row.error_code != KafkaError::kNone) continue;
-    FetchOffsets fetch = asked_of(desk, call, groups[slot], row);
+    FetchOffsets fetch = asked_of(context, call, groups[slot], row);
     fetch.requires_stable = requires_stable;
-    ask_group(desk, call, token, static_cast<std::uint32_t>(slot), place.id, std::move(fetch));
+    send_to_group_coordinator(context, call, token, static_cast<std::uint32_t>(slot), place.id,
+                              std::move(fetch));
     ++fetching->outstanding;
   }
-  if (fetching->outstanding == 0) return fetching->finish(desk);
-  desk.keep(token, std::move(fetching));
+  if (fetching->outstanding == 0) return fetching->finish(context);
+  context.pending().add(token, std::move(fetching));
 }
 
 }  // namespace millrace::broker

@@ -1,10 +1,10 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/offset_fetch.h"
 
 namespace millrace::broker {
 
-void start_offset_fetch(Desk& desk, Call call, kafka::OffsetFetchRequest request);
+void start_offset_fetch(HandlerContext& context, Call call, kafka::OffsetFetchRequest request);
 
 }  // namespace millrace::broker

@@ -1,11 +1,11 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/transfer_quorum_leadership.h"
 
 namespace millrace::broker {
 
-void start_transfer_quorum_leadership(Desk& desk, Call call,
+void start_transfer_quorum_leadership(HandlerContext& context, Call call,
                                       kafka::TransferQuorumLeadershipRequest request);
 
 }  // namespace millrace::broker

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "broker/groups/group_host.h"
-#include "broker/handlers/commanding.h"
-#include "broker/handlers/internal_topics.h"
-#include "broker/handlers/transaction_call.h"
+#include "broker/handler_support/internal_topics.h"
+#include "broker/handler_support/transaction_forwarding.h"
+#include "broker/requests/controller_request.h"
 #include "broker/transactions/transaction_host.h"
 
 /// FindCoordinator: the node that leads the key's partition of __consumer_offsets or
@@ -53,9 +53,9 @@ constexpr CoordinatorTopic kOfGroups{kOffsetsTopic, "offsets", offsets_partition
 constexpr CoordinatorTopic kOfTransactions{kTransactionsTopic, "transactions",
                                            transactions_partition_of, transactions_topic};
 
-Coordinator find_leader_of(Desk& desk, const Call& call, const CoordinatorTopic& kind,
+Coordinator find_leader_of(HandlerContext& context, const Call& call, const CoordinatorTopic& kind,
                            const std::string& key, const std::string& why_no_topic) {
-  const MetadataView& metadata = desk.metadata();
+  const MetadataView& metadata = context.metadata();
   const auto* const topic = kind.in(metadata);
   if (topic == nullptr) {
     return refused(
@@ -77,21 +77,21 @@ Coordinator find_leader_of(Desk& desk, const Call& call, const CoordinatorTopic&
   return coordinator;
 }
 
-Coordinator find(Desk& desk, const Call& call, std::int8_t key_type, const std::string& key,
-                 const std::string& why_no_topic) {
-  const Access access = desk.access(call);
+Coordinator find(HandlerContext& context, const Call& call, std::int8_t key_type,
+                 const std::string& key, const std::string& why_no_topic) {
+  const Access access = context.access(call);
   switch (key_type) {
     case kGroup:
       if (!access.group(Operation::kDescribe, key))
         return refused(KafkaError::kGroupAuthorizationFailed, "not allowed to use the group");
-      return find_leader_of(desk, call, kOfGroups, key, why_no_topic);
+      return find_leader_of(context, call, kOfGroups, key, why_no_topic);
     case kTransactionalId:
       if (!access.transactional_id(Operation::kDescribe, key)) {
         return refused(KafkaError::kTransactionalIdAuthorizationFailed,
                        "not allowed to use the transactional id");
       }
-      if (has_transactions(desk.metadata()))
-        return find_leader_of(desk, call, kOfTransactions, key, why_no_topic);
+      if (has_transactions(context.metadata()))
+        return find_leader_of(context, call, kOfTransactions, key, why_no_topic);
       // librdkafka, which speaks the older versions, asks again after any error but this one; Java
       // shows the message with any error but this one.
       return refused(call.version < kFirstWithKeys ? KafkaError::kTransactionalIdAuthorizationFailed
@@ -112,11 +112,11 @@ Coordinator find(Desk& desk, const Call& call, std::int8_t key_type, const std::
   }
 }
 
-void answer(Desk& desk, const Call& call, const FindCoordinatorRequest& request,
+void answer(HandlerContext& context, const Call& call, const FindCoordinatorRequest& request,
             const std::string& why_no_topic = "") {
   FindCoordinatorResponse response;
   if (call.version < kFirstWithKeys) {
-    Coordinator found = find(desk, call, request.key_type, request.key, why_no_topic);
+    Coordinator found = find(context, call, request.key_type, request.key, why_no_topic);
     response.error_code = found.error_code;
     response.error_message = std::move(found.error_message);
     response.node_id = found.node_id;
@@ -124,23 +124,23 @@ void answer(Desk& desk, const Call& call, const FindCoordinatorRequest& request,
     response.port = found.port;
   } else {
     for (const std::string& key : request.coordinator_keys) {
-      response.coordinators.push_back(find(desk, call, request.key_type, key, why_no_topic));
+      response.coordinators.push_back(find(context, call, request.key_type, key, why_no_topic));
       response.coordinators.back().key = key;
     }
   }
-  desk.reply(call, response);
+  context.reply(call, response);
 }
 
 /// Waits until the coordinators' topic is there, whoever made it.
-class MakingCoordinatorTopic final : public Commanding {
+class PendingInternalTopicCreation final : public ControllerRequest {
  public:
-  MakingCoordinatorTopic(Call call, FindCoordinatorRequest request)
-      : Commanding(std::move(call)), request_(std::move(request)) {}
+  PendingInternalTopicCreation(Call call, FindCoordinatorRequest request)
+      : ControllerRequest(std::move(call)), request_(std::move(request)) {}
 
-  void finish(Desk& desk, const controller::CommandResult& result) override {
+  void finish(HandlerContext& context, const controller::CommandResult& result) override {
     const Error* const error = error_of(result, 0);
     const bool is_made = error == nullptr || error->code == ErrorCode::kTopicAlreadyExists;
-    answer(desk, call_, request_, is_made ? "" : error->message);
+    answer(context, call_, request_, is_made ? "" : error->message);
   }
 
  private:
@@ -161,29 +161,30 @@ bool any_key(const Call& call, const FindCoordinatorRequest& request, Predicate 
 
 }  // namespace
 
-void start_find_coordinator(Desk& desk, Call call, FindCoordinatorRequest request) {
-  const MetadataView& metadata = desk.metadata();
+void start_find_coordinator(HandlerContext& context, Call call, FindCoordinatorRequest request) {
+  const MetadataView& metadata = context.metadata();
   const CoordinatorTopic* const kind = topic_for(metadata, request.key_type);
-  if (kind == nullptr) return answer(desk, call, request);
+  if (kind == nullptr) return answer(context, call, request);
   const controller::Topic* const topic = kind->in(metadata);
   const auto may_be_elsewhere = [&](const std::string& key) {
     return metadata.may_be_replaced(topic->partitions[kind->index_of(*topic, key)]);
   };
   // As long as the connection is open, the client would go on asking here.
   if (topic != nullptr && any_key(call, request, may_be_elsewhere)) {
-    return desk.close(call,
-                      "this node is cut off from the controller or has a slow disk, and another "
-                      "one may be the coordinator");
+    return context.close(call,
+                         "this node is cut off from the controller or has a slow disk, and another "
+                         "one may be the coordinator");
   }
   const auto is_allowed = [&](const std::string& key) {
-    const Access access = desk.access(call).unaudited();
+    const Access access = context.access(call).unaudited();
     return request.key_type == kGroup ? access.group(Operation::kDescribe, key)
                                       : access.transactional_id(Operation::kDescribe, key);
   };
-  if (topic != nullptr || !any_key(call, request, is_allowed)) return answer(desk, call, request);
-  submit_and_keep(desk,
-                  std::make_unique<MakingCoordinatorTopic>(std::move(call), std::move(request)),
-                  controller::Command{kind->create(metadata)}, kCommandTimeoutMs);
+  if (topic != nullptr || !any_key(call, request, is_allowed))
+    return answer(context, call, request);
+  submit_and_wait(
+      context, std::make_unique<PendingInternalTopicCreation>(std::move(call), std::move(request)),
+      controller::Command{kind->create(metadata)}, kCommandTimeoutMs);
 }
 
 }  // namespace millrace::broker

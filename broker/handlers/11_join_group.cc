@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/utf8.h"
-#include "broker/handlers/group_call.h"
+#include "broker/handler_support/group_forwarding.h"
 
 namespace millrace::broker {
 
@@ -26,13 +26,14 @@ bool fits_a_group(const kafka::JoinGroupRequest& request) {
 
 }  // namespace
 
-void start_join_group(Desk& desk, Call call, kafka::JoinGroupRequest request) {
+void start_join_group(HandlerContext& context, Call call, kafka::JoinGroupRequest request) {
   if (!is_readable(request) || !fits_a_group(request)) {
     const auto refused =
         refusal(GroupRequest(std::move(request)), kafka::KafkaError::kInvalidRequest);
-    return desk.reply(call, std::get<kafka::JoinGroupResponse>(refused));
+    return context.reply(call, std::get<kafka::JoinGroupResponse>(refused));
   }
-  pass_to_group<kafka::JoinGroupResponse>(desk, std::move(call), std::move(request));
+  forward_to_group_coordinator<kafka::JoinGroupResponse>(context, std::move(call),
+                                                         std::move(request));
 }
 
 }  // namespace millrace::broker

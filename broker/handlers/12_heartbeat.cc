@@ -1,11 +1,12 @@
 #include "broker/handlers/12_heartbeat.h"
 
-#include "broker/handlers/group_call.h"
+#include "broker/handler_support/group_forwarding.h"
 
 namespace millrace::broker {
 
-void start_heartbeat(Desk& desk, Call call, kafka::HeartbeatRequest request) {
-  pass_to_group<kafka::HeartbeatResponse>(desk, std::move(call), std::move(request));
+void start_heartbeat(HandlerContext& context, Call call, kafka::HeartbeatRequest request) {
+  forward_to_group_coordinator<kafka::HeartbeatResponse>(context, std::move(call),
+                                                         std::move(request));
 }
 
 }  // namespace millrace::broker

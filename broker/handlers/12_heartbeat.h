@@ -1,10 +1,10 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/heartbeat.h"
 
 namespace millrace::broker {
 
-void start_heartbeat(Desk& desk, Call call, kafka::HeartbeatRequest request);
+void start_heartbeat(HandlerContext& context, Call call, kafka::HeartbeatRequest request);
 
 }  // namespace millrace::broker

@@ -1,11 +1,12 @@
 #include "broker/handlers/13_leave_group.h"
 
-#include "broker/handlers/group_call.h"
+#include "broker/handler_support/group_forwarding.h"
 
 namespace millrace::broker {
 
-void start_leave_group(Desk& desk, Call call, kafka::LeaveGroupRequest request) {
-  pass_to_group<kafka::LeaveGroupResponse>(desk, std::move(call), std::move(request));
+void start_leave_group(HandlerContext& context, Call call, kafka::LeaveGroupRequest request) {
+  forward_to_group_coordinator<kafka::LeaveGroupResponse>(context, std::move(call),
+                                                          std::move(request));
 }
 
 }  // namespace millrace::broker

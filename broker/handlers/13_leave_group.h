@@ -1,10 +1,10 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/leave_group.h"
 
 namespace millrace::broker {
 
-void start_leave_group(Desk& desk, Call call, kafka::LeaveGroupRequest request);
+void start_leave_group(HandlerContext& context, Call call, kafka::LeaveGroupRequest request);
 
 }  // namespace millrace::broker

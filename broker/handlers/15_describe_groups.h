@@ -1,10 +1,11 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/describe_groups.h"
 
 namespace millrace::broker {
 
-void start_describe_groups(Desk& desk, Call call, kafka::DescribeGroupsRequest request);
+void start_describe_groups(HandlerContext& context, Call call,
+                           kafka::DescribeGroupsRequest request);
 
 }  // namespace millrace::broker

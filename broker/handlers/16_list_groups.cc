@@ -4,18 +4,16 @@
 #include <cctype>
 #include <set>
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 
 namespace millrace::broker {
 
 namespace {
 
-class ListingGroups final : public Running {
+class PendingListGroups final : public PendingRequestFor<ShardGroupsResponse> {
  public:
-  using Running::on;
-
-  ListingGroups(Call call, std::size_t shards, std::vector<std::string> types)
-      : Running(std::move(call)), outstanding_(shards) {
+  PendingListGroups(Call call, std::size_t shards, std::vector<std::string> types)
+      : PendingRequestFor(std::move(call)), outstanding_(shards) {
     for (std::string& type : types) {
       std::ranges::transform(type, type.begin(),
                              [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
@@ -23,9 +21,9 @@ class ListingGroups final : public Running {
     }
   }
 
-  bool on(Desk& desk, ListGroupsAnswer& answer) override {
+  bool on_response(HandlerContext& context, ShardGroupsResponse& answer) override {
     if (answer.error != kafka::KafkaError::kNone) response_.error_code = answer.error;
-    const Access access = desk.access(call_).unaudited();
+    const Access access = context.access(call_).unaudited();
     const bool sees_all = access.cluster(Operation::kDescribe);
     for (auto& group : answer.groups) {
       if (!types_.empty() && !types_.contains(group.group_type)) continue;
@@ -35,7 +33,7 @@ class ListingGroups final : public Running {
     if (--outstanding_ > 0) return false;
     std::sort(response_.groups.begin(), response_.groups.end(),
               [](const auto& a, const auto& b) { return a.group_id < b.group_id; });
-    desk.reply(call_, response_);
+    context.reply(call_, response_);
     return true;
   }
 
@@ -47,14 +45,15 @@ class ListingGroups final : public Running {
 
 }  // namespace
 
-void start_list_groups(Desk& desk, Call call, kafka::ListGroupsRequest request) {
-  const Token token = desk.next_token();
-  const std::size_t shards = desk.config().shard_count;
+void start_list_groups(HandlerContext& context, Call call, kafka::ListGroupsRequest request) {
+  const Token token = context.pending().next_token();
+  const std::size_t shards = context.config().shard_count;
   for (std::size_t shard = 0; shard < shards; ++shard)
-    desk.ask(ShardIndex(static_cast<std::uint16_t>(shard)),
-             ListGroupsAsk{desk.asker(token), 0, request.states_filter});
-  desk.keep(token, std::make_unique<ListingGroups>(std::move(call), shards,
-                                                   std::move(request.types_filter)));
+    context.send_to_shard(
+        ShardIndex(static_cast<std::uint16_t>(shard)),
+        ShardGroupsRequest{context.reply_address(token), 0, request.states_filter});
+  context.pending().add(token, std::make_unique<PendingListGroups>(
+                                   std::move(call), shards, std::move(request.types_filter)));
 }
 
 }  // namespace millrace::broker

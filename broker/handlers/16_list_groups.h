@@ -1,10 +1,10 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/list_groups.h"
 
 namespace millrace::broker {
 
-void start_list_groups(Desk& desk, Call call, kafka::ListGroupsRequest request);
+void start_list_groups(HandlerContext& context, Call call, kafka::ListGroupsRequest request);
 
 }  // namespace millrace::broker

@@ -1,7 +1,7 @@
 #include "broker/handlers/17_sasl_handshake.h"
 
 #include "base/utf8.h"
-#include "broker/handlers/refused_login.h"
+#include "broker/handler_support/authentication_failure.h"
 
 namespace millrace::broker {
 namespace {
@@ -14,11 +14,11 @@ std::vector<std::string> names_of(const SaslListener& listener) {
 }
 
 /// The mechanism is the client's text: it is told in the reason, and not counted by.
-void refuse_mechanism(Desk& desk, const Call& call, const std::string& mechanism,
+void refuse_mechanism(HandlerContext& context, const Call& call, const std::string& mechanism,
                       const kafka::SaslHandshakeResponse& response) {
   constexpr std::size_t kNameBytesMax = 64;
   auto answer = kafka::encode_response(call.correlation_id, call.version, response);
-  refuse_login(desk, call, "other",
+  refuse_login(context, call, "other",
                {"", fmt::format("the client asks for {}, the listener has {}",
                                 as_utf8(mechanism.substr(0, kNameBytesMax)),
                                 fmt::join(response.mechanisms, ", "))},
@@ -29,28 +29,28 @@ void refuse_mechanism(Desk& desk, const Call& call, const std::string& mechanism
 
 /// A listener without SASL gives its error to a client that is set up for it: that ends the client
 /// with a sentence; a closed connection would look like a network that fails.
-void start_sasl_handshake(Desk& desk, Call call, kafka::SaslHandshakeRequest request) {
+void start_sasl_handshake(HandlerContext& context, Call call, kafka::SaslHandshakeRequest request) {
   kafka::SaslHandshakeResponse response;
-  SaslSession* const login = desk.sasl(call);
+  SaslSession* const login = context.clients().sasl(call);
   if (login == nullptr) {
     response.error_code = kafka::KafkaError::kIllegalSaslState;
     auto report = make_login_report(call, "other", "");
     report.refusal = "the client is set up for SASL, and this listener has none";
-    desk.report_login(std::move(report));
-    desk.reply(call, response);
+    context.clients().report_login(std::move(report));
+    context.reply(call, response);
     return;
   }
-  const auto answer =
-      login->on_handshake(request.mechanism, call.version, desk.now().mono, desk.next_nonce());
+  const auto answer = login->on_handshake(request.mechanism, call.version, context.now().mono,
+                                          context.clients().next_nonce());
   response.error_code = answer.error;
   if (answer.error != kafka::KafkaError::kIllegalSaslState)
     response.mechanisms = names_of(login->listener());
   if (answer.error == kafka::KafkaError::kUnsupportedSaslMechanism) {
-    refuse_mechanism(desk, call, request.mechanism, response);
+    refuse_mechanism(context, call, request.mechanism, response);
   } else if (answer.ends_connection) {
-    desk.reply_last(call, response);
+    context.reply_last(call, response);
   } else {
-    desk.reply(call, response);
+    context.reply(call, response);
   }
 }
 

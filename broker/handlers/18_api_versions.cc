@@ -19,9 +19,10 @@ bool is_software_text(std::string_view text) {
                      [](char c) { return is_word(c) || c == '-' || c == '.'; });
 }
 
-kafka::ApiVersionsResponse list_apis(std::string_view software_name) {
+kafka::ApiVersionsResponse list_apis(std::span<const ApiEntry> apis,
+                                     std::string_view software_name) {
   kafka::ApiVersionsResponse response;
-  for (const ApiEntry& api : api_table()) {
+  for (const ApiEntry& api : apis) {
     if (!is_advertised(api, software_name)) continue;
     const kafka::ApiInfo& info = api.info();
     auto& row = response.api_keys.emplace_back();
@@ -57,32 +58,33 @@ void add_features(const MetadataView& metadata, std::int16_t version,
 
 }  // namespace
 
-void start_api_versions(Desk& desk, Call call, kafka::ApiVersionsRequest request) {
+void start_api_versions(HandlerContext& context, Call call, kafka::ApiVersionsRequest request) {
   if (call.version >= 3) {
     if (!is_software_text(request.client_software_name) ||
         !is_software_text(request.client_software_version)) {
       kafka::ApiVersionsResponse refusal;
       refusal.error_code = kafka::KafkaError::kInvalidRequest;
-      desk.reply(call, refusal);
+      context.reply(call, refusal);
       return;
     }
-    desk.software(call.id.connection) = {request.client_software_name,
-                                         request.client_software_version};
+    context.clients().software(call.id.connection) = {request.client_software_name,
+                                                      request.client_software_version};
   }
-  SaslSession* const login = desk.sasl(call);
+  SaslSession* const login = context.clients().sasl(call);
   if (login != nullptr && !login->try_tell_versions()) {
-    desk.close(call, "a second ApiVersions before the login");
+    context.close(call, "a second ApiVersions before the login");
     return;
   }
-  kafka::ApiVersionsResponse response = list_apis(desk.software(call.id.connection).name);
-  add_features(desk.metadata(), call.version, response);
-  desk.reply(call, response);
+  kafka::ApiVersionsResponse response =
+      list_apis(context.apis(), context.clients().software(call.id.connection).name);
+  add_features(context.metadata(), call.version, response);
+  context.reply(call, response);
 }
 
-void answer_unknown_api_versions(Desk& desk, const Call& call) {
-  kafka::ApiVersionsResponse response = list_apis("");
+void reply_to_unsupported_api_versions(HandlerContext& context, const Call& call) {
+  kafka::ApiVersionsResponse response = list_apis(context.apis(), "");
   response.error_code = kafka::KafkaError::kUnsupportedVersion;
-  desk.reply_in_version(call, 0, response);
+  context.reply_in_version(call, 0, response);
 }
 
 }  // namespace millrace::broker

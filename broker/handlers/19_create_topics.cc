@@ -1,7 +1,7 @@
 #include "broker/handlers/19_create_topics.h"
 
-#include "broker/handlers/commanding.h"
-#include "broker/handlers/config_rows.h"
+#include "broker/handler_support/config_rows.h"
+#include "broker/requests/controller_request.h"
 
 namespace millrace::broker {
 
@@ -23,29 +23,30 @@ controller::NewTopic to_new_topic(const CreateTopicsRequest::CreatableTopic& top
   return made;
 }
 
-class Creating final : public Commanding {
+class PendingCreateTopics final : public ControllerRequest {
  public:
-  using Commanding::Commanding;
+  using ControllerRequest::ControllerRequest;
 
   CreateTopicsResponse response;
   std::vector<std::size_t> places;  // in the response, by item of the command
 
-  void finish(Desk& desk, const controller::CommandResult& result) override {
-    const Access access = desk.access(call_).unaudited();
+  void finish(HandlerContext& context, const controller::CommandResult& result) override {
+    const Access access = context.access(call_).unaudited();
     for (std::size_t item = 0; item < places.size(); ++item) {
       auto& topic = response.topics[places[item]];
       if (const Error* const error = error_of(result, item)) {
         topic.error_code = to_kafka(error->code);
         topic.error_message = error->message;
       } else {
-        describe(desk, access, result.items[item], topic);
+        describe(context, access, result.items[item], topic);
       }
     }
-    desk.reply(call_, response);
+    context.reply(call_, response);
   }
 
  private:
-  static void describe(Desk& desk, const Access& access, const controller::ItemResult& item,
+  static void describe(HandlerContext& context, const Access& access,
+                       const controller::ItemResult& item,
                        CreateTopicsResponse::CreatableTopicResult& topic) {
     topic.topic_id = item.id;
     if (!access.topic(Operation::kDescribeConfigs, topic.name)) {
@@ -55,11 +56,12 @@ class Creating final : public Commanding {
     topic.num_partitions = item.partitions;
     topic.replication_factor = item.replication_factor;
     topic.configs.emplace();
-    const auto* const made = desk.metadata().image().topic(item.id);  // null: it was only checked
+    const auto* const made =
+        context.metadata().image().topic(item.id);  // null: it was only checked
     const auto min_isr =
         made == nullptr ? std::nullopt : std::optional(made->partitions.front().min_isr);
     for (const ConfigRow& row :
-         topic_config_rows(desk.metadata().settings(), item.configs, min_isr)) {
+         topic_config_rows(context.metadata().settings(), item.configs, min_isr)) {
       auto& config = topic.configs->emplace_back();
       config.name = row.name;
       config.value = row.value;
@@ -72,9 +74,9 @@ class Creating final : public Commanding {
 
 }  // namespace
 
-void start_create_topics(Desk& desk, Call call, CreateTopicsRequest request) {
-  const Access access = desk.access(call);
-  auto creating = std::make_unique<Creating>(call);
+void start_create_topics(HandlerContext& context, Call call, CreateTopicsRequest request) {
+  const Access access = context.access(call);
+  auto creating = std::make_unique<PendingCreateTopics>(call);
   controller::CreateTopics command;
   command.validate_only = request.validate_only;
   for (const auto& topic : request.topics) {
@@ -90,10 +92,10 @@ void start_create_topics(Desk& desk, Call call, CreateTopicsRequest request) {
     command.topics.push_back(to_new_topic(topic));
   }
   if (command.topics.empty()) {
-    desk.reply(call, creating->response);
+    context.reply(call, creating->response);
     return;
   }
-  submit_and_keep(desk, std::move(creating), controller::Command{std::move(command)},
+  submit_and_wait(context, std::move(creating), controller::Command{std::move(command)},
                   request.timeout_ms);
 }
 

@@ -1,10 +1,10 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/create_topics.h"
 
 namespace millrace::broker {
 
-void start_create_topics(Desk& desk, Call call, kafka::CreateTopicsRequest request);
+void start_create_topics(HandlerContext& context, Call call, kafka::CreateTopicsRequest request);
 
 }  // namespace millrace::broker

@@ -2,7 +2,7 @@
 
 #include <map>
 
-#include "broker/handlers/commanding.h"
+#include "broker/requests/controller_request.h"
 
 namespace millrace::broker {
 
@@ -11,14 +11,14 @@ namespace {
 using kafka::DeleteTopicsResponse;
 using kafka::KafkaError;
 
-class DeletingTopics final : public Commanding {
+class PendingDeleteTopics final : public ControllerRequest {
  public:
-  using Commanding::Commanding;
+  using ControllerRequest::ControllerRequest;
 
   DeleteTopicsResponse response;
   std::vector<std::size_t> places;  // in the response, by item of the command
 
-  void finish(Desk& desk, const controller::CommandResult& result) override {
+  void finish(HandlerContext& context, const controller::CommandResult& result) override {
     for (std::size_t item = 0; item < places.size(); ++item) {
       if (const Error* const error = error_of(result, item)) {
         auto& topic = response.responses[places[item]];
@@ -26,7 +26,7 @@ class DeletingTopics final : public Commanding {
         topic.error_message = error->message;
       }
     }
-    desk.reply(call_, response);
+    context.reply(call_, response);
   }
 
  private:
@@ -45,9 +45,9 @@ void refuse(DeleteTopicsResponse::DeletableTopicResult& answer, KafkaError error
 }
 
 /// Finds out what is meant, and whether it may be deleted. False: the answer is complete.
-bool check(Desk& desk, const Access& access, const controller::TopicRef& ref,
+bool check(HandlerContext& context, const Access& access, const controller::TopicRef& ref,
            DeleteTopicsResponse::DeletableTopicResult& answer) {
-  const controller::MetadataImage& image = desk.metadata().image();
+  const controller::MetadataImage& image = context.metadata().image();
   if (answer.name && !ref.id.is_zero()) {
     refuse(answer, KafkaError::kInvalidRequest, "name the topic or give its id, not both");
     return false;
@@ -126,16 +126,16 @@ std::vector<controller::TopicRef> list_asked(const kafka::DeleteTopicsRequest& r
 
 }  // namespace
 
-void start_delete_topics(Desk& desk, Call call, kafka::DeleteTopicsRequest request) {
-  const Access access = desk.access(call);
-  auto deleting = std::make_unique<DeletingTopics>(call);
+void start_delete_topics(HandlerContext& context, Call call, kafka::DeleteTopicsRequest request) {
+  const Access access = context.access(call);
+  auto deleting = std::make_unique<PendingDeleteTopics>(call);
   auto asked = list_asked(request, deleting->response);
-  TimesNamed times(desk.metadata().image());
+  TimesNamed times(context.metadata().image());
   for (const controller::TopicRef& ref : asked) times.add(ref);
   controller::DeleteTopics command;
   for (std::size_t place = 0; place < asked.size(); ++place) {
     auto& answer = deleting->response.responses[place];
-    if (!check(desk, access, asked[place], answer)) continue;
+    if (!check(context, access, asked[place], answer)) continue;
     if (!times.is_once(asked[place])) {
       refuse(answer, KafkaError::kInvalidRequest, "the topic is meant more than once");
       continue;
@@ -144,10 +144,10 @@ void start_delete_topics(Desk& desk, Call call, kafka::DeleteTopicsRequest reque
     command.topics.push_back(std::move(asked[place]));
   }
   if (command.topics.empty()) {
-    desk.reply(call, deleting->response);
+    context.reply(call, deleting->response);
     return;
   }
-  submit_and_keep(desk, std::move(deleting), controller::Command{std::move(command)},
+  submit_and_wait(context, std::move(deleting), controller::Command{std::move(command)},
                   request.timeout_ms);
 }
 

@@ -2,20 +2,20 @@
 
 #include <algorithm>
 
-#include "broker/handlers/error_map.h"
-#include "broker/handlers/lookup.h"
-#include "broker/handlers/partition_gathering.h"
+#include "broker/handler_support/lookup.h"
+#include "broker/requests/error_map.h"
+#include "broker/requests/partition_fan_out_request.h"
 
 namespace millrace::broker {
 
 namespace {
 
-class Deleting final
-    : public PartitionGathering<DeleteRecordsAnswer, kafka::DeleteRecordsResponse> {
+class PendingDeleteRecords final
+    : public PartitionFanOutRequest<AdvanceLogStartResponse, kafka::DeleteRecordsResponse> {
  public:
-  using PartitionGathering::PartitionGathering;
+  using PartitionFanOutRequest::PartitionFanOutRequest;
 
-  void fill(PartitionAnswer& to, const DeleteRecordsAnswer& from) override {
+  void fill(PartitionResult& to, const AdvanceLogStartResponse& from) override {
     to.low_watermark = from.log_start;
     if (from.error) to.error_code = to_kafka(from.error->code);
   }
@@ -23,19 +23,19 @@ class Deleting final
 
 }  // namespace
 
-void start_delete_records(Desk& desk, Call call, kafka::DeleteRecordsRequest request) {
-  const Token token = desk.next_token();
-  const Access access = desk.access(call);
+void start_delete_records(HandlerContext& context, Call call, kafka::DeleteRecordsRequest request) {
+  const Token token = context.pending().next_token();
+  const Access access = context.access(call);
   const MonotonicTime deadline =
-      desk.now().mono + std::clamp<Duration>(std::chrono::milliseconds(request.timeout_ms),
-                                             Duration(0), kCommandWaitMax);
-  auto deleting = std::make_unique<Deleting>(call);
+      context.now().mono + std::clamp<Duration>(std::chrono::milliseconds(request.timeout_ms),
+                                                Duration(0), kCommandWaitMax);
+  auto deleting = std::make_unique<PendingDeleteRecords>(call);
   for (const auto& topic : request.topics) {
     auto& topic_answer = deleting->response.topics.emplace_back();
     topic_answer.name = topic.name;
     for (const auto& asked : topic.partitions) {
       const Lookup found =
-          find_partition(desk, access, Operation::kDelete, topic.name, asked.partition_index);
+          find_partition(context, access, Operation::kDelete, topic.name, asked.partition_index);
       auto& answer = topic_answer.partitions.emplace_back();
       answer.partition_index = asked.partition_index;
       answer.low_watermark = kNoOffset;
@@ -44,11 +44,13 @@ void start_delete_records(Desk& desk, Call call, kafka::DeleteRecordsRequest req
         answer.error_code = kafka::KafkaError::kInvalidTopicException;
       }
       if (answer.error_code != kafka::KafkaError::kNone) continue;
-      desk.ask(desk.owner_of(found.id), DeleteRecordsAsk{desk.asker(token), deleting->expect_last(),
-                                                         found.id, asked.offset, deadline});
+      context.send_to_shard(
+          context.owner_of(found.id),
+          AdvanceLogStartRequest{context.reply_address(token), deleting->expect_last(), found.id,
+                                 asked.offset, deadline});
     }
   }
-  finish_or_keep(desk, token, std::move(deleting));
+  finish_or_wait(context, token, std::move(deleting));
 }
 
 }  // namespace millrace::broker

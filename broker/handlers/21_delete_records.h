@@ -1,10 +1,10 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/delete_records.h"
 
 namespace millrace::broker {
 
-void start_delete_records(Desk& desk, Call call, kafka::DeleteRecordsRequest request);
+void start_delete_records(HandlerContext& context, Call call, kafka::DeleteRecordsRequest request);
 
 }  // namespace millrace::broker

@@ -1,8 +1,7 @@
 #include "broker/handlers/22_init_producer_id.h"
 
-#include "broker/handlers/error_map.h"
-#include "broker/handlers/producer_ids.h"
-#include "broker/handlers/transaction_call.h"
+#include "broker/handler_support/transaction_forwarding.h"
+#include "broker/requests/error_map.h"
 
 namespace millrace::broker {
 
@@ -32,38 +31,37 @@ InitProducerIdResponse grant(ProducerId id) {
 }
 
 /// Waits for the shard's next block of ids.
-class AwaitingId final : public Running {
+class PendingProducerId final : public PendingRequestFor<CommandDone> {
  public:
-  using Running::on;
-  using Running::Running;
+  using PendingRequestFor::PendingRequestFor;
 
-  bool on(Desk& desk, CommandDone& done) override {
+  bool on_response(HandlerContext& context, CommandDone& done) override {
     if (done.result->error) {
-      desk.reply(call_, refusal(to_kafka(done.result->error->code)));
+      context.reply(call_, refusal(to_kafka(done.result->error->code)));
       return true;
     }
-    desk.reply(call_, grant(desk.producer_ids().take().value()));
+    context.reply(call_, grant(context.producer_ids().take().value()));
     return true;
   }
 };
 
-void reply_to_init(Desk& desk, const Call& call, const TransactionOutcome& outcome) {
+void reply_to_init(HandlerContext& context, const Call& call, const TransactionOutcome& outcome) {
   constexpr std::int16_t kFirstWithFenced = 4;
   InitProducerIdResponse response;
   response.error_code = fenced_as_known(outcome.error, call, kFirstWithFenced);
   response.producer_id = outcome.producer.id;
   response.producer_epoch = outcome.producer.epoch;
-  desk.reply(call, response);
+  context.reply(call, response);
 }
 
-KafkaError check_transactional(Desk& desk, const Call& call,
+KafkaError check_transactional(HandlerContext& context, const Call& call,
                                const kafka::InitProducerIdRequest& request) {
-  if (!desk.access(call).transactional_id(Operation::kWrite, *request.transactional_id))
+  if (!context.access(call).transactional_id(Operation::kWrite, *request.transactional_id))
     return KafkaError::kTransactionalIdAuthorizationFailed;
   if ((request.producer_id == kNoProducerId) != (request.producer_epoch == kNoProducerEpoch))
     return KafkaError::kInvalidRequest;
   const std::int64_t timeout_max =
-      desk.metadata().settings().get_long("transaction.max.timeout.ms");
+      context.metadata().settings().get_long("transaction.max.timeout.ms");
   const bool is_in_range =
       request.transaction_timeout_ms > 0 && request.transaction_timeout_ms <= timeout_max;
   return is_in_range ? KafkaError::kNone : KafkaError::kInvalidTransactionTimeout;
@@ -71,27 +69,28 @@ KafkaError check_transactional(Desk& desk, const Call& call,
 
 }  // namespace
 
-void start_init_producer_id(Desk& desk, Call call, kafka::InitProducerIdRequest request) {
+void start_init_producer_id(HandlerContext& context, Call call,
+                            kafka::InitProducerIdRequest request) {
   if (request.transactional_id) {
-    if (const KafkaError error = check_transactional(desk, call, request);
+    if (const KafkaError error = check_transactional(context, call, request);
         error != KafkaError::kNone)
-      return desk.reply(call, refusal(error));
+      return context.reply(call, refusal(error));
     const InitProducer init{{request.producer_id, request.producer_epoch},
                             request.transaction_timeout_ms};
-    return ask_transaction(desk, std::move(call), std::move(*request.transactional_id), init,
-                           reply_to_init);
+    return send_to_transaction_coordinator(
+        context, std::move(call), std::move(*request.transactional_id), init, reply_to_init);
   }
-  if (!may_be_idempotent(desk.access(call))) {
-    desk.reply(call, refusal(KafkaError::kClusterAuthorizationFailed));
+  if (!may_be_idempotent(context.access(call))) {
+    context.reply(call, refusal(KafkaError::kClusterAuthorizationFailed));
     return;
   }
-  if (const auto id = desk.producer_ids().take()) {
-    desk.reply(call, grant(*id));
+  if (const auto id = context.producer_ids().take()) {
+    context.reply(call, grant(*id));
     return;
   }
-  const Token token = desk.next_token();
-  desk.keep(token, std::make_unique<AwaitingId>(std::move(call)));
-  desk.await_producer_ids(token);
+  const Token token = context.pending().next_token();
+  context.pending().add(token, std::make_unique<PendingProducerId>(std::move(call)));
+  context.producer_ids().await(token);
 }
 
 }  // namespace millrace::broker

@@ -1,10 +1,11 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/init_producer_id.h"
 
 namespace millrace::broker {
 
-void start_init_producer_id(Desk& desk, Call call, kafka::InitProducerIdRequest request);
+void start_init_producer_id(HandlerContext& context, Call call,
+                            kafka::InitProducerIdRequest request);
 
 }  // namespace millrace::broker

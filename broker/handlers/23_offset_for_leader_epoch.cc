@@ -1,19 +1,19 @@
 #include "broker/handlers/23_offset_for_leader_epoch.h"
 
-#include "broker/handlers/error_map.h"
-#include "broker/handlers/lookup.h"
-#include "broker/handlers/partition_gathering.h"
+#include "broker/handler_support/lookup.h"
+#include "broker/requests/error_map.h"
+#include "broker/requests/partition_fan_out_request.h"
 
 namespace millrace::broker {
 
 namespace {
 
-class FindingEpochs final
-    : public PartitionGathering<EpochAnswer, kafka::OffsetForLeaderEpochResponse> {
+class PendingOffsetForLeaderEpoch final
+    : public PartitionFanOutRequest<EpochEndResponse, kafka::OffsetForLeaderEpochResponse> {
  public:
-  using PartitionGathering::PartitionGathering;
+  using PartitionFanOutRequest::PartitionFanOutRequest;
 
-  void fill(PartitionAnswer& to, const EpochAnswer& from) override {
+  void fill(PartitionResult& to, const EpochEndResponse& from) override {
     to.leader_epoch = from.end.epoch;
     to.end_offset = from.end.end_offset;
     if (from.error) to.error_code = to_kafka(from.error->code);
@@ -22,27 +22,28 @@ class FindingEpochs final
 
 }  // namespace
 
-void start_offset_for_leader_epoch(Desk& desk, Call call,
+void start_offset_for_leader_epoch(HandlerContext& context, Call call,
                                    kafka::OffsetForLeaderEpochRequest request) {
-  const Token token = desk.next_token();
-  const Access access = desk.access(call);
-  auto finding = std::make_unique<FindingEpochs>(call);
+  const Token token = context.pending().next_token();
+  const Access access = context.access(call);
+  auto finding = std::make_unique<PendingOffsetForLeaderEpoch>(call);
   for (const auto& topic : request.topics) {
     auto& topic_answer = finding->response.topics.emplace_back();
     topic_answer.topic = topic.topic;
     for (const auto& asked : topic.partitions) {
       const Lookup found =
-          find_partition(desk, access, Operation::kDescribe, topic.topic, asked.partition);
+          find_partition(context, access, Operation::kDescribe, topic.topic, asked.partition);
       auto& answer = topic_answer.partitions.emplace_back();
       answer.partition = asked.partition;
       answer.error_code = found.error;
       if (found.error != kafka::KafkaError::kNone) continue;
-      desk.ask(desk.owner_of(found.id),
-               EpochAsk{desk.asker(token), finding->expect_last(), found.id,
-                        asked.current_leader_epoch, asked.leader_epoch});
+      context.send_to_shard(
+          context.owner_of(found.id),
+          EpochEndRequest{context.reply_address(token), finding->expect_last(), found.id,
+                          asked.current_leader_epoch, asked.leader_epoch});
     }
   }
-  finish_or_keep(desk, token, std::move(finding));
+  finish_or_wait(context, token, std::move(finding));
 }
 
 }  // namespace millrace::broker

@@ -1,11 +1,11 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/offset_for_leader_epoch.h"
 
 namespace millrace::broker {
 
-void start_offset_for_leader_epoch(Desk& desk, Call call,
+void start_offset_for_leader_epoch(HandlerContext& context, Call call,
                                    kafka::OffsetForLeaderEpochRequest request);
 
 }  // namespace millrace::broker

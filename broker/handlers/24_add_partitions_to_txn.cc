@@ -1,7 +1,7 @@
 #include "broker/handlers/24_add_partitions_to_txn.h"
 
-#include "broker/handlers/lookup.h"
-#include "broker/handlers/transaction_call.h"
+#include "broker/handler_support/lookup.h"
+#include "broker/handler_support/transaction_forwarding.h"
 
 namespace millrace::broker {
 
@@ -12,21 +12,22 @@ namespace {
 constexpr std::int16_t kAddPartitionsWithFenced = 2;
 
 /// Gives the error to the partitions that have none of their own.
-void reply_to_adding(Desk& desk, const Call& call, kafka::AddPartitionsToTxnResponse& response,
-                     KafkaError error) {
+void reply_to_adding(HandlerContext& context, const Call& call,
+                     kafka::AddPartitionsToTxnResponse& response, KafkaError error) {
   for (auto& topic : response.results_by_topic_v3_and_below) {
     for (auto& partition : topic.results_by_partition) {
       if (partition.partition_error_code == KafkaError::kNone)
         partition.partition_error_code = error;
     }
   }
-  desk.reply(call, response);
+  context.reply(call, response);
 }
 
 }  // namespace
 
-void start_add_partitions_to_txn(Desk& desk, Call call, kafka::AddPartitionsToTxnRequest request) {
-  const Access access = desk.access(call);
+void start_add_partitions_to_txn(HandlerContext& context, Call call,
+                                 kafka::AddPartitionsToTxnRequest request) {
+  const Access access = context.access(call);
   const bool is_allowed =
       access.transactional_id(Operation::kWrite, request.v3_and_below_transactional_id);
   KafkaError error =
@@ -40,7 +41,7 @@ void start_add_partitions_to_txn(Desk& desk, Call call, kafka::AddPartitionsToTx
       auto& result = results.results_by_partition.emplace_back();
       result.partition_index = index;
       if (!is_allowed) continue;
-      const Lookup found = find_partition(desk, access, Operation::kWrite, topic.name, index);
+      const Lookup found = find_partition(context, access, Operation::kWrite, topic.name, index);
       result.partition_error_code =
           is_internal_topic(topic.name) ? KafkaError::kTopicAuthorizationFailed : found.error;
       if (result.partition_error_code != KafkaError::kNone)
@@ -48,10 +49,10 @@ void start_add_partitions_to_txn(Desk& desk, Call call, kafka::AddPartitionsToTx
       add.partitions[found.id] = topic.name;
     }
   }
-  if (error != KafkaError::kNone) return reply_to_adding(desk, call, response, error);
-  ask_transaction(
-      desk, std::move(call), std::move(request.v3_and_below_transactional_id), std::move(add),
-      [response = std::move(response)](Desk& to, const Call& asked,
+  if (error != KafkaError::kNone) return reply_to_adding(context, call, response, error);
+  send_to_transaction_coordinator(
+      context, std::move(call), std::move(request.v3_and_below_transactional_id), std::move(add),
+      [response = std::move(response)](HandlerContext& to, const Call& asked,
                                        const TransactionOutcome& outcome) mutable {
         reply_to_adding(to, asked, response,
                         fenced_as_known(outcome.error, asked, kAddPartitionsWithFenced));

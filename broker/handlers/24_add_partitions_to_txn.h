@@ -1,11 +1,12 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/add_partitions_to_txn.h"
 
 namespace millrace::broker {
 
 /// All partitions are added, or none.
-void start_add_partitions_to_txn(Desk& desk, Call call, kafka::AddPartitionsToTxnRequest request);
+void start_add_partitions_to_txn(HandlerContext& context, Call call,
+                                 kafka::AddPartitionsToTxnRequest request);
 
 }  // namespace millrace::broker

@@ -1,9 +1,9 @@
 #include "broker/handlers/25_add_offsets_to_txn.h"
 
 #include "broker/groups/group_host.h"
-#include "broker/handlers/commanding.h"
-#include "broker/handlers/internal_topics.h"
-#include "broker/handlers/transaction_call.h"
+#include "broker/handler_support/internal_topics.h"
+#include "broker/handler_support/transaction_forwarding.h"
+#include "broker/requests/controller_request.h"
 
 namespace millrace::broker {
 
@@ -13,42 +13,46 @@ namespace {
 
 constexpr std::int16_t kAddOffsetsWithFenced = 2;
 
-void reply_to_add_offsets(Desk& desk, const Call& call, const TransactionOutcome& outcome) {
+void reply_to_add_offsets(HandlerContext& context, const Call& call,
+                          const TransactionOutcome& outcome) {
   kafka::AddOffsetsToTxnResponse response;
   response.error_code = fenced_as_known(outcome.error, call, kAddOffsetsWithFenced);
-  desk.reply(call, response);
+  context.reply(call, response);
 }
 
 /// A producer may commit offsets before any consumer has looked for a coordinator. It asks again
 /// when the topic is there.
-class AwaitingOffsetsTopic final : public Commanding {
+class PendingOffsetsTopicCreation final : public ControllerRequest {
  public:
-  using Commanding::Commanding;
+  using ControllerRequest::ControllerRequest;
 
-  void finish(Desk& desk, const controller::CommandResult& /*result*/) override {
-    reply_to_add_offsets(desk, call_, {KafkaError::kCoordinatorLoadInProgress});
+  void finish(HandlerContext& context, const controller::CommandResult& /*result*/) override {
+    reply_to_add_offsets(context, call_, {KafkaError::kCoordinatorLoadInProgress});
   }
 };
 
 }  // namespace
 
-void start_add_offsets_to_txn(Desk& desk, Call call, kafka::AddOffsetsToTxnRequest request) {
-  const Access access = desk.access(call);
+void start_add_offsets_to_txn(HandlerContext& context, Call call,
+                              kafka::AddOffsetsToTxnRequest request) {
+  const Access access = context.access(call);
   if (!access.transactional_id(Operation::kWrite, request.transactional_id))
-    return reply_to_add_offsets(desk, call, {KafkaError::kTransactionalIdAuthorizationFailed});
+    return reply_to_add_offsets(context, call, {KafkaError::kTransactionalIdAuthorizationFailed});
   if (!access.group(Operation::kRead, request.group_id))
-    return reply_to_add_offsets(desk, call, {KafkaError::kGroupAuthorizationFailed});
-  const auto* const topic = desk.metadata().image().topic(std::string_view(kOffsetsTopic));
+    return reply_to_add_offsets(context, call, {KafkaError::kGroupAuthorizationFailed});
+  const auto* const topic = context.metadata().image().topic(std::string_view(kOffsetsTopic));
   if (topic == nullptr) {
-    return submit_and_keep(desk, std::make_unique<AwaitingOffsetsTopic>(std::move(call)),
-                           controller::Command{offsets_topic(desk.metadata())}, kCommandTimeoutMs);
+    return submit_and_wait(context, std::make_unique<PendingOffsetsTopicCreation>(std::move(call)),
+                           controller::Command{offsets_topic(context.metadata())},
+                           kCommandTimeoutMs);
   }
   const TopicPartitionId id{
       topic->id,
       offsets_partition_of(request.group_id, static_cast<std::int32_t>(topic->partitions.size()))};
-  ask_transaction(desk, std::move(call), std::move(request.transactional_id),
-                  AddPartitions{{request.producer_id, request.producer_epoch}, {{id, topic->name}}},
-                  reply_to_add_offsets);
+  send_to_transaction_coordinator(
+      context, std::move(call), std::move(request.transactional_id),
+      AddPartitions{{request.producer_id, request.producer_epoch}, {{id, topic->name}}},
+      reply_to_add_offsets);
 }
 
 }  // namespace millrace::broker

@@ -1,11 +1,11 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/end_txn.h"
 
 namespace millrace::broker {
 
 /// Answered when the decision is stored, before the markers are written.
-void start_end_txn(Desk& desk, Call call, kafka::EndTxnRequest request);
+void start_end_txn(HandlerContext& context, Call call, kafka::EndTxnRequest request);
 
 }  // namespace millrace::broker

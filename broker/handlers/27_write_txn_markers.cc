@@ -2,8 +2,9 @@
 
 #include <array>
 
-#include "broker/handlers/error_map.h"
-#include "broker/handlers/transaction_call.h"
+#include "broker/handler_support/transaction_forwarding.h"
+#include "broker/requests/error_map.h"
+#include "broker/requests/fan_out_request.h"
 
 namespace millrace::broker {
 
@@ -11,9 +12,9 @@ using kafka::KafkaError;
 
 namespace {
 
-class Aborting final : public Gathering<AppendAnswer> {
+class PendingWriteTxnMarkers final : public FanOutRequest<AppendResponse> {
  public:
-  explicit Aborting(Call call) : Gathering(std::move(call), 0) {}
+  explicit PendingWriteTxnMarkers(Call call) : FanOutRequest(std::move(call), 0) {}
 
   kafka::WriteTxnMarkersResponse response;
 
@@ -22,19 +23,19 @@ class Aborting final : public Gathering<AppendAnswer> {
     const auto& topics = response.markers.back().topics;
     places_.push_back(
         {response.markers.size() - 1, topics.size() - 1, topics.back().partitions.size() - 1});
-    answers_.emplace_back();
+    responses_.emplace_back();
     expect();
     return static_cast<std::uint32_t>(places_.size() - 1);
   }
 
-  void finish(Desk& desk) override {
+  void finish(HandlerContext& context) override {
     for (std::size_t slot = 0; slot < places_.size(); ++slot) {
       const auto& [marker, topic, partition] = places_[slot];
-      if (const auto& error = answers_[slot].error)
+      if (const auto& error = responses_[slot].error)
         response.markers[marker].topics[topic].partitions[partition].error_code =
             to_kafka(error->code);
     }
-    desk.reply(call_, response);
+    context.reply(call_, response);
   }
 
  private:
@@ -51,15 +52,16 @@ KafkaError check_written_marker(const MetadataView& metadata,
 
 }  // namespace
 
-void start_write_txn_markers(Desk& desk, Call call, kafka::WriteTxnMarkersRequest request) {
-  const Access access = desk.access(call);
+void start_write_txn_markers(HandlerContext& context, Call call,
+                             kafka::WriteTxnMarkersRequest request) {
+  const Access access = context.access(call);
   const bool is_allowed =
       access.unaudited().cluster(Operation::kClusterAction) || access.cluster(Operation::kAlter);
-  const controller::MetadataImage& image = desk.metadata().image();
-  const Token token = desk.next_token();
-  auto aborting = std::make_unique<Aborting>(std::move(call));
+  const controller::MetadataImage& image = context.metadata().image();
+  const Token token = context.pending().next_token();
+  auto aborting = std::make_unique<PendingWriteTxnMarkers>(std::move(call));
   for (const auto& marker : request.markers) {
-    const KafkaError error = is_allowed ? check_written_marker(desk.metadata(), marker)
+    const KafkaError error = is_allowed ? check_written_marker(context.metadata(), marker)
                                         : KafkaError::kClusterAuthorizationFailed;
     auto& result = aborting->response.markers.emplace_back();
     result.producer_id = marker.producer_id;
@@ -73,17 +75,18 @@ void start_write_txn_markers(Desk& desk, Call call, kafka::WriteTxnMarkersReques
         result.topics.back().partitions.push_back(
             {index, is_unknown ? KafkaError::kUnknownTopicOrPartition : error, {}});
         if (error != KafkaError::kNone || state == nullptr) continue;
-        desk.ask(desk.owner_of(id), AbortAsk{desk.asker(token),
-                                             aborting->expect_last(),
-                                             id,
-                                             state->leader_epoch,
-                                             {marker.producer_id, marker.producer_epoch},
-                                             marker.coordinator_epoch});
+        context.send_to_shard(context.owner_of(id),
+                              AbortTransactionRequest{context.reply_address(token),
+                                                      aborting->expect_last(),
+                                                      id,
+                                                      state->leader_epoch,
+                                                      {marker.producer_id, marker.producer_epoch},
+                                                      marker.coordinator_epoch});
       }
     }
   }
-  if (aborting->is_complete()) return aborting->finish(desk);
-  desk.keep(token, std::move(aborting));
+  if (aborting->is_complete()) return aborting->finish(context);
+  context.pending().add(token, std::move(aborting));
 }
 
 }  // namespace millrace::broker

@@ -1,9 +1,9 @@
 #include "broker/handlers/28_txn_offset_commit.h"
 
 #include "base/utf8.h"
-#include "broker/handlers/committing.h"
-#include "broker/handlers/lookup.h"
-#include "broker/handlers/transaction_call.h"
+#include "broker/handler_support/lookup.h"
+#include "broker/handler_support/pending_offset_commit.h"
+#include "broker/handler_support/transaction_forwarding.h"
 
 namespace millrace::broker {
 
@@ -25,14 +25,16 @@ KafkaError commit_error_as_known(KafkaError error, std::int16_t version) {
 
 }  // namespace
 
-void start_txn_offset_commit(Desk& desk, Call call, kafka::TxnOffsetCommitRequest request) {
-  const Access access = desk.access(call);
+void start_txn_offset_commit(HandlerContext& context, Call call,
+                             kafka::TxnOffsetCommitRequest request) {
+  const Access access = context.access(call);
   GroupPlace place{KafkaError::kTransactionalIdAuthorizationFailed, {}};
   if (access.transactional_id(Operation::kWrite, request.transactional_id))
-    place = find_group(desk, call, Operation::kRead, request.group_id);
+    place = find_group(context, call, Operation::kRead, request.group_id);
   const bool is_denied = place.error == KafkaError::kTransactionalIdAuthorizationFailed ||
                          place.error == KafkaError::kGroupAuthorizationFailed;
-  const TransactionPlace coordinator = find_transaction(desk.metadata(), request.transactional_id);
+  const TransactionPlace coordinator =
+      find_transaction(context.metadata(), request.transactional_id);
   if (place.error == KafkaError::kNone) place.error = coordinator.error;
   const bool is_producer =
       request.producer_id >= ProducerId(0) && request.producer_epoch >= ProducerEpoch(0);
@@ -47,14 +49,14 @@ void start_txn_offset_commit(Desk& desk, Call call, kafka::TxnOffsetCommitReques
       TransactionalWrite{{request.producer_id, request.producer_epoch},
                          {request.transactional_id, coordinator.id, coordinator.leader,
                           call.version >= kTxnCommitThatAdds}}};
-  auto committing =
-      std::make_unique<Committing<kafka::TxnOffsetCommitResponse>>(call, commit_error_as_known);
+  auto committing = std::make_unique<PendingOffsetCommit<kafka::TxnOffsetCommitResponse>>(
+      call, commit_error_as_known);
   for (const auto& asked : request.topics) {
     auto& topic = committing->response.topics.emplace_back();
     topic.name = asked.name;
     for (const auto& partition : asked.partitions) {
       const Lookup found = is_denied ? Lookup{place.error, nullptr, {}}
-                                     : find_partition(desk, access, Operation::kRead, asked.name,
+                                     : find_partition(context, access, Operation::kRead, asked.name,
                                                       partition.partition_index);
       topic.partitions.push_back({partition.partition_index, found.error, {}});
       if (found.error != KafkaError::kNone) continue;
@@ -65,7 +67,7 @@ void start_txn_offset_commit(Desk& desk, Call call, kafka::TxnOffsetCommitReques
             as_utf8(partition.committed_metadata.value_or("")), kNoTimestamp, found.id.topic_id}});
     }
   }
-  commit_offsets(desk, place, std::move(commit), std::move(committing));
+  commit_offsets(context, place, std::move(commit), std::move(committing));
 }
 
 }  // namespace millrace::broker

@@ -1,6 +1,6 @@
 #include "broker/handlers/29_describe_acls.h"
 
-#include "broker/handlers/acl_requests.h"
+#include "broker/handler_support/acl_requests.h"
 
 namespace millrace::broker {
 namespace {
@@ -22,22 +22,22 @@ void add_described_acl(const controller::Acl& acl, DescribeAclsResponse& respons
 
 }  // namespace
 
-void start_describe_acls(Desk& desk, Call call, kafka::DescribeAclsRequest request) {
+void start_describe_acls(HandlerContext& context, Call call, kafka::DescribeAclsRequest request) {
   DescribeAclsResponse response;
   response.error_message.reset();
   const auto filter = parse_acl_filter(
       {request.resource_type_filter, request.resource_name_filter, request.pattern_type_filter,
        request.principal_filter, request.host_filter, request.operation, request.permission_type});
-  if (const auto refusal = check_acl_request(desk, call, Operation::kDescribe)) {
+  if (const auto refusal = check_acl_request(context, call, Operation::kDescribe)) {
     refusal->put_into(response);
   } else if (!filter) {
     acl_refusal_of(filter.error()).put_into(response);
   } else {
-    for (const controller::Acl& acl : *desk.metadata().image().acls()) {
+    for (const controller::Acl& acl : *context.metadata().image().acls()) {
       if (controller::fits(*filter, acl)) add_described_acl(acl, response);
     }
   }
-  desk.reply(call, response);
+  context.reply(call, response);
 }
 
 }  // namespace millrace::broker

@@ -1,7 +1,7 @@
 #include "broker/handlers/31_delete_acls.h"
 
-#include "broker/handlers/acl_requests.h"
-#include "broker/handlers/commanding.h"
+#include "broker/handler_support/acl_requests.h"
+#include "broker/requests/controller_request.h"
 
 namespace millrace::broker {
 namespace {
@@ -35,14 +35,14 @@ std::string describe_filter(const controller::AclFilter& filter) {
   return text;
 }
 
-class DeletingAcls final : public Commanding {
+class PendingDeleteAcls final : public ControllerRequest {
  public:
-  using Commanding::Commanding;
+  using ControllerRequest::ControllerRequest;
 
   kafka::DeleteAclsResponse response;
   std::vector<std::size_t> places;  // in the response, by item of the command
 
-  void finish(Desk& desk, const controller::CommandResult& result) override {
+  void finish(HandlerContext& context, const controller::CommandResult& result) override {
     for (std::size_t item = 0; item < places.size(); ++item) {
       auto& row = response.filter_results[places[item]];
       if (const Error* const error = error_of(result, item)) {
@@ -52,15 +52,15 @@ class DeletingAcls final : public Commanding {
       for (const auto& acl : result.items[item].acls)
         row.matching_acls.push_back(deleted_row_of(acl));
     }
-    desk.reply(call_, response);
+    context.reply(call_, response);
   }
 };
 
 }  // namespace
 
-void start_delete_acls(Desk& desk, Call call, kafka::DeleteAclsRequest request) {
-  const auto refusal = check_acl_changes(desk, call, request.filters.size(), kAclFiltersMax);
-  auto deleting = std::make_unique<DeletingAcls>(call);
+void start_delete_acls(HandlerContext& context, Call call, kafka::DeleteAclsRequest request) {
+  const auto refusal = check_acl_changes(context, call, request.filters.size(), kAclFiltersMax);
+  auto deleting = std::make_unique<PendingDeleteAcls>(call);
   controller::DeleteAcls command;
   for (const auto& asked : request.filters) {
     auto& row = deleting->response.filter_results.emplace_back();
@@ -68,15 +68,15 @@ void start_delete_acls(Desk& desk, Call call, kafka::DeleteAclsRequest request) 
     if (refusal) {
       refusal->put_into(row);
     } else if (auto filter = parse_acl_filter(asked)) {
-      desk.audit().add_access_change(call, Operation::kDelete, describe_filter(*filter));
+      context.audit().add_access_change(call, Operation::kDelete, describe_filter(*filter));
       deleting->places.push_back(deleting->response.filter_results.size() - 1);
       command.filters.push_back(std::move(*filter));
     } else {
       acl_refusal_of(filter.error()).put_into(row);
     }
   }
-  if (command.filters.empty()) return desk.reply(call, deleting->response);
-  submit_and_keep(desk, std::move(deleting), controller::Command{std::move(command)},
+  if (command.filters.empty()) return context.reply(call, deleting->response);
+  submit_and_wait(context, std::move(deleting), controller::Command{std::move(command)},
                   kCommandTimeoutMs);
 }
 

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "broker/handlers/config_resource.h"
-#include "broker/handlers/config_rows.h"
-#include "broker/handlers/lookup.h"
-#include "broker/handlers/repeat_limit.h"
+#include "broker/handler_support/config_resource.h"
+#include "broker/handler_support/config_rows.h"
+#include "broker/handler_support/lookup.h"
+#include "broker/handler_support/repeat_limit.h"
 #include "broker/loggers.h"
 
 namespace millrace::broker {
@@ -19,10 +19,10 @@ using kafka::KafkaError;
 using Result = DescribeConfigsResponse::DescribeConfigsResult;
 
 /// All rows of the resource; sets the result's error where there is no such resource.
-std::vector<ConfigRow> rows_of(Desk& desk,
+std::vector<ConfigRow> rows_of(HandlerContext& context,
                                const DescribeConfigsRequest::DescribeConfigsResource& asked,
                                Result& result) {
-  const MetadataView& metadata = desk.metadata();
+  const MetadataView& metadata = context.metadata();
   if (asked.resource_type == kTopicResource) {
     const controller::Topic* const topic = metadata.image().topic(asked.resource_name);
     if (topic != nullptr) {
@@ -35,17 +35,17 @@ std::vector<ConfigRow> rows_of(Desk& desk,
     result.error_message = fmt::format("there is no topic '{}'", asked.resource_name);
     return {};
   }
-  const Loggers* const loggers = desk.config().loggers;
+  const Loggers* const loggers = context.config().loggers;
   const bool is_about_loggers = asked.resource_type == kBrokerLoggerResource && loggers != nullptr;
   if (asked.resource_type == kBrokerResource || is_about_loggers) {
     if (asked.resource_name.empty() && !is_about_loggers)
       return cluster_config_rows(metadata.image().cluster_configs());
-    if (asked.resource_name == to_string(desk.config().node_id))
+    if (asked.resource_name == to_string(context.config().node_id))
       return is_about_loggers ? logger_rows(*loggers)
                               : broker_config_rows(metadata.settings(), metadata.image());
     result.error_code = KafkaError::kInvalidRequest;
     result.error_message = fmt::format("this is node {}; ask node {} for its settings",
-                                       desk.config().node_id.value(), asked.resource_name);
+                                       context.config().node_id.value(), asked.resource_name);
     return {};
   }
   if (asked.resource_type == kGroupResource && asked.resource_name.empty()) {
@@ -83,8 +83,8 @@ void add_row(const DescribeConfigsRequest& request, const ConfigRow& row, Result
 
 }  // namespace
 
-void start_describe_configs(Desk& desk, Call call, DescribeConfigsRequest request) {
-  const Access access = desk.access(call);
+void start_describe_configs(HandlerContext& context, Call call, DescribeConfigsRequest request) {
+  const Access access = context.access(call);
   DescribeConfigsResponse response;
   RepeatLimit<std::pair<std::int8_t, std::string_view>> repeats;
   std::size_t groups = 0;
@@ -111,14 +111,14 @@ void start_describe_configs(Desk& desk, Call call, DescribeConfigsRequest reques
       continue;
     }
     const auto& keys = asked.configuration_keys;
-    for (const ConfigRow& row : rows_of(desk, asked, result)) {
+    for (const ConfigRow& row : rows_of(context, asked, result)) {
       // No key at all means the same as null.
       const bool is_wanted =
           !keys || keys->empty() || std::find(keys->begin(), keys->end(), row.name) != keys->end();
       if (is_wanted) add_row(request, row, result);
     }
   }
-  desk.reply(call, response);
+  context.reply(call, response);
 }
 
 }  // namespace millrace::broker

@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
-#include "broker/handlers/altering.h"
+#include "broker/handler_support/pending_alter_configs.h"
 
 namespace millrace::broker {
 
-void start_alter_configs(Desk& desk, Call call, kafka::AlterConfigsRequest request) {
-  const Access access = desk.access(call);
-  auto altering = std::make_unique<Altering<kafka::AlterConfigsResponse>>(call);
+void start_alter_configs(HandlerContext& context, Call call, kafka::AlterConfigsRequest request) {
+  const Access access = context.access(call);
+  auto altering = std::make_unique<PendingAlterConfigs<kafka::AlterConfigsResponse>>(call);
   altering->command.replace_all = true;
   altering->command.validate_only = request.validate_only;
   for (const auto& resource : request.resources) {
@@ -24,7 +24,7 @@ void start_alter_configs(Desk& desk, Call call, kafka::AlterConfigsRequest reque
       changes->push_back({config.name, controller::ConfigOperation::kSet, config.value});
     }
   }
-  submit_or_reply(desk, std::move(altering));
+  submit_or_reply(context, std::move(altering));
 }
 
 }  // namespace millrace::broker

@@ -6,22 +6,22 @@ namespace {
 
 using kafka::KafkaError;
 
-KafkaError judge(Desk& desk, const std::string& path, const std::string& topic,
+KafkaError judge(HandlerContext& context, const std::string& path, const std::string& topic,
                  PartitionIndex partition) {
-  if (path != desk.config().log_directory) return KafkaError::kLogDirNotFound;
-  const controller::Topic* const known = desk.metadata().image().topic(std::string_view(topic));
+  if (path != context.config().log_directory) return KafkaError::kLogDirNotFound;
+  const controller::Topic* const known = context.metadata().image().topic(std::string_view(topic));
   const auto index = static_cast<std::size_t>(partition.value());
   if (known == nullptr || index >= known->partitions.size())
     return KafkaError::kUnknownTopicOrPartition;
-  const bool is_here = contains(known->partitions[index].replicas, desk.config().node_id);
+  const bool is_here = contains(known->partitions[index].replicas, context.config().node_id);
   return is_here ? KafkaError::kNone : KafkaError::kReplicaNotAvailable;
 }
 
 }  // namespace
 
-void start_alter_replica_log_dirs(Desk& desk, Call call,
+void start_alter_replica_log_dirs(HandlerContext& context, Call call,
                                   kafka::AlterReplicaLogDirsRequest request) {
-  const bool is_allowed = desk.access(call).cluster(Operation::kAlter);
+  const bool is_allowed = context.access(call).cluster(Operation::kAlter);
   kafka::AlterReplicaLogDirsResponse response;
   for (const auto& directory : request.dirs) {
     for (const auto& topic : directory.topics) {
@@ -30,12 +30,12 @@ void start_alter_replica_log_dirs(Desk& desk, Call call,
       for (const PartitionIndex partition : topic.partitions) {
         auto& judged = result.partitions.emplace_back();
         judged.partition_index = partition;
-        judged.error_code = is_allowed ? judge(desk, directory.path, topic.name, partition)
+        judged.error_code = is_allowed ? judge(context, directory.path, topic.name, partition)
                                        : KafkaError::kClusterAuthorizationFailed;
       }
     }
   }
-  desk.reply(call, response);
+  context.reply(call, response);
 }
 
 }  // namespace millrace::broker

@@ -1,11 +1,12 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/alter_replica_log_dirs.h"
 
 namespace millrace::broker {
 
 /// A node has one log directory: a replica that shall be there is there.
-void start_alter_replica_log_dirs(Desk& desk, Call call, kafka::AlterReplicaLogDirsRequest request);
+void start_alter_replica_log_dirs(HandlerContext& context, Call call,
+                                  kafka::AlterReplicaLogDirsRequest request);
 
 }  // namespace millrace::broker

@@ -1,6 +1,6 @@
 #include "broker/handlers/36_sasl_authenticate.h"
 
-#include "broker/handlers/refused_login.h"
+#include "broker/handler_support/authentication_failure.h"
 
 namespace millrace::broker {
 namespace {
@@ -15,37 +15,38 @@ BytesChain chain_of(std::string_view text) {
 }
 
 /// One token until its answer is known; kept while a password is checked.
-class Authenticating final : public Running {
+class PendingSaslAuthenticate final : public PendingRequestFor<PasswordChecked> {
  public:
-  using Running::on;
-
-  Authenticating(Call call, Token token) : Running(std::move(call)), token_(token) {}
+  PendingSaslAuthenticate(Call call, Token token)
+      : PendingRequestFor(std::move(call)), token_(token) {}
 
   /// False: it waits for a password.
-  bool take(Desk& desk, LoginStep step) {
+  bool take(HandlerContext& context, LoginStep step) {
     if (auto* const job = std::get_if<PasswordJob>(&step)) {
       job->token = token_;
-      desk.check_password(std::move(*job));
+      context.clients().password_checks().add(std::move(*job));
       return false;
     }
     if (const auto* const challenge = std::get_if<LoginChallenge>(&step)) {
-      answer(desk, challenge->token, Duration(0), std::nullopt);
+      answer(context, challenge->token, Duration(0), std::nullopt);
     } else if (auto* const done = std::get_if<LoginDone>(&step)) {
-      accept(desk, std::move(*done));
+      accept(context, std::move(*done));
     } else {
-      refuse(desk, std::get<LoginRefusal>(step));
+      refuse(context, std::get<LoginRefusal>(step));
     }
     return true;
   }
 
-  bool on(Desk& desk, PasswordChecked& checked) override {
-    SaslSession& login = *desk.sasl(call_);
-    return take(desk, login.on_checked(checked, desk.sasl_users(login)));
+  bool on_response(HandlerContext& context, PasswordChecked& checked) override {
+    SaslSession& login = *context.clients().sasl(call_);
+    return take(context, login.on_checked(checked, context.clients().sasl_users(login)));
   }
-  void on_abandoned(Desk& desk) override { desk.drop_password(token_); }
+  void on_abandoned(HandlerContext& context) override {
+    context.clients().password_checks().drop(token_);
+  }
 
  private:
-  void answer(Desk& desk, std::string_view token, Duration login_time,
+  void answer(HandlerContext& context, std::string_view token, Duration login_time,
               std::optional<std::string> principal) {
     Reply reply;
     reply.principal = std::move(principal);
@@ -58,19 +59,19 @@ class Authenticating final : public Running {
           std::chrono::duration_cast<std::chrono::milliseconds>(login_time).count();
       reply.frame = kafka::encode_response(call_.correlation_id, call_.version, response).value();
     }
-    desk.send(call_, std::move(reply));
+    context.send_reply(call_, std::move(reply));
   }
 
-  void accept(Desk& desk, LoginDone done) {
-    SaslSession& login = *desk.sasl(call_);
-    desk.report_login(make_login_report(call_, login.mechanism(), done.login.user));
+  void accept(HandlerContext& context, LoginDone done) {
+    SaslSession& login = *context.clients().sasl(call_);
+    context.clients().report_login(make_login_report(call_, login.mechanism(), done.login.user));
     auto principal = "User:" + done.login.user;
-    login.log_in(std::move(done.login), desk.now().mono);
-    answer(desk, done.token, login.login_time_max().value_or(Duration(0)), std::move(principal));
+    login.log_in(std::move(done.login), context.now().mono);
+    answer(context, done.token, login.login_time_max().value_or(Duration(0)), std::move(principal));
   }
 
-  void refuse(Desk& desk, const LoginRefusal& refusal) {
-    const auto mechanism = desk.sasl(call_)->mechanism();
+  void refuse(HandlerContext& context, const LoginRefusal& refusal) {
+    const auto mechanism = context.clients().sasl(call_)->mechanism();
     BytesChain told;
     if (call_.version != kBareTokens) {
       SaslAuthenticateResponse response;
@@ -80,32 +81,34 @@ class Authenticating final : public Running {
                       refusal.is_told ? refusal.reason : "wrong user name or password");
       told = kafka::encode_response(call_.correlation_id, call_.version, response).value();
     }
-    refuse_login(desk, call_, mechanism, refusal, std::move(told));
+    refuse_login(context, call_, mechanism, refusal, std::move(told));
   }
 
   const Token token_;
 };
 
-void take_token(Desk& desk, SaslSession& login, Call call, const SharedBytes& bytes) {
-  if (!desk.metadata().is_there()) {
-    desk.close(call, "the node has no metadata yet");
+void take_token(HandlerContext& context, SaslSession& login, Call call, const SharedBytes& bytes) {
+  if (!context.metadata().is_there()) {
+    context.close(call, "the node has no metadata yet");
     return;
   }
-  const Token token = desk.next_token();
-  auto step = login.on_token(as_text(bytes.view()), desk.sasl_users(login));
-  auto authenticating = std::make_unique<Authenticating>(std::move(call), token);
+  const Token token = context.pending().next_token();
+  auto step = login.on_token(as_text(bytes.view()), context.clients().sasl_users(login));
+  auto authenticating = std::make_unique<PendingSaslAuthenticate>(std::move(call), token);
   auto& running = *authenticating;
-  if (!running.take(desk, std::move(step))) desk.keep(token, std::move(authenticating));
+  if (!running.take(context, std::move(step)))
+    context.pending().add(token, std::move(authenticating));
 }
 
 }  // namespace
 
-void start_sasl_authenticate(Desk& desk, Call call, kafka::SaslAuthenticateRequest request) {
-  SaslSession* const login = desk.sasl(call);
+void start_sasl_authenticate(HandlerContext& context, Call call,
+                             kafka::SaslAuthenticateRequest request) {
+  SaslSession* const login = context.clients().sasl(call);
   if (login != nullptr && login->is_in_exchange()) {
-    take_token(desk, *login, std::move(call), request.auth_bytes);
+    take_token(context, *login, std::move(call), request.auth_bytes);
   } else if (login != nullptr && !login->login()) {
-    desk.close(call, "SaslAuthenticate before SaslHandshake");
+    context.close(call, "SaslAuthenticate before SaslHandshake");
   } else {
     SaslAuthenticateResponse response;
     response.error_code = KafkaError::kIllegalSaslState;
@@ -113,23 +116,18 @@ void start_sasl_authenticate(Desk& desk, Call call, kafka::SaslAuthenticateReque
                                  ? "this listener does not ask for SASL: set security.protocol "
                                    "without it in the client"
                                  : "the client has logged in already";
-    desk.reply(call, response);
+    context.reply(call, response);
   }
 }
 
-void take_bare_token(Desk& desk, RequestId id, const RequestContext& context,
-                     const SharedBytes& token) {
-  Call call;
-  call.id = id;
-  call.context = context;
-  call.api = find_api(static_cast<std::int16_t>(kafka::ApiKey::kSaslAuthenticate));
+void start_raw_sasl_token(HandlerContext& context, Call call, const SharedBytes& token) {
   call.version = kBareTokens;
-  SaslSession& login = *desk.sasl(call);
-  if (auto reason = login.why_out_of_turn(call.api->key, desk.now().mono)) {
-    desk.close(call, std::move(*reason));
+  SaslSession& login = *context.clients().sasl(call);
+  if (auto reason = login.why_out_of_turn(call.api->key, context.now().mono)) {
+    context.close(call, std::move(*reason));
     return;
   }
-  take_token(desk, login, std::move(call), token);
+  take_token(context, login, std::move(call), token);
 }
 
 }  // namespace millrace::broker

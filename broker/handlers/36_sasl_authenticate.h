@@ -1,15 +1,15 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/sasl_authenticate.h"
 
 namespace millrace::broker {
 
-void start_sasl_authenticate(Desk& desk, Call call, kafka::SaslAuthenticateRequest request);
+void start_sasl_authenticate(HandlerContext& context, Call call,
+                             kafka::SaslAuthenticateRequest request);
 
-/// The same after SaslHandshake 0: the frame is the token, and so is the one that answers it.
+/// After SaslHandshake version 0, request and response are SASL tokens without Kafka's headers.
 /// Requires: SaslSession::expects_bare_token().
-void take_bare_token(Desk& desk, RequestId id, const RequestContext& context,
-                     const SharedBytes& token);
+void start_raw_sasl_token(HandlerContext& context, Call call, const SharedBytes& token);
 
 }  // namespace millrace::broker

@@ -1,6 +1,6 @@
 #include "broker/handlers/37_create_partitions.h"
 
-#include "broker/handlers/commanding.h"
+#include "broker/requests/controller_request.h"
 
 namespace millrace::broker {
 
@@ -8,14 +8,14 @@ namespace {
 
 using kafka::KafkaError;
 
-class Adding final : public Commanding {
+class PendingCreatePartitions final : public ControllerRequest {
  public:
-  using Commanding::Commanding;
+  using ControllerRequest::ControllerRequest;
 
   kafka::CreatePartitionsResponse response;
   std::vector<std::size_t> places;  // in the response, by item of the command
 
-  void finish(Desk& desk, const controller::CommandResult& result) override {
+  void finish(HandlerContext& context, const controller::CommandResult& result) override {
     for (std::size_t item = 0; item < places.size(); ++item) {
       if (const Error* const error = error_of(result, item)) {
         auto& topic = response.results[places[item]];
@@ -23,15 +23,16 @@ class Adding final : public Commanding {
         topic.error_message = error->message;
       }
     }
-    desk.reply(call_, response);
+    context.reply(call_, response);
   }
 };
 
 }  // namespace
 
-void start_create_partitions(Desk& desk, Call call, kafka::CreatePartitionsRequest request) {
-  const Access access = desk.access(call);
-  auto adding = std::make_unique<Adding>(call);
+void start_create_partitions(HandlerContext& context, Call call,
+                             kafka::CreatePartitionsRequest request) {
+  const Access access = context.access(call);
+  auto adding = std::make_unique<PendingCreatePartitions>(call);
   controller::CreatePartitions command;
   command.validate_only = request.validate_only;
   for (const auto& topic : request.topics) {
@@ -57,10 +58,10 @@ void start_create_partitions(Desk& desk, Call call, kafka::CreatePartitionsReque
     }
   }
   if (command.topics.empty()) {
-    desk.reply(call, adding->response);
+    context.reply(call, adding->response);
     return;
   }
-  submit_and_keep(desk, std::move(adding), controller::Command{std::move(command)},
+  submit_and_wait(context, std::move(adding), controller::Command{std::move(command)},
                   request.timeout_ms);
 }
 

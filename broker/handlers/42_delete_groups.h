@@ -1,10 +1,10 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/delete_groups.h"
 
 namespace millrace::broker {
 
-void start_delete_groups(Desk& desk, Call call, kafka::DeleteGroupsRequest request);
+void start_delete_groups(HandlerContext& context, Call call, kafka::DeleteGroupsRequest request);
 
 }  // namespace millrace::broker

@@ -1,6 +1,6 @@
 #include "broker/handlers/43_elect_leaders.h"
 
-#include "broker/handlers/commanding.h"
+#include "broker/requests/controller_request.h"
 
 namespace millrace::broker {
 
@@ -11,12 +11,14 @@ using kafka::KafkaError;
 constexpr std::int8_t kPreferred = 0;
 constexpr std::int8_t kUnclean = 1;
 
-class Electing final : public Commanding {
+class PendingElectLeaders final : public ControllerRequest {
  public:
-  Electing(Call call, std::vector<controller::PartitionName> partitions, bool is_for_all)
-      : Commanding(std::move(call)), partitions_(std::move(partitions)), is_for_all_(is_for_all) {}
+  PendingElectLeaders(Call call, std::vector<controller::PartitionName> partitions, bool is_for_all)
+      : ControllerRequest(std::move(call)),
+        partitions_(std::move(partitions)),
+        is_for_all_(is_for_all) {}
 
-  void finish(Desk& desk, const controller::CommandResult& result) override {
+  void finish(HandlerContext& context, const controller::CommandResult& result) override {
     kafka::ElectLeadersResponse response;
     for (std::size_t item = 0; item < partitions_.size(); ++item) {
       const Error* const error = error_of(result, item);
@@ -31,7 +33,7 @@ class Electing final : public Commanding {
       answer.error_code = to_kafka(error->code);
       answer.error_message = error->message;
     }
-    desk.reply(call_, response);
+    context.reply(call_, response);
   }
 
  private:
@@ -71,25 +73,26 @@ kafka::ElectLeadersResponse refuse(const Call& call, const kafka::ElectLeadersRe
 
 }  // namespace
 
-void start_elect_leaders(Desk& desk, Call call, kafka::ElectLeadersRequest request) {
-  if (!desk.access(call).cluster(Operation::kAlter))
-    return desk.reply(call, refuse(call, request, KafkaError::kClusterAuthorizationFailed));
+void start_elect_leaders(HandlerContext& context, Call call, kafka::ElectLeadersRequest request) {
+  if (!context.access(call).cluster(Operation::kAlter))
+    return context.reply(call, refuse(call, request, KafkaError::kClusterAuthorizationFailed));
   if (request.election_type != kPreferred && request.election_type != kUnclean)
-    return desk.reply(call, refuse(call, request, KafkaError::kInvalidRequest));
+    return context.reply(call, refuse(call, request, KafkaError::kInvalidRequest));
   controller::ElectLeaders command;
   command.is_unclean = request.election_type == kUnclean;
   const bool is_for_all = !request.topic_partitions.has_value();
   if (is_for_all) {
-    command.partitions = candidates(desk.metadata().image(), command.is_unclean);
+    command.partitions = candidates(context.metadata().image(), command.is_unclean);
   } else {
     for (const auto& topic : *request.topic_partitions) {
       for (const PartitionIndex partition : topic.partitions)
         command.partitions.push_back({topic.topic, partition});
     }
   }
-  if (command.partitions.empty()) return desk.reply(call, kafka::ElectLeadersResponse());
-  auto electing = std::make_unique<Electing>(std::move(call), command.partitions, is_for_all);
-  submit_and_keep(desk, std::move(electing), controller::Command{std::move(command)},
+  if (command.partitions.empty()) return context.reply(call, kafka::ElectLeadersResponse());
+  auto electing =
+      std::make_unique<PendingElectLeaders>(std::move(call), command.partitions, is_for_all);
+  submit_and_wait(context, std::move(electing), controller::Command{std::move(command)},
                   request.timeout_ms);
 }
 

@@ -1,10 +1,10 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/elect_leaders.h"
 
 namespace millrace::broker {
 
-void start_elect_leaders(Desk& desk, Call call, kafka::ElectLeadersRequest request);
+void start_elect_leaders(HandlerContext& context, Call call, kafka::ElectLeadersRequest request);
 
 }  // namespace millrace::broker

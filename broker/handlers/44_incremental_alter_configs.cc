@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "broker/handlers/altering.h"
-#include "broker/handlers/error_map.h"
+#include "broker/handler_support/pending_alter_configs.h"
 #include "broker/loggers.h"
+#include "broker/requests/error_map.h"
 
 namespace millrace::broker {
 
@@ -58,14 +58,15 @@ bool is_certificate_reload(const ShardConfig& node, const Request::AlterConfigsR
 
 }  // namespace
 
-void start_incremental_alter_configs(Desk& desk, Call call, Request request) {
-  const Access access = desk.access(call);
-  auto altering = std::make_unique<Altering<kafka::IncrementalAlterConfigsResponse>>(call);
+void start_incremental_alter_configs(HandlerContext& context, Call call, Request request) {
+  const Access access = context.access(call);
+  auto altering =
+      std::make_unique<PendingAlterConfigs<kafka::IncrementalAlterConfigsResponse>>(call);
   altering->command.validate_only = request.validate_only;
   for (const auto& resource : request.resources) {
-    if (resource.resource_type == kBrokerLoggerResource && desk.config().loggers != nullptr) {
+    if (resource.resource_type == kBrokerLoggerResource && context.config().loggers != nullptr) {
       if (!altering->begin_answer(access, resource.resource_type, resource.resource_name)) continue;
-      const auto altered = alter_loggers(desk.config(), resource, request.validate_only);
+      const auto altered = alter_loggers(context.config(), resource, request.validate_only);
       if (altered) continue;
       altering->response.responses.back().error_code = to_kafka(altered.error().code);
       altering->response.responses.back().error_message = altered.error().message;
@@ -90,13 +91,13 @@ void start_incremental_alter_configs(Desk& desk, Call call, Request request) {
       continue;
     }
     for (const auto& config : resource.configs) {
-      if (is_certificate_reload(desk.config(), resource, config)) continue;
+      if (is_certificate_reload(context.config(), resource, config)) continue;
       changes->push_back({config.name,
                           static_cast<controller::ConfigOperation>(config.config_operation),
                           config.value});
     }
   }
-  submit_or_reply(desk, std::move(altering));
+  submit_or_reply(context, std::move(altering));
 }
 
 }  // namespace millrace::broker

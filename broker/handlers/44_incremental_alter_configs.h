@@ -1,11 +1,11 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/incremental_alter_configs.h"
 
 namespace millrace::broker {
 
-void start_incremental_alter_configs(Desk& desk, Call call,
+void start_incremental_alter_configs(HandlerContext& context, Call call,
                                      kafka::IncrementalAlterConfigsRequest request);
 
 }  // namespace millrace::broker

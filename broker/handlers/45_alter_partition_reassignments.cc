@@ -1,6 +1,6 @@
 #include "broker/handlers/45_alter_partition_reassignments.h"
 
-#include "broker/handlers/commanding.h"
+#include "broker/requests/controller_request.h"
 
 namespace millrace::broker {
 
@@ -8,14 +8,14 @@ namespace {
 
 using kafka::KafkaError;
 
-class Moving final : public Commanding {
+class PendingReassignment final : public ControllerRequest {
  public:
-  using Commanding::Commanding;
+  using ControllerRequest::ControllerRequest;
 
   kafka::AlterPartitionReassignmentsResponse response;
 
   /// Items of the command are the partitions in the order of the request.
-  void finish(Desk& desk, const controller::CommandResult& result) override {
+  void finish(HandlerContext& context, const controller::CommandResult& result) override {
     std::size_t item = 0;
     for (auto& topic : response.responses) {
       for (auto& partition : topic.partitions) {
@@ -25,20 +25,20 @@ class Moving final : public Commanding {
         partition.error_message = error->message;
       }
     }
-    desk.reply(call_, response);
+    context.reply(call_, response);
   }
 };
 
 }  // namespace
 
-void start_alter_partition_reassignments(Desk& desk, Call call,
+void start_alter_partition_reassignments(HandlerContext& context, Call call,
                                          kafka::AlterPartitionReassignmentsRequest request) {
-  auto moving = std::make_unique<Moving>(call);
+  auto moving = std::make_unique<PendingReassignment>(call);
   moving->response.allow_replication_factor_change = request.allow_replication_factor_change;
-  if (!desk.access(call).cluster(Operation::kAlter)) {
+  if (!context.access(call).cluster(Operation::kAlter)) {
     moving->response.error_code = KafkaError::kClusterAuthorizationFailed;
     moving->response.error_message = "not allowed to alter the cluster";
-    return desk.reply(call, moving->response);
+    return context.reply(call, moving->response);
   }
   controller::MovePartitions command;
   command.may_change_factor = request.allow_replication_factor_change;
@@ -51,8 +51,8 @@ void start_alter_partition_reassignments(Desk& desk, Call call,
           {topic.name, partition.partition_index, std::move(partition.replicas)});
     }
   }
-  if (command.partitions.empty()) return desk.reply(call, moving->response);
-  submit_and_keep(desk, std::move(moving), controller::Command{std::move(command)},
+  if (command.partitions.empty()) return context.reply(call, moving->response);
+  submit_and_wait(context, std::move(moving), controller::Command{std::move(command)},
                   request.timeout_ms);
 }
 

@@ -26,15 +26,15 @@ void add(const controller::Topic& topic, PartitionIndex index,
 
 }  // namespace
 
-void start_list_partition_reassignments(Desk& desk, Call call,
+void start_list_partition_reassignments(HandlerContext& context, Call call,
                                         kafka::ListPartitionReassignmentsRequest request) {
   ListPartitionReassignmentsResponse response;
-  if (!desk.access(call).cluster(Operation::kDescribe)) {
+  if (!context.access(call).cluster(Operation::kDescribe)) {
     response.error_code = KafkaError::kClusterAuthorizationFailed;
     response.error_message = "not allowed to describe the cluster";
-    return desk.reply(call, response);
+    return context.reply(call, response);
   }
-  const controller::MetadataImage& image = desk.metadata().image();
+  const controller::MetadataImage& image = context.metadata().image();
   if (request.topics) {
     for (const auto& asked : *request.topics) {
       const controller::Topic* const topic = image.topic(asked.name);
@@ -47,7 +47,7 @@ void start_list_partition_reassignments(Desk& desk, Call call,
         add(*topic, PartitionIndex(static_cast<std::int32_t>(i)), response);
     }
   }
-  desk.reply(call, response);
+  context.reply(call, response);
 }
 
 }  // namespace millrace::broker

@@ -1,10 +1,10 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/offset_delete.h"
 
 namespace millrace::broker {
 
-void start_offset_delete(Desk& desk, Call call, kafka::OffsetDeleteRequest request);
+void start_offset_delete(HandlerContext& context, Call call, kafka::OffsetDeleteRequest request);
 
 }  // namespace millrace::broker

@@ -2,16 +2,16 @@
 
 namespace millrace::broker {
 
-void start_describe_client_quotas(Desk& desk, Call call,
+void start_describe_client_quotas(HandlerContext& context, Call call,
                                   kafka::DescribeClientQuotasRequest /*request*/) {
   kafka::DescribeClientQuotasResponse response;
   response.entries.emplace();
-  if (!desk.access(call).cluster(Operation::kDescribeConfigs)) {
+  if (!context.access(call).cluster(Operation::kDescribeConfigs)) {
     response.error_code = kafka::KafkaError::kClusterAuthorizationFailed;
     response.error_message = "not allowed to see quotas";
     response.entries.reset();
   }
-  desk.reply(call, response);
+  context.reply(call, response);
 }
 
 }  // namespace millrace::broker

@@ -1,12 +1,12 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/describe_client_quotas.h"
 
 namespace millrace::broker {
 
 /// There are none.
-void start_describe_client_quotas(Desk& desk, Call call,
+void start_describe_client_quotas(HandlerContext& context, Call call,
                                   kafka::DescribeClientQuotasRequest request);
 
 }  // namespace millrace::broker

@@ -2,8 +2,9 @@
 
 namespace millrace::broker {
 
-void start_alter_client_quotas(Desk& desk, Call call, kafka::AlterClientQuotasRequest request) {
-  const bool is_allowed = desk.access(call).cluster(Operation::kAlterConfigs);
+void start_alter_client_quotas(HandlerContext& context, Call call,
+                               kafka::AlterClientQuotasRequest request) {
+  const bool is_allowed = context.access(call).cluster(Operation::kAlterConfigs);
   kafka::AlterClientQuotasResponse response;
   for (auto& entry : request.entries) {
     auto& result = response.entries.emplace_back();
@@ -14,7 +15,7 @@ void start_alter_client_quotas(Desk& desk, Call call, kafka::AlterClientQuotasRe
     for (auto& part : entry.entity)
       result.entity.push_back({std::move(part.entity_type), std::move(part.entity_name), {}});
   }
-  desk.reply(call, response);
+  context.reply(call, response);
 }
 
 }  // namespace millrace::broker

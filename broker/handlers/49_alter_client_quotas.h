@@ -1,11 +1,12 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/alter_client_quotas.h"
 
 namespace millrace::broker {
 
 /// Refused: quotas do not exist yet.
-void start_alter_client_quotas(Desk& desk, Call call, kafka::AlterClientQuotasRequest request);
+void start_alter_client_quotas(HandlerContext& context, Call call,
+                               kafka::AlterClientQuotasRequest request);
 
 }  // namespace millrace::broker

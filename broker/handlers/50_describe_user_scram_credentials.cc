@@ -31,17 +31,17 @@ void refuse_user(UserRow& row, KafkaError error, std::string why) {
 
 }  // namespace
 
-void start_describe_user_scram_credentials(Desk& desk, Call call,
+void start_describe_user_scram_credentials(HandlerContext& context, Call call,
                                            kafka::DescribeUserScramCredentialsRequest request) {
   DescribeUserScramCredentialsResponse response;
   response.error_message.reset();
-  if (!desk.access(call).cluster(Operation::kDescribe)) {
+  if (!context.access(call).cluster(Operation::kDescribe)) {
     response.error_code = KafkaError::kClusterAuthorizationFailed;
     response.error_message = "not allowed to see users";
-    return desk.reply(call, response);
+    return context.reply(call, response);
   }
   std::map<std::string, CredentialRows> credentials;
-  for (const auto& [id, credential] : *desk.metadata().image().scram_credentials()) {
+  for (const auto& [id, credential] : *context.metadata().image().scram_credentials()) {
     credentials[id.user].push_back(
         {static_cast<std::int8_t>(id.mechanism), credential.iterations, {}});
   }
@@ -60,7 +60,7 @@ void start_describe_user_scram_credentials(Desk& desk, Call call,
       row.credential_infos = std::move(found->second);
     }
   }
-  desk.reply(call, response);
+  context.reply(call, response);
 }
 
 }  // namespace millrace::broker

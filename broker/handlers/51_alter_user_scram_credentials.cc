@@ -3,7 +3,7 @@
 #include <map>
 
 #include "base/utf8.h"
-#include "broker/handlers/commanding.h"
+#include "broker/requests/controller_request.h"
 #include "broker/sasl/mechanism.h"
 #include "controller/metadata/security_level.h"
 #include "security/scram_keys.h"
@@ -29,15 +29,15 @@ struct UserRefusal {
   std::string why;
 };
 
-class AlteringUsers final : public Commanding {
+class PendingAlterScramCredentials final : public ControllerRequest {
  public:
-  using Commanding::Commanding;
+  using ControllerRequest::ControllerRequest;
 
   AlterUserScramCredentialsResponse response;
   /// By item of the command: the user's place in the response.
   std::vector<std::size_t> places;
 
-  void finish(Desk& desk, const controller::CommandResult& result) override {
+  void finish(HandlerContext& context, const controller::CommandResult& result) override {
     for (std::size_t item = 0; item < places.size(); ++item) {
       const Error* const error = error_of(result, item);
       if (error == nullptr) continue;
@@ -45,7 +45,7 @@ class AlteringUsers final : public Commanding {
       row.error_code = to_kafka(error->code);
       row.error_message = error->message;
     }
-    desk.reply(call_, response);
+    context.reply(call_, response);
   }
 };
 
@@ -112,8 +112,8 @@ ScramChange change_of(const ScramUpsertion& upsertion) {
 /// Begins the answers, one a user, and the command with what can be done.
 class UserChanges {
  public:
-  UserChanges(AlteringUsers& altering, const AlterUserScramCredentialsRequest& request,
-              int changes_of_user_max)
+  UserChanges(PendingAlterScramCredentials& altering,
+              const AlterUserScramCredentialsRequest& request, int changes_of_user_max)
       : altering_(altering) {
     for (const auto& [user, times] : changes_by_user(request)) {
       places_.emplace(user, altering.response.results.size());
@@ -149,31 +149,31 @@ class UserChanges {
     row.error_message = refusal.why;
   }
 
-  AlteringUsers& altering_;
+  PendingAlterScramCredentials& altering_;
   std::map<std::string, std::size_t> places_;
 };
 
 /// Why no user can be changed by this client, in this cluster.
-std::optional<UserRefusal> check_users_change(Desk& desk, const Call& call) {
-  if (!desk.access(call).cluster(Operation::kAlter))
+std::optional<UserRefusal> check_users_change(HandlerContext& context, const Call& call) {
+  if (!context.access(call).cluster(Operation::kAlter))
     return UserRefusal{KafkaError::kClusterAuthorizationFailed, "not allowed to change users"};
-  if (auto why = controller::why_no_security(desk.metadata().image()))
+  if (auto why = controller::why_no_security(context.metadata().image()))
     return UserRefusal{KafkaError::kUnsupportedVersion, std::move(*why)};
   return std::nullopt;
 }
 
 }  // namespace
 
-void start_alter_user_scram_credentials(Desk& desk, Call call,
+void start_alter_user_scram_credentials(HandlerContext& context, Call call,
                                         AlterUserScramCredentialsRequest request) {
-  auto altering = std::make_unique<AlteringUsers>(call);
+  auto altering = std::make_unique<PendingAlterScramCredentials>(call);
   // Kafka takes one change of a user. Our command changes both mechanisms in one transaction, so
   // that an old password never stays valid for one of them.
-  const bool is_own_command = desk.software(call.id.connection).name == kOwnSoftware;
+  const bool is_own_command = context.clients().software(call.id.connection).name == kOwnSoftware;
   UserChanges changes(*altering, request, is_own_command ? 2 : 1);
-  if (const auto refusal = check_users_change(desk, call)) {
+  if (const auto refusal = check_users_change(context, call)) {
     changes.refuse_all(*refusal);
-    return desk.reply(call, altering->response);
+    return context.reply(call, altering->response);
   }
   for (const auto& deletion : request.deletions) {
     changes.add(deletion.name, check_scram_id(deletion.name, deletion.mechanism), [&] {
@@ -183,14 +183,14 @@ void start_alter_user_scram_credentials(Desk& desk, Call call,
   for (const auto& upsertion : request.upsertions) {
     changes.add(upsertion.name, check_upsertion(upsertion), [&] { return change_of(upsertion); });
   }
-  if (changes.command.changes.empty()) return desk.reply(call, altering->response);
+  if (changes.command.changes.empty()) return context.reply(call, altering->response);
   for (const auto& [id, credential] : changes.command.changes) {
-    desk.audit().add_access_change(
+    context.audit().add_access_change(
         call, credential ? Operation::kAlter : Operation::kDelete,
         fmt::format("SCRAM-SHA-{} credential of User:{}",
                     id.mechanism == ScramMechanism::kSha256 ? 256 : 512, id.user));
   }
-  submit_and_keep(desk, std::move(altering), controller::Command{std::move(changes.command)},
+  submit_and_wait(context, std::move(altering), controller::Command{std::move(changes.command)},
                   kCommandTimeoutMs);
 }
 

@@ -1,6 +1,6 @@
 #include "broker/handlers/55_describe_quorum.h"
 
-#include "broker/handlers/commanding.h"
+#include "broker/requests/controller_request.h"
 
 namespace millrace::broker {
 
@@ -110,40 +110,40 @@ DescribeQuorumResponse description(const QuorumDescription& quorum, std::int16_t
   return response;
 }
 
-class DescribingQuorum final : public Commanding {
+class PendingDescribeQuorum final : public ControllerRequest {
  public:
-  using Commanding::Commanding;
+  using ControllerRequest::ControllerRequest;
 
-  void finish(Desk& desk, const controller::CommandResult& result) override {
+  void finish(HandlerContext& context, const controller::CommandResult& result) override {
     if (result.error) {
-      desk.reply(call_, failure(*result.error));
+      context.reply(call_, failure(*result.error));
     } else if (result.quorum) {
-      desk.reply(call_, description(*result.quorum, call_.version));
+      context.reply(call_, description(*result.quorum, call_.version));
     } else {
       // Another node's bug must not end this one.
       DescribeQuorumResponse response;
       response.error_code = KafkaError::kUnknownServerError;
       response.error_message = "the leader's answer does not describe the quorum";
-      desk.reply(call_, response);
+      context.reply(call_, response);
     }
   }
 };
 
 }  // namespace
 
-void start_describe_quorum(Desk& desk, Call call, DescribeQuorumRequest request) {
-  if (!desk.access(call).cluster(Operation::kDescribe)) {
+void start_describe_quorum(HandlerContext& context, Call call, DescribeQuorumRequest request) {
+  if (!context.access(call).cluster(Operation::kDescribe)) {
     DescribeQuorumResponse response;
     response.error_code = KafkaError::kClusterAuthorizationFailed;
     response.error_message = "not allowed to describe the cluster";
-    desk.reply(call, response);
+    context.reply(call, response);
     return;
   }
   if (!is_about_the_quorum(request)) {
-    desk.reply(call, unknown_partitions(request));
+    context.reply(call, unknown_partitions(request));
     return;
   }
-  submit_and_keep(desk, std::make_unique<DescribingQuorum>(call),
+  submit_and_wait(context, std::make_unique<PendingDescribeQuorum>(call),
                   controller::QuorumCommand{controller::DescribeQuorum{}}, kCommandTimeoutMs);
 }
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "broker/handlers/one_answer.h"
+#include "broker/handler_support/simple_controller_request.h"
 
 namespace millrace::broker {
 
@@ -15,15 +15,15 @@ using kafka::UpdateFeaturesRequest;
 using kafka::UpdateFeaturesResponse;
 
 /// All updates are made or none. Until version 2 the answer lists them nevertheless.
-class UpdatingFeatures final : public Commanding {
+class PendingUpdateFeatures final : public ControllerRequest {
  public:
-  using Commanding::Commanding;
+  using ControllerRequest::ControllerRequest;
 
   std::vector<std::string> features;
 
-  void finish(Desk& desk, const controller::CommandResult& result) override {
+  void finish(HandlerContext& context, const controller::CommandResult& result) override {
     if (const Error* const error = first_error(result)) {
-      refuse<UpdateFeaturesResponse>(desk, call_, name_error(error->code), error->message);
+      refuse<UpdateFeaturesResponse>(context, call_, name_error(error->code), error->message);
       return;
     }
     UpdateFeaturesResponse response;
@@ -35,7 +35,7 @@ class UpdatingFeatures final : public Commanding {
         row.error_message.reset();
       }
     }
-    desk.reply(call_, response);
+    context.reply(call_, response);
   }
 
  private:
@@ -68,18 +68,19 @@ FeatureUpgrade upgrade_of(const UpdateFeaturesRequest::FeatureUpdateKey& update,
 }
 
 /// Refuses what no controller could make sense of.
-bool check_updates(Desk& desk, const Call& call, const UpdateFeaturesRequest& request) {
+bool check_updates(HandlerContext& context, const Call& call,
+                   const UpdateFeaturesRequest& request) {
   std::set<std::string> seen;
   for (const auto& update : request.feature_updates) {
     if (!seen.insert(update.feature).second) {
-      refuse<UpdateFeaturesResponse>(desk, call, KafkaError::kInvalidRequest,
+      refuse<UpdateFeaturesResponse>(context, call, KafkaError::kInvalidRequest,
                                      fmt::format("feature {} is named twice", update.feature));
       return false;
     }
     const auto type = static_cast<std::int8_t>(upgrade_of(update, call.version));
     if (type < 1 || type > 3) {
       refuse<UpdateFeaturesResponse>(
-          desk, call, KafkaError::kInvalidUpdateVersion,
+          context, call, KafkaError::kInvalidUpdateVersion,
           fmt::format("feature {}: there is no type of upgrade {}; 1 is an upgrade, 2 a downgrade "
                       "without loss, 3 one with loss",
                       update.feature, type));
@@ -91,10 +92,10 @@ bool check_updates(Desk& desk, const Call& call, const UpdateFeaturesRequest& re
 
 }  // namespace
 
-void start_update_features(Desk& desk, Call call, UpdateFeaturesRequest request) {
-  if (!check_alters_this_cluster<UpdateFeaturesResponse>(desk, call)) return;
-  if (!check_updates(desk, call, request)) return;
-  auto updating = std::make_unique<UpdatingFeatures>(call);
+void start_update_features(HandlerContext& context, Call call, UpdateFeaturesRequest request) {
+  if (!check_alters_this_cluster<UpdateFeaturesResponse>(context, call)) return;
+  if (!check_updates(context, call, request)) return;
+  auto updating = std::make_unique<PendingUpdateFeatures>(call);
   controller::UpdateFeatures command;
   command.validate_only = request.validate_only;
   for (const auto& update : request.feature_updates) {
@@ -102,7 +103,7 @@ void start_update_features(Desk& desk, Call call, UpdateFeaturesRequest request)
     command.changes.push_back(
         {update.feature, update.max_version_level, upgrade_of(update, call.version)});
   }
-  submit_and_keep(desk, std::move(updating), controller::Command{std::move(command)},
+  submit_and_wait(context, std::move(updating), controller::Command{std::move(command)},
                   request.timeout_ms);
 }
 

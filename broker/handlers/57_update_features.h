@@ -1,10 +1,11 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/update_features.h"
 
 namespace millrace::broker {
 
-void start_update_features(Desk& desk, Call call, kafka::UpdateFeaturesRequest request);
+void start_update_features(HandlerContext& context, Call call,
+                           kafka::UpdateFeaturesRequest request);
 
 }  // namespace millrace::broker

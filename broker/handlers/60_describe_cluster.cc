@@ -12,16 +12,16 @@ using kafka::KafkaError;
 constexpr std::int8_t kBrokers = 1;
 constexpr std::int8_t kControllers = 2;
 
-void refuse(Desk& desk, const Call& call, KafkaError error, std::string message) {
+void refuse(HandlerContext& context, const Call& call, KafkaError error, std::string message) {
   DescribeClusterResponse response;
   response.error_code = error;
   response.error_message = std::move(message);
-  desk.reply(call, response);
+  context.reply(call, response);
 }
 
-void add_brokers(Desk& desk, const Call& call, bool with_fenced,
+void add_brokers(HandlerContext& context, const Call& call, bool with_fenced,
                  DescribeClusterResponse& response) {
-  for (const auto& [id, broker] : desk.metadata().image().brokers()) {
+  for (const auto& [id, broker] : context.metadata().image().brokers()) {
     if (broker.fenced && !with_fenced) continue;
     for (const controller::Endpoint& endpoint : broker.endpoints) {
       if (endpoint.listener != call.context.listener) continue;
@@ -37,27 +37,28 @@ void add_brokers(Desk& desk, const Call& call, bool with_fenced,
 
 }  // namespace
 
-void start_describe_cluster(Desk& desk, Call call, kafka::DescribeClusterRequest request) {
-  const Access access = desk.access(call);
+void start_describe_cluster(HandlerContext& context, Call call,
+                            kafka::DescribeClusterRequest request) {
+  const Access access = context.access(call);
   if (request.endpoint_type == kControllers) {
-    refuse(desk, call, KafkaError::kMismatchedEndpointType,
+    refuse(context, call, KafkaError::kMismatchedEndpointType,
            "this listener is for clients of brokers; it does not tell controllers");
     return;
   }
   if (request.endpoint_type != kBrokers) {
-    refuse(desk, call, KafkaError::kUnsupportedEndpointType,
+    refuse(context, call, KafkaError::kUnsupportedEndpointType,
            fmt::format("there is no endpoint type {}", request.endpoint_type));
     return;
   }
   DescribeClusterResponse response;
-  response.cluster_id = desk.metadata().image().full_cluster_id().to_string();
-  response.controller_id = desk.metadata().controller_for(call.context.listener);
-  add_brokers(desk, call, request.include_fenced_brokers, response);
+  response.cluster_id = context.metadata().image().full_cluster_id().to_string();
+  response.controller_id = context.metadata().controller_for(call.context.listener);
+  add_brokers(context, call, request.include_fenced_brokers, response);
   if (request.include_cluster_authorized_operations) {
     response.cluster_authorized_operations =
         access.unaudited().cluster(Operation::kDescribe) ? access.cluster_operations() : 0;
   }
-  desk.reply(call, response);
+  context.reply(call, response);
 }
 
 }  // namespace millrace::broker

@@ -1,20 +1,20 @@
 #include "broker/handlers/61_describe_producers.h"
 
-#include "broker/handlers/error_map.h"
-#include "broker/handlers/lookup.h"
-#include "broker/handlers/partition_gathering.h"
-#include "broker/handlers/repeat_limit.h"
+#include "broker/handler_support/lookup.h"
+#include "broker/handler_support/repeat_limit.h"
+#include "broker/requests/error_map.h"
+#include "broker/requests/partition_fan_out_request.h"
 
 namespace millrace::broker {
 
 namespace {
 
-class FindingProducers final
-    : public PartitionGathering<ProducersAnswer, kafka::DescribeProducersResponse> {
+class PendingDescribeProducers final
+    : public PartitionFanOutRequest<ProducerStateResponse, kafka::DescribeProducersResponse> {
  public:
-  using PartitionGathering::PartitionGathering;
+  using PartitionFanOutRequest::PartitionFanOutRequest;
 
-  void fill(PartitionAnswer& to, const ProducersAnswer& from) override {
+  void fill(PartitionResult& to, const ProducerStateResponse& from) override {
     if (from.error) {
       to.error_code = to_kafka(from.error->code);
       to.error_message = from.error->message;
@@ -35,27 +35,29 @@ class FindingProducers final
 
 }  // namespace
 
-void start_describe_producers(Desk& desk, Call call, kafka::DescribeProducersRequest request) {
-  const Token token = desk.next_token();
-  const Access access = desk.access(call);
-  auto finding = std::make_unique<FindingProducers>(call);
+void start_describe_producers(HandlerContext& context, Call call,
+                              kafka::DescribeProducersRequest request) {
+  const Token token = context.pending().next_token();
+  const Access access = context.access(call);
+  auto finding = std::make_unique<PendingDescribeProducers>(call);
   RepeatLimit<TopicPartitionId> repeats;
   for (const auto& topic : request.topics) {
     auto& topic_answer = finding->response.topics.emplace_back();
     topic_answer.name = topic.name;
     for (const PartitionIndex asked : topic.partition_indexes) {
-      const Lookup found = find_partition(desk, access, Operation::kRead, topic.name, asked);
+      const Lookup found = find_partition(context, access, Operation::kRead, topic.name, asked);
       auto& answer = topic_answer.partitions.emplace_back();
       answer.partition_index = asked;
       answer.error_code = found.error;
       if (found.error == kafka::KafkaError::kNone && !repeats.admits(found.id))
         answer.error_code = kafka::KafkaError::kInvalidRequest;
       if (answer.error_code != kafka::KafkaError::kNone) continue;
-      desk.ask(desk.owner_of(found.id),
-               ProducersAsk{desk.asker(token), finding->expect_last(), found.id});
+      context.send_to_shard(
+          context.owner_of(found.id),
+          ProducerStateRequest{context.reply_address(token), finding->expect_last(), found.id});
     }
   }
-  finish_or_keep(desk, token, std::move(finding));
+  finish_or_wait(context, token, std::move(finding));
 }
 
 }  // namespace millrace::broker

@@ -1,11 +1,12 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/describe_producers.h"
 
 namespace millrace::broker {
 
 /// The idempotent producers that the replicas on this node remember.
-void start_describe_producers(Desk& desk, Call call, kafka::DescribeProducersRequest request);
+void start_describe_producers(HandlerContext& context, Call call,
+                              kafka::DescribeProducersRequest request);
 
 }  // namespace millrace::broker

@@ -1,6 +1,6 @@
 #include "broker/handlers/64_unregister_broker.h"
 
-#include "broker/handlers/one_answer.h"
+#include "broker/handler_support/simple_controller_request.h"
 
 namespace millrace::broker {
 
@@ -15,11 +15,13 @@ KafkaError broker_error(ErrorCode code) {
 
 }  // namespace
 
-void start_unregister_broker(Desk& desk, Call call, kafka::UnregisterBrokerRequest request) {
-  if (!check_alters_this_cluster<UnregisterBrokerResponse>(desk, call)) return;
-  submit_and_keep(desk, std::make_unique<OneAnswer<UnregisterBrokerResponse>>(call, broker_error),
-                  controller::Command{controller::UnregisterBroker{request.broker_id}},
-                  kCommandTimeoutMs);
+void start_unregister_broker(HandlerContext& context, Call call,
+                             kafka::UnregisterBrokerRequest request) {
+  if (!check_alters_this_cluster<UnregisterBrokerResponse>(context, call)) return;
+  submit_and_wait(
+      context,
+      std::make_unique<SimpleControllerRequest<UnregisterBrokerResponse>>(call, broker_error),
+      controller::Command{controller::UnregisterBroker{request.broker_id}}, kCommandTimeoutMs);
 }
 
 }  // namespace millrace::broker

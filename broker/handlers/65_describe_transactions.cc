@@ -1,7 +1,8 @@
 #include "broker/handlers/65_describe_transactions.h"
 
-#include "broker/handlers/repeat_limit.h"
-#include "broker/handlers/transaction_call.h"
+#include "broker/handler_support/repeat_limit.h"
+#include "broker/handler_support/transaction_forwarding.h"
+#include "broker/requests/fan_out_request.h"
 
 namespace millrace::broker {
 
@@ -9,33 +10,33 @@ using kafka::KafkaError;
 
 namespace {
 
-class DescribingTransactions final : public Gathering<DescribeTransactionAnswer> {
+class PendingDescribeTransactions final : public FanOutRequest<TransactionStateResponse> {
  public:
-  DescribingTransactions(Call call, std::vector<std::string> ids)
-      : Gathering(std::move(call), ids.size()), ids_(std::move(ids)) {}
+  PendingDescribeTransactions(Call call, std::vector<std::string> ids)
+      : FanOutRequest(std::move(call), ids.size()), ids_(std::move(ids)) {}
 
-  void refuse(std::size_t slot, KafkaError error) { answers_[slot].error = error; }
+  void refuse(std::size_t slot, KafkaError error) { responses_[slot].error = error; }
 
-  void finish(Desk& desk) override {
+  void finish(HandlerContext& context) override {
     kafka::DescribeTransactionsResponse response;
     for (std::size_t slot = 0; slot < ids_.size(); ++slot) {
       auto& row = response.transaction_states.emplace_back();
       row.transactional_id = ids_[slot];
-      row.error_code = answers_[slot].error;
-      if (row.error_code == KafkaError::kNone) fill(desk, answers_[slot].transaction, row);
+      row.error_code = responses_[slot].error;
+      if (row.error_code == KafkaError::kNone) fill(context, responses_[slot].transaction, row);
     }
-    desk.reply(call_, response);
+    context.reply(call_, response);
   }
 
  private:
-  void fill(Desk& desk, const Transaction& transaction,
+  void fill(HandlerContext& context, const Transaction& transaction,
             kafka::DescribeTransactionsResponse::TransactionState& row) const {
     row.transaction_state = name_of(transaction.state);
     row.transaction_timeout_ms = transaction.timeout_ms;
     row.transaction_start_time_ms = transaction.started_at;
     row.producer_id = transaction.producer.id;
     row.producer_epoch = transaction.producer.epoch;
-    const Access access = desk.access(call_).unaudited();
+    const Access access = context.access(call_).unaudited();
     for (const auto& [id, topic] : transaction.partitions) {
       if (!access.topic(Operation::kDescribe, topic)) continue;
       if (row.topics.empty() || row.topics.back().topic != topic)
@@ -49,16 +50,16 @@ class DescribingTransactions final : public Gathering<DescribeTransactionAnswer>
 
 }  // namespace
 
-void start_describe_transactions(Desk& desk, Call call,
+void start_describe_transactions(HandlerContext& context, Call call,
                                  kafka::DescribeTransactionsRequest request) {
-  const Token token = desk.next_token();
+  const Token token = context.pending().next_token();
   auto describing =
-      std::make_unique<DescribingTransactions>(std::move(call), request.transactional_ids);
-  const Access access = desk.access(describing->call());
+      std::make_unique<PendingDescribeTransactions>(std::move(call), request.transactional_ids);
+  const Access access = context.access(describing->call());
   RepeatLimit<std::string> repeats;
   for (std::uint32_t slot = 0; slot < request.transactional_ids.size(); ++slot) {
     std::string& id = request.transactional_ids[slot];
-    const TransactionPlace place = find_transaction(desk.metadata(), id);
+    const TransactionPlace place = find_transaction(context.metadata(), id);
     if (!access.transactional_id(Operation::kDescribe, id)) {
       describing->refuse(slot, KafkaError::kTransactionalIdAuthorizationFailed);
     } else if (place.error != KafkaError::kNone) {
@@ -67,12 +68,13 @@ void start_describe_transactions(Desk& desk, Call call,
       describing->refuse(slot, KafkaError::kInvalidRequest);
     } else {
       describing->expect();
-      desk.ask(desk.owner_of(place.id),
-               DescribeTransactionAsk{desk.asker(token), slot, place.id, std::move(id)});
+      context.send_to_shard(
+          context.owner_of(place.id),
+          TransactionStateRequest{context.reply_address(token), slot, place.id, std::move(id)});
     }
   }
-  if (describing->is_complete()) return describing->finish(desk);
-  desk.keep(token, std::move(describing));
+  if (describing->is_complete()) return describing->finish(context);
+  context.pending().add(token, std::move(describing));
 }
 
 }  // namespace millrace::broker

@@ -1,10 +1,11 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/describe_transactions.h"
 
 namespace millrace::broker {
 
-void start_describe_transactions(Desk& desk, Call call, kafka::DescribeTransactionsRequest request);
+void start_describe_transactions(HandlerContext& context, Call call,
+                                 kafka::DescribeTransactionsRequest request);
 
 }  // namespace millrace::broker

@@ -7,6 +7,8 @@
 #include <set>
 #include <utility>
 
+#include "broker/requests/fan_out_request.h"
+
 namespace millrace::broker {
 
 using kafka::KafkaError;
@@ -26,10 +28,10 @@ bool is_open(TransactionState state) {
          state == TransactionState::kPrepareAbort;
 }
 
-class ListingTransactions final : public Gathering<ListTransactionsAnswer> {
+class PendingListTransactions final : public FanOutRequest<ShardTransactionsResponse> {
  public:
-  ListingTransactions(Call call, std::size_t shards, kafka::ListTransactionsRequest request)
-      : Gathering(std::move(call), shards),
+  PendingListTransactions(Call call, std::size_t shards, kafka::ListTransactionsRequest request)
+      : FanOutRequest(std::move(call), shards),
         request_(std::move(request)),
         states_(request_.state_filters.begin(), request_.state_filters.end()),
         producers_(request_.producer_id_filters.begin(), request_.producer_id_filters.end()),
@@ -37,16 +39,17 @@ class ListingTransactions final : public Gathering<ListTransactionsAnswer> {
 
   [[nodiscard]] bool has_valid_pattern() const { return pattern_.ok(); }
 
-  void finish(Desk& desk) override {
+  void finish(HandlerContext& context) override {
     kafka::ListTransactionsResponse response;
     std::ranges::remove_copy_if(states_, std::back_inserter(response.unknown_state_filters),
                                 is_transaction_state);
-    const Access access = desk.access(call_).unaudited();
-    const bool is_for_own_command = desk.software(call_.id.connection).name == kOwnSoftware;
-    for (ListTransactionsAnswer& answer : answers_) {
+    const Access access = context.access(call_).unaudited();
+    const bool is_for_own_command =
+        context.clients().software(call_.id.connection).name == kOwnSoftware;
+    for (ShardTransactionsResponse& answer : responses_) {
       if (answer.is_loading) response.error_code = KafkaError::kCoordinatorLoadInProgress;
       for (ListedTransaction& each : answer.transactions) {
-        if (!is_wanted(each, desk.now().wall) ||
+        if (!is_wanted(each, context.now().wall) ||
             !access.transactional_id(Operation::kDescribe, each.transactional_id))
           continue;
         auto& row = response.transaction_states.emplace_back();
@@ -54,11 +57,11 @@ class ListingTransactions final : public Gathering<ListTransactionsAnswer> {
         row.producer_id = each.producer_id;
         row.transaction_state = name_of(each.state);
         if (is_for_own_command && is_open(each.state) && each.started_at != kNoTimestamp)
-          row.open_ms = std::max<std::int64_t>(0, desk.now().wall - each.started_at);
+          row.open_ms = std::max<std::int64_t>(0, context.now().wall - each.started_at);
       }
     }
     if (response.error_code != KafkaError::kNone) response.transaction_states.clear();
-    desk.reply(call_, response);
+    context.reply(call_, response);
   }
 
  private:
@@ -77,20 +80,23 @@ class ListingTransactions final : public Gathering<ListTransactionsAnswer> {
 
 }  // namespace
 
-void start_list_transactions(Desk& desk, Call call, kafka::ListTransactionsRequest request) {
-  const std::size_t shards = desk.config().shard_count;
-  auto listing = std::make_unique<ListingTransactions>(std::move(call), shards, std::move(request));
+void start_list_transactions(HandlerContext& context, Call call,
+                             kafka::ListTransactionsRequest request) {
+  const std::size_t shards = context.config().shard_count;
+  auto listing =
+      std::make_unique<PendingListTransactions>(std::move(call), shards, std::move(request));
   if (!listing->has_valid_pattern()) {
     kafka::ListTransactionsResponse refusal;
     refusal.error_code = KafkaError::kInvalidRegularExpression;
-    return desk.reply(listing->call(), refusal);
+    return context.reply(listing->call(), refusal);
   }
-  const Token token = desk.next_token();
+  const Token token = context.pending().next_token();
   for (std::uint16_t shard = 0; std::cmp_less(shard, shards); ++shard) {
     listing->expect();
-    desk.ask(ShardIndex(shard), ListTransactionsAsk{desk.asker(token), shard});
+    context.send_to_shard(ShardIndex(shard),
+                          ShardTransactionsRequest{context.reply_address(token), shard});
   }
-  desk.keep(token, std::move(listing));
+  context.pending().add(token, std::move(listing));
 }
 
 }  // namespace millrace::broker

@@ -8,7 +8,7 @@
 
 #include "base/utf8.h"
 #include "broker/groups/consumer/consumer_heartbeat.h"
-#include "broker/handlers/group_call.h"
+#include "broker/handler_support/group_forwarding.h"
 #include "broker/limits.h"
 #include "controller/metadata/codec.h"
 
@@ -61,14 +61,14 @@ std::string malformation_of(const ConsumerGroupHeartbeatRequest& request, std::i
   return "";
 }
 
-std::optional<GroupRefusal> check_heartbeat(Desk& desk, const Call& call,
+std::optional<GroupRefusal> check_heartbeat(HandlerContext& context, const Call& call,
                                             const ConsumerGroupHeartbeatRequest& request) {
-  if (!desk.metadata().image().features().contains(controller::kGroupFeature)) {
+  if (!context.metadata().image().features().contains(controller::kGroupFeature)) {
     return GroupRefusal{KafkaError::kUnsupportedVersion,
                         "this cluster does not allow group.protocol=consumer yet; an operator "
                         "allows it with: millrace feature raise group.version"};
   }
-  const Access access = desk.access(call);
+  const Access access = context.access(call);
   if (!access.group(Operation::kRead, request.group_id))
     return GroupRefusal{KafkaError::kGroupAuthorizationFailed, "not allowed to read in this group"};
   if (std::string why = malformation_of(request, call.version); !why.empty())
@@ -87,11 +87,12 @@ std::optional<GroupRefusal> check_heartbeat(Desk& desk, const Call& call,
 
 }  // namespace
 
-void start_consumer_group_heartbeat(Desk& desk, Call call, ConsumerGroupHeartbeatRequest request) {
+void start_consumer_group_heartbeat(HandlerContext& context, Call call,
+                                    ConsumerGroupHeartbeatRequest request) {
   using Response = kafka::ConsumerGroupHeartbeatResponse;
-  if (const auto refusal = check_heartbeat(desk, call, request))
-    return desk.reply(call, std::get<Response>(heartbeat_refusal(*refusal)));
-  pass_to_group<Response>(desk, std::move(call), std::move(request));
+  if (const auto refusal = check_heartbeat(context, call, request))
+    return context.reply(call, std::get<Response>(heartbeat_refusal(*refusal)));
+  forward_to_group_coordinator<Response>(context, std::move(call), std::move(request));
 }
 
 }  // namespace millrace::broker

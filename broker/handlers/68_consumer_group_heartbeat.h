@@ -1,11 +1,11 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/consumer_group_heartbeat.h"
 
 namespace millrace::broker {
 
-void start_consumer_group_heartbeat(Desk& desk, Call call,
+void start_consumer_group_heartbeat(HandlerContext& context, Call call,
                                     kafka::ConsumerGroupHeartbeatRequest request);
 
 }  // namespace millrace::broker

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "broker/handlers/describing_groups.h"
+#include "broker/handler_support/pending_describe_groups.h"
 
 namespace millrace::broker {
 
@@ -33,10 +33,11 @@ void hide_if_topic_denied(const Access& access,
 
 }  // namespace
 
-void start_consumer_group_describe(Desk& desk, Call call,
+void start_consumer_group_describe(HandlerContext& context, Call call,
                                    kafka::ConsumerGroupDescribeRequest request) {
   describe_groups<ConsumerGroupDescribeResponse, DescribeConsumerGroup>(
-      desk, call, request.group_ids, request.include_authorized_operations, hide_if_topic_denied);
+      context, call, request.group_ids, request.include_authorized_operations,
+      hide_if_topic_denied);
 }
 
 }  // namespace millrace::broker

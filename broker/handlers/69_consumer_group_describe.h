@@ -1,11 +1,11 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/consumer_group_describe.h"
 
 namespace millrace::broker {
 
-void start_consumer_group_describe(Desk& desk, Call call,
+void start_consumer_group_describe(HandlerContext& context, Call call,
                                    kafka::ConsumerGroupDescribeRequest request);
 
 }  // namespace millrace::broker

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "broker/handlers/config_resource.h"
+#include "broker/handler_support/config_resource.h"
 
 namespace millrace::broker {
 
@@ -35,32 +35,33 @@ bool is_known_type(std::int8_t type) {
 
 }  // namespace
 
-void start_list_config_resources(Desk& desk, Call call, kafka::ListConfigResourcesRequest request) {
+void start_list_config_resources(HandlerContext& context, Call call,
+                                 kafka::ListConfigResourcesRequest request) {
   ListConfigResourcesResponse refusal;
-  if (!desk.access(call).cluster(Operation::kDescribeConfigs)) {
+  if (!context.access(call).cluster(Operation::kDescribeConfigs)) {
     refusal.error_code = KafkaError::kClusterAuthorizationFailed;
-    desk.reply(call, refusal);
+    context.reply(call, refusal);
     return;
   }
   auto types = std::move(request.resource_types);
   if (!std::all_of(types.begin(), types.end(), is_known_type)) {
     refusal.error_code = KafkaError::kUnsupportedVersion;
-    desk.reply(call, refusal);
+    context.reply(call, refusal);
     return;
   }
   // Version 0 could only ask for client metrics, of which there are none.
   if (call.version == 0) types = {kClientMetricsResource};
   ResourceListing listing(std::move(types));
-  for (const controller::Topic* topic : desk.metadata().image().topics()) {
+  for (const controller::Topic* topic : context.metadata().image().topics()) {
     listing.add(kTopicResource, topic->name);
   }
-  for (const auto& [id, broker] : desk.metadata().image().brokers()) {
+  for (const auto& [id, broker] : context.metadata().image().brokers()) {
     listing.add(kBrokerResource, to_string(id));
-    if (desk.config().loggers != nullptr) listing.add(kBrokerLoggerResource, to_string(id));
+    if (context.config().loggers != nullptr) listing.add(kBrokerLoggerResource, to_string(id));
   }
-  for (const auto& [group, configs] : desk.metadata().image().group_configs())
+  for (const auto& [group, configs] : context.metadata().image().group_configs())
     listing.add(kGroupResource, group);
-  desk.reply(call, listing.response);
+  context.reply(call, listing.response);
 }
 
 }  // namespace millrace::broker

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "broker/handlers/lookup.h"
+#include "broker/handler_support/lookup.h"
 
 namespace millrace::broker {
 
@@ -19,9 +19,9 @@ constexpr std::int32_t kPartitionsMax = 2'000;
 /// Fills one page, topics in the order of their names.
 class Page {
  public:
-  Page(Desk& desk, const Call& call, const DescribeTopicPartitionsRequest& request)
-      : metadata_(desk.metadata()),
-        access_(desk.access(call)),
+  Page(HandlerContext& context, const Call& call, const DescribeTopicPartitionsRequest& request)
+      : metadata_(context.metadata()),
+        access_(context.access(call)),
         left_(std::clamp(request.response_partition_limit, 1, kPartitionsMax)) {
     if (request.cursor) {
       first_topic_ = request.cursor->topic_name;
@@ -109,9 +109,9 @@ class Page {
 
 }  // namespace
 
-void start_describe_topic_partitions(Desk& desk, Call call,
+void start_describe_topic_partitions(HandlerContext& context, Call call,
                                      DescribeTopicPartitionsRequest request) {
-  desk.reply(call, Page(desk, call, request).fill(request));
+  context.reply(call, Page(context, call, request).fill(request));
 }
 
 }  // namespace millrace::broker

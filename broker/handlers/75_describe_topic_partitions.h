@@ -1,11 +1,11 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/describe_topic_partitions.h"
 
 namespace millrace::broker {
 
-void start_describe_topic_partitions(Desk& desk, Call call,
+void start_describe_topic_partitions(HandlerContext& context, Call call,
                                      kafka::DescribeTopicPartitionsRequest request);
 
 }  // namespace millrace::broker

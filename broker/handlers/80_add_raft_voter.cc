@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "broker/handlers/raft_voter.h"
+#include "broker/handler_support/raft_voter.h"
 
 namespace millrace::broker {
 
@@ -43,18 +43,18 @@ std::optional<std::string> contradiction(const controller::Broker* voter,
 
 }  // namespace
 
-void start_add_raft_voter(Desk& desk, Call call, kafka::AddRaftVoterRequest request) {
+void start_add_raft_voter(HandlerContext& context, Call call, kafka::AddRaftVoterRequest request) {
   using Response = kafka::AddRaftVoterResponse;
   const controller::AddVoter add{request.voter_id, request.voter_directory_id,
                                  request.ack_when_committed};
-  if (!check_alters_this_cluster<Response>(desk, call, request.cluster_id)) return;
-  if (!check_names_voter<Response>(desk, call, add.id, add.directory)) return;
-  const controller::Broker* const voter = desk.metadata().image().broker(add.id);
+  if (!check_alters_this_cluster<Response>(context, call, request.cluster_id)) return;
+  if (!check_names_voter<Response>(context, call, add.id, add.directory)) return;
+  const controller::Broker* const voter = context.metadata().image().broker(add.id);
   if (auto wrong = contradiction(voter, request.listeners)) {
-    refuse<Response>(desk, call, KafkaError::kInvalidRequest, std::move(*wrong));
+    refuse<Response>(context, call, KafkaError::kInvalidRequest, std::move(*wrong));
     return;
   }
-  submit_and_keep(desk, std::make_unique<OneAnswer<Response>>(call, voter_error),
+  submit_and_wait(context, std::make_unique<SimpleControllerRequest<Response>>(call, voter_error),
                   controller::QuorumCommand{add}, request.timeout_ms);
 }
 

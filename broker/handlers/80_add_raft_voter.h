@@ -1,10 +1,10 @@
 #pragma once
 
-#include "broker/handlers/desk.h"
+#include "broker/requests/handler_context.h"
 #include "proto/kafka/messages/add_raft_voter.h"
 
 namespace millrace::broker {
 
-void start_add_raft_voter(Desk& desk, Call call, kafka::AddRaftVoterRequest request);
+void start_add_raft_voter(HandlerContext& context, Call call, kafka::AddRaftVoterRequest request);
 
 }  // namespace millrace::broker

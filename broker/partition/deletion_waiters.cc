@@ -5,7 +5,7 @@ namespace millrace::broker {
 void DeletionWaiters::answer_if(const std::function<bool(Waiter&)>& take, ShardOutput& outbox) {
   for (Waiter& waiter : std::exchange(waiters_, {})) {
     if (take(waiter)) {
-      outbox.send(waiter.asker, std::move(waiter.answer));
+      outbox.send(waiter.reply_to, std::move(waiter.answer));
     } else {
       waiters_.push_back(std::move(waiter));
     }

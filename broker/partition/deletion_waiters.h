@@ -13,8 +13,8 @@ namespace millrace::broker {
 class DeletionWaiters {
  public:
   struct Waiter {
-    ShardIndex asker;
-    DeleteRecordsAnswer answer;
+    ShardIndex reply_to;
+    AdvanceLogStartResponse answer;
     Offset upto;
     MonotonicTime deadline;
   };

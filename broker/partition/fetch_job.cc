@@ -21,7 +21,7 @@ std::size_t FetchJob::left() const {
   return ask_.max_bytes > bytes_ ? ask_.max_bytes - bytes_ : 0;
 }
 
-std::size_t FetchJob::room_for(const FetchPart& part) const {
+std::size_t FetchJob::room_for(const PartitionFetch& part) const {
   // A plan returns one whole batch at least: a partition whose first batch is larger than the
   // client's limit for a partition would never be read otherwise.
   return full_ || left() == 0 ? 0 : std::max<std::size_t>(1, std::min(part.max_bytes, left()));
@@ -29,10 +29,10 @@ std::size_t FetchJob::room_for(const FetchPart& part) const {
 
 std::optional<storage::ReadPlan> FetchJob::run(const Find& find, storage::ReadMemory& memory) {
   while (next_ < ask_.parts.size()) {
-    const FetchPart& part = ask_.parts[next_];
+    const PartitionFetch& part = ask_.parts[next_];
     Partition* const partition = find(part.id);
     if (partition == nullptr) {
-      FetchedPart missing;
+      PartitionFetchResult missing;
       missing.slot = part.slot;
       missing.error = Error{ErrorCode::kNotLeaderOrFollower, "the partition is not on this node"};
       answer_.parts.push_back(std::move(missing));
@@ -69,7 +69,7 @@ void FetchJob::on_read(const Find& find, Result<storage::ReadResult> read) {
 
 /// Returns false if no record is left and the partition has more batches, in the next segment for
 /// example. The part then starts behind the empty ones.
-bool FetchJob::hide_empty_batches(storage::ReadResult& read, FetchedPart& part) {
+bool FetchJob::hide_empty_batches(storage::ReadResult& read, PartitionFetchResult& part) {
   BytesChain with_records = kafka::without_empty_batches(read.bytes);
   if (!with_records.empty()) {
     read.bytes = std::move(with_records);
@@ -86,7 +86,7 @@ bool FetchJob::hide_empty_batches(storage::ReadResult& read, FetchedPart& part) 
 
 void FetchJob::take(const Partition& partition, Partition::ReadStart start,
                     Result<storage::ReadResult> read) {
-  FetchedPart part = std::move(start.part);
+  PartitionFetchResult part = std::move(start.part);
   if (!read) {
     const bool is_unreadable = says_unreadable(read.error());
     if (is_unreadable) unreadable_.push_back({partition.id(), start.plan->from, read.error()});

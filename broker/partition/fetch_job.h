@@ -10,15 +10,16 @@
 
 namespace millrace::broker {
 
-/// One FetchAsk being filled, partition after partition, so that later ones know what room is left.
-/// It stops at the first read that has to wait for the disk and goes on when that is done: a fetch
-/// has at most one such read under way.
+/// One ShardFetchRequest being filled, partition after partition, so that later ones know what room
+/// is left. It stops at the first read that has to wait for the disk and goes on when that is done:
+/// a fetch has at most one such read under way.
 class FetchJob {
  public:
   /// Null when the partition is not on this shard.
   using Find = std::function<Partition*(const TopicPartitionId&)>;
 
-  explicit FetchJob(FetchAsk ask) : ask_(std::move(ask)), answer_{ask_.asker.token, {}} {}
+  explicit FetchJob(ShardFetchRequest ask)
+      : ask_(std::move(ask)), answer_{ask_.reply_to.token, {}} {}
 
   /// Goes on as far as the page cache allows. The plan of the read to wait for, or nothing when the
   /// answer is complete.
@@ -26,22 +27,22 @@ class FetchJob {
   /// The read that run() asked for is done; run() again.
   void on_read(const Find& find, Result<storage::ReadResult> read);
 
-  [[nodiscard]] ShardIndex asker() const { return ask_.asker.shard; }
-  FetchAnswer take_answer() { return std::move(answer_); }
+  [[nodiscard]] ShardIndex reply_shard() const { return ask_.reply_to.shard; }
+  ShardFetchResponse take_answer() { return std::move(answer_); }
   /// Why records that are there were not read, as the disk or their checksums said.
   std::vector<Unreadable> take_unreadable() { return std::exchange(unreadable_, {}); }
 
  private:
   /// What the answer may still take.
   [[nodiscard]] std::size_t left() const;
-  [[nodiscard]] std::size_t room_for(const FetchPart& part) const;
+  [[nodiscard]] std::size_t room_for(const PartitionFetch& part) const;
   /// Goes to the next part, unless this one has to be read on from a later offset.
   void take(const Partition& partition, Partition::ReadStart start,
             Result<storage::ReadResult> read);
-  bool hide_empty_batches(storage::ReadResult& read, FetchedPart& part);
+  bool hide_empty_batches(storage::ReadResult& read, PartitionFetchResult& part);
 
-  FetchAsk ask_;
-  FetchAnswer answer_;
+  ShardFetchRequest ask_;
+  ShardFetchResponse answer_;
   std::vector<Unreadable> unreadable_;
   std::size_t next_ = 0;
   std::size_t bytes_ = 0;

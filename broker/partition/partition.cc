@@ -78,7 +78,7 @@ void Partition::on_replaceable(ShardOutput& outbox) {
 }
 
 /// Whether the partition takes records from clients now: this is decided nowhere else.
-Status Partition::check_append(const AppendAsk& ask) const {
+Status Partition::check_append(const AppendRequest& ask) const {
   RETURN_IF_ERROR(check_leader(ask.leader_epoch));
   RETURN_IF_ERROR(check_contact());
   if (hand_over_) {
@@ -98,15 +98,16 @@ Status Partition::check_append(const AppendAsk& ask) const {
   return ask.marker ? check_marker(*ask.marker) : Status();
 }
 
-void Partition::refuse(const AppendAsk& ask, Error error, ShardOutput& outbox) const {
+void Partition::refuse(const AppendRequest& ask, Error error, ShardOutput& outbox) const {
   // A leader that was replaced lacks what its producers have sent to the new one since.
   if (error.code == ErrorCode::kOutOfOrderSequence && !followers_.is_followed())
     error.code = ErrorCode::kNotLeaderOrFollower;
-  outbox.send(ask.asker.shard, AppendAnswer{ask.asker.token, ask.slot, std::move(error), kNoOffset,
-                                            kNoTimestamp, log_ ? log_->log_start() : kNoOffset});
+  outbox.send(ask.reply_to.shard,
+              AppendResponse{ask.reply_to.token, ask.slot, std::move(error), kNoOffset,
+                             kNoTimestamp, log_ ? log_->log_start() : kNoOffset});
 }
 
-void Partition::append(AppendAsk ask, Now now, ShardOutput& outbox) {
+void Partition::append(AppendRequest ask, Now now, ShardOutput& outbox) {
   if (Status allowed = check_append(ask); !allowed)
     return refuse(ask, std::move(allowed).error(), outbox);
   if (ask.transaction && needs_verification(ask.batch.header))
@@ -115,7 +116,7 @@ void Partition::append(AppendAsk ask, Now now, ShardOutput& outbox) {
 }
 
 /// Requires: check_append() allows it.
-void Partition::store(AppendAsk ask, Now now, ShardOutput& outbox) {
+void Partition::store(AppendRequest ask, Now now, ShardOutput& outbox) {
   if (ask.follows_first_batch && log_->producers().find(ask.batch.header.producer_id) == nullptr) {
     // Not "out of order", which ends a producer that this log has forgotten.
     return refuse(
@@ -137,19 +138,19 @@ void Partition::store(AppendAsk ask, Now now, ShardOutput& outbox) {
     verification_.ask_again(ask.marker->marker.producer.id);
     ask_coordinators(outbox);
   }
-  AppendAnswer answer{ask.asker.token,     ask.slot,         {}, stored->first_offset,
-                      stored->append_time, log_->log_start()};
+  AppendResponse answer{ask.reply_to.token,  ask.slot,         {}, stored->first_offset,
+                        stored->append_time, log_->log_start()};
   const Offset end = stored->last_offset + 1;
   if (!stored->duplicate) {
     unwritten_.push_back({end, bytes});
     uncommitted_.push_back({end, bytes});
     unwritten_bytes_ += bytes;
   }
-  waiters_.add({ask.asker, std::move(answer), end, ask.acks, ask.deadline, is_idempotent});
+  waiters_.add({ask.reply_to, std::move(answer), end, ask.acks, ask.deadline, is_idempotent});
   if (stored->duplicate) advance(now, outbox);
 }
 
-Partition::ReadStart Partition::begin_read(const FetchPart& part, const FetchAsk& ask,
+Partition::ReadStart Partition::begin_read(const PartitionFetch& part, const ShardFetchRequest& ask,
                                            std::size_t max_bytes) {
   ReadStart start;
   start.part.slot = part.slot;
@@ -194,7 +195,7 @@ bool Partition::knows_end() const {
 }
 
 std::optional<storage::LeaderEpochCache::EpochEnd> Partition::divergence(
-    const FetchPart& ask) const {
+    const PartitionFetch& ask) const {
   if (ask.last_fetched_epoch == kNoLeaderEpoch) return std::nullopt;
   const auto end = log_->epochs().end_of(ask.last_fetched_epoch, log_->log_end());
   if (end.epoch == ask.last_fetched_epoch && end.end_offset >= ask.offset) return std::nullopt;
@@ -210,12 +211,13 @@ bool Partition::is_outdated(const storage::ReadPlan& plan) const {
   return !log_ || log_->outdated(plan);
 }
 
-std::variant<OffsetAnswer, FindByTime> Partition::find_offset(const OffsetAsk& ask) {
+std::variant<OffsetLookupResponse, FindByTime> Partition::find_offset(
+    const OffsetLookupRequest& ask) {
   constexpr std::int64_t kLatest = -1;
   constexpr std::int64_t kEarliest = -2;
   constexpr std::int64_t kMaxTimestamp = -3;
   constexpr std::int64_t kEarliestLocal = -4;
-  OffsetAnswer answer{ask.asker.token, ask.slot, {}, {}};
+  OffsetLookupResponse answer{ask.reply_to.token, ask.slot, {}, {}};
   const Status allowed = check_reader(ask.current_leader_epoch, ask.from_follower);
   const Offset end = ask.read_committed ? last_stable_offset() : high_watermark_;
   TimestampMs wanted(ask.timestamp);
@@ -250,8 +252,8 @@ std::variant<OffsetAnswer, FindByTime> Partition::find_offset(const OffsetAsk& a
   return answer;
 }
 
-EpochAnswer Partition::end_of_epoch(const EpochAsk& ask) const {
-  EpochAnswer answer{ask.asker.token, ask.slot, {}, {kNoLeaderEpoch, kNoOffset}};
+EpochEndResponse Partition::end_of_epoch(const EpochEndRequest& ask) const {
+  EpochEndResponse answer{ask.reply_to.token, ask.slot, {}, {kNoLeaderEpoch, kNoOffset}};
   const Status allowed = check_leader(ask.current_leader_epoch);
   if (!allowed) {
     answer.error = allowed.error();
@@ -270,8 +272,8 @@ EpochAnswer Partition::end_of_epoch(const EpochAsk& ask) const {
 }
 
 /// Every replica remembers them.
-ProducersAnswer Partition::producers(const ProducersAsk& ask) const {
-  ProducersAnswer answer{ask.asker.token, ask.slot, {}, {}};
+ProducerStateResponse Partition::producers(const ProducerStateRequest& ask) const {
+  ProducerStateResponse answer{ask.reply_to.token, ask.slot, {}, {}};
   if (const Status allowed = check_log(); !allowed) {
     answer.error = allowed.error();
   } else {
@@ -296,15 +298,15 @@ Status Partition::check_deletion(Offset asked, Offset upto) const {
               fmt::format("offset {} is outside [0, {}]", asked.value(), high_watermark_.value()));
 }
 
-void Partition::delete_records(const DeleteRecordsAsk& ask, ShardOutput& outbox) {
-  DeleteRecordsAnswer answer{ask.asker.token, ask.slot, {}, kNoOffset};
+void Partition::delete_records(const AdvanceLogStartRequest& ask, ShardOutput& outbox) {
+  AdvanceLogStartResponse answer{ask.reply_to.token, ask.slot, {}, kNoOffset};
   const Offset upto = ask.offset == kNoOffset ? high_watermark_ : ask.offset;
   if (const Status allowed = check_deletion(ask.offset, upto); !allowed) {
     answer.error = allowed.error();
-    return outbox.send(ask.asker.shard, std::move(answer));
+    return outbox.send(ask.reply_to.shard, std::move(answer));
   }
   log_->delete_records(upto);
-  deletions_.add({ask.asker.shard, std::move(answer), upto, ask.deadline});
+  deletions_.add({ask.reply_to.shard, std::move(answer), upto, ask.deadline});
   send_ends(outbox);
   complete_deletions(outbox);
 }
@@ -485,7 +487,7 @@ std::vector<storage::WriteOp> Partition::take_ops() {
 }
 
 ProduceWaiters::Answer Partition::answers(ShardOutput& outbox) const {
-  return [&outbox](ShardIndex to, AppendAnswer answer) { outbox.send(to, std::move(answer)); };
+  return [&outbox](ShardIndex to, AppendResponse answer) { outbox.send(to, std::move(answer)); };
 }
 
 bool Partition::is_offline() const {

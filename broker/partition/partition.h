@@ -79,28 +79,29 @@ class Partition {
   [[nodiscard]] bool awaits_followers() const;
 
   /// Answers through the outbox, at once or when its acks are there.
-  void append(AppendAsk ask, Now now, ShardOutput& outbox);
+  void append(AppendRequest ask, Now now, ShardOutput& outbox);
 
   /// One partition of a fetch: the answer but for its records, and the plan to read those.
   struct ReadStart {
-    FetchedPart part;
+    PartitionFetchResult part;
     std::optional<storage::ReadPlan> plan;
   };
-  ReadStart begin_read(const FetchPart& part, const FetchAsk& ask, std::size_t max_bytes);
+  ReadStart begin_read(const PartitionFetch& part, const ShardFetchRequest& ask,
+                       std::size_t max_bytes);
   void keep_index(const storage::ReadPlan& plan, std::shared_ptr<storage::SegmentIndex> index);
   /// The log cut or deleted what the plan is about: plan again.
   [[nodiscard]] bool is_outdated(const storage::ReadPlan& plan) const;
 
   /// An answer, or the search that finds it.
-  std::variant<OffsetAnswer, FindByTime> find_offset(const OffsetAsk& ask);
-  [[nodiscard]] EpochAnswer end_of_epoch(const EpochAsk& ask) const;
+  std::variant<OffsetLookupResponse, FindByTime> find_offset(const OffsetLookupRequest& ask);
+  [[nodiscard]] EpochEndResponse end_of_epoch(const EpochEndRequest& ask) const;
   /// Whether everything that earlier leaders left is committed. Before that a new leader does not
   /// know the end of what clients may see.
   [[nodiscard]] bool knows_end() const;
-  [[nodiscard]] ProducersAnswer producers(const ProducersAsk& ask) const;
+  [[nodiscard]] ProducerStateResponse producers(const ProducerStateRequest& ask) const;
   /// Answers through the outbox, when all replicas that may lead next have made the new log start
   /// durable.
-  void delete_records(const DeleteRecordsAsk& ask, ShardOutput& outbox);
+  void delete_records(const AdvanceLogStartRequest& ask, ShardOutput& outbox);
 
   void on_event(const storage::LogWritten& event, Now now, ShardOutput& outbox);
   void on_event(const storage::LogDurable& event, Now now, ShardOutput& outbox);
@@ -113,10 +114,10 @@ class Partition {
 
   // As one replica of several: partition_replica.cc.
 
-  void on_replica(NodeId from, const AttachReplica& ask, Now now, ShardOutput& outbox);
-  void on_replica(NodeId from, const AckReplica& ack, Now now, ShardOutput& outbox);
+  void on_replica(NodeId from, const AttachRequest& ask, Now now, ShardOutput& outbox);
+  void on_replica(NodeId from, const ReplicaAck& ack, Now now, ShardOutput& outbox);
   void on_replica(NodeId from, const GroupProgress& progress, Now now, ShardOutput& outbox);
-  void on_replica(NodeId from, const AttachAnswer& answer, Now now, ShardOutput& outbox);
+  void on_replica(NodeId from, const AttachResponse& answer, Now now, ShardOutput& outbox);
   void on_replica(NodeId from, const ReplicaData& data, Now now, ShardOutput& outbox);
   void on_stream(const ReplicaStreamChanged& changed, Now now, ShardOutput& outbox);
   void on_cut(Result<storage::Cut> cut, Now now, ShardOutput& outbox);
@@ -137,7 +138,7 @@ class Partition {
   void restart_lag_clock(NodeId follower, MonotonicTime now) {
     followers_.restart_lag_clock(follower, now);
   }
-  void on_isr_answer(const IsrAnswer& answer) { followers_.on_answer(answer); }
+  void on_isr_answer(const IsrChangeResult& answer) { followers_.on_answer(answer); }
 
   // Transactions: partition_transactions.cc.
 
@@ -165,7 +166,7 @@ class Partition {
 
   // For metrics: partition_stats.cc.
 
-  void on_replica(NodeId from, const LagAsk& ask, Now now, ShardOutput& outbox);
+  void on_replica(NodeId from, const LagRequest& ask, Now now, ShardOutput& outbox);
   /// Every second or so.
   void measure_write_rate(MonotonicTime now);
   [[nodiscard]] PartitionStats stats() const;
@@ -182,8 +183,8 @@ class Partition {
   [[nodiscard]] ScrubStats scrub_stats() const;
   /// Every second or so.
   void maybe_ask_for_scrub(MonotonicTime now, ShardOutput& outbox) const;
-  void on_replica(NodeId from, const ScrubAsk& ask, Now now, ShardOutput& outbox);
-  void on_replica(NodeId from, const ScrubAnswer& answer, Now now, ShardOutput& outbox);
+  void on_replica(NodeId from, const ScrubRequest& ask, Now now, ShardOutput& outbox);
+  void on_replica(NodeId from, const ScrubResponse& answer, Now now, ShardOutput& outbox);
 
   /// The record at `offset` is there and cannot be read. Remembered until the others can do without
   /// this replica.
@@ -268,15 +269,15 @@ class Partition {
   [[nodiscard]] Status check_leader(LeaderEpoch asked) const;
   /// ... or, for the node itself, whether a follower has a log to tell of.
   [[nodiscard]] Status check_reader(LeaderEpoch asked, bool from_follower) const;
-  [[nodiscard]] Status check_append(const AppendAsk& ask) const;
-  void store(AppendAsk ask, Now now, ShardOutput& outbox);
-  void refuse(const AppendAsk& ask, Error error, ShardOutput& outbox) const;
+  [[nodiscard]] Status check_append(const AppendRequest& ask) const;
+  void store(AppendRequest ask, Now now, ShardOutput& outbox);
+  void refuse(const AppendRequest& ask, Error error, ShardOutput& outbox) const;
   [[nodiscard]] bool needs_verification(const kafka::BatchHeader& header) const;
-  [[nodiscard]] Status check_parking(const AppendAsk& ask) const;
-  void park(AppendAsk ask, Now now, ShardOutput& outbox);
+  [[nodiscard]] Status check_parking(const AppendRequest& ask) const;
+  void park(AppendRequest ask, Now now, ShardOutput& outbox);
   void ask_coordinators(ShardOutput& outbox);
-  void refuse_parked(const std::vector<AppendAsk>& parked, kafka::KafkaError why, MonotonicTime now,
-                     ShardOutput& outbox);
+  void refuse_parked(const std::vector<AppendRequest>& parked, kafka::KafkaError why,
+                     MonotonicTime now, ShardOutput& outbox);
   void fail_parked(const Error& error, ShardOutput& outbox);
   [[nodiscard]] Status check_marker(const WriteMarker& write) const;
   /// An error while another replica may lead without this node knowing.
@@ -291,7 +292,7 @@ class Partition {
   /// Below it the groups of millrace.retention.groups have read every record.
   [[nodiscard]] Offset read_end_of_groups(MonotonicTime now) const;
   [[nodiscard]] std::optional<storage::LeaderEpochCache::EpochEnd> divergence(
-      const FetchPart& ask) const;
+      const PartitionFetch& ask) const;
   void change_role(const PartitionRole& role, Now now, ShardOutput& outbox);
   void take_role(const PartitionRole& role, Now now, ShardOutput& outbox);
   bool still_hands_over(MonotonicTime now);
@@ -325,7 +326,7 @@ class Partition {
   std::optional<HandOver> hand_over_;
   bool has_new_leader_ = false;
   /// Of followers that know a newer epoch than this replica: answered when it has that, too.
-  std::map<NodeId, AttachReplica> early_attaches_;
+  std::map<NodeId, AttachRequest> early_attaches_;
   Followers followers_;          // as leader
   SessionWithLeader following_;  // as follower
   Offset leader_log_start_{0};
@@ -363,7 +364,7 @@ class Partition {
   MonotonicTime next_damage_report_;
   bool has_new_damage_ = false;
   ReplicaScrub scrub_;
-  /// The last ScrubAnswer.
+  /// The last ScrubResponse.
   struct ScrubbedLeader {
     NodeId node = kNoNode;
     LeaderEpoch epoch = kNoLeaderEpoch;

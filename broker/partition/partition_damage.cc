@@ -67,7 +67,7 @@ bool Partition::needs_scrubbed_leader() const {
 
 bool Partition::has_scrubbed_leader(MonotonicTime now) const {
   return scrubbed_leader_.node == role_.leader && scrubbed_leader_.epoch == role_.leader_epoch &&
-         now - scrubbed_leader_.at < kScrubAnswerAgeMax;
+         now - scrubbed_leader_.at < kScrubResponseAgeMax;
 }
 
 void Partition::maybe_ask_for_scrub(MonotonicTime now, ShardOutput& outbox) const {
@@ -75,17 +75,17 @@ void Partition::maybe_ask_for_scrub(MonotonicTime now, ShardOutput& outbox) cons
       has_scrubbed_leader(now))
     return;
   outbox.replica_messages.emplace_back(role_.leader,
-                                       ScrubAsk{id_, role_.leader_epoch, SessionNumber(0)});
+                                       ScrubRequest{id_, role_.leader_epoch, SessionNumber(0)});
 }
 
-void Partition::on_replica(NodeId from, const ScrubAsk& ask, Now now, ShardOutput& outbox) {
+void Partition::on_replica(NodeId from, const ScrubRequest& ask, Now now, ShardOutput& outbox) {
   if (!check_leader(ask.leader_epoch) || !contains(role_.replicas, from) || !can_be_scrubbed())
     return;
   if (scrub_.verify(*log_, role_.leader_epoch, now))
-    outbox.replica_messages.emplace_back(from, ScrubAnswer{id_, role_.leader_epoch, ask.session});
+    outbox.replica_messages.emplace_back(from, ScrubResponse{id_, role_.leader_epoch, ask.session});
 }
 
-void Partition::on_replica(NodeId from, const ScrubAnswer& answer, Now now,
+void Partition::on_replica(NodeId from, const ScrubResponse& answer, Now now,
                            ShardOutput& /*outbox*/) {
   if (planted(Bug::kScrubAnswerIgnored)) return;
   scrubbed_leader_ = {from, answer.leader_epoch, now.mono};

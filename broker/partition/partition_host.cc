@@ -21,8 +21,9 @@ FetchJob::Find PartitionHost::finder() {
   return [this](const TopicPartitionId& id) { return find(id); };
 }
 
-void PartitionHost::tell(const std::vector<Asker>& askers) {
-  for (const Asker& asker : askers) outbox_.send(asker.shard, WatchFired{asker.token});
+void PartitionHost::tell(const std::vector<ReplyAddress>& askers) {
+  for (const ReplyAddress& reply_to : askers)
+    outbox_.send(reply_to.shard, WatchFired{reply_to.token});
 }
 
 /// After anything that happened to a partition: passes on what it wants done.
@@ -207,8 +208,8 @@ void PartitionHost::publish_offline(std::set<TopicPartitionId> offline) {
   }
 }
 
-void PartitionHost::on_ask(AppendAsk ask) {
-  AppendAnswer refusal{ask.asker.token, ask.slot, {}, kNoOffset, kNoTimestamp, kNoOffset};
+void PartitionHost::on_ask(AppendRequest ask) {
+  AppendResponse refusal{ask.reply_to.token, ask.slot, {}, kNoOffset, kNoTimestamp, kNoOffset};
   Partition* const partition = find(ask.id);
   if (partition == nullptr) {
     refusal.error = kNotHere;
@@ -218,14 +219,14 @@ void PartitionHost::on_ask(AppendAsk ask) {
                                       unwritten_bytes_)};
   }
   if (refusal.error) {
-    outbox_.send(ask.asker.shard, std::move(refusal));
+    outbox_.send(ask.reply_to.shard, std::move(refusal));
     return;
   }
   partition->append(std::move(ask), now_, outbox_);
   publish_changes(*partition);
 }
 
-void PartitionHost::on_ask(FetchAsk ask) {
+void PartitionHost::on_ask(ShardFetchRequest ask) {
   go_on(FetchJob(std::move(ask)));
 }
 
@@ -233,13 +234,13 @@ void PartitionHost::go_on(FetchJob job) {
   auto plan = job.run(finder(), read_memory_);
   for (auto& each : job.take_unreadable()) outbox_.unreadable.push_back(std::move(each));
   if (!plan) {
-    outbox_.send(job.asker(), job.take_answer());
+    outbox_.send(job.reply_shard(), job.take_answer());
     return;
   }
   start_cold(std::move(*plan), std::move(job));
 }
 
-void PartitionHost::on_ask(WatchAsk ask) {
+void PartitionHost::on_ask(WatchRequest ask) {
   std::vector<TopicPartitionId> parts;
   bool has_changed = false;
   for (const auto& [id, high_watermark] : ask.parts) {
@@ -251,25 +252,26 @@ void PartitionHost::on_ask(WatchAsk ask) {
     parts.push_back(id);
   }
   if (has_changed) {
-    tell({ask.asker});
+    tell({ask.reply_to});
   } else {
-    watches_.add(ask.asker, parts, ask.bytes);
+    watches_.add(ask.reply_to, parts, ask.bytes);
   }
 }
 
 void PartitionHost::on_ask(WatchCancel ask) {
-  watches_.cancel(ask.asker);
+  watches_.cancel(ask.reply_to);
 }
 
-void PartitionHost::on_ask(OffsetAsk ask) {
+void PartitionHost::on_ask(OffsetLookupRequest ask) {
   Partition* const partition = find(ask.id);
   if (partition == nullptr) {
-    outbox_.send(ask.asker.shard, OffsetAnswer{ask.asker.token, ask.slot, kNotHere, {}});
+    outbox_.send(ask.reply_to.shard,
+                 OffsetLookupResponse{ask.reply_to.token, ask.slot, kNotHere, {}});
     return;
   }
   auto found = partition->find_offset(ask);
-  if (auto* answer = std::get_if<OffsetAnswer>(&found)) {
-    outbox_.send(ask.asker.shard, std::move(*answer));
+  if (auto* answer = std::get_if<OffsetLookupResponse>(&found)) {
+    outbox_.send(ask.reply_to.shard, std::move(*answer));
     return;
   }
   auto& search = std::get<FindByTime>(found);
@@ -278,34 +280,35 @@ void PartitionHost::on_ask(OffsetAsk ask) {
              OffsetSearch{std::move(ask), std::move(plans), partition->knows_end()});
 }
 
-void PartitionHost::on_ask(EpochAsk ask) {
+void PartitionHost::on_ask(EpochEndRequest ask) {
   const Partition* const partition = find(ask.id);
-  outbox_.send(ask.asker.shard, partition != nullptr
-                                    ? partition->end_of_epoch(ask)
-                                    : EpochAnswer{ask.asker.token, ask.slot, kNotHere});
+  outbox_.send(ask.reply_to.shard, partition != nullptr
+                                       ? partition->end_of_epoch(ask)
+                                       : EpochEndResponse{ask.reply_to.token, ask.slot, kNotHere});
 }
 
-void PartitionHost::on_ask(ProducersAsk ask) {
+void PartitionHost::on_ask(ProducerStateRequest ask) {
   const Partition* const partition = find(ask.id);
-  outbox_.send(ask.asker.shard, partition != nullptr
-                                    ? partition->producers(ask)
-                                    : ProducersAnswer{ask.asker.token, ask.slot, kNotHere, {}});
+  outbox_.send(ask.reply_to.shard,
+               partition != nullptr
+                   ? partition->producers(ask)
+                   : ProducerStateResponse{ask.reply_to.token, ask.slot, kNotHere, {}});
 }
 
-void PartitionHost::on_ask(DeleteRecordsAsk ask) {
+void PartitionHost::on_ask(AdvanceLogStartRequest ask) {
   Partition* const partition = find(ask.id);
   if (partition == nullptr) {
-    outbox_.send(ask.asker.shard,
-                 DeleteRecordsAnswer{ask.asker.token, ask.slot, kNotHere, kNoOffset});
+    outbox_.send(ask.reply_to.shard,
+                 AdvanceLogStartResponse{ask.reply_to.token, ask.slot, kNotHere, kNoOffset});
     return;
   }
   partition->delete_records(ask, outbox_);
   publish_changes(*partition);
 }
 
-void PartitionHost::on_ask(SizeAsk ask) {
+void PartitionHost::on_ask(ReplicaInfoRequest ask) {
   const Partition* const partition = find(ask.id);
-  SizeAnswer answer{ask.asker.token, ask.slot, {}, 0, {}};
+  ReplicaInfoResponse answer{ask.reply_to.token, ask.slot, {}, 0, {}};
   if (partition == nullptr || partition->log() == nullptr) {
     answer.error = kNotHere;
   } else if (const auto& fenced = partition->fenced()) {
@@ -316,7 +319,7 @@ void PartitionHost::on_ask(SizeAsk ask) {
     answer.oldest_transaction = partition->oldest_transaction();
     answer.scrub = partition->scrub_stats();
   }
-  outbox_.send(ask.asker.shard, std::move(answer));
+  outbox_.send(ask.reply_to.shard, std::move(answer));
 }
 
 void PartitionHost::on_report(const WriterReport& report) {
@@ -413,7 +416,7 @@ void PartitionHost::finish(OffsetSearch search, Result<storage::FoundRecord> fou
     on_ask(std::move(search.ask));
     return;
   }
-  OffsetAnswer answer{search.ask.asker.token, search.ask.slot, {}, {}};
+  OffsetLookupResponse answer{search.ask.reply_to.token, search.ask.slot, {}, {}};
   if (found && found->offset == kNoOffset && !search.was_end_known) {
     answer.error = end_not_known();
   } else if (found) {
@@ -424,7 +427,7 @@ void PartitionHost::finish(OffsetSearch search, Result<storage::FoundRecord> fou
     answer.error = std::move(found).error();
     if (answer.error->code == ErrorCode::kIo) answer.error->code = ErrorCode::kStorageError;
   }
-  outbox_.send(search.ask.asker.shard, std::move(answer));
+  outbox_.send(search.ask.reply_to.shard, std::move(answer));
 }
 
 void PartitionHost::on_tick() {

@@ -95,15 +95,15 @@ class PartitionHost {
   /// The answer to the command with kIsrToken.
   void on_isr_done(const controller::CommandResult& result) { replication_.on_isr_done(result); }
 
-  void on_ask(AppendAsk ask);
-  void on_ask(FetchAsk ask);
-  void on_ask(WatchAsk ask);
+  void on_ask(AppendRequest ask);
+  void on_ask(ShardFetchRequest ask);
+  void on_ask(WatchRequest ask);
   void on_ask(WatchCancel ask);
-  void on_ask(OffsetAsk ask);
-  void on_ask(EpochAsk ask);
-  void on_ask(ProducersAsk ask);
-  void on_ask(DeleteRecordsAsk ask);
-  void on_ask(SizeAsk ask);
+  void on_ask(OffsetLookupRequest ask);
+  void on_ask(EpochEndRequest ask);
+  void on_ask(ProducerStateRequest ask);
+  void on_ask(AdvanceLogStartRequest ask);
+  void on_ask(ReplicaInfoRequest ask);
 
   void on_report(const WriterReport& report);
   void on_cold_done(ColdDone done);
@@ -129,7 +129,7 @@ class PartitionHost {
 
  private:
   struct OffsetSearch {
-    OffsetAsk ask;
+    OffsetLookupRequest ask;
     std::vector<storage::ReadPlan> plans;
     bool was_end_known = true;  // when it began
   };
@@ -144,7 +144,7 @@ class PartitionHost {
   [[nodiscard]] FetchJob::Find finder();
   void publish_changes(Partition& partition);
   void publish_damage(Partition& partition);
-  void tell(const std::vector<Asker>& askers);
+  void tell(const std::vector<ReplyAddress>& askers);
   void remove_unassigned(const std::optional<std::set<TopicPartitionId>>& scope,
                          const std::set<TopicPartitionId>& kept,
                          const RoleElsewhere& role_elsewhere);

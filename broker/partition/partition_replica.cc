@@ -22,7 +22,7 @@ ByteView one_run(const BytesChain& chain, std::vector<std::uint8_t>& flat) {
 
 // --- As leader ---
 
-void Partition::on_replica(NodeId from, const AttachReplica& ask, Now now, ShardOutput& outbox) {
+void Partition::on_replica(NodeId from, const AttachRequest& ask, Now now, ShardOutput& outbox) {
   if (ask.leader_epoch > role_.leader_epoch) {
     early_attaches_.insert_or_assign(from, ask);
     return advance(now, outbox);
@@ -30,7 +30,7 @@ void Partition::on_replica(NodeId from, const AttachReplica& ask, Now now, Shard
   // Who has handed over and goes waits for nothing; the replica that may take its place would take
   // the answer for its own.
   if (ask.broker_epoch == kNoBrokerEpoch) return;
-  AttachAnswer answer{id_, ask.leader_epoch, ask.session, AttachOutcome::kNotHere, {}, {}};
+  AttachResponse answer{id_, ask.leader_epoch, ask.session, AttachOutcome::kNotHere, {}, {}};
   if (ask.leader_epoch < role_.leader_epoch) {
     answer.outcome = AttachOutcome::kFenced;
   } else if (check_leader(ask.leader_epoch) && !log_->damage()) {
@@ -55,7 +55,7 @@ void Partition::on_replica(NodeId from, const AttachReplica& ask, Now now, Shard
   advance(now, outbox);
 }
 
-void Partition::on_replica(NodeId from, const AckReplica& ack, Now now, ShardOutput& outbox) {
+void Partition::on_replica(NodeId from, const ReplicaAck& ack, Now now, ShardOutput& outbox) {
   if (ack.leader_epoch != role_.leader_epoch || !is_leader() || !log_) return;
   if (followers_.on_ack(from, ack, log_->written_end(), now.mono)) advance(now, outbox);
 }
@@ -93,8 +93,8 @@ Offset Partition::feed_start() const {
 void Partition::reset(NodeId follower, Offset to, ShardOutput& outbox) {
   FollowerProgress& session = followers_.sessions().at(follower);
   outbox.replica_messages.emplace_back(
-      follower, AttachAnswer{id_, role_.leader_epoch, session.number(), AttachOutcome::kReset, to,
-                             kNoLeaderEpoch, markers_before(to)});
+      follower, AttachResponse{id_, role_.leader_epoch, session.number(), AttachOutcome::kReset, to,
+                               kNoLeaderEpoch, markers_before(to)});
   session.detach();
 }
 
@@ -157,7 +157,8 @@ std::optional<controller::IsrChange> Partition::propose_isr(MonotonicTime now) {
 
 // --- As follower ---
 
-void Partition::on_replica(NodeId from, const AttachAnswer& answer, Now now, ShardOutput& outbox) {
+void Partition::on_replica(NodeId from, const AttachResponse& answer, Now now,
+                           ShardOutput& outbox) {
   if (!log_ || fenced_ || is_leader() || from != following_.leader()) return;
   following_.on_answer(answer, *log_, high_watermark_, now.mono, outbox);
   advance(now, outbox);

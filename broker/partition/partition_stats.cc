@@ -18,12 +18,12 @@ RetentionStats retention_stats(const storage::Log& log, double bytes_per_second)
 
 }  // namespace
 
-void Partition::on_replica(NodeId from, const LagAsk& ask, Now now, ShardOutput& outbox) {
+void Partition::on_replica(NodeId from, const LagRequest& ask, Now now, ShardOutput& outbox) {
   if (!check_leader(kNoLeaderEpoch) || !knows_end()) return;
   const storage::LogConfig& config = log_->config();
   const storage::ForecastConditions conditions{now.wall, write_rate_.per_second(),
                                                read_end_of_groups(now.mono)};
-  LagAnswer answer{id_, role_.leader_epoch, ask.session, log_->log_start(), high_watermark_, {}};
+  LagResponse answer{id_, role_.leader_epoch, ask.session, log_->log_start(), high_watermark_, {}};
   answer.unread.reserve(ask.committed.size());
   for (const Offset committed : ask.committed) {
     const Offset next_record = skip_markers(committed);

@@ -55,7 +55,7 @@ bool Partition::needs_verification(const kafka::BatchHeader& header) const {
   return duplicate && !*duplicate;
 }
 
-Status Partition::check_parking(const AppendAsk& ask) const {
+Status Partition::check_parking(const AppendRequest& ask) const {
   const kafka::BatchHeader& header = ask.batch.header;
   if (!verification_.has_room())
     return fail(ErrorCode::kLimitReached,
@@ -71,7 +71,7 @@ Status Partition::check_parking(const AppendAsk& ask) const {
                           header.producer_id.value(), header.base_sequence.value()));
 }
 
-void Partition::park(AppendAsk ask, Now now, ShardOutput& outbox) {
+void Partition::park(AppendRequest ask, Now now, ShardOutput& outbox) {
   if (const Status allowed = check_parking(ask); !allowed)
     return refuse(ask, allowed.error(), outbox);
   verification_.park(std::move(ask), now.mono);
@@ -92,14 +92,14 @@ void Partition::on_replica(NodeId /*from*/, const TransactionMessage& message, N
                            ShardOutput& outbox) {
   const auto* const verified = std::get_if<PartitionVerified>(&message.body);
   if (verified == nullptr || message.leader_epoch != role_.leader_epoch) return;
-  std::vector<AppendAsk> answered = verification_.take_answered(message.session, now.mono);
+  std::vector<AppendRequest> answered = verification_.take_answered(message.session, now.mono);
   if (answered.empty()) return;
   const auto* const known = log_->producers().find(answered.front().batch.header.producer_id);
   // A coordinator that was replaced may not know that the transaction has ended.
   const bool is_replaced = known != nullptr && message.sender_epoch < known->coordinator_epoch;
   const auto error = is_replaced ? kafka::KafkaError::kNotCoordinator : verified->error;
   if (error == kafka::KafkaError::kNone) {
-    for (AppendAsk& ask : answered) {
+    for (AppendRequest& ask : answered) {
       if (Status allowed = check_append(ask); !allowed) {
         refuse(ask, std::move(allowed).error(), outbox);
       } else {
@@ -112,10 +112,10 @@ void Partition::on_replica(NodeId /*from*/, const TransactionMessage& message, N
   ask_coordinators(outbox);
 }
 
-void Partition::refuse_parked(const std::vector<AppendAsk>& parked, kafka::KafkaError why,
+void Partition::refuse_parked(const std::vector<AppendRequest>& parked, kafka::KafkaError why,
                               MonotonicTime now, ShardOutput& outbox) {
   const Error error = error_of_verification(why);
-  for (const AppendAsk& ask : parked) {
+  for (const AppendRequest& ask : parked) {
     const bool is_new = log_->producers().find(ask.batch.header.producer_id) == nullptr;
     if (is_new && error.code == ErrorCode::kNotEnoughReplicas)
       verification_.note_refused(ask.batch.header, now);
@@ -124,7 +124,7 @@ void Partition::refuse_parked(const std::vector<AppendAsk>& parked, kafka::Kafka
 }
 
 void Partition::fail_parked(const Error& error, ShardOutput& outbox) {
-  for (const AppendAsk& ask : verification_.take_expired(MonotonicTime::max()))
+  for (const AppendRequest& ask : verification_.take_expired(MonotonicTime::max()))
     refuse(ask, error, outbox);
 }
 

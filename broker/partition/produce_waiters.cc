@@ -21,7 +21,7 @@ std::size_t ProduceWaiters::size() const {
 void ProduceWaiters::answer_front(Queue& queue, const Answer& answer) {
   Waiter waiter = std::move(queue.front());
   queue.pop_front();
-  answer(waiter.asker.shard, std::move(waiter.answer));
+  answer(waiter.reply_to.shard, std::move(waiter.answer));
 }
 
 void ProduceWaiters::complete(const AckProgress& progress, Offset log_start, const Answer& answer) {
@@ -44,7 +44,7 @@ void ProduceWaiters::fail_if(Queue& queue, const std::function<bool(const Waiter
       continue;
     }
     waiter.answer.error = error;
-    answer(waiter.asker.shard, std::move(waiter.answer));
+    answer(waiter.reply_to.shard, std::move(waiter.answer));
   }
 }
 

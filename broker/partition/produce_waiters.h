@@ -19,12 +19,12 @@ struct AckProgress {
 /// Each is answered exactly once.
 class ProduceWaiters {
  public:
-  using Answer = std::function<void(ShardIndex, AppendAnswer)>;
+  using Answer = std::function<void(ShardIndex, AppendResponse)>;
 
   struct Waiter {
-    Asker asker;
-    AppendAnswer answer;  // what it gets when all is well
-    Offset end_offset;    // after its last record
+    ReplyAddress reply_to;
+    AppendResponse answer;  // what it gets when all is well
+    Offset end_offset;      // after its last record
     std::int16_t acks = -1;
     MonotonicTime deadline;
     bool is_idempotent = false;  // writing it again does no harm

@@ -62,7 +62,7 @@ std::optional<Error> ReplicaScrub::on_step(storage::Log& log, const storage::Scr
 bool ReplicaScrub::verify(storage::Log& log, LeaderEpoch epoch, Now now) {
   if (planted(Bug::kLeaderNotScrubbed)) return true;
   if (asked_in_ == epoch && !verified_at_) return false;
-  if (asked_in_ == epoch && now.mono - *verified_at_ < kScrubAnswerAgeMax) return true;
+  if (asked_in_ == epoch && now.mono - *verified_at_ < kScrubResponseAgeMax) return true;
   asked_in_ = epoch;
   verified_at_.reset();
   begin(log, now.wall);

@@ -5,9 +5,9 @@ namespace millrace::broker {
 /// Windows belong to the node, whatever has become of the partition.
 void ShardReplication::take_credit(NodeId from, const ReplicaMessage& message,
                                    ShardOutput& outbox) {
-  if (const auto* attach = std::get_if<AttachReplica>(&message)) {
+  if (const auto* attach = std::get_if<AttachRequest>(&message)) {
     feed_.on_window(from, attach->window);
-  } else if (const auto* ack = std::get_if<AckReplica>(&message)) {
+  } else if (const auto* ack = std::get_if<ReplicaAck>(&message)) {
     if (ack->taken_bytes > 0) feed_.on_taken(from, ack->data_class, ack->taken_bytes, outbox);
   }
 }
@@ -17,15 +17,15 @@ void ShardReplication::on_received(const ReplicaMessages& received, Now now, Sha
     take_credit(received.from, message, outbox);
     std::visit(
         [&]<class Message>(const Message& one) {
-          if constexpr (std::is_same_v<Message, LagAnswer>) {
+          if constexpr (std::is_same_v<Message, LagResponse>) {
             return;  // for the coordinators of groups
           } else if (Partition* const partition = find_(one.id)) {
             partition->on_replica(received.from, one, now, outbox);
             publish_changes_(*partition);
-          } else if constexpr (std::is_same_v<Message, AttachReplica>) {
+          } else if constexpr (std::is_same_v<Message, AttachRequest>) {
             outbox.replica_messages.emplace_back(
-                received.from, AttachAnswer{one.id, one.leader_epoch, one.session,
-                                            AttachOutcome::kNotHere, kNoOffset, kNoLeaderEpoch});
+                received.from, AttachResponse{one.id, one.leader_epoch, one.session,
+                                              AttachOutcome::kNotHere, kNoOffset, kNoLeaderEpoch});
           } else if constexpr (std::is_same_v<Message, ReplicaData>) {
             if (!one.batches.empty())
               outbox.replica_messages.emplace_back(received.from, given_back(one));

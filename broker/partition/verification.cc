@@ -12,14 +12,14 @@ bool Verification::has_room() const {
 }
 
 void Verification::ask(Line& line) {
-  const AppendAsk& first = line.parked.front();
+  const AppendRequest& first = line.parked.front();
   line.question = SessionNumber(++last_question_);
   questions_.push_back({line.question,
                         *first.transaction,
                         {first.batch.header.producer_id, first.batch.header.producer_epoch}});
 }
 
-void Verification::park(AppendAsk batch, MonotonicTime now) {
+void Verification::park(AppendRequest batch, MonotonicTime now) {
   Line& line = lines_[batch.batch.header.producer_id];
   parked_bytes_ += batch.batch.bytes.size();
   line.parked.push_back(std::move(batch));
@@ -32,18 +32,18 @@ void Verification::ask_again(ProducerId producer) {
   if (const auto found = lines_.find(producer); found != lines_.end()) ask(found->second);
 }
 
-std::vector<AppendAsk> Verification::take_answered(SessionNumber number, MonotonicTime now) {
+std::vector<AppendRequest> Verification::take_answered(SessionNumber number, MonotonicTime now) {
   const auto found =
       std::ranges::find(lines_, number, [](const auto& each) { return each.second.question; });
   if (found == lines_.end()) return {};
   auto& parked = found->second.parked;
   const ProducerEpoch epoch = parked.front().batch.header.producer_epoch;
   const auto others = std::ranges::find_if(
-      parked, [&](const AppendAsk& each) { return each.batch.header.producer_epoch != epoch; });
-  std::vector<AppendAsk> answered(std::make_move_iterator(parked.begin()),
-                                  std::make_move_iterator(others));
+      parked, [&](const AppendRequest& each) { return each.batch.header.producer_epoch != epoch; });
+  std::vector<AppendRequest> answered(std::make_move_iterator(parked.begin()),
+                                      std::make_move_iterator(others));
   parked.erase(parked.begin(), others);
-  for (const AppendAsk& each : answered) parked_bytes_ -= each.batch.bytes.size();
+  for (const AppendRequest& each : answered) parked_bytes_ -= each.batch.bytes.size();
   if (parked.empty()) {
     lines_.erase(found);
   } else {
@@ -53,15 +53,15 @@ std::vector<AppendAsk> Verification::take_answered(SessionNumber number, Monoton
   return answered;
 }
 
-std::vector<AppendAsk> Verification::take_expired(MonotonicTime now) {
+std::vector<AppendRequest> Verification::take_expired(MonotonicTime now) {
   std::erase_if(refused_, [&](const auto& each) { return each.second.until <= now; });
-  std::vector<AppendAsk> expired;
+  std::vector<AppendRequest> expired;
   for (auto at = lines_.begin(); at != lines_.end();) {
     const bool is_expired = at->second.deadline <= now;
     if (is_expired) std::ranges::move(at->second.parked, std::back_inserter(expired));
     at = is_expired ? lines_.erase(at) : std::next(at);
   }
-  for (const AppendAsk& each : expired) parked_bytes_ -= each.batch.bytes.size();
+  for (const AppendRequest& each : expired) parked_bytes_ -= each.batch.bytes.size();
   return expired;
 }
 

@@ -30,14 +30,14 @@ class Verification {
   [[nodiscard]] bool has_parked(ProducerId producer) const { return lines_.contains(producer); }
   [[nodiscard]] bool has_room() const;
   /// Requires: the batch has a claim.
-  void park(AppendAsk batch, MonotonicTime now);
+  void park(AppendRequest batch, MonotonicTime now);
   /// Answers to what was asked about this producer so far do not count.
   void ask_again(ProducerId producer);
 
   /// The batches that the answer to this question is about; none when it does not count.
-  std::vector<AppendAsk> take_answered(SessionNumber number, MonotonicTime now);
+  std::vector<AppendRequest> take_answered(SessionNumber number, MonotonicTime now);
   /// The batches that have had no answer by `now`.
-  std::vector<AppendAsk> take_expired(MonotonicTime now);
+  std::vector<AppendRequest> take_expired(MonotonicTime now);
   std::vector<Question> take_questions() { return std::exchange(questions_, {}); }
 
   /// A producer that the log does not know may begin with any sequence. When its first batch was
@@ -49,7 +49,7 @@ class Verification {
 
  private:
   struct Line {
-    std::vector<AppendAsk> parked;
+    std::vector<AppendRequest> parked;
     SessionNumber question;
     MonotonicTime deadline;
   };

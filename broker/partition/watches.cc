@@ -2,15 +2,16 @@
 
 namespace millrace::broker {
 
-void Watches::add(Asker asker, const std::vector<TopicPartitionId>& parts, std::uint64_t bytes) {
-  const Key key{asker.shard, asker.token};
+void Watches::add(ReplyAddress reply_to, const std::vector<TopicPartitionId>& parts,
+                  std::uint64_t bytes) {
+  const Key key{reply_to.shard, reply_to.token};
   const auto [watch, is_new] = watches_.emplace(key, Watch{parts, bytes});
   CHECK(is_new);
   for (const auto& id : watch->second.parts) by_partition_[id].insert(key);
 }
 
-void Watches::cancel(Asker asker) {
-  const auto watch = watches_.find({asker.shard, asker.token});
+void Watches::cancel(ReplyAddress reply_to) {
+  const auto watch = watches_.find({reply_to.shard, reply_to.token});
   if (watch == watches_.end()) return;
   for (const auto& id : watch->second.parts) {
     const auto watchers = by_partition_.find(id);
@@ -21,10 +22,10 @@ void Watches::cancel(Asker asker) {
   watches_.erase(watch);
 }
 
-std::vector<Asker> Watches::on_growth(const TopicPartitionId& id, std::uint64_t bytes) {
+std::vector<ReplyAddress> Watches::on_growth(const TopicPartitionId& id, std::uint64_t bytes) {
   const auto watchers = by_partition_.find(id);
   if (watchers == by_partition_.end()) return {};
-  std::vector<Asker> fired;
+  std::vector<ReplyAddress> fired;
   for (const Key& key : watchers->second) {
     Watch& watch = watches_.at(key);
     if (watch.bytes_left <= bytes) {
@@ -33,11 +34,11 @@ std::vector<Asker> Watches::on_growth(const TopicPartitionId& id, std::uint64_t 
       watch.bytes_left -= bytes;
     }
   }
-  for (const Asker& asker : fired) cancel(asker);
+  for (const ReplyAddress& reply_to : fired) cancel(reply_to);
   return fired;
 }
 
-std::vector<Asker> Watches::on_change(const TopicPartitionId& id) {
+std::vector<ReplyAddress> Watches::on_change(const TopicPartitionId& id) {
   return on_growth(id, UINT64_MAX);
 }
 

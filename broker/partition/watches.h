@@ -15,14 +15,15 @@ namespace millrace::broker {
 class Watches {
  public:
   /// Requires: no watch of this asker.
-  void add(Asker asker, const std::vector<TopicPartitionId>& parts, std::uint64_t bytes);
-  void cancel(Asker asker);
+  void add(ReplyAddress reply_to, const std::vector<TopicPartitionId>& parts, std::uint64_t bytes);
+  void cancel(ReplyAddress reply_to);
 
   /// `bytes` more of the partition can be read. Returns the askers to be told; their watches are
   /// gone.
-  [[nodiscard]] std::vector<Asker> on_growth(const TopicPartitionId& id, std::uint64_t bytes);
+  [[nodiscard]] std::vector<ReplyAddress> on_growth(const TopicPartitionId& id,
+                                                    std::uint64_t bytes);
   /// Something else happened to the partition: everyone who watches it has to look.
-  [[nodiscard]] std::vector<Asker> on_change(const TopicPartitionId& id);
+  [[nodiscard]] std::vector<ReplyAddress> on_change(const TopicPartitionId& id);
 
   [[nodiscard]] std::size_t size() const { return watches_.size(); }
 

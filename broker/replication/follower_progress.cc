@@ -9,7 +9,7 @@
 
 namespace millrace::broker {
 
-void FollowerProgress::attach(const AttachReplica& ask, Offset log_end, MonotonicTime now,
+void FollowerProgress::attach(const AttachRequest& ask, Offset log_end, MonotonicTime now,
                               Offset purged_end) {
   if (ask.broker_epoch != broker_epoch_) {
     hold_off_ = Duration(0);
@@ -34,7 +34,7 @@ void FollowerProgress::attach(const AttachReplica& ask, Offset log_end, Monotoni
   log_end_at_last_ack_ = log_end;
 }
 
-bool FollowerProgress::on_ack(const AckReplica& ack, Offset log_end, MonotonicTime now) {
+bool FollowerProgress::on_ack(const ReplicaAck& ack, Offset log_end, MonotonicTime now) {
   if (!is_attached_ || ack.session != number_ || ack.acked_end > next_) return false;
   acked_end_ = std::max(acked_end_, ack.acked_end);
   log_start_ = std::max(log_start_, ack.log_start);

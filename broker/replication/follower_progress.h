@@ -21,12 +21,12 @@ class FollowerProgress {
 
   /// The follower's log is a prefix of ours up to `ask.log_end`. `purged_end`: deletions below may
   /// be gone in ours.
-  void attach(const AttachReplica& ask, Offset log_end, MonotonicTime now,
+  void attach(const AttachRequest& ask, Offset log_end, MonotonicTime now,
               Offset purged_end = Offset(0));
   /// The stream is lost, or another incarnation has registered.
   void detach() { is_attached_ = false; }
   /// False for an ack of another attachment, or of an end that was never sent: nothing has changed.
-  bool on_ack(const AckReplica& ack, Offset log_end, MonotonicTime now);
+  bool on_ack(const ReplicaAck& ack, Offset log_end, MonotonicTime now);
   /// The leader has written records from `written_end` on.
   void on_write(Offset written_end, MonotonicTime now);
   void restart_lag_clock(MonotonicTime now) { caught_up_at_ = now; }

@@ -50,7 +50,7 @@ void Followers::on_brokers(const BrokerStandings& brokers) {
   }
 }
 
-bool Followers::attach(NodeId from, const AttachReplica& ask, Offset written_end, MonotonicTime now,
+bool Followers::attach(NodeId from, const AttachRequest& ask, Offset written_end, MonotonicTime now,
                        Offset purged_end) {
   const auto found = sessions_.find(from);
   if (found == sessions_.end()) return false;
@@ -59,7 +59,7 @@ bool Followers::attach(NodeId from, const AttachReplica& ask, Offset written_end
   return true;
 }
 
-bool Followers::on_ack(NodeId from, const AckReplica& ack, Offset written_end, MonotonicTime now) {
+bool Followers::on_ack(NodeId from, const ReplicaAck& ack, Offset written_end, MonotonicTime now) {
   const auto found = sessions_.find(from);
   if (found == sessions_.end() || !found->second.on_ack(ack, written_end, now)) return false;
   replicas_.advance(from, found->second.acked_end());
@@ -142,7 +142,7 @@ controller::IsrChange Followers::make_proposal(const TopicPartitionId& id,
   return proposal;
 }
 
-void Followers::on_answer(const IsrAnswer& answer) {
+void Followers::on_answer(const IsrChangeResult& answer) {
   if (proposed_in_ != answer.proposed_in) return;
   const bool is_settled = proposed_in_ != role_.partition_epoch;
   proposed_in_.reset();

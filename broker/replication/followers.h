@@ -18,7 +18,7 @@ namespace millrace::broker {
 /// carried out.
 enum class ProposalOutcome { kDone, kRefused, kUnknown };
 /// To the proposal that was made in this partition epoch.
-struct IsrAnswer {
+struct IsrChangeResult {
   TopicPartitionId id;
   PartitionEpoch proposed_in;
   ProposalOutcome outcome;
@@ -60,10 +60,10 @@ class Followers {
 
   // From the followers.
   /// Requires: the logs were compared, and the follower's is a prefix. False for a stranger.
-  bool attach(NodeId from, const AttachReplica& ask, Offset written_end, MonotonicTime now,
+  bool attach(NodeId from, const AttachRequest& ask, Offset written_end, MonotonicTime now,
               Offset purged_end = Offset(0));
   /// False, and nothing has changed, for whoever is not attached or tells what cannot be.
-  bool on_ack(NodeId from, const AckReplica& ack, Offset written_end, MonotonicTime now);
+  bool on_ack(NodeId from, const ReplicaAck& ack, Offset written_end, MonotonicTime now);
   void on_stream_lost(NodeId node);
 
   // From the leader's own log.
@@ -79,7 +79,7 @@ class Followers {
                                                const IsrLimits& limits, MonotonicTime now);
   /// Passed over unless it is about the proposal that is under way: an earlier leadership of this
   /// node may have left one.
-  void on_answer(const IsrAnswer& answer);
+  void on_answer(const IsrChangeResult& answer);
 
   [[nodiscard]] const ReplicaSet& replicas() const { return replicas_; }
   [[nodiscard]] std::map<NodeId, FollowerProgress>& sessions() { return sessions_; }

@@ -22,8 +22,8 @@ std::optional<controller::AlterPartitions> IsrRequests::take_command(NodeId self
   return command;
 }
 
-std::vector<IsrAnswer> IsrRequests::on_done(const controller::CommandResult& result) {
-  std::vector<IsrAnswer> answers;
+std::vector<IsrChangeResult> IsrRequests::on_done(const controller::CommandResult& result) {
+  std::vector<IsrChangeResult> answers;
   for (std::size_t i = 0; i < asked_.size(); ++i) {
     const bool is_told = !result.error && i < result.isr_outcomes.size();
     answers.push_back({asked_[i].id, asked_[i].partition_epoch,

@@ -18,7 +18,7 @@ class IsrRequests {
   void add(controller::IsrChange change) { gathered_.push_back(std::move(change)); }
   /// The command to send now, if there is one; its answer comes to on_done().
   std::optional<controller::AlterPartitions> take_command(NodeId self, BrokerEpoch epoch);
-  std::vector<IsrAnswer> on_done(const controller::CommandResult& result);
+  std::vector<IsrChangeResult> on_done(const controller::CommandResult& result);
 
  private:
   std::vector<controller::IsrChange> gathered_;

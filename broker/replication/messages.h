@@ -38,7 +38,7 @@ struct ReplicationWindow {
 /// "I am a follower of this partition in this epoch, and this is my log." Who led before says by it
 /// that all its records are at the new leader, or will not come. A leader that does not know the
 /// epoch yet answers when it does.
-struct AttachReplica {
+struct AttachRequest {
   TopicPartitionId id;
   LeaderEpoch leader_epoch;  // that the follower knows of
   SessionNumber session;
@@ -53,16 +53,16 @@ struct AttachReplica {
   /// Of storage::CompactionMarks: deletions below may be gone, in the log that this one is a copy
   /// of.
   Offset purged_end{0};
-  /// Whether AckReplica::log_start will tell of later log starts.
+  /// Whether ReplicaAck::log_start will tell of later log starts.
   bool tells_log_start = false;
   /// Its disk is slow: it is in the ISR only where it is needed.
   bool is_slow = false;
-  friend bool operator==(const AttachReplica&, const AttachReplica&) = default;
+  friend bool operator==(const AttachRequest&, const AttachRequest&) = default;
 };
 
 /// Everything below `acked_end` counts towards a commit: it is durable, or written where the topic
 /// has millrace.durability=memory.
-struct AckReplica {
+struct ReplicaAck {
   TopicPartitionId id;
   LeaderEpoch leader_epoch;
   SessionNumber session;
@@ -73,8 +73,8 @@ struct AckReplica {
   std::uint64_t taken_bytes = 0;
   /// Of the follower's log; kNoOffset: as it was told last.
   Offset log_start = kNoOffset;
-  bool is_slow = false;  // see AttachReplica
-  friend bool operator==(const AckReplica&, const AckReplica&) = default;
+  bool is_slow = false;  // see AttachRequest
+  friend bool operator==(const ReplicaAck&, const ReplicaAck&) = default;
 };
 
 /// From the coordinator of a group to whoever leads a partition, for millrace.retention.groups: the
@@ -91,34 +91,34 @@ struct GroupProgress {
 /// From a coordinator of groups to whoever leads a partition, for metrics: what is unread from
 /// these committed offsets on? `session` is the shard that asks. Only a leader that knows its end
 /// answers.
-struct LagAsk {
+struct LagRequest {
   TopicPartitionId id;
   LeaderEpoch leader_epoch;  // that the coordinator knows of
   SessionNumber session;
   std::vector<Offset> committed;
-  friend bool operator==(const LagAsk&, const LagAsk&) = default;
+  friend bool operator==(const LagRequest&, const LagRequest&) = default;
 };
 
 /// From a damaged follower whose leader is the only other in-sync replica: before it drops records,
 /// the leader has to read its whole log. Repeated until it is answered. `session` means nothing.
-struct ScrubAsk {
+struct ScrubRequest {
   TopicPartitionId id;
   LeaderEpoch leader_epoch;
   SessionNumber session;
-  friend bool operator==(const ScrubAsk&, const ScrubAsk&) = default;
+  friend bool operator==(const ScrubRequest&, const ScrubRequest&) = default;
 };
 
 // --- From a leader ---
 
 /// The leader has read its whole log since it was asked, and found no damage.
-struct ScrubAnswer {
+struct ScrubResponse {
   TopicPartitionId id;
   LeaderEpoch leader_epoch;
   SessionNumber session;
-  friend bool operator==(const ScrubAnswer&, const ScrubAnswer&) = default;
+  friend bool operator==(const ScrubResponse&, const ScrubResponse&) = default;
 };
 
-struct LagAnswer {
+struct LagResponse {
   TopicPartitionId id;
   LeaderEpoch leader_epoch;
   SessionNumber session;  // of the question
@@ -131,7 +131,7 @@ struct LagAnswer {
     friend bool operator==(const Unread&, const Unread&) = default;
   };
   std::vector<Unread> unread;
-  friend bool operator==(const LagAnswer&, const LagAnswer&) = default;
+  friend bool operator==(const LagResponse&, const LagResponse&) = default;
 };
 
 enum class AttachOutcome : std::uint8_t {
@@ -143,7 +143,7 @@ enum class AttachOutcome : std::uint8_t {
   kNotHere = 5,       // not the leader, or its log is out of use: attach again
 };
 
-struct AttachAnswer {
+struct AttachResponse {
   TopicPartitionId id;
   LeaderEpoch leader_epoch;
   SessionNumber session;
@@ -151,7 +151,7 @@ struct AttachAnswer {
   Offset offset = kNoOffset;
   LeaderEpoch epoch = kNoLeaderEpoch;
   std::int64_t markers_before = 0;  // with kReset: offsets directly below `offset` without a record
-  friend bool operator==(const AttachAnswer&, const AttachAnswer&) = default;
+  friend bool operator==(const AttachResponse&, const AttachResponse&) = default;
 };
 
 /// Whole batches, or none: then only high watermark and log start are told.
@@ -190,8 +190,8 @@ struct TransactionMessage {
 };
 
 using ReplicaMessage =
-    std::variant<AttachReplica, AckReplica, AttachAnswer, ReplicaData, GroupProgress, LagAsk,
-                 LagAnswer, TransactionMessage, ScrubAsk, ScrubAnswer>;
+    std::variant<AttachRequest, ReplicaAck, AttachResponse, ReplicaData, GroupProgress, LagRequest,
+                 LagResponse, TransactionMessage, ScrubRequest, ScrubResponse>;
 
 /// Messages from one node for partitions of one shard, in order.
 struct ReplicaMessages {
@@ -209,10 +209,11 @@ struct ReplicaStreamChanged {
 
 /// Whether a message goes from a follower to its leader, which says on which stream it travels.
 [[nodiscard]] inline bool is_for_leader(const ReplicaMessage& message) {
-  return std::holds_alternative<AttachReplica>(message) ||
-         std::holds_alternative<AckReplica>(message) ||
+  return std::holds_alternative<AttachRequest>(message) ||
+         std::holds_alternative<ReplicaAck>(message) ||
          std::holds_alternative<GroupProgress>(message) ||
-         std::holds_alternative<LagAsk>(message) || std::holds_alternative<ScrubAsk>(message) ||
+         std::holds_alternative<LagRequest>(message) ||
+         std::holds_alternative<ScrubRequest>(message) ||
          std::holds_alternative<TransactionMessage>(message);
 }
 

@@ -71,7 +71,7 @@ void SessionWithLeader::maybe_attach(storage::Log& log, Offset acked_end, Monoto
   reported_end_ = acked_end;
   reported_start_ = log.log_start();
   outbox.replica_messages.emplace_back(leader_.node,
-                                       AttachReplica{id_,
+                                       AttachRequest{id_,
                                                      leader_.epoch,
                                                      session_,
                                                      self_,
@@ -101,7 +101,7 @@ void SessionWithLeader::maybe_drop_damage(storage::Log& log) {
   }
 }
 
-void SessionWithLeader::on_answer(const AttachAnswer& answer, storage::Log& log,
+void SessionWithLeader::on_answer(const AttachResponse& answer, storage::Log& log,
                                   Offset high_watermark, MonotonicTime now, ShardOutput& outbox) {
   if (!is_of_this_session(answer.leader_epoch, answer.session)) return;
   // The leader's log start may pass a follower that catches up.
@@ -133,7 +133,7 @@ void SessionWithLeader::on_answer(const AttachAnswer& answer, storage::Log& log,
 
 /// Committed records are cut only where this replica is neither in sync nor eligible: an operator
 /// has let another lead that lacked them.
-void SessionWithLeader::on_diverged(const AttachAnswer& answer, storage::Log& log,
+void SessionWithLeader::on_diverged(const AttachResponse& answer, storage::Log& log,
                                     Offset high_watermark, MonotonicTime now, ShardOutput& outbox) {
   const Offset end = truncation_point(log.epochs(), log.log_end(), answer.epoch, answer.offset);
   if (is_expendable_ && end < log.log_start()) {
@@ -153,7 +153,7 @@ void SessionWithLeader::on_diverged(const AttachAnswer& answer, storage::Log& lo
   state_ = State::kTruncating;
 }
 
-void SessionWithLeader::on_reset(const AttachAnswer& answer, storage::Log& log, MonotonicTime now,
+void SessionWithLeader::on_reset(const AttachResponse& answer, storage::Log& log, MonotonicTime now,
                                  ShardOutput& outbox) {
   if (answer.offset < Offset(0)) return refuse("begins before all offsets", now, outbox);
   // Nobody whose records are needed is told to drop them. Metadata that says otherwise may be on
@@ -283,7 +283,7 @@ void SessionWithLeader::send_acks(bool has_news, ShardOutput& outbox) {
     if (bytes == 0 && !has_news) continue;
     if (leader_.is_connected) {
       outbox.replica_messages.emplace_back(
-          leader_.node, AckReplica{id_, leader_.epoch, session_, reported_end_, data_class, bytes,
+          leader_.node, ReplicaAck{id_, leader_.epoch, session_, reported_end_, data_class, bytes,
                                    reported_start_, is_slow_});
     }
     bytes = 0;

@@ -16,7 +16,7 @@
 namespace millrace::broker {
 
 /// Tells the leader that data which nobody here takes is no longer under way.
-inline AckReplica given_back(const ReplicaData& data) {
+inline ReplicaAck given_back(const ReplicaData& data) {
   return {data.id,   data.leader_epoch, data.session,
           kNoOffset, data.data_class,   data.batches.size()};
 }
@@ -67,7 +67,7 @@ class SessionWithLeader {
   /// cut. To be called after every other call, every event of the log and every tick.
   void advance(storage::Log& log, Offset acked_end, Now now, ShardOutput& outbox);
 
-  void on_answer(const AttachAnswer& answer, storage::Log& log, Offset high_watermark,
+  void on_answer(const AttachResponse& answer, storage::Log& log, Offset high_watermark,
                  MonotonicTime now, ShardOutput& outbox);
   /// Nothing when it was dropped.
   std::optional<LeaderState> on_data(const ReplicaData& data, storage::Log& log, Now now,
@@ -111,9 +111,9 @@ class SessionWithLeader {
   void maybe_attach(storage::Log& log, Offset acked_end, MonotonicTime now, ShardOutput& outbox);
   void maybe_drop_damage(storage::Log& log);
   void maybe_plan_cut(storage::Log& log, TimestampMs wall, ShardOutput& outbox);
-  void on_diverged(const AttachAnswer& answer, storage::Log& log, Offset high_watermark,
+  void on_diverged(const AttachResponse& answer, storage::Log& log, Offset high_watermark,
                    MonotonicTime now, ShardOutput& outbox);
-  void on_reset(const AttachAnswer& answer, storage::Log& log, MonotonicTime now,
+  void on_reset(const AttachResponse& answer, storage::Log& log, MonotonicTime now,
                 ShardOutput& outbox);
   void refuse(const std::string& what, MonotonicTime now, ShardOutput& outbox);
   Status append(const ReplicaData& data, storage::Log& log, TimestampMs wall);

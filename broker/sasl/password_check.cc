@@ -16,7 +16,7 @@ PasswordChecked check_password(const PasswordJob& job) {
   return checked;
 }
 
-std::optional<PasswordJob> PasswordLine::take_next() {
+std::optional<PasswordJob> PasswordCheckQueue::take_next() {
   if (is_busy_ || waiting_.empty()) return std::nullopt;
   is_busy_ = true;
   return std::move(waiting_.extract(waiting_.begin()).mapped());

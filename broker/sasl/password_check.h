@@ -27,7 +27,7 @@ PasswordChecked check_password(const PasswordJob& job);
 
 /// The passwords that wait on one shard. One at a time is checked: whoever tries thousands waits
 /// himself, and not the disk, whose threads do the work.
-class PasswordLine {
+class PasswordCheckQueue {
  public:
   void add(PasswordJob job) { waiting_.emplace(job.token, std::move(job)); }
   /// Nobody waits for it any more.

@@ -17,7 +17,7 @@ namespace millrace::broker {
 ///                                      ▲                          │
 ///                                      └────── SaslHandshake ─────┘ where logins end
 ///
-/// A refused login ends the connection. Owned by the Desk with the connection.
+/// A refused login ends the connection. Owned by ClientSessions.
 class SaslSession {
  public:
   /// A client may log in again so often at most.

@@ -9,41 +9,41 @@ void MarkerWriter::on_message(NodeId from, const TransactionMessage& message) {
          FromCoordinator(from, message)});
 }
 
-void MarkerWriter::on_ask(const AbortAsk& ask) {
+void MarkerWriter::on_ask(const AbortTransactionRequest& ask) {
   write({ask.id, ask.leader_epoch, {{ask.producer, false, ask.coordinator_epoch}, false}, ask});
 }
 
 void MarkerWriter::write(Writing writing) {
   // A coordinator that loads reads up to an end that this marker would lie behind.
   if (groups_.is_loading(writing.id)) {
-    AppendAnswer refusal;
+    AppendResponse refusal;
     refusal.error = Error{ErrorCode::kNotLeaderOrFollower, "the groups are being loaded"};
     return answer(writing, std::move(refusal));
   }
   const SharedBytes bytes = kafka::build_marker(writing.write.marker, now_.wall);
-  AppendAsk ask;
-  ask.asker = {self_, tokens_.next()};
+  AppendRequest ask;
+  ask.reply_to = {self_, tokens_.next()};
   ask.id = writing.id;
   ask.batch = {kafka::read_batch_header(bytes.view()), bytes};
   ask.deadline = kUntilDecided;
   ask.leader_epoch = writing.leader_epoch;
   ask.marker = writing.write;
-  writing_.emplace(ask.asker.token, std::move(writing));
+  writing_.emplace(ask.reply_to.token, std::move(writing));
   output_.messages.emplace_back(self_, ShardMessage{std::move(ask)});
 }
 
-void MarkerWriter::on(const AppendAnswer& outcome) {
+void MarkerWriter::on(const AppendResponse& outcome) {
   const auto known = writing_.extract(outcome.token);
   const Writing& writing = known.mapped();
   if (!outcome.error) groups_.on_marker(writing.id, writing.leader_epoch, writing.write.marker);
   answer(writing, outcome);
 }
 
-void MarkerWriter::answer(const Writing& writing, AppendAnswer outcome) {
-  if (const auto* const ask = std::get_if<AbortAsk>(&writing.asked)) {
-    outcome.token = ask->asker.token;
+void MarkerWriter::answer(const Writing& writing, AppendResponse outcome) {
+  if (const auto* const ask = std::get_if<AbortTransactionRequest>(&writing.asked)) {
+    outcome.token = ask->reply_to.token;
     outcome.slot = ask->slot;
-    output_.messages.emplace_back(ask->asker.shard, ShardMessage{std::move(outcome)});
+    output_.messages.emplace_back(ask->reply_to.shard, ShardMessage{std::move(outcome)});
     return;
   }
   // A partition that has seen a later epoch of the producer has had this marker.

@@ -25,8 +25,8 @@ class MarkerWriter {
   void begin(Now now) { now_ = now; }
   /// Requires: its body is a WriteMarker.
   void on_message(NodeId from, const TransactionMessage& message);
-  void on_ask(const AbortAsk& ask);
-  void on(const AppendAnswer& outcome);
+  void on_ask(const AbortTransactionRequest& ask);
+  void on(const AppendResponse& outcome);
 
  private:
   using FromCoordinator = std::pair<NodeId, TransactionMessage>;
@@ -34,11 +34,11 @@ class MarkerWriter {
     TopicPartitionId id;
     LeaderEpoch leader_epoch;
     WriteMarker write;
-    std::variant<FromCoordinator, AbortAsk> asked;
+    std::variant<FromCoordinator, AbortTransactionRequest> asked;
   };
 
   void write(Writing writing);
-  void answer(const Writing& writing, AppendAnswer outcome);
+  void answer(const Writing& writing, AppendResponse outcome);
 
   const ShardIndex self_;
   GroupHost& groups_;

@@ -95,10 +95,10 @@ void TransactionHost::on_resigned(const TopicPartitionId& id) {
 
 // --- Clients ---
 
-void TransactionHost::on_ask(TransactionAsk ask) {
-  auto answer = [this, asker = ask.asker](const TransactionOutcome& outcome) {
-    output_.messages.emplace_back(asker.shard,
-                                  ShardMessage{TransactionAnswer{asker.token, outcome}});
+void TransactionHost::on_ask(TransactionCoordinatorRequest ask) {
+  auto answer = [this, reply_to = ask.reply_to](const TransactionOutcome& outcome) {
+    output_.messages.emplace_back(
+        reply_to.shard, ShardMessage{TransactionCoordinatorResponse{reply_to.token, outcome}});
   };
   if (const KafkaError error = logs_.refusal(ask.id); error != KafkaError::kNone)
     return answer({error});
@@ -107,8 +107,8 @@ void TransactionHost::on_ask(TransactionAsk ask) {
   pass_on(ask.id, led);
 }
 
-void TransactionHost::on_ask(const DescribeTransactionAsk& ask) {
-  DescribeTransactionAnswer answer{ask.asker.token, ask.slot, logs_.refusal(ask.id), {}};
+void TransactionHost::on_ask(const TransactionStateRequest& ask) {
+  TransactionStateResponse answer{ask.reply_to.token, ask.slot, logs_.refusal(ask.id), {}};
   if (answer.error == KafkaError::kNone) {
     if (auto found = led_.at(ask.id).coordinator.describe(ask.transactional_id)) {
       answer.transaction = std::move(*found);
@@ -116,13 +116,13 @@ void TransactionHost::on_ask(const DescribeTransactionAsk& ask) {
       answer.error = KafkaError::kTransactionalIdNotFound;
     }
   }
-  output_.messages.emplace_back(ask.asker.shard, ShardMessage{std::move(answer)});
+  output_.messages.emplace_back(ask.reply_to.shard, ShardMessage{std::move(answer)});
 }
 
-void TransactionHost::on_ask(const ListTransactionsAsk& ask) {
-  ListTransactionsAnswer answer{ask.asker.token, ask.slot, logs_.loading_count() > 0, {}};
+void TransactionHost::on_ask(const ShardTransactionsRequest& ask) {
+  ShardTransactionsResponse answer{ask.reply_to.token, ask.slot, logs_.loading_count() > 0, {}};
   for (const auto& [id, led] : led_) led.coordinator.list(answer.transactions);
-  output_.messages.emplace_back(ask.asker.shard, ShardMessage{std::move(answer)});
+  output_.messages.emplace_back(ask.reply_to.shard, ShardMessage{std::move(answer)});
 }
 
 // --- Leaders of partitions ---

@@ -38,9 +38,9 @@ class TransactionHost final : private CoordinatorLogs::Host {
   /// Gets the answers with its tokens.
   [[nodiscard]] CoordinatorLogs& logs() { return logs_; }
 
-  void on_ask(TransactionAsk ask);
-  void on_ask(const DescribeTransactionAsk& ask);
-  void on_ask(const ListTransactionsAsk& ask);
+  void on_ask(TransactionCoordinatorRequest ask);
+  void on_ask(const TransactionStateRequest& ask);
+  void on_ask(const ShardTransactionsRequest& ask);
   /// Passes over the bodies that are not for a coordinator.
   void on_message(NodeId from, const TransactionMessage& message);
   void on_stream(const ReplicaStreamChanged& changed);

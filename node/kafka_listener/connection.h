@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "broker/handlers/table.h"
+#include "broker/dispatch/api_table.h"
 #include "node/kafka_listener/byte_stream.h"
 #include "node/kafka_listener/frame_reader.h"
 #include "node/kafka_listener/limits.h"

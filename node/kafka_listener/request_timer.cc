@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "broker/handlers/table.h"
+#include "broker/dispatch/api_table.h"
 
 namespace millrace::node {
 

@@ -17,7 +17,7 @@ std::optional<Duration> AckTimer::on_received(const ReplicaFrame& frame, Monoton
   if (!sent_) return std::nullopt;
   const Sent sent = *sent_;
   for (const auto& message : frame.messages) {
-    const auto* const ack = std::get_if<broker::AckReplica>(&message);
+    const auto* const ack = std::get_if<broker::ReplicaAck>(&message);
     if (ack == nullptr || ack->id != sent.id || ack->session != sent.session) continue;
     if (ack->acked_end <= sent.from) continue;
     sent_.reset();

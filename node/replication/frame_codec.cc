@@ -56,7 +56,7 @@ struct PutTransactionBody {
 struct PutBody {
   wire::Part* to;
 
-  void operator()(const broker::AttachReplica& from) const {
+  void operator()(const broker::AttachRequest& from) const {
     auto* into = to->mutable_attach();
     into->set_broker_epoch(from.broker_epoch.value());
     into->set_log_start(from.log_start.value());
@@ -70,7 +70,7 @@ struct PutBody {
     into->set_tells_log_start(from.tells_log_start);
     into->set_is_slow(from.is_slow);
   }
-  void operator()(const broker::AckReplica& from) const {
+  void operator()(const broker::ReplicaAck& from) const {
     auto* into = to->mutable_ack();
     into->set_acked_end(from.acked_end.value());
     into->set_data_class(number_of(from.data_class));
@@ -78,19 +78,19 @@ struct PutBody {
     if (from.log_start != kNoOffset) into->set_log_start(from.log_start.value());
     into->set_is_slow(from.is_slow);
   }
-  void operator()(const broker::ScrubAsk& /*from*/) const { to->mutable_scrub_ask(); }
-  void operator()(const broker::ScrubAnswer& /*from*/) const { to->mutable_scrub_answer(); }
+  void operator()(const broker::ScrubRequest& /*from*/) const { to->mutable_scrub_request(); }
+  void operator()(const broker::ScrubResponse& /*from*/) const { to->mutable_scrub_response(); }
   void operator()(const broker::GroupProgress& from) const {
     auto* into = to->mutable_group_progress();
     into->set_group(from.group);
     into->set_committed(from.committed.value());
   }
-  void operator()(const broker::LagAsk& from) const {
-    auto* into = to->mutable_lag_ask();
+  void operator()(const broker::LagRequest& from) const {
+    auto* into = to->mutable_lag_request();
     for (const Offset each : from.committed) into->add_committed(each.value());
   }
-  void operator()(const broker::LagAnswer& from) const {
-    auto* into = to->mutable_lag_answer();
+  void operator()(const broker::LagResponse& from) const {
+    auto* into = to->mutable_lag_response();
     into->set_log_start(from.log_start.value());
     into->set_high_watermark(from.high_watermark.value());
     for (const auto& [committed, forecast, markers] : from.unread) {
@@ -112,8 +112,8 @@ struct PutBody {
     into->set_sender_epoch(from.sender_epoch.value());
     std::visit(PutTransactionBody{into}, from.body);
   }
-  void operator()(const broker::AttachAnswer& from) const {
-    auto* into = to->mutable_attach_answer();
+  void operator()(const broker::AttachResponse& from) const {
+    auto* into = to->mutable_attach_response();
     into->set_outcome(static_cast<std::uint32_t>(from.outcome));
     into->set_offset(from.offset.value());
     into->set_epoch(from.epoch.value());
@@ -191,8 +191,8 @@ class Reader {
   bool ok_ = true;
 };
 
-broker::AttachReplica body_of(const wire::Attach& from, Reader& read) {
-  broker::AttachReplica attach;
+broker::AttachRequest body_of(const wire::Attach& from, Reader& read) {
+  broker::AttachRequest attach;
   attach.broker_epoch = BrokerEpoch(from.broker_epoch());
   read.require(from.broker_epoch() >= kNoBrokerEpoch.value());
   attach.log_start = read.offset(from.log_start());
@@ -207,8 +207,8 @@ broker::AttachReplica body_of(const wire::Attach& from, Reader& read) {
   return attach;
 }
 
-broker::AckReplica body_of(const wire::Ack& from, Reader& read) {
-  broker::AckReplica ack;
+broker::ReplicaAck body_of(const wire::Ack& from, Reader& read) {
+  broker::ReplicaAck ack;
   ack.acked_end = read.offset(from.acked_end());
   ack.data_class = read.data_class(from.data_class());
   ack.taken_bytes = from.taken_bytes();
@@ -217,11 +217,11 @@ broker::AckReplica body_of(const wire::Ack& from, Reader& read) {
   return ack;
 }
 
-broker::ScrubAsk body_of(const wire::ScrubAsk& /*from*/, Reader& /*read*/) {
+broker::ScrubRequest body_of(const wire::ScrubRequest& /*from*/, Reader& /*read*/) {
   return {};
 }
 
-broker::ScrubAnswer body_of(const wire::ScrubAnswer& /*from*/, Reader& /*read*/) {
+broker::ScrubResponse body_of(const wire::ScrubResponse& /*from*/, Reader& /*read*/) {
   return {};
 }
 
@@ -232,15 +232,15 @@ broker::GroupProgress body_of(const wire::GroupProgress& from, Reader& read) {
   return progress;
 }
 
-broker::LagAsk body_of(const wire::LagAsk& from, Reader& read) {
-  broker::LagAsk ask;
+broker::LagRequest body_of(const wire::LagRequest& from, Reader& read) {
+  broker::LagRequest ask;
   for (const auto each : from.committed()) ask.committed.push_back(read.offset(each));
   read.require(ask.committed.size() <= broker::kLagOffsetsMax);
   return ask;
 }
 
-broker::LagAnswer body_of(const wire::LagAnswer& from, Reader& read) {
-  broker::LagAnswer answer;
+broker::LagResponse body_of(const wire::LagResponse& from, Reader& read) {
+  broker::LagResponse answer;
   answer.log_start = read.offset(from.log_start());
   answer.high_watermark = read.offset(from.high_watermark());
   for (const auto& each : from.unread()) {
@@ -259,8 +259,8 @@ broker::LagAnswer body_of(const wire::LagAnswer& from, Reader& read) {
   return answer;
 }
 
-broker::AttachAnswer body_of(const wire::AttachAnswer& from, Reader& read) {
-  broker::AttachAnswer answer;
+broker::AttachResponse body_of(const wire::AttachResponse& from, Reader& read) {
+  broker::AttachResponse answer;
   answer.outcome = read.one_of(from.outcome(), broker::AttachOutcome::kNotHere);
   answer.offset = read.offset(from.offset());
   answer.epoch = read.epoch(from.epoch());
@@ -336,8 +336,8 @@ Result<broker::ReplicaMessage> take_part(const wire::Part& part, SharedBytes& re
     case wire::Part::kAck:
       message = message_of(part, part.ack(), read);
       break;
-    case wire::Part::kAttachAnswer:
-      message = message_of(part, part.attach_answer(), read);
+    case wire::Part::kAttachResponse:
+      message = message_of(part, part.attach_response(), read);
       break;
     case wire::Part::kData: {
       message = message_of(part, part.data(), read);
@@ -350,20 +350,20 @@ Result<broker::ReplicaMessage> take_part(const wire::Part& part, SharedBytes& re
     case wire::Part::kGroupProgress:
       message = message_of(part, part.group_progress(), read);
       break;
-    case wire::Part::kLagAsk:
-      message = message_of(part, part.lag_ask(), read);
+    case wire::Part::kLagRequest:
+      message = message_of(part, part.lag_request(), read);
       break;
-    case wire::Part::kLagAnswer:
-      message = message_of(part, part.lag_answer(), read);
+    case wire::Part::kLagResponse:
+      message = message_of(part, part.lag_response(), read);
       break;
     case wire::Part::kTransaction:
       message = message_of(part, part.transaction(), read);
       break;
-    case wire::Part::kScrubAsk:
-      message = message_of(part, part.scrub_ask(), read);
+    case wire::Part::kScrubRequest:
+      message = message_of(part, part.scrub_request(), read);
       break;
-    case wire::Part::kScrubAnswer:
-      message = message_of(part, part.scrub_answer(), read);
+    case wire::Part::kScrubResponse:
+      message = message_of(part, part.scrub_response(), read);
       break;
     case wire::Part::BODY_NOT_SET:
       return malformed("a part of no kind that this version knows");

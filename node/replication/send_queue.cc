@@ -21,9 +21,9 @@ std::size_t cost_of(const broker::ReplicaMessage& message) {
     return sizeof message + (verify == nullptr ? 0 : verify->transactional_id.size());
   }
   constexpr std::size_t kLagBytesPerOffset = 48;
-  if (const auto* ask = std::get_if<broker::LagAsk>(&message))
+  if (const auto* ask = std::get_if<broker::LagRequest>(&message))
     return sizeof message + ask->committed.size() * kLagBytesPerOffset;
-  if (const auto* answer = std::get_if<broker::LagAnswer>(&message))
+  if (const auto* answer = std::get_if<broker::LagResponse>(&message))
     return sizeof message + answer->unread.size() * kLagBytesPerOffset;
   const auto* data = std::get_if<broker::ReplicaData>(&message);
   return sizeof message + (data == nullptr ? 0 : data->batches.size());

@@ -63,8 +63,8 @@ KafkaError ClassicMembers::check_join(const kafka::JoinGroupRequest& request) co
   return instance == member ? KafkaError::kNone : KafkaError::kFencedInstanceId;
 }
 
-void ClassicMembers::join(const GroupAsker& from, const GroupClient& client, std::int16_t version,
-                          const kafka::JoinGroupRequest& request) {
+void ClassicMembers::join(const GroupReplyAddress& from, const GroupClient& client,
+                          std::int16_t version, const kafka::JoinGroupRequest& request) {
   GroupActions& actions = around_.actions;
   if (const KafkaError error = check_join(request); error != KafkaError::kNone)
     return actions.answer(from, refusal(request, error));
@@ -102,7 +102,7 @@ void ClassicMembers::join(const GroupAsker& from, const GroupClient& client, std
                              with_error<kafka::JoinGroupResponse>);
 }
 
-void ClassicMembers::sync(const GroupAsker& from, const kafka::SyncGroupRequest& request) {
+void ClassicMembers::sync(const GroupReplyAddress& from, const kafka::SyncGroupRequest& request) {
   KafkaError error =
       check_member(request.member_id, request.group_instance_id, request.generation_id);
   const ConsumerMember* const member = consumers_.member(request.member_id);

@@ -25,9 +25,9 @@ class ClassicMembers {
         rebalance_(consumers_, around.actions, around.topics),
         writer_(group, around) {}
 
-  void join(const GroupAsker& from, const GroupClient& client, std::int16_t version,
+  void join(const GroupReplyAddress& from, const GroupClient& client, std::int16_t version,
             const kafka::JoinGroupRequest& request);
-  void sync(const GroupAsker& from, const kafka::SyncGroupRequest& request);
+  void sync(const GroupReplyAddress& from, const kafka::SyncGroupRequest& request);
   [[nodiscard]] kafka::KafkaError heartbeat(const kafka::HeartbeatRequest& request);
   /// Operators remove members of either protocol this way.
   [[nodiscard]] kafka::KafkaError leave(const std::string& member_id,

@@ -132,7 +132,7 @@ std::optional<MemberProfile> ConsumerHeartbeat::new_profile(const ConsumerGroup&
 
 // --- Effects ---
 
-void ConsumerHeartbeat::apply(Group& group, const GroupAsker& from) const {
+void ConsumerHeartbeat::apply(Group& group, const GroupReplyAddress& from) const {
   ConsumerGroupHeartbeatResponse response;
   response.member_id = member_id_;
   if (report_.epoch < kJoinEpoch) {

@@ -19,7 +19,7 @@ class ConsumerHeartbeat {
   /// Why the group does not take it. Changes nothing.
   [[nodiscard]] std::optional<GroupRefusal> check(const ConsumerGroup& group) const;
   /// Requires: check() has found nothing.
-  void apply(Group& group, const GroupAsker& from) const;
+  void apply(Group& group, const GroupReplyAddress& from) const;
 
  private:
   [[nodiscard]] std::optional<GroupRefusal> check_join(const ConsumerGroup& group) const;

@@ -40,7 +40,7 @@ void ConsumerWriter::wait(std::deque<StoreWaiter>& waiters, GroupActions::Told t
   waiters.push_back({around_.actions.now.mono + kCoordinatorStoreTimeMax, std::move(told)});
 }
 
-void ConsumerWriter::answer_when_stored(const std::string& member_id, const GroupAsker& to,
+void ConsumerWriter::answer_when_stored(const std::string& member_id, const GroupReplyAddress& to,
                                         GroupResponse response,
                                         GroupResponse (*refused)(KafkaError)) {
   WriteQueue::Batch* batch = nullptr;

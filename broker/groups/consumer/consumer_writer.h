@@ -38,7 +38,7 @@ class ConsumerWriter {
 
   /// Answers once the member's epoch and partitions are committed, at once if they are. Otherwise
   /// `refused` is the answer, within kCoordinatorStoreTimeMax.
-  void answer_when_stored(const std::string& member_id, const GroupAsker& to,
+  void answer_when_stored(const std::string& member_id, const GroupReplyAddress& to,
                           GroupResponse response, GroupResponse (*refused)(kafka::KafkaError));
   /// Tells when the group is a classic one, or has got a member. Requires: it has none.
   void when_classic(GroupActions::Told told);

@@ -14,7 +14,7 @@ constexpr Duration kNoticedMax = milliseconds(30);
 /// A link that is cut, or a node without power, within this.
 constexpr Duration kSilenceMax = milliseconds(3'000);
 
-std::string describe(const broker::AttachReplica& ask) {
+std::string describe(const broker::AttachRequest& ask) {
   return fmt::format(
       "attach epoch={} session={} incarnation={} log=[{}, {}) last epoch={} acked={}{}",
       ask.leader_epoch.value(), ask.session.value(), ask.broker_epoch.value(),
@@ -24,16 +24,16 @@ std::string describe(const broker::AttachReplica& ask) {
 std::string describe(const broker::GroupProgress& progress) {
   return fmt::format("group {} at {}", progress.group, progress.committed.value());
 }
-std::string describe(const broker::ScrubAsk& ask) {
+std::string describe(const broker::ScrubRequest& ask) {
   return fmt::format("scrub in epoch {}?", ask.leader_epoch.value());
 }
-std::string describe(const broker::ScrubAnswer& answer) {
+std::string describe(const broker::ScrubResponse& answer) {
   return fmt::format("scrubbed in epoch {}", answer.leader_epoch.value());
 }
-std::string describe(const broker::LagAsk& ask) {
+std::string describe(const broker::LagRequest& ask) {
   return fmt::format("lag of {} offsets?", ask.committed.size());
 }
-std::string describe(const broker::LagAnswer& answer) {
+std::string describe(const broker::LagResponse& answer) {
   return fmt::format("lag in [{}, {})", answer.log_start.value(), answer.high_watermark.value());
 }
 std::string describe(const broker::TransactionMessage& message) {
@@ -42,11 +42,11 @@ std::string describe(const broker::TransactionMessage& message) {
                      message.session.value(), message.leader_epoch.value(),
                      message.sender_epoch.value());
 }
-std::string describe(const broker::AckReplica& ack) {
+std::string describe(const broker::ReplicaAck& ack) {
   return fmt::format("ack epoch={} session={} acked={}", ack.leader_epoch.value(),
                      ack.session.value(), ack.acked_end.value());
 }
-std::string describe(const broker::AttachAnswer& answer) {
+std::string describe(const broker::AttachResponse& answer) {
   constexpr std::array kOutcomes{"start",  "diverged",      "reset",
                                  "fenced", "unknown epoch", "not here"};
   return fmt::format("answer epoch={} session={} {} offset={} of epoch={}",

@@ -2,7 +2,7 @@
 
 #include <functional>
 
-#include "broker/handlers/table.h"
+#include "broker/dispatch/api_table.h"
 #include "proto/kafka/messages/add_offsets_to_txn.h"
 #include "proto/kafka/messages/add_partitions_to_txn.h"
 #include "proto/kafka/messages/add_raft_voter.h"

@@ -45,10 +45,10 @@ class CompactedLog {
     epoch_starts_[++epoch_] = end_;
   }
 
-  [[nodiscard]] FetchAnswer answer(const FetchAsk& ask) const {
-    const FetchPart& asked = ask.parts.at(0);
-    FetchAnswer answer{ask.asker.token, {}};
-    FetchedPart& part = answer.parts.emplace_back();
+  [[nodiscard]] ShardFetchResponse answer(const ShardFetchRequest& ask) const {
+    const PartitionFetch& asked = ask.parts.at(0);
+    ShardFetchResponse answer{ask.reply_to.token, {}};
+    PartitionFetchResult& part = answer.parts.emplace_back();
     part.log_start = Offset(start_);
     part.compaction.purged_end = Offset(purged_end_);
     const std::int64_t from = asked.offset.value();
@@ -153,7 +153,7 @@ class Node {
       is_busy = false;
       for (auto& [to, message] : std::exchange(output_.messages, {})) {
         is_busy = true;
-        archive_->on(log.answer(std::get<FetchAsk>(message.body)), now_);
+        archive_->on(log.answer(std::get<ShardFetchRequest>(message.body)), now_);
       }
       for (const GroupStoreJob& job : std::exchange(output_.group_store_jobs, {})) {
         is_busy = true;

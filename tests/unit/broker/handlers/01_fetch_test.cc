@@ -450,7 +450,7 @@ TEST_CASE("fetch: an owner gives a part of what is there, to all in turn") {
     std::set<std::int32_t> served;
     for (int i = 0; i < 30; ++i) {
       const auto response = broker.ask<FetchResponse>(kVersion, request);
-      REQUIRE(bytes_of(response) <= kFetchAnswerBytes);
+      REQUIRE(bytes_of(response) <= kFetchResponseBytes);
       REQUIRE(bytes_of(response) >= kEach);
       for (const auto& one : response.responses.at(0).partitions) {
         REQUIRE(one.high_watermark == Offset(1));

@@ -72,7 +72,7 @@ TEST_CASE("a replica that is moved away hands over before it goes") {
   REQUIRE(group.has_replica(kOne));
   // It may come back empty before an answer does, and must not be taken for what it was.
   group.on_message = [](NodeId, NodeId to, const ReplicaMessage& message) {
-    REQUIRE_FALSE((to == kOne && std::holds_alternative<AttachAnswer>(message)));
+    REQUIRE_FALSE((to == kOne && std::holds_alternative<AttachResponse>(message)));
     return true;
   };
   group.slow_links.clear();

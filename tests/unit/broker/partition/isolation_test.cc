@@ -12,7 +12,7 @@ const std::optional<Error>& answer_to(ReplicaGroup& group, std::int16_t acks) {
   return group.answers.at(token).error;
 }
 
-const FetchedPart& read_from(ReplicaGroup& group, Offset from) {
+const PartitionFetchResult& read_from(ReplicaGroup& group, Offset from) {
   group.fetched.clear();
   group.fetch(from, kOne);
   group.settle();
@@ -42,7 +42,7 @@ TEST_CASE("a leader that may be replaced does not deny an epoch that a client ha
   ReplicaGroup group;
   group.append("a");
   group.settle();
-  const EpochAsk later{
+  const EpochEndRequest later{
       {}, 0, ReplicaGroup::id(), kNoLeaderEpoch, LeaderEpoch(group.role.leader_epoch.value() + 1)};
   REQUIRE_FALSE(group.replica(kOne).end_of_epoch(later).error);
   if (GENERATE(false, true)) {

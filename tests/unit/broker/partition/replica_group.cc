@@ -188,8 +188,8 @@ std::uint64_t ReplicaGroup::append_at(NodeId node, const std::string& value, std
   const SharedBytes bytes = builder.build();
   const auto header = kafka::parse_batch_header(bytes.view());
   must(header);
-  AppendAsk ask;
-  ask.asker = {kShard, ++last_token_};
+  AppendRequest ask;
+  ask.reply_to = {kShard, ++last_token_};
   ask.id = id();
   ask.batch = {*header, bytes};
   ask.acks = acks;
@@ -202,18 +202,18 @@ std::uint64_t ReplicaGroup::append_at(NodeId node, const std::string& value, std
 std::uint64_t ReplicaGroup::delete_records(Offset offset) {
   nodes_.at(role.leader).host->begin(now_);
   nodes_.at(role.leader)
-      .host->on_ask(DeleteRecordsAsk{
+      .host->on_ask(AdvanceLogStartRequest{
           {kShard, ++last_token_}, 0, id(), offset, now_.mono + std::chrono::seconds(30)});
   return last_token_;
 }
 
 void ReplicaGroup::fetch(Offset from, NodeId node) {
   Node& asked = nodes_.at(node == kNoNode ? role.leader : node);
-  FetchAsk ask;
-  ask.asker = {kShard, ++last_token_};
+  ShardFetchRequest ask;
+  ask.reply_to = {kShard, ++last_token_};
   ask.max_bytes = 1 << 20;
   ask.first_batch_bytes_max = 1 << 20;
-  FetchPart& part = ask.parts.emplace_back();
+  PartitionFetch& part = ask.parts.emplace_back();
   part.id = id();
   part.offset = from;
   part.max_bytes = 1 << 20;
@@ -269,10 +269,10 @@ bool ReplicaGroup::run(NodeId id) {
                           !outbox.replica_messages.empty() || !outbox.commands.empty();
   for (auto& op : outbox.writes) node.writer->submit(std::move(op));
   for (auto& [shard, message] : outbox.messages) {
-    if (auto* answer = std::get_if<AppendAnswer>(&message.body)) answers[answer->token] = *answer;
-    if (auto* answer = std::get_if<DeleteRecordsAnswer>(&message.body))
+    if (auto* answer = std::get_if<AppendResponse>(&message.body)) answers[answer->token] = *answer;
+    if (auto* answer = std::get_if<AdvanceLogStartResponse>(&message.body))
       deletions[answer->token] = *answer;
-    if (auto* answer = std::get_if<FetchAnswer>(&message.body)) {
+    if (auto* answer = std::get_if<ShardFetchResponse>(&message.body)) {
       for (auto& part : answer->parts) fetched.push_back(std::move(part));
     }
   }

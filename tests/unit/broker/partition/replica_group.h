@@ -49,13 +49,13 @@ class ReplicaGroup {
   /// The same of a node that may not lead.
   std::uint64_t append_at(NodeId node, const std::string& value, std::int16_t acks = -1,
                           int records = 1);
-  std::map<std::uint64_t, AppendAnswer> answers;
+  std::map<std::uint64_t, AppendResponse> answers;
   std::uint64_t delete_records(Offset offset);
-  std::map<std::uint64_t, DeleteRecordsAnswer> deletions;
+  std::map<std::uint64_t, AdvanceLogStartResponse> deletions;
   /// Asks the leader, or another replica, for the records from there on; the answer is in
   /// `fetched`.
   void fetch(Offset from, NodeId node = kNoNode);
-  std::vector<FetchedPart> fetched;
+  std::vector<PartitionFetchResult> fetched;
   [[nodiscard]] bool is_acked(std::uint64_t token) const {
     return answers.contains(token) && !answers.at(token).error;
   }

@@ -240,8 +240,8 @@ TEST_CASE("records count as deleted when no replica that may lead has them") {
   SECTION("it is of a release that does not tell of its log start") {
     group.slow_links.clear();
     group.on_message = [](NodeId, NodeId, ReplicaMessage& message) {
-      if (auto* ask = std::get_if<AttachReplica>(&message)) ask->tells_log_start = false;
-      if (auto* ack = std::get_if<AckReplica>(&message)) ack->log_start = kNoOffset;
+      if (auto* ask = std::get_if<AttachRequest>(&message)) ask->tells_log_start = false;
+      if (auto* ack = std::get_if<ReplicaAck>(&message)) ack->log_start = kNoOffset;
       return true;
     };
     group.set_connected(kOne, kThree, false);
@@ -290,7 +290,7 @@ TEST_CASE("a leader that names a wrong end costs a follower nothing that is comm
   group.settle();
   group.pass(milliseconds(100));
   group.on_message = [](NodeId, NodeId to, ReplicaMessage& message) {
-    if (auto* answer = std::get_if<AttachAnswer>(&message); answer != nullptr && to == kThree)
+    if (auto* answer = std::get_if<AttachResponse>(&message); answer != nullptr && to == kThree)
       *answer = {answer->id, answer->leader_epoch, answer->session, AttachOutcome::kDiverged,
                  Offset(0),  LeaderEpoch(1)};
     return true;

@@ -7,8 +7,8 @@
 namespace millrace::broker {
 namespace {
 
-AppendAsk batch(std::int16_t epoch, std::int32_t sequence, std::size_t bytes = 10) {
-  AppendAsk ask;
+AppendRequest batch(std::int16_t epoch, std::int32_t sequence, std::size_t bytes = 10) {
+  AppendRequest ask;
   ask.batch =
       sim::make_batch({.value_bytes = bytes, .producer = 7, .epoch = epoch, .sequence = sequence});
   ask.transaction.emplace();
@@ -33,7 +33,7 @@ TEST_CASE("an answer releases the batches of the epoch that it is about, in orde
 
 TEST_CASE("parked batches are bounded in bytes and time") {
   Verification verification;
-  const AppendAsk large = batch(1, 0, 1 << 19);
+  const AppendRequest large = batch(1, 0, 1 << 19);
   while (verification.has_room()) verification.park(large, {});
   const MonotonicTime end = MonotonicTime() + kVerificationTimeMax;
   REQUIRE(verification.take_expired(end - Duration(1)).empty());

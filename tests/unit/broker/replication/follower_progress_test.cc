@@ -10,8 +10,8 @@ using std::chrono::milliseconds;
 
 const MonotonicTime kBegin{std::chrono::seconds(100)};
 
-AttachReplica attachment(std::uint64_t session, int log_end, std::int64_t broker_epoch = 7) {
-  AttachReplica ask;
+AttachRequest attachment(std::uint64_t session, int log_end, std::int64_t broker_epoch = 7) {
+  AttachRequest ask;
   ask.session = SessionNumber(session);
   ask.broker_epoch = BrokerEpoch(broker_epoch);
   ask.log_end = Offset(log_end);
@@ -19,8 +19,8 @@ AttachReplica attachment(std::uint64_t session, int log_end, std::int64_t broker
   return ask;
 }
 
-AckReplica ack(std::uint64_t session, int acked_end) {
-  AckReplica one;
+ReplicaAck ack(std::uint64_t session, int acked_end) {
+  ReplicaAck one;
   one.session = SessionNumber(session);
   one.acked_end = Offset(acked_end);
   return one;

@@ -26,7 +26,7 @@ struct Fixture {
   }
 
   void attach(NodeId node, int acked_end, MonotonicTime now, std::int64_t broker_epoch = 7) {
-    AttachReplica ask;
+    AttachRequest ask;
     ask.session = SessionNumber(++sessions);
     ask.broker_epoch = BrokerEpoch(broker_epoch);
     ask.log_end = ask.acked_end = Offset(acked_end);

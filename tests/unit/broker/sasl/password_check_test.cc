@@ -25,7 +25,7 @@ TEST_CASE("password check: one credential that fits is enough, a made up one nev
 }
 
 TEST_CASE("password line: one at a time, in order, and none for whom nobody waits") {
-  PasswordLine line;
+  PasswordCheckQueue line;
   for (const std::uint64_t token : {1, 2, 3}) line.add({token, "p", {}});
   REQUIRE(line.take_next()->token == 1);
   REQUIRE_FALSE(line.take_next());

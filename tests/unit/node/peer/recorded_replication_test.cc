@@ -18,7 +18,7 @@ ReplicaFrame frame_of(const std::string& name) {
   };
   if (name == "attach") {
     return {DataClass::kInSync,
-            {broker::AttachReplica{id,
+            {broker::AttachRequest{id,
                                    epoch,
                                    session,
                                    BrokerEpoch(40),
@@ -31,13 +31,13 @@ ReplicaFrame frame_of(const std::string& name) {
   }
   if (name == "ack") {
     return {DataClass::kInSync,
-            {broker::AckReplica{id, epoch, session, Offset(95), DataClass::kCatchUp, 1 << 20}}};
+            {broker::ReplicaAck{id, epoch, session, Offset(95), DataClass::kCatchUp, 1 << 20}}};
   }
   if (name == "attach_answer") {
     return {DataClass::kInSync,
-            {broker::AttachAnswer{id, epoch, session, broker::AttachOutcome::kDiverged, Offset(85),
-                                  LeaderEpoch(3)},
-             broker::AttachAnswer{id, epoch, session}}};
+            {broker::AttachResponse{id, epoch, session, broker::AttachOutcome::kDiverged,
+                                    Offset(85), LeaderEpoch(3)},
+             broker::AttachResponse{id, epoch, session}}};
   }
   return {DataClass::kCatchUp,
           {broker::ReplicaData{id, epoch, session, Offset(90), Offset(88), Offset(10),

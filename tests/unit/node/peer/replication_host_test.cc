@@ -189,7 +189,7 @@ TEST_CASE("each shard hears of a stream, of what came for its partitions, and of
     REQUIRE(b->data(shard) == wanted[shard]);
   }
   // Acks go the other way on the same stream.
-  b->send(0, {{NodeId(1), broker::AckReplica{partition(0), {}, {}}}});
+  b->send(0, {{NodeId(1), broker::ReplicaAck{partition(0), {}, {}}}});
   const auto owner = broker::shard_of(partition(0), kShards).value();
   a.wait_until("the ack is there", [&] {
     return std::holds_alternative<broker::ReplicaMessages>(a.heard[owner].back().body);
@@ -281,7 +281,7 @@ TEST_CASE("speed of replication", "[.speed]") {
   b.on_message = [&](std::size_t shard, const broker::ReplicaMessage& message) {
     const auto& data = std::get<broker::ReplicaData>(message);
     if (data.batches.empty()) {
-      return b.send(shard, {{NodeId(1), broker::AckReplica{data.id, {}, {}}}});
+      return b.send(shard, {{NodeId(1), broker::ReplicaAck{data.id, {}, {}}}});
     }
     if (++arrived == kPieces) return all_arrived.set();
     if (arrived + kUnderWay <= kPieces) send_piece();

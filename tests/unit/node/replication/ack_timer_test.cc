@@ -13,7 +13,7 @@ TEST_CASE("an ack is timed from the first records that it covers") {
                              .batches = BytesChain(SharedBytes::copy_of(as_bytes("x")))}}};
   };
   const auto ack = [](int end) {
-    return ReplicaFrame{broker::DataClass::kInSync, {broker::AckReplica{.acked_end = Offset(end)}}};
+    return ReplicaFrame{broker::DataClass::kInSync, {broker::ReplicaAck{.acked_end = Offset(end)}}};
   };
   AckTimer timer;
   timer.on_sent(data(5), at(0));

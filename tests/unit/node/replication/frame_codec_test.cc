@@ -53,7 +53,7 @@ TEST_CASE("records are neither copied on the way out nor on the way in") {
 TEST_CASE("what is no frame of replication is refused") {
   const auto good = flat(encode({broker::DataClass::kInSync,
                                  {data_of(1, SharedBytes::own({1, 2, 3})),
-                                  broker::AckReplica{{TopicId(Uuid({2})), {}}, {}, {}}}}));
+                                  broker::ReplicaAck{{TopicId(Uuid({2})), {}}, {}, {}}}}));
   REQUIRE_OK(decode_replica_frame(good));
   for (std::size_t size = 0; size < good.size(); ++size) {
     INFO("the first " << size << " bytes");
@@ -74,8 +74,8 @@ TEST_CASE("what is no frame of replication is refused") {
 }
 
 TEST_CASE("numbers out of range are refused") {
-  broker::AckReplica ack{{TopicId(Uuid({2})), {}}, {}, {}};
-  broker::AttachAnswer answer{ack.id, {}, {}};
+  broker::ReplicaAck ack{{TopicId(Uuid({2})), {}}, {}, {}};
+  broker::AttachResponse answer{ack.id, {}, {}};
   auto data = data_of(1, {});
   auto no_partition = ack;
   no_partition.id.partition = PartitionIndex(-1);

@@ -29,9 +29,9 @@ inline broker::ReplicaMessage random_replica_message(Random& random) {
   const broker::SessionNumber session(random.next());
   switch (random.below(10)) {
     case 9:
-      return broker::ScrubAnswer{id, epoch(), session};
+      return broker::ScrubResponse{id, epoch(), session};
     case 8:
-      return broker::ScrubAsk{id, epoch(), session};
+      return broker::ScrubRequest{id, epoch(), session};
     case 7: {
       const kafka::ProducerIdAndEpoch producer{ProducerId(number()), ProducerEpoch(INT16_MAX)};
       const std::array<broker::TransactionBody, 4> bodies{
@@ -45,14 +45,14 @@ inline broker::ReplicaMessage random_replica_message(Random& random) {
                                         epoch(), bodies.at(random.below(bodies.size()))};
     }
     case 5:
-      return broker::LagAsk{id, epoch(), session, {offset(), offset()}};
+      return broker::LagRequest{id, epoch(), session, {offset(), offset()}};
     case 6: {
       const storage::RecordForecast forecast{TimestampMs(offset().value()), number(), 0};
-      return broker::LagAnswer{id,       epoch(),  session,
-                               offset(), offset(), {{offset(), forecast}, {offset(), {}}}};
+      return broker::LagResponse{id,       epoch(),  session,
+                                 offset(), offset(), {{offset(), forecast}, {offset(), {}}}};
     }
     case 0:
-      return broker::AttachReplica{id,
+      return broker::AttachRequest{id,
                                    epoch(),
                                    session,
                                    BrokerEpoch(offset().value()),
@@ -69,12 +69,12 @@ inline broker::ReplicaMessage random_replica_message(Random& random) {
       return broker::GroupProgress{id, epoch(), session, std::string(random.below(40), 'g'),
                                    offset()};
     case 1:
-      return broker::AckReplica{id,           epoch(),       session,  offset(),
+      return broker::ReplicaAck{id,           epoch(),       session,  offset(),
                                 data_class(), random.next(), offset(), random.chance(1, 2)};
     case 2: {
-      broker::AttachAnswer answer{id,       epoch(),
-                                  session,  static_cast<broker::AttachOutcome>(random.below(6)),
-                                  offset(), epoch()};
+      broker::AttachResponse answer{id,       epoch(),
+                                    session,  static_cast<broker::AttachOutcome>(random.below(6)),
+                                    offset(), epoch()};
       answer.markers_before = answer.offset.value() / 2;
       return answer;
     }

@@ -69,7 +69,7 @@ TEST_CASE("frames have a size to aim at and a number of parts") {
   REQUIRE(numbers_of(queue.pop()) == std::vector<std::int64_t>{4});
   REQUIRE(numbers_of(queue.pop()) == std::vector<std::int64_t>{5});
   for (std::size_t i = 0; i <= kPartsPerFrameMax; ++i) {
-    REQUIRE(queue.push(broker::AckReplica{partition(1), {}, {}}));
+    REQUIRE(queue.push(broker::ReplicaAck{partition(1), {}, {}}));
   }
   REQUIRE(queue.pop().messages.size() <= kPartsPerFrameMax);
   REQUIRE_FALSE(queue.empty());

@@ -1,6 +1,6 @@
 #include <functional>
 
-#include "broker/handlers/describing_groups.h"
+#include "broker/handler_support/pending_describe_groups.h"
 #include "broker/limits.h"
 #include "controller/metadata/codec.h"
 #include "controller/metadata/group_settings.h"

@@ -1,0 +1,50 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "broker/requests/handler_context.h"
+
+namespace millrace::broker {
+
+/// The request side of a shard. It decodes the header of each client request, checks that the
+/// connection may send it, and calls the API's handler from api_table(). It also passes responses,
+/// metadata and time to the requests that are pending. Owned by the Shard.
+class RequestDispatcher {
+ public:
+  /// `shard` outlives the dispatcher.
+  explicit RequestDispatcher(ShardContext& shard);
+
+  void on_request(RequestId id, const RequestContext& client, SharedBytes frame);
+  void on_connection_closed(ConnectionId connection);
+  void on_response(Token token, AnyResponse response) {
+    handlers_.pending().on_response(token, response);
+  }
+  void on_command_done(CommandDone& done);
+  void on_password_checked(PasswordChecked& checked);
+  void on_records_checked(RecordsChecked checked);
+  void on_metadata();
+  void on_tick() { handlers_.pending().on_tick(shard_.now.mono); }
+  /// Completes the output of the event; the Shard calls it before it drains the output.
+  void finish_event();
+
+  [[nodiscard]] std::optional<MonotonicTime> next_deadline() {
+    return handlers_.pending().next_deadline();
+  }
+  /// The shard's counters, with those filled in that concern requests.
+  [[nodiscard]] ShardCounters counters();
+  [[nodiscard]] std::string describe();
+
+ private:
+  /// Returns why the connection may not send this request, if it may not.
+  std::optional<std::string> check_authentication(const Call& call, SaslSession* sasl) const;
+  void reject_version(const Call& call);
+  void dispatch(Call call, kafka::Reader& body);
+  void close_connection(RequestId id, std::string reason);
+  void close_revoked_sessions();
+
+  ShardContext& shard_;
+  HandlerContext handlers_;
+};
+
+}  // namespace millrace::broker

@@ -1,0 +1,40 @@
+#include "broker/handler_support/group_forwarding.h"
+
+#include "base/utf8.h"
+#include "broker/groups/group_host.h"
+
+namespace millrace::broker {
+
+using kafka::KafkaError;
+
+GroupPlace find_group(HandlerContext& context, const Call& call, Operation operation,
+                      const std::string& group_id) {
+  if (!context.access(call).group(operation, group_id))
+    return {KafkaError::kGroupAuthorizationFailed, {}};
+  if (group_id.size() > kGroupNameBytesMax || !is_utf8(group_id))
+    return {KafkaError::kInvalidGroupId, {}};
+  const auto* const topic = context.metadata().image().topic(std::string_view(kOffsetsTopic));
+  if (topic == nullptr) return {KafkaError::kCoordinatorNotAvailable, {}};
+  const PartitionIndex index =
+      offsets_partition_of(group_id, static_cast<std::int32_t>(topic->partitions.size()));
+  const NodeId leader = topic->partitions[static_cast<std::size_t>(index.value())].leader;
+  if (leader != context.config().node_id) return {KafkaError::kNotCoordinator, {}};
+  return {KafkaError::kNone, {topic->id, index}};
+}
+
+void send_to_group_coordinator(HandlerContext& context, const Call& call, Token token,
+                               std::uint32_t slot, const TopicPartitionId& id,
+                               GroupRequest request) {
+  // librdkafka does not, and its bindings give it many names; it always sends one.
+  const std::string& software = context.clients().software(call.id.connection).name;
+  const bool takes_short_intervals =
+      software.empty() || software == "apache-kafka-java" || software == "kgo";
+  context.send_to_shard(
+      context.owner_of(id),
+      GroupCoordinatorRequest{context.reply_address(token), slot, id,
+                              GroupClient{call.context.client_id, call.context.client_host,
+                                          call.context.principal, takes_short_intervals},
+                              call.version, std::move(request)});
+}
+
+}  // namespace millrace::broker

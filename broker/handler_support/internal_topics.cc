@@ -1,0 +1,43 @@
+#include "broker/handler_support/internal_topics.h"
+
+#include <algorithm>
+#include <string>
+
+#include "broker/groups/group_host.h"
+#include "broker/transactions/transaction_host.h"
+
+namespace millrace::broker {
+
+namespace {
+
+/// `prefix`: what the names of its settings begin with.
+controller::CreateTopics coordinator_topic(const MetadataView& metadata, const char* name,
+                                           const std::string& prefix) {
+  const Settings& settings = metadata.settings();
+  const auto nodes = static_cast<std::int64_t>(metadata.image().brokers().size());
+  controller::CreateTopics create;
+  auto& topic = create.topics.emplace_back();
+  topic.name = name;
+  topic.partitions = static_cast<std::int32_t>(settings.get_long(prefix + "num.partitions"));
+  topic.replication_factor =
+      static_cast<std::int16_t>(std::min(nodes, settings.get_long(prefix + "replication.factor")));
+  // Retention would forget a key that is not written for a while.
+  topic.configs = {{"cleanup.policy", "compact"},
+                   {"segment.bytes", settings.text(prefix + "segment.bytes")}};
+  return create;
+}
+
+}  // namespace
+
+controller::CreateTopics offsets_topic(const MetadataView& metadata) {
+  return coordinator_topic(metadata, kOffsetsTopic, "offsets.topic.");
+}
+
+controller::CreateTopics transactions_topic(const MetadataView& metadata) {
+  auto create = coordinator_topic(metadata, kTransactionsTopic, "transaction.state.log.");
+  create.topics.front().configs.emplace_back(
+      "min.insync.replicas", metadata.settings().text("transaction.state.log.min.isr"));
+  return create;
+}
+
+}  // namespace millrace::broker

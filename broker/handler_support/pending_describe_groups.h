@@ -1,0 +1,71 @@
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "broker/handler_support/group_forwarding.h"
+#include "broker/handler_support/repeat_limit.h"
+
+namespace millrace::broker {
+
+/// DescribeGroups or ConsumerGroupDescribe, while the coordinators of its groups answer.
+template <class Response>
+class PendingDescribeGroups final : public PendingRequestFor<GroupCoordinatorResponse> {
+ public:
+  using Row = typename Response::DescribedGroup;
+  /// Takes out of a coordinator's answer what the client may not see.
+  using Censor = void (*)(const Access& access, Row& row);
+
+  PendingDescribeGroups(Call call, Censor censor)
+      : PendingRequestFor(std::move(call)), censor_(censor) {}
+
+  Response response;
+  std::size_t outstanding = 0;
+
+  bool on_response(HandlerContext& context, GroupCoordinatorResponse& answer) override {
+    Row& row = response.groups[answer.slot];
+    const std::int32_t operations = row.authorized_operations;
+    row = std::get<Row>(std::move(answer.response));
+    if (censor_ != nullptr) censor_(context.access(call_), row);
+    row.authorized_operations = operations;
+    if (--outstanding > 0) return false;
+    context.reply(call_, response);
+    return true;
+  }
+
+ private:
+  const Censor censor_;
+};
+
+/// `Question` is what each group's coordinator is asked.
+template <class Response, class Question>
+void describe_groups(HandlerContext& context, const Call& call,
+                     const std::vector<std::string>& group_ids, bool with_operations,
+                     typename PendingDescribeGroups<Response>::Censor censor = nullptr) {
+  const Token token = context.pending().next_token();
+  auto describing = std::make_unique<PendingDescribeGroups<Response>>(call, censor);
+  describing->response.groups.resize(group_ids.size());
+  RepeatLimit<std::string_view> repeats;
+  for (std::size_t slot = 0; slot < group_ids.size(); ++slot) {
+    auto& row = describing->response.groups[slot];
+    row.group_id = group_ids[slot];
+    if (with_operations)
+      row.authorized_operations = context.access(call).group_operations(row.group_id);
+    const GroupPlace place = find_group(context, call, Operation::kDescribe, row.group_id);
+    row.error_code = place.error;
+    if (place.error == kafka::KafkaError::kNone && !repeats.admits(group_ids[slot]))
+      row.error_code = kafka::KafkaError::kInvalidRequest;
+    if (row.error_code != kafka::KafkaError::kNone) continue;
+    send_to_group_coordinator(context, call, token, static_cast<std::uint32_t>(slot), place.id,
+                              Question{row.group_id});
+    ++describing->outstanding;
+  }
+  if (describing->outstanding == 0) return context.reply(call, describing->response);
+  context.pending().add(token, std::move(describing));
+}
+
+}  // namespace millrace::broker

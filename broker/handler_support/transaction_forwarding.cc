@@ -1,0 +1,110 @@
+#include "broker/handler_support/transaction_forwarding.h"
+
+#include "broker/transactions/transaction_host.h"
+#include "controller/metadata/codec.h"
+
+namespace millrace::broker {
+
+namespace {
+
+using kafka::KafkaError;
+
+/// Null where the request cannot need one.
+ProducerId* unused_id_in(TransactionRequest& request) {
+  if (auto* const init = std::get_if<InitProducer>(&request)) return &init->unused_id;
+  auto* const end = std::get_if<EndTransaction>(&request);
+  return end != nullptr && end->producer.epoch >= kProducerEpochMax ? &end->unused_id : nullptr;
+}
+
+/// Whether only the order of connections tells a late copy of it from the next transaction's.
+bool shares_epoch(const TransactionRequest& request) {
+  const auto* const end = std::get_if<EndTransaction>(&request);
+  return end != nullptr ? !end->raises_epoch : std::holds_alternative<AddPartitions>(request);
+}
+
+class PendingTransactionRequest final : public PendingRequest {
+ public:
+  PendingTransactionRequest(Call call, TransactionCoordinatorRequest ask, RespondToProducer respond)
+      : PendingRequest(std::move(call)), ask_(std::move(ask)), respond_(std::move(respond)) {}
+
+  /// False while the shard has no producer id for it.
+  bool try_ask(HandlerContext& context) {
+    if (ProducerId* const unused = unused_id_in(ask_.request)) {
+      const auto taken = context.producer_ids().take();
+      if (!taken) return false;
+      *unused = *taken;
+    }
+    const ShardIndex owner = context.owner_of(ask_.id);
+    context.send_to_shard(owner, std::move(ask_));
+    return true;
+  }
+
+  bool on_any_response(HandlerContext& context, AnyResponse response) override {
+    if (auto* const typed = response.get_if<TransactionCoordinatorResponse>())
+      return on_response(context, *typed);
+    return on_response(context, response.get<CommandDone>());
+  }
+
+  bool on_response(HandlerContext& context, CommandDone& done) {
+    if (!done.result->error && try_ask(context)) return false;
+    respond_(context, call_, {KafkaError::kCoordinatorNotAvailable});
+    return true;
+  }
+
+  bool on_response(HandlerContext& context, TransactionCoordinatorResponse& answer) {
+    if (answer.outcome.is_late) {
+      context.close(call_, "its producer has continued the transaction on a newer connection");
+    } else {
+      respond_(context, call_, answer.outcome);
+    }
+    return true;
+  }
+
+ private:
+  TransactionCoordinatorRequest ask_;
+  RespondToProducer respond_;
+};
+
+}  // namespace
+
+bool has_transactions(const MetadataView& metadata) {
+  return metadata.image().version_level() >= controller::kTransactionsVersion;
+}
+
+TransactionPlace find_transaction(const MetadataView& metadata,
+                                  const std::string& transactional_id) {
+  if (transactional_id.empty() || transactional_id.size() > kTransactionalIdBytesMax)
+    return {KafkaError::kInvalidRequest, {}};
+  if (!has_transactions(metadata)) return {KafkaError::kUnsupportedVersion, {}};
+  const auto* const topic = metadata.image().topic(std::string_view(kTransactionsTopic));
+  if (topic == nullptr) return {KafkaError::kCoordinatorNotAvailable, {}};
+  const PartitionIndex index = transactions_partition_of(
+      transactional_id, static_cast<std::int32_t>(topic->partitions.size()));
+  const NodeId leader = topic->partitions[static_cast<std::size_t>(index.value())].leader;
+  if (leader == kNoNode) return {KafkaError::kCoordinatorNotAvailable, {}};
+  return {KafkaError::kNone, {topic->id, index}, leader};
+}
+
+void send_to_transaction_coordinator(HandlerContext& context, Call call,
+                                     std::string transactional_id, TransactionRequest request,
+                                     RespondToProducer respond) {
+  const TransactionPlace place = find_transaction(context.metadata(), transactional_id);
+  if (place.error != KafkaError::kNone) return respond(context, call, {place.error});
+  const Token token = context.pending().next_token();
+  const auto connection = shares_epoch(request) ? std::optional(call.id.connection) : std::nullopt;
+  auto running = std::make_unique<PendingTransactionRequest>(
+      std::move(call),
+      TransactionCoordinatorRequest{context.reply_address(token), place.id,
+                                    std::move(transactional_id), std::move(request), connection},
+      std::move(respond));
+  const bool is_asked = running->try_ask(context);
+  context.pending().add(token, std::move(running));
+  if (!is_asked) context.producer_ids().await(token);
+}
+
+KafkaError fenced_as_known(KafkaError error, const Call& call, std::int16_t first_with_fenced) {
+  const bool is_unknown = error == KafkaError::kProducerFenced && call.version < first_with_fenced;
+  return is_unknown ? KafkaError::kInvalidProducerEpoch : error;
+}
+
+}  // namespace millrace::broker

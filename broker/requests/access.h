@@ -1,0 +1,61 @@
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+
+#include "broker/authorizer.h"
+#include "broker/requests/audit_trail.h"
+#include "broker/requests/call.h"
+
+namespace millrace::broker {
+
+/// What the sender of one request may do. The only way of handlers to the authorizer.
+class Access {
+ public:
+  /// Without an authorizer everything is allowed; without a trail nothing is reported.
+  Access(const Authorizer* authorizer, const Call& call, AuditTrail* trail)
+      : authorizer_(authorizer), call_(call), trail_(trail) {}
+
+  /// For questions that only filter an answer: the client has not tried to use these resources.
+  [[nodiscard]] Access unaudited() const { return {authorizer_, call_, nullptr}; }
+
+  [[nodiscard]] bool topic(Operation operation, std::string_view name) const {
+    return allows(operation, ResourceType::kTopic, name);
+  }
+  [[nodiscard]] bool group(Operation operation, std::string_view name) const {
+    return allows(operation, ResourceType::kGroup, name);
+  }
+  [[nodiscard]] bool transactional_id(Operation operation, std::string_view name) const {
+    return allows(operation, ResourceType::kTransactionalId, name);
+  }
+  [[nodiscard]] bool cluster(Operation operation) const {
+    return allows(operation, ResourceType::kCluster, kClusterResource);
+  }
+  /// Create and Delete on the cluster hold for every topic.
+  [[nodiscard]] bool cluster_or_topic(Operation operation, std::string_view name) const;
+  /// Whether it is allowed on some topic, which need not exist.
+  [[nodiscard]] bool any_topic(Operation operation) const;
+
+  /// A bit per allowed operation, as Metadata and DescribeCluster report them.
+  [[nodiscard]] std::int32_t topic_operations(std::string_view name) const;
+  [[nodiscard]] std::int32_t cluster_operations() const;
+  [[nodiscard]] std::int32_t group_operations(std::string_view name) const;
+
+ private:
+  [[nodiscard]] bool allows(Operation operation, ResourceType type, std::string_view name) const {
+    return authorizer_ == nullptr ||
+           audited(operation, type, name,
+                   authorizer_->decide(call_.context, operation, type, name));
+  }
+  [[nodiscard]] bool audited(Operation operation, ResourceType type, std::string_view name,
+                             const AclDecision& decision) const;
+  [[nodiscard]] std::int32_t operations(std::span<const Operation> all, ResourceType type,
+                                        std::string_view name) const;
+
+  const Authorizer* const authorizer_;
+  const Call& call_;
+  AuditTrail* const trail_;
+};
+
+}  // namespace millrace::broker

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "broker/authorizer.h"
+#include "broker/requests/call.h"
+
+namespace millrace::broker {
+
+/// Collects the reports for the audit log while a shard handles one event. Owned by the
+/// HandlerContext.
+class AuditTrail {
+ public:
+  /// Denials of one event that are reported; the others are only counted.
+  static constexpr std::size_t kDenialsMax = 10;
+  /// Of a resource's name, which the client chooses.
+  static constexpr std::size_t kNameBytesMax = 256;
+
+  /// Reports denials and allowed changes. Allowed reads and writes of records are not reported.
+  void add_decision(const Call& call, Operation operation, ResourceType type, std::string_view name,
+                    const AclDecision& decision);
+  /// An ACL or a user. Reported when the change is submitted: the client may be gone before the
+  /// result is known.
+  void add_access_change(const Call& call, Operation operation, std::string what);
+
+  std::vector<AuditReport> take();
+  /// Since the start.
+  [[nodiscard]] std::uint64_t denials() const { return denials_; }
+
+ private:
+  std::vector<AuditReport> reports_;
+  std::uint64_t denials_ = 0;
+  std::uint64_t denials_taken_ = 0;
+};
+
+}  // namespace millrace::broker

@@ -1,0 +1,68 @@
+#pragma once
+
+#include <memory>
+
+#include "broker/requests/error_map.h"
+#include "broker/requests/handler_context.h"
+
+namespace millrace::broker {
+
+/// A request that is one command to the controller or the quorum: waits for its result, then until
+/// this shard has seen what it did, so that the client's next request finds it. Where nothing was
+/// done there is no image to wait for.
+class ControllerRequest : public PendingRequestFor<CommandDone> {
+ public:
+  explicit ControllerRequest(Call call) : PendingRequestFor(std::move(call)) {}
+
+  bool on_response(HandlerContext& context, CommandDone& done) final {
+    result_ = std::move(done.result);
+    if (try_finish(context)) return true;
+    return false;
+  }
+  bool on_metadata(HandlerContext& context) final {
+    return result_ != nullptr && try_finish(context);
+  }
+  bool on_deadline(HandlerContext& context) final {
+    controller::CommandResult late;
+    late.error =
+        Error{ErrorCode::kTimedOut, "not done within the request's timeout; it may still happen"};
+    finish(context, late);
+    return true;
+  }
+
+  /// Answers the request. With `result.error` nothing is known of the single items.
+  virtual void finish(HandlerContext& context, const controller::CommandResult& result) = 0;
+
+ private:
+  bool try_finish(HandlerContext& context) {
+    const Offset end = result_->metadata_end;
+    if (end != kNoOffset && context.metadata().image().end_offset() < end) return false;
+    finish(context, *result_);
+    return true;
+  }
+
+  std::shared_ptr<const controller::CommandResult> result_;
+};
+
+/// The error of one item of a command, or nothing.
+inline const Error* error_of(const controller::CommandResult& result, std::size_t item) {
+  if (result.error) return &*result.error;
+  CHECK(item < result.items.size());
+  return result.items[item].error ? &*result.items[item].error : nullptr;
+}
+
+/// Submits a command and keeps the request until it is done, or its timeout has passed.
+inline void submit_and_wait(HandlerContext& context, std::unique_ptr<ControllerRequest> running,
+                            controller::Request command, std::int32_t timeout_ms) {
+  const Token token = context.pending().next_token();
+  const auto patience =
+      std::min<Duration>(std::chrono::milliseconds(std::max(0, timeout_ms)), kCommandWaitMax);
+  context.submit(token, std::move(command));
+  context.pending().add(token, std::move(running), context.now().mono + patience);
+  context.pending().await_metadata(token);
+}
+
+/// For requests that bring no timeout of their own.
+inline constexpr std::int32_t kCommandTimeoutMs = 30'000;
+
+}  // namespace millrace::broker

@@ -1,0 +1,35 @@
+#include "broker/requests/handler_context.h"
+
+namespace millrace::broker {
+
+HandlerContext::HandlerContext(ShardContext& shard, std::span<const ApiEntry> apis)
+    : shard_(shard),
+      apis_(apis),
+      fetch_sessions_(Random(shard.config.seed), kFetchSessionsMax, kFetchSessionPartitionsMax) {}
+
+TopicCounters& HandlerContext::topic_counters(const std::string& topic) {
+  if (const auto found = counters_.topics.find(topic); found != counters_.topics.end())
+    return found->second;
+  // A request may outlive its topic.
+  return counters_.topics[metadata().image().topic(topic) == nullptr ? std::string() : topic];
+}
+
+void HandlerContext::close(const Call& call, std::string reason) {
+  ++counters_.requests[std::string(call.api->info().name)].errors;
+  send_reply(call, {Reply::Kind::kClose, {}, std::move(reason)});
+}
+
+void HandlerContext::send_frame(const Call& call, Result<BytesChain> frame, bool is_last) {
+  if (!frame) return close(call, "the response cannot be encoded: " + frame.error().message);
+  send_reply(call, {Reply::Kind::kSend, std::move(*frame), {}, std::nullopt, is_last});
+}
+
+void HandlerContext::send_reply(const Call& call, Reply reply) {
+  if (alters_credentials(call)) {
+    const SaslSession* const session = clients_.sasl(call);
+    reply.is_last = session != nullptr && session->is_revoked();
+  }
+  shard_.output.replies.emplace_back(call.id, std::move(reply));
+}
+
+}  // namespace millrace::broker

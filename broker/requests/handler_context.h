@@ -1,0 +1,102 @@
+#pragma once
+
+#include <fmt/format.h>
+
+#include <span>
+#include <string>
+#include <utility>
+
+#include "broker/fetch/session_cache.h"
+#include "broker/limits.h"
+#include "broker/requests/access.h"
+#include "broker/requests/api_entry.h"
+#include "broker/requests/client_sessions.h"
+#include "broker/requests/pending_requests.h"
+#include "broker/requests/producer_id_manager.h"
+#include "broker/requests/record_check_queue.h"
+#include "broker/shard_context.h"
+#include "controller/metadata/command.h"
+#include "proto/kafka/codec/frame.h"
+
+namespace millrace::broker {
+
+/// Whether the request may change the credentials of the client that has sent it.
+inline bool alters_credentials(const Call& call) {
+  return call.api->key == kafka::ApiKey::kAlterUserScramCredentials;
+}
+
+/// Everything that the handler of an API may use: the shard's metadata, the state of clients and
+/// pending requests, and the ways to send internal requests and to reply. A handler has to reply
+/// exactly once to each request, unless the connection closes first. Owned by the
+/// RequestDispatcher.
+class HandlerContext {
+ public:
+  /// Both arguments outlive the context.
+  HandlerContext(ShardContext& shard, std::span<const ApiEntry> apis);
+
+  [[nodiscard]] Now now() const { return shard_.now; }
+  [[nodiscard]] MetadataView& metadata() { return shard_.metadata; }
+  [[nodiscard]] const ShardConfig& config() const { return shard_.config; }
+  [[nodiscard]] std::span<const ApiEntry> apis() const { return apis_; }
+  [[nodiscard]] ShardCounters& counters() { return counters_; }
+  [[nodiscard]] TopicCounters& topic_counters(const std::string& topic);
+  [[nodiscard]] Access access(const Call& call) { return {config().authorizer, call, &audit_}; }
+  [[nodiscard]] AuditTrail& audit() { return audit_; }
+  [[nodiscard]] ClientSessions& clients() { return clients_; }
+  [[nodiscard]] SessionCache& fetch_sessions() { return fetch_sessions_; }
+  [[nodiscard]] PendingRequests& pending() { return pending_; }
+  [[nodiscard]] ProducerIdManager& producer_ids() { return producer_ids_; }
+  [[nodiscard]] RecordCheckQueue& record_checks() { return record_checks_; }
+
+  // Requests to partitions, coordinators and the controller.
+
+  [[nodiscard]] ShardIndex owner_of(const TopicPartitionId& id) const {
+    return shard_.owner_of(id);
+  }
+  [[nodiscard]] ReplyAddress reply_address(Token token) const { return {shard_.index, token}; }
+  template <class Message>
+  void send_to_shard(ShardIndex shard, Message message) {
+    shard_.output.send(shard, std::move(message));
+  }
+  /// Sends a command to the controller. The pending request with this token receives a CommandDone.
+  void submit(Token token, controller::Request command) {
+    shard_.output.commands.emplace_back(token, std::move(command));
+  }
+
+  // Replies to the client.
+
+  template <class Response>
+  void reply(const Call& call, const Response& response) {
+    reply_in_version(call, call.version, response);
+  }
+  /// Replies in another version than the request's, as ApiVersions does to an unknown version.
+  template <class Response>
+  void reply_in_version(const Call& call, std::int16_t version, const Response& response) {
+    send_frame(call, kafka::encode_response(call.correlation_id, version, response), false);
+  }
+  /// Replies, and closes the connection after the response.
+  template <class Response>
+  void reply_last(const Call& call, const Response& response) {
+    send_frame(call, kafka::encode_response(call.correlation_id, call.version, response), true);
+  }
+  /// Completes a request that gets no response, such as Produce with acks=0.
+  void reply_nothing(const Call& call) { send_reply(call, {Reply::Kind::kNone, {}, {}}); }
+  /// Closes the connection without a response; `reason` goes to the log.
+  void close(const Call& call, std::string reason);
+  void send_reply(const Call& call, Reply reply);
+
+ private:
+  void send_frame(const Call& call, Result<BytesChain> frame, bool is_last);
+
+  ShardContext& shard_;
+  const std::span<const ApiEntry> apis_;
+  ShardCounters counters_;
+  AuditTrail audit_;
+  ClientSessions clients_{shard_, counters_};
+  SessionCache fetch_sessions_;
+  PendingRequests pending_{*this};
+  ProducerIdManager producer_ids_{shard_, pending_};
+  RecordCheckQueue record_checks_;
+};
+
+}  // namespace millrace::broker

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <cstdint>
+#include <utility>
+
+#include "broker/any_response.h"
+#include "broker/requests/call.h"
+
+namespace millrace::broker {
+
+class HandlerContext;
+
+/// Identifies one pending request on its shard; never 0.
+using Token = std::uint64_t;
+
+/// A client's request that waits for events: a small state machine. PendingRequests owns it under a
+/// token, which the request also puts into its own requests to partitions and coordinators. Each
+/// function that returns a bool returns true when it has replied; the object is then destroyed.
+class PendingRequest {
+ public:
+  explicit PendingRequest(Call call) : call_(std::move(call)) {}
+  virtual ~PendingRequest() = default;
+  PendingRequest(const PendingRequest&) = delete;
+  PendingRequest& operator=(const PendingRequest&) = delete;
+
+  /// A response with the request's token has arrived.
+  virtual bool on_any_response(HandlerContext& /*context*/, AnyResponse /*response*/) {
+    return false;
+  }
+  /// The shard has a newer metadata image. Called only after PendingRequests::await_metadata().
+  virtual bool on_metadata(HandlerContext& /*context*/) { return false; }
+  virtual bool on_deadline(HandlerContext& /*context*/) { return false; }
+  /// The client's connection has closed. The request has to cancel the work that it has started.
+  virtual void on_abandoned(HandlerContext& /*context*/) {}
+
+  [[nodiscard]] const Call& call() const { return call_; }
+
+ protected:
+  Call call_;
+};
+
+/// A pending request that receives responses of one type.
+template <class Response>
+class PendingRequestFor : public PendingRequest {
+ public:
+  using PendingRequest::PendingRequest;
+
+  bool on_any_response(HandlerContext& context, AnyResponse response) final {
+    return on_response(context, response.get<Response>());
+  }
+  virtual bool on_response(HandlerContext& context, Response& response) = 0;
+};
+
+}  // namespace millrace::broker

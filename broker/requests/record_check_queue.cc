@@ -1,0 +1,45 @@
+#include "broker/requests/record_check_queue.h"
+
+namespace millrace::broker {
+
+void RecordCheckQueue::add(ConnectionId connection, Append append) {
+  if (!holds(connection)) turns_.push_back(connection);
+  appends_[connection].push_back(std::move(append));
+}
+
+std::optional<RecordCheckJob> RecordCheckQueue::take_next() {
+  if (is_running_ || turns_.empty()) return std::nullopt;
+  is_running_ = true;
+  return appends_.at(turns_.front()).front().check;
+}
+
+RecordCheckQueue::Released RecordCheckQueue::on_checked(RecordsChecked checked) {
+  is_running_ = false;
+  const ConnectionId connection = turns_.front();
+  turns_.pop_front();
+  std::deque<Append>& waiting = appends_.at(connection);
+  Released released;
+  AppendRequest& first = waiting.front().ask;
+  if (checked.max_timestamp) {
+    first.batch.header.max_timestamp = *checked.max_timestamp;
+    first.batch.has_unchecked_records = false;
+    waiting.front().check.reset();
+  } else {
+    auto& [error, indexes] = checked.max_timestamp.error();
+    released.refusal = {.token = first.reply_to.token,
+                        .slot = first.slot,
+                        .error = std::move(error),
+                        .invalid_records = std::move(indexes)};
+    waiting.pop_front();
+  }
+  for (; !waiting.empty() && !waiting.front().check; waiting.pop_front())
+    released.appends.push_back(std::move(waiting.front().ask));
+  if (waiting.empty()) {
+    appends_.erase(connection);
+  } else {
+    turns_.push_back(connection);
+  }
+  return released;
+}
+
+}  // namespace millrace::broker

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "broker/messages.h"
+
+namespace millrace::broker {
+
+/// Holds the appends of one shard whose records the I/O pool has to check first, and all later
+/// appends of the same connections, so that no batch overtakes another. One batch is checked at a
+/// time, and connections take turns. The batches keep their requests' memory, which
+/// millrace.inflight.bytes limits. Those of a closed connection are still appended, since a
+/// producer with acks=0 does not wait. Owned by the HandlerContext.
+class RecordCheckQueue {
+ public:
+  struct Append {
+    AppendRequest ask;
+    std::optional<RecordCheckJob> check;
+  };
+  /// What follows from one check.
+  struct Released {
+    std::optional<AppendResponse> refusal;
+    std::vector<AppendRequest> appends;  // in the order of their arrival
+  };
+
+  [[nodiscard]] bool holds(ConnectionId connection) const { return appends_.contains(connection); }
+  /// Requires: the append has a check, or holds(connection).
+  void add(ConnectionId connection, Append append);
+  /// The check to run now, if any; on_checked() has to follow.
+  std::optional<RecordCheckJob> take_next();
+  Released on_checked(RecordsChecked checked);
+
+ private:
+  std::map<ConnectionId, std::deque<Append>> appends_;  // the first of each has a check
+  std::deque<ConnectionId> turns_;                      // the first one's check is run
+  bool is_running_ = false;
+};
+
+}  // namespace millrace::broker

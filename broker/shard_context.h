@@ -1,0 +1,28 @@
+#pragma once
+
+#include "broker/metadata_view.h"
+#include "broker/shard_config.h"
+#include "broker/shard_output.h"
+
+namespace millrace::broker {
+
+/// The state that the parts of one shard share. The Shard owns it, and sets `now` and `metadata`
+/// before it passes an event to a part.
+struct ShardContext {
+  ShardContext(ShardIndex shard_index, ShardConfig shard_config)
+      : index(shard_index),
+        config(std::move(shard_config)),
+        metadata(config.node_id, *config.settings) {}
+
+  [[nodiscard]] ShardIndex owner_of(const TopicPartitionId& id) const {
+    return shard_of(id, config.shard_count);
+  }
+
+  const ShardIndex index;
+  const ShardConfig config;
+  MetadataView metadata;
+  ShardOutput output;
+  Now now{};  // the time of the event that is being handled
+};
+
+}  // namespace millrace::broker
