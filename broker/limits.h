@@ -135,9 +135,9 @@ inline constexpr std::size_t kUndecidedBytesMax = 16 << 20;
 /// What is read of an internal topic at a time.
 inline constexpr std::size_t kCoordinatorReadBytes = 1 << 20;
 /// How far the store of groups may be behind its partitions, which a new coordinator has to read.
-inline constexpr std::chrono::seconds kGroupArchiveInterval{1};
+inline constexpr std::chrono::seconds kGroupStoreUpdateInterval{1};
 /// When a store that failed is tried again.
-inline constexpr std::chrono::seconds kGroupArchiveRetry{10};
+inline constexpr std::chrono::seconds kGroupStoreRetry{10};
 /// How often coordinators tell how far groups have read, where retention waits for them; and when
 /// the last word is too old to believe.
 inline constexpr std::chrono::seconds kGroupProgressInterval{10};

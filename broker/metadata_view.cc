@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/reply_address.h"
 #include "controller/metadata/codec.h"
 #include "controller/metadata/effective_settings.h"
 
@@ -96,10 +97,10 @@ void MetadataView::add_if_hosted(const controller::Topic& topic, PartitionIndex 
   one.config.segment_jitter_ms = draw_jitter_ms(one.id, one.config.segment_jitter_ms);
 }
 
-BrokerStandings MetadataView::broker_standings() const {
-  BrokerStandings standings;
+BrokerStates MetadataView::broker_states() const {
+  BrokerStates standings;
   for (const auto& [id, broker] : image_->brokers())
-    standings.emplace(id, BrokerStanding{broker.epoch, broker.fenced});
+    standings.emplace(id, BrokerState{broker.epoch, broker.fenced});
   return standings;
 }
 

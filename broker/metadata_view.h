@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "base/settings/settings.h"
-#include "broker/messages.h"
-#include "broker/partition/partition_host.h"
+#include "broker/partition/hosted_partition.h"
+#include "broker/shard_events.h"
 #include "broker/topic_traits.h"
 #include "controller/metadata/image.h"
 
@@ -49,7 +49,7 @@ class MetadataView {
                              const std::vector<OpenedLog>& opened);
 
   /// Registered brokers, as replicas have to know them.
-  [[nodiscard]] BrokerStandings broker_standings() const;
+  [[nodiscard]] BrokerStates broker_states() const;
 
   /// Nothing when the broker is unknown, fenced, or has no such listener.
   [[nodiscard]] const controller::Endpoint* endpoint(NodeId node, std::string_view listener) const;
@@ -66,6 +66,7 @@ class MetadataView {
   [[nodiscard]] const DiskSlowness& disk() const { return disk_; }
 
   void set_isolated(bool is_isolated) { is_isolated_ = is_isolated; }
+  [[nodiscard]] bool is_isolated() const { return is_isolated_; }
   /// See kStepDownTime.
   void set_stepping_down(bool is_stepping_down) { is_stepping_down_ = is_stepping_down; }
   /// Whether this node leads the partition as far as it knows, and another one may do so by now.

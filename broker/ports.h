@@ -37,8 +37,7 @@ struct GroupRebalance {
   std::string reason;
 };
 
-struct ShardMessage;  // broker/messages.h: everything one shard, the writer or the controller tells
-                      // a shard
+struct ShardMessage;  // broker/shard_message.h
 
 using ShardIndex = Strong<struct ShardIndexTag, std::uint16_t>;
 
@@ -128,7 +127,7 @@ struct FindByTime {
 
 /// Work that waits for the disk; carried out on the I/O pool by run_cold, answered by ColdDone.
 struct ColdJob {
-  std::uint64_t token;
+  std::uint64_t id;
   std::variant<storage::ReadPlan, FindByTime, storage::TruncationPlan, storage::ScrubPlan> work;
 };
 /// A pass of compaction over one log, for one step: until a segment is ready, or the pass is over.
@@ -158,7 +157,7 @@ struct DamagedReplica {
   LeaderEpoch scrubbed_in = kNoLeaderEpoch;
 };
 
-struct ColdDone;        // broker/messages.h
+struct ColdDone;        // broker/partition/messages.h
 struct GroupStoreJob;   // broker/groups/group_store.h
 struct RecordCheckJob;  // broker/record_check.h
 struct PasswordJob;     // broker/sasl/password_check.h

@@ -10,7 +10,6 @@
 #include "broker/metadata_view.h"
 #include "broker/partition/partition_host.h"
 #include "broker/transactions/late_transaction.h"
-#include "broker/transactions/marker_writer.h"
 #include "broker/transactions/transaction_host.h"
 #include "controller/metadata/codec.h"
 
@@ -42,27 +41,20 @@ class Shard::Impl {
               std::chrono::milliseconds(
                   context_.config.settings->get_long("replica.lag.time.max.ms")),
               CompactionLimits::from(*context_.config.settings)),
-        groups_(index, context_.config.shard_count, GroupConfig::from(*context_.config.settings),
-                context_.config.authorizer, Random(context_.config.seed + 1), context_.output),
-        transactions_(index, context_.config.shard_count,
-                      std::chrono::milliseconds(
-                          context_.config.settings->get_long("transactional.id.expiration.ms")),
-                      context_.output),
-        markers_(index, groups_, context_.output) {}
+        groups_(context_),
+        transactions_(context_, groups_) {}
 
   template <class Action>
   void handle(Now now, Action action) {
     context_.now = now;
     host_.begin(now);
-    groups_.begin(now);
-    transactions_.begin(now);
-    markers_.begin(now);
+    groups_.begin_event();
     action();
     drain_output();
     while (!mail_.empty()) {
       ShardMessage message = std::move(mail_.front());
       mail_.pop_front();
-      std::visit([this](auto& body) { this->on(body); }, message.body);
+      std::visit([this](auto& subject) { this->deliver(subject); }, message.body);
       drain_output();
     }
   }
@@ -98,10 +90,8 @@ class Shard::Impl {
     counters_.scrubbed_bytes = host_.scrubbed_bytes();
     counters_.is_disk_slow = !context_.metadata.disk().reason.empty();
     counters_.is_disk_hung = !context_.metadata.disk().hang.empty();
-    counters_.groups = groups_.group_count();
-    counters_.rebalances = groups_.rebalance_count();
-    counters_.transactional_ids_used = transactions_.used_id_ratio();
-    counters_.transactional_ids_evicted = transactions_.evicted_ids();
+    groups_.add_counters(counters_);
+    transactions_.add_counters(counters_);
     return counters_;
   }
 
@@ -124,20 +114,49 @@ class Shard::Impl {
   }
 
  private:
-  // For the partitions of this shard.
-  template <class Ask>
-    requires requires(PartitionHost& host, Ask ask) { host.on_ask(std::move(ask)); }
-  void on(Ask& ask) {
-    host_.on_ask(std::move(ask));
+  void deliver(PartitionMessage& message) {
+    if (!deliver_response(message)) host_.on_message(std::move(message));
   }
-  void on(WriterReport& report) { host_.on_report(report); }
-  void on(ColdDone& done) { host_.on_cold_done(std::move(done)); }
-  void on(CompactionDone& done) { host_.on_compaction_done(std::move(done)); }
+  void deliver(GroupCoordinatorMessage& message) {
+    if (!deliver_response(message)) groups_.on_message(std::move(message));
+  }
+  void deliver(TransactionCoordinatorMessage& message) {
+    if (!deliver_response(message)) transactions_.on_message(std::move(message));
+  }
+  void deliver(ShardEvent& event) {
+    std::visit([this](auto& body) { this->on(body); }, event);
+  }
+
+  /// Returns false if the message is not a response.
+  template <class Subject>
+  bool deliver_response(Subject& message) {
+    return std::visit(
+        [this]<class Message>(Message& body) {
+          if constexpr (IsResponse<Message>)
+            this->route_response(body.token, AnyResponse::of(body));
+          return IsResponse<Message>;
+        },
+        message);
+  }
+
+  void route_response(std::uint64_t token, AnyResponse response) {
+    switch (owner_of_token(token)) {
+      case TokenOwner::kClientRequests:
+        return dispatcher_.on_response(token, response);
+      case TokenOwner::kGroupCoordinators:
+      case TokenOwner::kGroupStoreUpdater:
+        return groups_.on_response(token, response);
+      case TokenOwner::kTransactionCoordinators:
+      case TokenOwner::kMarkerWriter:
+        return transactions_.on_response(token, response);
+    }
+  }
+
   void on(ReplicaMessages& received) {
     host_.on_replicas(received);
     for (auto& message : received.messages) {
       if (const auto* const transaction = std::get_if<TransactionMessage>(&message))
-        on_transaction_message(received.from, *transaction);
+        transactions_.on_leader_message(received.from, *transaction);
       auto* const answer = std::get_if<LagResponse>(&message);
       // One for an earlier process of this node may name a shard that is not there.
       if (answer == nullptr || answer->session.value() >= context_.config.shard_count) continue;
@@ -147,48 +166,8 @@ class Shard::Impl {
   }
   void on(ReplicaStreamChanged& changed) {
     host_.on_stream(changed);
-    transactions_.on_stream(changed);
+    transactions_.on_stream_changed(changed);
     update_isolation();
-  }
-
-  // For requests of this shard's connections.
-  template <class Answer>
-    requires requires(Answer& answer) { answer.token; }
-  void on(Answer& answer) {
-    const auto offer = [&](auto& owner) {
-      if constexpr (requires { owner.on(answer); }) owner.on(answer);
-    };
-    switch (owner_of_token(answer.token)) {
-      case TokenOwner::kGroups:
-      case TokenOwner::kGroupArchive:
-        return offer(groups_);
-      case TokenOwner::kGroupLogs:
-        return offer(groups_.logs());
-      case TokenOwner::kTransactionLogs:
-        return offer(transactions_.logs());
-      case TokenOwner::kMarkers:
-        return offer(markers_);
-      case TokenOwner::kClientRequests:
-        break;
-    }
-    dispatcher_.on_response(answer.token, AnyResponse::of(answer));
-  }
-
-  // For the groups that this shard coordinates.
-  void on(GroupCoordinatorRequest& ask) { groups_.on_ask(ask); }
-  void on(ShardGroupsRequest& ask) { groups_.on_ask(ask); }
-  void on(GroupStoreDone& done) { groups_.on(done); }
-  void on(LagResponse& answer) { groups_.on(answer); }
-
-  // For transactions.
-  void on(TransactionCoordinatorRequest& ask) { transactions_.on_ask(std::move(ask)); }
-  void on(TransactionStateRequest& ask) { transactions_.on_ask(ask); }
-  void on(ShardTransactionsRequest& ask) { transactions_.on_ask(ask); }
-  void on(AbortTransactionRequest& ask) { markers_.on_ask(ask); }
-  void on_transaction_message(NodeId from, const TransactionMessage& message) {
-    if (std::holds_alternative<WriteMarker>(message.body))
-      return markers_.on_message(from, message);
-    transactions_.on_message(from, message);
   }
 
   void on(CommandDone& done) {
@@ -202,7 +181,6 @@ class Shard::Impl {
   void on(PasswordChecked& checked) { dispatcher_.on_password_checked(checked); }
   void on(RecordsChecked& checked) { dispatcher_.on_records_checked(std::move(checked)); }
 
-  // For both.
   void on(OfflineChanged& changed) { context_.metadata.take_offline(changed); }
   void on(DiskSlowness& changed) {
     steps_down_until_ =
@@ -225,11 +203,9 @@ class Shard::Impl {
     const DiskSlowness& disk = context_.metadata.disk();
     const bool is_isolated = (is_controller_silent_ && !host_.reaches_other_nodes()) ||
                              (!disk.reason.empty() && !disk.hang.empty());
-    if (std::exchange(is_isolated_, is_isolated) == is_isolated) return;
+    if (context_.metadata.is_isolated() == is_isolated) return;
     context_.metadata.set_isolated(is_isolated);
     host_.set_isolated(is_isolated);
-    groups_.logs().set_isolated(is_isolated);
-    transactions_.logs().set_isolated(is_isolated);
   }
   void on(MetadataPublished& published) {
     if (context_.metadata.take(std::move(published.image)))
@@ -238,15 +214,15 @@ class Shard::Impl {
                                controller::kDiskFaultsVersion);
     const HostedPartitions hosted = context_.metadata.hosted_by(
         context_.index, context_.config.shard_count, published.made_end, published.opened);
-    host_.on_metadata(hosted, std::move(published.opened), context_.metadata.broker_standings(),
+    host_.on_metadata(hosted, std::move(published.opened), context_.metadata.broker_states(),
                       [this](const TopicPartitionId& id) { return role_elsewhere(id); });
-    groups_.on_metadata(context_.metadata, context_.config.node_id);
-    transactions_.on_metadata(context_.metadata.shared_image(), context_.config.node_id);
+    groups_.on_metadata();
+    transactions_.on_metadata();
     dispatcher_.on_metadata();
   }
 
-  [[nodiscard]] PartitionRole role_elsewhere(const TopicPartitionId& id) const {
-    PartitionRole role;
+  [[nodiscard]] LeaderAndIsr role_elsewhere(const TopicPartitionId& id) const {
+    LeaderAndIsr role;
     if (const controller::Partition* const state = context_.metadata.image().partition(id)) {
       role.leader = state->leader;
       role.leader_epoch = state->leader_epoch;
@@ -280,7 +256,7 @@ class Shard::Impl {
       ports_.check_password(*std::exchange(context_.output.password_check, {}));
     if (context_.output.record_check)
       ports_.check_records(*std::exchange(context_.output.record_check, {}));
-    drain(context_.output.messages, [&](auto& each) { send(each.first, std::move(each.second)); });
+    drain(context_.output.messages, [&](auto& each) { send(each.to, std::move(each.message)); });
     drain(context_.output.replica_messages,
           [&](auto& each) { replicate(each.first, std::move(each.second)); });
     drain(context_.output.commands,
@@ -323,10 +299,8 @@ class Shard::Impl {
   PartitionHost host_;
   GroupHost groups_;
   TransactionHost transactions_;
-  MarkerWriter markers_;
   std::deque<ShardMessage> mail_;
   bool is_controller_silent_ = false;
-  bool is_isolated_ = false;
   std::optional<MonotonicTime> steps_down_until_;
   ShardCounters counters_;
 };

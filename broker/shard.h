@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "broker/messages.h"
 #include "broker/ports.h"
 #include "broker/shard_config.h"
+#include "broker/shard_message.h"
 
 namespace millrace::broker {
 

@@ -4,11 +4,17 @@
 #include <utility>
 #include <vector>
 
-#include "broker/messages.h"
 #include "broker/ports.h"
+#include "broker/reply_address.h"
+#include "broker/shard_events.h"
 #include "controller/metadata/command.h"
 
 namespace millrace::broker {
+
+struct GroupCoordinatorMessage;
+struct OutgoingMessage;
+struct PartitionMessage;
+struct TransactionCoordinatorMessage;
 
 /// Whether a read that failed so will fail again: see ShardPorts::on_unreadable.
 inline bool says_unreadable(const Error& error) {
@@ -36,13 +42,24 @@ inline constexpr std::uint64_t kDamageToken = UINT64_MAX - 1;
 /// Everything that the parts of a shard produce while they handle one event. Each list is in the
 /// order of production. The Shard owns the output, and drains it after each event.
 struct ShardOutput {
+  ShardOutput();
+  ShardOutput(ShardOutput&&) noexcept;
+  ShardOutput& operator=(ShardOutput&&) noexcept;
+  ~ShardOutput();
+
+  /// Sends a message to a shard, which may be this one.
+  void send(ShardIndex to, PartitionMessage&& message);
+  void send(ShardIndex to, GroupCoordinatorMessage&& message);
+  void send(ShardIndex to, TransactionCoordinatorMessage&& message);
+  void send(ShardIndex to, ShardEvent&& message);
+
   std::vector<storage::WriteOp> writes;
   std::vector<ColdJob> cold_jobs;
   std::vector<CompactionJob> compactions;
   std::vector<GroupStoreJob> group_store_jobs;
   std::optional<PasswordJob> password_check;
   std::optional<RecordCheckJob> record_check;
-  std::vector<std::pair<ShardIndex, ShardMessage>> messages;
+  std::vector<OutgoingMessage> messages;
   std::vector<std::pair<NodeId, ReplicaMessage>> replica_messages;
   std::vector<std::pair<std::uint64_t, controller::Request>> commands;
   std::vector<std::pair<RequestId, Reply>> replies;
@@ -63,11 +80,6 @@ struct ShardOutput {
   std::uint64_t damage_found = 0;
 
   std::vector<CutPlan> cuts;  // PartitionHost::finish_event() turns them into cold jobs
-
-  template <class Message>
-  void send(ShardIndex to, Message message) {
-    messages.emplace_back(to, ShardMessage{std::move(message)});
-  }
 };
 
 }  // namespace millrace::broker

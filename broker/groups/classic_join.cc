@@ -1,11 +1,11 @@
+#include "broker/groups/classic_join.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "broker/groups/classic_rebalance.h"
 #include "broker/limits.h"
 
-/// How members come into a group, and come back.
 namespace millrace::broker {
 
 namespace {
@@ -30,20 +30,6 @@ std::vector<std::pair<std::string, SharedBytes>> protocols_of(const JoinGroupReq
     protocols.emplace_back(protocol.name, SharedBytes::copy_of(protocol.metadata.view()));
   }
   return protocols;
-}
-
-/// What the leader of a generation assigns partitions to.
-std::vector<JoinGroupResponse::JoinGroupResponseMember> rows_of(const Group& group) {
-  std::vector<JoinGroupResponse::JoinGroupResponseMember> rows;
-  rows.reserve(group.members.size());
-  for (const auto& [member_id, member] : group.members) {
-    const SharedBytes* const subscription = member.subscription(group.protocol);
-    rows.push_back({member_id,
-                    member.instance_id,
-                    subscription == nullptr ? SharedBytes() : *subscription,
-                    {}});
-  }
-  return rows;
 }
 
 /// Whether the group's record can hold the members' subscriptions with that of the request, and the
@@ -103,7 +89,7 @@ void update_member(GroupMember& member, const GroupClient& client,
   member.protocols = protocols_of(request);
 }
 
-bool ClassicRebalance::accepts(const JoinGroupRequest& request) const {
+bool ClassicJoin::accepts(const JoinGroupRequest& request) const {
   if (!is_well_formed(request)) return false;
   if (group_.members.empty()) return true;
   return request.protocol_type == group_.protocol_type &&
@@ -111,38 +97,38 @@ bool ClassicRebalance::accepts(const JoinGroupRequest& request) const {
                      [&](const auto& protocol) { return group_.all_know(protocol.name); });
 }
 
-void ClassicRebalance::join(const GroupReplyAddress& from, const GroupClient& client,
-                            std::int16_t version, const JoinGroupRequest& request) {
+void ClassicJoin::join(const GroupReplyAddress& from, const GroupClient& client,
+                       std::int16_t version, const JoinGroupRequest& request) {
   if (!accepts(request))
-    return refuse_join(from, KafkaError::kInconsistentGroupProtocol, request.member_id);
+    return rebalance_.reject_join(from, KafkaError::kInconsistentGroupProtocol, request.member_id);
   if (!has_room_for(group_, request))
-    return refuse_join(from, KafkaError::kGroupMaxSizeReached, request.member_id);
+    return rebalance_.reject_join(from, KafkaError::kGroupMaxSizeReached, request.member_id);
   if (request.member_id.empty()) return join_new(from, client, version, request);
   join_again(from, client, request);
 }
 
-void ClassicRebalance::join_new(const GroupReplyAddress& from, const GroupClient& client,
-                                std::int16_t version, const JoinGroupRequest& request) {
+void ClassicJoin::join_new(const GroupReplyAddress& from, const GroupClient& client,
+                           std::int16_t version, const JoinGroupRequest& request) {
   const auto& instance = request.group_instance_id;
   if (instance && group_.instances.contains(*instance))
     return replace_static(from, client, version, request);
   if (group_.members.size() + group_.expected.size() >= actions_.config.members_max)
-    return refuse_join(from, KafkaError::kGroupMaxSizeReached, "");
+    return rebalance_.reject_join(from, KafkaError::kGroupMaxSizeReached, "");
   const std::string id = actions_.new_member_id(member_id_prefix(client, request));
   if (needs_member_id(request, version)) {
     group_.expected[id] = actions_.now.mono + milliseconds(request.session_timeout_ms);
-    return refuse_join(from, KafkaError::kMemberIdRequired, id);
+    return rebalance_.reject_join(from, KafkaError::kMemberIdRequired, id);
   }
   add(id, from, client, request);
 }
 
-void ClassicRebalance::join_again(const GroupReplyAddress& from, const GroupClient& client,
-                                  const JoinGroupRequest& request) {
+void ClassicJoin::join_again(const GroupReplyAddress& from, const GroupClient& client,
+                             const JoinGroupRequest& request) {
   if (group_.expected.erase(request.member_id) > 0)
     return add(request.member_id, from, client, request);
   const KafkaError known =
-      check_member(request.member_id, request.group_instance_id, group_.generation);
-  if (known != KafkaError::kNone) return refuse_join(from, known, request.member_id);
+      rebalance_.check_member(request.member_id, request.group_instance_id, group_.generation);
+  if (known != KafkaError::kNone) return rebalance_.reject_join(from, known, request.member_id);
   GroupMember& member = *group_.member(request.member_id);
   const bool is_same = member.protocols == protocols_of(request);
   // Its answer was lost, or it looks whether anything has changed.
@@ -150,18 +136,18 @@ void ClassicRebalance::join_again(const GroupReplyAddress& from, const GroupClie
                           (group_.phase == Phase::kStable && group_.leader != member.id);
   update_member(member, client, request);
   if (is_same && has_joined) {
-    renew_session(member);
-    return answer_join(member, from);
+    rebalance_.renew_session(member);
+    return rebalance_.respond_to_join(member, from);
   }
   wait_to_join(member, from);
   if (group_.phase != Phase::kPreparingRebalance)
-    return prepare(fmt::format("member {} joins again{}", member.id,
-                               is_same ? "" : " with another subscription"));
-  maybe_complete_join();
+    return rebalance_.prepare(fmt::format("member {} joins again{}", member.id,
+                                          is_same ? "" : " with another subscription"));
+  rebalance_.maybe_complete_join();
 }
 
-void ClassicRebalance::add(const std::string& member_id, const GroupReplyAddress& from,
-                           const GroupClient& client, const JoinGroupRequest& request) {
+void ClassicJoin::add(const std::string& member_id, const GroupReplyAddress& from,
+                      const GroupClient& client, const JoinGroupRequest& request) {
   GroupMember& member = group_.members[member_id];
   member.id = member_id;
   member.instance_id = request.group_instance_id;
@@ -174,20 +160,22 @@ void ClassicRebalance::add(const std::string& member_id, const GroupReplyAddress
     group_.phase_end =
         std::min(actions_.now.mono + actions_.config.first_join_delay, *group_.first_join_end);
   } else if (group_.phase != Phase::kPreparingRebalance) {
-    return prepare(fmt::format("member {} joins", member_id));
+    return rebalance_.prepare(fmt::format("member {} joins", member_id));
   }
-  maybe_complete_join();
+  rebalance_.maybe_complete_join();
 }
 
 /// The same consumer after a restart, under a new id: who had its old one is fenced. It goes on
 /// with the old assignment, unless it wants something else.
-void ClassicRebalance::replace_static(const GroupReplyAddress& from, const GroupClient& client,
-                                      std::int16_t version, const JoinGroupRequest& request) {
+void ClassicJoin::replace_static(const GroupReplyAddress& from, const GroupClient& client,
+                                 std::int16_t version, const JoinGroupRequest& request) {
   const std::string& instance = *request.group_instance_id;
   const std::string old_id = group_.instances.at(instance);
   GroupMember member = std::move(group_.members.extract(old_id).mapped());
-  if (member.joining) refuse_join(*member.joining, KafkaError::kFencedInstanceId, old_id);
-  if (member.syncing) answer_sync(member, *member.syncing, KafkaError::kFencedInstanceId);
+  if (member.joining)
+    rebalance_.reject_join(*member.joining, KafkaError::kFencedInstanceId, old_id);
+  if (member.syncing)
+    rebalance_.respond_to_sync(member, *member.syncing, KafkaError::kFencedInstanceId);
   member.joining.reset();
   member.syncing.reset();
   member.id = actions_.new_member_id(instance);
@@ -200,15 +188,15 @@ void ClassicRebalance::replace_static(const GroupReplyAddress& from, const Group
   if (group_.phase != Phase::kStable || group_.choose_protocol() != old_protocol) {
     wait_to_join(now, from);
     if (group_.phase != Phase::kPreparingRebalance)
-      return prepare(fmt::format("static member {} was replaced", instance));
-    return maybe_complete_join();
+      return rebalance_.prepare(fmt::format("static member {} was replaced", instance));
+    return rebalance_.maybe_complete_join();
   }
-  renew_session(now);
+  rebalance_.renew_session(now);
   const bool can_skip = version >= kFirstWithSkippedAssignment;
-  await_sync(now);
-  store_state([this_group = group_.id, id, from, can_skip, was_leader, old_id, &find = find_,
-               &actions = actions_](KafkaError error) {
-    Group* const group = find(this_group);
+  rebalance_.await_sync(now);
+  rebalance_.store_state([this_group = group_.id, id, from, can_skip, was_leader, old_id,
+                          &groups = groups_, &actions = actions_](KafkaError error) {
+    Group* const group = groups.find(this_group);
     const bool is_there = group != nullptr && group->member(id) != nullptr;
     if (!is_there || error != KafkaError::kNone) {
       const KafkaError why = error == KafkaError::kNone ? KafkaError::kUnknownMemberId : error;
@@ -224,40 +212,16 @@ void ClassicRebalance::replace_static(const GroupReplyAddress& from, const Group
     // An older client that is told that it leads would assign anew, and nobody would hear of it.
     response.leader = was_leader && !can_skip ? old_id : group->leader;
     response.skip_assignment = was_leader && can_skip;
-    if (response.skip_assignment) response.members = rows_of(*group);
+    if (response.skip_assignment) response.members = members_for_leader(*group);
     actions.answer(from, response);
   });
 }
 
-void ClassicRebalance::refuse_join(const GroupReplyAddress& from, KafkaError error,
-                                   std::string member_id) {
-  JoinGroupResponse response;
-  response.error_code = error;
-  response.member_id = std::move(member_id);
-  actions_.answer(from, std::move(response));
-}
-
 /// The newest request is answered; one before it was given up by its client.
-void ClassicRebalance::wait_to_join(GroupMember& member, const GroupReplyAddress& from) {
-  if (member.joining) refuse_join(*member.joining, KafkaError::kUnknownMemberId, member.id);
+void ClassicJoin::wait_to_join(GroupMember& member, const GroupReplyAddress& from) {
+  if (member.joining)
+    rebalance_.reject_join(*member.joining, KafkaError::kUnknownMemberId, member.id);
   member.joining = from;
-}
-
-/// A member that never asks for its assignment would keep partitions that nobody reads.
-void ClassicRebalance::await_sync(GroupMember& member) {
-  if (!member.sync_end) member.sync_end = actions_.now.mono + group_.rebalance_timeout();
-}
-
-void ClassicRebalance::answer_join(GroupMember& member, const GroupReplyAddress& to) {
-  await_sync(member);
-  JoinGroupResponse response;
-  response.generation_id = group_.generation;
-  response.protocol_type = group_.protocol_type;
-  response.protocol_name = group_.protocol;
-  response.leader = group_.leader;
-  response.member_id = member.id;
-  if (group_.leader == member.id) response.members = rows_of(group_);
-  actions_.answer(to, std::move(response));
 }
 
 }  // namespace millrace::broker

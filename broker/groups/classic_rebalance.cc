@@ -11,6 +11,7 @@ namespace millrace::broker {
 
 namespace {
 
+using kafka::JoinGroupResponse;
 using kafka::KafkaError;
 using kafka::SyncGroupRequest;
 using kafka::SyncGroupResponse;
@@ -18,10 +19,50 @@ using Phase = Group::Phase;
 
 }  // namespace
 
+// --- Responses to JoinGroup ---
+
+std::vector<JoinGroupResponse::JoinGroupResponseMember> members_for_leader(const Group& group) {
+  std::vector<JoinGroupResponse::JoinGroupResponseMember> rows;
+  rows.reserve(group.members.size());
+  for (const auto& [member_id, member] : group.members) {
+    const SharedBytes* const subscription = member.subscription(group.protocol);
+    rows.push_back({member_id,
+                    member.instance_id,
+                    subscription == nullptr ? SharedBytes() : *subscription,
+                    {}});
+  }
+  return rows;
+}
+
+void ClassicRebalance::reject_join(const GroupReplyAddress& from, KafkaError error,
+                                   std::string member_id) {
+  JoinGroupResponse response;
+  response.error_code = error;
+  response.member_id = std::move(member_id);
+  actions_.answer(from, std::move(response));
+}
+
+/// A member that never asks for its assignment would keep partitions that nobody reads.
+void ClassicRebalance::await_sync(GroupMember& member) {
+  if (!member.sync_end) member.sync_end = actions_.now.mono + group_.rebalance_timeout();
+}
+
+void ClassicRebalance::respond_to_join(GroupMember& member, const GroupReplyAddress& to) {
+  await_sync(member);
+  JoinGroupResponse response;
+  response.generation_id = group_.generation;
+  response.protocol_type = group_.protocol_type;
+  response.protocol_name = group_.protocol;
+  response.leader = group_.leader;
+  response.member_id = member.id;
+  if (group_.leader == member.id) response.members = members_for_leader(group_);
+  actions_.answer(to, std::move(response));
+}
+
 // --- Rebalancing ---
 
 void ClassicRebalance::prepare(const std::string& reason) {
-  answer_syncs(KafkaError::kRebalanceInProgress);
+  respond_to_syncs(KafkaError::kRebalanceInProgress);
   for (auto& [member_id, member] : group_.members) member.sync_end.reset();
   group_.assigned.reset();
   actions_.tell({group_.id, group_.generation, reason});
@@ -75,7 +116,7 @@ void ClassicRebalance::begin_generation() {
   group_.protocol = group_.choose_protocol();
   for (auto& [member_id, member] : group_.members) {
     if (!member.joining) continue;
-    answer_join(member, *std::exchange(member.joining, std::nullopt));
+    respond_to_join(member, *std::exchange(member.joining, std::nullopt));
     renew_session(member);
   }
 }
@@ -96,8 +137,8 @@ void ClassicRebalance::sync(const GroupReplyAddress& from, const SyncGroupReques
   GroupMember& member = *group_.member(request.member_id);
   renew_session(member);
   member.sync_end.reset();
-  if (group_.phase == Phase::kStable) return answer_sync(member, from, KafkaError::kNone);
-  if (member.syncing) answer_sync(member, *member.syncing, KafkaError::kUnknownMemberId);
+  if (group_.phase == Phase::kStable) return respond_to_sync(member, from, KafkaError::kNone);
+  if (member.syncing) respond_to_sync(member, *member.syncing, KafkaError::kUnknownMemberId);
   member.syncing = from;
   if (member.id == group_.leader && !group_.assigned) store_assignment(request);
 }
@@ -113,38 +154,38 @@ void ClassicRebalance::store_assignment(const SyncGroupRequest& request) {
   for (MemberRecord& member : state.members) member.assignment = assigned[member.id];
   std::vector<KeyedRecord> records{encode(GroupStateRecord{group_.id, std::move(state)})};
   if (planted(Bug::kAssignmentToldTooEarly)) {
-    begin_reading();
+    become_stable();
     return actions_.store(std::move(records), [](KafkaError) {});
   }
-  actions_.store(std::move(records), [id = group_.id, generation = group_.generation, &find = find_,
-                                      &actions = actions_](KafkaError error) {
-    Group* const group = find(id);
+  actions_.store(std::move(records), [id = group_.id, generation = group_.generation,
+                                      &context = context_](KafkaError error) {
+    Group* const group = context.groups.find(id);
     if (group == nullptr || group->generation != generation || !group->assigned) return;
-    ClassicRebalance rebalance(*group, actions, find);
-    if (error == KafkaError::kNone) return rebalance.begin_reading();
-    rebalance.answer_syncs(error);
+    ClassicRebalance rebalance(*group, context);
+    if (error == KafkaError::kNone) return rebalance.become_stable();
+    rebalance.respond_to_syncs(error);
     rebalance.prepare("the assignment could not be stored");
   });
 }
 
 /// The assignment is stored: everybody hears of its own.
-void ClassicRebalance::begin_reading() {
+void ClassicRebalance::become_stable() {
   auto assigned = *std::exchange(group_.assigned, std::nullopt);
   for (auto& [member_id, member] : group_.members) member.assignment = assigned[member_id];
   group_.phase = Phase::kStable;
-  answer_syncs(KafkaError::kNone);
+  respond_to_syncs(KafkaError::kNone);
 }
 
-void ClassicRebalance::answer_syncs(KafkaError error) {
+void ClassicRebalance::respond_to_syncs(KafkaError error) {
   for (auto& [member_id, member] : group_.members) {
     if (!member.syncing) continue;
-    answer_sync(member, *std::exchange(member.syncing, std::nullopt), error);
+    respond_to_sync(member, *std::exchange(member.syncing, std::nullopt), error);
     renew_session(member);
   }
 }
 
-void ClassicRebalance::answer_sync(GroupMember& member, const GroupReplyAddress& to,
-                                   KafkaError error) {
+void ClassicRebalance::respond_to_sync(GroupMember& member, const GroupReplyAddress& to,
+                                       KafkaError error) {
   SyncGroupResponse response;
   response.error_code = error;
   if (error == KafkaError::kNone) {
@@ -155,8 +196,8 @@ void ClassicRebalance::answer_sync(GroupMember& member, const GroupReplyAddress&
   actions_.answer(to, std::move(response));
 }
 
-void ClassicRebalance::store_state(GroupActions::Told told) {
-  actions_.store({encode(GroupStateRecord{group_.id, group_.state()})}, std::move(told));
+void ClassicRebalance::store_state(GroupActions::Completion completion) {
+  actions_.store({encode(GroupStateRecord{group_.id, group_.state()})}, std::move(completion));
 }
 
 // --- Living and leaving ---
@@ -209,8 +250,8 @@ KafkaError ClassicRebalance::leave(const std::string& member_id,
 void ClassicRebalance::remove(const std::string& member_id, const std::string& reason) {
   GroupMember member = std::move(group_.members.extract(member_id).mapped());
   if (member.instance_id) group_.instances.erase(*member.instance_id);
-  if (member.joining) refuse_join(*member.joining, KafkaError::kUnknownMemberId, "");
-  if (member.syncing) answer_sync(member, *member.syncing, KafkaError::kUnknownMemberId);
+  if (member.joining) reject_join(*member.joining, KafkaError::kUnknownMemberId, "");
+  if (member.syncing) respond_to_sync(member, *member.syncing, KafkaError::kUnknownMemberId);
   if (group_.phase == Phase::kPreparingRebalance) return maybe_complete_join();
   prepare(reason);
 }
@@ -240,8 +281,8 @@ void ClassicRebalance::elect_missing_leader() {
 
 void ClassicRebalance::refuse_waiting(KafkaError error) {
   for (auto& [member_id, member] : group_.members) {
-    if (member.joining) refuse_join(*member.joining, error, member_id);
-    if (member.syncing) answer_sync(member, *member.syncing, error);
+    if (member.joining) reject_join(*member.joining, error, member_id);
+    if (member.syncing) respond_to_sync(member, *member.syncing, error);
     member.joining.reset();
     member.syncing.reset();
   }

@@ -1,21 +1,16 @@
 #pragma once
 
-#include <functional>
-#include <memory>
 #include <string>
+#include <vector>
 
 #include "broker/groups/group.h"
-#include "broker/groups/group_actions.h"
+#include "broker/groups/group_context.h"
 
 namespace millrace::broker {
 
-/// Whether it has protocols, and names that fit into records.
-bool is_well_formed(const kafka::JoinGroupRequest& request);
-/// Whether the client has to join again with an id from the coordinator.
-bool needs_member_id(const kafka::JoinGroupRequest& request, std::int16_t version);
-std::string member_id_prefix(const GroupClient& client, const kafka::JoinGroupRequest& request);
-void update_member(GroupMember& member, const GroupClient& client,
-                   const kafka::JoinGroupRequest& request);
+/// The members and their subscriptions, as JoinGroup returns them to the group's leader.
+std::vector<kafka::JoinGroupResponse::JoinGroupResponseMember> members_for_leader(
+    const Group& group);
 
 /// Membership by JoinGroup, SyncGroup, Heartbeat and LeaveGroup: members join a generation, its
 /// leader assigns partitions, everybody hears of its own. A value for one event on one group; all
@@ -26,15 +21,10 @@ void update_member(GroupMember& member, const GroupClient& client,
 /// leader's SyncGroup brings the assignment, which is stored before anybody hears of it (kStable).
 class ClassicRebalance {
  public:
-  /// Null when the group is gone: what was stored is told later.
-  using Find = std::function<Group*(const std::string& group_id)>;
+  /// Both arguments outlive this object.
+  ClassicRebalance(Group& group, const GroupContext& context)
+      : group_(group), context_(context), actions_(context.actions) {}
 
-  /// All outlive it; `find` also what it stores.
-  ClassicRebalance(Group& group, GroupActions& actions, const Find& find)
-      : group_(group), actions_(actions), find_(find) {}
-
-  void join(const GroupReplyAddress& from, const GroupClient& client, std::int16_t version,
-            const kafka::JoinGroupRequest& request);
   void sync(const GroupReplyAddress& from, const kafka::SyncGroupRequest& request);
   [[nodiscard]] kafka::KafkaError heartbeat(const kafka::HeartbeatRequest& request);
   [[nodiscard]] kafka::KafkaError leave(const std::string& member_id,
@@ -50,36 +40,32 @@ class ClassicRebalance {
   /// Answers all requests that wait: the group has another coordinator or protocol now.
   void refuse_waiting(kafka::KafkaError error);
 
- private:
-  [[nodiscard]] bool accepts(const kafka::JoinGroupRequest& request) const;
-  void join_new(const GroupReplyAddress& from, const GroupClient& client, std::int16_t version,
-                const kafka::JoinGroupRequest& request);
-  void join_again(const GroupReplyAddress& from, const GroupClient& client,
-                  const kafka::JoinGroupRequest& request);
-  void add(const std::string& member_id, const GroupReplyAddress& from, const GroupClient& client,
-           const kafka::JoinGroupRequest& request);
-  void replace_static(const GroupReplyAddress& from, const GroupClient& client,
-                      std::int16_t version, const kafka::JoinGroupRequest& request);
-  void refuse_join(const GroupReplyAddress& from, kafka::KafkaError error, std::string member_id);
-  void wait_to_join(GroupMember& member, const GroupReplyAddress& from);
-  void await_sync(GroupMember& member);
-  void answer_join(GroupMember& member, const GroupReplyAddress& to);
-  void answer_sync(GroupMember& member, const GroupReplyAddress& to, kafka::KafkaError error);
-  void remove(const std::string& member_id, const std::string& reason);
+  // The steps that ClassicJoin shares.
+
+  /// Starts a rebalance: the group enters kPreparingRebalance.
   void prepare(const std::string& reason);
+  /// Begins the next generation if all members have joined.
   void maybe_complete_join();
+  void respond_to_join(GroupMember& member, const GroupReplyAddress& to);
+  void reject_join(const GroupReplyAddress& to, kafka::KafkaError error, std::string member_id);
+  void respond_to_sync(GroupMember& member, const GroupReplyAddress& to, kafka::KafkaError error);
+  /// Starts the timeout within which the member has to send SyncGroup.
+  void await_sync(GroupMember& member);
+  void renew_session(GroupMember& member) const;
+  void store_state(GroupActions::Completion completion);
+
+ private:
+  void remove(const std::string& member_id, const std::string& reason);
   void complete_join();
   void begin_generation();
   void store_assignment(const kafka::SyncGroupRequest& request);
-  void begin_reading();
-  /// All that wait for their assignment.
-  void answer_syncs(kafka::KafkaError error);
-  void store_state(GroupActions::Told told);
-  void renew_session(GroupMember& member) const;
+  void become_stable();
+  /// Responds to all members that wait for their assignment.
+  void respond_to_syncs(kafka::KafkaError error);
 
   Group& group_;
+  const GroupContext& context_;
   GroupActions& actions_;
-  const Find& find_;
 };
 
 }  // namespace millrace::broker

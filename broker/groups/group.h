@@ -86,7 +86,7 @@ struct Group {
   MonotonicTime phase_end;
   /// The first generation waits for members that start at the same time, until this at most.
   std::optional<MonotonicTime> first_join_end;
-  bool is_ticking = false;  // see GroupCoordinator::ticking_
+  bool is_ticking = false;  // see GroupTable
 
   [[nodiscard]] GroupMember* member(const std::string& member_id);
   [[nodiscard]] std::size_t member_count() const {

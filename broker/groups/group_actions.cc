@@ -7,15 +7,16 @@ namespace millrace::broker {
 
 using kafka::KafkaError;
 
-void GroupActions::store(std::vector<KeyedRecord> records, Told told, Decided decided,
+void GroupActions::store(std::vector<KeyedRecord> records, Completion completion,
+                         ApplyOutcome apply_outcome,
                          std::optional<TransactionalWrite> transaction) {
   std::size_t bytes = 0;
   for (const KeyedRecord& record : records)
     bytes += record.key.size() + (record.value ? record.value->size() : 0);
   ++last_;
   appends_.push_back({last_, std::move(records), undecided_bytes_, std::move(transaction)});
-  undecided_.emplace(last_, Undecided{bytes, std::move(decided)});
-  waiting_.emplace(last_, Waiting{now.mono + kCoordinatorStoreTimeMax, std::move(told)});
+  undecided_.emplace(last_, Undecided{bytes, std::move(apply_outcome)});
+  waiting_.emplace(last_, Waiting{now.mono + kCoordinatorStoreTimeMax, std::move(completion)});
   undecided_bytes_ += bytes;
 }
 
@@ -23,13 +24,14 @@ void GroupActions::on_outcome(std::uint64_t number, KafkaError error) {
   auto known = undecided_.extract(number);
   if (known.empty()) return;
   undecided_bytes_ -= known.mapped().bytes;
-  if (known.mapped().decided) std::move(known.mapped().decided)(error == KafkaError::kNone);
+  if (known.mapped().apply_outcome)
+    std::move(known.mapped().apply_outcome)(error == KafkaError::kNone);
   tell_waiting(number, error);
 }
 
 void GroupActions::tell_waiting(std::uint64_t number, KafkaError error) {
   auto waiting = waiting_.extract(number);
-  if (!waiting.empty()) std::move(waiting.mapped().told)(error);
+  if (!waiting.empty()) std::move(waiting.mapped().completion)(error);
 }
 
 void GroupActions::on_tick() {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/random.h"
-#include "broker/coordination/coordinator_logs.h"
+#include "broker/coordination/coordinator.h"
 #include "broker/groups/group.h"
 #include "broker/groups/group_config.h"
 #include "broker/ports.h"
@@ -29,21 +29,23 @@ class GroupActions {
  public:
   /// For whoever waits, called once: without an error when the records are committed; with one when
   /// they are refused, or when nobody knows in time.
-  using Told = absl::AnyInvocable<void(kafka::KafkaError) &&>;
-  /// For what the records change, called once when the outcome is known, before Told.
-  using Decided = absl::AnyInvocable<void(bool is_committed) &&>;
-  using Append = CoordinatorLogs::Append;
+  using Completion = absl::AnyInvocable<void(kafka::KafkaError) &&>;
+  /// For what the records change, called once when the outcome is known, before Completion.
+  using ApplyOutcome = absl::AnyInvocable<void(bool is_committed) &&>;
+  using Append = CoordinatorAppend;
 
-  GroupActions(const GroupConfig& settings, Random random) : config(settings), random_(random) {}
+  GroupActions(const GroupConfig& settings, const Now& clock, Random random)
+      : config(settings), now(clock), random_(random) {}
 
   const GroupConfig config;
-  Now now{};
+  const Now& now;  // the time of the event that is being handled
 
   void answer(const GroupReplyAddress& to, GroupResponse response) {
     answers_.emplace_back(to, std::move(response));
   }
   /// Every record is stored, or none.
-  void store(std::vector<KeyedRecord> records, Told told, Decided decided = nullptr,
+  void store(std::vector<KeyedRecord> records, Completion completion,
+             ApplyOutcome apply_outcome = nullptr,
              std::optional<TransactionalWrite> transaction = std::nullopt);
   /// The outcome of an append: without an error the records are committed, otherwise they are not
   /// and will not be while this node coordinates.
@@ -68,11 +70,11 @@ class GroupActions {
  private:
   struct Undecided {
     std::size_t bytes = 0;
-    Decided decided;
+    ApplyOutcome apply_outcome;
   };
   struct Waiting {
     MonotonicTime end;
-    Told told;
+    Completion completion;
   };
 
   void tell_waiting(std::uint64_t number, kafka::KafkaError error);

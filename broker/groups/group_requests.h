@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "broker/transactions/transaction_claim.h"
+#include "broker/partition/transaction_claim.h"
 #include "proto/kafka/messages/consumer_group_describe.h"
 #include "proto/kafka/messages/consumer_group_heartbeat.h"
 #include "proto/kafka/messages/describe_groups.h"

@@ -12,7 +12,7 @@ namespace millrace::broker {
 
 /// What the leaders of partitions last said of the committed offsets of the groups in one partition
 /// of __consumer_offsets. For metrics and for the expiry of offsets: a question or an answer may be
-/// lost. Owned by the GroupHost while it coordinates them; nothing survives that.
+/// lost. Owned by the ActiveGroupCoordinator.
 class LagTracker {
  public:
   /// Before each round, for every committed offset.

@@ -1,7 +1,7 @@
 #include "broker/handler_support/group_forwarding.h"
 
 #include "base/utf8.h"
-#include "broker/groups/group_host.h"
+#include "broker/coordination/coordinator_topics.h"
 
 namespace millrace::broker {
 

@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "broker/groups/messages.h"
 #include "broker/requests/handler_context.h"
 
 /// For requests about one group: the shard that coordinates it answers.

@@ -3,8 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "broker/groups/group_host.h"
-#include "broker/transactions/transaction_host.h"
+#include "broker/coordination/coordinator_topics.h"
 
 namespace millrace::broker {
 

@@ -1,6 +1,6 @@
 #include "broker/handler_support/transaction_forwarding.h"
 
-#include "broker/transactions/transaction_host.h"
+#include "broker/coordination/coordinator_topics.h"
 #include "controller/metadata/codec.h"
 
 namespace millrace::broker {

@@ -5,7 +5,9 @@
 #include <cstdint>
 #include <string>
 
+#include "broker/partition/transaction_claim.h"
 #include "broker/requests/handler_context.h"
+#include "broker/transactions/messages.h"
 
 /// For requests about one transactional id: the shard that coordinates it answers.
 namespace millrace::broker {

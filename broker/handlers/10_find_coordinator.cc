@@ -2,11 +2,10 @@
 
 #include <algorithm>
 
-#include "broker/groups/group_host.h"
+#include "broker/coordination/coordinator_topics.h"
 #include "broker/handler_support/internal_topics.h"
 #include "broker/handler_support/transaction_forwarding.h"
 #include "broker/requests/controller_request.h"
-#include "broker/transactions/transaction_host.h"
 
 /// FindCoordinator: the node that leads the key's partition of __consumer_offsets or
 /// __transaction_state. The first who asks makes the topic. There are no share groups yet, and the

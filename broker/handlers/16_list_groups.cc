@@ -4,6 +4,7 @@
 #include <cctype>
 #include <set>
 
+#include "broker/groups/messages.h"
 #include "broker/requests/handler_context.h"
 
 namespace millrace::broker {

@@ -1,6 +1,6 @@
 #include "broker/handlers/25_add_offsets_to_txn.h"
 
-#include "broker/groups/group_host.h"
+#include "broker/coordination/coordinator_topics.h"
 #include "broker/handler_support/internal_topics.h"
 #include "broker/handler_support/transaction_forwarding.h"
 #include "broker/requests/controller_request.h"

@@ -5,6 +5,7 @@
 #include "broker/handler_support/transaction_forwarding.h"
 #include "broker/requests/error_map.h"
 #include "broker/requests/fan_out_request.h"
+#include "broker/transactions/messages.h"
 
 namespace millrace::broker {
 

@@ -16,12 +16,12 @@ using kafka::DescribeConfigsRequest;
 using kafka::DescribeConfigsResponse;
 using kafka::KafkaError;
 
-using Result = DescribeConfigsResponse::DescribeConfigsResult;
+using ResourceResult = DescribeConfigsResponse::DescribeConfigsResult;
 
 /// All rows of the resource; sets the result's error where there is no such resource.
 std::vector<ConfigRow> rows_of(HandlerContext& context,
                                const DescribeConfigsRequest::DescribeConfigsResource& asked,
-                               Result& result) {
+                               ResourceResult& result) {
   const MetadataView& metadata = context.metadata();
   if (asked.resource_type == kTopicResource) {
     const controller::Topic* const topic = metadata.image().topic(asked.resource_name);
@@ -63,7 +63,7 @@ std::vector<ConfigRow> rows_of(HandlerContext& context,
   return {};
 }
 
-void add_row(const DescribeConfigsRequest& request, const ConfigRow& row, Result& result) {
+void add_row(const DescribeConfigsRequest& request, const ConfigRow& row, ResourceResult& result) {
   auto& config = result.configs.emplace_back();
   config.name = row.name;
   config.value = row.value;
@@ -89,7 +89,7 @@ void start_describe_configs(HandlerContext& context, Call call, DescribeConfigsR
   RepeatLimit<std::pair<std::int8_t, std::string_view>> repeats;
   std::size_t groups = 0;
   for (const auto& asked : request.resources) {
-    Result& result = response.results.emplace_back();
+    ResourceResult& result = response.results.emplace_back();
     result.resource_type = asked.resource_type;
     result.resource_name = asked.resource_name;
     result.error_message = std::nullopt;

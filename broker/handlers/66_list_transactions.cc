@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "broker/requests/fan_out_request.h"
+#include "broker/transactions/messages.h"
 
 namespace millrace::broker {
 

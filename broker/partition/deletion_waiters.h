@@ -3,7 +3,7 @@
 #include <functional>
 #include <vector>
 
-#include "broker/messages.h"
+#include "broker/partition/messages.h"
 #include "broker/shard_output.h"
 
 namespace millrace::broker {

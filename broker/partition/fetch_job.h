@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/messages.h"
+#include "broker/partition/messages.h"
 #include "broker/partition/partition.h"
 
 namespace millrace::broker {

@@ -13,15 +13,15 @@
 
 #include "base/recent_rate.h"
 #include "broker/limits.h"
-#include "broker/messages.h"
 #include "broker/partition/deletion_waiters.h"
 #include "broker/partition/known_readers.h"
-#include "broker/partition/partition_role.h"
+#include "broker/partition/messages.h"
 #include "broker/partition/produce_waiters.h"
 #include "broker/partition/replica_scrub.h"
-#include "broker/partition/replica_set.h"
 #include "broker/partition/verification.h"
 #include "broker/replication/followers.h"
+#include "broker/replication/leader_and_isr.h"
+#include "broker/replication/replica_set.h"
 #include "broker/replication/session_with_leader.h"
 #include "broker/shard_config.h"
 #include "broker/shard_output.h"
@@ -34,7 +34,7 @@ Error end_not_known();
 
 /// What the partitions of a shard know of the cluster around them.
 struct ReplicaSurroundings {
-  BrokerStandings brokers;
+  BrokerStates brokers;
   std::set<NodeId> leaders;  // whom this node reaches as a follower
   IsrLimits isr_limits{};
   /// Others may lead what this node leads, and it cannot find out: it reaches neither the
@@ -67,10 +67,10 @@ class Partition {
   // Who leads: partition_leadership.cc.
 
   /// Takes over what metadata says: at once, or when the old leader has handed over to the new one.
-  void on_role(const PartitionRole& role, const storage::LogConfig& config, Now now,
+  void on_role(const LeaderAndIsr& role, const storage::LogConfig& config, Now now,
                ShardOutput& outbox);
   /// The replica is to go, and others have the role that is given. False while it still hands over.
-  bool may_go(const PartitionRole& elsewhere, Now now, ShardOutput& outbox);
+  bool may_go(const LeaderAndIsr& elsewhere, Now now, ShardOutput& outbox);
   /// Whether leader or epoch have changed since the last call: watchers have to look.
   bool take_leader_change() { return std::exchange(has_new_leader_, false); }
   [[nodiscard]] bool is_handing_over() const { return hand_over_.has_value(); }
@@ -259,8 +259,8 @@ class Partition {
   /// old one takes no appends. To everybody else it looks as if the metadata had come a little
   /// later, so nothing else has to know of it.
   struct HandOver {
-    PartitionRole next;
-    std::optional<PartitionRole> later;  // metadata has gone on since: its turn comes after `next`
+    LeaderAndIsr next;
+    std::optional<LeaderAndIsr> later;  // metadata has gone on since: its turn comes after `next`
     MonotonicTime ends_by;
     MonotonicTime silent_by;      // ... unless something has arrived by then
     Offset progress = kNoOffset;  // what had arrived when this was looked at last
@@ -293,8 +293,8 @@ class Partition {
   [[nodiscard]] Offset read_end_of_groups(MonotonicTime now) const;
   [[nodiscard]] std::optional<storage::LeaderEpochCache::EpochEnd> divergence(
       const PartitionFetch& ask) const;
-  void change_role(const PartitionRole& role, Now now, ShardOutput& outbox);
-  void take_role(const PartitionRole& role, Now now, ShardOutput& outbox);
+  void change_role(const LeaderAndIsr& role, Now now, ShardOutput& outbox);
+  void take_role(const LeaderAndIsr& role, Now now, ShardOutput& outbox);
   bool still_hands_over(MonotonicTime now);
   void maybe_end_hand_over(Now now, ShardOutput& outbox);
   void become_leader(Now now, ShardOutput& outbox);
@@ -322,7 +322,7 @@ class Partition {
   const NodeId self_;
   const ReplicaSurroundings& around_;
   std::unique_ptr<storage::Log> log_;
-  PartitionRole role_;
+  LeaderAndIsr role_;
   std::optional<HandOver> hand_over_;
   bool has_new_leader_ = false;
   /// Of followers that know a newer epoch than this replica: answered when it has that, too.

@@ -78,7 +78,7 @@ void PartitionHost::finish_event() {
 }
 
 void PartitionHost::report_damaged() {
-  const BrokerStandings& brokers = replication_.around().brokers;
+  const BrokerStates& brokers = replication_.around().brokers;
   const auto self = brokers.find(node_);
   if (self == brokers.end() || self->second.is_fenced)
     return outbox_.damaged.clear();  // asked again later
@@ -119,7 +119,7 @@ void PartitionHost::on_stream(const ReplicaStreamChanged& changed) {
 }
 
 void PartitionHost::on_metadata(const HostedPartitions& changed, std::vector<OpenedLog> opened,
-                                BrokerStandings brokers, const RoleElsewhere& role_elsewhere) {
+                                BrokerStates brokers, const RoleElsewhere& role_elsewhere) {
   const auto& [assigned, scope] = changed;
   replication_.set_brokers(std::move(brokers));
   // One that is to come back gets a new directory, for which the old one has to go first.
@@ -208,7 +208,15 @@ void PartitionHost::publish_offline(std::set<TopicPartitionId> offline) {
   }
 }
 
-void PartitionHost::on_ask(AppendRequest ask) {
+void PartitionHost::on_message(PartitionMessage&& message) {
+  std::visit(
+      [this]<class Message>(Message& body) {
+        if constexpr (!IsResponse<Message>) handle(std::move(body));
+      },
+      message);
+}
+
+void PartitionHost::handle(AppendRequest ask) {
   AppendResponse refusal{ask.reply_to.token, ask.slot, {}, kNoOffset, kNoTimestamp, kNoOffset};
   Partition* const partition = find(ask.id);
   if (partition == nullptr) {
@@ -226,7 +234,7 @@ void PartitionHost::on_ask(AppendRequest ask) {
   publish_changes(*partition);
 }
 
-void PartitionHost::on_ask(ShardFetchRequest ask) {
+void PartitionHost::handle(ShardFetchRequest ask) {
   go_on(FetchJob(std::move(ask)));
 }
 
@@ -240,7 +248,7 @@ void PartitionHost::go_on(FetchJob job) {
   start_cold(std::move(*plan), std::move(job));
 }
 
-void PartitionHost::on_ask(WatchRequest ask) {
+void PartitionHost::handle(WatchRequest ask) {
   std::vector<TopicPartitionId> parts;
   bool has_changed = false;
   for (const auto& [id, high_watermark] : ask.parts) {
@@ -258,11 +266,11 @@ void PartitionHost::on_ask(WatchRequest ask) {
   }
 }
 
-void PartitionHost::on_ask(WatchCancel ask) {
+void PartitionHost::handle(WatchCancel ask) {
   watches_.cancel(ask.reply_to);
 }
 
-void PartitionHost::on_ask(OffsetLookupRequest ask) {
+void PartitionHost::handle(OffsetLookupRequest ask) {
   Partition* const partition = find(ask.id);
   if (partition == nullptr) {
     outbox_.send(ask.reply_to.shard,
@@ -280,14 +288,14 @@ void PartitionHost::on_ask(OffsetLookupRequest ask) {
              OffsetSearch{std::move(ask), std::move(plans), partition->knows_end()});
 }
 
-void PartitionHost::on_ask(EpochEndRequest ask) {
+void PartitionHost::handle(EpochEndRequest ask) {
   const Partition* const partition = find(ask.id);
   outbox_.send(ask.reply_to.shard, partition != nullptr
                                        ? partition->end_of_epoch(ask)
                                        : EpochEndResponse{ask.reply_to.token, ask.slot, kNotHere});
 }
 
-void PartitionHost::on_ask(ProducerStateRequest ask) {
+void PartitionHost::handle(ProducerStateRequest ask) {
   const Partition* const partition = find(ask.id);
   outbox_.send(ask.reply_to.shard,
                partition != nullptr
@@ -295,7 +303,7 @@ void PartitionHost::on_ask(ProducerStateRequest ask) {
                    : ProducerStateResponse{ask.reply_to.token, ask.slot, kNotHere, {}});
 }
 
-void PartitionHost::on_ask(AdvanceLogStartRequest ask) {
+void PartitionHost::handle(AdvanceLogStartRequest ask) {
   Partition* const partition = find(ask.id);
   if (partition == nullptr) {
     outbox_.send(ask.reply_to.shard,
@@ -306,7 +314,7 @@ void PartitionHost::on_ask(AdvanceLogStartRequest ask) {
   publish_changes(*partition);
 }
 
-void PartitionHost::on_ask(ReplicaInfoRequest ask) {
+void PartitionHost::handle(ReplicaInfoRequest ask) {
   const Partition* const partition = find(ask.id);
   ReplicaInfoResponse answer{ask.reply_to.token, ask.slot, {}, 0, {}};
   if (partition == nullptr || partition->log() == nullptr) {
@@ -322,7 +330,7 @@ void PartitionHost::on_ask(ReplicaInfoRequest ask) {
   outbox_.send(ask.reply_to.shard, std::move(answer));
 }
 
-void PartitionHost::on_report(const WriterReport& report) {
+void PartitionHost::handle(const WriterReport& report) {
   for (const storage::WriterEvent& event : report.events) {
     if (const auto* fenced = std::get_if<storage::DirectoryFenced>(&event)) {
       fence(*fenced);
@@ -350,7 +358,7 @@ void PartitionHost::fence(const storage::DirectoryFenced& event) {
   publish_offline();
 }
 
-void PartitionHost::on_cold_done(ColdDone done) {
+void PartitionHost::handle(ColdDone done) {
   cold_reads_.finish(outbox_);
   const auto* const read = std::get_if<Result<storage::ReadResult>>(&done.result);
   const std::uint64_t index_bytes =
@@ -360,7 +368,7 @@ void PartitionHost::on_cold_done(ColdDone done) {
 }
 
 void PartitionHost::resume_cold_waiter(ColdDone done) {
-  const auto waiter = cold_waiters_.find(done.token);
+  const auto waiter = cold_waiters_.find(done.job_id);
   CHECK(waiter != cold_waiters_.end());
   auto waiting = std::move(waiter->second);
   cold_waiters_.erase(waiter);
@@ -400,7 +408,7 @@ void PartitionHost::on_scrubbed(const storage::ScrubPlan& plan, Result<storage::
   maybe_scrub();
 }
 
-void PartitionHost::on_compaction_done(CompactionDone done) {
+void PartitionHost::handle(CompactionDone done) {
   Partition* const partition = find(done.job.pass->id());
   compaction_.on_done(std::move(done), partition, now_, outbox_);
   if (partition != nullptr) publish_changes(*partition);
@@ -413,7 +421,7 @@ void PartitionHost::finish(OffsetSearch search, Result<storage::FoundRecord> fou
       std::any_of(search.plans.begin(), search.plans.end(),
                   [&](const auto& plan) { return partition->is_outdated(plan); });
   if (is_outdated) {
-    on_ask(std::move(search.ask));
+    handle(std::move(search.ask));
     return;
   }
   OffsetLookupResponse answer{search.ask.reply_to.token, search.ask.slot, {}, {}};

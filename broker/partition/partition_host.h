@@ -10,10 +10,11 @@
 #include <vector>
 
 #include "broker/limits.h"
-#include "broker/messages.h"
 #include "broker/partition/cold_reads.h"
 #include "broker/partition/fetch_job.h"
+#include "broker/partition/hosted_partition.h"
 #include "broker/partition/index_cache.h"
+#include "broker/partition/messages.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/shard_compaction.h"
 #include "broker/partition/shard_replication.h"
@@ -22,24 +23,6 @@
 #include "broker/shard_output.h"
 
 namespace millrace::broker {
-
-/// What metadata says about one partition that this shard owns on this node.
-struct HostedPartition {
-  TopicPartitionId id;
-  std::string topic;
-  PartitionRole role;
-  storage::LogConfig config;
-  /// Whether a replica that is new here has its directory. Without it the partition is left out
-  /// where it is new, and stays where it was.
-  bool is_made = true;
-};
-
-/// What a metadata image means for the partitions of one shard.
-struct HostedPartitions {
-  std::vector<HostedPartition> assigned;  // those of the scope that the shard owns from now on
-  /// The partitions that may have changed; all if it is not set.
-  std::optional<std::set<TopicPartitionId>> scope{};
-};
 
 /// The partitions that one shard owns: brings what is asked and reported to the right one, and
 /// keeps what several of them share (watches, disk reads, the bound on unwritten bytes). Owned by
@@ -77,10 +60,10 @@ class PartitionHost {
 
   /// The role of a partition that has no replica here any more; without a leader when it is
   /// deleted.
-  using RoleElsewhere = std::function<PartitionRole(const TopicPartitionId&)>;
+  using RoleElsewhere = std::function<LeaderAndIsr(const TopicPartitionId&)>;
   /// `opened` are the logs of the partitions that are new.
   void on_metadata(const HostedPartitions& hosted, std::vector<OpenedLog> opened,
-                   BrokerStandings brokers, const RoleElsewhere& role_elsewhere);
+                   BrokerStates brokers, const RoleElsewhere& role_elsewhere);
 
   /// See ReplicaSurroundings.
   void set_isolated(bool is_isolated);
@@ -95,19 +78,8 @@ class PartitionHost {
   /// The answer to the command with kIsrToken.
   void on_isr_done(const controller::CommandResult& result) { replication_.on_isr_done(result); }
 
-  void on_ask(AppendRequest ask);
-  void on_ask(ShardFetchRequest ask);
-  void on_ask(WatchRequest ask);
-  void on_ask(WatchCancel ask);
-  void on_ask(OffsetLookupRequest ask);
-  void on_ask(EpochEndRequest ask);
-  void on_ask(ProducerStateRequest ask);
-  void on_ask(AdvanceLogStartRequest ask);
-  void on_ask(ReplicaInfoRequest ask);
-
-  void on_report(const WriterReport& report);
-  void on_cold_done(ColdDone done);
-  void on_compaction_done(CompactionDone done);
+  /// Ignores responses.
+  void on_message(PartitionMessage&& message);
   void on_tick();
   void close();
 
@@ -139,6 +111,19 @@ class PartitionHost {
   /// Who waits for the disk.
   using ColdWaiter =
       std::variant<FetchJob, OffsetSearch, ReplicaFeed::ColdFeed, Cutting, storage::ScrubPlan>;
+
+  void handle(AppendRequest ask);
+  void handle(ShardFetchRequest ask);
+  void handle(WatchRequest ask);
+  void handle(WatchCancel ask);
+  void handle(OffsetLookupRequest ask);
+  void handle(EpochEndRequest ask);
+  void handle(ProducerStateRequest ask);
+  void handle(AdvanceLogStartRequest ask);
+  void handle(ReplicaInfoRequest ask);
+  void handle(const WriterReport& report);
+  void handle(ColdDone done);
+  void handle(CompactionDone done);
 
   Partition* find(const TopicPartitionId& id);
   [[nodiscard]] FetchJob::Find finder();

@@ -19,8 +19,7 @@ constexpr std::chrono::milliseconds kHandOverMax = kReplicaStallMax;
 /// or may be gone without anybody having noticed.
 constexpr std::chrono::milliseconds kHandOverSilence{500};
 
-void count_isr_change(const PartitionRole& before, const PartitionRole& after,
-                      ShardOutput& outbox) {
+void count_isr_change(const LeaderAndIsr& before, const LeaderAndIsr& after, ShardOutput& outbox) {
   const auto stay = static_cast<std::size_t>(std::count_if(
       before.isr.begin(), before.isr.end(), [&](NodeId id) { return contains(after.isr, id); }));
   outbox.isr_shrinks += stay < before.isr.size() ? 1 : 0;
@@ -29,7 +28,7 @@ void count_isr_change(const PartitionRole& before, const PartitionRole& after,
 
 }  // namespace
 
-void Partition::on_role(const PartitionRole& role, const storage::LogConfig& config, Now now,
+void Partition::on_role(const LeaderAndIsr& role, const storage::LogConfig& config, Now now,
                         ShardOutput& outbox) {
   if (log_) log_->set_config(config);
   // A new log is whole.
@@ -38,14 +37,14 @@ void Partition::on_role(const PartitionRole& role, const storage::LogConfig& con
   change_role(role, now, outbox);
 }
 
-bool Partition::may_go(const PartitionRole& elsewhere, Now now, ShardOutput& outbox) {
+bool Partition::may_go(const LeaderAndIsr& elsewhere, Now now, ShardOutput& outbox) {
   if (elsewhere.leader == kNoNode) return true;  // deleted
   // One that is about to lead hands on what it gets.
   if (is_leader() || hand_over_) change_role(elsewhere, now, outbox);
   return !hand_over_;
 }
 
-void Partition::change_role(const PartitionRole& role, Now now, ShardOutput& outbox) {
+void Partition::change_role(const LeaderAndIsr& role, Now now, ShardOutput& outbox) {
   if (hand_over_ && role.leader_epoch > hand_over_->next.leader_epoch) {
     hand_over_->later = role;
   } else if (hand_over_) {
@@ -92,7 +91,7 @@ bool Partition::still_hands_over(MonotonicTime now) {
   return now < std::min(hand_over_->ends_by, hand_over_->silent_by);
 }
 
-void Partition::take_role(const PartitionRole& role, Now now, ShardOutput& outbox) {
+void Partition::take_role(const LeaderAndIsr& role, Now now, ShardOutput& outbox) {
   const bool is_same = role == role_;
   const bool is_new_epoch = role.leader_epoch != role_.leader_epoch || role.leader != role_.leader;
   if (role.leader == self_ && !role_.replicas.empty()) count_isr_change(role_, role, outbox);

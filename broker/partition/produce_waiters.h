@@ -4,7 +4,7 @@
 #include <deque>
 #include <functional>
 
-#include "broker/messages.h"
+#include "broker/partition/messages.h"
 
 namespace millrace::broker {
 

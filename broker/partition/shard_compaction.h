@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "base/settings/settings.h"
-#include "broker/messages.h"
+#include "broker/partition/messages.h"
 #include "broker/partition/partition.h"
 #include "broker/shard_output.h"
 

@@ -31,7 +31,7 @@ class ShardReplication {
   }
 
   [[nodiscard]] const ReplicaSurroundings& around() const { return around_; }
-  void set_brokers(BrokerStandings brokers) { around_.brokers = std::move(brokers); }
+  void set_brokers(BrokerStates brokers) { around_.brokers = std::move(brokers); }
   void set_isolated(bool is_isolated) { around_.is_isolated = is_isolated; }
   void set_disk_slow(bool is_slow, bool is_stepping_down) {
     around_.is_disk_slow = is_slow;

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/messages.h"
+#include "broker/partition/messages.h"
 
 namespace millrace::broker {
 

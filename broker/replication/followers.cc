@@ -11,21 +11,21 @@ namespace millrace::broker {
 
 namespace {
 
-BrokerStanding standing_of(const BrokerStandings& brokers, NodeId node) {
+BrokerState standing_of(const BrokerStates& brokers, NodeId node) {
   const auto found = brokers.find(node);
-  return found == brokers.end() ? BrokerStanding() : found->second;
+  return found == brokers.end() ? BrokerState() : found->second;
 }
 
 }  // namespace
 
-Followers::Followers(NodeId self, const PartitionRole& role, MonotonicTime now)
+Followers::Followers(NodeId self, const LeaderAndIsr& role, MonotonicTime now)
     : self_(self), role_(role), replicas_(role.replicas, role.isr, role.min_insync_replicas) {
   for (const NodeId node : role.replicas) {
     if (node != self) sessions_.emplace(node, FollowerProgress(now));
   }
 }
 
-void Followers::on_role(const PartitionRole& role, MonotonicTime now) {
+void Followers::on_role(const LeaderAndIsr& role, MonotonicTime now) {
   CHECK(role.leader_epoch == role_.leader_epoch);
   const bool is_settled = role.partition_epoch != role_.partition_epoch;
   role_ = role;
@@ -41,7 +41,7 @@ void Followers::on_role(const PartitionRole& role, MonotonicTime now) {
   is_outcome_unknown_ = false;
 }
 
-void Followers::on_brokers(const BrokerStandings& brokers) {
+void Followers::on_brokers(const BrokerStates& brokers) {
   for (auto& [node, session] : sessions_) {
     if (!is_superseded(brokers, node, session.broker_epoch())) continue;
     if (planted(Bug::kOldIncarnationCounted)) continue;
@@ -81,14 +81,14 @@ void Followers::restart_lag_clock(NodeId follower, MonotonicTime now) {
   }
 }
 
-std::vector<FollowerStanding> Followers::standings(const BrokerStandings& brokers,
+std::vector<FollowerStanding> Followers::standings(const BrokerStates& brokers,
                                                    const LeaderEnds& ends,
                                                    MonotonicTime now) const {
   std::vector<FollowerStanding> standings;
   for (const NodeId node : role_.replicas) {  // in order of preference
     if (node == self_) continue;
     const FollowerProgress& session = sessions_.at(node);
-    const BrokerStanding broker = standing_of(brokers, node);
+    const BrokerState broker = standing_of(brokers, node);
     const bool is_there = !broker.is_fenced && (broker.epoch == session.broker_epoch() ||
                                                 planted(Bug::kOldIncarnationCounted));
     // Without enough in sync the partition takes no writes: then nobody is held off.
@@ -104,7 +104,7 @@ std::vector<FollowerStanding> Followers::standings(const BrokerStandings& broker
 
 std::optional<controller::IsrChange> Followers::propose(const TopicPartitionId& id,
                                                         const LeaderEnds& ends,
-                                                        const BrokerStandings& brokers,
+                                                        const BrokerStates& brokers,
                                                         const IsrLimits& limits,
                                                         MonotonicTime now) {
   if (proposed_in_) return std::nullopt;
@@ -164,7 +164,7 @@ bool Followers::lack_records(Offset log_end) const {
   });
 }
 
-Offset Followers::log_start_everywhere(const BrokerStandings& brokers, Offset own) const {
+Offset Followers::log_start_everywhere(const BrokerStates& brokers, Offset own) const {
   Offset lowest = own;
   for (const auto& [node, session] : sessions_) {
     const bool may_lead = contains(role_.isr, node) || !standing_of(brokers, node).is_fenced;

@@ -5,11 +5,11 @@
 #include <string>
 #include <vector>
 
-#include "broker/partition/partition_role.h"
-#include "broker/partition/replica_set.h"
 #include "broker/replication/follower_progress.h"
 #include "broker/replication/isr_changes.h"
+#include "broker/replication/leader_and_isr.h"
 #include "broker/replication/messages.h"
+#include "broker/replication/replica_set.h"
 #include "controller/metadata/command.h"
 
 namespace millrace::broker {
@@ -26,7 +26,7 @@ struct IsrChangeResult {
 
 /// Whether another incarnation of `node` has registered than the one of `epoch`. One that this node
 /// has not heard of yet may be newer than its metadata.
-inline bool is_superseded(const BrokerStandings& brokers, NodeId node, BrokerEpoch epoch) {
+inline bool is_superseded(const BrokerStates& brokers, NodeId node, BrokerEpoch epoch) {
   const auto found = brokers.find(node);
   return found != brokers.end() && found->second.epoch > epoch;
 }
@@ -51,12 +51,12 @@ struct LeaderEnds {
 class Followers {
  public:
   Followers() = default;
-  Followers(NodeId self, const PartitionRole& role, MonotonicTime now);
+  Followers(NodeId self, const LeaderAndIsr& role, MonotonicTime now);
 
   /// The same leader epoch, perhaps another ISR or other replicas.
-  void on_role(const PartitionRole& role, MonotonicTime now);
+  void on_role(const LeaderAndIsr& role, MonotonicTime now);
   /// Incarnations that are gone lose their sessions and what they acknowledged.
-  void on_brokers(const BrokerStandings& brokers);
+  void on_brokers(const BrokerStates& brokers);
 
   // From the followers.
   /// Requires: the logs were compared, and the follower's is a prefix. False for a stranger.
@@ -75,8 +75,8 @@ class Followers {
 
   /// What to ask of the controller now. The proposal counts as under way from then on.
   std::optional<controller::IsrChange> propose(const TopicPartitionId& id, const LeaderEnds& ends,
-                                               const BrokerStandings& brokers,
-                                               const IsrLimits& limits, MonotonicTime now);
+                                               const BrokerStates& brokers, const IsrLimits& limits,
+                                               MonotonicTime now);
   /// Passed over unless it is about the proposal that is under way: an earlier leadership of this
   /// node may have left one.
   void on_answer(const IsrChangeResult& answer);
@@ -91,20 +91,20 @@ class Followers {
   [[nodiscard]] bool lack_records(Offset log_end) const;
   /// The lowest log start among the replicas that may lead next: the in-sync ones and those whose
   /// broker serves. `own` is the leader's. kNoOffset while that of one of them is not known.
-  [[nodiscard]] Offset log_start_everywhere(const BrokerStandings& brokers, Offset own) const;
+  [[nodiscard]] Offset log_start_everywhere(const BrokerStates& brokers, Offset own) const;
   /// Those of the replicas that are not in sync, for messages to people.
   [[nodiscard]] std::vector<NodeId> out_of_sync() const;
   [[nodiscard]] std::string describe() const;
 
  private:
-  [[nodiscard]] std::vector<FollowerStanding> standings(const BrokerStandings& brokers,
+  [[nodiscard]] std::vector<FollowerStanding> standings(const BrokerStates& brokers,
                                                         const LeaderEnds& ends,
                                                         MonotonicTime now) const;
   [[nodiscard]] controller::IsrChange make_proposal(const TopicPartitionId& id,
                                                     const std::vector<NodeId>& members) const;
 
   NodeId self_ = kNoNode;
-  PartitionRole role_;
+  LeaderAndIsr role_;
   ReplicaSet replicas_;
   std::map<NodeId, FollowerProgress> sessions_;  // of every other replica
   std::optional<PartitionEpoch> proposed_in_;    // while a proposal is under way

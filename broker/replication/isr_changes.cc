@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "broker/partition/partition_role.h"
 #include "broker/planted.h"
+#include "broker/replication/leader_and_isr.h"
 
 namespace millrace::broker {
 

@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/ids.h"
-#include "broker/transactions/transaction_messages.h"
+#include "broker/replication/transaction_messages.h"
 #include "storage/retention_forecast.h"
 #include "storage/write_op.h"
 

@@ -8,6 +8,7 @@
 
 #include "broker/fetch/session_cache.h"
 #include "broker/limits.h"
+#include "broker/partition/messages.h"
 #include "broker/requests/access.h"
 #include "broker/requests/api_entry.h"
 #include "broker/requests/client_sessions.h"

@@ -5,7 +5,8 @@
 #include <optional>
 #include <vector>
 
-#include "broker/messages.h"
+#include "broker/partition/messages.h"
+#include "broker/record_check.h"
 
 namespace millrace::broker {
 

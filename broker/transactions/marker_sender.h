@@ -14,7 +14,7 @@
 namespace millrace::broker {
 
 /// Brings the markers of one coordinator's ending transactions to the leaders of their partitions,
-/// until each is committed. Owned by the TransactionHost, beside that coordinator.
+/// until each is committed. Owned by the ActiveTransactionCoordinator.
 ///
 /// Only the answer to the last copy of a marker counts. Copies arrive in order, so none is under
 /// way any more when the next transaction begins, which it would end.

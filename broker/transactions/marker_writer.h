@@ -4,48 +4,44 @@
 #include <map>
 #include <utility>
 #include <variant>
-#include <vector>
 
-#include "broker/coordination/tokens.h"
-#include "broker/shard_output.h"
+#include "broker/partition/messages.h"
+#include "broker/shard_context.h"
+#include "broker/transactions/messages.h"
 
 namespace millrace::broker {
 
 class GroupHost;
 
-/// Appends markers to the partitions of one shard, for coordinators and operators, and answers when
-/// they are committed. Those of __consumer_offsets also reach the groups, in the order of the log.
-/// Owned by the Shard.
+/// Appends transaction markers to the partitions of one shard, for coordinators and for operators,
+/// and responds when a marker is committed. It also passes the markers of __consumer_offsets to the
+/// group coordinators, in the order of the log. Owned by the TransactionHost.
 class MarkerWriter {
  public:
-  /// `groups` outlives it.
-  MarkerWriter(ShardIndex self, GroupHost& groups, ShardOutput& output)
-      : self_(self), groups_(groups), output_(output) {}
+  /// Both arguments outlive the writer.
+  MarkerWriter(ShardContext& shard, GroupHost& groups) : shard_(shard), groups_(groups) {}
 
-  void begin(Now now) { now_ = now; }
-  /// Requires: its body is a WriteMarker.
-  void on_message(NodeId from, const TransactionMessage& message);
-  void on_ask(const AbortTransactionRequest& ask);
-  void on(const AppendResponse& outcome);
+  /// Requires: the message's body is a WriteMarker.
+  void on_marker_request(NodeId from, const TransactionMessage& message);
+  void abort(const AbortTransactionRequest& request);
+  void on_appended(const AppendResponse& response);
 
  private:
-  using FromCoordinator = std::pair<NodeId, TransactionMessage>;
-  struct Writing {
+  using CoordinatorRequest = std::pair<NodeId, TransactionMessage>;
+  struct PendingMarker {
     TopicPartitionId id;
     LeaderEpoch leader_epoch;
     WriteMarker write;
-    std::variant<FromCoordinator, AbortTransactionRequest> asked;
+    std::variant<CoordinatorRequest, AbortTransactionRequest> request;
   };
 
-  void write(Writing writing);
-  void answer(const Writing& writing, AppendResponse outcome);
+  void append(PendingMarker marker);
+  void respond(const PendingMarker& marker, AppendResponse result);
 
-  const ShardIndex self_;
+  ShardContext& shard_;
   GroupHost& groups_;
-  ShardOutput& output_;
-  Now now_{};
-  Tokens tokens_{TokenOwner::kMarkers};
-  std::map<std::uint64_t, Writing> writing_;
+  TokenSource tokens_{TokenOwner::kMarkerWriter};
+  std::map<std::uint64_t, PendingMarker> pending_;  // by the token of the append
 };
 
 }  // namespace millrace::broker

@@ -11,15 +11,16 @@
 #include <utility>
 #include <vector>
 
-#include "broker/coordination/coordinator_logs.h"
+#include "broker/coordination/coordinator.h"
 #include "broker/ports.h"
+#include "broker/transactions/messages.h"
 #include "broker/transactions/transaction.h"
 
 namespace millrace::broker {
 
 /// The transactional ids of one partition of __transaction_state, while this node leads it. A core:
 /// whoever takes its appends stores them, and whoever takes its ending transactions writes their
-/// markers. Owned by the TransactionHost.
+/// markers. Owned by the ActiveTransactionCoordinator.
 ///
 /// A request that meets a change under way waits for it, where Kafka tells the client to try again
 /// later; the partitions that several waiting requests add go into one record.
@@ -46,7 +47,7 @@ class TransactionCoordinator {
   /// `connection`: the client's, where all its transactions share an epoch.
   void on_request(const std::string& id, TransactionRequest request,
                   std::optional<ConnectionId> connection, Answer answer);
-  /// See CoordinatorLogs::Host::on_outcome().
+  /// See Coordinator::on_append_done().
   void on_outcome(std::uint64_t number, bool is_committed);
   /// All markers of the ending transaction are committed. Its completion is stored with the next
   /// request about the id, or after kTransactionCompletionDelay.
@@ -66,7 +67,7 @@ class TransactionCoordinator {
   /// How many ids were evicted since the last call.
   std::uint64_t take_eviction_count() { return std::exchange(evictions_, 0); }
 
-  std::vector<CoordinatorLogs::Append> take_appends() { return std::exchange(appends_, {}); }
+  std::vector<CoordinatorAppend> take_appends() { return std::exchange(appends_, {}); }
   /// The ids whose transactions need their markers now.
   std::vector<std::string> take_ending() { return std::exchange(ending_, {}); }
 
@@ -128,7 +129,7 @@ class TransactionCoordinator {
   std::map<std::uint64_t, std::string> undecided_;  // by the number of the append
   std::size_t undecided_bytes_ = 0;
   std::uint64_t last_append_ = 0;
-  std::vector<CoordinatorLogs::Append> appends_;
+  std::vector<CoordinatorAppend> appends_;
   std::vector<std::string> ending_;
 };
 

@@ -5,7 +5,7 @@
 #include <functional>
 #include <string>
 
-#include "broker/messages.h"
+#include "broker/shard_message.h"
 #include "node/assembly/readiness.h"
 #include "node/disk/disk_operations.h"
 #include "node/disk/disk_probe.h"

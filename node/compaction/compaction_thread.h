@@ -8,7 +8,7 @@
 #include <thread>
 
 #include "base/clock.h"
-#include "broker/messages.h"
+#include "broker/shard_message.h"
 #include "node/compaction/byte_rate.h"
 #include "node/loops/mutex.h"
 #include "storage/file_system.h"

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/messages.h"
+#include "broker/shard_message.h"
 #include "controller/controller.h"
 #include "node/loops/loop.h"
 #include "node/metadata/controller_sample.h"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/settings/settings.h"
-#include "broker/messages.h"
+#include "broker/shard_message.h"
 #include "controller/metadata/image.h"
 #include "node/loops/io_pool.h"
 #include "node/partitions/recover_logs.h"

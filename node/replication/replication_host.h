@@ -7,7 +7,7 @@
 #include <memory>
 #include <vector>
 
-#include "broker/messages.h"
+#include "broker/shard_message.h"
 #include "controller/metadata/image.h"
 #include "node/loops/loop.h"
 #include "node/loops/mutex.h"

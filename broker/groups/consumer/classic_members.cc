@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "broker/groups/classic_join.h"
 #include "broker/groups/consumer/conversion.h"
 #include "broker/limits.h"
 
@@ -37,7 +38,7 @@ bool ClassicMembers::all_know(const std::string& protocol) const {
 }
 
 KafkaError ClassicMembers::check_join(const kafka::JoinGroupRequest& request) const {
-  const GroupConfig& config = around_.actions.config;
+  const GroupConfig& config = context_.actions.config;
   // They need a protocol in common for when the group is a classic one again.
   const bool fits =
       is_well_formed(request) && request.protocol_type == kConsumerProtocolType &&
@@ -65,7 +66,7 @@ KafkaError ClassicMembers::check_join(const kafka::JoinGroupRequest& request) co
 
 void ClassicMembers::join(const GroupReplyAddress& from, const GroupClient& client,
                           std::int16_t version, const kafka::JoinGroupRequest& request) {
-  GroupActions& actions = around_.actions;
+  GroupActions& actions = context_.actions;
   if (const KafkaError error = check_join(request); error != KafkaError::kNone)
     return actions.answer(from, refusal(request, error));
   GroupMember joining;
@@ -93,7 +94,7 @@ void ClassicMembers::join(const GroupReplyAddress& from, const GroupClient& clie
   rebalance_.maybe_assign();
   rebalance_.advance(member, {member.assignment.epoch,
                               partitions_by_id(kafka::decode_subscription(subscription)->owned,
-                                               around_.topics.image())});
+                                               context_.topics.image())});
   consumers_.session(member.id).rejoin_end = rebalance_end(member);
   response.generation_id = member.assignment.epoch.value();
   response.protocol_type = kConsumerProtocolType;
@@ -111,13 +112,13 @@ void ClassicMembers::sync(const GroupReplyAddress& from, const kafka::SyncGroupR
        (request.protocol_name &&
         !knows_protocol(*member->profile.classic, *request.protocol_name))))
     error = KafkaError::kInconsistentGroupProtocol;
-  if (error != KafkaError::kNone) return around_.actions.answer(from, refusal(request, error));
+  if (error != KafkaError::kNone) return context_.actions.answer(from, refusal(request, error));
   rebalance_.renew_session(*member);
   consumers_.session(member->id).rejoin_end.reset();
   kafka::SyncGroupResponse response;
   response.protocol_type = request.protocol_type;
   response.protocol_name = request.protocol_name;
-  response.assignment = classic_assignment(*member, around_.topics.image());
+  response.assignment = classic_assignment(*member, context_.topics.image());
   writer_.answer_when_stored(member->id, from, std::move(response),
                              with_error<kafka::SyncGroupResponse>);
 }
@@ -136,7 +137,7 @@ KafkaError ClassicMembers::check_member(const std::string& member_id,
 }
 
 MonotonicTime ClassicMembers::rebalance_end(const ConsumerMember& member) const {
-  return around_.actions.now.mono + std::chrono::milliseconds(member.profile.rebalance_timeout_ms);
+  return context_.actions.now.mono + std::chrono::milliseconds(member.profile.rebalance_timeout_ms);
 }
 
 /// A rejoin may cost the member all its partitions for a moment, so it waits until all that it

@@ -18,12 +18,12 @@ namespace millrace::broker {
 class ClassicMembers {
  public:
   /// Both outlive it. Requires: group.consumer.
-  ClassicMembers(Group& group, const ConsumerSurroundings& around)
+  ClassicMembers(Group& group, const GroupContext& context)
       : group_(group),
         consumers_(*group.consumer),
-        around_(around),
-        rebalance_(consumers_, around.actions, around.topics),
-        writer_(group, around) {}
+        context_(context),
+        rebalance_(consumers_, context.actions, context.topics),
+        writer_(group, context) {}
 
   void join(const GroupReplyAddress& from, const GroupClient& client, std::int16_t version,
             const kafka::JoinGroupRequest& request);
@@ -45,7 +45,7 @@ class ClassicMembers {
 
   Group& group_;
   ConsumerGroup& consumers_;
-  const ConsumerSurroundings& around_;
+  const GroupContext& context_;
   ConsumerRebalance rebalance_;
   ConsumerWriter writer_;
 };

@@ -35,13 +35,13 @@ GroupResponse heartbeat_refusal(const GroupRefusal& refusal) {
   return response;
 }
 
-ConsumerHeartbeat::ConsumerHeartbeat(const ConsumerSurroundings& around, const GroupClient& client,
+ConsumerHeartbeat::ConsumerHeartbeat(const GroupContext& context, const GroupClient& client,
                                      const ConsumerGroupHeartbeatRequest& request)
-    : around_(around),
+    : context_(context),
       client_(client),
       request_(request),
       // In version 0 the coordinator makes the id.
-      member_id_(request.member_id.empty() ? around.actions.new_member_id("member")
+      member_id_(request.member_id.empty() ? context.actions.new_member_id("member")
                                            : request.member_id),
       report_{MemberEpoch(request.member_epoch), std::nullopt} {
   if (request.topic_partitions) report_.owned = partitions_in_rows(*request.topic_partitions);
@@ -53,7 +53,7 @@ std::optional<GroupRefusal> ConsumerHeartbeat::check(const ConsumerGroup& group)
   if (auto refusal = report_.epoch == kJoinEpoch ? check_join(group) : check_member(group))
     return refusal;
   if (report_.epoch < kJoinEpoch) return std::nullopt;
-  const GroupConfig& config = around_.actions.config;
+  const GroupConfig& config = context_.actions.config;
   if (request_.server_assignor &&
       std::ranges::count(config.assignors, *request_.server_assignor) == 0) {
     return GroupRefusal{KafkaError::kUnsupportedAssignor,
@@ -141,12 +141,12 @@ void ConsumerHeartbeat::apply(Group& group, const GroupReplyAddress& from) const
   } else {
     stay(*group.consumer, response);
   }
-  ConsumerWriter(group, around_)
+  ConsumerWriter(group, context_)
       .answer_when_stored(member_id_, from, std::move(response), unstored_heartbeat);
 }
 
 void ConsumerHeartbeat::leave(ConsumerGroup& group) const {
-  ConsumerRebalance rebalance(group, around_.actions, around_.topics);
+  ConsumerRebalance rebalance(group, context_.actions, context_.topics);
   if (report_.epoch == kLeaveEpoch) return rebalance.remove(member_id_, "leaves");
   const ConsumerMember& member = *group.member(member_id_);
   group.set_assignment(member_id_, {kRestartEpoch,
@@ -159,7 +159,7 @@ void ConsumerHeartbeat::leave(ConsumerGroup& group) const {
 }
 
 void ConsumerHeartbeat::stay(ConsumerGroup& group, ConsumerGroupHeartbeatResponse& response) const {
-  ConsumerRebalance rebalance(group, around_.actions, around_.topics);
+  ConsumerRebalance rebalance(group, context_.actions, context_.topics);
   auto profile = new_profile(group);
   const ConsumerMember& member =
       profile ? rebalance.update(member_id_, std::move(*profile)) : *group.member(member_id_);

@@ -13,7 +13,7 @@ namespace millrace::broker {
 class ConsumerHeartbeat {
  public:
   /// All outlive it.
-  ConsumerHeartbeat(const ConsumerSurroundings& around, const GroupClient& client,
+  ConsumerHeartbeat(const GroupContext& context, const GroupClient& client,
                     const kafka::ConsumerGroupHeartbeatRequest& request);
 
   /// Why the group does not take it. Changes nothing.
@@ -30,7 +30,7 @@ class ConsumerHeartbeat {
   void leave(ConsumerGroup& group) const;
   void stay(ConsumerGroup& group, kafka::ConsumerGroupHeartbeatResponse& response) const;
 
-  const ConsumerSurroundings& around_;
+  const GroupContext& context_;
   const GroupClient& client_;
   const kafka::ConsumerGroupHeartbeatRequest& request_;
   const std::string member_id_;

@@ -7,8 +7,8 @@
 #include <map>
 #include <utility>
 
+#include "broker/coordination/java_text.h"
 #include "broker/groups/consumer/target_assignment.h"
-#include "broker/groups/java_text.h"
 #include "broker/limits.h"
 #include "broker/planted.h"
 

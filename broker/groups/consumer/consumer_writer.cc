@@ -18,12 +18,12 @@ constexpr std::chrono::milliseconds kStoreRetry{100};
 constexpr std::chrono::seconds kDowngradeRetry{10};
 
 void tell_all(std::deque<StoreWaiter> waiters, KafkaError error) {
-  for (StoreWaiter& waiter : waiters) std::move(waiter.told)(error);
+  for (StoreWaiter& waiter : waiters) std::move(waiter.completion)(error);
 }
 
 void tell_late(std::deque<StoreWaiter>& waiters, MonotonicTime now) {
   for (; !waiters.empty() && waiters.front().end <= now; waiters.pop_front())
-    std::move(waiters.front().told)(KafkaError::kCoordinatorNotAvailable);
+    std::move(waiters.front().completion)(KafkaError::kCoordinatorNotAvailable);
 }
 
 void add_deletion(ConsumerRecords& records, const std::string& member_id) {
@@ -36,8 +36,8 @@ void add_deletion(ConsumerRecords& records, const std::string& member_id) {
 
 // --- Waiting ---
 
-void ConsumerWriter::wait(std::deque<StoreWaiter>& waiters, GroupActions::Told told) {
-  waiters.push_back({around_.actions.now.mono + kCoordinatorStoreTimeMax, std::move(told)});
+void ConsumerWriter::wait(std::deque<StoreWaiter>& waiters, GroupActions::Completion completion) {
+  waiters.push_back({context_.actions.now.mono + kCoordinatorStoreTimeMax, std::move(completion)});
 }
 
 void ConsumerWriter::answer_when_stored(const std::string& member_id, const GroupReplyAddress& to,
@@ -47,9 +47,9 @@ void ConsumerWriter::answer_when_stored(const std::string& member_id, const Grou
   if (queue_.under_way && queue_.under_way->changes.concern(member_id)) batch = &*queue_.under_way;
   if (queue_.next.changes.concern(member_id)) batch = &queue_.next;
   if (batch == nullptr || planted(Bug::kEpochFromMemory)) {
-    around_.actions.answer(to, std::move(response));
+    context_.actions.answer(to, std::move(response));
   } else {
-    wait(batch->waiters, [&actions = around_.actions, to, response = std::move(response),
+    wait(batch->waiters, [&actions = context_.actions, to, response = std::move(response),
                           refused](KafkaError error) mutable {
       actions.answer(to, error == KafkaError::kNone ? std::move(response) : refused(error));
     });
@@ -57,18 +57,18 @@ void ConsumerWriter::answer_when_stored(const std::string& member_id, const Grou
   maybe_store();
 }
 
-void ConsumerWriter::when_classic(GroupActions::Told told) {
+void ConsumerWriter::when_classic(GroupActions::Completion completion) {
   if (queue_.under_way && queue_.under_way->is_classic && queue_.next.changes.empty())
-    return wait(queue_.under_way->waiters, std::move(told));
+    return wait(queue_.under_way->waiters, std::move(completion));
   queue_.next.is_classic = true;
   queue_.next.changes.epochs = true;
-  wait(queue_.next.waiters, std::move(told));
+  wait(queue_.next.waiters, std::move(completion));
   maybe_store();
 }
 
 void ConsumerWriter::on_tick() {
-  if (queue_.under_way) tell_late(queue_.under_way->waiters, around_.actions.now.mono);
-  tell_late(queue_.next.waiters, around_.actions.now.mono);
+  if (queue_.under_way) tell_late(queue_.under_way->waiters, context_.actions.now.mono);
+  tell_late(queue_.next.waiters, context_.actions.now.mono);
   maybe_store();
 }
 
@@ -81,8 +81,8 @@ void ConsumerWriter::resign() {
 /// Only a stable group: its members keep their generation and their partitions.
 bool ConsumerWriter::should_become_classic() const {
   if (consumers_.members().empty()) return queue_.next.is_classic;
-  return around_.actions.config.may_downgrade && consumers_.has_only_classic_members() &&
-         queue_.next_downgrade <= around_.actions.now.mono && consumers_.is_stable();
+  return context_.actions.config.may_downgrade && consumers_.has_only_classic_members() &&
+         queue_.next_downgrade <= context_.actions.now.mono && consumers_.is_stable();
 }
 
 std::vector<KeyedRecord> ConsumerWriter::records_of(const GroupChanges& changes) const {
@@ -118,28 +118,28 @@ std::vector<KeyedRecord> ConsumerWriter::records_as_classic(const GroupChanges& 
   for (const std::string& pattern : changes.patterns) out.add_matches(pattern, nullptr);
   out.add_epochs(nullptr);
   Group classic;
-  copy_as_classic(consumers_, around_.topics.image(), around_.actions.now.mono, classic);
+  copy_as_classic(consumers_, context_.topics.image(), context_.actions.now.mono, classic);
   out.records.push_back(encode(GroupStateRecord{group_.id, classic.state()}));
   return std::move(out.records);
 }
 
 void ConsumerWriter::maybe_store() {
-  if (queue_.under_way || around_.actions.now.mono < queue_.next_attempt) return;
+  if (queue_.under_way || context_.actions.now.mono < queue_.next_attempt) return;
   const bool is_classic = should_become_classic();
   if (!is_classic && queue_.next.changes.empty()) return;
   WriteQueue::Batch& batch = queue_.under_way.emplace(std::exchange(queue_.next, {}));
   batch.is_classic = is_classic;
-  around_.actions.store(
+  context_.actions.store(
       is_classic ? records_as_classic(batch.changes) : records_of(batch.changes), [](KafkaError) {},
       // A consumer group is erased only after it has become a classic one.
-      [&around = around_, id = group_.id](bool is_committed) {
-        ConsumerWriter(*around.find(id), around).on_outcome(is_committed);
+      [&context = context_, id = group_.id](bool is_committed) {
+        ConsumerWriter(*context.groups.find(id), context).on_outcome(is_committed);
       });
 }
 
 void ConsumerWriter::on_outcome(bool is_committed) {
   WriteQueue::Batch batch = *std::exchange(queue_.under_way, std::nullopt);
-  const MonotonicTime now = around_.actions.now.mono;
+  const MonotonicTime now = context_.actions.now.mono;
   if (!is_committed) {
     queue_.next.changes.add(batch.changes);
     queue_.next_attempt = now + kStoreRetry;
@@ -148,8 +148,8 @@ void ConsumerWriter::on_outcome(bool is_committed) {
   }
   if (batch.is_classic && queue_.next.changes.empty()) {
     const std::unique_ptr<ConsumerGroup> former = std::move(group_.consumer);
-    copy_as_classic(*former, around_.topics.image(), now, group_);
-    ClassicRebalance(group_, around_.actions, around_.find).elect_missing_leader();
+    copy_as_classic(*former, context_.topics.image(), now, group_);
+    ClassicRebalance(group_, context_).elect_missing_leader();
   } else {
     if (batch.is_classic) consumers_.change_everything();
     maybe_store();

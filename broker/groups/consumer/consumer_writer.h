@@ -10,15 +10,9 @@
 #include "broker/groups/consumer/write_queue.h"
 #include "broker/groups/group.h"
 #include "broker/groups/group_actions.h"
+#include "broker/groups/group_context.h"
 
 namespace millrace::broker {
-
-/// What the consumer groups of one coordinator work with. Owned by the GroupCoordinator.
-struct ConsumerSurroundings {
-  GroupActions& actions;
-  TopicCatalog& topics;
-  const ClassicRebalance::Find& find;
-};
 
 /// Stores a consumer group, and holds answers back until what they tell is committed. A value for
 /// one event on one group (docs/decisions/0023-consumer-groups.md).
@@ -32,16 +26,16 @@ struct ConsumerSurroundings {
 /// the next batch writes it as a consumer group again.
 class ConsumerWriter {
  public:
-  /// Both outlive it, `around` also what it stores. Requires: group.consumer.
-  ConsumerWriter(Group& group, const ConsumerSurroundings& around)
-      : group_(group), consumers_(*group.consumer), queue_(consumers_.queue), around_(around) {}
+  /// Both outlive it, `context` also what it stores. Requires: group.consumer.
+  ConsumerWriter(Group& group, const GroupContext& context)
+      : group_(group), consumers_(*group.consumer), queue_(consumers_.queue), context_(context) {}
 
   /// Answers once the member's epoch and partitions are committed, at once if they are. Otherwise
   /// `refused` is the answer, within kCoordinatorStoreTimeMax.
   void answer_when_stored(const std::string& member_id, const GroupReplyAddress& to,
                           GroupResponse response, GroupResponse (*refused)(kafka::KafkaError));
   /// Tells when the group is a classic one, or has got a member. Requires: it has none.
-  void when_classic(GroupActions::Told told);
+  void when_classic(GroupActions::Completion completion);
   /// After every change.
   void maybe_store();
   void on_tick();
@@ -52,7 +46,7 @@ class ConsumerWriter {
   void resign();
 
  private:
-  void wait(std::deque<StoreWaiter>& waiters, GroupActions::Told told);
+  void wait(std::deque<StoreWaiter>& waiters, GroupActions::Completion completion);
   [[nodiscard]] bool should_become_classic() const;
   [[nodiscard]] std::vector<KeyedRecord> records_of(const GroupChanges& changes) const;
   [[nodiscard]] std::vector<KeyedRecord> records_as_classic(const GroupChanges& changes) const;
@@ -62,7 +56,7 @@ class ConsumerWriter {
   Group& group_;
   ConsumerGroup& consumers_;
   WriteQueue& queue_;
-  const ConsumerSurroundings& around_;
+  const GroupContext& context_;
 };
 
 }  // namespace millrace::broker

@@ -38,7 +38,7 @@ struct GroupChanges {
 
 struct StoreWaiter {
   MonotonicTime end;
-  absl::AnyInvocable<void(kafka::KafkaError) &&> told;
+  absl::AnyInvocable<void(kafka::KafkaError) &&> completion;
 };
 
 /// What a consumer group has not stored yet, and who waits for it; see ConsumerWriter.

@@ -5,7 +5,8 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "broker/groups/group_host.h"
+#include "broker/coordination/coordinator_topics.h"
+#include "broker/topic_traits.h"
 #include "controller/metadata/reassignment.h"
 #include "storage/log_directory.h"
 

@@ -8,7 +8,7 @@
 
 #include "base/random.h"
 #include "base/settings/settings.h"
-#include "broker/messages.h"
+#include "broker/shard_message.h"
 #include "controller/metadata/image.h"
 #include "node/disk/disk_operations.h"
 #include "node/writer/sync_meter.h"

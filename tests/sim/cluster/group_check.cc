@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "broker/groups/group_host.h"
+#include "broker/coordination/coordinator_topics.h"
 #include "broker/groups/group_records.h"
 #include "storage/whole_file.h"
 #include "tests/sim/cluster/cluster_world.h"

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "broker/groups/group_host.h"
+#include "broker/coordination/coordinator_topics.h"
 #include "proto/kafka/messages/find_coordinator.h"
 #include "proto/kafka/messages/offset_commit.h"
 #include "proto/kafka/messages/offset_fetch.h"

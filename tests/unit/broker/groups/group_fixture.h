@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/groups/group_host.h"
+#include "broker/coordination/coordinator_topics.h"
 #include "proto/kafka/messages/delete_groups.h"
 #include "proto/kafka/messages/find_coordinator.h"
 #include "proto/kafka/messages/offset_commit.h"

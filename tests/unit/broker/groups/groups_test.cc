@@ -1,4 +1,4 @@
-#include "broker/groups/group_host.h"
+#include "broker/coordination/coordinator_topics.h"
 #include "broker/limits.h"
 #include "proto/kafka/messages/delete_groups.h"
 #include "proto/kafka/messages/find_coordinator.h"

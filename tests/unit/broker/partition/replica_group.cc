@@ -5,6 +5,7 @@
 #include "proto/kafka/records/batch_builder.h"
 #include "storage/journal_redo.h"
 #include "storage/recovery.h"
+#include "tests/support/shard_messages.h"
 
 namespace millrace::broker {
 
@@ -152,7 +153,7 @@ void ReplicaGroup::set_connected(NodeId a, NodeId b, bool is_connected) {
 }
 
 void ReplicaGroup::publish_to(NodeId id, std::vector<OpenedLog> opened, bool is_made) {
-  BrokerStandings brokers;
+  BrokerStates brokers;
   for (const auto& [other, node] : nodes_) brokers[other] = {node.epoch, node.host == nullptr};
   Node& node = nodes_.at(id);
   node.host->begin(now_);
@@ -195,14 +196,14 @@ std::uint64_t ReplicaGroup::append_at(NodeId node, const std::string& value, std
   ask.acks = acks;
   ask.deadline = now_.mono + std::chrono::seconds(30);
   nodes_.at(node).host->begin(now_);
-  nodes_.at(node).host->on_ask(std::move(ask));
+  nodes_.at(node).host->on_message(std::move(ask));
   return last_token_;
 }
 
 std::uint64_t ReplicaGroup::delete_records(Offset offset) {
   nodes_.at(role.leader).host->begin(now_);
   nodes_.at(role.leader)
-      .host->on_ask(AdvanceLogStartRequest{
+      .host->on_message(AdvanceLogStartRequest{
           {kShard, ++last_token_}, 0, id(), offset, now_.mono + std::chrono::seconds(30)});
   return last_token_;
 }
@@ -219,7 +220,7 @@ void ReplicaGroup::fetch(Offset from, NodeId node) {
   part.max_bytes = 1 << 20;
   ask.from_follower = node != kNoNode;
   asked.host->begin(now_);
-  asked.host->on_ask(std::move(ask));
+  asked.host->on_message(std::move(ask));
 }
 
 void ReplicaGroup::relieve(NodeId id) {
@@ -255,7 +256,7 @@ bool ReplicaGroup::run_disk(NodeId id) {
   }
   WriterReport report{node.writer->take_events()};
   if (report.events.empty()) return false;
-  node.host->on_report(report);
+  node.host->on_message(std::move(report));
   return true;
 }
 
@@ -269,11 +270,11 @@ bool ReplicaGroup::run(NodeId id) {
                           !outbox.replica_messages.empty() || !outbox.commands.empty();
   for (auto& op : outbox.writes) node.writer->submit(std::move(op));
   for (auto& [shard, message] : outbox.messages) {
-    if (auto* answer = std::get_if<AppendResponse>(&message.body)) answers[answer->token] = *answer;
-    if (auto* answer = std::get_if<AdvanceLogStartResponse>(&message.body))
+    if (auto* answer = body_if<AppendResponse>(message)) answers[answer->token] = *answer;
+    if (auto* answer = body_if<AdvanceLogStartResponse>(message))
       deletions[answer->token] = *answer;
-    if (auto* answer = std::get_if<ShardFetchResponse>(&message.body)) {
-      for (auto& part : answer->parts) fetched.push_back(std::move(part));
+    if (auto* answer = body_if<ShardFetchResponse>(message)) {
+      for (const auto& part : answer->parts) fetched.push_back(part);
     }
   }
   for (auto& [to, message] : outbox.replica_messages) {
@@ -284,7 +285,7 @@ bool ReplicaGroup::run(NodeId id) {
   for (auto& job : outbox.cold_jobs) node.cold_jobs.push_back(std::move(job));
   const bool reads = !node.cold_jobs.empty() && !hung_reads.contains(id);
   for (const auto& job : reads ? std::exchange(node.cold_jobs, {}) : std::vector<ColdJob>())
-    node.host->on_cold_done(run_cold(*node.disk, job, memory_));
+    node.host->on_message(run_cold(*node.disk, job, memory_));
   for (const auto& [token, request] : outbox.commands) {
     const auto& command = std::get<controller::Command>(request).body;
     if (const auto* change = std::get_if<controller::AlterPartitions>(&command)) carry_out(*change);

@@ -33,7 +33,7 @@ class ReplicaGroup {
   static TopicPartitionId id() { return sim::LogDriver::id(); }
 
   // Metadata.
-  PartitionRole role;
+  LeaderAndIsr role;
   bool accepts_isr = true;
   /// Who asked to be relieved because of damaged records, and was.
   std::vector<NodeId> damaged;

@@ -52,8 +52,8 @@ struct Fixture {
     followers.on_answer({{}, proposed_in, ProposalOutcome::kDone});
   }
 
-  PartitionRole role;
-  BrokerStandings brokers;
+  LeaderAndIsr role;
+  BrokerStates brokers;
   Followers followers;
   Offset log_end{100};
   std::uint64_t sessions = 0;

@@ -1,7 +1,7 @@
 #include "broker/transactions/transaction.h"
 
+#include "broker/coordination/coordinator_topics.h"
 #include "broker/limits.h"
-#include "broker/transactions/transaction_host.h"
 #include "broker/transactions/transaction_records.h"
 #include "tests/support/catch.h"
 

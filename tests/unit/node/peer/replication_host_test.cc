@@ -8,6 +8,7 @@
 
 #include "controller/metadata/apply.h"
 #include "node/loops/event.h"
+#include "tests/support/shard_messages.h"
 #include "tests/unit/node/peer/replica_node.h"
 
 namespace millrace::node {
@@ -88,7 +89,7 @@ class Host {
       for (const auto& each : heard) {
         std::size_t connected = 0;
         for (const auto& message : each) {
-          const auto* change = std::get_if<broker::ReplicaStreamChanged>(&message.body);
+          const auto* change = broker::body_if<broker::ReplicaStreamChanged>(message);
           connected += change != nullptr && change->is_connected ? 1 : 0;
         }
         if (connected < count) return false;
@@ -100,7 +101,7 @@ class Host {
   std::vector<std::int64_t> data(std::size_t shard) {
     std::vector<std::int64_t> all;
     for (const auto& message : heard[shard]) {
-      const auto* some = std::get_if<broker::ReplicaMessages>(&message.body);
+      const auto* some = broker::body_if<broker::ReplicaMessages>(message);
       if (some == nullptr) continue;
       for (const auto& each : some->messages) {
         if (const auto* data = std::get_if<broker::ReplicaData>(&each))
@@ -125,7 +126,7 @@ class Host {
   void hear(std::size_t shard, std::vector<broker::ShardMessage> messages) {
     const MutexLock lock(mutex_);
     for (auto& each : messages) {
-      const auto* some = std::get_if<broker::ReplicaMessages>(&each.body);
+      const auto* some = broker::body_if<broker::ReplicaMessages>(each);
       if (some == nullptr || !on_message) {
         heard[shard].push_back(std::move(each));
       } else {
@@ -192,7 +193,7 @@ TEST_CASE("each shard hears of a stream, of what came for its partitions, and of
   b->send(0, {{NodeId(1), broker::ReplicaAck{partition(0), {}, {}}}});
   const auto owner = broker::shard_of(partition(0), kShards).value();
   a.wait_until("the ack is there", [&] {
-    return std::holds_alternative<broker::ReplicaMessages>(a.heard[owner].back().body);
+    return broker::body_if<broker::ReplicaMessages>(a.heard[owner].back()) != nullptr;
   });
   REQUIRE(a.host.counters().from_leaders == 1);
   REQUIRE(a.host.counters().to_followers == 1);
@@ -200,8 +201,8 @@ TEST_CASE("each shard hears of a stream, of what came for its partitions, and of
   b = nullptr;
   a.wait_until("both ends are told", [&] {
     for (const auto& each : a.heard) {
-      const auto* last = std::get_if<broker::ReplicaStreamChanged>(&each.back().body);
-      const auto* before = std::get_if<broker::ReplicaStreamChanged>(&each[each.size() - 2].body);
+      const auto* last = broker::body_if<broker::ReplicaStreamChanged>(each.back());
+      const auto* before = broker::body_if<broker::ReplicaStreamChanged>(each[each.size() - 2]);
       if (last == nullptr || before == nullptr) return false;
       if (last->is_connected || before->is_connected) return false;
     }

@@ -1,5 +1,6 @@
 #include <functional>
 
+#include "broker/groups/group_config.h"
 #include "broker/handler_support/pending_describe_groups.h"
 #include "broker/limits.h"
 #include "controller/metadata/codec.h"

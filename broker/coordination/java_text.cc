@@ -1,4 +1,4 @@
-#include "broker/groups/java_text.h"
+#include "broker/coordination/java_text.h"
 
 namespace millrace::broker {
 

@@ -1,12 +1,14 @@
+#include "broker/groups/offset_manager.h"
+
 #include <algorithm>
 
+#include "broker/coordination/java_text.h"
+#include "broker/groups/classic_rebalance.h"
+#include "broker/groups/consumer/consumer_writer.h"
 #include "broker/groups/consumer/member_commits.h"
-#include "broker/groups/group_coordinator.h"
-#include "broker/groups/java_text.h"
 #include "broker/groups/subscription.h"
 #include "broker/planted.h"
 
-/// Requests about committed offsets.
 namespace millrace::broker {
 
 namespace {
@@ -31,8 +33,17 @@ KafkaError check_transactional_commit(Group& group, const CommitOffsets& request
 
 }  // namespace
 
-KafkaError GroupCoordinator::check_commit(const CommitOffsets& request, std::int16_t version) {
-  Group* const group = find(request.group_id);
+void OffsetManager::replay(OffsetRecord record, ProducerId producer) {
+  if (record.committed && producer != kNoProducerId)
+    return add_pending(groups_.find_or_create(record.group_id), producer, record.partition,
+                       std::move(*record.committed));
+  Group* const group =
+      record.committed ? &groups_.find_or_create(record.group_id) : groups_.find(record.group_id);
+  if (group != nullptr) group->set_offset(record.partition, std::move(record.committed));
+}
+
+KafkaError OffsetManager::check_commit(const CommitOffsets& request, std::int16_t version) {
+  Group* const group = groups_.find(request.group_id);
   if (planted(Bug::kOldGenerationCommits)) return KafkaError::kNone;
   if (group == nullptr)
     return request.generation < 0 ? KafkaError::kNone : KafkaError::kIllegalGeneration;
@@ -40,7 +51,8 @@ KafkaError GroupCoordinator::check_commit(const CommitOffsets& request, std::int
   if (request.generation < 0 && group->members.empty()) return KafkaError::kNone;
   if (request.transaction) return check_transactional_commit(*group, request);
   const KafkaError known =
-      members_of(*group).check_member(request.member_id, request.instance_id, request.generation);
+      ClassicRebalance(*group, context_)
+          .check_member(request.member_id, request.instance_id, request.generation);
   if (known != KafkaError::kNone) return known;
   // Its assignment may be another one already, of which it has not heard.
   if (group->phase == Phase::kCompletingRebalance) return KafkaError::kRebalanceInProgress;
@@ -49,8 +61,8 @@ KafkaError GroupCoordinator::check_commit(const CommitOffsets& request, std::int
   return KafkaError::kNone;
 }
 
-void GroupCoordinator::handle(const GroupReplyAddress& from, std::int16_t version,
-                              const CommitOffsets& request) {
+void OffsetManager::commit(const GroupReplyAddress& from, std::int16_t version,
+                           const CommitOffsets& request) {
   const KafkaError error = check_commit(request, version);
   if (error != KafkaError::kNone) return actions_.answer(from, refusal(request, error));
   OffsetErrors answer;
@@ -66,7 +78,7 @@ void GroupCoordinator::handle(const GroupReplyAddress& from, std::int16_t versio
     accepted.emplace_back(partition, std::move(committed));
   }
   if (records.empty()) return actions_.answer(from, std::move(answer));
-  Group& committing = make(request.group_id);
+  Group& committing = groups_.find_or_create(request.group_id);
   const ProducerId producer =
       request.transaction ? request.transaction->producer.id : kNoProducerId;
   for (const auto& [partition, offset] : accepted) {
@@ -91,9 +103,9 @@ void GroupCoordinator::handle(const GroupReplyAddress& from, std::int16_t versio
       request.transaction);
 }
 
-void GroupCoordinator::end_commit(const std::string& group_id, Offsets offsets, ProducerId producer,
-                                  bool is_stored) {
-  Group& group = make(group_id);
+void OffsetManager::end_commit(const std::string& group_id, Offsets offsets, ProducerId producer,
+                               bool is_stored) {
+  Group& group = groups_.find_or_create(group_id);
   for (auto& [partition, offset] : offsets) {
     group.end_storing(partition);
     if (producer == kNoProducerId) {
@@ -105,25 +117,25 @@ void GroupCoordinator::end_commit(const std::string& group_id, Offsets offsets, 
   }
 }
 
-void GroupCoordinator::add_pending(Group& group, ProducerId producer,
-                                   const NamedPartition& partition, CommittedOffset offset) {
+void OffsetManager::add_pending(Group& group, ProducerId producer, const NamedPartition& partition,
+                                CommittedOffset offset) {
   group.pending.add(producer, partition, std::move(offset));
   awaiting_marker_[producer].insert(group.id);
 }
 
-void GroupCoordinator::on_marker(const kafka::TransactionMarker& marker) {
+void OffsetManager::on_marker(const kafka::TransactionMarker& marker) {
   const auto awaiting = awaiting_marker_.extract(marker.producer.id);
   if (awaiting.empty()) return;
   for (const std::string& id : awaiting.mapped()) {
-    Group* const group = find(id);
+    Group* const group = groups_.find(id);
     if (group == nullptr) continue;
     for (auto& [partition, offset] : group->pending.end(marker.producer.id, marker.is_commit))
       group->offsets[partition] = std::move(offset);
   }
 }
 
-void GroupCoordinator::handle(const GroupReplyAddress& from, const FetchOffsets& request) {
-  const Group* const group = find(request.group_id);
+void OffsetManager::fetch(const GroupReplyAddress& from, const FetchOffsets& request) {
+  const Group* const group = groups_.find(request.group_id);
   FetchedOffsets fetched;
   if (group != nullptr && group->consumer)
     fetched.error = check_member_fetch(*group->consumer, request);
@@ -148,8 +160,8 @@ void GroupCoordinator::handle(const GroupReplyAddress& from, const FetchOffsets&
   actions_.answer(from, std::move(fetched));
 }
 
-void GroupCoordinator::handle(const GroupReplyAddress& from, const DeleteOffsets& request) {
-  const Group* const group = find(request.group_id);
+void OffsetManager::on_offset_delete(const GroupReplyAddress& from, const DeleteOffsets& request) {
+  const Group* const group = groups_.find(request.group_id);
   if (group == nullptr)
     return actions_.answer(from, refusal(request, KafkaError::kGroupIdNotFound));
   const auto subscribed = subscribed_topics(*group);
@@ -174,7 +186,7 @@ void GroupCoordinator::handle(const GroupReplyAddress& from, const DeleteOffsets
 // --- Deletions ---
 
 /// The records that delete them, which are stored next.
-std::vector<KeyedRecord> GroupCoordinator::begin_deletion(
+std::vector<KeyedRecord> OffsetManager::begin_deletion(
     Group& group, const std::vector<NamedPartition>& partitions) {
   std::vector<KeyedRecord> records;
   records.reserve(partitions.size() + 1);
@@ -185,33 +197,24 @@ std::vector<KeyedRecord> GroupCoordinator::begin_deletion(
   return records;
 }
 
-void GroupCoordinator::end_deletion(Group& group, const std::vector<NamedPartition>& partitions,
-                                    bool is_committed) {
+void OffsetManager::end_deletion(Group& group, const std::vector<NamedPartition>& partitions,
+                                 bool is_committed) {
   for (const NamedPartition& partition : partitions) {
     group.end_storing(partition);
     if (is_committed) group.set_offset(partition, std::nullopt);
   }
 }
 
-void GroupCoordinator::delete_offsets(const std::string& group_id,
-                                      const std::vector<NamedPartition>& partitions,
-                                      GroupActions::Told told) {
-  actions_.store(begin_deletion(groups_.at(group_id), partitions), std::move(told),
+void OffsetManager::delete_offsets(const std::string& group_id,
+                                   const std::vector<NamedPartition>& partitions,
+                                   GroupActions::Completion completion) {
+  actions_.store(begin_deletion(groups_.at(group_id), partitions), std::move(completion),
                  [this, group_id, partitions](bool is_committed) {
                    end_deletion(groups_.at(group_id), partitions, is_committed);
                  });
 }
 
-void GroupCoordinator::handle(const GroupReplyAddress& from, const DeleteGroup& request) {
-  Group* const group = find(request.group_id);
-  if (group == nullptr) return actions_.answer(from, KafkaError::kGroupIdNotFound);
-  if (group->member_count() > 0) return actions_.answer(from, KafkaError::kNonEmptyGroup);
-  if (group->consumer) return handle_as_classic(*group, from, {}, 0, request);
-  delete_group(request.group_id,
-               [this, from](KafkaError stored) { actions_.answer(from, stored); });
-}
-
-void GroupCoordinator::delete_group(const std::string& id, GroupActions::Told told) {
+void OffsetManager::delete_group(const std::string& id, GroupActions::Completion completion) {
   Group& group = groups_.at(id);
   // Also those of commits that are under way: they lie before the deletion.
   std::vector<NamedPartition> partitions = group.pending.partitions();
@@ -221,27 +224,27 @@ void GroupCoordinator::delete_group(const std::string& id, GroupActions::Told to
   partitions.erase(std::unique(partitions.begin(), partitions.end()), partitions.end());
   std::vector<KeyedRecord> records = begin_deletion(group, partitions);
   records.push_back(encode(GroupStateRecord{id, std::nullopt}));
-  actions_.store(std::move(records), std::move(told),
+  actions_.store(std::move(records), std::move(completion),
                  [this, id, partitions = std::move(partitions)](bool is_committed) {
-                   Group* const left = find(id);
+                   Group* const left = groups_.find(id);
                    if (left == nullptr) return;  // deleted twice, and without offsets
                    end_deletion(*left, partitions, is_committed);
                    // Somebody may have joined or committed meanwhile: that is stored behind the
                    // deletion.
-                   if (is_committed && left->is_idle() && !left->consumer) erase(id);
+                   if (is_committed && left->is_idle() && !left->consumer) groups_.erase(id);
                  });
 }
 
-void GroupCoordinator::delete_if_idle(const std::string& id) {
-  Group* const group = find(id);
+void OffsetManager::delete_if_idle(const std::string& id) {
+  Group* const group = groups_.find(id);
   if (group == nullptr || !group->is_idle()) return;
   if (group->consumer) {
-    return ConsumerWriter(*group, around_).when_classic([this, id](KafkaError error) {
+    return ConsumerWriter(*group, context_).when_classic([this, id](KafkaError error) {
       if (error == KafkaError::kNone) delete_if_idle(id);
     });
   }
   if (group->generation > 0) return delete_group(id, [](KafkaError) {});
-  erase(id);  // it never had members, and no record
+  groups_.erase(id);  // it never had members, and no record
 }
 
 }  // namespace millrace::broker

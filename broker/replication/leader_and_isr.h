@@ -24,7 +24,7 @@ namespace millrace::broker {
 }
 
 /// What committed metadata says of one partition.
-struct PartitionRole {
+struct LeaderAndIsr {
   NodeId leader = kNoNode;
   LeaderEpoch leader_epoch = kNoLeaderEpoch;
   PartitionEpoch partition_epoch;
@@ -33,15 +33,15 @@ struct PartitionRole {
   std::vector<NodeId> elr;  // not in sync, but has all that is committed
   std::int32_t min_insync_replicas = 1;
 
-  friend bool operator==(const PartitionRole&, const PartitionRole&) = default;
+  friend bool operator==(const LeaderAndIsr&, const LeaderAndIsr&) = default;
 };
 
 /// What committed metadata says of the brokers that replicas live on.
-struct BrokerStanding {
+struct BrokerState {
   BrokerEpoch epoch = kNoBrokerEpoch;  // of the incarnation that registered last
   bool is_fenced = true;
-  friend bool operator==(const BrokerStanding&, const BrokerStanding&) = default;
+  friend bool operator==(const BrokerState&, const BrokerState&) = default;
 };
-using BrokerStandings = std::map<NodeId, BrokerStanding>;
+using BrokerStates = std::map<NodeId, BrokerState>;
 
 }  // namespace millrace::broker

@@ -1,4 +1,4 @@
-#include "broker/groups/group_archive.h"
+#include "broker/groups/group_store_updater.h"
 
 #include <algorithm>
 
@@ -13,7 +13,7 @@ constexpr std::chrono::seconds kLookInterval{10};
 
 }  // namespace
 
-void GroupArchive::on_hosted(const std::set<TopicPartitionId>& hosted) {
+void GroupStoreUpdater::on_hosted(const std::set<TopicPartitionId>& hosted) {
   std::erase_if(kept_, [&](const auto& each) {
     const bool is_gone = !hosted.contains(each.first);
     if (is_gone)
@@ -23,7 +23,7 @@ void GroupArchive::on_hosted(const std::set<TopicPartitionId>& hosted) {
   for (const TopicPartitionId& id : hosted) kept_.try_emplace(id);
 }
 
-void GroupArchive::on_tick(MonotonicTime now) {
+void GroupStoreUpdater::on_tick(MonotonicTime now) {
   for (auto& [id, kept] : kept_) {
     if (kept.is_busy || kept.next > now) continue;
     if (kept.stored && kept.look_next > now) {
@@ -34,27 +34,28 @@ void GroupArchive::on_tick(MonotonicTime now) {
   }
 }
 
-std::uint64_t GroupArchive::ask_about(const TopicPartitionId& id, Kept& kept) {
+std::uint64_t GroupStoreUpdater::ask_about(const TopicPartitionId& id, Kept& kept) {
   const std::uint64_t token = tokens_.next();
   asked_[token] = id;
   kept.is_busy = true;
   return token;
 }
 
-void GroupArchive::run(const TopicPartitionId& id, Kept& kept, decltype(GroupStoreJob::work) work) {
+void GroupStoreUpdater::run(const TopicPartitionId& id, Kept& kept,
+                            decltype(GroupStoreJob::work) work) {
   output_.group_store_jobs.push_back({ask_about(id, kept), id, std::move(work)});
 }
 
-void GroupArchive::fetch(const TopicPartitionId& id, Kept& kept) {
+void GroupStoreUpdater::fetch(const TopicPartitionId& id, Kept& kept) {
   ShardFetchRequest ask =
       fetch_after({self_, ask_about(id, kept)}, id, kNoLeaderEpoch, *kept.stored);
   ask.from_follower = true;
   ask.read_committed = true;
-  output_.messages.emplace_back(self_, ShardMessage{std::move(ask)});
+  output_.send(self_, std::move(ask));
 }
 
 /// Null when the partition has left this node since.
-GroupArchive::Kept* GroupArchive::asked_by(std::uint64_t token, TopicPartitionId& id) {
+GroupStoreUpdater::Kept* GroupStoreUpdater::asked_by(std::uint64_t token, TopicPartitionId& id) {
   const auto known = asked_.extract(token);
   if (known.empty()) return nullptr;
   id = known.mapped();
@@ -64,15 +65,15 @@ GroupArchive::Kept* GroupArchive::asked_by(std::uint64_t token, TopicPartitionId
   return &found->second;
 }
 
-void GroupArchive::on(const ShardFetchResponse& answer, MonotonicTime now) {
+void GroupStoreUpdater::on(const ShardFetchResponse& answer, MonotonicTime now) {
   TopicPartitionId id;
   Kept* const kept = asked_by(answer.token, id);
   if (kept == nullptr || !kept->stored) return;
   const PartitionFetchResult& part = answer.parts.front();
-  kept->next = now + kGroupArchiveInterval;
+  kept->next = now + kGroupStoreUpdateInterval;
   const bool begins_too_late =
       !part.error && kept->stored->epoch == kNoLeaderEpoch && part.log_start < kept->stored->end;
-  if (must_read_anew(part, kept->stored->end, kept->purged_end) || begins_too_late) {
+  if (must_read_from_start(part, kept->stored->end, kept->purged_end) || begins_too_late) {
     kept->stored.reset();
     kept->begin = std::max(Offset(0), part.log_start);
     return run(id, *kept, GroupStoreJob::Forget());
@@ -82,13 +83,13 @@ void GroupArchive::on(const ShardFetchResponse& answer, MonotonicTime now) {
   run(id, *kept, GroupStoreJob::Apply{*kept->stored, part.records, part.aborted});
 }
 
-void GroupArchive::on(const GroupStoreDone& done, MonotonicTime now) {
+void GroupStoreUpdater::on(const GroupStoreDone& done, MonotonicTime now) {
   TopicPartitionId id;
   Kept* const kept = asked_by(done.token, id);
   if (kept == nullptr) return;
   if (done.error) {
     kept->stored.reset();
-    kept->next = now + kGroupArchiveRetry;
+    kept->next = now + kGroupStoreRetry;
   } else {
     kept->look_next = now + kLookInterval;
     kept->stored = done.stored;

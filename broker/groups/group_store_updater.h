@@ -6,8 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "broker/coordination/tokens.h"
 #include "broker/groups/group_store.h"
+#include "broker/partition/messages.h"
+#include "broker/reply_address.h"
 #include "broker/shard_output.h"
 
 namespace millrace::broker {
@@ -19,9 +20,9 @@ namespace millrace::broker {
 /// a full disk, and says so only when asked. Owned by the GroupHost.
 ///
 /// Invariant: at most one question or job is under way for a partition.
-class GroupArchive {
+class GroupStoreUpdater {
  public:
-  GroupArchive(ShardIndex self, ShardOutput& output) : self_(self), output_(output) {}
+  GroupStoreUpdater(ShardIndex self, ShardOutput& output) : self_(self), output_(output) {}
 
   void on_hosted(const std::set<TopicPartitionId>& hosted);
   void on_tick(MonotonicTime now);
@@ -48,7 +49,7 @@ class GroupArchive {
   ShardOutput& output_;
   std::map<TopicPartitionId, Kept> kept_;
   std::map<std::uint64_t, TopicPartitionId> asked_;
-  Tokens tokens_{TokenOwner::kGroupArchive};
+  TokenSource tokens_{TokenOwner::kGroupStoreUpdater};
 };
 
 }  // namespace millrace::broker

@@ -1,43 +1,23 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <optional>
-#include <set>
-#include <string>
 #include <variant>
 #include <vector>
 
-#include "base/clock.h"
-#include "base/ids.h"
-#include "broker/groups/group_requests.h"
-#include "broker/groups/group_store.h"
+#include "broker/partition/transaction_claim.h"
 #include "broker/ports.h"
-#include "broker/record_check.h"
-#include "broker/sasl/password_check.h"
+#include "broker/reply_address.h"
 #include "broker/shard_config.h"
-#include "broker/transactions/transaction.h"
-#include "broker/transactions/transaction_claim.h"
 #include "proto/kafka/records/validate.h"
 #include "storage/log.h"
 #include "storage/read_plan.h"
 #include "storage/write_op.h"
 
-/// What one shard, the directory's writer, the I/O pool or the controller tells a shard. Plain
-/// values: the simulator may delay them. `asker` and `token` say whom to answer; `slot` is the
-/// asker's own mark.
-namespace millrace::controller {
-class MetadataImage;
-struct CommandResult;
-}  // namespace millrace::controller
-
+/// The messages to and from the partitions of a shard. They are plain values, so the simulator can
+/// delay them. A response repeats the token of its request's `reply_to`, and its `slot`, which has
+/// a meaning only for the sender of the request.
 namespace millrace::broker {
-
-/// Names a pending request on the shard that has it.
-struct ReplyAddress {
-  ShardIndex shard;
-  std::uint64_t token = 0;
-};
 
 /// The deadline of who has to know the outcome: it is answered when the records are committed,
 /// gone, or no longer this leader's.
@@ -124,6 +104,9 @@ struct WatchFired {
   std::uint64_t token = 0;
 };
 
+/// Kafka's timestamp that asks ListOffsets for the end of the log.
+inline constexpr std::int64_t kLatestOffsetTimestamp = -1;
+
 /// ListOffsets of one partition. `timestamp` is Kafka's: -1 latest, -2 earliest, -3 largest
 /// timestamp, -4 earliest local; others are times.
 struct OffsetLookupRequest {
@@ -201,100 +184,9 @@ struct ReplicaInfoResponse {
   ScrubStats scrub{};
 };
 
-/// A request about one group, for the shard that has its partition of __consumer_offsets.
-struct GroupCoordinatorRequest {
-  ReplyAddress reply_to;
-  std::uint32_t slot = 0;
-  TopicPartitionId id;  // of __consumer_offsets
-  GroupClient client;
-  std::int16_t version = 0;
-  GroupRequest request;
-};
-struct GroupCoordinatorResponse {
-  std::uint64_t token = 0;
-  std::uint32_t slot = 0;
-  GroupResponse response;
-};
-/// The groups that a shard coordinates, in these states; all without any.
-struct ShardGroupsRequest {
-  ReplyAddress reply_to;
-  std::uint32_t slot = 0;
-  std::vector<std::string> states;
-};
-struct ShardGroupsResponse {
-  std::uint64_t token = 0;
-  std::uint32_t slot = 0;
-  kafka::KafkaError error = kafka::KafkaError::kNone;
-  std::vector<kafka::ListGroupsResponse::ListedGroup> groups;
-};
-
-/// A request about one transactional id, for the shard that has its partition of
-/// __transaction_state.
-struct TransactionCoordinatorRequest {
-  ReplyAddress reply_to;
-  TopicPartitionId id;
-  std::string transactional_id;
-  TransactionRequest request;
-  std::optional<ConnectionId> connection;  // see TransactionCoordinator::on_request
-};
-struct TransactionOutcome {
-  kafka::KafkaError error = kafka::KafkaError::kNone;
-  kafka::ProducerIdAndEpoch producer{};  // that the client goes on with
-  bool is_late = false;                  // the client has used a newer connection since
-};
-struct TransactionCoordinatorResponse {
-  std::uint64_t token = 0;
-  TransactionOutcome outcome;
-};
-struct TransactionStateRequest {
-  ReplyAddress reply_to;
-  std::uint32_t slot = 0;
-  TopicPartitionId id;
-  std::string transactional_id;
-};
-struct TransactionStateResponse {
-  std::uint64_t token = 0;
-  std::uint32_t slot = 0;
-  kafka::KafkaError error = kafka::KafkaError::kNone;
-  Transaction transaction;
-};
-/// The transactional ids that a shard coordinates.
-struct ShardTransactionsRequest {
-  ReplyAddress reply_to;
-  std::uint32_t slot = 0;
-};
-struct ListedTransaction {
-  std::string transactional_id;
-  ProducerId producer_id;
-  TransactionState state;
-  TimestampMs started_at;
-};
-struct ShardTransactionsResponse {
-  std::uint64_t token = 0;
-  std::uint32_t slot = 0;
-  bool is_loading = false;  // some are missing
-  std::vector<ListedTransaction> transactions;
-};
-/// An operator's abort marker for one partition. Answered by AppendResponse.
-struct AbortTransactionRequest {
-  ReplyAddress reply_to;
-  std::uint32_t slot = 0;
-  TopicPartitionId id;
-  LeaderEpoch leader_epoch;
-  kafka::ProducerIdAndEpoch producer;
-  LeaderEpoch coordinator_epoch;
-};
-
-/// Which partitions of the sender cannot be served from its disk: damaged, lost, or in a directory
-/// that is out of use. Sent to every shard when it changes, because any shard answers Metadata.
-struct OfflineChanged {
-  ShardIndex from;
-  std::set<TopicPartitionId> offline;
-};
-
 /// The I/O pool finished what a ColdJob asked for.
 struct ColdDone {
-  std::uint64_t token = 0;
+  std::uint64_t job_id = 0;
   std::variant<Result<storage::ReadResult>, Result<storage::FoundRecord>, Result<storage::Cut>,
                Result<storage::ScrubStep>>
       result;
@@ -306,64 +198,19 @@ struct CompactionDone {
   Result<std::optional<storage::Replacement>> next;
 };
 
-/// The controller finished a command.
-struct CommandDone {
-  std::uint64_t token = 0;
-  std::shared_ptr<const controller::CommandResult> result;
-};
-
-/// A log of this shard, recovered or new.
-struct OpenedLog {
-  TopicPartitionId id;
-  std::string topic;
-  std::unique_ptr<storage::Log> log;
-};
-
-/// A new metadata image, with the logs that this shard owns from it on. A partition of the image
-/// that is assigned here, owned by this shard and has no log is lost or its directory is out of
-/// use. A shard answers no request before the first one.
-struct MetadataPublished {
-  std::shared_ptr<const controller::MetadataImage> image;
-  std::vector<OpenedLog> opened;
-  /// What was created at this metadata offset or later has no directory here yet: another message
-  /// brings its logs.
-  Offset made_end{INT64_MAX};
-};
-
-/// Whether the controller has answered this node within its session.
-struct ControllerSilence {
-  bool is_silent;
-};
-
-/// The state of this node's disk; both texts are empty while it is healthy.
-struct DiskSlowness {
-  /// Why the disk counts as slow beside those of the other nodes, so that the node is demoted.
-  std::string reason;
-  /// Which operation hangs. Without a `reason` the node only reports that.
-  std::string hang{};
-};
-
 /// What the directory's writer reports, in its order.
 struct WriterReport {
   std::vector<storage::WriterEvent> events;
 };
 
-struct ShardMessage {
-  std::variant<AppendRequest, AppendResponse, ShardFetchRequest, ShardFetchResponse, WatchRequest,
-               WatchCancel, WatchFired, OffsetLookupRequest, OffsetLookupResponse, EpochEndRequest,
-               EpochEndResponse, ProducerStateRequest, ProducerStateResponse,
-               AdvanceLogStartRequest, AdvanceLogStartResponse, ReplicaInfoRequest,
-               ReplicaInfoResponse, GroupCoordinatorRequest, GroupCoordinatorResponse,
-               ShardGroupsRequest, ShardGroupsResponse, GroupStoreDone, OfflineChanged, ColdDone,
-               CompactionDone, CommandDone, PasswordChecked, MetadataPublished, ControllerSilence,
-               WriterReport, ReplicaMessages, ReplicaStreamChanged, LagResponse,
-               TransactionCoordinatorRequest, TransactionCoordinatorResponse,
-               TransactionStateRequest, TransactionStateResponse, ShardTransactionsRequest,
-               ShardTransactionsResponse, AbortTransactionRequest, DiskSlowness, RecordsChecked>
-      body;
+/// PartitionHost handles all of these except the responses, which go to the owners of their tokens.
+struct PartitionMessage
+    : std::variant<AppendRequest, AppendResponse, ShardFetchRequest, ShardFetchResponse,
+                   WatchRequest, WatchCancel, WatchFired, OffsetLookupRequest, OffsetLookupResponse,
+                   EpochEndRequest, EpochEndResponse, ProducerStateRequest, ProducerStateResponse,
+                   AdvanceLogStartRequest, AdvanceLogStartResponse, ReplicaInfoRequest,
+                   ReplicaInfoResponse, ColdDone, CompactionDone, WriterReport> {
+  using variant::variant;
 };
-
-/// The shard that owns a partition: a pure function, the same in every process and on every start.
-ShardIndex shard_of(const TopicPartitionId& id, std::size_t shard_count);
 
 }  // namespace millrace::broker

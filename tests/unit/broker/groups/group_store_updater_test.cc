@@ -1,4 +1,4 @@
-#include "broker/groups/group_archive.h"
+#include "broker/groups/group_store_updater.h"
 
 #include <algorithm>
 #include <map>
@@ -7,6 +7,7 @@
 #include "base/random.h"
 #include "tests/support/catch.h"
 #include "tests/support/memory_store.h"
+#include "tests/support/shard_messages.h"
 #include "tests/unit/broker/groups/group_batches.h"
 
 namespace millrace::broker {
@@ -120,8 +121,8 @@ class Node {
   explicit Node(std::int64_t log_start = 0) : log(log_start) { start(); }
 
   void start() {
-    archive_ = std::make_unique<GroupArchive>(ShardIndex(0), output_);
-    archive_->on_hosted({kId});
+    updater_ = std::make_unique<GroupStoreUpdater>(ShardIndex(0), output_);
+    updater_->on_hosted({kId});
   }
   /// The process ends: what the store has not flushed is gone.
   void crash() {
@@ -134,7 +135,7 @@ class Node {
 
   void pass(Duration time) {
     for (const MonotonicTime end = now_ + time; now_ < end; now_ += milliseconds(100)) {
-      archive_->on_tick(now_);
+      updater_->on_tick(now_);
       settle();
     }
   }
@@ -153,11 +154,11 @@ class Node {
       is_busy = false;
       for (auto& [to, message] : std::exchange(output_.messages, {})) {
         is_busy = true;
-        archive_->on(log.answer(std::get<ShardFetchRequest>(message.body)), now_);
+        updater_->on(log.answer(*body_if<ShardFetchRequest>(message)), now_);
       }
       for (const GroupStoreJob& job : std::exchange(output_.group_store_jobs, {})) {
         is_busy = true;
-        archive_->on(run(job), now_);
+        updater_->on(run(job), now_);
       }
     }
   }
@@ -171,7 +172,7 @@ class Node {
   }
 
   ShardOutput output_;
-  std::unique_ptr<GroupArchive> archive_;
+  std::unique_ptr<GroupStoreUpdater> updater_;
   MonotonicTime now_{seconds(1)};
   bool is_store_broken_ = false;
 };

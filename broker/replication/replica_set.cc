@@ -1,4 +1,4 @@
-#include "broker/partition/replica_set.h"
+#include "broker/replication/replica_set.h"
 
 #include <fmt/format.h>
 

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "broker/coordination/log_records.h"
+#include "broker/partition/transaction_claim.h"
+
+namespace millrace::broker {
+
+/// Records that a coordinator stores in one batch, so that all of them are committed or none.
+struct CoordinatorAppend {
+  std::uint64_t number = 0;  // comes back in Coordinator::on_append_done()
+  std::vector<KeyedRecord> records;
+  std::size_t bytes_before = 0;  // the size of earlier appends whose outcome is still unknown
+  /// If set, the records take effect only when this transaction commits.
+  std::optional<TransactionalWrite> transaction{};
+};
+
+/// The state machine of one partition of an internal topic, on the node that leads the partition. A
+/// CoordinatorRuntime creates it empty, replays the log into it, and destroys it when the leader
+/// epoch ends. If loading has to start again, the runtime replaces it with a new one.
+class Coordinator {
+ public:
+  virtual ~Coordinator() = default;
+
+  /// The coordinator has to call CoordinatorLog::load_from(), now or after it has read a snapshot.
+  virtual void begin_loading() = 0;
+  /// Applies the records of the log's next batch from offset `from` on. After an error, loading
+  /// starts again.
+  virtual Status replay(const kafka::BatchHeader& header, ByteView batch, Offset from) = 0;
+  /// The coordinator has all committed records, and serves requests from now on.
+  virtual void on_loaded() = 0;
+  /// Without an error, the records are committed. With an error they are not, and they will not be
+  /// committed while this node is the coordinator.
+  virtual void on_append_done(std::uint64_t number, const std::optional<Error>& error) = 0;
+  /// Called only after on_loaded().
+  virtual void on_tick() = 0;
+  /// The leader epoch has ended. The coordinator has to fail all requests that wait for it.
+  virtual void resign() = 0;
+};
+
+}  // namespace millrace::broker

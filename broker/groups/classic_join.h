@@ -1,0 +1,50 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "broker/groups/classic_rebalance.h"
+
+namespace millrace::broker {
+
+/// Whether it has protocols, and names that fit into records.
+bool is_well_formed(const kafka::JoinGroupRequest& request);
+/// Whether the client has to join again with an id from the coordinator.
+bool needs_member_id(const kafka::JoinGroupRequest& request, std::int16_t version);
+std::string member_id_prefix(const GroupClient& client, const kafka::JoinGroupRequest& request);
+void update_member(GroupMember& member, const GroupClient& client,
+                   const kafka::JoinGroupRequest& request);
+
+/// Handles one JoinGroup request to a classic group: it admits a new member, takes back a known
+/// one, or replaces a static member. All state is in the Group.
+class ClassicJoin {
+ public:
+  /// Both arguments outlive this object.
+  ClassicJoin(Group& group, const GroupContext& context)
+      : group_(group),
+        actions_(context.actions),
+        groups_(context.groups),
+        rebalance_(group, context) {}
+
+  void join(const GroupReplyAddress& from, const GroupClient& client, std::int16_t version,
+            const kafka::JoinGroupRequest& request);
+
+ private:
+  [[nodiscard]] bool accepts(const kafka::JoinGroupRequest& request) const;
+  void join_new(const GroupReplyAddress& from, const GroupClient& client, std::int16_t version,
+                const kafka::JoinGroupRequest& request);
+  void join_again(const GroupReplyAddress& from, const GroupClient& client,
+                  const kafka::JoinGroupRequest& request);
+  void add(const std::string& member_id, const GroupReplyAddress& from, const GroupClient& client,
+           const kafka::JoinGroupRequest& request);
+  void replace_static(const GroupReplyAddress& from, const GroupClient& client,
+                      std::int16_t version, const kafka::JoinGroupRequest& request);
+  void wait_to_join(GroupMember& member, const GroupReplyAddress& from);
+
+  Group& group_;
+  GroupActions& actions_;
+  GroupTable& groups_;
+  ClassicRebalance rebalance_;
+};
+
+}  // namespace millrace::broker

@@ -1,0 +1,109 @@
+#include "broker/groups/group_descriptions.h"
+
+#include <algorithm>
+
+#include "broker/groups/consumer/consumer_description.h"
+#include "broker/groups/offset_expiry.h"
+
+namespace millrace::broker {
+
+namespace {
+
+using kafka::KafkaError;
+
+std::string_view trimmed(std::string_view text) {
+  const auto begin = std::min(text.find_first_not_of(' '), text.size());
+  return text.substr(begin, text.find_last_not_of(' ') + 1 - begin);
+}
+
+}  // namespace
+
+kafka::DescribeGroupsResponse::DescribedGroup describe_group(const GroupContext& context,
+                                                             const GroupClient& client,
+                                                             std::int16_t version,
+                                                             const DescribeGroup& request) {
+  constexpr std::int16_t kFirstWithNotFound = 6;
+  kafka::DescribeGroupsResponse::DescribedGroup described;
+  described.group_id = request.group_id;
+  const Group* const group = context.groups.find(request.group_id);
+  if (group == nullptr) {
+    described.group_state = "Dead";
+    if (version >= kFirstWithNotFound) {
+      described.error_code = KafkaError::kGroupIdNotFound;
+      described.error_message = "Group " + request.group_id + " not found.";
+    }
+    return described;
+  }
+  if (group->consumer) {
+    return describe_as_classic(*group->consumer, context.actions.config, context.topics,
+                               {.principal = client.principal, .client_host = client.host});
+  }
+  described.group_state = group->state_name();
+  described.protocol_type = group->protocol_type;
+  const bool is_stable = group->phase == Group::Phase::kStable;
+  if (is_stable) described.protocol_data = group->protocol;
+  for (const auto& [member_id, member] : group->members) {
+    auto& row = described.members.emplace_back();
+    row.member_id = member_id;
+    row.group_instance_id = member.instance_id;
+    row.client_id = member.client.id;
+    row.client_host = "/" + member.client.host;
+    row.member_assignment = member.assignment;
+    const SharedBytes* const subscription = member.subscription(group->protocol);
+    if (is_stable && subscription != nullptr) row.member_metadata = *subscription;
+  }
+  return described;
+}
+
+kafka::ConsumerGroupDescribeResponse::DescribedGroup describe_group(
+    const GroupContext& context, const DescribeConsumerGroup& request) {
+  const Group* const group = context.groups.find(request.group_id);
+  if (group != nullptr && group->consumer)
+    return describe_consumer_group(*group->consumer, context.actions.config,
+                                   context.topics.image());
+  kafka::ConsumerGroupDescribeResponse::DescribedGroup missing;
+  missing.group_id = request.group_id;
+  missing.error_code = KafkaError::kGroupIdNotFound;
+  missing.error_message =
+      "Group " + request.group_id + (group == nullptr ? " not found." : " is a classic group.");
+  return missing;
+}
+
+void list_groups(const GroupTable& groups, const std::vector<std::string>& states,
+                 std::vector<kafka::ListGroupsResponse::ListedGroup>& into) {
+  const auto is_wanted = [&](std::string_view phase) {
+    return states.empty() || std::any_of(states.begin(), states.end(), [&](const auto& state) {
+             const std::string_view name = trimmed(state);
+             return std::equal(name.begin(), name.end(), phase.begin(), phase.end(),
+                               [](char a, char b) { return std::tolower(a) == std::tolower(b); });
+           });
+  };
+  for (const auto& [id, group] : groups.all()) {
+    const char* const state = group.state_name();
+    if (is_wanted(state))
+      into.push_back({id, group.protocol_type, state, group.consumer ? "consumer" : "classic", {}});
+  }
+}
+
+void add_group_stats(const GroupContext& context, std::vector<GroupStats>& into) {
+  for (const auto& [id, group] : context.groups.all()) {
+    GroupStats& stats = into.emplace_back();
+    stats.id = id;
+    stats.state = group.state_name();
+    stats.members = group.member_count();
+    const OffsetExpiry expiry(group, context.actions.config.retention);
+    for (const auto& [partition, committed] : group.offsets) {
+      auto& row = stats.offsets.emplace_back();
+      row.topic = partition.first;
+      row.partition = partition.second;
+      row.offset = committed.offset;
+      const auto end = expiry.end_of(partition.first, committed);
+      if (!end) continue;
+      const auto left =
+          std::chrono::milliseconds(std::max<std::int64_t>(0, *end - context.actions.now.wall));
+      row.until_expiry = left;
+    }
+  }
+}
+
+}  // namespace millrace::broker

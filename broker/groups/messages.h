@@ -1,0 +1,50 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "broker/groups/group_requests.h"
+#include "broker/groups/group_store.h"
+#include "broker/replication/messages.h"
+#include "broker/reply_address.h"
+
+/// The messages to and from the group coordinators of a shard.
+namespace millrace::broker {
+
+/// A request about one group, for the shard that has its partition of __consumer_offsets.
+struct GroupCoordinatorRequest {
+  ReplyAddress reply_to;
+  std::uint32_t slot = 0;
+  TopicPartitionId id;  // of __consumer_offsets
+  GroupClient client;
+  std::int16_t version = 0;
+  GroupRequest request;
+};
+struct GroupCoordinatorResponse {
+  std::uint64_t token = 0;
+  std::uint32_t slot = 0;
+  GroupResponse response;
+};
+/// The groups that a shard coordinates, in these states; all without any.
+struct ShardGroupsRequest {
+  ReplyAddress reply_to;
+  std::uint32_t slot = 0;
+  std::vector<std::string> states;
+};
+struct ShardGroupsResponse {
+  std::uint64_t token = 0;
+  std::uint32_t slot = 0;
+  kafka::KafkaError error = kafka::KafkaError::kNone;
+  std::vector<kafka::ListGroupsResponse::ListedGroup> groups;
+};
+
+/// GroupHost handles all of these except those with a token, which go to the token's owner.
+struct GroupCoordinatorMessage
+    : std::variant<GroupCoordinatorRequest, GroupCoordinatorResponse, ShardGroupsRequest,
+                   ShardGroupsResponse, GroupStoreDone, LagResponse> {
+  using variant::variant;
+};
+
+}  // namespace millrace::broker

@@ -1,0 +1,59 @@
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/groups/group_context.h"
+
+namespace millrace::broker {
+
+/// Commits, returns and deletes the offsets of one coordinator's groups. The offsets are stored in
+/// each Group, and change there only when their records are committed. Owned by the
+/// GroupCoordinator.
+class OffsetManager {
+ public:
+  /// `context` outlives the manager.
+  explicit OffsetManager(const GroupContext& context)
+      : context_(context), actions_(context.actions), groups_(context.groups) {}
+
+  /// Applies a record while the partition is loaded. `producer` is that of its transaction, if any.
+  void replay(OffsetRecord record, ProducerId producer);
+  /// Applies or drops the offsets of the transaction that the committed marker ends.
+  void on_marker(const kafka::TransactionMarker& marker);
+
+  void commit(const GroupReplyAddress& from, std::int16_t version, const CommitOffsets& request);
+  void fetch(const GroupReplyAddress& from, const FetchOffsets& request);
+  void on_offset_delete(const GroupReplyAddress& from, const DeleteOffsets& request);
+
+  /// Writes tombstones for these offsets. Requires: the group exists.
+  void delete_offsets(const std::string& group_id, const std::vector<NamedPartition>& partitions,
+                      GroupActions::Completion completion);
+  /// Writes tombstones for a group and all its offsets. Requires: the group exists and is classic.
+  void delete_group(const std::string& id, GroupActions::Completion completion);
+  /// Deletes the group if it has neither members nor offsets.
+  void delete_if_idle(const std::string& id);
+
+ private:
+  using Offsets = std::vector<std::pair<NamedPartition, CommittedOffset>>;
+
+  [[nodiscard]] kafka::KafkaError check_commit(const CommitOffsets& request, std::int16_t version);
+  void end_commit(const std::string& group_id, Offsets offsets, ProducerId producer,
+                  bool is_stored);
+  void add_pending(Group& group, ProducerId producer, const NamedPartition& partition,
+                   CommittedOffset offset);
+  static std::vector<KeyedRecord> begin_deletion(Group& group,
+                                                 const std::vector<NamedPartition>& partitions);
+  static void end_deletion(Group& group, const std::vector<NamedPartition>& partitions,
+                           bool is_committed);
+
+  const GroupContext& context_;
+  GroupActions& actions_;
+  GroupTable& groups_;
+  /// For each producer with an open transaction, the groups in which it has committed offsets.
+  std::map<ProducerId, std::set<std::string>> awaiting_marker_;
+};
+
+}  // namespace millrace::broker

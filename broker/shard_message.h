@@ -1,0 +1,30 @@
+#pragma once
+
+#include <utility>
+#include <variant>
+
+#include "broker/groups/messages.h"
+#include "broker/partition/messages.h"
+#include "broker/shard_events.h"
+#include "broker/transactions/messages.h"
+
+namespace millrace::broker {
+
+/// Anything that can arrive in a shard's mailbox, by subject. Each subject defines its own
+/// messages.
+struct ShardMessage {
+  std::variant<PartitionMessage, GroupCoordinatorMessage, TransactionCoordinatorMessage, ShardEvent>
+      body;
+};
+
+/// A message in ShardOutput, with its destination.
+struct OutgoingMessage {
+  template <class Subject>
+  OutgoingMessage(ShardIndex shard, Subject&& subject)
+      : to(shard), message{std::forward<Subject>(subject)} {}
+
+  ShardIndex to;
+  ShardMessage message;
+};
+
+}  // namespace millrace::broker

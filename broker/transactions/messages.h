@@ -1,0 +1,81 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "broker/reply_address.h"
+#include "broker/transactions/transaction.h"
+
+/// The messages to and from the transaction coordinators of a shard.
+namespace millrace::broker {
+
+/// A request about one transactional id, for the shard that has its partition of
+/// __transaction_state.
+struct TransactionCoordinatorRequest {
+  ReplyAddress reply_to;
+  TopicPartitionId id;
+  std::string transactional_id;
+  TransactionRequest request;
+  std::optional<ConnectionId> connection;  // see TransactionCoordinator::on_request
+};
+struct TransactionOutcome {
+  kafka::KafkaError error = kafka::KafkaError::kNone;
+  kafka::ProducerIdAndEpoch producer{};  // that the client goes on with
+  bool is_late = false;                  // the client has used a newer connection since
+};
+struct TransactionCoordinatorResponse {
+  std::uint64_t token = 0;
+  TransactionOutcome outcome;
+};
+struct TransactionStateRequest {
+  ReplyAddress reply_to;
+  std::uint32_t slot = 0;
+  TopicPartitionId id;
+  std::string transactional_id;
+};
+struct TransactionStateResponse {
+  std::uint64_t token = 0;
+  std::uint32_t slot = 0;
+  kafka::KafkaError error = kafka::KafkaError::kNone;
+  Transaction transaction;
+};
+/// The transactional ids that a shard coordinates.
+struct ShardTransactionsRequest {
+  ReplyAddress reply_to;
+  std::uint32_t slot = 0;
+};
+struct ListedTransaction {
+  std::string transactional_id;
+  ProducerId producer_id;
+  TransactionState state;
+  TimestampMs started_at;
+};
+struct ShardTransactionsResponse {
+  std::uint64_t token = 0;
+  std::uint32_t slot = 0;
+  bool is_loading = false;  // some are missing
+  std::vector<ListedTransaction> transactions;
+};
+/// An operator's abort marker for one partition. Answered by AppendResponse.
+struct AbortTransactionRequest {
+  ReplyAddress reply_to;
+  std::uint32_t slot = 0;
+  TopicPartitionId id;
+  LeaderEpoch leader_epoch;
+  kafka::ProducerIdAndEpoch producer;
+  LeaderEpoch coordinator_epoch;
+};
+
+/// TransactionHost handles all of these except the responses, which go to the owners of their
+/// tokens.
+struct TransactionCoordinatorMessage
+    : std::variant<TransactionCoordinatorRequest, TransactionCoordinatorResponse,
+                   TransactionStateRequest, TransactionStateResponse, ShardTransactionsRequest,
+                   ShardTransactionsResponse, AbortTransactionRequest> {
+  using variant::variant;
+};
+
+}  // namespace millrace::broker
