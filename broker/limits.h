@@ -61,11 +61,11 @@ inline constexpr std::uint32_t kCatchUpWindowBytes = 8U << 20;
 /// One message of data, unless a single batch is larger.
 inline constexpr std::size_t kReplicaDataBytes = 1U << 20;
 /// Taken data that is told of without waiting for an ack.
-inline constexpr std::uint64_t kTakenBytesUntold = 1U << 20;
+inline constexpr std::uint64_t kUnreturnedCreditBytesMax = 1U << 20;
 /// How soon a follower attaches again whose leader was not ready, ...
 inline constexpr std::chrono::milliseconds kAttachRetry{50};
 /// ... or did not answer, or said what cannot be.
-inline constexpr std::chrono::milliseconds kAttachPatience{1000};
+inline constexpr std::chrono::milliseconds kAttachTimeout{1000};
 /// How often a leader looks whether its in-sync replicas are still the right ones.
 inline constexpr std::chrono::milliseconds kIsrCheckInterval{100};
 /// An in-sync replica that lacks records for so long is taken out while others are enough:
@@ -83,7 +83,7 @@ inline constexpr std::chrono::seconds kRejoinDelayMax{160};
 inline constexpr std::chrono::seconds kStepDownTime{10};
 
 /// When the controller is asked again to relieve a replica whose records are damaged.
-inline constexpr std::chrono::seconds kDamageReportInterval{10};
+inline constexpr std::chrono::seconds kCorruptionReportInterval{10};
 /// How long a leader's pass without damage allows its only follower to drop damaged records.
 inline constexpr std::chrono::seconds kScrubResponseAgeMax{5};
 
@@ -95,8 +95,6 @@ inline constexpr std::chrono::seconds kFirstBatchMemory{5};
 inline constexpr std::chrono::minutes kCompactionRetry{10};
 /// When one is tried again that found the disk full.
 inline constexpr std::chrono::seconds kCompactionSpaceRetry{30};
-/// How often appends are tried again after the disk was full.
-inline constexpr std::chrono::seconds kNoSpaceRetry{1};
 
 /// Ids of groups and static members, names of protocols: what fits a record's string.
 inline constexpr std::size_t kGroupNameBytesMax = 32'000;

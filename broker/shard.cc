@@ -173,7 +173,7 @@ class Shard::Impl {
   void on(CommandDone& done) {
     if (done.token == kIsrToken) {
       host_.on_isr_done(*done.result);
-    } else if (done.token != kDamageToken) {
+    } else if (done.token != kCorruptionReportToken) {
       dispatcher_.on_command_done(done);
     }
   }
@@ -210,8 +210,8 @@ class Shard::Impl {
   void on(MetadataPublished& published) {
     if (context_.metadata.take(std::move(published.image)))
       take_settings(context_.metadata.settings());
-    host_.set_knows_scrub_asks(context_.metadata.image().version_level() >=
-                               controller::kDiskFaultsVersion);
+    host_.set_supports_scrub_requests(context_.metadata.image().version_level() >=
+                                      controller::kDiskFaultsVersion);
     const HostedPartitions hosted = context_.metadata.hosted_by(
         context_.index, context_.config.shard_count, published.made_end, published.opened);
     host_.on_metadata(hosted, std::move(published.opened), context_.metadata.broker_states(),
@@ -269,7 +269,7 @@ class Shard::Impl {
   void drain_reports() {
     drain(context_.output.failed_compactions,
           [&](const auto& each) { ports_.on_failed_compaction(each); });
-    drain(context_.output.unreadable, [&](const auto& each) { ports_.on_unreadable(each.why); });
+    drain(context_.output.unreadable, [&](const auto& each) { ports_.on_unreadable(each); });
     drain(context_.output.damaged, [&](const auto& each) { ports_.on_damaged_replica(each); });
     drain(context_.output.refused, [&](const auto& why) { ports_.on_refused_replica(why); });
     drain(context_.output.rebalances, [&](const auto& each) { ports_.on_rebalance(each); });

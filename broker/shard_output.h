@@ -16,28 +16,10 @@ struct OutgoingMessage;
 struct PartitionMessage;
 struct TransactionCoordinatorMessage;
 
-/// Whether a read that failed so will fail again: see ShardPorts::on_unreadable.
-inline bool says_unreadable(const Error& error) {
-  return error.code == ErrorCode::kCorruptMessage || error.code == ErrorCode::kIo;
-}
-
-/// Stored records that could not be read.
-struct Unreadable {
-  TopicPartitionId id;
-  Offset from;  // what was asked for: they are there or follow
-  Error why;
-};
-
-/// A log to be cut: answered by Partition::on_cut.
-struct CutPlan {
-  TopicPartitionId id;
-  storage::TruncationPlan plan;
-};
-
 /// Of the one command about in-sync replicas that is under way; requests count from 1.
 inline constexpr std::uint64_t kIsrToken = UINT64_MAX;
 /// Of the commands about damaged replicas: nobody waits for their answers.
-inline constexpr std::uint64_t kDamageToken = UINT64_MAX - 1;
+inline constexpr std::uint64_t kCorruptionReportToken = UINT64_MAX - 1;
 
 /// Everything that the parts of a shard produce while they handle one event. Each list is in the
 /// order of production. The Shard owns the output, and drains it after each event.
@@ -67,7 +49,7 @@ struct ShardOutput {
 
   // For the node's log and its metrics.
   std::vector<FailedCompaction> failed_compactions;
-  std::vector<Unreadable> unreadable;  // see ShardPorts::on_unreadable
+  std::vector<Error> unreadable;  // see ShardPorts::on_unreadable
   std::vector<DamagedReplica> damaged;
   std::vector<Error> refused;  // see ShardPorts::on_refused_replica
   std::vector<GroupRebalance> rebalances;
@@ -78,8 +60,6 @@ struct ShardOutput {
   std::uint64_t isr_shrinks = 0;
   std::uint64_t isr_expands = 0;
   std::uint64_t damage_found = 0;
-
-  std::vector<CutPlan> cuts;  // PartitionHost::finish_event() turns them into cold jobs
 };
 
 }  // namespace millrace::broker

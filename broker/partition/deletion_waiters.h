@@ -9,7 +9,7 @@
 namespace millrace::broker {
 
 /// DeleteRecords requests about one partition that wait for its other replicas to have the new log
-/// start. Owned by the Partition. Each is answered exactly once.
+/// start. Owned by the LeaderRole. Each is answered exactly once.
 class DeletionWaiters {
  public:
   struct Waiter {

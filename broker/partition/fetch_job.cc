@@ -39,7 +39,7 @@ std::optional<storage::ReadPlan> FetchJob::run(const Find& find, storage::ReadMe
       ++next_;
       continue;
     }
-    auto start = partition->begin_read(part, ask_, room_for(part));
+    auto start = plan_fetch(partition->replica(), part, ask_, room_for(part));
     if (!start.plan) {
       answer_.parts.push_back(std::move(start.part));
       ++next_;
@@ -59,11 +59,12 @@ std::optional<storage::ReadPlan> FetchJob::run(const Find& find, storage::ReadMe
 
 void FetchJob::on_read(const Find& find, Result<storage::ReadResult> read) {
   CHECK(waiting_.has_value());
-  Partition::ReadStart start = std::move(*waiting_);
+  PlannedRead start = std::move(*waiting_);
   waiting_.reset();
   Partition* const partition = find(ask_.parts[next_].id);
-  if (partition == nullptr || partition->is_outdated(*start.plan)) return;  // run() plans again
-  if (read && read->loaded) partition->keep_index(*start.plan, read->loaded);
+  if (partition == nullptr || is_outdated(partition->replica(), *start.plan))
+    return;  // run() plans again
+  if (read && read->loaded) partition->replica().log->install(*start.plan, read->loaded);
   take(*partition, std::move(start), std::move(read));
 }
 
@@ -84,16 +85,17 @@ bool FetchJob::hide_empty_batches(storage::ReadResult& read, PartitionFetchResul
   return true;
 }
 
-void FetchJob::take(const Partition& partition, Partition::ReadStart start,
-                    Result<storage::ReadResult> read) {
+void FetchJob::take(Partition& partition, PlannedRead start, Result<storage::ReadResult> read) {
   PartitionFetchResult part = std::move(start.part);
   if (!read) {
-    const bool is_unreadable = says_unreadable(read.error());
-    if (is_unreadable) unreadable_.push_back({partition.id(), start.plan->from, read.error()});
+    const bool is_unreadable = is_read_failure(read.error());
+    if (is_unreadable)
+      unreadable_.push_back({partition.replica().id, start.plan->from, read.error()});
     part.error = std::move(read).error();
     part.has_more = false;
     // A client that is told of corrupt records gives up; another replica will serve them soon.
-    if (is_unreadable && (part.error->code == ErrorCode::kIo || partition.can_be_relieved()))
+    if (is_unreadable &&
+        (part.error->code == ErrorCode::kIo || partition.repair().can_be_replaced()))
       part.error->code = ErrorCode::kStorageError;
   } else {
     part.has_more = read->next < start.plan->limit;
@@ -103,7 +105,7 @@ void FetchJob::take(const Partition& partition, Partition::ReadStart start,
     // Nothing, though there was a plan: the next batch does not fit.
     full_ = bytes_ > 0 && (read->bytes.empty() || left() < ask_.max_bytes / kFullParts);
     if (ask_.read_committed && !planted(Bug::kAbortedNotListed))
-      part.aborted = partition.log()->aborted_in(*start.plan, *read);
+      part.aborted = partition.replica().log->aborted_in(*start.plan, *read);
     part.records = std::move(read->bytes);
   }
   answer_.parts.push_back(std::move(part));

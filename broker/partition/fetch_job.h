@@ -7,6 +7,7 @@
 
 #include "broker/partition/messages.h"
 #include "broker/partition/partition.h"
+#include "broker/partition/replica_reads.h"
 
 namespace millrace::broker {
 
@@ -30,24 +31,23 @@ class FetchJob {
   [[nodiscard]] ShardIndex reply_shard() const { return ask_.reply_to.shard; }
   ShardFetchResponse take_answer() { return std::move(answer_); }
   /// Why records that are there were not read, as the disk or their checksums said.
-  std::vector<Unreadable> take_unreadable() { return std::exchange(unreadable_, {}); }
+  std::vector<ReadFailure> take_unreadable() { return std::exchange(unreadable_, {}); }
 
  private:
   /// What the answer may still take.
   [[nodiscard]] std::size_t left() const;
   [[nodiscard]] std::size_t room_for(const PartitionFetch& part) const;
   /// Goes to the next part, unless this one has to be read on from a later offset.
-  void take(const Partition& partition, Partition::ReadStart start,
-            Result<storage::ReadResult> read);
+  void take(Partition& partition, PlannedRead start, Result<storage::ReadResult> read);
   bool hide_empty_batches(storage::ReadResult& read, PartitionFetchResult& part);
 
   ShardFetchRequest ask_;
   ShardFetchResponse answer_;
-  std::vector<Unreadable> unreadable_;
+  std::vector<ReadFailure> unreadable_;
   std::size_t next_ = 0;
   std::size_t bytes_ = 0;
   bool full_ = false;  // nothing more goes in; what is left of max_bytes is too little to try
-  std::optional<Partition::ReadStart> waiting_;
+  std::optional<PlannedRead> waiting_;
 };
 
 }  // namespace millrace::broker

@@ -20,7 +20,7 @@ struct CachedIndex {
 
 void IndexCache::on_second(const Partitions& partitions) {
   for (const auto& [id, partition] : partitions) {
-    if (storage::Log* const log = partition->log()) log->age_indexes();
+    if (storage::Log* const log = partition->replica().log.get()) log->age_indexes();
   }
   enforce_limits(partitions);
 }
@@ -34,7 +34,7 @@ void IndexCache::enforce_limits(const Partitions& partitions) {
   std::vector<CachedIndex> cached;
   bytes_ = 0;
   for (const auto& [id, partition] : partitions) {
-    storage::Log* const log = partition->log();
+    storage::Log* const log = partition->replica().log.get();
     if (log == nullptr) continue;
     for (const storage::LoadedIndex& index : log->loaded_indexes()) {
       cached.push_back({log, index});

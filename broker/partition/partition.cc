@@ -4,505 +4,396 @@
 
 #include <algorithm>
 
+#include "broker/limits.h"
 #include "broker/planted.h"
-#include "broker/topic_traits.h"
 
 namespace millrace::broker {
 
-Error end_not_known() {
-  return {ErrorCode::kOffsetNotAvailable,
-          "the new leader does not know yet how far its records are committed"};
+namespace {
+
+/// A hand-over may take as long as an in-sync replica may lack records.
+constexpr std::chrono::milliseconds kHandOverMax = kReplicaStallMax;
+/// A hand-over ends after this long without progress: the other node may not have the new metadata,
+/// or may have failed unnoticed.
+constexpr std::chrono::milliseconds kHandOverStallMax{500};
+
+void count_isr_change(const LeaderAndIsr& before, const LeaderAndIsr& after, ShardOutput& output) {
+  const auto remaining = static_cast<std::size_t>(
+      std::ranges::count_if(before.isr, [&](NodeId id) { return contains(after.isr, id); }));
+  output.isr_shrinks += remaining < before.isr.size() ? 1 : 0;
+  output.isr_expands += remaining < after.isr.size() ? 1 : 0;
 }
 
-Partition::Partition(TopicPartitionId id, std::string topic, NodeId self,
-                     std::unique_ptr<storage::Log> log, const ReplicaSurroundings& around)
-    : id_(id),
-      topic_(std::move(topic)),
-      self_(self),
-      around_(around),
-      log_(std::move(log)),
-      following_(id) {
-  if (log_) high_watermark_ = log_->checkpointed_high_watermark();
+}  // namespace
+
+Partition::Partition(TopicPartitionId id, std::string topic, std::unique_ptr<storage::Log> log,
+                     PartitionContext& context)
+    : context_(context),
+      replica_{id, std::move(topic), context, std::move(log)},
+      role_(std::in_place_type<FollowerRole>, replica_, follower_history_) {
+  if (replica_.log) replica_.high_watermark = replica_.log->checkpointed_high_watermark();
 }
 
-Status Partition::check_leader(LeaderEpoch asked) const {
-  if (asked != kNoLeaderEpoch && asked != role_.leader_epoch) {
-    return fail(
-        asked < role_.leader_epoch ? ErrorCode::kFencedLeaderEpoch : ErrorCode::kUnknownLeaderEpoch,
-        fmt::format("leader epoch {} was asked for, {}-{} is in epoch {}", asked.value(), topic_,
-                    id_.partition.value(), role_.leader_epoch.value()));
+void Partition::advance() {
+  if (!replica_.has_usable_log()) return;
+  replica_.unwritten.remove_below(replica_.log->written_end());
+  std::visit([](auto& role) { role.advance(); }, role_);
+  maybe_end_hand_over();
+}
+
+// --- Changes of the role ---
+
+void Partition::on_metadata(const LeaderAndIsr& leadership, const storage::LogConfig& config) {
+  if (storage::Log* const log = replica_.log.get()) {
+    log->set_config(config);
+    // A new log counts as scrubbed.
+    if (log->bytes() == 0 && log->scrub_progress() == storage::ScrubProgress())
+      log->note_scrub({.completed = context_.now.wall});
   }
-  if (!is_leader()) {
-    return fail(
-        ErrorCode::kNotLeaderOrFollower,
-        fmt::format("node {} leads {}-{}", role_.leader.value(), topic_, id_.partition.value()));
-  }
-  return check_log();
+  change_leadership(leadership);
 }
 
-Status Partition::check_log() const {
-  if (log_ && !fenced_) return {};
-  return fail(ErrorCode::kStorageError,
-              fmt::format("{}-{} has no usable log on this node{}", topic_, id_.partition.value(),
-                          fenced_ ? ": " + fenced_->message : ""));
+bool Partition::try_leave(const LeaderAndIsr& leadership) {
+  if (leadership.leader == kNoNode) return true;  // the topic is deleted
+  // A replica that is about to become the leader passes on the records that it receives.
+  if (replica_.is_leader() || hand_over_) change_leadership(leadership);
+  return !hand_over_;
 }
 
-Status Partition::check_reader(LeaderEpoch asked, bool from_follower) const {
-  const bool is_same_epoch = asked == kNoLeaderEpoch || asked == role_.leader_epoch;
-  const bool may_follow = from_follower && !is_leader() && is_same_epoch;
-  return may_follow && log_ && !fenced_ ? Status() : check_leader(asked);
-}
-
-Status Partition::check_contact() const {
-  // Coordinators stay until the leader epoch ends.
-  const bool steps_down = around_.is_stepping_down &&
-                          std::cmp_greater(role_.isr.size(), role_.min_insync_replicas) &&
-                          !is_internal_topic(topic_);
-  if (!steps_down && (!around_.is_isolated || !has_other_candidate(role_.isr, role_.elr, self_)))
-    return {};
-  if (around_.is_disk_slow) {
-    return fail(ErrorCode::kNotLeaderOrFollower,
-                fmt::format("the disk of node {} is slow, and another node is to lead {}-{}",
-                            self_.value(), topic_, id_.partition.value()));
-  }
-  return fail(ErrorCode::kNotLeaderOrFollower,
-              fmt::format("the controller does not answer node {}, and another one may lead {}-{} "
-                          "by now",
-                          self_.value(), topic_, id_.partition.value()));
-}
-
-void Partition::on_replaceable(ShardOutput& outbox) {
-  if (!is_leader()) return;
-  if (const Status contact = check_contact(); !contact)
-    waiters_.fail_idempotent(contact.error(), answers(outbox));
-}
-
-/// Whether the partition takes records from clients now: this is decided nowhere else.
-Status Partition::check_append(const AppendRequest& ask) const {
-  RETURN_IF_ERROR(check_leader(ask.leader_epoch));
-  RETURN_IF_ERROR(check_contact());
-  if (hand_over_) {
-    return fail(ErrorCode::kNotLeaderOrFollower,
-                fmt::format("node {} is about to lead {}-{}; nothing was stored",
-                            hand_over_->next.leader.value(), topic_, id_.partition.value()));
-  }
-  if (ask.acks == -1 && !followers_.replicas().has_min_isr()) {
-    std::vector<std::int32_t> missing;
-    for (const NodeId node : followers_.out_of_sync()) missing.push_back(node.value());
-    return fail(ErrorCode::kNotEnoughReplicas,
-                fmt::format("{} of at least {} replicas of {}-{} are in sync; nothing was stored; "
-                            "out of sync: node {}",
-                            role_.isr.size(), role_.min_insync_replicas, topic_,
-                            id_.partition.value(), fmt::join(missing, ", ")));
-  }
-  return ask.marker ? check_marker(*ask.marker) : Status();
-}
-
-void Partition::refuse(const AppendRequest& ask, Error error, ShardOutput& outbox) const {
-  // A leader that was replaced lacks what its producers have sent to the new one since.
-  if (error.code == ErrorCode::kOutOfOrderSequence && !followers_.is_followed())
-    error.code = ErrorCode::kNotLeaderOrFollower;
-  outbox.send(ask.reply_to.shard,
-              AppendResponse{ask.reply_to.token, ask.slot, std::move(error), kNoOffset,
-                             kNoTimestamp, log_ ? log_->log_start() : kNoOffset});
-}
-
-void Partition::append(AppendRequest ask, Now now, ShardOutput& outbox) {
-  if (Status allowed = check_append(ask); !allowed)
-    return refuse(ask, std::move(allowed).error(), outbox);
-  if (ask.transaction && needs_verification(ask.batch.header))
-    return park(std::move(ask), now, outbox);
-  store(std::move(ask), now, outbox);
-}
-
-/// Requires: check_append() allows it.
-void Partition::store(AppendRequest ask, Now now, ShardOutput& outbox) {
-  if (ask.follows_first_batch && log_->producers().find(ask.batch.header.producer_id) == nullptr) {
-    // Not "out of order", which ends a producer that this log has forgotten.
-    return refuse(
-        ask,
-        {ErrorCode::kNotLeaderOrFollower,
-         fmt::format("{}-{} lacks the first batch of producer {}; nothing was stored", topic_,
-                     id_.partition.value(), ask.batch.header.producer_id.value())},
-        outbox);
-  }
-  const std::uint64_t bytes = ask.batch.bytes.size();
-  const bool is_idempotent = ask.batch.header.base_sequence != kNoSequence &&
-                             ask.batch.header.producer_id != kNoProducerId;
-  const auto append_time =
-      ask.stamp_append_time ? std::optional(now.wall) : std::optional<TimestampMs>();
-  auto stored = log_->append(std::move(ask.batch), role_.leader_epoch, append_time, now.wall);
-  if (!stored) return refuse(ask, std::move(stored).error(), outbox);
-  if (ask.marker) {
-    // A confirmation that is under way may be of the transaction that has ended now.
-    verification_.ask_again(ask.marker->marker.producer.id);
-    ask_coordinators(outbox);
-  }
-  AppendResponse answer{ask.reply_to.token,  ask.slot,         {}, stored->first_offset,
-                        stored->append_time, log_->log_start()};
-  const Offset end = stored->last_offset + 1;
-  if (!stored->duplicate) {
-    unwritten_.push_back({end, bytes});
-    uncommitted_.push_back({end, bytes});
-    unwritten_bytes_ += bytes;
-  }
-  waiters_.add({ask.reply_to, std::move(answer), end, ask.acks, ask.deadline, is_idempotent});
-  if (stored->duplicate) advance(now, outbox);
-}
-
-Partition::ReadStart Partition::begin_read(const PartitionFetch& part, const ShardFetchRequest& ask,
-                                           std::size_t max_bytes) {
-  ReadStart start;
-  start.part.slot = part.slot;
-  const Status allowed = check_reader(part.current_leader_epoch, ask.from_follower);
-  if (!allowed) {
-    start.part.error = allowed.error();
-    return start;
-  }
-  // Clients never see it fall: a new leader that does not know yet how far the records of earlier
-  // ones are committed tells nothing.
-  start.part.high_watermark = knows_end() ? high_watermark_ : kNoOffset;
-  start.part.last_stable_offset = knows_end() ? last_stable_offset() : kNoOffset;
-  start.part.log_start = log_->log_start();
-  start.part.lowest_fetch_offset = log_->lowest_fetch_offset();
-  const Offset offset = part.offset >= start.part.lowest_fetch_offset
-                            ? std::max(part.offset, log_->log_start())
-                            : part.offset;
-  start.part.compaction = log_->compaction().marks;
-  const Offset committed = ask.read_committed ? last_stable_offset() : high_watermark_;
-  const Offset limit = planted(Bug::kReadBeyondHighWatermark) ? log_->written_end() : committed;
-  // What is committed stays so, whoever leads; whether there is more the next leader knows.
-  if (is_leader() && offset >= committed) {
-    if (const Status contact = check_contact(); !contact) {
-      start.part.error = contact.error();
-      return start;
-    }
-  }
-  auto plan = log_->plan_read(offset, limit, max_bytes);
-  if (!plan) {
-    start.part.error = std::move(plan).error();
-    return start;
-  }
-  start.part.diverging = divergence(part);
-  if (start.part.diverging) return start;
-  start.part.has_more = plan->has_value();
-  if (max_bytes > 0) start.plan = std::move(*plan);
-  return start;
-}
-
-bool Partition::knows_end() const {
-  return high_watermark_ >= epoch_start_ || planted(Bug::kEndToldTooEarly);
-}
-
-std::optional<storage::LeaderEpochCache::EpochEnd> Partition::divergence(
-    const PartitionFetch& ask) const {
-  if (ask.last_fetched_epoch == kNoLeaderEpoch) return std::nullopt;
-  const auto end = log_->epochs().end_of(ask.last_fetched_epoch, log_->log_end());
-  if (end.epoch == ask.last_fetched_epoch && end.end_offset >= ask.offset) return std::nullopt;
-  return end;
-}
-
-void Partition::keep_index(const storage::ReadPlan& plan,
-                           std::shared_ptr<storage::SegmentIndex> index) {
-  if (log_) log_->install(plan, std::move(index));
-}
-
-bool Partition::is_outdated(const storage::ReadPlan& plan) const {
-  return !log_ || log_->outdated(plan);
-}
-
-std::variant<OffsetLookupResponse, FindByTime> Partition::find_offset(
-    const OffsetLookupRequest& ask) {
-  constexpr std::int64_t kLatest = -1;
-  constexpr std::int64_t kEarliest = -2;
-  constexpr std::int64_t kMaxTimestamp = -3;
-  constexpr std::int64_t kEarliestLocal = -4;
-  OffsetLookupResponse answer{ask.reply_to.token, ask.slot, {}, {}};
-  const Status allowed = check_reader(ask.current_leader_epoch, ask.from_follower);
-  const Offset end = ask.read_committed ? last_stable_offset() : high_watermark_;
-  TimestampMs wanted(ask.timestamp);
-  if (!allowed) {
-    answer.error = allowed.error();
-  } else if (ask.needs_whole_log && log_->damage()) {
-    const storage::Damage& damage = *log_->damage();
-    answer.error = Error{ErrorCode::kStorageError,
-                         fmt::format("{} is corrupt from offset {} on: {}", damage.file,
-                                     damage.first_offset.value(), damage.what)};
-  } else if (ask.from_follower) {
-    // It may not have heard yet how far records are committed; in sync, it has all that are.
-    answer.found = {log_->log_end(), kNoTimestamp, role_.leader_epoch};
-    if (!contains(role_.isr, self_))
-      answer.error = Error{ErrorCode::kOffsetNotAvailable, "the replica is not in sync"};
-  } else if (ask.timestamp == kLatest && !knows_end()) {
-    answer.error = end_not_known();
-  } else if (ask.timestamp == kLatest) {
-    answer.found = {end, kNoTimestamp, role_.leader_epoch};
-  } else if (ask.timestamp == kEarliest || ask.timestamp == kEarliestLocal) {
-    const Offset start = log_->log_start();
-    answer.found = {start, kNoTimestamp, log_->epochs().epoch_at(start)};
+void Partition::change_leadership(const LeaderAndIsr& leadership) {
+  const MonotonicTime now = context_.now.mono;
+  if (hand_over_ && leadership.leader_epoch > hand_over_->next.leader_epoch) {
+    hand_over_->later = leadership;
+  } else if (hand_over_) {
+    hand_over_->next = leadership;
+  } else if (leadership.leader != replica_.leadership.leader &&
+             leadership.leader_epoch > replica_.leadership.leader_epoch) {
+    hand_over_ = HandOver{leadership, std::nullopt, now + kHandOverMax, now + kHandOverStallMax};
   } else {
-    if (ask.timestamp == kMaxTimestamp) wanted = log_->max_timestamp().timestamp;
-    if (wanted < TimestampMs(0)) return answer;  // nothing there, or a tier that we do not have
-    auto plans = log_->plan_find_by_time(wanted, end);
-    if (!plans.empty()) return FindByTime{std::move(plans), wanted};
-    if (!knows_end()) answer.error = end_not_known();
+    return apply_leadership(leadership);
   }
-  if (!answer.error)
-    answer.markers_from = log_->producers().markers().skip_backward(answer.found.offset);
-  return answer;
+  if (LeaderRole* const role = leader()) {
+    role->stop_appends(hand_over_->next.leader);
+    role->replication().followers().on_brokers(context_.brokers);
+  }
+  maybe_end_hand_over();
 }
 
-EpochEndResponse Partition::end_of_epoch(const EpochEndRequest& ask) const {
-  EpochEndResponse answer{ask.reply_to.token, ask.slot, {}, {kNoLeaderEpoch, kNoOffset}};
-  const Status allowed = check_leader(ask.current_leader_epoch);
-  if (!allowed) {
-    answer.error = allowed.error();
-  } else if (ask.epoch > role_.leader_epoch && (!check_contact() || !followers_.is_followed())) {
-    // The client may have read from this leader's successor, and would take "no such epoch" for a
-    // log that was cut.
-    answer.error = Error{
-        ErrorCode::kUnknownLeaderEpoch,
-        fmt::format("node {} has not heard of leader epoch {}", self_.value(), ask.epoch.value())};
-  } else if (ask.epoch == role_.leader_epoch) {
-    answer.end = {ask.epoch, log_->log_end()};  // also before the first record of this epoch
+void Partition::maybe_end_hand_over() {
+  if (!hand_over_ || continues_hand_over()) return;
+  const HandOver done = std::move(*hand_over_);
+  hand_over_.reset();
+  apply_leadership(done.next);
+  if (done.later) change_leadership(*done.later);
+}
+
+/// Returns false when the hand-over is complete, or the other node is unreachable or too slow.
+bool Partition::continues_hand_over() {
+  if (planted(Bug::kHandOverNotAwaited)) return false;
+  if (replica_.is_offline()) return false;
+  const Offset log_end = replica_.log->log_end();
+  Offset progress = log_end;
+  if (const LeaderRole* const role = leader()) {
+    const auto& sessions = role->replication().followers().sessions();
+    const auto next = sessions.find(hand_over_->next.leader);
+    if (next == sessions.end()) return false;
+    // Just after a new leader epoch the successor has not attached yet. It is then known to have
+    // only the committed records.
+    const bool is_attached = next->second.is_attached();
+    if (!is_attached && !context_.connected_leaders.contains(next->first)) return false;
+    // The leader waits for its own disk too. Otherwise appends with acks=1 would fail.
+    progress = std::min(is_attached ? next->second.acked_end() : replica_.high_watermark,
+                        replica_.acked_end());
+    if (progress >= log_end) return false;
+  } else if (hand_over_->next.leader != context_.node || !follower()->leader().is_connected ||
+             early_attaches_.contains(replica_.leadership.leader)) {
+    return false;
+  }
+  if (progress > hand_over_->progress) {
+    hand_over_->progress = progress;
+    hand_over_->progress_deadline = context_.now.mono + kHandOverStallMax;
+  }
+  return context_.now.mono < std::min(hand_over_->deadline, hand_over_->progress_deadline);
+}
+
+void Partition::apply_leadership(const LeaderAndIsr& leadership) {
+  LeaderAndIsr& current = replica_.leadership;
+  const bool has_changed = leadership != current;
+  const bool is_new_epoch =
+      leadership.leader_epoch != current.leader_epoch || leadership.leader != current.leader;
+  if (leadership.leader == context_.node && !current.replicas.empty())
+    count_isr_change(current, leadership, context_.output);
+  current = leadership;
+  if (is_new_epoch) replica_.is_leader() ? become_leader() : become_follower();
+  if (LeaderRole* const role = leader()) {
+    Followers& followers = role->replication().followers();
+    // Appends that wait for a replica that has left the ISR keep waiting until enough are in sync.
+    if (has_changed && !is_new_epoch) followers.on_role(current, context_.now.mono);
+    // A follower's node may register again without any change to the partition.
+    followers.on_brokers(context_.brokers);
+  }
+  if (is_new_epoch) repair_.maybe_mark_corrupt();
+  if (has_changed) repair_.on_metadata_changed();
+  advance();
+  if (!is_new_epoch) return;
+  replica_.changes.has_new_leader_epoch = true;
+  for (const auto& [node, request] : std::exchange(early_attaches_, {})) handle(node, request);
+}
+
+void Partition::become_leader() {
+  if (FollowerRole* const role = follower()) {
+    role->follow({}, kNoBrokerEpoch);
+    role_.emplace<LeaderRole>(replica_);
+  }
+  leader()->start_epoch();
+}
+
+void Partition::become_follower() {
+  const LeaderAndIsr& leadership = replica_.leadership;
+  if (LeaderRole* const role = leader()) {
+    role->fail_waiting({ErrorCode::kNotLeaderOrFollower,
+                        fmt::format("node {} leads {}-{} now", leadership.leader.value(),
+                                    replica_.topic, replica_.id.partition.value())});
+    role_.emplace<FollowerRole>(replica_, follower_history_);
+  }
+  // A node that is no longer a replica attaches only to signal the end of its hand-over. It sends
+  // no broker epoch, so that the leader does not mistake it for a later, empty replica on the same
+  // node.
+  const bool is_replica = contains(leadership.replicas, context_.node);
+  follower()->follow({leadership.leader, leadership.leader_epoch,
+                      context_.connected_leaders.contains(leadership.leader)},
+                     is_replica ? context_.own_broker_epoch() : kNoBrokerEpoch);
+}
+
+bool Partition::awaits_followers() const {
+  // The next leader but one waits only for this replica, which has to pass on what it receives.
+  if (hand_over_ && hand_over_->next.leader == context_.node) return true;
+  return leader() != nullptr && replica_.has_usable_log() &&
+         leader()->replication().followers().lack_records(replica_.log->log_end());
+}
+
+void Partition::shut_down(const Error& error) {
+  if (LeaderRole* const role = leader()) return role->fail_waiting(error);
+  follower()->follow({}, kNoBrokerEpoch);
+}
+
+// --- Events of the log ---
+
+void Partition::on_log_event(const storage::WriterEvent& event) {
+  std::visit([this](const auto& body) { handle(body); }, event);
+}
+
+void Partition::handle(const storage::LogWritten& event) {
+  if (LeaderRole* const role = leader())
+    role->replication().followers().on_write(replica_.log->written_end(), context_.now.mono);
+  replica_.log->on_written(event);
+  advance();
+}
+
+void Partition::handle(const storage::LogDurable& event) {
+  replica_.log->on_durable(event);
+  advance();
+}
+
+void Partition::handle(const storage::LogTruncated& event) {
+  replica_.log->on_truncated(event);
+  repair_.on_truncated();
+  compaction_.on_truncated();
+  if (LeaderRole* const role = leader()) {
+    role->maybe_record_epoch();
+  } else if (!replica_.log->truncating()) {
+    follower()->on_truncated();
+  }
+  advance();
+}
+
+void Partition::handle(const storage::LogWriteFailed& event) {
+  replica_.log->on_write_failed(event);
+  replica_.unwritten.remove_above(replica_.log->log_end());
+  replica_.epoch_start = std::min(replica_.epoch_start, replica_.log->log_end());
+  if (LeaderRole* const role = leader()) {
+    role->on_write_failed(event.error);
   } else {
-    answer.end = log_->epochs().end_of(ask.epoch, log_->log_end());
+    follower()->on_write_failed();
   }
-  return answer;
+  advance();
 }
 
-/// Every replica remembers them.
-ProducerStateResponse Partition::producers(const ProducerStateRequest& ask) const {
-  ProducerStateResponse answer{ask.reply_to.token, ask.slot, {}, {}};
-  if (const Status allowed = check_log(); !allowed) {
-    answer.error = allowed.error();
+void Partition::handle(const storage::DirectoryFenced& event) {
+  replica_.directory_error = event.error;
+  if (replica_.log) replica_.log->on_fenced(event.error);
+  replica_.unwritten = {};
+  if (LeaderRole* const role = leader())
+    role->fail_waiting({ErrorCode::kStorageError,
+                        "the log directory failed and is out of use: " + event.error.message});
+}
+
+void Partition::on_truncation_located(Result<storage::Cut> cut) {
+  if (!replica_.has_usable_log()) return;
+  const auto located = std::exchange(follower_history_.locating, std::nullopt);
+  if (FollowerRole* const role = follower()) {
+    role->on_truncation_located(located, std::move(cut));
+    if (role->is_truncation_blocked() && role->is_idle()) repair_.maybe_mark_corrupt();
+  }
+  advance();
+}
+
+// --- Messages of other nodes ---
+
+void Partition::on_replica_message(NodeId from, const ReplicaMessage& message) {
+  std::visit([&](const auto& body) { handle(from, body); }, message);
+}
+
+void Partition::handle(NodeId from, const AttachRequest& request) {
+  if (request.leader_epoch > replica_.leadership.leader_epoch) {
+    early_attaches_.insert_or_assign(from, request);
+    return advance();
+  }
+  // A former replica that has handed over expects no response. A later replica on the same node
+  // would take the response for its own.
+  if (request.broker_epoch == kNoBrokerEpoch) return;
+  AttachResponse response{
+      replica_.id, request.leader_epoch, request.session, AttachOutcome::kNotHere, {}, {}};
+  if (request.leader_epoch < replica_.leadership.leader_epoch) {
+    response.outcome = AttachOutcome::kFenced;
+  } else if (leader() != nullptr && !replica_.is_offline()) {
+    leader()->replication().attach(from, request, response);
+  }
+  context_.send_to_node(from, response);
+  advance();
+}
+
+void Partition::handle(NodeId from, const ReplicaAck& ack) {
+  if (ack.leader_epoch != replica_.leadership.leader_epoch || leader() == nullptr || !replica_.log)
+    return;
+  if (leader()->replication().followers().on_ack(from, ack, replica_.log->written_end(),
+                                                 context_.now.mono))
+    advance();
+}
+
+FollowerRole* Partition::follower_of(NodeId leader) {
+  FollowerRole* const role = follower();
+  return role != nullptr && role->leader().node == leader && replica_.has_usable_log() ? role
+                                                                                       : nullptr;
+}
+
+void Partition::handle(NodeId from, const AttachResponse& response) {
+  if (FollowerRole* const role = follower_of(from)) {
+    role->on_attach_response(response);
+    advance();
+  }
+}
+
+void Partition::handle(NodeId from, const ReplicaData& data) {
+  if (FollowerRole* const role = follower_of(from)) {
+    role->on_data(data);
+    advance();
+  } else if (!data.batches.empty()) {
+    context_.send_to_node(from, credit_for_dropped(data));
+  }
+}
+
+void Partition::handle(NodeId /*from*/, const GroupProgress& progress) {
+  if (LeaderRole* const role = leader()) role->on_group_progress(progress);
+}
+
+void Partition::handle(NodeId from, const LagRequest& request) {
+  if (leader() == nullptr || !replica_.has_usable_log() || !replica_.is_high_watermark_current())
+    return;
+  context_.send_to_node(from, metrics_.lag(request, leader()->retention_groups_end()));
+}
+
+void Partition::handle(NodeId /*from*/, const TransactionMessage& message) {
+  if (LeaderRole* const role = leader()) role->on_transaction_message(message);
+}
+
+void Partition::on_stream_changed(const ReplicaStreamChanged& changed) {
+  if (!changed.is_leader && !changed.is_connected) {
+    early_attaches_.erase(changed.node);
+    if (LeaderRole* const role = leader())
+      role->replication().followers().on_stream_lost(changed.node);
+    maybe_end_hand_over();
+  } else if (changed.is_leader && follower() != nullptr &&
+             changed.node == follower()->leader().node) {
+    follower()->on_stream(changed.is_connected);
+    advance();
+  }
+}
+
+EpochEndResponse Partition::end_of_epoch(const EpochEndRequest& request) const {
+  EpochEndResponse response{request.reply_to.token, request.slot, {}, {kNoLeaderEpoch, kNoOffset}};
+  const LeaderEpoch current = replica_.leadership.leader_epoch;
+  if (const Status allowed = replica_.check_leader(request.current_leader_epoch); !allowed) {
+    response.error = allowed.error();
+  } else if (request.epoch > current && (!replica_.check_not_superseded() ||
+                                         !leader()->replication().followers().is_followed())) {
+    // The client may have read from this leader's successor. It would take "no such epoch" for a
+    // truncation of the log.
+    response.error = Error{ErrorCode::kUnknownLeaderEpoch,
+                           fmt::format("node {} does not know leader epoch {} yet",
+                                       context_.node.value(), request.epoch.value())};
+  } else if (request.epoch == current) {
+    response.end = {current, replica_.log->log_end()};  // also before the epoch's first record
   } else {
-    const auto& all = log_->producers().producers();
-    answer.producers.assign(all.begin(), all.end());
+    response.end = replica_.log->epochs().end_of(request.epoch, replica_.log->log_end());
   }
-  return answer;
+  return response;
 }
 
-Status Partition::check_deletion(Offset asked, Offset upto) const {
-  RETURN_IF_ERROR(check_leader(kNoLeaderEpoch));
-  if (log_->config().compacts && !log_->config().delete_by_retention) {
-    return fail(ErrorCode::kPolicyViolation,
-                "cleanup.policy of topic " + topic_ +
-                    " does not contain delete; records go only by compaction");
+// --- Time ---
+
+bool Partition::needs_ticks() const {
+  const auto* const role = std::get_if<FollowerRole>(&role_);
+  return hand_over_ || (role != nullptr && role->needs_ticks());
+}
+
+void Partition::on_tick() {
+  maybe_end_hand_over();
+  if (follower() != nullptr) advance();
+}
+
+void Partition::on_second() {
+  if (replica_.log && replica_.log->refusal()) {
+    replica_.log->resume();
+    follower_history_.has_room = true;
+    if (FollowerRole* const role = follower()) role->on_room();
   }
-  if (!knows_end() && (asked == kNoOffset || asked > high_watermark_)) {
-    return fail(end_not_known());
-  }
-  if (upto >= Offset(0) && upto <= high_watermark_) return {};
-  return fail(ErrorCode::kOffsetOutOfRange,
-              fmt::format("offset {} is outside [0, {}]", asked.value(), high_watermark_.value()));
+  metrics_.measure_write_rate();
+  if (const FollowerRole* const role = follower()) repair_.maybe_request_scrub(*role);
 }
 
-void Partition::delete_records(const AdvanceLogStartRequest& ask, ShardOutput& outbox) {
-  AdvanceLogStartResponse answer{ask.reply_to.token, ask.slot, {}, kNoOffset};
-  const Offset upto = ask.offset == kNoOffset ? high_watermark_ : ask.offset;
-  if (const Status allowed = check_deletion(ask.offset, upto); !allowed) {
-    answer.error = allowed.error();
-    return outbox.send(ask.reply_to.shard, std::move(answer));
-  }
-  log_->delete_records(upto);
-  deletions_.add({ask.reply_to.shard, std::move(answer), upto, ask.deadline});
-  send_ends(outbox);
-  complete_deletions(outbox);
+void Partition::apply_retention() {
+  if (!replica_.has_usable_log()) return;
+  const TimestampMs now = context_.now.wall;
+  // A follower's log starts where its leader's does.
+  if (const LeaderRole* const role = leader())
+    replica_.log->apply_retention(now, replica_.high_watermark, role->retention_groups_end());
+  replica_.log->roll_if_old(now);
+  replica_.log->expire_producers(now);
 }
 
-/// Neither a crash nor the next leader may bring the records back.
-void Partition::complete_deletions(ShardOutput& outbox) {
-  if (deletions_.empty()) return;
-  const Offset start = log_->durable_log_start();
-  deletions_.complete(planted(Bug::kDeletionNotAwaited)
-                          ? start
-                          : followers_.log_start_everywhere(around_.brokers, start),
-                      outbox);
-}
+// --- Metrics ---
 
-std::uint64_t Partition::pop_below(std::deque<Appended>& appended, Offset end) {
-  std::uint64_t bytes = 0;
-  while (!appended.empty() && appended.front().end_offset <= end) {
-    bytes += appended.front().bytes;
-    appended.pop_front();
-  }
-  return bytes;
-}
-
-Offset Partition::acked_end() const {
-  const bool counts_written =
-      log_->config().durability == storage::Durability::kMemory || planted(Bug::kAckedBeforeSync);
-  const Offset end = counts_written ? log_->written_end() : log_->durable_end();
-  return log_->damage() ? std::min(end, log_->damage()->first_offset) : end;
-}
-
-void Partition::advance(Now now, ShardOutput& outbox) {
-  if (!log_ || fenced_) return;
-  unwritten_bytes_ -= pop_below(unwritten_, log_->written_end());
-  if (is_leader()) {
-    followers_.on_own_end(planted(Bug::kOwnEndNotAwaited) ? log_->log_end() : acked_end());
-    maybe_advance_high_watermark();
-    complete_produce_waiters(outbox);
-    complete_deletions(outbox);
-  } else {
-    keep_high_watermark_in_log();
-    follow_log_start();
-    following_.set_slow(around_.is_disk_slow);
-    following_.advance(*log_, acked_end(), now, outbox);
-    keep_high_watermark_in_log();
-  }
-  log_->note_high_watermark(high_watermark_);
-  maybe_end_hand_over(now, outbox);
-}
-
-void Partition::maybe_advance_high_watermark() {
-  const Offset before = high_watermark_;
-  high_watermark_ = followers_.replicas().high_watermark(before);
-  CHECK_MSG(high_watermark_ >= before && high_watermark_ <= log_->log_end(), describe());
-  growth_ += pop_below(uncommitted_, high_watermark_);
-  if (log_->producers().has_closing_marker(before, high_watermark_)) has_ended_transaction_ = true;
-}
-
-/// Not only when the high watermark moved: acks 0 and 1 do not wait for it.
-void Partition::complete_produce_waiters(ShardOutput& outbox) {
-  const Offset committed = planted(Bug::kAnsweredAtOnce) ? acked_end() : high_watermark_;
-  waiters_.complete({log_->written_end(), acked_end(), committed}, log_->log_start(),
-                    answers(outbox));
-}
-
-void Partition::on_event(const storage::LogWritten& event, Now now, ShardOutput& outbox) {
-  followers_.on_write(log_->written_end(), now.mono);
-  log_->on_written(event);
-  advance(now, outbox);
-}
-
-void Partition::on_event(const storage::LogDurable& event, Now now, ShardOutput& outbox) {
-  log_->on_durable(event);
-  advance(now, outbox);
-}
-
-void Partition::on_event(const storage::LogTruncated& event, Now now, ShardOutput& outbox) {
-  log_->on_truncated(event);
-  unreadable_.reset();  // what could not be read may be gone, and its place taken
-  compaction_error_.reset();
-  failed_compactions_ = 0;
-  next_compaction_ = {};
-  if (!is_leader() && !log_->truncating()) following_.on_truncated();
-  maybe_start_epoch();
-  advance(now, outbox);
-}
-
-void Partition::on_event(const storage::FileReplaced& /*event*/, Now /*now*/,
-                         ShardOutput& /*outbox*/) {}
-
-void Partition::on_event(const storage::SegmentSaved& event, Now /*now*/, ShardOutput& /*outbox*/) {
-  log_->on_saved(event);
-}
-
-void Partition::on_event(const storage::SegmentsReplaced& event, Now /*now*/,
-                         ShardOutput& /*outbox*/) {
-  log_->on_replaced(event);
-}
-
-void Partition::on_event(const storage::LogWriteFailed& event, Now now, ShardOutput& outbox) {
-  log_->on_write_failed(event);
-  const Offset end = log_->log_end();
-  const auto is_gone = [&](const Appended& appended) { return appended.end_offset > end; };
-  for (const Appended& appended : unwritten_) {
-    if (is_gone(appended)) unwritten_bytes_ -= appended.bytes;
-  }
-  std::erase_if(unwritten_, is_gone);
-  std::erase_if(uncommitted_, is_gone);
-  epoch_start_ = std::min(epoch_start_, end);
-  waiters_.fail_from(end, event.error, answers(outbox));
-  if (!is_leader()) following_.on_write_failed(outbox);
-  advance(now, outbox);
-}
-
-void Partition::on_event(const storage::DirectoryFenced& event, Now /*now*/, ShardOutput& outbox) {
-  fenced_ = event.error;
-  if (log_) log_->on_fenced(event.error);
-  unwritten_.clear();
-  uncommitted_.clear();
-  unwritten_bytes_ = 0;
-  fail_waiters({ErrorCode::kStorageError,
-                "the log directory failed and is out of use: " + event.error.message},
-               outbox);
-}
-
-void Partition::fail_waiters(const Error& error, ShardOutput& outbox) {
-  waiters_.fail_all(error, answers(outbox));
-  deletions_.fail_all(error, outbox);
-  fail_parked(error, outbox);
-}
-
-void Partition::retire(const Error& error, ShardOutput& outbox) {
-  fail_waiters(error, outbox);
-  following_.follow({}, own_epoch(), outbox);
-}
-
-void Partition::expire_waiters(MonotonicTime now, ShardOutput& outbox) {
-  waiters_.expire(now, answers(outbox));
-  deletions_.expire(now, outbox);
-  refuse_parked(verification_.take_expired(now), kafka::KafkaError::kRequestTimedOut, now, outbox);
-}
-
-Offset Partition::skip_markers(Offset offset) const {
-  return std::max(offset,
-                  std::min(log_->producers().markers().skip_forward(offset), high_watermark_));
-}
-
-std::int64_t Partition::markers_before(Offset end) const {
-  return end - log_->producers().markers().skip_backward(end);
-}
-
-/// A group's offset may be deleted only where every replica will remember that it was a marker.
-Offset Partition::read_end_of_groups(MonotonicTime now) const {
-  const Offset committed = readers_.read_end(log_->config().retention_groups, now);
-  return log_->config().snapshots_markers ? skip_markers(committed) : committed;
-}
-
-void Partition::maintain(Now now) {
-  if (!log_ || fenced_) return;
-  // A follower's log begins where its leader's does.
-  if (is_leader()) log_->apply_retention(now.wall, high_watermark_, read_end_of_groups(now.mono));
-  log_->roll_if_old(now.wall);
-  log_->expire_producers(now.wall);
-}
-
-void Partition::retry_after_no_space() {
-  if (!log_ || !log_->refusal()) return;
-  log_->resume();
-  following_.on_room();  // also while it leads: it may follow again
-}
-
-void Partition::close() {
-  if (!log_ || fenced_) return;
-  log_->close();
-}
-
-std::vector<storage::WriteOp> Partition::take_ops() {
-  return log_ ? log_->take_ops() : std::vector<storage::WriteOp>();
-}
-
-ProduceWaiters::Answer Partition::answers(ShardOutput& outbox) const {
-  return [&outbox](ShardIndex to, AppendResponse answer) { outbox.send(to, std::move(answer)); };
-}
-
-bool Partition::is_offline() const {
-  return !log_ || fenced_ || log_->damage();
+PartitionStats Partition::stats() const {
+  PartitionStats stats = metrics_.stats();
+  stats.compaction = compaction_.stats();
+  stats.scrub = repair_.stats();
+  return stats;
 }
 
 std::string Partition::describe() const {
+  const LeaderRole* const role = leader();
   std::string text = fmt::format(
-      "partition {}-{} {} epoch={} leader={} hw={} replicas={} waiting={} unwritten={}{}{}", topic_,
-      id_.partition.value(), id_.topic_id.to_string(), role_.leader_epoch.value(),
-      role_.leader.value(), high_watermark_.value(),
-      is_leader() ? followers_.describe() : following_.describe(), waiters_.size(),
-      unwritten_bytes_, is_offline() ? " offline" : "",
+      "partition {}-{} {} epoch={} leader={} hw={} replicas={} waiting={} unwritten={}{}{}",
+      replica_.topic, replica_.id.partition.value(), replica_.id.topic_id.to_string(),
+      replica_.leadership.leader_epoch.value(), replica_.leadership.leader.value(),
+      replica_.high_watermark.value(),
+      role != nullptr ? role->replication().followers().describe()
+                      : std::get<FollowerRole>(role_).describe(),
+      role != nullptr ? role->waiting_append_count() : 0, replica_.unwritten.total(),
+      replica_.is_offline() ? " offline" : "",
       hand_over_ ? fmt::format(" next leader={}", hand_over_->next.leader.value()) : "");
-  if (log_) text += "\n  " + log_->describe();
+  if (replica_.log) text += "\n  " + replica_.log->describe();
   return text;
 }
 

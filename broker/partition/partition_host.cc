@@ -21,93 +21,92 @@ FetchJob::Find PartitionHost::finder() {
   return [this](const TopicPartitionId& id) { return find(id); };
 }
 
-void PartitionHost::tell(const std::vector<ReplyAddress>& askers) {
-  for (const ReplyAddress& reply_to : askers)
-    outbox_.send(reply_to.shard, WatchFired{reply_to.token});
+void PartitionHost::wake(const std::vector<ReplyAddress>& fetches) {
+  for (const ReplyAddress& reply_to : fetches)
+    context_.output.send(reply_to.shard, WatchFired{reply_to.token});
 }
 
-/// After anything that happened to a partition: passes on what it wants done.
+/// To be called after every event of a partition: wakes its waiting fetches, and passes on its
+/// writes and its records for followers.
 void PartitionHost::publish_changes(Partition& partition) {
-  if (partition.take_leader_change()) tell(watches_.on_change(partition.id()));
-  if (partition.take_transaction_end()) tell(watches_.on_change(partition.id()));
-  for (auto& op : partition.take_ops()) outbox_.writes.push_back(std::move(op));
-  if (const std::uint64_t growth = partition.take_growth(); growth > 0) {
-    tell(watches_.on_growth(partition.id(), growth));
-  }
-  std::uint64_t& unwritten = unwritten_[partition.id()];
-  unwritten_bytes_ += partition.unwritten_bytes() - unwritten;
-  unwritten = partition.unwritten_bytes();
-  if (unwritten == 0) unwritten_.erase(partition.id());
-  if (partition.has_waiters()) {
-    with_waiters_.insert(partition.id());
+  LocalReplica& replica = partition.replica();
+  const PartitionChanges changes = std::exchange(replica.changes, {});
+  if (changes.has_new_leader_epoch || changes.has_ended_transaction)
+    wake(watches_.on_change(replica.id));
+  replica.flush_writes();
+  if (changes.committed_bytes > 0) wake(watches_.on_growth(replica.id, changes.committed_bytes));
+  std::uint64_t& unwritten = unwritten_[replica.id];
+  unwritten_bytes_ += replica.unwritten.total() - unwritten;
+  unwritten = replica.unwritten.total();
+  if (unwritten == 0) unwritten_.erase(replica.id);
+  if (partition.leader() != nullptr && partition.leader()->has_waiting()) {
+    with_waiters_.insert(replica.id);
   } else {
-    with_waiters_.erase(partition.id());
+    with_waiters_.erase(replica.id);
   }
-  replication_.after(partition, outbox_);
-  compaction_.after(partition, outbox_);
-  publish_damage(partition);
-}
-
-void PartitionHost::publish_damage(Partition& partition) {
-  outbox_.damage_found += partition.take_new_damage() ? 1 : 0;
-  if (auto damaged = partition.take_damaged(now_.mono)) outbox_.damaged.push_back(*damaged);
+  replication_.after(partition);
+  compaction_.after(partition, context_.output);
+  partition.repair().maybe_report();
 }
 
 template <class Work>
 void PartitionHost::start_cold(Work work, ColdWaiter waiter) {
   const std::uint64_t token = next_token_++;
   cold_waiters_.emplace(token, std::move(waiter));
-  cold_reads_.start({token, std::move(work)}, outbox_);
+  cold_reads_.start({token, std::move(work)}, context_.output);
 }
 
 void PartitionHost::finish_event() {
-  std::erase_if(outbox_.unreadable, [this](const Unreadable& each) {
-    Partition* const partition = find(each.id);
-    if (partition == nullptr) return false;
-    partition->on_unreadable(each.from, each.why);
-    publish_damage(*partition);
-    return partition->can_be_relieved();  // the operator is told of that instead
-  });
-  for (auto& cold : replication_.take_cold()) {
+  for (ReadFailure& failure : std::exchange(context_.read_failures, {})) {
+    if (Partition* const partition = find(failure.id)) {
+      partition->repair().on_read_failure(failure.from, failure.error);
+      partition->repair().maybe_report();
+      if (partition->repair().can_be_replaced()) continue;  // the log reports the repair instead
+    }
+    context_.output.unreadable.push_back(std::move(failure.error));
+  }
+  for (auto& cold : replication_.feed().take_cold()) {
     auto plan = cold.plan;
     start_cold(std::move(plan), std::move(cold));
   }
-  for (auto& cut : std::exchange(outbox_.cuts, {}))
-    start_cold(std::move(cut.plan), Cutting{cut.id});
-  if (!outbox_.damaged.empty()) report_damaged();
+  for (auto& truncation : std::exchange(context_.truncations, {}))
+    start_cold(std::move(truncation.plan), Truncation{truncation.id});
+  if (!context_.output.damaged.empty()) report_corrupt_replicas();
 }
 
-void PartitionHost::report_damaged() {
-  const BrokerStates& brokers = replication_.around().brokers;
-  const auto self = brokers.find(node_);
+void PartitionHost::report_corrupt_replicas() {
+  const BrokerStates& brokers = context_.brokers;
+  const auto self = brokers.find(context_.node);
   if (self == brokers.end() || self->second.is_fenced)
-    return outbox_.damaged.clear();  // asked again later
-  controller::ReportUnreadable command{node_, self->second.epoch, {}};
-  for (const auto& each : outbox_.damaged) {
+    return context_.output.damaged.clear();  // asked again later
+  controller::ReportUnreadable command{context_.node, self->second.epoch, {}};
+  for (const auto& each : context_.output.damaged) {
     command.partitions.push_back(each.id);
     if (each.scrubbed_in != kNoLeaderEpoch) command.scrubbed_in[each.id] = each.scrubbed_in;
   }
-  outbox_.commands.emplace_back(kDamageToken, controller::Command{std::move(command)});
+  context_.output.commands.emplace_back(kCorruptionReportToken,
+                                        controller::Command{std::move(command)});
 }
 
 void PartitionHost::set_isolated(bool is_isolated) {
-  replication_.set_isolated(is_isolated);
+  context_.is_isolated = is_isolated;
   if (is_isolated) send_clients_elsewhere();
 }
 
 void PartitionHost::send_clients_elsewhere() {
   for (auto& [id, partition] : partitions_) {
-    partition->on_replaceable(outbox_);
+    if (LeaderRole* const leader = partition->leader()) leader->fail_if_superseded();
     publish_changes(*partition);
-    tell(watches_.on_change(id));
+    wake(watches_.on_change(id));
   }
 }
 
 void PartitionHost::set_disk_slow(bool is_slow, bool is_stepping_down) {
-  replication_.set_disk_slow(is_slow, is_stepping_down);
+  context_.is_disk_slow = is_slow;
+  context_.is_stepping_down = is_stepping_down;
   if (is_stepping_down) send_clients_elsewhere();
   for (auto& [id, partition] : partitions_) {
-    partition->on_tick(now_, outbox_);  // a follower tells its leader
+    partition->on_tick();  // a follower reports the change to its leader
     publish_changes(*partition);
   }
 }
@@ -115,13 +114,13 @@ void PartitionHost::set_disk_slow(bool is_slow, bool is_stepping_down) {
 void PartitionHost::on_stream(const ReplicaStreamChanged& changed) {
   std::vector<TopicPartitionId> ids;
   for (const auto& [id, partition] : partitions_) ids.push_back(id);
-  replication_.on_stream(changed, ids, now_, outbox_);
+  replication_.on_stream(changed, ids);
 }
 
 void PartitionHost::on_metadata(const HostedPartitions& changed, std::vector<OpenedLog> opened,
                                 BrokerStates brokers, const RoleElsewhere& role_elsewhere) {
   const auto& [assigned, scope] = changed;
-  replication_.set_brokers(std::move(brokers));
+  context_.brokers = std::move(brokers);
   // One that is to come back gets a new directory, for which the old one has to go first.
   std::set<TopicPartitionId> kept;
   for (const HostedPartition& hosted : assigned)
@@ -129,11 +128,11 @@ void PartitionHost::on_metadata(const HostedPartitions& changed, std::vector<Ope
   remove_unassigned(scope, kept, role_elsewhere);
   for (OpenedLog& log : opened) {
     if (!kept.contains(log.id)) {  // deleted or moved away while its directory was made
-      outbox_.let_go.push_back(log.id);
+      context_.output.let_go.push_back(log.id);
       continue;
     }
-    partitions_[log.id] = std::make_unique<Partition>(log.id, std::move(log.topic), node_,
-                                                      std::move(log.log), replication_.around());
+    partitions_[log.id] =
+        std::make_unique<Partition>(log.id, std::move(log.topic), std::move(log.log), context_);
   }
   for (const HostedPartition& hosted : assigned) {
     if (!kept.contains(hosted.id) || (!hosted.is_made && !partitions_.contains(hosted.id)))
@@ -141,17 +140,16 @@ void PartitionHost::on_metadata(const HostedPartitions& changed, std::vector<Ope
     leaving_.erase(hosted.id);
     auto& partition = partitions_[hosted.id];
     if (!partition) {
-      partition = std::make_unique<Partition>(hosted.id, hosted.topic, node_, nullptr,
-                                              replication_.around());
+      partition = std::make_unique<Partition>(hosted.id, hosted.topic, nullptr, context_);
     }
-    partition->on_role(hosted.role, hosted.config, now_, outbox_);
+    partition->on_metadata(hosted.role, hosted.config);
     publish_changes(*partition);
   }
   if (!scope) return publish_offline();
   std::set<TopicPartitionId> offline = offline_;
   offline.insert(kept.begin(), kept.end());
   std::erase_if(offline, [&](const TopicPartitionId& id) {
-    return find(id) == nullptr || !find(id)->is_offline();
+    return find(id) == nullptr || !find(id)->replica().is_offline();
   });
   publish_offline(std::move(offline));
 }
@@ -168,7 +166,7 @@ void PartitionHost::remove_unassigned(const std::optional<std::set<TopicPartitio
   std::erase_if(unassigned,
                 [&](const auto& id) { return kept.contains(id) || !partitions_.contains(id); });
   for (const TopicPartitionId& id : unassigned) {
-    if (partitions_.at(id)->may_go(role_elsewhere(id), now_, outbox_)) {
+    if (partitions_.at(id)->try_leave(role_elsewhere(id))) {
       remove(id);
     } else {
       leaving_.insert(id);
@@ -178,24 +176,24 @@ void PartitionHost::remove_unassigned(const std::optional<std::set<TopicPartitio
 
 void PartitionHost::remove(const TopicPartitionId& id) {
   Partition& partition = *partitions_.at(id);
-  partition.retire({ErrorCode::kUnknownTopicOrPartition, "the partition was deleted or moved away"},
-                   outbox_);
+  partition.shut_down(
+      {ErrorCode::kUnknownTopicOrPartition, "the partition was deleted or moved away"});
   publish_changes(partition);
-  tell(watches_.on_change(id));
-  unwritten_bytes_ -= partition.unwritten_bytes();
+  wake(watches_.on_change(id));
+  unwritten_bytes_ -= partition.replica().unwritten.total();
   unwritten_.erase(id);
   with_waiters_.erase(id);
   leaving_.erase(id);
   replication_.forget(id);
   compaction_.forget(id);
   partitions_.erase(id);
-  outbox_.let_go.push_back(id);
+  context_.output.let_go.push_back(id);
 }
 
 void PartitionHost::publish_offline() {
   std::set<TopicPartitionId> offline;
   for (const auto& [id, partition] : partitions_) {
-    if (partition->is_offline()) offline.insert(id);
+    if (partition->replica().is_offline()) offline.insert(id);
   }
   publish_offline(std::move(offline));
 }
@@ -204,7 +202,8 @@ void PartitionHost::publish_offline(std::set<TopicPartitionId> offline) {
   if (offline == offline_) return;
   offline_ = std::move(offline);
   for (std::size_t shard = 0; shard < shard_count_; ++shard) {
-    outbox_.send(ShardIndex(static_cast<std::uint16_t>(shard)), OfflineChanged{self_, offline_});
+    context_.output.send(ShardIndex(static_cast<std::uint16_t>(shard)),
+                         OfflineChanged{self_, offline_});
   }
 }
 
@@ -216,9 +215,10 @@ void PartitionHost::on_message(PartitionMessage&& message) {
       message);
 }
 
-void PartitionHost::handle(AppendRequest ask) {
-  AppendResponse refusal{ask.reply_to.token, ask.slot, {}, kNoOffset, kNoTimestamp, kNoOffset};
-  Partition* const partition = find(ask.id);
+void PartitionHost::handle(AppendRequest request) {
+  AppendResponse refusal{request.reply_to.token, request.slot, {}, kNoOffset,
+                         kNoTimestamp,           kNoOffset};
+  Partition* const partition = find(request.id);
   if (partition == nullptr) {
     refusal.error = kNotHere;
   } else if (unwritten_bytes_ > unwritten_bytes_max_) {
@@ -227,107 +227,123 @@ void PartitionHost::handle(AppendRequest ask) {
                                       unwritten_bytes_)};
   }
   if (refusal.error) {
-    outbox_.send(ask.reply_to.shard, std::move(refusal));
+    context_.output.send(request.reply_to.shard, std::move(refusal));
     return;
   }
-  partition->append(std::move(ask), now_, outbox_);
+  LeaderRole* const leader = partition->leader();
+  if (leader != nullptr) {
+    leader->append(std::move(request));
+  } else {
+    reject_append(partition->replica(), request,
+                  partition->replica().check_leader(request.leader_epoch).error());
+  }
   publish_changes(*partition);
 }
 
-void PartitionHost::handle(ShardFetchRequest ask) {
-  go_on(FetchJob(std::move(ask)));
+void PartitionHost::handle(ShardFetchRequest request) {
+  continue_fetch(FetchJob(std::move(request)));
 }
 
-void PartitionHost::go_on(FetchJob job) {
+void PartitionHost::continue_fetch(FetchJob job) {
   auto plan = job.run(finder(), read_memory_);
-  for (auto& each : job.take_unreadable()) outbox_.unreadable.push_back(std::move(each));
+  for (auto& each : job.take_unreadable()) context_.read_failures.push_back(std::move(each));
   if (!plan) {
-    outbox_.send(job.reply_shard(), job.take_answer());
+    context_.output.send(job.reply_shard(), job.take_answer());
     return;
   }
   start_cold(std::move(*plan), std::move(job));
 }
 
-void PartitionHost::handle(WatchRequest ask) {
+void PartitionHost::handle(WatchRequest request) {
   std::vector<TopicPartitionId> parts;
   bool has_changed = false;
-  for (const auto& [id, high_watermark] : ask.parts) {
+  for (const auto& [id, high_watermark] : request.parts) {
     const Partition* const partition = find(id);
     // One that was not known yet will grow, which tells the asker.
     const bool has_moved = partition != nullptr && high_watermark != kNoOffset &&
-                           partition->high_watermark() != high_watermark;
+                           partition->replica().high_watermark != high_watermark;
     has_changed = has_changed || partition == nullptr || has_moved;
     parts.push_back(id);
   }
   if (has_changed) {
-    tell({ask.reply_to});
+    wake({request.reply_to});
   } else {
-    watches_.add(ask.reply_to, parts, ask.bytes);
+    watches_.add(request.reply_to, parts, request.bytes);
   }
 }
 
-void PartitionHost::handle(WatchCancel ask) {
-  watches_.cancel(ask.reply_to);
+void PartitionHost::handle(WatchCancel request) {
+  watches_.cancel(request.reply_to);
 }
 
-void PartitionHost::handle(OffsetLookupRequest ask) {
-  Partition* const partition = find(ask.id);
+void PartitionHost::handle(OffsetLookupRequest request) {
+  Partition* const partition = find(request.id);
   if (partition == nullptr) {
-    outbox_.send(ask.reply_to.shard,
-                 OffsetLookupResponse{ask.reply_to.token, ask.slot, kNotHere, {}});
+    context_.output.send(request.reply_to.shard,
+                         OffsetLookupResponse{request.reply_to.token, request.slot, kNotHere, {}});
     return;
   }
-  auto found = partition->find_offset(ask);
-  if (auto* answer = std::get_if<OffsetLookupResponse>(&found)) {
-    outbox_.send(ask.reply_to.shard, std::move(*answer));
+  auto found = look_up_offset(partition->replica(), request);
+  if (auto* response = std::get_if<OffsetLookupResponse>(&found)) {
+    context_.output.send(request.reply_to.shard, std::move(*response));
     return;
   }
   auto& search = std::get<FindByTime>(found);
   auto plans = search.plans;
-  start_cold(std::move(search),
-             OffsetSearch{std::move(ask), std::move(plans), partition->knows_end()});
+  start_cold(std::move(search), OffsetSearch{std::move(request), std::move(plans),
+                                             partition->replica().is_high_watermark_current()});
 }
 
-void PartitionHost::handle(EpochEndRequest ask) {
-  const Partition* const partition = find(ask.id);
-  outbox_.send(ask.reply_to.shard, partition != nullptr
-                                       ? partition->end_of_epoch(ask)
-                                       : EpochEndResponse{ask.reply_to.token, ask.slot, kNotHere});
+void PartitionHost::handle(EpochEndRequest request) {
+  const Partition* const partition = find(request.id);
+  context_.output.send(request.reply_to.shard,
+                       partition != nullptr
+                           ? partition->end_of_epoch(request)
+                           : EpochEndResponse{request.reply_to.token, request.slot, kNotHere});
 }
 
-void PartitionHost::handle(ProducerStateRequest ask) {
-  const Partition* const partition = find(ask.id);
-  outbox_.send(ask.reply_to.shard,
-               partition != nullptr
-                   ? partition->producers(ask)
-                   : ProducerStateResponse{ask.reply_to.token, ask.slot, kNotHere, {}});
+void PartitionHost::handle(ProducerStateRequest request) {
+  const Partition* const partition = find(request.id);
+  context_.output.send(
+      request.reply_to.shard,
+      partition != nullptr
+          ? describe_producers(partition->replica(), request)
+          : ProducerStateResponse{request.reply_to.token, request.slot, kNotHere, {}});
 }
 
-void PartitionHost::handle(AdvanceLogStartRequest ask) {
-  Partition* const partition = find(ask.id);
+void PartitionHost::handle(AdvanceLogStartRequest request) {
+  Partition* const partition = find(request.id);
   if (partition == nullptr) {
-    outbox_.send(ask.reply_to.shard,
-                 AdvanceLogStartResponse{ask.reply_to.token, ask.slot, kNotHere, kNoOffset});
+    context_.output.send(
+        request.reply_to.shard,
+        AdvanceLogStartResponse{request.reply_to.token, request.slot, kNotHere, kNoOffset});
     return;
   }
-  partition->delete_records(ask, outbox_);
+  if (LeaderRole* const leader = partition->leader()) {
+    leader->delete_records(request);
+  } else {
+    const Error error = partition->replica().check_leader(kNoLeaderEpoch).error();
+    context_.output.send(
+        request.reply_to.shard,
+        AdvanceLogStartResponse{request.reply_to.token, request.slot, error, kNoOffset});
+  }
   publish_changes(*partition);
 }
 
-void PartitionHost::handle(ReplicaInfoRequest ask) {
-  const Partition* const partition = find(ask.id);
-  ReplicaInfoResponse answer{ask.reply_to.token, ask.slot, {}, 0, {}};
-  if (partition == nullptr || partition->log() == nullptr) {
-    answer.error = kNotHere;
-  } else if (const auto& fenced = partition->fenced()) {
-    answer.error = Error{ErrorCode::kStorageError, fenced->message};
+void PartitionHost::handle(ReplicaInfoRequest request) {
+  Partition* const partition = find(request.id);
+  ReplicaInfoResponse response{request.reply_to.token, request.slot, {}, 0, {}};
+  if (partition == nullptr || partition->replica().log == nullptr) {
+    response.error = kNotHere;
+  } else if (const auto& fenced = partition->replica().directory_error) {
+    response.error = Error{ErrorCode::kStorageError, fenced->message};
   } else {
-    answer.bytes = partition->bytes();
-    answer.compaction = partition->compaction_stats();
-    answer.oldest_transaction = partition->oldest_transaction();
-    answer.scrub = partition->scrub_stats();
+    response.bytes = partition->replica().log->bytes();
+    response.compaction = partition->compaction().stats();
+    response.oldest_transaction = oldest_transaction(partition->replica());
+    response.scrub = partition->repair().stats();
   }
-  outbox_.send(ask.reply_to.shard, std::move(answer));
+  context_.output.send(request.reply_to.shard, std::move(response));
 }
 
 void PartitionHost::handle(const WriterReport& report) {
@@ -337,11 +353,12 @@ void PartitionHost::handle(const WriterReport& report) {
       continue;
     }
     std::visit(
-        [this]<class Event>(const Event& one) {
+        [&]<class Event>(const Event& one) {
           if constexpr (!std::is_same_v<Event, storage::DirectoryFenced>) {
             Partition* const partition = find(one.log.id);
-            if (partition == nullptr || partition->log() == nullptr) return;  // deleted meanwhile
-            partition->on_event(one, now_, outbox_);
+            if (partition == nullptr || partition->replica().log == nullptr)
+              return;  // deleted meanwhile
+            partition->on_log_event(event);
             publish_changes(*partition);
           }
         },
@@ -351,15 +368,15 @@ void PartitionHost::handle(const WriterReport& report) {
 
 void PartitionHost::fence(const storage::DirectoryFenced& event) {
   for (auto& [id, partition] : partitions_) {
-    partition->on_event(event, now_, outbox_);
+    partition->on_log_event(event);
     publish_changes(*partition);
-    tell(watches_.on_change(id));
+    wake(watches_.on_change(id));
   }
   publish_offline();
 }
 
 void PartitionHost::handle(ColdDone done) {
-  cold_reads_.finish(outbox_);
+  cold_reads_.finish(context_.output);
   const auto* const read = std::get_if<Result<storage::ReadResult>>(&done.result);
   const std::uint64_t index_bytes =
       read != nullptr && *read && (*read)->loaded ? (*read)->loaded->bytes() : 0;
@@ -374,20 +391,20 @@ void PartitionHost::resume_cold_waiter(ColdDone done) {
   cold_waiters_.erase(waiter);
   if (auto* job = std::get_if<FetchJob>(&waiting)) {
     job->on_read(finder(), std::move(std::get<Result<storage::ReadResult>>(done.result)));
-    go_on(std::move(*job));
+    continue_fetch(std::move(*job));
     return;
   }
   if (const auto* cold = std::get_if<ReplicaFeed::ColdFeed>(&waiting)) {
-    replication_.on_read(*cold, std::move(std::get<Result<storage::ReadResult>>(done.result)),
-                         outbox_);
+    replication_.feed().on_read(*cold,
+                                std::move(std::get<Result<storage::ReadResult>>(done.result)));
     return;
   }
   if (const auto* plan = std::get_if<storage::ScrubPlan>(&waiting))
     return on_scrubbed(*plan, std::move(std::get<Result<storage::ScrubStep>>(done.result)));
-  if (const auto* cutting = std::get_if<Cutting>(&waiting)) {
-    Partition* const partition = find(cutting->id);
+  if (const auto* truncation = std::get_if<Truncation>(&waiting)) {
+    Partition* const partition = find(truncation->id);
     if (partition == nullptr) return;  // deleted meanwhile
-    partition->on_cut(std::move(std::get<Result<storage::Cut>>(done.result)), now_, outbox_);
+    partition->on_truncation_located(std::move(std::get<Result<storage::Cut>>(done.result)));
     publish_changes(*partition);
     return;
   }
@@ -396,13 +413,13 @@ void PartitionHost::resume_cold_waiter(ColdDone done) {
 }
 
 void PartitionHost::maybe_scrub() {
-  if (const auto plan = scrubber_.next_step(partitions_, now_, outbox_)) start_cold(*plan, *plan);
+  if (const auto plan = scrubber_.next_step(partitions_, context_.now)) start_cold(*plan, *plan);
 }
 
 void PartitionHost::on_scrubbed(const storage::ScrubPlan& plan, Result<storage::ScrubStep> step) {
   scrubber_.on_step(step);
   if (Partition* const partition = find(plan.read.id)) {
-    partition->on_scrubbed(plan, std::move(step), outbox_);
+    partition->repair().on_scrubbed(plan, std::move(step));
     publish_changes(*partition);
   }
   maybe_scrub();
@@ -410,72 +427,71 @@ void PartitionHost::on_scrubbed(const storage::ScrubPlan& plan, Result<storage::
 
 void PartitionHost::handle(CompactionDone done) {
   Partition* const partition = find(done.job.pass->id());
-  compaction_.on_done(std::move(done), partition, now_, outbox_);
+  compaction_.on_done(std::move(done), partition, context_.now, context_.output);
   if (partition != nullptr) publish_changes(*partition);
 }
 
 void PartitionHost::finish(OffsetSearch search, Result<storage::FoundRecord> found) {
-  const Partition* const partition = find(search.ask.id);
-  const bool is_outdated =
+  const Partition* const partition = find(search.request.id);
+  const bool must_plan_again =
       partition == nullptr ||
       std::any_of(search.plans.begin(), search.plans.end(),
-                  [&](const auto& plan) { return partition->is_outdated(plan); });
-  if (is_outdated) {
-    handle(std::move(search.ask));
+                  [&](const auto& plan) { return is_outdated(partition->replica(), plan); });
+  if (must_plan_again) {
+    handle(std::move(search.request));
     return;
   }
-  OffsetLookupResponse answer{search.ask.reply_to.token, search.ask.slot, {}, {}};
-  if (found && found->offset == kNoOffset && !search.was_end_known) {
-    answer.error = end_not_known();
+  OffsetLookupResponse response{search.request.reply_to.token, search.request.slot, {}, {}};
+  if (found && found->offset == kNoOffset && !search.was_high_watermark_current) {
+    response.error = high_watermark_not_current_error();
   } else if (found) {
-    answer.found = *found;
+    response.found = *found;
   } else {
-    if (says_unreadable(found.error()))
-      outbox_.unreadable.push_back({search.ask.id, search.plans.front().from, found.error()});
-    answer.error = std::move(found).error();
-    if (answer.error->code == ErrorCode::kIo) answer.error->code = ErrorCode::kStorageError;
+    if (is_read_failure(found.error()))
+      context_.read_failures.push_back(
+          {search.request.id, search.plans.front().from, found.error()});
+    response.error = std::move(found).error();
+    if (response.error->code == ErrorCode::kIo) response.error->code = ErrorCode::kStorageError;
   }
-  outbox_.send(search.ask.reply_to.shard, std::move(answer));
+  context_.output.send(search.request.reply_to.shard, std::move(response));
 }
 
 void PartitionHost::on_tick() {
-  const Now now = now_;
-  replication_.on_tick(now, outbox_);
+  const Now now = context_.now;
+  replication_.on_tick();
   for (const TopicPartitionId& id : std::vector(leaving_.begin(), leaving_.end()))
     if (!partitions_.at(id)->is_handing_over()) remove(id);
   const std::vector<TopicPartitionId> waiting(with_waiters_.begin(), with_waiters_.end());
   for (const TopicPartitionId& id : waiting) {
     Partition& partition = *find(id);
-    partition.expire_waiters(now.mono, outbox_);
+    if (LeaderRole* const leader = partition.leader()) leader->expire_waiting();
     publish_changes(partition);
   }
-  if (now.mono >= next_space_retry_) {
-    next_space_retry_ = now.mono + kNoSpaceRetry;
-    static_assert(kNoSpaceRetry == std::chrono::seconds(1));
+  if (now.mono >= next_second_) {
+    next_second_ = now.mono + std::chrono::seconds(1);
     index_cache_.on_second(partitions_);
     for (auto& [id, partition] : partitions_) {
-      partition->retry_after_no_space();
-      partition->measure_write_rate(now.mono);
-      partition->maybe_ask_for_scrub(now.mono, outbox_);
+      partition->on_second();
       publish_changes(*partition);
     }
   }
   if (now.mono >= next_retention_) {
     next_retention_ = now.mono + retention_interval_;
     for (auto& [id, partition] : partitions_) {
-      partition->maintain(now);
+      partition->apply_retention();
       publish_changes(*partition);
     }
   }
-  compaction_.on_tick(partitions_, now, outbox_);
+  compaction_.on_tick(partitions_, now, context_.output);
   maybe_scrub();
 }
 
 void PartitionHost::close() {
   for (auto& [id, partition] : partitions_) {
-    partition->close();
+    if (partition->replica().has_usable_log()) partition->replica().log->close();
     publish_changes(*partition);
-    partition->fail_waiters({ErrorCode::kNotLeaderOrFollower, "the node stops"}, outbox_);
+    if (LeaderRole* const leader = partition->leader())
+      leader->fail_waiting({ErrorCode::kNotLeaderOrFollower, "the node stops"});
     publish_changes(*partition);
   }
 }
@@ -487,7 +503,10 @@ bool PartitionHost::awaits_followers() const {
 
 std::size_t PartitionHost::waiting_appends() const {
   std::size_t waiting = 0;
-  for (const auto& id : with_waiters_) waiting += partitions_.at(id)->waiter_count();
+  for (const auto& id : with_waiters_) {
+    if (const LeaderRole* const leader = partitions_.at(id)->leader())
+      waiting += leader->waiting_append_count();
+  }
   return waiting;
 }
 

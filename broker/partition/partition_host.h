@@ -36,27 +36,26 @@ class PartitionHost {
                 const CompactionLimits& compaction = {},
                 std::uint64_t unwritten_bytes_max = kUnwrittenBytesMax)
       : self_(self),
-        node_(node),
+        context_{node, output, {replica_lag_max, kReplicaStallMax}},
         shard_count_(shard_count),
         read_memory_(read_memory),
         unwritten_bytes_max_(unwritten_bytes_max),
         replication_(
-            node, finder(), [this](Partition& partition) { publish_changes(partition); },
-            read_memory, replica_lag_max),
-        compaction_(compaction),
-        outbox_(output) {}
+            context_, finder(), [this](Partition& partition) { publish_changes(partition); },
+            read_memory),
+        compaction_(compaction) {}
 
   /// As they are from now on.
   void set_limits(Duration retention_interval, const CompactionLimits& compaction,
                   const ScrubLimits& scrub) {
     retention_interval_ = retention_interval;
-    next_retention_ = std::min(next_retention_, now_.mono + retention_interval);
+    next_retention_ = std::min(next_retention_, context_.now.mono + retention_interval);
     compaction_.set_limits(compaction);
     scrubber_.set_limits(scrub);
   }
 
   /// The moment of the calls that follow.
-  void begin(Now now) { now_ = now; }
+  void begin(Now now) { context_.now = now; }
 
   /// The role of a partition that has no replica here any more; without a leader when it is
   /// deleted.
@@ -65,15 +64,15 @@ class PartitionHost {
   void on_metadata(const HostedPartitions& hosted, std::vector<OpenedLog> opened,
                    BrokerStates brokers, const RoleElsewhere& role_elsewhere);
 
-  /// See ReplicaSurroundings.
+  /// See PartitionContext.
   void set_isolated(bool is_isolated);
   void set_disk_slow(bool is_slow, bool is_stepping_down);
-  void set_knows_scrub_asks(bool knows) { replication_.set_knows_scrub_asks(knows); }
-  [[nodiscard]] bool reaches_other_nodes() const { return !replication_.around().leaders.empty(); }
-
-  void on_replicas(const ReplicaMessages& received) {
-    replication_.on_received(received, now_, outbox_);
+  void set_supports_scrub_requests(bool is_supported) {
+    context_.supports_scrub_requests = is_supported;
   }
+  [[nodiscard]] bool reaches_other_nodes() const { return !context_.connected_leaders.empty(); }
+
+  void on_replicas(const ReplicaMessages& received) { replication_.on_received(received); }
   void on_stream(const ReplicaStreamChanged& changed);
   /// The answer to the command with kIsrToken.
   void on_isr_done(const controller::CommandResult& result) { replication_.on_isr_done(result); }
@@ -101,26 +100,26 @@ class PartitionHost {
 
  private:
   struct OffsetSearch {
-    OffsetLookupRequest ask;
+    OffsetLookupRequest request;
     std::vector<storage::ReadPlan> plans;
-    bool was_end_known = true;  // when it began
+    bool was_high_watermark_current = true;  // when it began
   };
-  struct Cutting {
+  struct Truncation {
     TopicPartitionId id;
   };
   /// Who waits for the disk.
   using ColdWaiter =
-      std::variant<FetchJob, OffsetSearch, ReplicaFeed::ColdFeed, Cutting, storage::ScrubPlan>;
+      std::variant<FetchJob, OffsetSearch, ReplicaFeed::ColdFeed, Truncation, storage::ScrubPlan>;
 
-  void handle(AppendRequest ask);
-  void handle(ShardFetchRequest ask);
-  void handle(WatchRequest ask);
-  void handle(WatchCancel ask);
-  void handle(OffsetLookupRequest ask);
-  void handle(EpochEndRequest ask);
-  void handle(ProducerStateRequest ask);
-  void handle(AdvanceLogStartRequest ask);
-  void handle(ReplicaInfoRequest ask);
+  void handle(AppendRequest request);
+  void handle(ShardFetchRequest request);
+  void handle(WatchRequest request);
+  void handle(WatchCancel request);
+  void handle(OffsetLookupRequest request);
+  void handle(EpochEndRequest request);
+  void handle(ProducerStateRequest request);
+  void handle(AdvanceLogStartRequest request);
+  void handle(ReplicaInfoRequest request);
   void handle(const WriterReport& report);
   void handle(ColdDone done);
   void handle(CompactionDone done);
@@ -128,19 +127,18 @@ class PartitionHost {
   Partition* find(const TopicPartitionId& id);
   [[nodiscard]] FetchJob::Find finder();
   void publish_changes(Partition& partition);
-  void publish_damage(Partition& partition);
-  void tell(const std::vector<ReplyAddress>& askers);
+  void wake(const std::vector<ReplyAddress>& fetches);
   void remove_unassigned(const std::optional<std::set<TopicPartitionId>>& scope,
                          const std::set<TopicPartitionId>& kept,
                          const RoleElsewhere& role_elsewhere);
   void remove(const TopicPartitionId& id);
-  void go_on(FetchJob job);
+  void continue_fetch(FetchJob job);
   void resume_cold_waiter(ColdDone done);
   void finish(OffsetSearch search, Result<storage::FoundRecord> found);
   template <class Work>
   void start_cold(Work work, ColdWaiter waiter);
   void send_clients_elsewhere();
-  void report_damaged();
+  void report_corrupt_replicas();
   void maybe_scrub();
   void on_scrubbed(const storage::ScrubPlan& plan, Result<storage::ScrubStep> step);
   void publish_offline();
@@ -148,7 +146,7 @@ class PartitionHost {
   void fence(const storage::DirectoryFenced& event);
 
   const ShardIndex self_;
-  const NodeId node_;
+  PartitionContext context_;
   const std::size_t shard_count_;
   storage::ReadMemory& read_memory_;
   const std::uint64_t unwritten_bytes_max_;
@@ -162,15 +160,13 @@ class PartitionHost {
   ColdReads cold_reads_;
   std::uint64_t next_token_ = 1;
   std::map<std::uint64_t, ColdWaiter> cold_waiters_;
-  MonotonicTime next_space_retry_;
+  MonotonicTime next_second_;
   Duration retention_interval_ = std::chrono::seconds(30);  // log.retention.check.interval.ms
   MonotonicTime next_retention_;
-  Now now_;
   ShardReplication replication_;
   ShardCompaction compaction_;
   ShardScrubber scrubber_;
   IndexCache index_cache_;
-  ShardOutput& outbox_;
 };
 
 }  // namespace millrace::broker

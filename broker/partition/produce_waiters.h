@@ -15,7 +15,7 @@ struct AckProgress {
   Offset high_watermark;
 };
 
-/// Appends of one partition that are stored and wait for their acks. Owned by the Partition.
+/// Appends of one partition that are stored and wait for their acks. Owned by the LeaderRole.
 /// Each is answered exactly once.
 class ProduceWaiters {
  public:

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "broker/limits.h"
+#include "broker/partition/replica_reads.h"
 
 namespace millrace::broker {
 
@@ -14,66 +15,70 @@ bool ReplicaFeed::Node::has_room(DataClass data_class) const {
   return lanes[static_cast<std::size_t>(data_class)].under_way < size;
 }
 
-void ReplicaFeed::feed(Partition& partition, ShardOutput& outbox) {
+void ReplicaFeed::feed(Partition& partition) {
   LastRead last;
-  for (const auto& [follower, session] : partition.followers().sessions()) {
-    if (session.is_attached()) feed_one(partition, follower, last, outbox);
+  for (const auto& [follower, session] : partition.leader()->replication().followers().sessions()) {
+    if (session.is_attached()) feed_one(partition, follower, last);
   }
 }
 
-void ReplicaFeed::feed_one(Partition& partition, NodeId follower, LastRead& last,
-                           ShardOutput& outbox) {
-  const DataClass data_class = partition.followers().class_of(follower);
+void ReplicaFeed::feed_one(Partition& partition, NodeId follower, LastRead& last) {
+  if (partition.leader() == nullptr) return;
+  LeaderReplication& leader = partition.leader()->replication();
+  const DataClass data_class = leader.followers().class_of(follower);
   Node& node = nodes_[follower];
-  while (!reading_.contains({partition.id(), follower})) {
-    auto plan = partition.begin_feed(follower, kReplicaDataBytes, outbox);
+  while (!reading_.contains({partition.replica().id, follower})) {
+    auto plan = leader.plan_send(follower, kReplicaDataBytes);
     if (!plan) return;
     if (!node.has_room(data_class)) {
       Lane& lane = node.lane(data_class);
-      if (lane.in_line.insert(partition.id()).second) lane.line.push_back(partition.id());
+      if (lane.in_line.insert(partition.replica().id).second)
+        lane.line.push_back(partition.replica().id);
       return;
     }
     if (last.from != plan->from) {
       auto read = storage::read_cached(*plan, memory_);
       if (!read && read.error().code == ErrorCode::kWouldBlock) {
-        reading_.emplace(Feed(partition.id(), follower), Duration(0));
-        cold_.push_back({partition.id(), follower, std::move(*plan)});
+        reading_.emplace(Feed(partition.replica().id, follower), Duration(0));
+        cold_.push_back({partition.replica().id, follower, std::move(*plan)});
         return;
       }
       if (!read) {
-        outbox.unreadable.push_back({partition.id(), plan->from, std::move(read).error()});
+        context_.read_failures.push_back(
+            {partition.replica().id, plan->from, std::move(read).error()});
         return;
       }
       last = {plan->from, std::move(*read)};
     }
     if (last.result.bytes.empty()) return;
-    send(partition, follower, last.result, outbox);
+    send(leader, follower, last.result);
   }
 }
 
-void ReplicaFeed::send(Partition& partition, NodeId follower, const storage::ReadResult& read,
-                       ShardOutput& outbox) {
-  if (partition.send_data(follower, read, outbox))
-    nodes_[follower].lane(partition.followers().class_of(follower)).under_way += read.bytes.size();
+void ReplicaFeed::send(LeaderReplication& leader, NodeId follower,
+                       const storage::ReadResult& read) {
+  if (leader.send_records(follower, read))
+    nodes_[follower].lane(leader.followers().class_of(follower)).under_way += read.bytes.size();
 }
 
-void ReplicaFeed::on_read(const ColdFeed& cold, Result<storage::ReadResult> read,
-                          ShardOutput& outbox) {
+void ReplicaFeed::on_read(const ColdFeed& cold, Result<storage::ReadResult> read) {
   reading_.erase({cold.id, cold.follower});
   Partition* const partition = find_(cold.id);
-  if (partition == nullptr) return;
+  if (partition == nullptr || partition->leader() == nullptr) return;
+  LeaderReplication& leader = partition->leader()->replication();
   // What the follower wants now: it may have attached anew meanwhile, or the log may have changed.
-  const auto wanted = partition->begin_feed(cold.follower, kReplicaDataBytes, outbox);
+  const auto wanted = leader.plan_send(cold.follower, kReplicaDataBytes);
   if (!wanted) return;
-  const bool is_current = wanted->from == cold.plan.from && !partition->is_outdated(cold.plan);
+  const bool is_current =
+      wanted->from == cold.plan.from && !is_outdated(partition->replica(), cold.plan);
   if (is_current && !read) {
-    outbox.unreadable.push_back({cold.id, cold.plan.from, std::move(read).error()});
+    context_.read_failures.push_back({cold.id, cold.plan.from, std::move(read).error()});
     return;
   }
-  if (is_current && read->loaded) partition->keep_index(cold.plan, read->loaded);
-  if (is_current && !read->bytes.empty()) send(*partition, cold.follower, *read, outbox);
+  if (is_current && read->loaded) partition->replica().log->install(cold.plan, read->loaded);
+  if (is_current && !read->bytes.empty()) send(leader, cold.follower, *read);
   LastRead none;
-  feed_one(*partition, cold.follower, none, outbox);
+  feed_one(*partition, cold.follower, none);
 }
 
 std::vector<ReplicaFeed::Feed> ReplicaFeed::find_stalled_reads(Duration elapsed) {
@@ -85,8 +90,7 @@ std::vector<ReplicaFeed::Feed> ReplicaFeed::find_stalled_reads(Duration elapsed)
   return stalled;
 }
 
-void ReplicaFeed::on_taken(NodeId node, DataClass data_class, std::uint64_t bytes,
-                           ShardOutput& outbox) {
+void ReplicaFeed::on_taken(NodeId node, DataClass data_class, std::uint64_t bytes) {
   const auto found = nodes_.find(node);
   if (found == nodes_.end()) return;
   Lane& lane = found->second.lane(data_class);
@@ -96,7 +100,7 @@ void ReplicaFeed::on_taken(NodeId node, DataClass data_class, std::uint64_t byte
     lane.line.pop_front();
     lane.in_line.erase(id);
     LastRead none;
-    if (Partition* const partition = find_(id)) feed_one(*partition, node, none, outbox);
+    if (Partition* const partition = find_(id)) feed_one(*partition, node, none);
   }
 }
 

@@ -12,7 +12,6 @@
 
 #include "broker/partition/partition.h"
 #include "broker/replication/messages.h"
-#include "broker/shard_output.h"
 #include "storage/read_plan.h"
 
 namespace millrace::broker {
@@ -36,17 +35,19 @@ class ReplicaFeed {
     storage::ReadPlan plan;
   };
 
-  ReplicaFeed(Find find, storage::ReadMemory& memory) : find_(std::move(find)), memory_(memory) {}
+  ReplicaFeed(PartitionContext& context, Find find, storage::ReadMemory& memory)
+      : context_(context), find_(std::move(find)), memory_(memory) {}
 
   /// The window that a node told last.
   void on_window(NodeId node, const ReplicationWindow& window) { nodes_[node].window = window; }
   /// The node has done with so much data.
-  void on_taken(NodeId node, DataClass data_class, std::uint64_t bytes, ShardOutput& outbox);
+  void on_taken(NodeId node, DataClass data_class, std::uint64_t bytes);
   /// What was under way is lost, and nobody is attached any more.
   void on_stream_lost(NodeId node) { nodes_.erase(node); }
   /// Followers of the partition may have something to get.
-  void feed(Partition& partition, ShardOutput& outbox);
-  void on_read(const ColdFeed& cold, Result<storage::ReadResult> read, ShardOutput& outbox);
+  /// Requires: the replica is the leader.
+  void feed(Partition& partition);
+  void on_read(const ColdFeed& cold, Result<storage::ReadResult> read);
 
   /// Adds `elapsed` to the time of each read that waits for the disk, and returns the feeds whose
   /// read has taken kLeaderStallTime or more.
@@ -74,10 +75,10 @@ class ReplicaFeed {
     storage::ReadResult result;
   };
 
-  void feed_one(Partition& partition, NodeId follower, LastRead& last, ShardOutput& outbox);
-  void send(Partition& partition, NodeId follower, const storage::ReadResult& read,
-            ShardOutput& outbox);
+  void feed_one(Partition& partition, NodeId follower, LastRead& last);
+  void send(LeaderReplication& leader, NodeId follower, const storage::ReadResult& read);
 
+  PartitionContext& context_;
   const Find find_;
   storage::ReadMemory& memory_;
   std::map<NodeId, Node> nodes_;

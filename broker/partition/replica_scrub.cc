@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "broker/limits.h"
+#include "broker/partition/partition_context.h"
 #include "broker/planted.h"
-#include "broker/shard_output.h"
 
 namespace millrace::broker {
 
@@ -43,7 +43,7 @@ std::optional<Error> ReplicaScrub::on_step(storage::Log& log, const storage::Scr
   if (!std::exchange(is_planned_, false) || storage::ScrubPass::is_outdated(log, plan))
     return std::nullopt;
   if (!step) {
-    if (!says_unreadable(step.error()) && step.error().code != ErrorCode::kNotFound)
+    if (!is_read_failure(step.error()) && step.error().code != ErrorCode::kNotFound)
       return std::nullopt;  // such as a lack of descriptors: the step is tried again
     asked_in_ = kNoLeaderEpoch;
     return std::move(step).error();

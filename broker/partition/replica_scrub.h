@@ -9,8 +9,8 @@
 
 namespace millrace::broker {
 
-/// The passes of the scrubber over one replica. Owned by the Partition, which gives it the log with
-/// each call.
+/// The passes of the scrubber over one replica. Owned by the ReplicaRepair, which gives it the log
+/// with each call.
 ///
 /// A pass that meets damage stays where it is, also over a restart, and goes on when the damage is
 /// repaired or deleted.

@@ -23,14 +23,14 @@ void ShardCompaction::on_tick(const Partitions& partitions, Now now, ShardOutput
     next_ = now.mono + limits_.interval;  // after a start others go first
   if (!limits_.is_enabled || busy_with_ || now.mono < next_) return;
   next_ = now.mono + limits_.interval;
-  if (!std::exchange(has_saved_, true) && save_segments(partitions, now, outbox)) {
+  if (!std::exchange(has_saved_, true) && save_segments(partitions, now)) {
     next_ = now.mono + std::min<Duration>(kSaveWait, limits_.interval);
     return;
   }
   Partition* best = nullptr;
   storage::Compactable most;
   for (const auto& [id, partition] : partitions) {
-    const storage::Compactable what = partition->find_compactable(now);
+    const storage::Compactable what = partition->compaction().find_due(now);
     const bool is_better =
         best == nullptr || what.is_overdue > most.is_overdue ||
         (what.is_overdue == most.is_overdue && what.dirty_ratio > most.dirty_ratio);
@@ -40,17 +40,22 @@ void ShardCompaction::on_tick(const Partitions& partitions, Now now, ShardOutput
   }
   has_saved_ = best != nullptr;
   if (best == nullptr) return;
-  busy_with_ = best->id();
-  outbox.compactions.push_back({best->begin_compaction(most, limits_.key_map_bytes, now.wall),
-                                nullptr, limits_.bytes_per_second});
+  busy_with_ = best->replica().id;
+  storage::Log& log = *best->replica().log;
+  const LeaderRole* const leader = best->leader();
+  const Offset tombstone_limit =
+      leader != nullptr ? leader->replication().tombstone_limit() : log.log_end();
+  auto pass = std::make_unique<storage::Compaction>(
+      log.plan_compaction(most, tombstone_limit, now.wall), limits_.key_map_bytes);
+  outbox.compactions.push_back({std::move(pass), nullptr, limits_.bytes_per_second});
 }
 
-bool ShardCompaction::save_segments(const Partitions& partitions, Now now, ShardOutput& outbox) {
+bool ShardCompaction::save_segments(const Partitions& partitions, Now now) {
   bool is_any_saved = false;
   for (const auto& [id, partition] : partitions) {
-    if (!partition->save_for_compaction(now)) continue;
+    if (!partition->compaction().save_segments(now)) continue;
     is_any_saved = true;
-    for (auto& op : partition->take_ops()) outbox.writes.push_back(std::move(op));
+    partition->replica().flush_writes();
   }
   return is_any_saved;
 }
@@ -63,25 +68,28 @@ void ShardCompaction::on_done(CompactionDone done, Partition* partition, Now now
   // One that has left the node meanwhile may have come back, with another log.
   if (std::exchange(is_dropped_, false)) partition = nullptr;
   const bool is_replacement = done.next && done.next->has_value();
-  if (partition != nullptr && is_replacement && partition->replace_segments(**done.next)) {
+  const bool has_log = partition != nullptr && partition->replica().has_usable_log();
+  if (has_log && is_replacement && partition->replica().log->replace(**done.next)) {
     waiting_ = std::move(done.job);
     return;
   }
   busy_with_.reset();
   if (partition == nullptr) return;
   const bool has_failed = !done.next && done.next.error().code != ErrorCode::kShuttingDown &&
-                          partition->is_compacting(*done.job.pass);
+                          has_log &&
+                          partition->replica().log->is_compacting(done.job.pass->number());
   if (has_failed)
-    outbox.failed_compactions.push_back({partition->topic(), partition->id(), done.next.error()});
-  partition->end_compaction(*done.job.pass, has_failed ? &done.next.error() : nullptr,
-                            done.next && !is_replacement, now);
+    outbox.failed_compactions.push_back(
+        {partition->replica().topic, partition->replica().id, done.next.error()});
+  partition->compaction().on_pass_ended(*done.job.pass, has_failed ? &done.next.error() : nullptr,
+                                        done.next && !is_replacement, now);
   next_ = now.mono;  // another one may have waited
 }
 
 void ShardCompaction::after(const Partition& partition, ShardOutput& outbox) {
-  if (!waiting_ || waiting_->pass->id() != partition.id()) return;
-  if (partition.fenced()) return forget(partition.id());
-  if (partition.log()->replacing()) return;
+  if (!waiting_ || waiting_->pass->id() != partition.replica().id) return;
+  if (partition.replica().directory_error) return forget(partition.replica().id);
+  if (partition.replica().log->replacing()) return;
   outbox.compactions.push_back(std::move(*waiting_));
   waiting_.reset();
 }

@@ -48,7 +48,7 @@ class ShardCompaction {
   [[nodiscard]] const storage::Compaction::Work& work() const { return work_; }
 
  private:
-  static bool save_segments(const Partitions& partitions, Now now, ShardOutput& outbox);
+  static bool save_segments(const Partitions& partitions, Now now);
 
   CompactionLimits limits_;
   MonotonicTime next_;

@@ -1,122 +1,133 @@
 #include "broker/partition/shard_replication.h"
 
+#include "broker/limits.h"
+
 namespace millrace::broker {
 
-/// Windows belong to the node, whatever has become of the partition.
-void ShardReplication::take_credit(NodeId from, const ReplicaMessage& message,
-                                   ShardOutput& outbox) {
+LeaderReplication* ShardReplication::find_leader(const TopicPartitionId& id) const {
+  Partition* const partition = find_(id);
+  return partition != nullptr && partition->leader() != nullptr
+             ? &partition->leader()->replication()
+             : nullptr;
+}
+
+/// Credit belongs to the follower's node, so it counts even if the partition no longer exists.
+void ShardReplication::take_credit(NodeId from, const ReplicaMessage& message) {
   if (const auto* attach = std::get_if<AttachRequest>(&message)) {
     feed_.on_window(from, attach->window);
   } else if (const auto* ack = std::get_if<ReplicaAck>(&message)) {
-    if (ack->taken_bytes > 0) feed_.on_taken(from, ack->data_class, ack->taken_bytes, outbox);
+    if (ack->taken_bytes > 0) feed_.on_taken(from, ack->data_class, ack->taken_bytes);
   }
 }
 
-void ShardReplication::on_received(const ReplicaMessages& received, Now now, ShardOutput& outbox) {
+void ShardReplication::on_received(const ReplicaMessages& received) {
   for (const ReplicaMessage& message : received.messages) {
-    take_credit(received.from, message, outbox);
-    std::visit(
-        [&]<class Message>(const Message& one) {
-          if constexpr (std::is_same_v<Message, LagResponse>) {
-            return;  // for the coordinators of groups
-          } else if (Partition* const partition = find_(one.id)) {
-            partition->on_replica(received.from, one, now, outbox);
-            publish_changes_(*partition);
-          } else if constexpr (std::is_same_v<Message, AttachRequest>) {
-            outbox.replica_messages.emplace_back(
-                received.from, AttachResponse{one.id, one.leader_epoch, one.session,
-                                              AttachOutcome::kNotHere, kNoOffset, kNoLeaderEpoch});
-          } else if constexpr (std::is_same_v<Message, ReplicaData>) {
-            if (!one.batches.empty())
-              outbox.replica_messages.emplace_back(received.from, given_back(one));
-          }
-        },
-        message);
+    if (std::holds_alternative<LagResponse>(message)) continue;  // for group coordinators
+    take_credit(received.from, message);
+    if (Partition* const partition =
+            find_(std::visit([](const auto& body) { return body.id; }, message))) {
+      partition->on_replica_message(received.from, message);
+      publish_changes_(*partition);
+    } else {
+      on_unknown_partition(received.from, message);
+    }
+  }
+}
+
+void ShardReplication::on_unknown_partition(NodeId from, const ReplicaMessage& message) {
+  if (const auto* attach = std::get_if<AttachRequest>(&message)) {
+    context_.send_to_node(from, AttachResponse{attach->id, attach->leader_epoch, attach->session,
+                                               AttachOutcome::kNotHere, kNoOffset, kNoLeaderEpoch});
+  } else if (const auto* data = std::get_if<ReplicaData>(&message)) {
+    if (!data->batches.empty()) context_.send_to_node(from, credit_for_dropped(*data));
   }
 }
 
 void ShardReplication::on_stream(const ReplicaStreamChanged& changed,
-                                 const std::vector<TopicPartitionId>& ids, Now now,
-                                 ShardOutput& outbox) {
-  if (changed.is_leader && changed.is_connected) around_.leaders.insert(changed.node);
-  if (changed.is_leader && !changed.is_connected) around_.leaders.erase(changed.node);
+                                 const std::vector<TopicPartitionId>& ids) {
+  if (changed.is_leader && changed.is_connected) context_.connected_leaders.insert(changed.node);
+  if (changed.is_leader && !changed.is_connected) context_.connected_leaders.erase(changed.node);
   if (!changed.is_leader && !changed.is_connected) feed_.on_stream_lost(changed.node);
   for (const TopicPartitionId& id : ids) {
     Partition* const partition = find_(id);
-    partition->on_stream(changed, now, outbox);
+    partition->on_stream_changed(changed);
     publish_changes_(*partition);
   }
 }
 
-void ShardReplication::on_read(const ReplicaFeed::ColdFeed& cold, Result<storage::ReadResult> read,
-                               ShardOutput& outbox) {
-  feed_.on_read(cold, std::move(read), outbox);
-}
-
-void ShardReplication::after(Partition& partition, ShardOutput& outbox) {
-  const TopicPartitionId& id = partition.id();
-  const bool has_followers = partition.is_leader() && !partition.followers().sessions().empty();
-  if (has_followers) {
-    led_.insert(id);
-    feed_.feed(partition, outbox);
-    if (partition.take_moved_ends()) moved_ends_.insert(id);
+void ShardReplication::after(Partition& partition) {
+  const TopicPartitionId& id = partition.replica().id;
+  LeaderRole* const leader = partition.leader();
+  if (leader != nullptr && !leader->replication().followers().sessions().empty()) {
+    with_followers_.insert(id);
+    feed_.feed(partition);
+    if (leader->replication().take_offsets_changed()) changed_offsets_.insert(id);
   } else {
-    led_.erase(id);
+    with_followers_.erase(id);
   }
   if (partition.needs_ticks()) {
-    waiting_.insert(id);
+    ticking_.insert(id);
   } else {
-    waiting_.erase(id);
+    ticking_.erase(id);
   }
 }
 
 void ShardReplication::forget(const TopicPartitionId& id) {
-  led_.erase(id);
-  moved_ends_.erase(id);
-  waiting_.erase(id);
+  with_followers_.erase(id);
+  changed_offsets_.erase(id);
+  ticking_.erase(id);
 }
 
-void ShardReplication::on_tick(Now now, ShardOutput& outbox) {
-  for (const TopicPartitionId& id : std::exchange(moved_ends_, {}))
-    if (Partition* const partition = find_(id)) partition->send_ends(outbox);
-  const std::vector<TopicPartitionId> waiting(waiting_.begin(), waiting_.end());
-  for (const TopicPartitionId& id : waiting) {
+void ShardReplication::on_tick() {
+  for (const TopicPartitionId& id : std::exchange(changed_offsets_, {})) {
+    if (LeaderReplication* const leader = find_leader(id)) leader->send_offsets();
+  }
+  for (const TopicPartitionId& id : std::vector(ticking_.begin(), ticking_.end())) {
     Partition* const partition = find_(id);
-    partition->on_tick(now, outbox);
+    partition->on_tick();
     publish_changes_(*partition);
   }
-  if (now.mono < next_isr_check_) return;
-  discount_own_stalls(now.mono);
-  next_isr_check_ = now.mono + kIsrCheckInterval;
-  check_isrs(now.mono, outbox);
+  if (context_.now.mono < next_isr_check_) return;
+  discount_own_stalls();
+  next_isr_check_ = context_.now.mono + kIsrCheckInterval;
+  check_isrs();
 }
 
-/// Followers do not lag while they wait for this node. After a stall of the loop their
+/// Followers do not lag while they wait for this node. After a stall of the loop, their
 /// acknowledgements may still be in its mailbox.
-void ShardReplication::discount_own_stalls(MonotonicTime now) {
+void ShardReplication::discount_own_stalls() {
+  const MonotonicTime now = context_.now.mono;
+  const auto restart_lag_clock = [&](const TopicPartitionId& id, NodeId follower) {
+    if (LeaderReplication* const leader = find_leader(id))
+      leader->followers().restart_lag_clock(follower, now);
+  };
   if (now - next_isr_check_ >= kLeaderStallTime) {
-    for (const TopicPartitionId& id : led_) find_(id)->restart_lag_clock(kNoNode, now);
+    for (const TopicPartitionId& id : with_followers_) restart_lag_clock(id, kNoNode);
   }
-  for (const auto& [id, follower] : feed_.find_stalled_reads(kIsrCheckInterval)) {
-    if (Partition* const partition = find_(id)) partition->restart_lag_clock(follower, now);
-  }
+  for (const auto& [id, follower] : feed_.find_stalled_reads(kIsrCheckInterval))
+    restart_lag_clock(id, follower);
 }
 
-void ShardReplication::check_isrs(MonotonicTime now, ShardOutput& outbox) {
-  for (const TopicPartitionId& id : led_) {
-    if (auto change = find_(id)->propose_isr(now)) isr_requests_.add(std::move(*change));
+void ShardReplication::check_isrs() {
+  for (const TopicPartitionId& id : with_followers_) {
+    Partition& partition = *find_(id);
+    if (partition.leader() == nullptr || partition.is_handing_over()) continue;
+    if (auto change =
+            partition.leader()->replication().propose_isr(partition.repair().has_corruption()))
+      isr_requests_.add(std::move(*change));
   }
-  const auto self = around_.brokers.find(self_);
-  if (self == around_.brokers.end()) return;
-  if (auto command = isr_requests_.take_command(self_, self->second.epoch))
-    outbox.commands.emplace_back(kIsrToken, controller::Command{std::move(*command)});
+  const auto self = context_.brokers.find(context_.node);
+  if (self == context_.brokers.end()) return;
+  if (auto command = isr_requests_.take_command(context_.node, self->second.epoch))
+    context_.output.commands.emplace_back(kIsrToken, controller::Command{std::move(*command)});
 }
 
 void ShardReplication::on_isr_done(const controller::CommandResult& result) {
-  for (const auto& answer : isr_requests_.on_done(result)) {
-    Partition* const partition = find_(answer.id);
+  for (const IsrChangeResult& change : isr_requests_.on_done(result)) {
+    Partition* const partition = find_(change.id);
     if (partition == nullptr) continue;
-    partition->on_isr_answer(answer);
+    if (LeaderRole* const leader = partition->leader())
+      leader->replication().followers().on_answer(change);
     publish_changes_(*partition);
   }
 }

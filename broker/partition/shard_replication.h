@@ -5,70 +5,56 @@
 #include <string>
 #include <vector>
 
-#include "broker/limits.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/replica_feed.h"
 #include "broker/replication/isr_requests.h"
-#include "broker/replication/messages.h"
-#include "broker/shard_output.h"
 
 namespace millrace::broker {
 
-/// What the partitions of one shard share in replication: brings them what other nodes say, sends
-/// their followers what they lack, and asks the controller for other in-sync replicas. Owned by the
-/// PartitionHost; `publish_changes` is its function that passes on what a partition wants done.
+/// The replication work that spans the partitions of one shard. It routes the messages of other
+/// nodes to the partitions, sends records to followers (ReplicaFeed), and collects ISR changes into
+/// commands for the controller. Owned by the PartitionHost.
 class ShardReplication {
  public:
   using PublishChanges = std::function<void(Partition&)>;
 
-  ShardReplication(NodeId self, ReplicaFeed::Find find, PublishChanges publish_changes,
-                   storage::ReadMemory& memory, Duration lag_max)
-      : self_(self),
+  /// Calls `publish_changes` after it has passed an event to a partition. The references outlive
+  /// this object.
+  ShardReplication(PartitionContext& context, ReplicaFeed::Find find,
+                   PublishChanges publish_changes, storage::ReadMemory& memory)
+      : context_(context),
         find_(find),
         publish_changes_(std::move(publish_changes)),
-        feed_(std::move(find), memory) {
-    around_.isr_limits = {lag_max, kReplicaStallMax};
-  }
+        feed_(context, std::move(find), memory) {}
 
-  [[nodiscard]] const ReplicaSurroundings& around() const { return around_; }
-  void set_brokers(BrokerStates brokers) { around_.brokers = std::move(brokers); }
-  void set_isolated(bool is_isolated) { around_.is_isolated = is_isolated; }
-  void set_disk_slow(bool is_slow, bool is_stepping_down) {
-    around_.is_disk_slow = is_slow;
-    around_.is_stepping_down = is_stepping_down;
-  }
-  void set_knows_scrub_asks(bool knows) { around_.knows_scrub_asks = knows; }
-
-  void on_received(const ReplicaMessages& received, Now now, ShardOutput& outbox);
+  void on_received(const ReplicaMessages& received);
   /// `ids` are all partitions of the shard.
-  void on_stream(const ReplicaStreamChanged& changed, const std::vector<TopicPartitionId>& ids,
-                 Now now, ShardOutput& outbox);
+  void on_stream(const ReplicaStreamChanged& changed, const std::vector<TopicPartitionId>& ids);
   void on_isr_done(const controller::CommandResult& result);
-  void on_read(const ReplicaFeed::ColdFeed& cold, Result<storage::ReadResult> read,
-               ShardOutput& outbox);
 
-  /// Something happened to the partition.
-  void after(Partition& partition, ShardOutput& outbox);
+  /// To be called after every event of a partition. Sends its new records to the followers.
+  void after(Partition& partition);
   void forget(const TopicPartitionId& id);
-  void on_tick(Now now, ShardOutput& outbox);
+  void on_tick();
 
-  std::vector<ReplicaFeed::ColdFeed> take_cold() { return feed_.take_cold(); }
-  [[nodiscard]] std::string describe() const { return feed_.describe(); }
+  [[nodiscard]] ReplicaFeed& feed() { return feed_; }
 
  private:
-  void take_credit(NodeId from, const ReplicaMessage& message, ShardOutput& outbox);
-  void discount_own_stalls(MonotonicTime now);
-  void check_isrs(MonotonicTime now, ShardOutput& outbox);
+  /// Returns null unless this node leads the partition.
+  LeaderReplication* find_leader(const TopicPartitionId& id) const;
+  void take_credit(NodeId from, const ReplicaMessage& message);
+  void on_unknown_partition(NodeId from, const ReplicaMessage& message);
+  void discount_own_stalls();
+  void check_isrs();
 
-  const NodeId self_;
+  PartitionContext& context_;
   const ReplicaFeed::Find find_;
   const PublishChanges publish_changes_;
-  ReplicaSurroundings around_;
   ReplicaFeed feed_;
   IsrRequests isr_requests_;
-  std::set<TopicPartitionId> led_;         // here, with followers
-  std::set<TopicPartitionId> moved_ends_;  // whose followers may not know them yet
-  std::set<TopicPartitionId> waiting_;     // for their leader, or for another one to lead
+  std::set<TopicPartitionId> with_followers_;  // the partitions that this node leads and replicates
+  std::set<TopicPartitionId> changed_offsets_;  // see LeaderReplication::take_offsets_changed()
+  std::set<TopicPartitionId> ticking_;          // see Partition::needs_ticks()
   MonotonicTime next_isr_check_;
 };
 

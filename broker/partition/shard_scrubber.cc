@@ -31,12 +31,12 @@ ScrubLimits ScrubLimits::from(const Settings& settings, std::size_t shard_count)
               static_cast<double>(shard_count)};
 }
 
-bool ShardScrubber::is_due(const Partition& partition, Now now) const {
-  if (!partition.can_be_scrubbed()) return false;
-  if (partition.is_scrub_urgent()) return true;
+bool ShardScrubber::is_due(Partition& partition, Now now) const {
+  if (!partition.repair().can_be_scrubbed()) return false;
+  if (partition.repair().is_scrub_urgent()) return true;
   const Duration delay = std::min<Duration>(kScrubStartDelay, limits_.interval / 10);
   if (limits_.interval == Duration(0) || now.mono < *started_at_ + delay) return false;
-  const storage::ScrubProgress& progress = partition.log()->scrub_progress();
+  const storage::ScrubProgress& progress = partition.replica().log->scrub_progress();
   if (progress.begun != kNoTimestamp || progress.completed == kNoTimestamp) return true;
   // A time in the future is from a clock that was wrong.
   const std::int64_t half_ms = limits_.interval / 2 / std::chrono::milliseconds(1);
@@ -49,11 +49,11 @@ void ShardScrubber::look_for_due(const Partitions& partitions, Now now) {
   double bytes = 0;
   bool is_urgent = false;
   for (const auto& [id, partition] : partitions) {
-    bytes += static_cast<double>(partition->bytes());
+    if (const auto& log = partition->replica().log) bytes += static_cast<double>(log->bytes());
     if (!is_due(*partition, now)) continue;
-    is_urgent = is_urgent || partition->is_scrub_urgent();
-    due.emplace_back(!partition->is_scrub_urgent(), partition->log()->scrub_progress().completed,
-                     id);
+    is_urgent = is_urgent || partition->repair().is_scrub_urgent();
+    due.emplace_back(!partition->repair().is_scrub_urgent(),
+                     partition->replica().log->scrub_progress().completed, id);
   }
   const auto end = due.begin() + static_cast<std::ptrdiff_t>(std::min(due.size(), kDueReplicasMax));
   std::partial_sort(due.begin(), end, due.end());
@@ -65,8 +65,7 @@ void ShardScrubber::look_for_due(const Partitions& partitions, Now now) {
     pace_ = std::min(pace_, std::max(kScrubPaceMin, 2 * bytes / Seconds(limits_.interval).count()));
 }
 
-std::optional<storage::ScrubPlan> ShardScrubber::next_step(const Partitions& partitions, Now now,
-                                                           ShardOutput& outbox) {
+std::optional<storage::ScrubPlan> ShardScrubber::next_step(const Partitions& partitions, Now now) {
   if (!started_at_) started_at_ = credited_at_ = now.mono;
   if (now.mono >= next_look_) look_for_due(partitions, now);
   const Seconds passed = now.mono - std::exchange(credited_at_, now.mono);
@@ -75,8 +74,8 @@ std::optional<storage::ScrubPlan> ShardScrubber::next_step(const Partitions& par
   for (; !due_.empty(); due_.pop_front()) {
     const auto found = partitions.find(due_.front());
     if (found == partitions.end() || !is_due(*found->second, now)) continue;
-    auto plan = found->second->plan_scrub(now);
-    for (auto& op : found->second->take_ops()) outbox.writes.push_back(std::move(op));
+    auto plan = found->second->repair().plan_scrub();
+    found->second->replica().flush_writes();
     is_step_out_ = plan.has_value();
     if (plan) return plan;
   }

@@ -30,8 +30,7 @@ class ShardScrubber {
   void set_limits(const ScrubLimits& limits) { limits_ = limits; }
 
   /// The step to begin now, if any. To be called with every tick and after on_step().
-  std::optional<storage::ScrubPlan> next_step(const Partitions& partitions, Now now,
-                                              ShardOutput& outbox);
+  std::optional<storage::ScrubPlan> next_step(const Partitions& partitions, Now now);
   void on_step(const Result<storage::ScrubStep>& step);
 
   /// Since the start.
@@ -39,7 +38,7 @@ class ShardScrubber {
 
  private:
   void look_for_due(const Partitions& partitions, Now now);
-  [[nodiscard]] bool is_due(const Partition& partition, Now now) const;
+  [[nodiscard]] bool is_due(Partition& partition, Now now) const;
 
   ScrubLimits limits_;
   std::optional<MonotonicTime> started_at_;

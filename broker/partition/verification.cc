@@ -7,11 +7,11 @@
 
 namespace millrace::broker {
 
-bool Verification::has_room() const {
+bool TransactionVerification::has_room() const {
   return parked_bytes_ < kUnverifiedBytesMax;
 }
 
-void Verification::ask(Line& line) {
+void TransactionVerification::ask(Line& line) {
   const AppendRequest& first = line.parked.front();
   line.question = SessionNumber(++last_question_);
   questions_.push_back({line.question,
@@ -19,7 +19,7 @@ void Verification::ask(Line& line) {
                         {first.batch.header.producer_id, first.batch.header.producer_epoch}});
 }
 
-void Verification::park(AppendRequest batch, MonotonicTime now) {
+void TransactionVerification::park(AppendRequest batch, MonotonicTime now) {
   Line& line = lines_[batch.batch.header.producer_id];
   parked_bytes_ += batch.batch.bytes.size();
   line.parked.push_back(std::move(batch));
@@ -28,11 +28,12 @@ void Verification::park(AppendRequest batch, MonotonicTime now) {
   ask(line);
 }
 
-void Verification::ask_again(ProducerId producer) {
+void TransactionVerification::ask_again(ProducerId producer) {
   if (const auto found = lines_.find(producer); found != lines_.end()) ask(found->second);
 }
 
-std::vector<AppendRequest> Verification::take_answered(SessionNumber number, MonotonicTime now) {
+std::vector<AppendRequest> TransactionVerification::take_answered(SessionNumber number,
+                                                                  MonotonicTime now) {
   const auto found =
       std::ranges::find(lines_, number, [](const auto& each) { return each.second.question; });
   if (found == lines_.end()) return {};
@@ -53,7 +54,7 @@ std::vector<AppendRequest> Verification::take_answered(SessionNumber number, Mon
   return answered;
 }
 
-std::vector<AppendRequest> Verification::take_expired(MonotonicTime now) {
+std::vector<AppendRequest> TransactionVerification::take_expired(MonotonicTime now) {
   std::erase_if(refused_, [&](const auto& each) { return each.second.until <= now; });
   std::vector<AppendRequest> expired;
   for (auto at = lines_.begin(); at != lines_.end();) {
@@ -65,13 +66,13 @@ std::vector<AppendRequest> Verification::take_expired(MonotonicTime now) {
   return expired;
 }
 
-void Verification::note_refused(const kafka::BatchHeader& header, MonotonicTime now) {
+void TransactionVerification::note_refused(const kafka::BatchHeader& header, MonotonicTime now) {
   if (overtakes_refused(header)) return;
   refused_[header.producer_id] = {header.producer_epoch, header.base_sequence,
                                   now + kRefusedSequenceMemory};
 }
 
-bool Verification::overtakes_refused(const kafka::BatchHeader& header) const {
+bool TransactionVerification::overtakes_refused(const kafka::BatchHeader& header) const {
   const auto found = refused_.find(header.producer_id);
   return found != refused_.end() && found->second.epoch == header.producer_epoch &&
          found->second.sequence < header.base_sequence;

@@ -13,12 +13,12 @@ namespace millrace::broker {
 
 /// The transactional batches of one partition that wait until their coordinator confirms that the
 /// partition belongs to the transaction (KIP-890). Without that, a batch that was delayed past the
-/// abort would open a transaction that nobody ends. Owned by the Partition.
+/// abort would open a transaction that nobody ends. Owned by the LeaderRole.
 ///
 /// Invariants:
 ///  1. A producer's batches leave in the order of their arrival.
 ///  2. One question is under way for each producer that has any: about the epoch of its first one.
-class Verification {
+class TransactionVerification {
  public:
   /// What to ask the coordinator of the claim.
   struct Question {

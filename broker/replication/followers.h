@@ -42,7 +42,7 @@ struct LeaderEnds {
 };
 
 /// The replicas of one partition as its leader sees them, in one leader epoch: who is attached, who
-/// has what, who is in sync. Owned by the Partition while it leads.
+/// has what, who is in sync. Owned by LeaderReplication.
 ///
 /// Invariants: those of ReplicaSet, and
 ///  1. What a follower acknowledged counts only for the incarnation that is registered.
@@ -69,7 +69,8 @@ class Followers {
   // From the leader's own log.
   /// The leader has written records from `written_end` on.
   void on_write(Offset written_end, MonotonicTime now);
-  /// See Partition::restart_lag_clock().
+  /// The leader has kept the follower waiting, so its lag counts from `now`. kNoNode: all
+  /// followers.
   void restart_lag_clock(NodeId follower, MonotonicTime now);
   void on_own_end(Offset acked_end) { replicas_.advance(self_, acked_end); }
 

@@ -407,7 +407,7 @@ TEST_CASE("produce: a full disk refuses, reads go on, and space heals it") {
   REQUIRE(produce(broker, {.id = id}).error_code == KafkaError::kKafkaStorageError);
   REQUIRE(sim::batches_in(sim::fetch(broker, {.id = id}).records).size() == 1);
   broker.disk().set_capacity(std::nullopt);
-  broker.pass(kNoSpaceRetry + std::chrono::milliseconds(100));
+  broker.pass(std::chrono::milliseconds(1100));
   REQUIRE(produce(broker, {.id = id}).base_offset == Offset(1));
 }
 

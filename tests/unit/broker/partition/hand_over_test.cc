@@ -98,15 +98,15 @@ TEST_CASE("a replica that comes back while it is moved away gets a new directory
 
 TEST_CASE("a leader that stops knows when its followers have everything") {
   Unreplicated group;
-  REQUIRE(group.replica(kOne).awaits_followers());
+  REQUIRE(group.partition(kOne).awaits_followers());
   group.slow_links.clear();
   group.settle();
-  REQUIRE_FALSE(group.replica(kOne).awaits_followers());
+  REQUIRE_FALSE(group.partition(kOne).awaits_followers());
   group.slow_links = {kTwo};
   group.append("c", 1);
   group.settle();
   group.set_connected(kOne, kTwo, false);
-  REQUIRE_FALSE(group.replica(kOne).awaits_followers());  // nobody is there to get it
+  REQUIRE_FALSE(group.partition(kOne).awaits_followers());  // nobody is there to get it
 }
 
 TEST_CASE("a second change of leader waits for one that is under way") {

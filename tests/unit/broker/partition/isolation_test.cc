@@ -44,13 +44,13 @@ TEST_CASE("a leader that may be replaced does not deny an epoch that a client ha
   group.settle();
   const EpochEndRequest later{
       {}, 0, ReplicaGroup::id(), kNoLeaderEpoch, LeaderEpoch(group.role.leader_epoch.value() + 1)};
-  REQUIRE_FALSE(group.replica(kOne).end_of_epoch(later).error);
+  REQUIRE_FALSE(group.partition(kOne).end_of_epoch(later).error);
   if (GENERATE(false, true)) {
     group.set_isolated(kOne, true);
   } else {
     group.set_connected(kOne, kTwo, false);
   }
-  REQUIRE_SAME_CODE(group.replica(kOne).end_of_epoch(later).error->code,
+  REQUIRE_SAME_CODE(group.partition(kOne).end_of_epoch(later).error->code,
                     ErrorCode::kUnknownLeaderEpoch);
 }
 

@@ -75,7 +75,7 @@ void ReplicaGroup::start(NodeId id) {
   node.host = std::make_unique<PartitionHost>(kShard, id, 1, *node.output, memory_,
                                               std::chrono::seconds(5));
   node.host->set_limits(std::chrono::seconds(30), {}, {.bytes_per_second = 1e8});
-  node.host->set_knows_scrub_asks(true);
+  node.host->set_supports_scrub_requests(true);
   auto log = open_log(node);
   auto journal = storage::Journal::create(*node.disk, kRoot, kJournalBytes);
   must(journal);
@@ -90,7 +90,7 @@ void ReplicaGroup::start(NodeId id) {
 
 void ReplicaGroup::stop(NodeId id, bool power_cut) {
   Node& node = nodes_.at(id);
-  const storage::Log& log = *replica(id).log();
+  const storage::Log& log = *replica(id).log;
   node.recorded_end = log.durable_end();
   node.log_start = log.log_start();
   node.host.reset();
@@ -327,7 +327,7 @@ void ReplicaGroup::pass(std::chrono::milliseconds time) {
   }
 }
 
-const Partition& ReplicaGroup::replica(NodeId node) const {
+Partition& ReplicaGroup::partition(NodeId node) const {
   return *nodes_.at(node).host->partitions().at(id());
 }
 
@@ -336,8 +336,7 @@ bool ReplicaGroup::has_replica(NodeId node) const {
 }
 
 std::string ReplicaGroup::values(NodeId id) {
-  // plan_read keeps nothing but which index was used last.
-  auto& log = const_cast<storage::Log&>(*replica(id).log());
+  storage::Log& log = *replica(id).log;
   std::string values;
   for (Offset from = log.log_start();;) {
     const auto plan = log.plan_read(from, log.written_end(), 1);

@@ -82,7 +82,8 @@ class ReplicaGroup {
   std::set<NodeId> slow_links;  // what is sent to them stays under way
   sim::SimFileSystem& disk(NodeId node) { return *nodes_.at(node).disk; }
 
-  [[nodiscard]] const Partition& replica(NodeId node) const;
+  [[nodiscard]] Partition& partition(NodeId node) const;
+  [[nodiscard]] const LocalReplica& replica(NodeId node) const { return partition(node).replica(); }
   [[nodiscard]] bool has_replica(NodeId node) const;
   /// First bytes of the values of all records in order, as the node's log has them.
   std::string values(NodeId node);

@@ -9,7 +9,7 @@ using std::chrono::seconds;
 
 void require_same(ReplicaGroup& group, const std::string& values) {
   for (const NodeId node : {kOne, kTwo, kThree}) {
-    INFO("node " << node.value() << "\n" << group.replica(node).describe());
+    INFO("node " << node.value() << "\n" << group.partition(node).describe());
     REQUIRE(group.values(node) == values);
   }
 }
@@ -21,7 +21,7 @@ TEST_CASE("an acknowledged record is durable on every in-sync replica") {
   REQUIRE(group.is_acked(token));
   require_same(group, "a");
   for (const NodeId node : {kOne, kTwo, kThree})
-    REQUIRE(group.replica(node).log()->durable_end() == Offset(1));
+    REQUIRE(group.replica(node).log->durable_end() == Offset(1));
 }
 
 TEST_CASE("acks=all waits for an in-sync replica whose disk is slow, acks=1 does not") {
@@ -32,7 +32,7 @@ TEST_CASE("acks=all waits for an in-sync replica whose disk is slow, acks=1 does
   group.settle();
   REQUIRE_FALSE(group.answers.contains(all));
   REQUIRE(group.is_acked(one));
-  REQUIRE(group.replica(kOne).high_watermark() == Offset(0));
+  REQUIRE(group.replica(kOne).high_watermark == Offset(0));
   group.slow_disks.clear();
   group.settle();
   REQUIRE(group.is_acked(all));
@@ -177,7 +177,7 @@ TEST_CASE("a follower behind the leader's log start begins anew there") {
   group.settle();
   group.start(kThree);
   group.pass(milliseconds(500));
-  REQUIRE(group.replica(kThree).log()->log_start() == Offset(3));
+  REQUIRE(group.replica(kThree).log->log_start() == Offset(3));
   require_same(group, "d");
 }
 
@@ -196,7 +196,7 @@ TEST_CASE("a follower begins anew with the whole batch that holds the leader's l
   group.publish();
   group.pass(milliseconds(500));
   REQUIRE(group.values(kThree) == "ab");
-  REQUIRE(group.replica(kThree).log()->log_start() == Offset(5));
+  REQUIRE(group.replica(kThree).log->log_start() == Offset(5));
   REQUIRE(group.role.isr.size() == 3);
   REQUIRE(group.refused.empty());
 }
@@ -208,7 +208,7 @@ TEST_CASE("a follower's log starts where its leader's does") {
   group.delete_records(Offset(2));
   group.pass(milliseconds(100));
   for (const NodeId node : {kTwo, kThree})
-    REQUIRE(group.replica(node).log()->log_start() == Offset(2));
+    REQUIRE(group.replica(node).log->log_start() == Offset(2));
 }
 
 TEST_CASE("records count as deleted when no replica that may lead has them") {
@@ -218,14 +218,14 @@ TEST_CASE("records count as deleted when no replica that may lead has them") {
   group.slow_links = {kThree};
   const auto token = group.delete_records(Offset(2));
   group.settle();
-  REQUIRE(group.replica(kTwo).log()->log_start() == Offset(2));
+  REQUIRE(group.replica(kTwo).log->log_start() == Offset(2));
   REQUIRE_FALSE(group.deletions.contains(token));
   SECTION("it hears of it") {
     group.slow_links.clear();
     group.settle();
     REQUIRE_FALSE(group.deletions.at(token).error);
     REQUIRE(group.deletions.at(token).log_start == Offset(2));
-    REQUIRE(group.replica(kThree).log()->log_start() == Offset(2));
+    REQUIRE(group.replica(kThree).log->log_start() == Offset(2));
   }
   SECTION("it is down: it may not lead before it has caught up") {
     group.stop(kThree, false);
@@ -258,12 +258,12 @@ TEST_CASE("a follower deletes no record before it is durable") {
   group.pass(milliseconds(2000));  // the others go on without it
   group.delete_records(Offset(2));
   group.pass(milliseconds(100));
-  REQUIRE(group.replica(kTwo).log()->log_start() == Offset(2));
-  REQUIRE(group.replica(kThree).log()->log_start() == Offset(0));
-  REQUIRE(group.replica(kThree).log()->durable_end() == Offset(0));
+  REQUIRE(group.replica(kTwo).log->log_start() == Offset(2));
+  REQUIRE(group.replica(kThree).log->log_start() == Offset(0));
+  REQUIRE(group.replica(kThree).log->durable_end() == Offset(0));
   group.slow_disks.clear();
   group.pass(milliseconds(100));
-  REQUIRE(group.replica(kThree).log()->log_start() == Offset(2));
+  REQUIRE(group.replica(kThree).log->log_start() == Offset(2));
 }
 
 TEST_CASE("a follower compacts only what is committed") {
@@ -277,11 +277,11 @@ TEST_CASE("a follower compacts only what is committed") {
   group.stop(kTwo, false);
   group.start(kTwo);  // all its segments are complete on the disk now
   group.pass(milliseconds(100));
-  const Partition& follower = group.replica(kTwo);
-  REQUIRE(follower.log()->log_end() == Offset(6));
-  REQUIRE(follower.high_watermark().value() == 3);
+  Partition& follower = group.partition(kTwo);
+  REQUIRE(follower.replica().log->log_end() == Offset(6));
+  REQUIRE(follower.replica().high_watermark.value() == 3);
   const Now later{MonotonicTime(seconds(2'000)), TimestampMs(1'700'000'999'000)};
-  REQUIRE(follower.find_compactable(later).segments == 3);
+  REQUIRE(follower.compaction().find_due(later).segments == 3);
 }
 
 TEST_CASE("a leader that names a wrong end costs a follower nothing that is committed") {

@@ -16,7 +16,7 @@ AppendRequest batch(std::int16_t epoch, std::int32_t sequence, std::size_t bytes
 }
 
 TEST_CASE("an answer releases the batches of the epoch that it is about, in order") {
-  Verification verification;
+  TransactionVerification verification;
   for (const auto& ask : {batch(1, 0), batch(1, 1), batch(2, 0)}) verification.park(ask, {});
   const auto first = verification.take_questions();
   REQUIRE(first.size() == 1);
@@ -32,7 +32,7 @@ TEST_CASE("an answer releases the batches of the epoch that it is about, in orde
 }
 
 TEST_CASE("parked batches are bounded in bytes and time") {
-  Verification verification;
+  TransactionVerification verification;
   const AppendRequest large = batch(1, 0, 1 << 19);
   while (verification.has_room()) verification.park(large, {});
   const MonotonicTime end = MonotonicTime() + kVerificationTimeMax;
@@ -42,7 +42,7 @@ TEST_CASE("parked batches are bounded in bytes and time") {
 }
 
 TEST_CASE("a batch does not overtake a new producer's first one that was refused") {
-  Verification verification;
+  TransactionVerification verification;
   for (const std::int32_t sequence : {4, 5})
     verification.note_refused(batch(1, sequence).batch.header, {});
   REQUIRE(verification.overtakes_refused(batch(1, 5).batch.header));

@@ -1,4 +1,4 @@
-#include "broker/partition/known_readers.h"
+#include "broker/partition/group_offset_tracker.h"
 
 #include "broker/limits.h"
 #include "tests/support/catch.h"
@@ -8,18 +8,18 @@ namespace {
 
 TEST_CASE("what all groups have read counts, and a silent coordinator's group has read nothing") {
   const MonotonicTime begin{};
-  KnownReaders readers;
+  GroupOffsetTracker readers;
   REQUIRE(readers.read_end({}, begin) == Offset(INT64_MAX));
   REQUIRE(readers.read_end({"a"}, begin) == Offset(0));
-  readers.on_told("a", Offset(10), begin);
-  readers.on_told("b", Offset(7), begin + kGroupProgressAgeMax);
+  readers.on_reported("a", Offset(10), begin);
+  readers.on_reported("b", Offset(7), begin + kGroupProgressAgeMax);
   REQUIRE(readers.read_end({"a"}, begin) == Offset(10));
   REQUIRE(readers.read_end({"a", "b"}, begin + kGroupProgressAgeMax) == Offset(7));
   REQUIRE(readers.read_end({"a", "b", "c"}, begin + kGroupProgressAgeMax) == Offset(0));
   const MonotonicTime later = begin + kGroupProgressAgeMax + std::chrono::seconds(1);
   REQUIRE(readers.read_end({"a", "b"}, later) == Offset(0));
   REQUIRE(readers.read_end({"b"}, later) == Offset(7));
-  readers.forget();
+  readers = {};
   REQUIRE(readers.read_end({"b"}, later) == Offset(0));
 }
 

@@ -1,0 +1,59 @@
+#include "broker/partition/compaction_schedule.h"
+
+#include <algorithm>
+
+#include "broker/limits.h"
+
+namespace millrace::broker {
+
+storage::Compactable CompactionSchedule::find_due(Now now) const {
+  if (!replica_.has_usable_log() || now.mono < next_pass_) return {};
+  const storage::Log& log = *replica_.log;
+  const auto found = log.compactable(now.wall, replica_.high_watermark);
+  const bool lacks_space =
+      log.refusal() || (last_error_ && last_error_->code == ErrorCode::kNoSpace);
+  const bool is_due = found.is_due(log.config()) || (lacks_space && found.dirty_ratio > 0);
+  return is_due ? found : storage::Compactable{};
+}
+
+bool CompactionSchedule::save_segments(Now now) {
+  return replica_.has_usable_log() && now.mono >= next_pass_ &&
+         replica_.log->save_for_compaction(now.wall, replica_.high_watermark);
+}
+
+void CompactionSchedule::on_pass_ended(const storage::Compaction& pass, const Error* error,
+                                       bool is_complete, Now now) {
+  if (!replica_.has_usable_log()) return;
+  replica_.log->end_compaction(pass.number(), is_complete ? pass.end() : kNoOffset, now.wall);
+  if (error != nullptr) {
+    last_error_ = *error;
+    if (pass.unreadable())
+      repair_.on_read_failure(std::max(*pass.unreadable(), replica_.log->log_start()), *error);
+    if (error->code == ErrorCode::kNoSpace) {
+      next_pass_ = now.mono + kCompactionSpaceRetry;
+      return;
+    }
+    // The delay grows, because each attempt reads everything before the corrupt batch again.
+    next_pass_ = now.mono + kCompactionRetry * (1U << std::min(consecutive_failures_, 6U));
+    ++consecutive_failures_;
+  } else if (is_complete) {
+    last_error_.reset();
+    consecutive_failures_ = 0;
+  }
+}
+
+void CompactionSchedule::on_truncated() {
+  last_error_.reset();
+  consecutive_failures_ = 0;
+  next_pass_ = {};
+}
+
+std::optional<CompactionStats> CompactionSchedule::stats() const {
+  if (!replica_.log || !replica_.log->config().compacts) return std::nullopt;
+  const storage::Log& log = *replica_.log;
+  const Offset end = std::max(log.compaction().compacted_end(), log.log_start());
+  return CompactionStats{end, log.dirty_ratio(replica_.high_watermark),
+                         last_error_ ? last_error_->message : ""};
+}
+
+}  // namespace millrace::broker

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "broker/partition/replica_repair.h"
+
+namespace millrace::broker {
+
+/// Decides when one replica is due for compaction, and delays the next pass after a failed one.
+/// Every replica compacts its own log; ShardCompaction runs the passes. Owned by the Partition.
+class CompactionSchedule {
+ public:
+  /// Both arguments outlive the schedule.
+  CompactionSchedule(LocalReplica& replica, ReplicaRepair& repair)
+      : replica_(replica), repair_(repair) {}
+
+  /// Returns the segments to compact; none if no pass is due.
+  [[nodiscard]] storage::Compactable find_due(Now now) const;
+  /// See storage::Log::save_for_compaction().
+  bool save_segments(Now now);
+  /// `error` is null unless the pass has failed. `is_complete` says whether it has reached its end.
+  void on_pass_ended(const storage::Compaction& pass, const Error* error, bool is_complete,
+                     Now now);
+  /// The records that made the last pass fail may be gone.
+  void on_truncated();
+
+  /// Returns nothing for a topic that is not compacted.
+  [[nodiscard]] std::optional<CompactionStats> stats() const;
+
+ private:
+  LocalReplica& replica_;
+  ReplicaRepair& repair_;
+  std::optional<Error> last_error_;
+  std::uint32_t consecutive_failures_ = 0;
+  MonotonicTime next_pass_;
+};
+
+}  // namespace millrace::broker

@@ -1,0 +1,145 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+
+#include "broker/partition/local_replica.h"
+#include "storage/truncation.h"
+
+namespace millrace::broker {
+
+/// Returns the acknowledgement that gives the leader its credit back for data that is dropped.
+inline ReplicaAck credit_for_dropped(const ReplicaData& data) {
+  return {data.id,   data.leader_epoch, data.session,
+          kNoOffset, data.data_class,   data.batches.size()};
+}
+
+/// The state of a follower that has to survive a time as the leader. Owned by the Partition.
+struct FollowerHistory {
+  SessionNumber session{0};        // of the last AttachRequest
+  bool has_room = true;            // false after the disk was found full
+  std::optional<Offset> locating;  // the offset of the truncation that the I/O pool is locating
+  std::uint64_t received_bytes =
+      0;  // since the high watermark last advanced; estimates its next advance
+};
+
+/// The state that a replica has only while it is not the leader: its session with the leader. The
+/// follower attaches, truncates what the leader does not have, appends what arrives, and
+/// acknowledges what is durable. Owned by the Partition.
+///
+///   waiting -> attaching -> following
+///      ^           |-> truncating -> waiting      (the log diverges from the leader's)
+///      |           |-> restarting -> waiting      (the leader's log starts after this log's end)
+///      +-- the stream is lost, the disk is full, or the data does not continue the log
+///
+/// Invariants:
+///  1. While the replica is in the ISR or the ELR, it never truncates below its high watermark,
+///     whatever the leader says.
+///  2. It appends only data of the current session that begins at its log end offset.
+///  3. It attaches only when all its records are written and its last truncation is durable.
+///  4. It returns the credit for every byte that arrives exactly once.
+class FollowerRole {
+ public:
+  struct Leader {
+    NodeId node = kNoNode;  // kNoNode: the partition has no leader
+    LeaderEpoch epoch = kNoLeaderEpoch;
+    bool is_connected = false;
+  };
+
+  /// Both arguments outlive the role.
+  FollowerRole(LocalReplica& replica, FollowerHistory& history)
+      : replica_(replica), context_(replica.context), history_(history) {}
+
+  /// Ends the session with the previous leader, and follows `leader` with this broker epoch.
+  void follow(const Leader& leader, BrokerEpoch broker_epoch);
+  void on_stream(bool is_connected);
+
+  /// Acknowledges progress, follows the leader's log start offset, and attaches or truncates if
+  /// that is due. To be called after every event and every tick. Requires: the log is usable.
+  void advance();
+
+  // These three require a usable log.
+  void on_attach_response(const AttachResponse& response);
+  void on_data(const ReplicaData& data);
+  /// The I/O pool has located the truncation at offset `located` that advance() requested.
+  void on_truncation_located(std::optional<Offset> located, Result<storage::Cut> cut);
+
+  /// A truncation or a reset of the log is durable.
+  void on_truncated();
+  /// The disk is full, and the log has dropped the records that it could not write.
+  void on_write_failed();
+  /// The disk may have room again.
+  void on_room();
+
+  [[nodiscard]] const Leader& leader() const { return leader_; }
+  /// Whether corruption prevents the truncation that the leader requires, so that the follower
+  /// cannot attach in this leader epoch.
+  [[nodiscard]] bool is_truncation_blocked() const { return is_truncation_blocked_; }
+  /// Whether the follower waits neither for the leader nor for the disk.
+  [[nodiscard]] bool is_idle() const { return state_ == State::kWaiting; }
+  /// Whether a timeout is running.
+  [[nodiscard]] bool needs_ticks() const {
+    return leader_.is_connected && (state_ == State::kWaiting || state_ == State::kAttaching);
+  }
+  [[nodiscard]] std::string describe() const;
+
+ private:
+  enum class State { kWaiting, kAttaching, kFollowing, kTruncating, kRestarting };
+  /// Data that is appended but not yet written. Its credit is returned when it is written.
+  struct UnwrittenData {
+    Offset end_offset;
+    DataClass data_class;
+    std::uint64_t bytes;
+  };
+
+  [[nodiscard]] storage::Log& log() const { return *replica_.log; }
+  [[nodiscard]] bool is_of_this_session(LeaderEpoch epoch, SessionNumber session) const {
+    return epoch == leader_.epoch && session == history_.session;
+  }
+  [[nodiscard]] bool is_attached_or_attaching() const {
+    return state_ == State::kFollowing || state_ == State::kAttaching;
+  }
+  /// Ends the session; the follower attaches again at `until` at the earliest.
+  void wait(MonotonicTime until);
+  void acknowledge(Offset acked_end);
+  void maybe_attach(Offset acked_end);
+  void maybe_drop_corruption();
+  void maybe_plan_truncation();
+  void begin_truncation(Offset at);
+  void begin_restart(Offset at, std::int64_t markers_before = 0);
+  void on_diverged(const AttachResponse& response);
+  void on_reset(const AttachResponse& response);
+  /// Reports a message of the leader as inconsistent, and attaches again later.
+  void reject(const std::string& why);
+  Status append(const ReplicaData& data);
+  void follow_log_start();
+  void keep_high_watermark_in_log();
+  void add_credit(DataClass data_class, std::uint64_t bytes);
+  void add_credit_below(Offset end);
+  void return_all_credit();
+  void send_acks(bool has_progress);
+
+  LocalReplica& replica_;
+  PartitionContext& context_;
+  FollowerHistory& history_;
+  Leader leader_;
+  BrokerEpoch broker_epoch_ = kNoBrokerEpoch;
+  State state_ = State::kWaiting;
+  MonotonicTime retry_at_;
+  std::optional<Offset> truncate_at_;  // set in kTruncating
+  bool is_truncation_blocked_ = false;
+  Offset leader_log_start_{0};
+  bool is_slow_ = false;  // whether this node's disk was slow at the last advance()
+  // What the follower has last reported to the leader.
+  Offset reported_end_ = kNoOffset;
+  Offset reported_log_start_ = kNoOffset;
+  bool reported_room_ = true;
+  bool reported_slow_ = false;
+  std::deque<UnwrittenData> unwritten_;
+  std::array<std::uint64_t, 2> credit_{};  // the bytes to return to the leader, by DataClass
+};
+
+}  // namespace millrace::broker

@@ -1,0 +1,148 @@
+#include "broker/partition/leader_replication.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "broker/planted.h"
+#include "broker/replication/divergence.h"
+#include "broker/replication/run_checksum.h"
+
+namespace millrace::broker {
+
+namespace {
+
+/// Returns the chain as one range of bytes; `copy` holds them if the chain has several pieces.
+ByteView contiguous(const BytesChain& chain, std::vector<std::uint8_t>& copy) {
+  if (chain.pieces().size() == 1) return chain.pieces().front().view();
+  copy = chain.flatten();
+  return copy;
+}
+
+}  // namespace
+
+void LeaderReplication::attach(NodeId follower, const AttachRequest& request,
+                               AttachResponse& response) {
+  const storage::Log& log = *replica_.log;
+  const Attachment attachment =
+      compare_logs(log.epochs(), first_offset_to_send(), log.log_end(),
+                   {request.log_start, request.log_end, request.last_epoch});
+  response.outcome = attachment.outcome;
+  response.offset = attachment.offset;
+  response.epoch = attachment.epoch;
+  if (response.outcome == AttachOutcome::kReset)
+    response.markers_before = replica_.markers_before(response.offset);
+  if (response.outcome != AttachOutcome::kStart) return;
+  if (is_superseded(replica_.context.brokers, follower, request.broker_epoch) ||
+      !followers_.attach(follower, request, log.written_end(), replica_.context.now.mono,
+                         log.compaction().marks.purged_end)) {
+    response.outcome = AttachOutcome::kNotHere;
+    return;
+  }
+  if (planted(Bug::kIdleEndsNotTold)) return;
+  // The follower needs the high watermark and the log start even if no more records are appended.
+  last_offsets_ = {kNoOffset, kNoOffset};
+}
+
+std::optional<storage::ReadPlan> LeaderReplication::plan_send(NodeId follower,
+                                                              std::size_t bytes_max) {
+  if (!replica_.has_usable_log()) return std::nullopt;
+  storage::Log& log = *replica_.log;
+  const auto found = followers_.sessions().find(follower);
+  if (found == followers_.sessions().end()) return std::nullopt;
+  const FollowerProgress& progress = found->second;
+  if (!progress.wants_data(log.written_end())) return std::nullopt;
+  bool has_missed_tombstones = progress.lacks_deletions(log.compaction().marks);
+  if (planted(Bug::kDeletionsNotMissed)) has_missed_tombstones = false;
+  if (progress.next() < first_offset_to_send() || has_missed_tombstones) {
+    reset_follower(follower, first_offset_to_send());
+    return std::nullopt;
+  }
+  auto plan =
+      log.plan_read(std::max(progress.next(), log.log_start()), log.written_end(), bytes_max);
+  return plan ? std::move(*plan) : std::nullopt;  // nothing is sent from corruption on
+}
+
+/// DeleteRecords may set the log start offset inside a batch. A follower that starts there needs
+/// the whole batch, whose base offset the leader learns only from a read.
+Offset LeaderReplication::first_offset_to_send() const {
+  const Offset start = replica_.log->log_start();
+  const auto& batch = replica_.first_batch;
+  return batch && batch->log_start == start ? batch->base : start;
+}
+
+void LeaderReplication::reset_follower(NodeId follower, Offset to) {
+  FollowerProgress& progress = followers_.sessions().at(follower);
+  replica_.context.send_to_node(
+      follower,
+      AttachResponse{replica_.id, replica_.leadership.leader_epoch, progress.number(),
+                     AttachOutcome::kReset, to, kNoLeaderEpoch, replica_.markers_before(to)});
+  progress.detach();
+}
+
+ReplicaData LeaderReplication::empty_data_for(NodeId follower,
+                                              const FollowerProgress& progress) const {
+  return {replica_.id,
+          replica_.leadership.leader_epoch,
+          progress.number(),
+          progress.next(),
+          replica_.high_watermark,
+          replica_.log->log_start(),
+          followers_.class_of(follower),
+          0,
+          {}};
+}
+
+bool LeaderReplication::send_records(NodeId follower, const storage::ReadResult& read) {
+  const storage::Log& log = *replica_.log;
+  FollowerProgress& progress = followers_.sessions().at(follower);
+  std::vector<std::uint8_t> copy;
+  const ByteView batches = contiguous(read.bytes, copy);
+  const Offset base(load_be<std::int64_t>(batches.data()));
+  if (base < progress.next()) {
+    if (base < log.log_start()) replica_.first_batch = {log.log_start(), base};
+    reset_follower(follower, base);
+    return false;
+  }
+  ReplicaData data = empty_data_for(follower, progress);
+  data.checksum = run_checksum(replica_.id, batches);
+  data.batches = read.bytes;
+  data.compaction = log.compaction().marks;
+  replica_.context.send_to_node(follower, std::move(data));
+  progress.on_sent(read.next, replica_.high_watermark, log.log_start());
+  return true;
+}
+
+bool LeaderReplication::take_offsets_changed() {
+  if (!replica_.log || replica_.leadership.replicas.size() < 2) return false;
+  const std::pair offsets(replica_.log->log_start(), replica_.high_watermark);
+  return std::exchange(last_offsets_, offsets) != offsets;
+}
+
+void LeaderReplication::send_offsets() {
+  if (!replica_.has_usable_log()) return;
+  const Offset log_start = replica_.log->log_start();
+  for (auto& [follower, progress] : followers_.sessions()) {
+    if (!progress.wants_ends(replica_.high_watermark, log_start)) continue;
+    replica_.context.send_to_node(follower, empty_data_for(follower, progress));
+    progress.on_sent(progress.next(), replica_.high_watermark, log_start);
+  }
+}
+
+std::optional<controller::IsrChange> LeaderReplication::propose_isr(bool has_corruption) {
+  if (!replica_.has_usable_log() || replica_.leadership.replicas.size() < 2) return std::nullopt;
+  const PartitionContext& context = replica_.context;
+  const LeaderEnds ends{replica_.log->written_end(), replica_.high_watermark, replica_.epoch_start,
+                        replica_.log->log_start(), has_corruption};
+  return followers_.propose(replica_.id, ends, context.brokers, context.isr_limits,
+                            context.now.mono);
+}
+
+Offset LeaderReplication::tombstone_limit() const {
+  Offset limit = replica_.log->log_end();
+  for (const auto& [follower, progress] : followers_.sessions()) {
+    if (progress.is_attached()) limit = std::min(limit, progress.next());
+  }
+  return limit;
+}
+
+}  // namespace millrace::broker

@@ -1,0 +1,273 @@
+#include "broker/partition/leader_role.h"
+
+#include <fmt/format.h>
+
+#include "broker/partition/transaction_checks.h"
+#include "broker/planted.h"
+
+namespace millrace::broker {
+
+void reject_append(const LocalReplica& replica, const AppendRequest& request, Error error) {
+  const Offset log_start = replica.log ? replica.log->log_start() : kNoOffset;
+  replica.context.output.send(request.reply_to.shard,
+                              AppendResponse{request.reply_to.token, request.slot, std::move(error),
+                                             kNoOffset, kNoTimestamp, log_start});
+}
+
+void LeaderRole::start_epoch() {
+  replication_.followers() = Followers(context_.node, replica_.leadership, context_.now.mono);
+  successor_.reset();
+  group_offsets_ = {};
+  // The group coordinator of the new epoch would not know of the previous coordinator's offsets.
+  fail_unverified({ErrorCode::kNotLeaderOrFollower, "the leader epoch has changed"});
+  uncommitted_ = {};
+  if (!replica_.log) return;
+  replica_.epoch_start = replica_.log->log_end();
+  if (planted(Bug::kProducersForgotten)) replica_.log->expire_producers(TimestampMs(INT64_MAX));
+  // The size of the uncommitted records of earlier leaders is unknown; the log's size bounds it.
+  if (replica_.high_watermark < replica_.epoch_start)
+    uncommitted_.add(replica_.epoch_start, replica_.log->bytes());
+  maybe_record_epoch();
+}
+
+/// A truncation in progress writes the epoch cache as it was before, so the new epoch waits for it.
+void LeaderRole::maybe_record_epoch() {
+  if (!replica_.is_offline() && !replica_.log->truncating())
+    replica_.log->start_epoch(replica_.leadership.leader_epoch);
+}
+
+// --- Appends ---
+
+/// The only place that decides whether the partition accepts records now.
+Status LeaderRole::check_append(const AppendRequest& request) const {
+  RETURN_IF_ERROR(replica_.check_leader(request.leader_epoch));
+  RETURN_IF_ERROR(replica_.check_not_superseded());
+  if (successor_) {
+    return fail(ErrorCode::kNotLeaderOrFollower,
+                fmt::format("node {} is about to lead {}-{}; nothing was stored",
+                            successor_->value(), replica_.topic, replica_.id.partition.value()));
+  }
+  const Followers& followers = replication_.followers();
+  if (request.acks == -1 && !followers.replicas().has_min_isr()) {
+    std::vector<std::int32_t> missing;
+    for (const NodeId node : followers.out_of_sync()) missing.push_back(node.value());
+    return fail(
+        ErrorCode::kNotEnoughReplicas,
+        fmt::format("{} of at least {} replicas of {}-{} are in sync; nothing was stored; out of "
+                    "sync: node {}",
+                    replica_.leadership.isr.size(), replica_.leadership.min_insync_replicas,
+                    replica_.topic, replica_.id.partition.value(), fmt::join(missing, ", ")));
+  }
+  return request.marker ? check_marker(replica_.log->producers(), *request.marker) : Status();
+}
+
+void LeaderRole::reject(const AppendRequest& request, Error error) const {
+  // If this leader has been replaced, it lacks the batches that the producer has sent to the new
+  // one.
+  if (error.code == ErrorCode::kOutOfOrderSequence && !replication_.followers().is_followed())
+    error.code = ErrorCode::kNotLeaderOrFollower;
+  reject_append(replica_, request, std::move(error));
+}
+
+void LeaderRole::append(AppendRequest request) {
+  if (Status allowed = check_append(request); !allowed)
+    return reject(request, std::move(allowed).error());
+  const storage::ProducerState& producers = replica_.log->producers();
+  if (!request.transaction || !needs_verification(producers, verification_, request.batch.header))
+    return store(std::move(request));
+  if (const Status allowed = check_may_wait(producers, verification_, request); !allowed)
+    return reject(request, allowed.error());
+  verification_.park(std::move(request), context_.now.mono);
+  request_verifications();
+}
+
+/// Requires: check_append() allows the request.
+void LeaderRole::store(AppendRequest request) {
+  storage::Log& log = *replica_.log;
+  const kafka::BatchHeader& header = request.batch.header;
+  if (request.follows_first_batch && log.producers().find(header.producer_id) == nullptr) {
+    // OUT_OF_ORDER_SEQUENCE_NUMBER would be fatal to a producer that this log has merely forgotten.
+    return reject(
+        request,
+        {ErrorCode::kNotLeaderOrFollower,
+         fmt::format("{}-{} lacks the first batch of producer {}; nothing was stored",
+                     replica_.topic, replica_.id.partition.value(), header.producer_id.value())});
+  }
+  const std::uint64_t bytes = request.batch.bytes.size();
+  const bool is_idempotent =
+      header.base_sequence != kNoSequence && header.producer_id != kNoProducerId;
+  const TimestampMs now = context_.now.wall;
+  const auto append_time = request.stamp_append_time ? std::optional(now) : std::nullopt;
+  auto stored =
+      log.append(std::move(request.batch), replica_.leadership.leader_epoch, append_time, now);
+  if (!stored) return reject(request, std::move(stored).error());
+  if (request.marker) {
+    // A confirmation in flight may be for the transaction that this marker has ended.
+    verification_.ask_again(request.marker->marker.producer.id);
+    request_verifications();
+  }
+  AppendResponse response{request.reply_to.token, request.slot,        {},
+                          stored->first_offset,   stored->append_time, log.log_start()};
+  const Offset end = stored->last_offset + 1;
+  if (!stored->duplicate) {
+    replica_.unwritten.add(end, bytes);
+    uncommitted_.add(end, bytes);
+  }
+  appends_.add(
+      {request.reply_to, std::move(response), end, request.acks, request.deadline, is_idempotent});
+  if (stored->duplicate) advance();
+}
+
+// --- Verification of transactional batches ---
+
+void LeaderRole::request_verifications() {
+  for (auto& [number, claim, producer] : verification_.take_questions()) {
+    context_.send_to_node(claim.coordinator_node,
+                          TransactionMessage{claim.coordinator, kNoLeaderEpoch, number, replica_.id,
+                                             replica_.leadership.leader_epoch,
+                                             VerifyPartition{std::move(claim.transactional_id),
+                                                             producer, claim.adds_partition}});
+  }
+}
+
+void LeaderRole::on_transaction_message(const TransactionMessage& message) {
+  const auto* const verified = std::get_if<PartitionVerified>(&message.body);
+  if (verified == nullptr || message.leader_epoch != replica_.leadership.leader_epoch) return;
+  std::vector<AppendRequest> requests =
+      verification_.take_answered(message.session, context_.now.mono);
+  if (requests.empty()) return;
+  const auto* const known =
+      replica_.log->producers().find(requests.front().batch.header.producer_id);
+  // A coordinator that has been replaced may not know that the transaction has ended.
+  const bool is_replaced = known != nullptr && message.sender_epoch < known->coordinator_epoch;
+  const auto error = is_replaced ? kafka::KafkaError::kNotCoordinator : verified->error;
+  if (error == kafka::KafkaError::kNone) {
+    for (AppendRequest& request : requests) {
+      if (Status allowed = check_append(request); !allowed) {
+        reject(request, std::move(allowed).error());
+      } else {
+        store(std::move(request));
+      }
+    }
+  } else {
+    reject_unverified(requests, error);
+  }
+  request_verifications();
+}
+
+void LeaderRole::reject_unverified(const std::vector<AppendRequest>& requests,
+                                   kafka::KafkaError why) {
+  const Error error = error_of_verification(why);
+  for (const AppendRequest& request : requests) {
+    const bool is_new = replica_.log->producers().find(request.batch.header.producer_id) == nullptr;
+    if (is_new && error.code == ErrorCode::kNotEnoughReplicas)
+      verification_.note_refused(request.batch.header, context_.now.mono);
+    reject(request, error);
+  }
+}
+
+void LeaderRole::fail_unverified(const Error& error) {
+  for (const AppendRequest& request : verification_.take_expired(MonotonicTime::max()))
+    reject(request, error);
+}
+
+// --- Deletion of records ---
+
+Status LeaderRole::check_deletion(Offset requested, Offset upto) const {
+  RETURN_IF_ERROR(replica_.check_leader(kNoLeaderEpoch));
+  const storage::LogConfig& config = replica_.log->config();
+  if (config.compacts && !config.delete_by_retention) {
+    return fail(ErrorCode::kPolicyViolation,
+                "cleanup.policy of topic " + replica_.topic +
+                    " does not contain delete; only compaction removes its records");
+  }
+  const Offset high_watermark = replica_.high_watermark;
+  if (!replica_.is_high_watermark_current() &&
+      (requested == kNoOffset || requested > high_watermark))
+    return fail(high_watermark_not_current_error());
+  if (upto >= Offset(0) && upto <= high_watermark) return {};
+  return fail(ErrorCode::kOffsetOutOfRange, fmt::format("offset {} is outside [0, {}]",
+                                                        requested.value(), high_watermark.value()));
+}
+
+void LeaderRole::delete_records(const AdvanceLogStartRequest& request) {
+  AdvanceLogStartResponse response{request.reply_to.token, request.slot, {}, kNoOffset};
+  const Offset upto = request.offset == kNoOffset ? replica_.high_watermark : request.offset;
+  if (const Status allowed = check_deletion(request.offset, upto); !allowed) {
+    response.error = allowed.error();
+    return context_.output.send(request.reply_to.shard, std::move(response));
+  }
+  replica_.log->delete_records(upto);
+  deletions_.add({request.reply_to.shard, std::move(response), upto, request.deadline});
+  replication_.send_offsets();
+  complete_deletions();
+}
+
+/// Neither a crash nor the next leader may bring the records back.
+void LeaderRole::complete_deletions() {
+  if (deletions_.empty()) return;
+  const Offset own = replica_.log->durable_log_start();
+  Offset everywhere = replication_.followers().log_start_everywhere(context_.brokers, own);
+  if (planted(Bug::kDeletionNotAwaited)) everywhere = own;
+  deletions_.complete(everywhere, context_.output);
+}
+
+/// Retention may delete a marker at a group's offset only if every replica will remember that it
+/// was a marker.
+Offset LeaderRole::retention_groups_end() const {
+  const storage::LogConfig& config = replica_.log->config();
+  const Offset committed = group_offsets_.read_end(config.retention_groups, context_.now.mono);
+  return config.snapshots_markers ? replica_.skip_markers(committed) : committed;
+}
+
+// --- Waiting requests ---
+
+void LeaderRole::advance() {
+  storage::Log& log = *replica_.log;
+  Followers& followers = replication_.followers();
+  const Offset acked_end = replica_.acked_end();
+  followers.on_own_end(acked_end);
+  if (planted(Bug::kOwnEndNotAwaited)) followers.on_own_end(log.log_end());
+  Offset committed = followers.replicas().high_watermark(replica_.high_watermark);
+  CHECK_MSG(committed >= replica_.high_watermark && committed <= log.log_end(),
+            followers.describe() + " " + log.describe());
+  replica_.raise_high_watermark(committed);
+  replica_.changes.committed_bytes += uncommitted_.remove_below(committed);
+  if (planted(Bug::kAnsweredAtOnce)) committed = acked_end;
+  // Appends with acks 0 and 1 may be complete although the high watermark has not moved.
+  appends_.complete({log.written_end(), acked_end, committed}, log.log_start(), responder());
+  complete_deletions();
+  log.note_high_watermark(replica_.high_watermark);
+}
+
+void LeaderRole::on_write_failed(const Error& error) {
+  const Offset end = replica_.log->log_end();
+  uncommitted_.remove_above(end);
+  appends_.fail_from(end, error, responder());
+}
+
+void LeaderRole::fail_if_superseded() {
+  if (const Status current = replica_.check_not_superseded(); !current)
+    appends_.fail_idempotent(current.error(), responder());
+}
+
+void LeaderRole::expire_waiting() {
+  const MonotonicTime now = context_.now.mono;
+  appends_.expire(now, responder());
+  deletions_.expire(now, context_.output);
+  reject_unverified(verification_.take_expired(now), kafka::KafkaError::kRequestTimedOut);
+}
+
+void LeaderRole::fail_waiting(const Error& error) {
+  appends_.fail_all(error, responder());
+  deletions_.fail_all(error, context_.output);
+  fail_unverified(error);
+}
+
+ProduceWaiters::Answer LeaderRole::responder() const {
+  return [&output = context_.output](ShardIndex to, AppendResponse response) {
+    output.send(to, std::move(response));
+  };
+}
+
+}  // namespace millrace::broker

@@ -1,0 +1,88 @@
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "broker/partition/deletion_waiters.h"
+#include "broker/partition/group_offset_tracker.h"
+#include "broker/partition/leader_replication.h"
+#include "broker/partition/produce_waiters.h"
+#include "broker/partition/verification.h"
+
+namespace millrace::broker {
+
+/// Responds to an append with an error.
+void reject_append(const LocalReplica& replica, const AppendRequest& request, Error error);
+
+/// The state that a replica has only while it is the leader. The role appends the records of
+/// clients, advances the high watermark, and responds to the requests that wait for replicas. Owned
+/// by the Partition; it lives on if the same node also leads the next leader epoch.
+///
+/// Invariant: every append gets exactly one response: when it has its acks, at its timeout, or with
+/// the error that ends the wait.
+class LeaderRole {
+ public:
+  /// `replica` outlives the role. start_epoch() has to follow.
+  explicit LeaderRole(LocalReplica& replica)
+      : replica_(replica), context_(replica.context), replication_(replica) {}
+
+  /// Begins the leader epoch that the replica's metadata names.
+  void start_epoch();
+  /// Writes the leader epoch into the log's epoch cache, unless the log is being truncated.
+  void maybe_record_epoch();
+  /// The leader hands over to `successor`, and rejects appends from now on.
+  void stop_appends(NodeId successor) { successor_ = successor; }
+
+  void append(AppendRequest request);
+  /// Handles a coordinator's PartitionVerified; ignores other bodies.
+  void on_transaction_message(const TransactionMessage& message);
+  /// Responds when every replica that may become the leader has made the new log start durable.
+  void delete_records(const AdvanceLogStartRequest& request);
+
+  /// Advances the high watermark, and responds to the requests whose wait is over. To be called
+  /// whenever the log or a follower has made progress. Requires: the log is usable.
+  void advance();
+  /// The log has dropped the records from its new end on, because it could not write them.
+  void on_write_failed(const Error& error);
+  /// Fails the waiting appends of idempotent producers if another leader may exist. They then look
+  /// for it at once, instead of waiting for an acknowledgement that may never come.
+  void fail_if_superseded();
+  void expire_waiting();
+  void fail_waiting(const Error& error);
+
+  void on_group_progress(const GroupProgress& progress) {
+    group_offsets_.on_reported(progress.group, progress.committed, context_.now.mono);
+  }
+  /// The groups of millrace.retention.groups have read every record below this offset.
+  [[nodiscard]] Offset retention_groups_end() const;
+
+  [[nodiscard]] LeaderReplication& replication() { return replication_; }
+  [[nodiscard]] const LeaderReplication& replication() const { return replication_; }
+  [[nodiscard]] bool has_waiting() const {
+    return !appends_.empty() || !deletions_.empty() || !verification_.empty();
+  }
+  [[nodiscard]] std::size_t waiting_append_count() const { return appends_.size(); }
+
+ private:
+  [[nodiscard]] Status check_append(const AppendRequest& request) const;
+  void store(AppendRequest request);
+  void reject(const AppendRequest& request, Error error) const;
+  void request_verifications();
+  void reject_unverified(const std::vector<AppendRequest>& requests, kafka::KafkaError why);
+  void fail_unverified(const Error& error);
+  [[nodiscard]] Status check_deletion(Offset requested, Offset upto) const;
+  void complete_deletions();
+  [[nodiscard]] ProduceWaiters::Answer responder() const;
+
+  LocalReplica& replica_;
+  PartitionContext& context_;
+  LeaderReplication replication_;
+  std::optional<NodeId> successor_;
+  ProduceWaiters appends_;
+  DeletionWaiters deletions_;
+  TransactionVerification verification_;
+  GroupOffsetTracker group_offsets_;
+  BatchSizes uncommitted_;  // the batches at or above the high watermark
+};
+
+}  // namespace millrace::broker

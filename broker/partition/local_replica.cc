@@ -1,0 +1,111 @@
+#include "broker/partition/local_replica.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/planted.h"
+#include "broker/topic_traits.h"
+
+namespace millrace::broker {
+
+Error high_watermark_not_current_error() {
+  return {ErrorCode::kOffsetNotAvailable,
+          "the new leader does not know yet how far its records are committed"};
+}
+
+std::uint64_t BatchSizes::remove_below(Offset end) {
+  std::uint64_t bytes = 0;
+  for (; !batches_.empty() && batches_.front().end_offset <= end; batches_.pop_front())
+    bytes += batches_.front().bytes;
+  total_ -= bytes;
+  return bytes;
+}
+
+void BatchSizes::remove_above(Offset end) {
+  std::erase_if(batches_, [&](const Batch& batch) {
+    if (batch.end_offset > end) total_ -= batch.bytes;
+    return batch.end_offset > end;
+  });
+}
+
+bool LocalReplica::is_high_watermark_current() const {
+  if (planted(Bug::kEndToldTooEarly)) return true;
+  return high_watermark >= epoch_start;
+}
+
+Offset LocalReplica::acked_end() const {
+  Offset end = log->config().durability == storage::Durability::kMemory ? log->written_end()
+                                                                        : log->durable_end();
+  if (planted(Bug::kAckedBeforeSync)) end = log->written_end();
+  return log->damage() ? std::min(end, log->damage()->first_offset) : end;
+}
+
+Offset LocalReplica::last_stable_offset() const {
+  if (planted(Bug::kOpenRead)) return high_watermark;
+  return log ? log->last_stable_offset(high_watermark) : high_watermark;
+}
+
+Offset LocalReplica::skip_markers(Offset offset) const {
+  return std::max(offset,
+                  std::min(log->producers().markers().skip_forward(offset), high_watermark));
+}
+
+std::int64_t LocalReplica::markers_before(Offset end) const {
+  return end - log->producers().markers().skip_backward(end);
+}
+
+Status LocalReplica::check_log() const {
+  if (has_usable_log()) return {};
+  return fail(ErrorCode::kStorageError,
+              fmt::format("{}-{} has no usable log on this node{}", topic, id.partition.value(),
+                          directory_error ? ": " + directory_error->message : ""));
+}
+
+Status LocalReplica::check_leader(LeaderEpoch epoch) const {
+  if (epoch != kNoLeaderEpoch && epoch != leadership.leader_epoch) {
+    return fail(
+        epoch < leadership.leader_epoch ? ErrorCode::kFencedLeaderEpoch
+                                        : ErrorCode::kUnknownLeaderEpoch,
+        fmt::format("the request has leader epoch {}, but {}-{} is in epoch {}", epoch.value(),
+                    topic, id.partition.value(), leadership.leader_epoch.value()));
+  }
+  if (!is_leader()) {
+    return fail(
+        ErrorCode::kNotLeaderOrFollower,
+        fmt::format("node {} leads {}-{}", leadership.leader.value(), topic, id.partition.value()));
+  }
+  return check_log();
+}
+
+Status LocalReplica::check_not_superseded() const {
+  // Coordinators keep serving until the leader epoch ends.
+  const bool steps_down = context.is_stepping_down &&
+                          std::cmp_greater(leadership.isr.size(), leadership.min_insync_replicas) &&
+                          !is_internal_topic(topic);
+  const bool may_be_replaced =
+      context.is_isolated && has_other_candidate(leadership.isr, leadership.elr, context.node);
+  if (!steps_down && !may_be_replaced) return {};
+  if (context.is_disk_slow) {
+    return fail(ErrorCode::kNotLeaderOrFollower,
+                fmt::format("the disk of node {} is slow, and another node is to lead {}-{}",
+                            context.node.value(), topic, id.partition.value()));
+  }
+  return fail(
+      ErrorCode::kNotLeaderOrFollower,
+      fmt::format("the controller does not answer node {}, and another one may lead {}-{} by now",
+                  context.node.value(), topic, id.partition.value()));
+}
+
+void LocalReplica::raise_high_watermark(Offset to) {
+  if (log->producers().has_closing_marker(high_watermark, to)) changes.has_ended_transaction = true;
+  high_watermark = to;
+}
+
+void LocalReplica::flush_writes() const {
+  if (!log) return;
+  for (auto& op : log->take_ops()) context.output.writes.push_back(std::move(op));
+}
+
+}  // namespace millrace::broker

@@ -1,0 +1,107 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "broker/partition/partition_context.h"
+#include "storage/log.h"
+
+namespace millrace::broker {
+
+/// The error that a new leader returns while its high watermark is below the start of its epoch.
+Error high_watermark_not_current_error();
+
+/// The sizes of appended batches, in the order of the log, until an offset passes them.
+class BatchSizes {
+ public:
+  void add(Offset end_offset, std::uint64_t bytes) {
+    batches_.push_back({end_offset, bytes});
+    total_ += bytes;
+  }
+  /// Removes the batches that end at or below `end`, and returns their size.
+  std::uint64_t remove_below(Offset end);
+  /// Removes the batches that end above `end`.
+  void remove_above(Offset end);
+  [[nodiscard]] std::uint64_t total() const { return total_; }
+
+ private:
+  struct Batch {
+    Offset end_offset;
+    std::uint64_t bytes;
+  };
+  std::deque<Batch> batches_;
+  std::uint64_t total_ = 0;
+};
+
+/// What has changed for the fetches that wait for a partition.
+struct PartitionChanges {
+  bool has_new_leader_epoch = false;
+  /// A marker was committed. It can release a whole transaction to read_committed consumers,
+  /// however little the log has grown.
+  bool has_ended_transaction = false;
+  std::uint64_t committed_bytes = 0;  // by which the high watermark has advanced
+};
+
+/// The log and the high watermark of a Partition, with the metadata that applies to them. The
+/// Partition owns it, and shares it with its role, its ReplicaRepair and its CompactionSchedule.
+struct LocalReplica {
+  /// A log start offset inside a batch, and the base offset of that batch.
+  struct FirstBatch {
+    Offset log_start;
+    Offset base;
+  };
+
+  const TopicPartitionId id;
+  const std::string topic;
+  PartitionContext& context;
+  std::unique_ptr<storage::Log>
+      log;  // null if the log is lost or its directory had failed at startup
+  std::optional<Error> directory_error{};  // set once the log directory has failed
+  LeaderAndIsr leadership{};
+  Offset high_watermark{0};
+  Offset epoch_start{0};  // the log end offset when this node last became the leader
+  std::optional<FirstBatch> first_batch{};  // known only after a read for a follower
+  BatchSizes unwritten{};                   // the appends of clients that are not written yet
+  PartitionChanges changes{};
+
+  [[nodiscard]] bool is_leader() const { return leadership.leader == context.node; }
+  [[nodiscard]] bool is_in_isr() const { return contains(leadership.isr, context.node); }
+  /// Whether the replica is in the ISR or the ELR, so that the controller may elect it.
+  [[nodiscard]] bool is_electable() const {
+    return is_in_isr() || contains(leadership.elr, context.node);
+  }
+  [[nodiscard]] bool has_usable_log() const { return log && !directory_error; }
+  /// Whether the log is corrupt, lost, or in a failed directory.
+  [[nodiscard]] bool is_offline() const { return !has_usable_log() || log->damage(); }
+  /// Whether all records of earlier leaders are committed. Until then a new leader's high watermark
+  /// may be lower than one that clients have already seen.
+  [[nodiscard]] bool is_high_watermark_current() const;
+
+  /// The end of the records that this replica may acknowledge: those that are durable, or written
+  /// if the topic has millrace.durability=memory. Requires: `log`.
+  [[nodiscard]] Offset acked_end() const;
+  /// Every transaction below this offset is committed or aborted.
+  [[nodiscard]] Offset last_stable_offset() const;
+  /// Returns the first offset from `offset` on that is not a committed marker. Requires: `log`.
+  [[nodiscard]] Offset skip_markers(Offset offset) const;
+  /// Returns how many offsets directly below `end` hold no record. Requires: `log`.
+  [[nodiscard]] std::int64_t markers_before(Offset end) const;
+
+  [[nodiscard]] Status check_log() const;
+  /// Fails unless this replica is the leader, in `epoch` if that is not kNoLeaderEpoch, and has a
+  /// usable log.
+  [[nodiscard]] Status check_leader(LeaderEpoch epoch) const;
+  /// Fails while the controller may have elected another leader without this node knowing.
+  [[nodiscard]] Status check_not_superseded() const;
+
+  /// Sets a high watermark that is not lower than the current one.
+  void raise_high_watermark(Offset to);
+  /// Moves the log's pending write operations to the shard's output.
+  void flush_writes() const;
+};
+
+}  // namespace millrace::broker

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "broker/partition/messages.h"
+#include "broker/replication/isr_changes.h"
+#include "broker/replication/leader_and_isr.h"
+#include "broker/shard_output.h"
+
+namespace millrace::broker {
+
+/// Whether the error means that stored records are corrupt or unreadable, so that a retry is
+/// useless.
+inline bool is_read_failure(const Error& error) {
+  return error.code == ErrorCode::kCorruptMessage || error.code == ErrorCode::kIo;
+}
+
+/// A read of stored records has failed at offset `from` or after it.
+struct ReadFailure {
+  TopicPartitionId id;
+  Offset from;
+  Error error;
+};
+
+/// A truncation whose position the I/O pool has to find; see Partition::on_truncation_located().
+struct PendingTruncation {
+  TopicPartitionId id;
+  storage::TruncationPlan plan;
+};
+
+/// The state that all partitions of a shard share. The PartitionHost owns it and keeps it current.
+struct PartitionContext {
+  const NodeId node;
+  ShardOutput& output;
+  IsrLimits isr_limits{};
+  Now now{};  // the time of the event that is being handled
+
+  BrokerStates brokers{};
+  std::set<NodeId> connected_leaders{};  // the nodes to which this node has a stream as a follower
+  /// Other nodes may have taken over this node's partitions without it knowing: it reaches neither
+  /// the controller nor any other node, or its disk is hung.
+  bool is_isolated = false;
+  bool is_disk_slow = false;
+  bool is_stepping_down = false;         // see kStepDownTime
+  bool supports_scrub_requests = false;  // the cluster's format version allows ScrubRequest
+
+  // PartitionHost::finish_event() handles these.
+  std::vector<ReadFailure> read_failures{};
+  std::vector<PendingTruncation> truncations{};
+
+  [[nodiscard]] BrokerEpoch own_broker_epoch() const {
+    const auto self = brokers.find(node);
+    return self == brokers.end() ? kNoBrokerEpoch : self->second.epoch;
+  }
+  template <class Message>
+  void send_to_node(NodeId to, Message&& message) const {
+    output.replica_messages.emplace_back(to, std::forward<Message>(message));
+  }
+};
+
+}  // namespace millrace::broker

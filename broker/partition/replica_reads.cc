@@ -1,0 +1,129 @@
+#include "broker/partition/replica_reads.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "broker/planted.h"
+
+namespace millrace::broker {
+
+namespace {
+
+/// Like LocalReplica::check_leader(), but also lets a follower serve if `from_follower` is set.
+Status check_readable(const LocalReplica& replica, LeaderEpoch epoch, bool from_follower) {
+  const bool is_same_epoch = epoch == kNoLeaderEpoch || epoch == replica.leadership.leader_epoch;
+  const bool serves_as_follower = from_follower && !replica.is_leader() && is_same_epoch;
+  return serves_as_follower && replica.has_usable_log() ? Status() : replica.check_leader(epoch);
+}
+
+/// Returns where the consumer's last epoch ends in this log, if the consumer has read beyond that.
+std::optional<storage::LeaderEpochCache::EpochEnd> find_divergence(const storage::Log& log,
+                                                                   const PartitionFetch& part) {
+  if (part.last_fetched_epoch == kNoLeaderEpoch) return std::nullopt;
+  const auto end = log.epochs().end_of(part.last_fetched_epoch, log.log_end());
+  if (end.epoch == part.last_fetched_epoch && end.end_offset >= part.offset) return std::nullopt;
+  return end;
+}
+
+}  // namespace
+
+PlannedRead plan_fetch(LocalReplica& replica, const PartitionFetch& part,
+                       const ShardFetchRequest& request, std::size_t max_bytes) {
+  PlannedRead read;
+  read.part.slot = part.slot;
+  if (const Status allowed =
+          check_readable(replica, part.current_leader_epoch, request.from_follower);
+      !allowed) {
+    read.part.error = allowed.error();
+    return read;
+  }
+  storage::Log& log = *replica.log;
+  // Clients must never see the high watermark fall, so a new leader omits it until it is current.
+  if (replica.is_high_watermark_current()) {
+    read.part.high_watermark = replica.high_watermark;
+    read.part.last_stable_offset = replica.last_stable_offset();
+  }
+  read.part.log_start = log.log_start();
+  read.part.lowest_fetch_offset = log.lowest_fetch_offset();
+  read.part.compaction = log.compaction().marks;
+  const Offset offset = part.offset >= read.part.lowest_fetch_offset
+                            ? std::max(part.offset, log.log_start())
+                            : part.offset;
+  Offset limit = request.read_committed ? replica.last_stable_offset() : replica.high_watermark;
+  // A superseded leader may still serve committed records, but only its successor knows whether
+  // more records follow.
+  if (replica.is_leader() && offset >= limit) {
+    if (const Status current = replica.check_not_superseded(); !current) {
+      read.part.error = current.error();
+      return read;
+    }
+  }
+  if (planted(Bug::kReadBeyondHighWatermark)) limit = log.written_end();
+  auto plan = log.plan_read(offset, limit, max_bytes);
+  if (!plan) {
+    read.part.error = std::move(plan).error();
+    return read;
+  }
+  read.part.diverging = find_divergence(log, part);
+  if (read.part.diverging) return read;
+  read.part.has_more = plan->has_value();
+  if (max_bytes > 0) read.plan = std::move(*plan);
+  return read;
+}
+
+std::variant<OffsetLookupResponse, FindByTime> look_up_offset(LocalReplica& replica,
+                                                              const OffsetLookupRequest& request) {
+  constexpr std::int64_t kEarliest = -2;
+  constexpr std::int64_t kMaxTimestamp = -3;
+  constexpr std::int64_t kEarliestLocal = -4;
+  OffsetLookupResponse response{request.reply_to.token, request.slot, {}, {}};
+  const Status allowed =
+      check_readable(replica, request.current_leader_epoch, request.from_follower);
+  const Offset end = request.read_committed ? replica.last_stable_offset() : replica.high_watermark;
+  TimestampMs wanted(request.timestamp);
+  if (!allowed) {
+    response.error = allowed.error();
+  } else if (request.needs_whole_log && replica.log->damage()) {
+    const storage::Damage& damage = *replica.log->damage();
+    response.error = Error{ErrorCode::kStorageError,
+                           fmt::format("{} is corrupt from offset {} on: {}", damage.file,
+                                       damage.first_offset.value(), damage.what)};
+  } else if (request.from_follower) {
+    // A follower's high watermark may be behind, but an in-sync follower has all committed records.
+    response.found = {replica.log->log_end(), kNoTimestamp, replica.leadership.leader_epoch};
+    if (!replica.is_in_isr())
+      response.error = Error{ErrorCode::kOffsetNotAvailable, "the replica is not in sync"};
+  } else if (request.timestamp == kLatestOffsetTimestamp && !replica.is_high_watermark_current()) {
+    response.error = high_watermark_not_current_error();
+  } else if (request.timestamp == kLatestOffsetTimestamp) {
+    response.found = {end, kNoTimestamp, replica.leadership.leader_epoch};
+  } else if (request.timestamp == kEarliest || request.timestamp == kEarliestLocal) {
+    const Offset start = replica.log->log_start();
+    response.found = {start, kNoTimestamp, replica.log->epochs().epoch_at(start)};
+  } else {
+    if (request.timestamp == kMaxTimestamp) wanted = replica.log->max_timestamp().timestamp;
+    if (wanted < TimestampMs(0))
+      return response;  // an empty log, or a request about tiered storage
+    auto plans = replica.log->plan_find_by_time(wanted, end);
+    if (!plans.empty()) return FindByTime{std::move(plans), wanted};
+    if (!replica.is_high_watermark_current()) response.error = high_watermark_not_current_error();
+  }
+  if (!response.error)
+    response.markers_from = replica.log->producers().markers().skip_backward(response.found.offset);
+  return response;
+}
+
+ProducerStateResponse describe_producers(const LocalReplica& replica,
+                                         const ProducerStateRequest& request) {
+  ProducerStateResponse response{request.reply_to.token, request.slot, {}, {}};
+  if (const Status allowed = replica.check_log(); !allowed) {
+    response.error = allowed.error();
+  } else {
+    const auto& all = replica.log->producers().producers();
+    response.producers.assign(all.begin(), all.end());
+  }
+  return response;
+}
+
+}  // namespace millrace::broker

@@ -1,0 +1,85 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "broker/partition/follower_role.h"
+#include "broker/partition/replica_scrub.h"
+
+namespace millrace::broker {
+
+/// Finds corruption in one replica, and has the corrupt records copied again. Owned by the
+/// Partition.
+///
+/// After a read has failed, the replica reports that to the controller. The controller elects
+/// another leader if necessary, and removes this replica from the ISR in a new leader epoch as soon
+/// as enough other replicas are in sync. The replica then truncates the corrupt records and
+/// receives them from the leader. If the leader is the only other in-sync replica, it first has to
+/// scrub its whole log, so that the last good copy of a record is never dropped.
+class ReplicaRepair {
+ public:
+  /// `replica` outlives this object.
+  explicit ReplicaRepair(LocalReplica& replica) : replica_(replica), context_(replica.context) {}
+
+  // Scrubbing.
+
+  /// Returns false while corruption is known.
+  [[nodiscard]] bool can_be_scrubbed() const { return !replica_.is_offline() && !corruption_; }
+  /// Whether a corrupt follower waits for this leader's scrub.
+  [[nodiscard]] bool is_scrub_urgent() const { return replica_.is_leader() && scrub_.is_urgent(); }
+  /// See ReplicaScrub::plan(). Requires: can_be_scrubbed().
+  std::optional<storage::ScrubPlan> plan_scrub() {
+    return scrub_.plan(*replica_.log, context_.now);
+  }
+  void on_scrubbed(const storage::ScrubPlan& plan, Result<storage::ScrubStep> step);
+  /// Sends a ScrubRequest to the leader if this follower's repair depends on it.
+  void maybe_request_scrub(const FollowerRole& follower) const;
+  void on_scrub_request(NodeId from, const ScrubRequest& request);
+  void on_scrub_response(NodeId from, const ScrubResponse& response);
+
+  // Repair.
+
+  /// The record at `offset` exists but cannot be read.
+  void on_read_failure(Offset offset, const Error& error);
+  [[nodiscard]] bool has_corruption() const { return corruption_.has_value(); }
+  /// Whether the controller can act on a report: another in-sync replica can take over as the
+  /// leader, or enough others have this follower's records.
+  [[nodiscard]] bool can_be_replaced() const;
+  /// Adds a report for the controller to the shard's output, if one is due.
+  void maybe_report();
+  /// The controller may grant now what it has refused under the previous metadata.
+  void on_metadata_changed() { next_report_ = {}; }
+  /// Marks the log as corrupt, so that the follower truncates it, if that is safe. To be called
+  /// only before the follower has attached in this leader epoch: a leader that knew its earlier log
+  /// end would add it to the ISR again while it drops records.
+  void maybe_mark_corrupt();
+  /// The corrupt record may be gone, and another one may take its offset.
+  void on_truncated() { corruption_.reset(); }
+
+  [[nodiscard]] ScrubStats stats() const;
+
+ private:
+  struct Corruption {
+    Offset offset;  // the lowest one at which a read has failed
+    std::string reason;
+  };
+  /// The sender, leader epoch and arrival time of the last ScrubResponse.
+  struct ScrubbedLeader {
+    NodeId node = kNoNode;
+    LeaderEpoch epoch = kNoLeaderEpoch;
+    MonotonicTime at;
+  };
+
+  [[nodiscard]] bool can_leave_isr() const;
+  [[nodiscard]] bool can_leave_isr_only_after_scrub() const;
+  [[nodiscard]] bool has_scrubbed_leader() const;
+
+  LocalReplica& replica_;
+  PartitionContext& context_;
+  ReplicaScrub scrub_;
+  std::optional<Corruption> corruption_;
+  MonotonicTime next_report_;
+  ScrubbedLeader scrubbed_leader_;
+};
+
+}  // namespace millrace::broker

@@ -1,0 +1,26 @@
+#pragma once
+
+#include "broker/partition/messages.h"
+#include "broker/partition/verification.h"
+
+/// What a leader checks before it appends a transactional batch or a marker.
+namespace millrace::broker {
+
+/// Whether a transactional batch has to wait for its coordinator's confirmation. It does not if its
+/// transaction is already open in this log, or if the log rejects the batch or already has it.
+[[nodiscard]] bool needs_verification(const storage::ProducerState& producers,
+                                      const TransactionVerification& verification,
+                                      const kafka::BatchHeader& header);
+/// Fails if the batch may not wait for a confirmation: too many batches wait, or it has overtaken
+/// the first batch of its producer.
+[[nodiscard]] Status check_may_wait(const storage::ProducerState& producers,
+                                    const TransactionVerification& verification,
+                                    const AppendRequest& request);
+/// Fails for a marker of an earlier transaction or of a fenced coordinator.
+[[nodiscard]] Status check_marker(const storage::ProducerState& producers,
+                                  const WriteMarker& write);
+/// Returns the producer's error for a failed verification. Temporary failures become
+/// NOT_ENOUGH_REPLICAS, which every producer retries.
+Error error_of_verification(kafka::KafkaError error);
+
+}  // namespace millrace::broker
