@@ -80,7 +80,6 @@ class Connection final : private ByteStream::Events {
   void close(CloseKind kind, const std::string& reason);
 
   [[nodiscard]] broker::ConnectionId id() const { return id_; }
-  [[nodiscard]] bool is_closed() const { return closed_; }
   [[nodiscard]] const broker::RequestContext& context() const { return context_; }
 
  private:

@@ -118,9 +118,4 @@ void DescriptorCache::forget(CachedDescriptor& file) {
   closed_after_unlock = std::move(file.descriptor_);
 }
 
-std::size_t DescriptorCache::open_count() {
-  const std::lock_guard lock(mutex_);
-  return used_.size();
-}
-
 }  // namespace millrace::storage

@@ -74,8 +74,6 @@ class DescriptorCache {
   Result<std::shared_ptr<Descriptor>> use(CachedDescriptor& file);
   Status keep_open(CachedDescriptor& file);
   void forget(CachedDescriptor& file);
-  /// How many are open in the cache now.
-  std::size_t open_count();
 
  private:
   void close(std::unique_ptr<Descriptor> descriptor) const;

@@ -88,10 +88,6 @@ void walk(ByteView run) {
     CHECK(!describe_batch((*batch)->bytes).empty());
   }
   CHECK(walked + batches.rest().size() == run.size());
-  const auto newest = find_max_timestamp(run);
-  CHECK(newest.has_value() || !newest.error().message.empty());
-  const auto reaching = first_batch_reaching(run, Offset(100));
-  if (reaching && *reaching) CHECK((*reaching)->header.last_offset() >= Offset(100));
 }
 
 std::vector<std::uint8_t> seed(std::minstd_rand& random) {

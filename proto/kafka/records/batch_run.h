@@ -34,17 +34,4 @@ class BatchRun {
   ByteView rest_;
 };
 
-/// The first batch of the run that holds an offset at or after `offset`, or nothing: where a fetch
-/// from `offset` starts, because batches are answered whole. Errors: as BatchRun::next.
-Result<std::optional<BatchView>> first_batch_reaching(ByteView run, Offset offset);
-
-struct TimedOffset {
-  Offset offset;
-  TimestampMs timestamp;
-};
-
-/// The first record with the largest timestamp of a run that is not empty, or nothing. Unpacks only
-/// the batch that has it. Errors: as BatchRun::next, batch_body and RecordReader::next.
-Result<std::optional<TimedOffset>> find_max_timestamp(ByteView run);
-
 }  // namespace millrace::kafka

@@ -60,36 +60,5 @@ TEST_CASE("a whole batch with a wrong header ends the walk with an error") {
   REQUIRE_ERROR(negative.next(), ErrorCode::kCorruptMessage);
 }
 
-TEST_CASE("the batch where a fetch starts holds the offset, or the next one after a gap") {
-  const auto run = run_of_three();
-  const std::pair<std::int64_t, std::int64_t> cases[] = {{0, 10},  {10, 10}, {12, 10}, {13, 20},
-                                                         {20, 20}, {22, 20}, {32, 30}};
-  for (const auto& [offset, base] : cases) {
-    const auto found = first_batch_reaching(run, Offset(offset));
-    REQUIRE_OK(found);
-    REQUIRE((*found)->header.base_offset == Offset(base));
-  }
-  const auto beyond = first_batch_reaching(run, Offset(33));
-  REQUIRE_OK(beyond);
-  REQUIRE_FALSE(beyond->has_value());
-}
-
-TEST_CASE("the newest record is the first with the largest timestamp") {
-  const auto run = run_of_three();
-  const auto newest = find_max_timestamp(run);
-  REQUIRE_OK(newest);
-  REQUIRE((*newest)->offset == Offset(21));
-  REQUIRE((*newest)->timestamp == kSampleNow + 1005);
-  BatchBuilder builder;
-  for (const int later : {0, 9, 9}) builder.add(kSampleNow + later, std::nullopt, as_bytes("v"));
-  const SharedBytes twice = builder.build();
-  const auto first = find_max_timestamp(twice.view());
-  REQUIRE_OK(first);
-  REQUIRE((*first)->offset == Offset(1));
-  const auto none = find_max_timestamp({});
-  REQUIRE_OK(none);
-  REQUIRE_FALSE(none->has_value());
-}
-
 }  // namespace
 }  // namespace millrace::kafka
