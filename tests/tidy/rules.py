@@ -39,6 +39,10 @@ LAYERS = {
               "tests"],
 }
 
+# The parts of these folders may not include each other in a cycle. A part is a folder directly inside, or a header
+# directly inside together with its source file.
+WITHOUT_CYCLES = ["broker", "node"]
+
 # Files that may include more than its layer.
 EXCEPTIONS = {
     "health/image_snapshot.cc": ["controller/metadata/image.h"],

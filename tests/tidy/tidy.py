@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Checks the structure of the source: layers on every #include, cores without I/O, leftovers.
+"""Checks the structure of the source: layers on every #include, no include cycles, cores without I/O, leftovers.
 
     tests/tidy/tidy.py [--root DIR]
 
@@ -11,6 +11,7 @@ import pathlib
 import re
 import subprocess
 import sys
+from collections.abc import Iterator
 
 import rules
 
@@ -121,9 +122,37 @@ def unused_headers(files, included):
     return [(path, 1, "no file includes this header") for path in files if path.endswith(".h") and path not in included]
 
 
+def part_of(path: str) -> str:
+    """broker/groups for broker/groups/consumer/x.h, and broker/shard for broker/shard.cc."""
+    return "/".join(path.split("/")[:2]).removesuffix(".h").removesuffix(".cc")
+
+
+def shortest_path(edges: dict[str, set[str]], start: str, goal: str) -> list[str] | None:
+    paths = {start: [start]}
+    queue = [start]
+    for part in queue:
+        for following in sorted(edges.get(part, set()) - paths.keys()):
+            paths[following] = [*paths[part], following]
+            queue.append(following)
+    return paths.get(goal)
+
+
+def cycle_findings(includes: list[tuple[str, int, str]]) -> Iterator[tuple[str, int, str]]:
+    """Reports each #include that lies on a cycle between parts. `includes` holds (path, line, header)."""
+    between_parts = [(path, number, header) for path, number, header in includes if part_of(path) != part_of(header)
+                     and any(under(path, top) and under(header, top) for top in rules.WITHOUT_CYCLES)]
+    edges: dict[str, set[str]] = {}
+    for path, _, header in between_parts:
+        edges.setdefault(part_of(path), set()).add(part_of(header))
+    for path, number, header in between_parts:
+        if way_back := shortest_path(edges, part_of(header), part_of(path)):
+            cycle = " -> ".join([part_of(path), *way_back])
+            yield path, number, f'"{header}" is part of the include cycle {cycle}: move what they share into the lowest of them'
+
+
 def check(root, files):
     """Yields (path, line, finding) for every breach in `files`, paths below `root`."""
-    included = set()
+    includes = []
     for path in files:
         if path.startswith(NO_SOURCE):
             continue
@@ -133,12 +162,13 @@ def check(root, files):
             continue  # not text, or deleted and not yet committed
         found = list(text_findings(path, lines))
         if path.endswith((".cc", ".h")):
-            included.update(match.group(2) for match in map(INCLUDE.match, lines) if match)
+            includes += [(path, number, match.group(2)) for number, match in enumerate(map(INCLUDE.match, lines), 1) if match]
             found += source_findings(path, lines)
         if path.endswith(".md"):
             found += link_findings(root, path, lines)
         yield from ((path, number, what) for number, what in found)
-    yield from unused_headers(files, included)
+    yield from unused_headers(files, {header for _, _, header in includes})
+    yield from cycle_findings(includes)
 
 
 def listed_files(root):

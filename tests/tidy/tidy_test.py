@@ -85,6 +85,20 @@ class TidyTest(unittest.TestCase):
                 self.assertTrue(any(at == path and expected in what for at, what in found), found)
                 self.assertEqual({at for at, _ in found}, {path})
 
+    def test_include_cycles_between_the_parts_of_broker_and_node(self):
+        def cycles(top, *edges):
+            files = {f"{top}/{source}": f'#include "{top}/{header}"\n' for source, header in edges}
+            return [what for _, what in self.findings(files) if "cycle" in what]
+
+        chain = [("a/a.cc", "b/b.h"), ("b/deep/b.cc", "c.h"), ("a/other.cc", "a/a.h"), ("c.cc", "c.h")]
+        for top in ("broker", "node"):
+            self.assertEqual(cycles(top, *chain), [])
+            self.assertEqual(len(cycles(top, *chain, ("b/x.cc", "a/a.h"))), 2)
+            found = cycles(top, *chain, ("c.cc", "a/a.h"))
+            self.assertEqual(len(found), 3)
+            self.assertIn(f"{top}/a -> {top}/b -> {top}/c -> {top}/a", found[0])
+        self.assertEqual(cycles("cli", *chain, ("c.cc", "a/a.h")), [])
+
     def test_comments_and_strings_are_prose(self):
         prose = "// std::mutex, getenv(x), sleep_for\nauto text = \"std::thread getenv(\";\n"
         self.assertEqual(self.findings({"storage/s.cc": prose}), [])
