@@ -7,7 +7,7 @@
 namespace millrace {
 namespace {
 
-/// Each power of two of microseconds has so many buckets.
+/// Each power of two of microseconds has this many buckets.
 constexpr std::size_t kBucketsPerOctave = 8;
 
 std::size_t bucket_of_us(std::uint64_t us) {

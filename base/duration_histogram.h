@@ -22,7 +22,8 @@ class DurationHistogram {
 
   [[nodiscard]] std::uint64_t count() const { return count_; }
   [[nodiscard]] double sum_ms() const { return sum_ms_; }
-  /// Within 7 % or 1 microsecond, up to four hours; nothing when there was no duration lately.
+  /// Accurate to 7 % or 1 microsecond, for durations up to four hours. Returns nothing if no
+  /// duration was added in the current or the previous minute.
   [[nodiscard]] std::optional<double> quantile_ms(double share, MonotonicTime now) const;
 
  private:

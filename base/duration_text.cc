@@ -14,7 +14,7 @@ struct Unit {
   std::string_view name;
   std::int64_t ms;
 };
-// The longest first: how duration_text cuts a duration into parts.
+// The longest unit first, which is the order in which duration_text splits a duration.
 constexpr std::array<Unit, 5> kUnits = {
     {{"d", 86'400'000}, {"h", 3'600'000}, {"m", 60'000}, {"s", 1'000}, {"ms", 1}}};
 
@@ -25,8 +25,8 @@ std::optional<std::int64_t> unit_ms(std::string_view name) {
   return std::nullopt;
 }
 
-// One number with its unit, cut from the front of `text`; nothing if there is none or it is more
-// than `ms_max`.
+// Removes one number with its unit from the front of `text`. Returns milliseconds, or nothing if
+// there is none or it is more than `ms_max`.
 std::optional<std::int64_t> take_part(std::string_view& text, std::int64_t ms_max) {
   std::int64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);

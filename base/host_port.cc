@@ -36,7 +36,7 @@ Result<HostPort> parse_host_port(std::string_view text) {
   constexpr std::size_t kHostBytesMax = 253;  // RFC 1035, as text
   if (host.size() > kHostBytesMax || host.find(' ') != std::string_view::npos) {
     return fail(ErrorCode::kInvalidConfig,
-                fmt::format("'{}' is no name of a host", host.substr(0, kHostBytesMax)));
+                fmt::format("'{}' is not a valid host name", host.substr(0, kHostBytesMax)));
   }
   return HostPort{std::string(host), port};
 }

@@ -30,7 +30,7 @@ std::optional<std::uint32_t> read_number(std::string_view digits, int base, std:
   return number;
 }
 
-/// Cuts off what stands before the separator, and the separator.
+/// Returns the text before the separator, and removes both from `text`.
 std::string_view take_until(char separator, std::string_view& text) {
   const auto end = text.find(separator);
   const auto taken = text.substr(0, end);
@@ -43,7 +43,7 @@ bool read_ipv4(std::string_view text, Side& to) {
   for (std::size_t i = 0; i < kIpv4Bytes; ++i) {
     const auto digits = take_until('.', text);
     const auto number = read_number(digits, 10, 3);
-    // A leading zero means octal to some.
+    // Some parsers read a leading zero as octal.
     const bool is_clear = digits.size() == 1 || !digits.starts_with('0');
     if (!number || *number > 255 || !is_clear || !to.add(static_cast<std::uint8_t>(*number)))
       return false;

@@ -17,7 +17,7 @@ struct IpAddress {
   friend bool operator==(const IpAddress&, const IpAddress&) = default;
 };
 
-/// Nothing where the text is no address: names are never looked up.
+/// Returns nothing if the text is not an IP address: host names are never looked up.
 std::optional<IpAddress> parse_ip_address(std::string_view text);
 
 /// Such as 10.0.0.0/8 or 2001:db8::/32.
@@ -29,7 +29,7 @@ struct IpNetwork {
   [[nodiscard]] bool contains(const IpAddress& other) const;
 };
 
-/// Nothing where the text is not ADDRESS/BITS. The address may have bits set behind the prefix.
+/// Returns nothing if the text is not ADDRESS/BITS. The address may have bits set after the prefix.
 std::optional<IpNetwork> parse_ip_network(std::string_view text);
 
 }  // namespace millrace

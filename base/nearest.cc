@@ -21,7 +21,7 @@ std::size_t edit_distance(std::string_view a, std::string_view b) {
   return last[b.size()];
 }
 
-/// Longer than any name; keeps the work bounded when the typed one is not.
+/// Longer than any name; keeps the work bounded however long the typed name is.
 inline constexpr std::size_t kTypedMax = 128;
 
 std::string_view nearest_name(std::string_view typed,

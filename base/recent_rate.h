@@ -6,13 +6,13 @@
 
 namespace millrace {
 
-/// How fast a counter has grown lately: a mean in which what is `memory` old weighs 1/e. A value;
-/// it may be told at any intervals.
+/// The exponentially weighted rate of a counter: growth that is `memory` old has the weight 1/e. A
+/// value type; observe() may be called at any intervals.
 class RecentRate {
  public:
   explicit RecentRate(Duration memory) : memory_(memory) {}
 
-  /// Requires: neither goes back.
+  /// Requires: neither `total` nor `now` decreases.
   void observe(double total, MonotonicTime now);
   /// 0 until the second observation.
   [[nodiscard]] double per_second() const { return weight_ > 0 ? weighted_ / weight_ : 0; }

@@ -39,8 +39,7 @@ Result<Uuid> Uuid::parse(std::string_view text) {
   const Uuid id(bytes);
   if (id.to_string() == text) return id;
   return fail(ErrorCode::kInvalidArgument,
-              fmt::format("'{}' is not an id: the one of these bytes is written '{}'", text,
-                          id.to_string()));
+              fmt::format("'{}' is not an id: its canonical form is '{}'", text, id.to_string()));
 }
 
 std::string Uuid::to_string() const {

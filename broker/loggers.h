@@ -8,21 +8,21 @@
 
 namespace millrace::broker {
 
-/// One logger of the node, as DescribeConfigs tells it.
+/// One logger of the node, as DescribeConfigs returns it.
 struct LoggerLevel {
   std::string name;
   std::string level;    // as Kafka writes it, e.g. INFO
   bool is_own = false;  // false: it follows the root logger
 };
 
-/// What the node logs, by area. Any thread; the levels last until the node ends, as in Kafka.
+/// The node's log levels, by area. Thread-safe. As in Kafka, a change lasts until the node stops.
 class Loggers {
  public:
   virtual ~Loggers() = default;
 
   [[nodiscard]] virtual std::vector<LoggerLevel> levels() const = 0;
-  /// Nothing: back to the root logger's level. Errors: kInvalidConfig, with what there is; nothing
-  /// has changed then. With `only_check` nothing changes at all.
+  /// Without a `level`, the logger follows the root logger again. With `only_check` nothing
+  /// changes. Errors: kInvalidConfig, which lists the valid values; nothing has changed then.
   virtual Status set(const std::string& name, const std::optional<std::string>& level,
                      bool only_check) = 0;
 };

@@ -17,10 +17,10 @@
 #include "storage/truncation.h"
 #include "storage/write_op.h"
 
-/// The seam between the broker's cores and whatever runs them: `node` with threads and sockets, the
-/// simulator with mailboxes. A Shard is the part of a broker that lives on one loop: the
-/// partitions, fetch sessions and pending requests of that loop. Shards share nothing; they send
-/// messages, which arrive in order per pair of shards.
+/// The interface between the broker's cores and the shell that runs them: `node` with threads and
+/// sockets, or the simulator with mailboxes. A Shard is the part of a broker that lives on one
+/// loop: the partitions, fetch sessions and pending requests of that loop. Shards share nothing;
+/// they send messages, which arrive in order per pair of shards.
 namespace millrace::controller {
 class MetadataImage;
 struct Command;
@@ -49,7 +49,7 @@ struct Now {
 
 using ConnectionId = Strong<struct ConnectionIdTag, std::uint64_t>;
 
-/// Names one request until its reply: unique in the process for ever.
+/// Identifies one request until its reply. Never reused within a process.
 struct RequestId {
   ConnectionId connection;
   std::uint64_t sequence = 0;  // order of arrival on the connection; replies leave in this order
@@ -59,22 +59,22 @@ struct RequestId {
 
 inline constexpr const char* kAnonymous = "User:ANONYMOUS";
 
-/// Who asks, from where. Filled by the listener (and by SASL as it comes to know more), read by the
-/// authorizer and the handlers.
+/// The identity and origin of the client that sent a request. Filled in by the listener, and by
+/// SASL after authentication; read by the authorizer and the handlers.
 struct RequestContext {
   std::string principal = kAnonymous;
   std::string listener;     // name in the listener map, e.g. PLAINTEXT
   std::string client_host;  // textual address of the peer
   std::string client_id;
-  /// False on a listener that asks for authentication until SASL has succeeded: only ApiVersions
-  /// and SASL are answered.
+  /// False on a listener that requires authentication until SASL has succeeded. Until then only
+  /// ApiVersions and SASL requests are served.
   bool is_authenticated = true;
 };
 
 /// In place of a request's sequence, in a reply that closes the whole connection.
 inline constexpr std::uint64_t kNoRequest = UINT64_MAX;
 
-/// What becomes of a request.
+/// What the connection has to do when a request is complete.
 struct Reply {
   enum class Kind {
     kSend,   // send `frame`
@@ -84,29 +84,30 @@ struct Reply {
   Kind kind = Kind::kSend;
   BytesChain frame;  // response header and body, without the 4 bytes of length in front
   std::string reason;
-  /// Set when the client has logged in: the connection's later requests come from this principal.
-  /// Those under way keep theirs.
+  /// Set when the client has authenticated: the connection's later requests come from this
+  /// principal. Requests in flight keep their previous one.
   std::optional<std::string> principal;
-  /// The connection ends when this and all replies before it have reached the client. Whoever sets
-  /// it has said why.
+  /// The connection is closed when this reply and all earlier ones have reached the client. The
+  /// code that sets this flag has already reported the reason.
   bool is_last = false;
 };
 
-/// A client tried to log in, for the log. Nothing in it is secret.
-struct LoginReport {
-  std::string principal;  // whom the client calls itself; empty where it did not come so far
+/// A client's attempt to authenticate, for the log. Contains no secrets.
+struct AuthenticationReport {
+  std::string principal;  // the identity that the client claims; empty if it failed earlier
   std::string mechanism;
   std::string client_host;
   std::string listener;
-  std::string refusal;  // why it failed; empty: it did not
+  std::string refusal;  // why authentication failed; empty on success
 };
 
-/// What a client was denied, or allowed to change, for the audit log. Nothing in it is secret.
+/// An operation that a client was denied, or a change that it was allowed to make, for the audit
+/// log. Contains no secrets.
 struct AuditReport {
   enum class Kind : std::uint8_t {
     kDenial,
-    kChange,        // it may create, delete or alter the resource; that can still fail
-    kAccessChange,  // which ACL or user it asks to change; has no rule
+    kChange,        // the client may create, delete or alter the resource; that can still fail
+    kAccessChange,  // the ACL or user that the client asks to change; `rule` is empty
   };
   Kind kind = Kind::kDenial;
   std::string principal;
@@ -114,12 +115,12 @@ struct AuditReport {
   std::string api;
   std::string operation;
   std::string resource;
-  std::string rule;  // what decided
+  std::string rule;  // the ACL or setting that decided
 
   friend bool operator==(const AuditReport&, const AuditReport&) = default;
 };
 
-/// Looks through segments, one after the other, for the first record with at least `timestamp`.
+/// Searches segments, one after the other, for the first record with at least `timestamp`.
 struct FindByTime {
   std::vector<storage::ReadPlan> plans;
   TimestampMs timestamp;
@@ -134,10 +135,10 @@ struct ColdJob {
 /// Answered by CompactionDone.
 struct CompactionJob {
   std::unique_ptr<storage::Compaction> pass;
-  /// Set by whoever runs it when the pass begins, and kept until it is over: of all shards of a
-  /// node one has its turn.
+  /// Only one shard of a node compacts at a time. The shell sets this token when the pass begins,
+  /// and the job keeps it until the pass is over.
   std::shared_ptr<const void> turn;
-  /// What the pass may read and write; log.cleaner.io.max.bytes.per.second when it began.
+  /// The I/O rate limit of the pass: log.cleaner.io.max.bytes.per.second when it began.
   double bytes_per_second = 1e8;
 };
 /// Compaction of a partition stopped, and is tried again later.
@@ -147,13 +148,13 @@ struct FailedCompaction {
   Error error;
 };
 
-/// A replica with records that cannot be read: another one leads, and this one leaves the ISR as
-/// soon as enough others are in sync, and copies them again.
-struct DamagedReplica {
+/// A replica with records that cannot be read. Another replica becomes the leader; this one leaves
+/// the ISR as soon as enough others are in sync, and copies the records again.
+struct CorruptReplica {
   std::string topic;
   TopicPartitionId id;
   std::string reason;
-  /// In which the leader has read its whole log for this replica, if it has.
+  /// The leader epoch in which the leader has scrubbed its whole log for this replica, if any.
   LeaderEpoch scrubbed_in = kNoLeaderEpoch;
 };
 
@@ -164,16 +165,16 @@ struct PasswordJob;     // broker/sasl/password_check.h
 /// Any thread; blocks.
 ColdDone run_cold(storage::FileSystem& files, const ColdJob& job, storage::ReadMemory& memory);
 
-/// Something about a partition that the operator has to know; it is logged once in a process.
+/// A warning about a partition for the operator. Logged once per process.
 struct PartitionWarning {
   std::string topic;
   PartitionIndex partition;
-  std::string message;  // what follows from it, and what to do
+  std::string message;  // the consequence, and what to do
   std::string reason;
 };
 
-/// What a shard may ask of its surroundings. All calls return at once, and none calls back into the
-/// shard: answers come later as messages. Only called from the shard's own loop.
+/// The services that the shell provides to a shard. All calls return at once, and none calls back
+/// into the shard: responses come later as messages. Only called from the shard's own loop.
 class ShardPorts {
  public:
   virtual ~ShardPorts() = default;
@@ -186,31 +187,31 @@ class ShardPorts {
   virtual void run_cold(ColdJob job) = 0;
   virtual void run_compaction(CompactionJob job) = 0;
   virtual void on_failed_compaction(const FailedCompaction& /*failed*/) {}
-  /// The partition is deleted or no longer assigned here: its log is destroyed, no further
-  /// operation for it comes from this shard, and its directory may go.
-  virtual void let_go(TopicPartitionId id) = 0;
-  /// Stored records cannot be read, or are not what was written; `why` names the file. Comes with
-  /// every attempt: clients are told each time, the operator has to be told once.
+  /// The partition is deleted or no longer assigned to this node. Its log is destroyed, this shard
+  /// sends no further operation for it, and its directory may be removed.
+  virtual void release_partition(TopicPartitionId id) = 0;
+  /// Stored records cannot be read, or are corrupt; `why` names the file. Called for every failed
+  /// read: clients get an error each time, but the shell should log it only once.
   virtual void on_unreadable(const Error& why) = 0;
-  /// The controller is asked to relieve it.
-  virtual void on_damaged_replica(const DamagedReplica& /*replica*/) {}
+  /// The shard has reported the replica to the controller, to have it evicted from the ISR.
+  virtual void on_corrupt_replica(const CorruptReplica& /*replica*/) {}
   /// Hands a request to the node that leads the quorum; answered by CommandDone with `token`.
   virtual void submit(std::uint64_t token, controller::Request request) = 0;
-  /// To the same partition on another node. Lost without a word when there is no stream: both ends
-  /// learn of that by ReplicaStreamChanged.
+  /// Sends a message to a partition on another node. Without a stream the message is dropped
+  /// silently; both nodes learn of a lost stream through ReplicaStreamChanged.
   virtual void replicate(NodeId to, ReplicaMessage message) = 0;
-  /// Another node told of a replica what cannot be, and nothing was done. May come again and again:
-  /// the operator has to be told once.
-  virtual void on_refused_replica(const Error& why) = 0;
+  /// A replica has rejected an inconsistent message from another node, and has changed nothing. May
+  /// be called repeatedly; the shell should log it only once.
+  virtual void on_inconsistent_message(const Error& why) = 0;
   /// Answered by GroupStoreDone with the job's token, in order.
   virtual void run_store(GroupStoreJob job) = 0;
   /// For the I/O pool; answered by PasswordChecked. One at a time.
   virtual void check_password(PasswordJob job) = 0;
   /// For the I/O pool; answered by RecordsChecked. One at a time.
   virtual void check_records(RecordCheckJob job) = 0;
-  virtual void on_login(const LoginReport& /*report*/) {}
+  virtual void on_authentication(const AuthenticationReport& /*report*/) {}
   virtual void on_audit(const AuditReport& /*report*/) {}
-  /// Members of a group join anew, for the log.
+  /// A group begins a rebalance. For the log.
   virtual void on_rebalance(const GroupRebalance& /*rebalance*/) {}
   /// The shard has freed memory that it will not need again soon.
   virtual void return_memory() {}

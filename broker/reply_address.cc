@@ -4,7 +4,7 @@ namespace millrace::broker {
 
 ShardIndex shard_of(const TopicPartitionId& id, std::size_t shard_count) {
   CHECK(shard_count > 0);
-  // Partitions of one topic go round the shards, topics begin at different ones.
+  // The partitions of a topic are assigned round robin, and topics begin at different shards.
   const auto& bytes = id.topic_id.uuid().bytes();
   const std::uint64_t topic =
       load_be<std::uint64_t>(bytes.data()) ^ load_be<std::uint64_t>(bytes.data() + 8);

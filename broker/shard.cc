@@ -27,9 +27,8 @@ void drain(std::vector<Item>& items, Action action) {
 }  // namespace
 
 /// Joins the request side (RequestDispatcher), the partitions (PartitionHost) and the coordinators
-/// of groups and transactions. What one of them tells the other on this shard goes through `mail_`,
-/// which is empty whenever a call returns: no call comes back into an object that is still busy,
-/// and the order is that of a mailbox without its cost.
+/// of groups and transactions. Their messages to each other on this shard go through `mail_`, which
+/// is empty whenever a call returns, so no call reenters an object that is still busy.
 class Shard::Impl {
  public:
   Impl(ShardIndex index, ShardConfig config, ShardPorts& ports)
@@ -157,11 +156,11 @@ class Shard::Impl {
     for (auto& message : received.messages) {
       if (const auto* const transaction = std::get_if<TransactionMessage>(&message))
         transactions_.on_leader_message(received.from, *transaction);
-      auto* const answer = std::get_if<LagResponse>(&message);
-      // One for an earlier process of this node may name a shard that is not there.
-      if (answer == nullptr || answer->session.value() >= context_.config.shard_count) continue;
-      const ShardIndex reply_to(static_cast<std::uint16_t>(answer->session.value()));
-      send(reply_to, {std::move(*answer)});
+      auto* const response = std::get_if<LagResponse>(&message);
+      // A response to an earlier process of this node may name a shard that does not exist.
+      if (response == nullptr || response->session.value() >= context_.config.shard_count) continue;
+      const ShardIndex requester(static_cast<std::uint16_t>(response->session.value()));
+      send(requester, {std::move(*response)});
     }
   }
   void on(ReplicaStreamChanged& changed) {
@@ -197,8 +196,9 @@ class Shard::Impl {
     is_controller_silent_ = changed.is_silent;
     update_isolation();
   }
-  /// Nodes that reach each other and no controller go on: nobody can be elected then. A node
-  /// that is demoted for a hung disk cannot store the metadata that names the new leaders.
+  /// Nodes that reach each other but no controller keep serving, because no other leader can be
+  /// elected. A node that is demoted for a hung disk cannot store the metadata with the new
+  /// leaders.
   void update_isolation() {
     const DiskSlowness& disk = context_.metadata.disk();
     const bool is_isolated = (is_controller_silent_ && !host_.reaches_other_nodes()) ||
@@ -263,18 +263,20 @@ class Shard::Impl {
           [&](auto& each) { ports_.submit(each.first, std::move(each.second)); });
     drain(context_.output.replies,
           [&](auto& each) { ports_.reply(each.first, std::move(each.second)); });
-    drain(context_.output.let_go, [&](const auto& id) { ports_.let_go(id); });
+    drain(context_.output.released_partitions,
+          [&](const auto& id) { ports_.release_partition(id); });
   }
 
   void drain_reports() {
     drain(context_.output.failed_compactions,
           [&](const auto& each) { ports_.on_failed_compaction(each); });
     drain(context_.output.unreadable, [&](const auto& each) { ports_.on_unreadable(each); });
-    drain(context_.output.damaged, [&](const auto& each) { ports_.on_damaged_replica(each); });
-    drain(context_.output.refused, [&](const auto& why) { ports_.on_refused_replica(why); });
+    drain(context_.output.damaged, [&](const auto& each) { ports_.on_corrupt_replica(each); });
+    drain(context_.output.refused, [&](const auto& why) { ports_.on_inconsistent_message(why); });
     drain(context_.output.rebalances, [&](const auto& each) { ports_.on_rebalance(each); });
     drain(context_.output.warnings, [&](const auto& each) { ports_.on_warning(each); });
-    drain(context_.output.logins, [&](const auto& each) { ports_.on_login(each); });
+    drain(context_.output.authentications,
+          [&](const auto& each) { ports_.on_authentication(each); });
     drain(context_.output.audit, [&](const auto& each) { ports_.on_audit(each); });
   }
 

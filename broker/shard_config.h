@@ -90,16 +90,16 @@ struct BytesByRack {
 
   friend bool operator==(const BytesByRack&, const BytesByRack&) = default;
 };
-struct LoginCounters {
+struct AuthenticationCounters {
   std::uint64_t accepted = 0;
   std::uint64_t refused = 0;
 };
 struct ShardCounters {
   std::map<std::string, TopicCounters> topics;      // the empty name has the sum of deleted topics
   std::map<std::string, RequestCounters> requests;  // by API name
-  std::map<std::string, LoginCounters> logins;      // by mechanism
-  std::uint64_t denials = 0;                        // by the authorizer
-  std::uint64_t pending_produce = 0;                // gauges: requests that wait
+  std::map<std::string, AuthenticationCounters> authentications;  // by mechanism
+  std::uint64_t denials = 0;                                      // by the authorizer
+  std::uint64_t pending_produce = 0;                              // gauges: requests that wait
   std::uint64_t pending_fetch = 0;
   std::uint64_t groups = 0;  // a gauge: that are coordinated here
   std::uint64_t rebalances = 0;

@@ -19,8 +19,8 @@ struct CommandResult;
 /// The messages from the rest of the node that concern a shard as a whole.
 namespace millrace::broker {
 
-/// Which partitions of the sender cannot be served from its disk: damaged, lost, or in a directory
-/// that is out of use. Sent to every shard when it changes, because any shard answers Metadata.
+/// The partitions of the sending shard that are offline: corrupt, lost, or in a failed directory.
+/// Sent to every shard on each change, because any shard serves Metadata requests.
 struct OfflineChanged {
   ShardIndex from;
   std::set<TopicPartitionId> offline;
@@ -39,25 +39,25 @@ struct OpenedLog {
   std::unique_ptr<storage::Log> log;
 };
 
-/// A new metadata image, with the logs that this shard owns from it on. A partition of the image
-/// that is assigned here, owned by this shard and has no log is lost or its directory is out of
-/// use. A shard answers no request before the first one.
+/// A new metadata image, with the logs that this shard owns from this image on. If the image
+/// assigns a partition to this shard that has no log, the log is lost or its directory has failed.
+/// A shard serves no request before the first image.
 struct MetadataPublished {
   std::shared_ptr<const controller::MetadataImage> image;
   std::vector<OpenedLog> opened;
-  /// What was created at this metadata offset or later has no directory here yet: another message
-  /// brings its logs.
+  /// Partitions created at this metadata offset or later have no directory on this node yet. A
+  /// later message brings their logs.
   Offset made_end{INT64_MAX};
 };
 
-/// Whether the controller has answered this node within its session.
+/// Whether the controller has failed to respond to this node for the length of its session.
 struct ControllerSilence {
   bool is_silent;
 };
 
 /// The state of this node's disk; both texts are empty while it is healthy.
 struct DiskSlowness {
-  /// Why the disk counts as slow beside those of the other nodes, so that the node is demoted.
+  /// Why the disk counts as slow compared with those of the other nodes; the node is then demoted.
   std::string reason;
   /// Which operation hangs. Without a `reason` the node only reports that.
   std::string hang{};

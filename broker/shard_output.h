@@ -16,9 +16,10 @@ struct OutgoingMessage;
 struct PartitionMessage;
 struct TransactionCoordinatorMessage;
 
-/// Of the one command about in-sync replicas that is under way; requests count from 1.
+/// The token of the ISR change command, of which one at most is in flight. The tokens of client
+/// requests count from 1.
 inline constexpr std::uint64_t kIsrToken = UINT64_MAX;
-/// Of the commands about damaged replicas: nobody waits for their answers.
+/// The token of the commands that report corrupt replicas. Their responses are ignored.
 inline constexpr std::uint64_t kCorruptionReportToken = UINT64_MAX - 1;
 
 /// Everything that the parts of a shard produce while they handle one event. Each list is in the
@@ -45,16 +46,16 @@ struct ShardOutput {
   std::vector<std::pair<NodeId, ReplicaMessage>> replica_messages;
   std::vector<std::pair<std::uint64_t, controller::Request>> commands;
   std::vector<std::pair<RequestId, Reply>> replies;
-  std::vector<TopicPartitionId> let_go;
+  std::vector<TopicPartitionId> released_partitions;
 
   // For the node's log and its metrics.
   std::vector<FailedCompaction> failed_compactions;
   std::vector<Error> unreadable;  // see ShardPorts::on_unreadable
-  std::vector<DamagedReplica> damaged;
-  std::vector<Error> refused;  // see ShardPorts::on_refused_replica
+  std::vector<CorruptReplica> damaged;
+  std::vector<Error> refused;  // see ShardPorts::on_inconsistent_message
   std::vector<GroupRebalance> rebalances;
   std::vector<PartitionWarning> warnings;
-  std::vector<LoginReport> logins;
+  std::vector<AuthenticationReport> authentications;
   std::vector<AuditReport> audit;
   // Counted since the start; these are not drained.
   std::uint64_t isr_shrinks = 0;

@@ -88,19 +88,19 @@ const std::vector<Command>& all_commands() {
 
 const std::vector<Noun>& all_nouns() {
   static const std::vector<Noun> nouns = {
-      {"topic", "create, look at, change and delete topics"},
-      {"partition", "move partitions to other nodes, and elect their leaders"},
-      {"group", "see how far consumer groups have read, move and delete them"},
+      {"topic", "create, describe, change and delete topics"},
+      {"partition", "reassign partitions to other nodes, and elect their leaders"},
+      {"group", "show the lag of consumer groups, reset their offsets, delete them"},
       {"transaction", "see which transactions are open, and abort them"},
-      {"cluster", "look at the cluster as a whole, and spread it again"},
-      {"node", "look at its nodes, empty and remove them"},
+      {"cluster", "inspect the cluster as a whole, and rebalance it"},
+      {"node", "list, drain and remove nodes"},
       {"config", "show and change the settings of nodes and of the cluster"},
       {"feature", "show and raise millrace.version, after an upgrade"},
-      {"user", "create, list and delete those who log in, and change their passwords"},
-      {"acl", "say who may do what, and find out why somebody may not"},
-      {"quorum", "look at who decides about metadata, and change it"},
-      {"storage", "form, look at and recover the disk of a node, on its machine"},
-      {"metadata", "look at the metadata log of a node that does not run"},
+      {"user", "create, list and delete SASL users, and change their passwords"},
+      {"acl", "manage ACLs, and find out why a request is denied"},
+      {"quorum", "describe the metadata quorum, and change its voters"},
+      {"storage", "format, inspect and recover the disk of a node, on its machine"},
+      {"metadata", "inspect the metadata log of a stopped node"},
       {"tls", "make the certificates of nodes"},
       {"metrics", "print alert rules, a dashboard and a scrape configuration"},
       {"capacity", "work out nodes, disks and monthly cost"},
@@ -113,8 +113,8 @@ const std::vector<Option>& global_options() {
   static const std::vector<Option> options = {
       {.names = "-b,--bootstrap-server",
        .value = "HOST:PORT,...",
-       .text = "nodes to ask first; any of the cluster will do. Without it "
-               "MILLRACE_BOOTSTRAP_SERVERS counts, then localhost:9092",
+       .text = "nodes to connect to first; any node of the cluster will do. The default is "
+               "MILLRACE_BOOTSTRAP_SERVERS, then localhost:9092",
        .kind = ValueKind::kText},
       {.names = "-o,--output",
        .value = "FORMAT",
@@ -130,8 +130,8 @@ const std::vector<Option>& global_options() {
        .fallback = "15s"},
       {.names = "--command-config",
        .value = "FILE",
-       .text = "the properties file of Kafka's own tools: how to connect and log in. Without it "
-               "MILLRACE_COMMAND_CONFIG counts",
+       .text = "the properties file of Kafka's own tools: how to connect and authenticate. The "
+               "default is MILLRACE_COMMAND_CONFIG",
        .kind = ValueKind::kText},
       {.names = "-X,--property",
        .value = "KEY=VALUE",

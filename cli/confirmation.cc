@@ -19,9 +19,10 @@ Answer<void> confirm(Context& context, const std::string& what, const std::strin
                      const ConfirmationWords& words) {
   if (context.invocation().has("--yes")) return {};
   if (!context.io().interactive) {
-    return problem(usage_problem(
-        "--yes", fmt::format("not {} {} without --yes", words.gerund, what),
-        fmt::format("a terminal would be asked; elsewhere add --yes{}", words.alternative)));
+    return problem(
+        usage_problem("--yes", fmt::format("not {} {} without --yes", words.gerund, what),
+                      fmt::format("there is no terminal to ask for confirmation; add --yes{}",
+                                  words.alternative)));
   }
   context.io().err << fmt::format("{} {}{}{}? [y/N] ", words.imperative, what,
                                   detail.empty() ? "" : " ", detail)

@@ -9,8 +9,8 @@ namespace millrace::cli {
 /// The option that the functions below read.
 Option yes_option();
 
-/// Asks "Delete WHAT? [y/N]" where a person is there to answer. Problems: the answer is no, or
-/// nobody can be asked and --yes is missing. `detail` follows WHAT in the question only.
+/// Asks "Delete WHAT? [y/N]" if there is a terminal. Problems: the answer is no, or
+/// there is no terminal and --yes is missing. `detail` follows WHAT in the question only.
 Answer<void> confirm_deletion(Context& context, const std::string& what,
                               const std::string& detail = "");
 /// The same with "Abort WHAT?", for a command without --dry-run.

@@ -33,7 +33,8 @@ std::string wrapped(const std::string& text, std::size_t indent) {
 std::string options_text(const std::vector<Option>& options) {
   std::string out;
   for (const auto& option : options) {
-    out += "  " + spelled(option, ", ") + "\n" + wrapped(explained(option), kOptionIndent);
+    out += "  " + option_syntax(option, ", ") + "\n" +
+           wrapped(option_description(option), kOptionIndent);
   }
   return out;
 }
@@ -124,7 +125,8 @@ std::string cell(std::string text) {
 std::string options_table(const std::vector<Option>& options) {
   std::string out = "| flag | meaning |\n|---|---|\n";
   for (const auto& option : options) {
-    out += fmt::format("| `{}` | {} |\n", spelled(option, "`, `"), cell(explained(option)));
+    out += fmt::format("| `{}` | {} |\n", option_syntax(option, "`, `"),
+                       cell(option_description(option)));
   }
   return out + "\n";
 }
@@ -198,7 +200,7 @@ std::string help_markdown() {
       "it.\n\n";
   out +=
       "It speaks Kafka's protocol and works against any Kafka cluster. `storage`, `metadata` and "
-      "`tls` work on files of this machine and ask no cluster.\n\n";
+      "`tls` work on files of this machine and connect to no cluster.\n\n";
   out += fmt::format("Exit codes: {}.\n\n", kExitCodes);
   out +=
       "With `-o json` or `-o yaml` standard output is exactly one document, errors included: "

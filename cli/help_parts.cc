@@ -5,7 +5,7 @@
 
 namespace millrace::cli {
 
-std::string spelled(const Option& option, const char* separator) {
+std::string option_syntax(const Option& option, const char* separator) {
   std::string names = option.names;
   for (auto comma = names.find(','); comma != std::string::npos;
        comma = names.find(',', comma + 2)) {
@@ -14,7 +14,7 @@ std::string spelled(const Option& option, const char* separator) {
   return option.value.empty() ? names : names + " " + option.value;
 }
 
-std::string explained(const Option& option) {
+std::string option_description(const Option& option) {
   std::string text = option.text;
   if (!option.choices.empty()) {
     text += fmt::format("; one of {}", fmt::join(option.choices, ", "));

@@ -4,7 +4,7 @@
 
 #include "cli/command.h"
 
-/// What help, the reference page and the man page say in the same words.
+/// Texts that --help, the reference page and the man page share.
 namespace millrace::cli {
 
 inline constexpr const char* kExitCodes =
@@ -12,10 +12,10 @@ inline constexpr const char* kExitCodes =
     "reached; 4 timed out waiting";
 
 /// The names and the value: "-p, --partition N".
-std::string spelled(const Option& option, const char* separator);
+std::string option_syntax(const Option& option, const char* separator);
 
 /// The meaning with choices, default and whether it is required.
-std::string explained(const Option& option);
+std::string option_description(const Option& option);
 
 /// "millrace topic create TOPIC... [flags]"
 std::string usage_line(const Command& command);

@@ -9,8 +9,8 @@
 namespace millrace::cli {
 namespace {
 
-/// `text` as the formatter prints it: minus signs that can be copied, and no line that begins as a
-/// request does.
+/// Escapes `text` for roff, so that minus signs can be copied and no line begins like a roff
+/// request.
 std::string plain(const std::string& text) {
   std::string out;
   for (const char c : text) {
@@ -39,7 +39,8 @@ std::string verbatim(const std::string& lines) {
 std::string options_of(const std::vector<Option>& options) {
   std::string out;
   for (const auto& option : options)
-    out += ".TP\n" + bold(spelled(option, ", ")) + "\n" + plain(explained(option)) + "\n";
+    out += ".TP\n" + bold(option_syntax(option, ", ")) + "\n" + plain(option_description(option)) +
+           "\n";
   return out;
 }
 
@@ -54,12 +55,12 @@ std::string section_of(const Command& command) {
 
 constexpr const char* kDescription =
     "The command for Millrace and every other Kafka-compatible cluster. It speaks Kafka's "
-    "protocol. The commands storage, metadata and tls work on files of this machine and ask no "
-    "cluster.";
+    "protocol. The commands storage, metadata and tls work on files of this machine and connect to "
+    "no cluster.";
 
 constexpr const char* kEnvironment =
     ".SH ENVIRONMENT\n.TP\n\\fBMILLRACE_BOOTSTRAP_SERVERS\\fP\n"
-    "The nodes to ask first, where \\fB\\-b\\fP does not say.\n";
+    "The nodes to connect to first, if \\fB\\-b\\fP is not given.\n";
 
 }  // namespace
 

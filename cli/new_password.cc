@@ -38,7 +38,7 @@ Option password_file_option() {
           .value = "FILE",
           .text =
               "the password is the first line of this file, or with - of standard input; "
-              "without it the terminal is asked"};
+              "without it the command prompts for the password"};
 }
 
 Answer<std::string> new_password(Context& context, const std::string& user) {

@@ -19,8 +19,8 @@ void on_keyboard_signal(int number) {
   caught_signal = number;
 }
 
-/// The terminal without echo, for as long as this lives. Ctrl-C ends the process after that, not
-/// before: it would leave a terminal that shows nothing.
+/// Turns off the terminal's echo for the lifetime of this object. Ctrl-C ends the process only
+/// after echo is restored.
 class SilentTerminal {
  public:
   explicit SilentTerminal(int terminal) : terminal_(terminal) {

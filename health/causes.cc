@@ -15,16 +15,16 @@ struct Phrase {
   std::string_view kind;
   std::string_view text;
 };
-/// What says that a node is down, worst first.
-constexpr std::array<Phrase, 3> kOfNode{{{"voter_missing", "its vote is missing"},
-                                         {"node_unreachable", "it does not answer"},
-                                         {"broker_fenced", "it is fenced"}}};
-/// What is wrong with partitions, worst first; behind their number.
-constexpr std::array<Phrase, 5> kOfPartitions{
+/// The kinds of reason that mean that a node is down, worst first.
+constexpr std::array<Phrase, 3> kNodeDownPhrases{{{"voter_missing", "its vote is missing"},
+                                                  {"node_unreachable", "it does not answer"},
+                                                  {"broker_fenced", "it is fenced"}}};
+/// The faults of partitions, worst first. The text follows the number of partitions.
+constexpr std::array<Phrase, 5> kPartitionFaultPhrases{
     {{"no_leader", "without a leader"},
      {"log_offline", "with a log that the leader cannot use"},
      {"writes_refused", "refusing records with acks=all"},
-     {"no_margin", "without a replica to lose"},
+     {"no_margin", "at min.insync.replicas"},
      {"under_replicated", "with a replica out of sync"}}};
 
 template <std::size_t N>
@@ -39,7 +39,7 @@ using Counts = std::map<std::string, std::size_t>;
 
 std::string text_of(const Counts& counts) {
   std::vector<std::string> parts;
-  for (const auto& [kind, text] : kOfPartitions) {
+  for (const auto& [kind, text] : kPartitionFaultPhrases) {
     const auto found = counts.find(std::string(kind));
     if (found == counts.end()) continue;
     const auto* const noun = !parts.empty()       ? ""
@@ -52,27 +52,27 @@ std::string text_of(const Counts& counts) {
 
 struct DownNode {
   HealthReasons own;
-  Counts suffering;
+  Counts affected_partitions;
 
   [[nodiscard]] HealthReason merged() const {
-    if (own.size() == 1 && suffering.empty()) return own.front();
+    if (own.size() == 1 && affected_partitions.empty()) return own.front();
     std::string kind;
     std::vector<std::string_view> signs;
-    for (const auto& phrase : kOfNode) {
-      const bool is_told = std::any_of(own.begin(), own.end(),
-                                       [&](const auto& each) { return each.kind == phrase.kind; });
-      if (!is_told) continue;
+    for (const auto& phrase : kNodeDownPhrases) {
+      const bool is_reported = std::any_of(
+          own.begin(), own.end(), [&](const auto& each) { return each.kind == phrase.kind; });
+      if (!is_reported) continue;
       if (kind.empty()) kind = phrase.kind;
       signs.push_back(phrase.text);
     }
     auto message = fmt::format("{}: {}", own.front().subject, fmt::join(signs, ", "));
-    if (!suffering.empty()) message += fmt::format("; {}", text_of(suffering));
+    if (!affected_partitions.empty()) message += fmt::format("; {}", text_of(affected_partitions));
     message += "; start it, or see its log and /readyz";
     return {kind, own.front().subject, std::move(message)};
   }
 };
 
-/// Of topics that suffer from no node that is down.
+/// Merges the reasons of topics whose fault is not caused by a node that is down.
 HealthReason merged(const HealthReasons& same_kind) {
   if (same_kind.size() == 1) return same_kind.front();
   const auto& kind = same_kind.front().kind;
@@ -87,28 +87,28 @@ HealthReason merged(const HealthReasons& same_kind) {
 HealthReasons merge_by_cause(const HealthReasons& reasons) {
   std::map<NodeId, DownNode> down;
   for (const auto& reason : reasons) {
-    if (find_phrase(kOfNode, reason.kind) != nullptr)
+    if (find_phrase(kNodeDownPhrases, reason.kind) != nullptr)
       down[*reason.nodes.begin()].own.push_back(reason);
   }
   HealthReasons causes;
   std::map<std::string, HealthReasons> others;
   for (const auto& reason : reasons) {
-    if (find_phrase(kOfNode, reason.kind) != nullptr) continue;
-    if (find_phrase(kOfPartitions, reason.kind) == nullptr) {
+    if (find_phrase(kNodeDownPhrases, reason.kind) != nullptr) continue;
+    if (find_phrase(kPartitionFaultPhrases, reason.kind) == nullptr) {
       causes.push_back(reason);
       continue;
     }
-    bool is_told = false;
+    bool is_reported = false;
     for (const NodeId node : reason.nodes) {
       const auto found = down.find(node);
       if (found == down.end()) continue;
-      found->second.suffering[reason.kind] += reason.partitions;
-      is_told = true;
+      found->second.affected_partitions[reason.kind] += reason.partitions;
+      is_reported = true;
     }
-    if (!is_told) others[reason.kind].push_back(reason);
+    if (!is_reported) others[reason.kind].push_back(reason);
   }
   for (const auto& [node, each] : down) causes.push_back(each.merged());
-  for (const auto& phrase : kOfPartitions) {
+  for (const auto& phrase : kPartitionFaultPhrases) {
     if (const auto found = others.find(std::string(phrase.kind)); found != others.end())
       causes.push_back(merged(found->second));
   }

@@ -4,9 +4,9 @@
 
 namespace millrace::health {
 
-/// The same in one line for each cause: all about a node that is down is told once, with how many
-/// partitions suffer from it, and of other partitions those with the same fault are counted. For a
-/// person; `reasons` has each topic. Pure.
+/// Returns one reason for each cause, as a summary for people. All reasons about a node that is
+/// down become one, with the number of affected partitions. Other partitions are counted by fault,
+/// across topics. Pure.
 HealthReasons merge_by_cause(const HealthReasons& reasons);
 
 }  // namespace millrace::health

@@ -21,10 +21,10 @@ struct BrokerState {
   bool is_fenced = false;
 };
 
-/// A voter that did not ask the leader for so long, or never, is missing.
+/// A voter is missing if the quorum leader has had no contact with it for this long, or never.
 inline constexpr std::int64_t kVoterSilentMs = 10'000;
 
-/// One copy of the metadata log. What the cluster does not tell is absent.
+/// One copy of the metadata log. Fields that the cluster does not report are empty.
 struct QuorumReplica {
   NodeId node;
   std::string_view role;  // "leader", "voter" or "observer"
@@ -39,13 +39,13 @@ struct QuorumReplica {
   }
 };
 
-/// Whether the voter is known to take part: a new leader gives those that it has not heard of some
-/// seconds before it calls them silent, and knows no end of their logs until then.
-inline bool takes_part(const QuorumReplica& voter) {
+/// Whether the voter is known to be active. A new leader waits some seconds before it reports a
+/// voter that has not responded as silent; until then it reports no log end offset for that voter.
+inline bool is_active_voter(const QuorumReplica& voter) {
   return voter.role == "leader" || (!voter.is_silent() && voter.log_end_offset.has_value());
 }
 
-/// Voters without which the others can decide nothing.
+/// The smallest number of voters that is a majority.
 inline std::size_t majority_of(std::size_t voters) {
   return voters / 2 + 1;
 }
@@ -76,8 +76,8 @@ struct TopicState {
   std::vector<PartitionState> partitions;  // by index
 };
 
-/// Of the worst of a node's certificates, as certificate_state of DescribeLogDirs
-/// has it. Each is worse than the one before.
+/// The condition of a node's worst certificate, as in certificate_state of DescribeLogDirs. Each
+/// value is worse than the one before.
 enum class CertificateCondition : std::int8_t {
   kGood = 0,
   kExpiresSoon = 1,
@@ -85,18 +85,18 @@ enum class CertificateCondition : std::int8_t {
   kExpired = 3,   // nor could it make a new connection
 };
 
-/// What a node says of itself.
+/// The state that a node reports about itself.
 struct NodeCondition {
   bool is_disk_full = false;  // it refuses records until there is space
   CertificateCondition certificate = CertificateCondition::kGood;
   std::string certificate_problem;  // what is wrong and what to do
-  bool has_authorizer = false;      // ACLs decide there; otherwise everybody may do everything
-  std::string slow_disk{};          // why it counts as slow; empty: it does not
+  bool has_authorizer = false;      // without one, the node allows every request
+  std::string slow_disk{};          // why the disk counts as slow; empty if it does not
 
   friend bool operator==(const NodeCondition&, const NodeCondition&) = default;
 };
 
-/// A transaction that is open in a partition for longer than any may be.
+/// A transaction that is open in a partition for longer than transaction.max.timeout.ms.
 struct LateTransaction {
   std::string topic;
   PartitionIndex partition;
@@ -104,8 +104,8 @@ struct LateTransaction {
   Offset first_offset;
 };
 
-/// A partition whose leader is there and cannot use its log, or not all of it: the disk failed or
-/// had no room for it, or the log is damaged.
+/// A partition whose leader is alive but cannot use its log, or not all of it: the disk failed or
+/// had no room for it, or the log is corrupt.
 struct OfflineLog {
   std::string topic;
   PartitionIndex partition;
@@ -119,9 +119,9 @@ struct ReplicaDamage {
   std::string topic;
   PartitionIndex partition;
   NodeId node;
-  std::string what;  // file and byte
-  bool waits = false;
-  std::size_t replicas = 1;  // of the partition, as the next
+  std::string what;          // file and byte
+  bool waits = false;        // the repair cannot begin yet
+  std::size_t replicas = 1;  // this and `in_sync` count the replicas of the partition
   std::size_t in_sync = 1;
 };
 

@@ -8,7 +8,7 @@
 
 namespace millrace::health {
 
-/// How far a group is behind in one partition. Nothing where that is not known.
+/// How far a group is behind in one partition. Unknown values are empty.
 struct PartitionLag {
   NamedPartition id;
   bool has_commit = false;
@@ -22,7 +22,7 @@ struct GroupLag {
   std::optional<std::int64_t> records;  // nothing if no partition's is known
   std::optional<std::int64_t> seconds;  // of the oldest record
   int without_commit = 0;               // partitions that members read and never commit
-  int without_end = 0;                  // committed, but no leader tells where they end
+  int without_end = 0;                  // partitions with a commit whose log end is unknown
 
   [[nodiscard]] int unknown() const { return without_commit + without_end; }
 };

@@ -10,8 +10,8 @@
 
 namespace millrace::health {
 
-/// Whether the cluster goes on when a whole rack is lost now: every partition keeps enough replicas
-/// in sync to take writes, and the metadata quorum keeps a majority.
+/// Computes whether the cluster would stay available if a whole rack were lost now: every partition
+/// keeps enough replicas in sync to take writes, and the metadata quorum keeps a majority.
 class RackLoss {
  public:
   struct Rack {
@@ -21,12 +21,12 @@ class RackLoss {
     [[nodiscard]] bool is_safe_to_lose() const { return partitions == 0 && !decides; }
   };
 
-  /// `racks` by node, without those that have none. `voters` are all; the others in `silent` count
-  /// as lost already.
+  /// `racks` has the rack of each node that has one. `voters` are all voters; those that are also
+  /// in `silent` count as lost already.
   RackLoss(std::map<NodeId, std::string> racks, const std::vector<NodeId>& voters,
            const std::vector<NodeId>& silent);
 
-  /// Whether it can lose any one rack.
+  /// Returns whether the partition would still accept writes after the loss of any one rack.
   bool add_partition(std::span<const NodeId> isr, std::size_t min_isr);
 
   [[nodiscard]] const std::map<std::string, Rack>& racks() const { return racks_; }

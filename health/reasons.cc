@@ -17,7 +17,7 @@ constexpr std::size_t kPartitionsPerReasonMax = 5;
 /// Partitions of one topic that have the same fault.
 struct FaultyPartitions {
   std::vector<std::int32_t> partitions;
-  std::set<NodeId> lacking;  // whose replicas are not in sync, or have no leader among them
+  std::set<NodeId> lacking;  // nodes outside the ISR; all replicas if there is no leader
 
   void add(const PartitionState& partition) {
     partitions.push_back(partition.index.value());
@@ -51,12 +51,12 @@ std::string subject_of(const FaultyPartitions& faulty, const std::string& topic)
                      faulty.partitions.size() == 1 ? "has" : "have");
 }
 
-/// Of one node.
+/// Returns a reason about one node.
 HealthReason about(NodeId node, std::string kind, std::string message) {
   return {std::move(kind), "node " + to_string(node), std::move(message), 0, {node}};
 }
 
-/// Somebody leads it, and not all others are in sync.
+/// Whether the partition has a leader and a replica outside the ISR.
 bool is_under_replicated(const PartitionState& partition) {
   return partition.leader != kNoNode && partition.isr.size() < partition.replicas.size();
 }
@@ -73,37 +73,37 @@ HealthReasons certificates_where(const std::map<NodeId, NodeCondition>& nodes,
   return reasons;
 }
 
-/// `damaged`: how many replicas of its partition are.
+/// `damaged` is the number of corrupt replicas of the same partition.
 const char* repair_advice(const ReplicaDamage& replica, std::size_t damaged) {
   if (replica.replicas == 1)
     return "it has no other replica: restore the file, or see millrace storage rebuild-sums and "
            "drop-damaged";
   if (!replica.waits) return "it is copied again from another replica";
   if (replica.in_sync <= 1)
-    return "no other replica is in sync: start the node of one that has the records, or see "
+    return "no other replica is in sync: start the node of a replica that has the records, or see "
            "millrace storage drop-damaged";
   if (damaged >= replica.in_sync)
     return "every in-sync replica is damaged: copy their directories, and see "
            "docs/operations/damaged-disk.md";
-  return "it is copied again once its leader has read its own log, if min.insync.replicas remain "
-         "without it";
+  return "it is copied again once the leader has verified its own log, if min.insync.replicas "
+         "remain without it";
 }
 
-/// A leader does not know what others heard before it led.
+/// The quorum leader knows only about responses since its own election.
 std::string silence(const QuorumReplica& voter, NodeId leader) {
   if (!voter.last_fetch_ms_ago)
-    return fmt::format("was not heard of since node {} leads the quorum", to_string(leader));
-  return fmt::format("was last heard of {} ago",
+    return fmt::format("has not responded since node {} became the quorum leader",
+                       to_string(leader));
+  return fmt::format("last responded {} ago",
                      duration_text(std::chrono::milliseconds(*voter.last_fetch_ms_ago)));
 }
 
 }  // namespace
 
 HealthReason no_quorum_leader() {
-  return {
-      "no_quorum_leader", "quorum",
-      "the metadata quorum has no leader, so that nothing can be changed; start the voters that "
-      "are down, or see whether they reach each other"};
+  return {"no_quorum_leader", "quorum",
+          "the metadata quorum has no leader, so no metadata can be changed; start the voters that "
+          "are down, or check that they can reach each other"};
 }
 
 HealthReasons missing_voters(const QuorumState& quorum) {
@@ -114,9 +114,9 @@ HealthReasons missing_voters(const QuorumState& quorum) {
     const auto id = to_string(voter.node);
     reasons.push_back(
         about(voter.node, "voter_missing",
-              fmt::format("voter {} {}; start node {}, see whether it reaches node {}, or, "
-                          "if it is gone for good, take its vote away with millrace quorum "
-                          "remove-voter and give it to another with add-voter",
+              fmt::format("voter {} {}; start node {}, check that it can reach node {}, or, if it "
+                          "is gone for good, remove it with millrace quorum remove-voter and add "
+                          "another voter with add-voter",
                           id, silence(voter, quorum.leader), id, to_string(quorum.leader))));
   }
   return reasons;
@@ -134,12 +134,13 @@ HealthReasons few_voters(const QuorumState& quorum, const std::vector<BrokerStat
   if (count >= kVotersWanted || !could_be_more) return {};
   return {{"few_voters", "quorum",
            fmt::format("{} of {} nodes vote{}: if {} is lost, no topic, setting or leader can be "
-                       "changed; give votes to {} more with millrace quorum add-voter",
+                       "changed; add {} more with millrace quorum add-voter",
                        count, nodes.size(), count == 1 ? "s" : "", count == 1 ? "it" : "one",
                        kVotersWanted - count)}};
 }
 
-HealthReasons deciding_rack(const QuorumState& quorum, const std::vector<BrokerState>& nodes) {
+HealthReasons rack_with_voter_majority(const QuorumState& quorum,
+                                       const std::vector<BrokerState>& nodes) {
   std::map<NodeId, std::string> rack_of;
   std::set<std::string> racks;
   for (const auto& node : nodes) {
@@ -159,11 +160,12 @@ HealthReasons deciding_rack(const QuorumState& quorum, const std::vector<BrokerS
   }
   for (const auto& [rack, voters] : voters_in) {
     if (voters < majority_of(count)) continue;
-    return {{"rack_decides", "rack " + rack,
-             fmt::format("{} of {} voters are in rack {}, whose loss leaves no majority; give the "
-                         "vote to a node in another rack with millrace quorum add-voter and "
-                         "remove-voter",
-                         voters, count, rack)}};
+    return {
+        {"rack_decides", "rack " + rack,
+         fmt::format("{} of {} voters are in rack {}, whose loss leaves no majority; replace one "
+                     "of them with a node in another rack, using millrace quorum add-voter and "
+                     "remove-voter",
+                     voters, count, rack)}};
   }
   return {};
 }
@@ -173,11 +175,10 @@ HealthReasons fenced_brokers(const std::vector<BrokerState>& nodes) {
   for (const auto& node : nodes) {
     if (!node.is_fenced) continue;
     const auto id = to_string(node.id);
-    reasons.push_back(
-        about(node.id, "broker_fenced",
-              fmt::format("node {} is registered and fenced: it leads nothing; start it, or see "
-                          "what /readyz on its HTTP port says",
-                          id)));
+    reasons.push_back(about(node.id, "broker_fenced",
+                            fmt::format("node {} is registered and fenced: it leads no partitions; "
+                                        "start it, or check /readyz on its HTTP port",
+                                        id)));
   }
   return reasons;
 }
@@ -195,7 +196,7 @@ HealthReasons leaderless_topics(const std::vector<TopicState>& topics) {
         "no_leader", name,
         fmt::format("{} no leader and can be neither written nor read; start "
                     "the nodes that hold it, which millrace topic describe {} shows; if the disks "
-                    "of those in sync are lost, see millrace partition elect {} --unclean",
+                    "of the in-sync replicas are lost, see millrace partition elect {} --unclean",
                     subject_of(faulty, name), name, name)));
   }
   return reasons;
@@ -212,7 +213,7 @@ HealthReasons offline_topics(const std::vector<OfflineLog>& logs) {
         {"log_offline",
          "topic " + topic,
          fmt::format("{} of {} cannot be written, nor read as a whole: node {} cannot use the log, "
-                     "and what it logs says why; free space there, or see to its disk",
+                     "and its log messages say why; free space there, or check its disk",
                      partition_list(partitions), topic, to_string(leader)),
          partitions.size(),
          {leader}});
@@ -238,7 +239,7 @@ HealthReasons full_disks(const std::map<NodeId, NodeCondition>& nodes) {
     reasons.push_back(
         about(node, "disk_full",
               fmt::format("the disk of node {} is full: the partitions that it leads "
-                          "refuse records, readers are served; free space there, or move "
+                          "refuse records, but consumers can still read; free space there, or move "
                           "partitions away with millrace node drain {}",
                           id, id)));
   }
@@ -249,12 +250,11 @@ HealthReasons slow_disks(const std::map<NodeId, NodeCondition>& nodes) {
   HealthReasons reasons;
   for (const auto& [node, condition] : nodes) {
     if (condition.slow_disk.empty()) continue;
-    reasons.push_back(about(
-        node, "disk_slow",
-        fmt::format(
-            "the disk of node {} is slow or hung, so that the node "
-            "leads and is in sync only where it is needed: {}; check the volume, or replace it",
-            to_string(node), condition.slow_disk)));
+    reasons.push_back(
+        about(node, "disk_slow",
+              fmt::format("the disk of node {} is slow or hung, so the node is a leader or in the "
+                          "ISR only where it is needed: {}; check the volume, or replace it",
+                          to_string(node), condition.slow_disk)));
   }
   return reasons;
 }
@@ -293,11 +293,10 @@ HealthReasons missing_authorizers(const std::map<NodeId, NodeCondition>& nodes) 
   if (guarded == nodes.end()) return reasons;
   for (const auto& [node, condition] : nodes) {
     if (condition.has_authorizer) continue;
-    reasons.push_back(
-        about(node, "no_authorizer",
-              fmt::format("node {} has no authorizer, so that everybody may do everything there; "
-                          "set authorizer.class.name as on node {}, and restart it",
-                          to_string(node), to_string(guarded->first))));
+    reasons.push_back(about(node, "no_authorizer",
+                            fmt::format("node {} has no authorizer, so it allows every request; "
+                                        "set authorizer.class.name as on node {}, and restart it",
+                                        to_string(node), to_string(guarded->first))));
   }
   return reasons;
 }
@@ -319,8 +318,8 @@ HealthReasons late_transactions(const std::vector<LateTransaction>& late) {
     reasons.push_back(
         {"late_transaction", "topic " + topic,
          fmt::format("producer {0} has a transaction open in {1}-{2} for longer than "
-                     "transaction.max.timeout.ms, so that "
-                     "read_committed stops at offset {3}; if millrace transaction list --open does "
+                     "transaction.max.timeout.ms, so read_committed consumers stop at offset {3}; "
+                     "if millrace transaction list --open does "
                      "not show it, run "
                      "millrace transaction abort --topic {1} --producer-id {0}",
                      producer.value(), topic, partition.value(), first_offset.value()),
@@ -342,8 +341,8 @@ HealthReasons topics_refusing_writes(const std::vector<TopicState>& topics) {
     if (faulty.empty()) continue;
     reasons.push_back(faulty.reason(
         "writes_refused", name,
-        fmt::format("{} fewer replicas in sync than min.insync.replicas={}, so that "
-                    "records with acks=all are refused; start the nodes of the others, which "
+        fmt::format("{} fewer replicas in sync than min.insync.replicas={}, so records with "
+                    "acks=all are refused; start the nodes of the other replicas, which "
                     "millrace topic describe {} shows",
                     subject_of(faulty, name), min_isr, name)));
   }
@@ -386,8 +385,8 @@ HealthReasons topics_without_margin(const std::vector<TopicState>& topics) {
     if (faulty.empty()) continue;
     reasons.push_back(faulty.reason(
         "no_margin", name,
-        fmt::format("{} no replica to lose: with min.insync.replicas={} as many or fewer "
-                    "are in sync; bring back the others, which millrace topic describe {} shows",
+        fmt::format("{} no replica to lose: only min.insync.replicas={} replicas are in sync; "
+                    "bring back the other replicas, which millrace topic describe {} shows",
                     subject_of(faulty, name), min_isr, name)));
   }
   return reasons;

@@ -17,7 +17,7 @@ HealthReport evaluate_health(const ClusterSnapshot& cluster) {
     add({no_quorum_leader()});
   } else {
     add(missing_voters(cluster.quorum));
-    add(deciding_rack(cluster.quorum, cluster.brokers));
+    add(rack_with_voter_majority(cluster.quorum, cluster.brokers));
     warn(few_voters(cluster.quorum, cluster.brokers));
   }
   add(fenced_brokers(cluster.brokers));

@@ -9,7 +9,8 @@
 namespace millrace::health {
 namespace {
 
-/// Partitions of one topic for which the stop would be too much.
+/// Partitions of one topic that the stop would leave without a leader, or below
+/// min.insync.replicas.
 struct Affected {
   std::size_t without_leader = 0;
   std::size_t refusing = 0;
@@ -19,7 +20,7 @@ Affected affected(NodeId node, const TopicState& topic) {
   Affected found;
   for (const auto& partition : topic.partitions) {
     const auto& isr = partition.isr;
-    // What is left of it may be here alone.
+    // This node may have the only remaining copy of a partition without a leader.
     const auto& replicas = partition.replicas;
     const bool holds = std::find(replicas.begin(), replicas.end(), node) != replicas.end();
     if (partition.leader == kNoNode && holds) {
@@ -42,7 +43,7 @@ std::string partitions(std::size_t count) {
 
 }  // namespace
 
-HealthReasons reasons_to_stay(NodeId node, const ClusterSnapshot& cluster) {
+HealthReasons reasons_not_to_stop(NodeId node, const ClusterSnapshot& cluster) {
   HealthReasons reasons;
   for (const auto& topic : cluster.topics) {
     const auto& name = topic.name;
@@ -51,7 +52,7 @@ HealthReasons reasons_to_stay(NodeId node, const ClusterSnapshot& cluster) {
     if (found.without_leader > 0) {
       reasons.push_back(
           {"no_leader", "topic " + name,
-           fmt::format("{} of {} would have no leader: no other replica is in sync and runs",
+           fmt::format("{} of {} would have no leader: no other in-sync replica is running",
                        partitions(found.without_leader), name)});
     }
     if (found.refusing > 0) {

@@ -4,13 +4,13 @@
 
 namespace millrace::health {
 
-/// What would fail while `node` is stopped, one reason a topic and kind; none: it can be. Pure.
-///   no_leader       nobody else has what is committed
+/// Returns what would fail while `node` is stopped, one reason per topic and kind. Pure.
+///   no_leader       no other replica has all committed records
 ///   writes_refused  fewer replicas than min.insync.replicas would be in sync
-///   no_majority     the quorum could decide nothing
-HealthReasons reasons_to_stay(NodeId node, const ClusterSnapshot& cluster);
+///   no_majority     the metadata quorum would lose its majority
+HealthReasons reasons_not_to_stop(NodeId node, const ClusterSnapshot& cluster);
 
-/// certificate: `node` could not start again, or another one, whose certificate expired, would be
+/// certificate: `node` could not start again, or another node, whose certificate expired, would be
 /// lost as soon as it has to connect to the next leader of the quorum. Pure.
 HealthReasons certificates_to_renew(NodeId node, const std::map<NodeId, NodeCondition>& nodes);
 

@@ -39,7 +39,7 @@ std::vector<NodeId> unavailable_voters(const ClusterSnapshot& cluster) {
     const bool is_fenced = std::ranges::any_of(cluster.brokers, [&](const BrokerState& broker) {
       return broker.id == voter.node && broker.is_fenced;
     });
-    if (is_fenced || (cluster.quorum.has_fetch_times && !takes_part(voter)))
+    if (is_fenced || (cluster.quorum.has_fetch_times && !is_active_voter(voter)))
       unavailable.push_back(voter.node);
   }
   return unavailable;

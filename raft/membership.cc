@@ -31,7 +31,7 @@ Status check_caught_up(const State& state, const Replica& replica) {
   const auto known = progress.find(replica);
   if (known == progress.end() || state.now - known->second.heard >= state.config.election_timeout) {
     return fail(ErrorCode::kReplicaNotAvailable,
-                fmt::format("{} does not follow the leader; start it, and look whether it "
+                fmt::format("{} does not follow the leader; start it, and check that it "
                             "reaches the quorum",
                             describe(replica)));
   }
@@ -66,11 +66,12 @@ Result<Offset> remove_voter(State& state, const Replica& replica) {
   RETURN_IF_ERROR(check_may_change(state));
   if (!voters(state).contains(replica)) {
     return fail(ErrorCode::kNotFound,
-                fmt::format("{} is no voter of {}", describe(replica), describe(voters(state))));
+                fmt::format("{} is not a voter of {}", describe(replica), describe(voters(state))));
   }
   if (voters(state).size() == 1) {
-    return fail(ErrorCode::kInvalidArgument,
-                "the last voter stays: without it nobody could decide anything");
+    return fail(
+        ErrorCode::kInvalidArgument,
+        "the last voter cannot be removed: the quorum could not commit anything without it");
   }
   return change_to(state, voters(state).without(replica));
 }

@@ -18,7 +18,7 @@ Certificate share(X509* certificate) {
   return Certificate(certificate);
 }
 
-/// What the system's configuration of OpenSSL asks of every connection: see SECLEVEL there.
+/// The SECLEVEL that the system's OpenSSL configuration requires of every connection.
 int security_level() {
   static const int level = [] {
     const std::unique_ptr<SSL_CTX, FreedBy<SSL_CTX_free>> context(SSL_CTX_new(TLS_method()));
@@ -28,7 +28,7 @@ int security_level() {
 }
 
 void set_role(X509_STORE_CTX* context, TlsRole role) {
-  // OpenSSL's own names for what the other side of a handshake looks at.
+  // OpenSSL's own names for the purposes that the peer checks in a handshake.
   X509_STORE_CTX_set_default(context, role == TlsRole::kClient ? "ssl_client" : "ssl_server");
   X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(context), security_level());
 }
@@ -36,7 +36,7 @@ void set_role(X509_STORE_CTX* context, TlsRole role) {
 TimestampMs first_end(const STACK_OF(X509) * path) {
   auto first = TimestampMs(INT64_MAX);
   for (int i = 0; i < sk_X509_num(path); ++i) {
-    const auto end = moment_of(X509_get0_notAfter(sk_X509_value(path, i)));
+    const auto end = timestamp_from_asn1(X509_get0_notAfter(sk_X509_value(path, i)));
     if (end) first = std::min(first, *end);
   }
   return first;
@@ -44,8 +44,8 @@ TimestampMs first_end(const STACK_OF(X509) * path) {
 
 }  // namespace
 
-ChainVerdict judge_chain(const std::vector<Certificate>& chain, const std::vector<Certificate>& ca,
-                         std::optional<TlsRole> role, std::optional<TimestampMs> now) {
+ChainVerdict verify_chain(const std::vector<Certificate>& chain, const std::vector<Certificate>& ca,
+                          std::optional<TlsRole> role, std::optional<TimestampMs> now) {
   const Store store(X509_STORE_new());
   for (const auto& each : ca) X509_STORE_add_cert(store.get(), each.get());
   const CertificateStack between(sk_X509_new_null());
@@ -100,7 +100,7 @@ std::string date_text(const ASN1_TIME* time) {
   return written_bytes(*bio);
 }
 
-std::optional<TimestampMs> moment_of(const ASN1_TIME* time) {
+std::optional<TimestampMs> timestamp_from_asn1(const ASN1_TIME* time) {
   std::tm parts{};
   if (ASN1_TIME_to_tm(time, &parts) != 1) return std::nullopt;
   return TimestampMs(static_cast<std::int64_t>(timegm(&parts)) * 1000);

@@ -25,7 +25,7 @@ tl::unexpected<Error> invalid_store(std::string message,
   return fail(code, std::move(message));
 }
 
-/// Those that begin, whether or not they can be read.
+/// Counts the BEGIN lines, so that unreadable certificates count too.
 std::size_t count_certificates(std::string_view pem) {
   constexpr std::string_view kFirstLine = "-----BEGIN CERTIFICATE-----";
   std::size_t count = 0;
@@ -41,7 +41,7 @@ Result<StoreContent> read_content(std::string_view bytes, const StorePasswords& 
   if (format == StoreFormat::kJks)
     return invalid_store("this is a store in Java's own format", ErrorCode::kUnsupported);
   if (format == StoreFormat::kPkcs12) return read_pkcs12(bytes, passwords.store, passwords.key);
-  const auto pem = tidy_pem(bytes);
+  const auto pem = normalize_pem(bytes);
   if (pem.empty()) return invalid_store("this is neither PEM nor PKCS12");
   StoreContent content;
   content.certificates = certificates_in(pem);
@@ -51,7 +51,7 @@ Result<StoreContent> read_content(std::string_view bytes, const StorePasswords& 
   content.key = private_key_in(pem, passwords.key);
   if (content.key) return content;
   if (pem.find("ENCRYPTED") != std::string::npos)
-    return invalid_store("its key cannot be opened; look at ssl.key.password",
+    return invalid_store("its key cannot be decrypted; check ssl.key.password",
                          ErrorCode::kPermission);
   return invalid_store("its key cannot be read: " + take_openssl_error());
 }
@@ -59,7 +59,7 @@ Result<StoreContent> read_content(std::string_view bytes, const StorePasswords& 
 /// Removes the certificate of `key` and its issuers from `from`, and returns them in that order.
 std::vector<Certificate> take_chain(const EVP_PKEY& key, std::vector<Certificate>& from) {
   std::vector<Certificate> chain;
-  // Of two certificates for one key or authority, an expired one is the second choice.
+  // Of two certificates for one key or CA, an expired one is the second choice.
   std::vector<Certificate> expired;
   for (Certificate& each : std::exchange(from, {}))
     (X509_cmp_current_time(X509_get0_notAfter(each.get())) > 0 ? from : expired)
@@ -120,7 +120,7 @@ Result<KeyPair> parse_key_store(std::string_view bytes, const StorePasswords& pa
   ASSIGN_OR_RETURN(auto content, read_content(bytes, passwords, /*needs_key=*/true));
   if (!content.key) {
     return invalid_store(
-        "there is no private key; a key store has the key and the certificates behind each other");
+        "there is no private key; a key store has both the key and its certificates");
   }
   if (content.certificates.empty()) return invalid_store("there is no certificate");
   auto chain = take_chain(*content.key, content.certificates);

@@ -24,7 +24,7 @@ struct FreesCertificates {
 };
 using CertificateStack = std::unique_ptr<STACK_OF(X509), FreesCertificates>;
 
-/// What OpenSSL says of its last error, in a few words; forgets all of them.
+/// Returns a short description of OpenSSL's last error, and clears its error queue.
 std::string take_openssl_error();
 
 /// A BIO that reads `bytes`, which must outlive it.

@@ -8,10 +8,10 @@
 
 namespace millrace {
 
-/// The certificates of a PEM text, in its order, up to the first one that is damaged.
+/// The certificates of a PEM text, in its order, up to the first one that is corrupt.
 std::vector<Certificate> certificates_in(std::string_view pem);
 /// The first private key of a PEM text; null if there is none or `password` does not decrypt it.
-/// Legacy algorithms are accepted. Nobody is asked for a password on the terminal.
+/// Legacy algorithms are accepted. Never prompts for a password.
 PrivateKey private_key_in(std::string_view pem, std::string password = "");
 
 /// Empty if OpenSSL fails. The key is written as unencrypted PKCS #8.

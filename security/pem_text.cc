@@ -12,7 +12,8 @@ constexpr std::string_view kEnd = "-----END ";
 constexpr std::string_view kDashes = "-----";
 constexpr std::size_t kLineBytes = 64;
 
-/// Everything from `from` up to and with the next dashes; all of the text where there are none.
+/// Everything from `from` up to and including the next dashes; all of the text where there are
+/// none.
 std::string_view take_line(std::string_view& text, std::size_t from) {
   const auto dashes = text.find(kDashes, from);
   const auto line =
@@ -21,7 +22,7 @@ std::string_view take_line(std::string_view& text, std::size_t from) {
   return line;
 }
 
-/// A key under an old kind of password has lines of its own in front of its body.
+/// A key with legacy PEM encryption has header lines before its body.
 bool has_headers(std::string_view body) {
   return body.find(':') != std::string_view::npos;
 }
@@ -53,7 +54,7 @@ std::string without_comment_lines(std::string_view text) {
 
 }  // namespace
 
-std::string tidy_pem(std::string_view original) {
+std::string normalize_pem(std::string_view original) {
   const std::string uncommented = without_comment_lines(original);
   std::string_view text = uncommented;
   std::string tidy;

@@ -5,9 +5,9 @@
 
 namespace millrace {
 
-/// PEM as OpenSSL reads it. In settings and environment variables it comes on one line, with blanks
-/// or CR LF in place of line ends; what stands between the blocks is dropped, and so are lines that
-/// begin with #.
-std::string tidy_pem(std::string_view original);
+/// Returns the PEM text in the form that OpenSSL reads. In settings and environment variables PEM
+/// comes on one line, with blanks or CR LF in place of line ends. Text between the blocks is
+/// dropped, and so are lines that begin with #.
+std::string normalize_pem(std::string_view original);
 
 }  // namespace millrace

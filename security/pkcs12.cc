@@ -35,7 +35,7 @@ Result<StoreContent> read_pkcs12(std::string_view bytes, const std::string& pass
   if (!parses_with(password) &&
       !(is_intact && (parses_with_new_mac(password) || parses_with_new_mac(key_password)))) {
     return fail(is_checked && is_intact ? ErrorCode::kInvalidConfig : ErrorCode::kPermission,
-                "the store cannot be opened (" + take_openssl_error() + "); look at its password");
+                "the store cannot be opened (" + take_openssl_error() + "); check its password");
   }
   static_cast<void>(take_openssl_error());  // of the attempts that failed
   const PrivateKey own_key(key);

@@ -15,8 +15,8 @@ struct StoreContent {
   PrivateKey key;  // may be null
 };
 
-/// Reads a PKCS #12 store, also one under the old algorithms of Java 8 that OpenSSL 3 has set
-/// aside. Errors: kPermission (wrong password), kInvalidConfig. Messages do not name the store.
+/// Reads a PKCS #12 store, also one encrypted with the algorithms of Java 8 that are legacy in
+/// OpenSSL 3. Errors: kPermission (wrong password), kInvalidConfig. Messages do not name the store.
 Result<StoreContent> read_pkcs12(std::string_view bytes, const std::string& password,
                                  const std::string& key_password = "");
 

@@ -46,7 +46,8 @@ ScramClient::ScramClient(ScramHash hash, std::string_view user, std::string pass
 Result<std::string> ScramClient::final_message(std::string_view server_first) {
   ASSIGN_OR_RETURN(const auto first, parse_server_first(server_first));
   if (!first.nonce.starts_with(nonce_) || first.nonce.size() == nonce_.size())
-    return fail(ErrorCode::kMalformed, "it answered another login than this");
+    return fail(ErrorCode::kMalformed,
+                "its SCRAM response belongs to another authentication exchange");
   if (first.iterations < kScramIterationsRequired || first.iterations > kScramIterationsAccepted) {
     return fail(ErrorCode::kUnsupported,
                 fmt::format("it wants the password hashed {} times; {} to {} are safe",
@@ -69,8 +70,9 @@ Status ScramClient::check_server(std::string_view server_final) const {
   const auto bytes = signature ? from_base64(*signature) : std::nullopt;
   if (!bytes) return fail(ErrorCode::kMalformed, "it did not answer in SCRAM");
   if (equal_secrets(*bytes, server_signature_)) return {};
-  return fail(ErrorCode::kPermission,
-              "it does not know this user's password, so it is not the cluster that it says");
+  return fail(
+      ErrorCode::kPermission,
+      "it does not know this user's password, so it is not the cluster that it claims to be");
 }
 
 }  // namespace millrace

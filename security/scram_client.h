@@ -10,19 +10,20 @@ namespace millrace {
 
 /// Kafka's minimum. With fewer iterations, a false server could cheaply guess the password.
 inline constexpr std::int32_t kScramIterationsRequired = 4096;
-/// Longest work that a server may ask of a client: about a second.
+/// The most iterations that a server may demand: about a second of work for the client.
 inline constexpr std::int32_t kScramIterationsAccepted = 1'000'000;
 
-/// The client's side of a login by SCRAM (RFC 5802): proves that it knows the password without
-/// telling it, and finds out whether the server knows its keys. Pure; one login for each object.
+/// The client's side of SCRAM authentication (RFC 5802). The client proves that it knows the
+/// password without sending it, and verifies that the server has the user's keys. Pure; one
+/// exchange per object.
 class ScramClient {
  public:
-  /// `nonce` is new for each login and has printable characters without commas.
+  /// `nonce` is new for each exchange and has printable characters without commas.
   ScramClient(ScramHash hash, std::string_view user, std::string password, std::string nonce);
 
   [[nodiscard]] std::string first_message() const { return "n,," + first_bare_; }
   /// Answers the server's first message. Errors: kMalformed, and kUnsupported for fewer iterations
-  /// than Kafka's least, which would give the password away to a false server.
+  /// than Kafka's minimum, which would give the password away to a false server.
   Result<std::string> final_message(std::string_view server_first);
   /// Requires: final_message() succeeded. Errors: kMalformed, and kPermission when the server
   /// refuses, or does not know the password's keys.

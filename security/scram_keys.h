@@ -16,7 +16,7 @@ std::string scram_hmac(ScramHash hash, std::string_view key, std::string_view da
 std::string salted_password(ScramHash hash, std::string_view password, std::string_view salt,
                             std::int32_t iterations);
 
-/// What a server keeps: neither tells the password.
+/// The keys that a server stores. Neither reveals the password.
 struct ScramKeys {
   std::string stored_key;
   std::string server_key;
@@ -28,7 +28,7 @@ ScramKeys scram_keys(ScramHash hash, std::string_view salted_password);
 /// Turns ClientKey into ClientProof and back, given ClientSignature. Requires: equal sizes.
 std::string scram_xor(std::string_view a, std::string_view b);
 
-/// Takes as long for equal texts as for others of the same length.
+/// Compares in constant time, for texts of the same length.
 bool equal_secrets(std::string_view a, std::string_view b);
 
 }  // namespace millrace

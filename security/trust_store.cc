@@ -26,7 +26,7 @@ void trust_as_java_does(X509_STORE* store) {
 
 /// OpenSSL reports this error only for a certificate from the trust store. It goes on to check the
 /// signatures and the host, but not the dates of that certificate.
-std::optional<std::string> judge_as_java_does(int& error, std::string_view der) {
+std::optional<std::string> verify_as_java_does(int& error, std::string_view der) {
   if (error == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT) {
     const auto* bytes = reinterpret_cast<const unsigned char*>(der.data());
     const Certificate trusted(d2i_X509(nullptr, &bytes, static_cast<long>(der.size())));

@@ -84,7 +84,7 @@ std::vector<std::pair<AbortedFile, std::vector<std::uint8_t>>> AbortedIndex::tak
   return made;
 }
 
-std::vector<AbortedFile> AbortedIndex::cut_start(Offset offset) {
+std::vector<AbortedFile> AbortedIndex::truncate_from_start(Offset offset) {
   const auto kept = std::ranges::lower_bound(files_, offset, {}, &AbortedFile::last_marker);
   std::vector<AbortedFile> stale(files_.begin(), kept);
   entries_.erase(entries_.begin(), entries_.begin() + std::ssize(stale) * kEntriesOfFile);
@@ -94,7 +94,7 @@ std::vector<AbortedFile> AbortedIndex::cut_start(Offset offset) {
   return stale;
 }
 
-void AbortedIndex::cut_end(Offset end) {
+void AbortedIndex::truncate_from_end(Offset end) {
   while (!entries_.empty() && entries_.back().marker_offset >= end) entries_.pop_back();
   while (filed_count() > std::ssize(entries_)) files_.pop_back();
 }

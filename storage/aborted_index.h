@@ -26,7 +26,7 @@ struct AbortedTransaction {
 };
 
 inline constexpr std::size_t kAbortedEntryBytes = 34;
-/// Entries of one file. Fewer than that stay in the producer snapshot.
+/// The number of entries in one file. A remainder is stored in the producer snapshot.
 inline constexpr std::size_t kAbortedFileEntries = 1024;
 inline constexpr const char* kAbortedFileSuffix = ".txnindex";
 
@@ -51,21 +51,22 @@ struct AbortedFile {
 ///  2. The first files().size() * kAbortedFileEntries entries are those of the files.
 class AbortedIndex {
  public:
-  /// Requires: its marker lies behind all others.
+  /// Requires: the transaction's marker comes after those of all other entries.
   void add(const AbortedTransaction& aborted);
   /// Requires: every entry so far is in a file; `entries` are those of `file`.
   void restore(const AbortedFile& file, std::span<const AbortedTransaction> entries);
 
-  /// Those that may have records in [from, end).
+  /// Returns the aborted transactions that may have records in [from, end).
   [[nodiscard]] std::vector<AbortedTransaction> overlapping(Offset from, Offset end) const;
 
-  /// Files for the entries that fill one, with their content: the caller writes them.
+  /// Returns a new file, with its content, for each kAbortedFileEntries entries that are in no file
+  /// yet. The caller writes the files.
   std::vector<std::pair<AbortedFile, std::vector<std::uint8_t>>> take_full_files();
-  /// Forgets those with a marker below `offset`, unless their file has later ones. Returns the
-  /// files that nothing needs any more.
-  std::vector<AbortedFile> cut_start(Offset offset);
-  /// Forgets those with a marker at or after `end`.
-  void cut_end(Offset end);
+  /// Removes the entries with a marker below `offset`, unless their file also has later ones.
+  /// Returns the files that are no longer needed.
+  std::vector<AbortedFile> truncate_from_start(Offset offset);
+  /// Removes the entries with a marker at or after `end`.
+  void truncate_from_end(Offset end);
 
   [[nodiscard]] bool empty() const { return entries_.empty(); }
   [[nodiscard]] const std::vector<AbortedFile>& files() const { return files_; }
@@ -79,12 +80,12 @@ class AbortedIndex {
   std::vector<AbortedFile> files_;
 };
 
-/// Tells which batches belong to some aborted transactions.
+/// Finds the batches that belong to a given set of aborted transactions.
 class AbortedBatches {
  public:
   explicit AbortedBatches(std::span<const AbortedTransaction> aborted);
 
-  /// Null for a marker, and for a batch of no transaction among them.
+  /// Returns null for a marker, and for a batch that belongs to none of the transactions.
   [[nodiscard]] const AbortedTransaction* transaction_of(const kafka::BatchHeader& header) const;
 
  private:

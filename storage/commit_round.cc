@@ -182,7 +182,7 @@ void DirectoryWriter::finish_round(std::unique_ptr<CommitRound> done) {
     log.durable_end = std::max(log.durable_end, std::min(each.end, log.written_end));
     for (auto& deletion : each.deletions) deletions_.push_back(std::move(deletion));
     for (auto& replacement : each.replacements) replacements_.push_back(std::move(replacement));
-    if (each.truncation) cuts_.push_back(std::move(*each.truncation));
+    if (each.truncation) truncations_.push_back(std::move(*each.truncation));
     events_.push_back(LogDurable{each.ref, std::min(each.end, log.written_end), each.log_start});
   }
   change_files();
@@ -301,7 +301,7 @@ std::unique_ptr<Checkpoint> DirectoryWriter::start_checkpoint() {
   auto job = std::make_unique<CheckpointJob>(files_);
   job->filling = journal_.filling();
   if (checkpoint_awaited_) job->reserve_directory = directory_;
-  job->changes_wait = !replacements_.empty() || !cuts_.empty() || !restarts_.empty();
+  job->changes_wait = !replacements_.empty() || !truncations_.empty() || !restarts_.empty();
   job->deferred = std::exchange(deferred_, {});
   for (auto& [id, log] : logs_) {
     for (auto& [base, state] : log.segments) {

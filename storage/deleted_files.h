@@ -9,7 +9,7 @@
 
 namespace millrace::storage {
 
-/// The end of the name of a file that waits to be unlinked. Recovery removes those that are left.
+/// The suffix of a file that waits to be unlinked. Recovery removes any such files that are left.
 inline constexpr std::string_view kDeletedSuffix = ".deleted";
 
 /// Removes the files of logs in two steps, because unlinking a large file takes long: a rename on

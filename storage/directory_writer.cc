@@ -50,7 +50,7 @@ void DirectoryWriter::remove_log(const TopicPartitionId& id) {
   gone_.insert(id);
   std::erase_if(deletions_, [&](const DeleteSegmentsOp& op) { return op.log.id == id; });
   std::erase_if(replacements_, [&](const ReplaceSegmentsOp& op) { return op.log.id == id; });
-  std::erase_if(cuts_, [&](const TruncateOp& op) { return op.log.id == id; });
+  std::erase_if(truncations_, [&](const TruncateOp& op) { return op.log.id == id; });
   std::erase_if(restarts_, [&](const Restart& restart) { return restart.record.id == id; });
   logs_.erase(found);
 }

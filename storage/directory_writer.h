@@ -194,10 +194,10 @@ class DirectoryWriter {
   void change_files();
   Status make_changes();
   Status lower_checkpoints();
-  Status make_cut(LogState& log, const TruncateOp& op);
+  Status apply_truncation(LogState& log, const TruncateOp& op);
   Status make_restart(LogState& log, const Restart& restart);
   Status make_replacement(LogState& log, const ReplaceSegmentsOp& op);
-  Status cut_sums(SegmentState& segment, std::uint64_t size);
+  Status truncate_checksums(SegmentState& segment, std::uint64_t size);
   Status write_checkpoints();
   Status write_high_watermarks();
   Status make_deletions();
@@ -222,7 +222,7 @@ class DirectoryWriter {
   // Recorded in the journal, not made yet:
   std::vector<DeleteSegmentsOp> deletions_;
   std::vector<ReplaceSegmentsOp> replacements_;
-  std::vector<TruncateOp> cuts_;
+  std::vector<TruncateOp> truncations_;
   std::vector<Restart> restarts_;
   bool changes_lack_space_ = false;  // those above are tried again, and the journal keeps them
   std::set<TopicPartitionId> gone_;  // logs that the file of high watermarks may still name

@@ -8,8 +8,9 @@
 #include "storage/sum.h"
 #include "storage/whole_file.h"
 
-/// How a DirectoryWriter takes records back: first the journal has to say so, or a crash in the
-/// middle would look like damage; the files change when that round is done.
+/// How a DirectoryWriter truncates, restarts, deletes and replaces segments. The journal records
+/// each change first, or a crash in the middle would look like corruption. The files change when
+/// that commit round is done.
 namespace millrace::storage {
 
 void DirectoryWriter::execute(LogState& log, TruncateOp& op) {
@@ -35,8 +36,9 @@ void DirectoryWriter::execute(LogState& log, TruncateOp& op) {
   log.truncation = std::move(op);
 }
 
-/// What waits for a round is of records that go. What a checkpoint has to save stays until the
-/// files change: a power cut before the round leaves the old log.
+/// Drops the work that waits for a commit round, since its records are being removed. What a
+/// checkpoint has to save stays until the files change: a power cut before the round leaves the old
+/// log.
 void DirectoryWriter::execute(LogState& log, RestartOp& op) {
   const auto done = restarts_done(files_, log.directory);
   if (!done) return fence(done.error());
@@ -58,8 +60,8 @@ void DirectoryWriter::execute(LogState& log, RestartOp& op) {
   log.restart = Restart{std::move(op), record};
 }
 
-/// Changes what rounds have recorded. A checkpoint that is out may still save sums of what goes, or
-/// sync it: files wait for it.
+/// Applies the file changes that commit rounds have recorded. They wait for a checkpoint in
+/// progress, which may still save checksums of the affected files or sync them.
 void DirectoryWriter::change_files() {
   if (!quiet() || fenced_) return;
   if (!check(make_deletions())) return;
@@ -68,7 +70,7 @@ void DirectoryWriter::change_files() {
   if (!changes_lack_space_) check(made);
 }
 
-/// A log with deletions left asks for another round, after which they go on.
+/// A log that has more segments to delete requests another round, after which deletion continues.
 Status DirectoryWriter::make_deletions() {
   std::size_t budget = kDeletionsPerRoundMax;
   for (DeleteSegmentsOp& op : std::exchange(deletions_, {})) {
@@ -86,11 +88,12 @@ Status DirectoryWriter::make_deletions() {
 
 bool DirectoryWriter::has_other_file_changes(const TopicPartitionId& id) const {
   const auto is_of_log = [&](const auto& op) { return op.log.id == id; };
-  return std::ranges::any_of(replacements_, is_of_log) || std::ranges::any_of(cuts_, is_of_log) ||
+  return std::ranges::any_of(replacements_, is_of_log) ||
+         std::ranges::any_of(truncations_, is_of_log) ||
          std::ranges::any_of(restarts_, is_of_log, &Restart::op);
 }
 
-/// Takes what it has removed out of `op`, the oldest segment first, and off the `budget`.
+/// Removes files, the oldest segment first, erases them from `op` and subtracts them from `budget`.
 Status DirectoryWriter::remove_segments(LogState& log, DeleteSegmentsOp& op, std::size_t& budget) {
   const std::size_t count = std::min(budget, op.segments.size());
   budget -= count;
@@ -105,7 +108,7 @@ Status DirectoryWriter::remove_segments(LogState& log, DeleteSegmentsOp& op, std
   return {};
 }
 
-/// Each change can be made again when it was interrupted.
+/// Each change can be repeated if it was interrupted.
 Status DirectoryWriter::make_changes() {
   for (; !replacements_.empty(); replacements_.erase(replacements_.begin())) {
     const ReplaceSegmentsOp& op = replacements_.front();
@@ -115,11 +118,11 @@ Status DirectoryWriter::make_changes() {
     events_.push_back(SegmentsReplaced{op.log, op.segment});
   }
   RETURN_IF_ERROR(lower_checkpoints());
-  for (; !cuts_.empty(); cuts_.erase(cuts_.begin())) {
-    const TruncateOp& op = cuts_.front();
+  for (; !truncations_.empty(); truncations_.erase(truncations_.begin())) {
+    const TruncateOp& op = truncations_.front();
     const auto found = logs_.find(op.log.id);
     if (found == logs_.end()) continue;
-    RETURN_IF_ERROR(make_cut(found->second, op));
+    RETURN_IF_ERROR(apply_truncation(found->second, op));
     events_.push_back(LogTruncated{op.log, op.end_offset});
   }
   for (; !restarts_.empty(); restarts_.erase(restarts_.begin())) {
@@ -132,10 +135,10 @@ Status DirectoryWriter::make_changes() {
   return {};
 }
 
-/// The checkpoint files must never promise more than a log has. Of a log that restarts the journal
-/// tells how far it is checkpointed.
+/// The checkpoint files must never hold an offset beyond the end of a log. For a log that restarts,
+/// the journal records how far it is checkpointed.
 Status DirectoryWriter::lower_checkpoints() {
-  bool ends_too_high = changes_lack_space_;  // they were lowered here, perhaps not in the file
+  bool ends_too_high = changes_lack_space_;  // lowered in memory, perhaps not in the file
   bool high_watermarks_too_high = false;
   const auto lower = [&](const TopicPartitionId& id, Offset end, bool is_restart) {
     const auto found = logs_.find(id);
@@ -146,13 +149,13 @@ Status DirectoryWriter::lower_checkpoints() {
     log.checkpointed_end = end;
     ends_too_high = true;
   };
-  for (const TruncateOp& op : cuts_) lower(op.log.id, op.end_offset, false);
+  for (const TruncateOp& op : truncations_) lower(op.log.id, op.end_offset, false);
   for (const Restart& restart : restarts_) lower(restart.record.id, restart.record.offset, true);
   if (ends_too_high) return write_checkpoints();
   return high_watermarks_too_high ? write_high_watermarks() : Status();
 }
 
-Status DirectoryWriter::make_cut(LogState& log, const TruncateOp& op) {
+Status DirectoryWriter::apply_truncation(LogState& log, const TruncateOp& op) {
   SegmentState* state = segment(log, op.segment);
   if (state == nullptr) return fail(*fenced_);
   // The last segment first: whatever a crash leaves has no hole.
@@ -169,7 +172,7 @@ Status DirectoryWriter::make_cut(LogState& log, const TruncateOp& op) {
   state->unsynced = true;
   RETURN_IF_ERROR(op.segment->log->truncate(op.size));
   RETURN_IF_ERROR(op.segment->log->sync());
-  RETURN_IF_ERROR(cut_sums(*state, op.size));
+  RETURN_IF_ERROR(truncate_checksums(*state, op.size));
   const std::string epochs = log.directory + "/leader-epoch-checkpoint";
   deferred_.erase(epochs);
   RETURN_IF_ERROR(replace_whole_file(files_, epochs, op.epoch_cache));
@@ -194,11 +197,11 @@ Status DirectoryWriter::make_replacement(LogState& log, const ReplaceSegmentsOp&
   return {};
 }
 
-Status DirectoryWriter::cut_sums(SegmentState& segment, std::uint64_t size) {
+Status DirectoryWriter::truncate_checksums(SegmentState& segment, std::uint64_t size) {
   std::erase_if(segment.unsaved_sums,
                 [&](const SumEntry& entry) { return entry.position >= size; });
   const std::string path = segment.files->path(".sum");
-  if (size == 0) return discard(path);  // which may be why the segment goes: it is not read
+  if (size == 0) return discard(path);  // not read: it may be the corrupt file
   ASSIGN_OR_RETURN(const auto bytes, read_whole_file(files_, path));
   if (!bytes) return {};
   auto entries = decode_sums(*bytes);

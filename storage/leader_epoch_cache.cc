@@ -34,11 +34,11 @@ LeaderEpoch LeaderEpochCache::epoch_at(Offset offset) const {
   return next == entries_.begin() ? kNoLeaderEpoch : std::prev(next)->epoch;
 }
 
-void LeaderEpochCache::cut_end(Offset end) {
+void LeaderEpochCache::truncate_from_end(Offset end) {
   while (!entries_.empty() && entries_.back().start_offset >= end) entries_.pop_back();
 }
 
-void LeaderEpochCache::cut_start(Offset start) {
+void LeaderEpochCache::truncate_from_start(Offset start) {
   while (entries_.size() > 1 && entries_[1].start_offset <= start) entries_.erase(entries_.begin());
   if (!entries_.empty() && entries_.front().start_offset < start)
     entries_.front().start_offset = start;

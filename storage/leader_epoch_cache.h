@@ -35,9 +35,9 @@ class LeaderEpochCache {
   [[nodiscard]] LeaderEpoch epoch_at(Offset offset) const;
 
   /// Forgets what begins at or after `end`.
-  void cut_end(Offset end);
+  void truncate_from_end(Offset end);
   /// Forgets what ends at or before `start`, and moves the first entry up to it.
-  void cut_start(Offset start);
+  void truncate_from_start(Offset start);
 
   [[nodiscard]] const std::vector<EpochEntry>& entries() const { return entries_; }
   /// Drops entries that do not grow.

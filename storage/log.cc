@@ -184,7 +184,7 @@ void Log::on_saved(const SegmentSaved& event) {
 
 void Log::on_write_failed(const LogWriteFailed& event) {
   if (event.log != ref()) return;
-  CHECK_MSG(!truncating_, "a write failed, and none was under way: " + describe());
+  CHECK_MSG(!truncating_, "a write failed, but none was in progress: " + describe());
   ++generation_;
   std::erase_if(ops_, [](const WriteOp& op) { return !survives_failure(op); });
   rewind(event.good_end);
@@ -211,7 +211,7 @@ void Log::on_fenced(const Error& error) {
 }
 
 void Log::rewind(Offset end) {
-  CHECK_MSG(end == written_end_, "a write failed elsewhere than after what was written");
+  CHECK_MSG(end == written_end_, "a failed write did not start at the written end of the log");
   const std::size_t segments_before = state_.segments.size();
   while (state_.segments.size() > 1 && active().files->base_offset > end)
     state_.segments.pop_back();
@@ -236,7 +236,7 @@ void Log::rewind(Offset end) {
   segment.index->cut(static_cast<std::uint32_t>(end - segment.files->base_offset), segment.bytes);
   restore_first_times(segment);
   // The leader's epoch stays, though it has no records any more.
-  state_.epochs.cut_end(end + 1);
+  state_.epochs.truncate_from_end(end + 1);
   std::erase_if(state_.snapshots, [&](Offset at) { return at > end; });
 }
 

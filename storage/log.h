@@ -319,7 +319,7 @@ class Log {
              TimestampMs now);
   std::size_t append_to_active(const SharedBytes& run, std::span<const ReplicatedBatch> batches,
                                TimestampMs now);
-  void note_epochs(std::span<const ReplicatedBatch> batches);
+  void record_leader_epochs(std::span<const ReplicatedBatch> batches);
   [[nodiscard]] bool is_full_for(const kafka::BatchHeader& next, TimestampMs now) const;
   void maybe_checkpoint();
   void open_segment(Offset base);

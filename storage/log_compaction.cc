@@ -2,7 +2,7 @@
 
 #include "storage/log.h"
 
-/// How the records of a log are replaced by fewer.
+/// The part of Log that plans compaction and installs compacted segments.
 namespace millrace::storage {
 
 bool Log::may_compact() const {
@@ -58,11 +58,11 @@ CompactionPlan Log::plan_compaction(const Compactable& what, Offset purge_limit,
     plan.purged_end_after_marker = next_mark;
   for (const auto& [id, producer] : state_.producers.producers()) {
     for (const ProducerBatch& batch : producer.batches)
-      plan.remembered.push_back(batch.last_offset);
+      plan.producer_batch_ends.push_back(batch.last_offset);
     if (producer.coordinator_epoch != kNoLeaderEpoch) plan.last_markers[id] = producer.last_marker;
   }
-  std::sort(plan.remembered.begin(), plan.remembered.end());
-  // An earlier pass has removed their records.
+  std::sort(plan.producer_batch_ends.begin(), plan.producer_batch_ends.end());
+  // Drop the aborted transactions whose records an earlier pass has removed.
   DeleteSegmentsOp forget{ref(), {}, log_start(), {}};
   forget_aborted_below(plan.purge_end, forget.stale_files);
   if (!forget.stale_files.empty()) ops_.push_back(std::move(forget));
@@ -93,8 +93,8 @@ bool Log::replace(const Replacement& replacement) {
     ops_.push_back(std::move(op));
     return false;
   }
-  // Whoever reads the old files from now on has their index in memory: the files of it may be those
-  // of the new segment.
+  // From now on, reads of the old segments use an index in memory: the index files on disk may
+  // already be those of the new segment.
   for (std::size_t i = 0; i < replacement.replaced.size(); ++i) {
     LogSegment& old = first[static_cast<std::ptrdiff_t>(i)];
     if (!old.index) old.index = std::make_shared<SegmentIndex>(*replacement.old_indexes[i]);
@@ -127,7 +127,7 @@ void Log::on_replaced(const SegmentsReplaced& event) {
   const auto first = state_.segments.begin() +
                      static_cast<std::ptrdiff_t>(segment_holding(event.segment->base_offset));
   *first = done.segment;
-  first->index.reset();  // in its files
+  first->index.reset();  // loaded from its files when needed
   state_.segments.erase(first + 1, first + static_cast<std::ptrdiff_t>(done.count));
 }
 
@@ -138,7 +138,7 @@ void Log::end_compaction(std::uint64_t pass, Offset end, TimestampMs now) {
     state_.compaction.add_pass(end, now, config_.delete_retention_ms);
     write_compaction_state();
   }
-  // What retention has passed meanwhile.
+  // Remove the segments that fell below the log start during the pass.
   remove_segments_below(log_start());
 }
 

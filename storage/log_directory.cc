@@ -53,7 +53,7 @@ Result<DirectoryIdentity> parse_identity(std::string_view text, const std::strin
   }
   const auto id = Uuid::parse(*directory);
   if (!id) {
-    return fail(ErrorCode::kCorrupt, fmt::format("{}{} has a directory.id that is none: {}", path,
+    return fail(ErrorCode::kCorrupt, fmt::format("{}{} has an invalid directory.id: {}", path,
                                                  kMetaFile, id.error().message));
   }
   return DirectoryIdentity{*cluster, NodeId(node_id), DirectoryId(*id)};
@@ -230,7 +230,7 @@ Result<PartitionOffsets> LogDirectory::read_offsets(const std::string& name) con
   const auto unreadable = [&](const Error& why) {
     return fail(ErrorCode::kCorrupt,
                 fmt::format("{}{}: {}; put it back from a backup, or remove it to have every log "
-                            "read whole and cut at the first batch that fails its checks",
+                            "read in full and truncated at the first batch that fails its checks",
                             path_, name, why.message));
   };
   if (has_named_offsets(text)) {

@@ -1,15 +1,15 @@
 #include "storage/log.h"
 
-/// What a log does as a follower: it takes what its leader has.
+/// The part of Log that appends the leader's batches on a follower.
 namespace millrace::storage {
 
 Result<Offset> Log::append_replicated(const SharedBytes& run, TimestampMs now) {
   RETURN_IF_ERROR(check_writable());
-  // Not the latest epoch of all: a leader may have begun one, and lost the lead before its first
-  // record.
+  // Not the latest epoch in the cache: a leader may have started an epoch and lost leadership
+  // before its first record.
   const LeaderEpoch last_epoch = state_.epochs.epoch_at(log_end() - 1);
   ASSIGN_OR_RETURN(const auto checked, check_replicated_run(run.view(), log_end(), last_epoch));
-  note_epochs(checked);
+  record_leader_epochs(checked);
   for (std::span<const ReplicatedBatch> left = checked; !left.empty();) {
     if (is_full_for(left.front().header, now)) roll();
     left = left.subspan(append_to_active(run, left, now));
@@ -18,16 +18,17 @@ Result<Offset> Log::append_replicated(const SharedBytes& run, TimestampMs now) {
   return log_end();
 }
 
-/// Before the batches: a checkpoint between the two must not move the recovery point past a
-/// beginning that only they tell of.
-void Log::note_epochs(std::span<const ReplicatedBatch> batches) {
+/// Runs before the batches are appended: a checkpoint in between must not move the recovery point
+/// past the start of an epoch that only the batches record.
+void Log::record_leader_epochs(std::span<const ReplicatedBatch> batches) {
   const LeaderEpochCache before = state_.epochs;
   for (const ReplicatedBatch& batch : batches)
     state_.epochs.assign(batch.header.leader_epoch, batch.header.base_offset);
   if (state_.epochs.entries() != before.entries()) write_epochs();
 }
 
-/// One operation for the first batch and all that fit behind it. Returns how many that are.
+/// Appends the first batch, and all following ones that fit, in one operation. Returns their
+/// number.
 std::size_t Log::append_to_active(const SharedBytes& run, std::span<const ReplicatedBatch> batches,
                                   TimestampMs now) {
   AppendOp op = begin_append(now);

@@ -20,7 +20,7 @@ constexpr const char* kDoneFile = "/restarts";
 constexpr const char* kEpochFile = "leader-epoch-checkpoint";
 constexpr std::string_view kAsideMark = ".damaged-";
 
-/// The offset that a file of the log begins its name with; nothing for other files.
+/// Returns the offset in the name of one of the log's files; nothing for other files.
 std::optional<Offset> offset_of(std::string_view name) {
   for (const char* suffix :
        {".log", ".sum", ".index", ".timeindex", ".snapshot", kAbortedFileSuffix}) {
@@ -29,10 +29,10 @@ std::optional<Offset> offset_of(std::string_view name) {
   return std::nullopt;
 }
 
-/// What happens to one file. `aside` is how the names end of what this restart keeps.
-Status put_away(FileSystem& files, const std::string& directory, const std::string& name,
-                const JournalRestart& restart, const std::string& aside,
-                const DeletedFiles& deleted_files) {
+/// Removes, keeps or renames one file. `aside` is the suffix of the files that this restart keeps.
+Status remove_or_set_aside(FileSystem& files, const std::string& directory, const std::string& name,
+                           const JournalRestart& restart, const std::string& aside,
+                           const DeletedFiles& deleted_files) {
   const std::string path = directory + "/" + name;
   if (name.ends_with(kDeletedSuffix)) return {};
   if (name == kCompactionFile || name == kScrubFile ||
@@ -57,7 +57,7 @@ Result<std::uint64_t> restarts_done(FileSystem& files, const std::string& direct
   ASSIGN_OR_RETURN(const auto bytes, read_whole_file(files, directory + kDoneFile));
   if (!bytes) return std::uint64_t{0};
   std::uint64_t done = 0;
-  // A number that cannot be read counts as a large one: nothing is taken away on its word.
+  // An unreadable number counts as very large, so that no files are removed because of it.
   if (!absl::SimpleAtoi(std::string(as_text(*bytes)), &done)) return UINT64_MAX / 2;
   return done;
 }
@@ -67,7 +67,7 @@ Status restart_files(FileSystem& files, const std::string& directory, const Jour
   const std::string aside = fmt::format("{}{}", kAsideMark, restart.number);
   ASSIGN_OR_RETURN(const auto names, files.list(directory));
   for (const std::string& name : names)
-    RETURN_IF_ERROR(put_away(files, directory, name, restart, aside, deleted_files));
+    RETURN_IF_ERROR(remove_or_set_aside(files, directory, name, restart, aside, deleted_files));
   const SegmentFiles first{directory, restart.offset, nullptr};
   RETURN_IF_ERROR(files.open(first.path(".log"), OpenMode::kCreateReadWrite));
   RETURN_IF_ERROR(files.sync_directory(directory));

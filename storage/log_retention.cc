@@ -2,25 +2,25 @@
 
 #include "storage/log.h"
 
-/// How a log loses its oldest records: by retention, or on request.
+/// The part of Log that deletes the oldest records, by retention or on request.
 namespace millrace::storage {
 
 void Log::delete_records(Offset offset) {
   CHECK(offset <= log_end());
   offset = std::min(offset, written_end_);
   if (offset <= log_start()) return;
-  // The active segment goes too when nothing in it is left, and takes its space with it.
+  // If all its records are deleted, the active segment is removed too, which frees its space.
   if (offset == log_end() && !state_.damage && !refusal_) roll();
   remove_segments_below(offset);
 }
 
 void Log::remove_segments_below(Offset offset) {
   state_.log_start = offset;
-  state_.epochs.cut_start(offset);
+  state_.epochs.truncate_from_start(offset);
   state_.producers.markers().set_log_start(offset);
   durable_end_ = std::max(durable_end_, offset);
   DeleteSegmentsOp op{ref(), {}, offset, {}};
-  // Compaction reads them, or is about to replace them: they go when it is over.
+  // While compaction reads or replaces segments, they stay; they are removed when it ends.
   while (!pass_ && !replacing_ && state_.segments.size() > 1 &&
          state_.segments.front().end_offset <= offset) {
     op.segments.push_back(state_.segments.front().files);
@@ -37,11 +37,11 @@ void Log::remove_segments_below(Offset offset) {
 void Log::forget_aborted_below(Offset offset, std::vector<std::string>& stale_files) {
   if (state_.producers.aborted().empty()) return;
   aborted_start_ = std::max(aborted_start_, offset);
-  for (const AbortedFile& file : state_.producers.aborted().cut_start(offset))
+  for (const AbortedFile& file : state_.producers.aborted().truncate_from_start(offset))
     stale_files.push_back(file.path(state_.directory));
 }
 
-/// `newer_bytes` is what the log has behind the segment.
+/// `newer_bytes` is the size of the log after the segment.
 bool Log::waits_for_readers(const LogSegment& segment, std::uint64_t newer_bytes, Offset read_end,
                             TimestampMs now) const {
   const std::int64_t age_max = config_.retention_groups_max_ms;
@@ -70,7 +70,7 @@ bool Log::apply_retention(TimestampMs now, Offset high_watermark, Offset read_en
       keep_from = segment.end_offset;
     } else if (!config_.compacts || segment.max_timestamp != kNoTimestamp) {
       break;
-    }  // else compaction has left no record in it: it goes with the next one
+    }  // else compaction has emptied the segment: it is deleted with the next one
   }
   if (keep_from <= log_start()) return false;
   delete_records(keep_from);

@@ -2,7 +2,7 @@
 
 #include "storage/log.h"
 
-/// How a log loses its end, or everything.
+/// The part of Log that truncates the log, or restarts it empty.
 namespace millrace::storage {
 
 TruncationPlan Log::plan_truncate(Offset end, TimestampMs now) {
@@ -30,7 +30,7 @@ TruncationPlan Log::plan_truncate(Offset end, TimestampMs now) {
   return plan;
 }
 
-/// What every change that takes records back has in common. `end` is the log's from now on.
+/// The steps that truncation and restart share. `end` is the new log end offset.
 void Log::begin_change(Offset end) {
   ++generation_;
   truncating_ = true;
@@ -46,8 +46,8 @@ void Log::begin_change(Offset end) {
 bool Log::truncate(const Cut& cut) {
   CHECK_MSG(pending_.empty() && cut.end <= log_end(), describe());
   if (cut.generation != generation_ || cut.asked < log_start()) return false;
-  // log_start may lie inside of a batch, or before a gap. And what compaction took because of
-  // records that go now would be missing: everything is fetched again.
+  // log_start may be inside a batch, or before a gap. Also, compaction may have removed older
+  // records because of ones that are truncated now. In both cases the whole log is fetched again.
   if (cut.end < std::max(log_start(), state_.compaction.marks.reason_end)) {
     restart_at(log_start());
     return true;
@@ -76,15 +76,15 @@ bool Log::truncate(const Cut& cut) {
   restore_first_times(segment);
   std::erase_if(loaded_,
                 [&](const LoadedIndex& index) { return index.segment_base >= cut.segment_base; });
-  state_.epochs.cut_end(cut.end);
+  state_.epochs.truncate_from_end(cut.end);
   state_.producers = cut.producers;
   for (; !state_.snapshots.empty() && state_.snapshots.back() > cut.end;
        state_.snapshots.pop_back())
     op.stale_files.push_back(snapshot_path(state_.directory, state_.snapshots.back()));
   const std::string epochs = format_epoch_checkpoint(state_.epochs.entries());
   op.epoch_cache.assign(epochs.begin(), epochs.end());
-  // What comes in the place of compacted records was not compacted.
-  if (state_.compaction.cut_end(cut.end)) {
+  // The records that replace the truncated ones have not been compacted.
+  if (state_.compaction.truncate_from_end(cut.end)) {
     const std::string compaction = format_compaction_state(state_.compaction);
     op.compaction_state.assign(compaction.begin(), compaction.end());
   }
@@ -129,7 +129,7 @@ void Log::mark_damaged(Offset offset, const std::string& what) {
 
 void Log::on_truncated(const LogTruncated& event) {
   if (event.log != ref()) return;
-  truncating_ = false;  // what is durable below the cut, the cut's round has said
+  truncating_ = false;  // the truncation's commit round has reported the durable end
   if (std::exchange(epochs_unsaved_, false)) write_epochs();
   if (log_start() == log_end() && lowest_fetch_offset() < log_start()) snapshot_producers();
 }

@@ -152,7 +152,7 @@ void ProducerState::undo(ProducerId producer, std::optional<ProducerEntry> befor
 
 void ProducerState::undo_markers(Offset end) {
   while (!closing_.empty() && closing_.back().marker_offset >= end) closing_.pop_back();
-  aborted_.cut_end(end);
+  aborted_.truncate_from_end(end);
   markers_.truncate(end);
 }
 

@@ -45,7 +45,7 @@ void RecentMarkers::add(Range range) {
   ranges_.insert(next, range);
 }
 
-/// A range that loses its last marker goes as a whole: the records in it may be committed yet.
+/// A range that loses its last marker is dropped entirely: its records may still be committed.
 void RecentMarkers::truncate(Offset end) {
   std::erase_if(ranges_, [&](const Range& range) {
     return range.last_marker >= end && range.end > log_start_;

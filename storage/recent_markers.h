@@ -17,13 +17,14 @@ class RecentMarkers {
   /// Older ranges are forgotten, and their offsets count as records again. The range that leads up
   /// to the log start is never forgotten: consumers may still fetch at its offsets.
   static constexpr std::size_t kRangesMax = 16;
-  /// Runs of batches of open transactions, and ranges while any is open: an abort may join them.
+  /// The limit for runs of batches of open transactions, and for ranges while a transaction is
+  /// open: an abort may merge them.
   static constexpr std::size_t kRangesWhileOpenMax = 128;
 
   struct Range {
     Offset begin;
     Offset end;
-    Offset last_marker = kNoOffset;  // that has made it one
+    Offset last_marker = kNoOffset;  // the latest marker that formed this range
     friend bool operator==(const Range& a, const Range& b) {
       return a.begin == b.begin && a.end == b.end;
     }
@@ -34,7 +35,7 @@ class RecentMarkers {
   void on_records(const kafka::BatchHeader& header, Offset open_from);
   void on_marker(Offset offset, Offset open_from, bool is_commit);
   void set_log_start(Offset offset) { log_start_ = offset; }
-  /// Forgets what it knows of the batches at and after `end`.
+  /// Forgets the batches at and after `end`.
   void truncate(Offset end);
   /// Requires: sorted, not adjacent, and at most kRangesMax.
   void restore(std::vector<Range> ranges);

@@ -52,8 +52,8 @@ class Recovery {
     state_.log_start = lacks_first ? log_start_ : std::min(std::max(first, log_start_), end);
     state_.high_watermark =
         std::clamp(input_.high_watermark.value_or(state_.log_start), state_.log_start, end);
-    state_.epochs.cut_start(state_.log_start);
-    state_.epochs.cut_end(end);
+    state_.epochs.truncate_from_start(state_.log_start);
+    state_.epochs.truncate_from_end(end);
     RETURN_IF_ERROR(store_epochs());
     RETURN_IF_ERROR(store_compaction());
     RETURN_IF_ERROR(drop_snapshots_above(end));
@@ -246,7 +246,7 @@ class Recovery {
     RETURN_IF_ERROR(files_.sync_directory(input_.directory));
     segment.end_offset = log_start_;
     segment.index = std::make_shared<SegmentIndex>();
-    state_.epochs.cut_end(log_start_);
+    state_.epochs.truncate_from_end(log_start_);
     state_.segments.push_back(std::move(segment));
     return {};
   }

@@ -8,13 +8,13 @@
 #include "base/result.h"
 #include "proto/kafka/records/batch_header.h"
 
-/// What a follower appends: whole record batches, one behind the other, as their leader has them.
+/// A run is what a follower appends: consecutive whole record batches, as the leader stores them.
 namespace millrace::storage {
 
 /// Offsets in a segment are relative to its base: unsigned 32 bit in our files, signed in Kafka's.
 inline constexpr std::int64_t kRelativeOffsetMax = INT32_MAX;
-/// Most offsets that may lie between the end of a log and the last record of the next batch: a
-/// segment adjoins the one before it, and holds at least one batch.
+/// The largest distance between the end of a log and the last record of the next batch: a segment
+/// starts where the previous one ends, and holds at least one batch.
 inline constexpr std::int64_t kOffsetGapMax = kRelativeOffsetMax;
 
 struct ReplicatedBatch {
@@ -22,9 +22,9 @@ struct ReplicatedBatch {
   std::size_t position;  // in the run
 };
 
-/// Judges a run for a log that ends at `log_end` with a record of `last_epoch` (-1: without any).
-/// Every byte belongs to a batch whose header is sound and whose CRC holds; offsets and leader
-/// epochs never go back. Errors: those of Log::append_replicated.
+/// Validates a run for a log that ends at `log_end` with a record of `last_epoch` (-1: no record).
+/// Every byte must belong to a batch with a valid header and CRC, and offsets and leader epochs
+/// must not decrease. Errors: those of Log::append_replicated.
 Result<std::vector<ReplicatedBatch>> check_replicated_run(ByteView run, Offset log_end,
                                                           LeaderEpoch last_epoch);
 

@@ -7,7 +7,7 @@ namespace millrace::storage {
 namespace {
 
 constexpr double kUnbounded = std::numeric_limits<double>::infinity();
-/// What is further away counts as never.
+/// A forecast beyond this counts as never.
 constexpr double kForecastMsMax = 100 * 365 * 86'400'000.0;
 
 TimestampMs interpolated_time(const LogSegment& segment, std::int64_t place) {
@@ -28,20 +28,20 @@ TimestampMs written_by(const LogSegment& segment, Offset offset) {
   return next == times.end() ? youngest_time(segment) : next->timestamp;
 }
 
-/// Segments go whole and in order, so this is what decides for all records of one.
-struct SegmentStanding {
-  TimestampMs youngest = kNoTimestamp;  // of it and those before it
-  double newer_bytes = 0;               // negative: so much is appended before it is full
+/// Retention deletes whole segments in order, so these values decide for all records of a segment.
+struct SegmentRetentionState {
+  TimestampMs youngest = kNoTimestamp;  // of this segment and all earlier ones
+  double newer_bytes = 0;               // negative: the bytes left until the segment is full
 };
 
-double ms_until_older_than(std::int64_t limit_ms, const SegmentStanding& standing,
+double ms_until_older_than(std::int64_t limit_ms, const SegmentRetentionState& standing,
                            TimestampMs now) {
   if (limit_ms < 0 || standing.youngest == kNoTimestamp) return kUnbounded;
   return static_cast<double>(limit_ms) + static_cast<double>(standing.youngest.value()) -
          static_cast<double>(now.value());
 }
 
-double ms_until_followed_by(std::int64_t limit_bytes, const SegmentStanding& standing,
+double ms_until_followed_by(std::int64_t limit_bytes, const SegmentRetentionState& standing,
                             double bytes_per_second) {
   if (limit_bytes < 0) return kUnbounded;
   const double missing = static_cast<double>(limit_bytes) - standing.newer_bytes;
@@ -69,7 +69,7 @@ double bytes_within(std::int64_t limit_ms, std::int64_t limit_bytes, double byte
 RecordForecast forecast_record(std::span<const LogSegment> segments, const LogConfig& config,
                                Offset offset, const ForecastConditions& conditions) {
   const LogSegment* holder = nullptr;
-  SegmentStanding standing;
+  SegmentRetentionState standing;
   for (const LogSegment& segment : segments) {
     if (holder != nullptr) {
       standing.newer_bytes += static_cast<double>(segment.bytes);

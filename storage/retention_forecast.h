@@ -10,13 +10,13 @@
 /// What retention will do to a log, for metrics. Pure, and from memory alone: it reads no file.
 namespace millrace::storage {
 
-/// In place of a time that is not in sight.
+/// The forecast for a record that retention is not expected to delete.
 inline constexpr std::int64_t kNeverMs = INT64_MAX;
 
 /// How old one record is, and when retention deletes it if writing goes on as now.
 struct RecordForecast {
-  /// That of the next entry of the time index. Where the index is not in memory, as if the segment
-  /// had been written evenly. kNoTimestamp where nobody knows.
+  /// The timestamp of the next entry of the time index. If the index is not in memory, it is
+  /// interpolated as if the segment had been written evenly. kNoTimestamp if unknown.
   TimestampMs written_by = kNoTimestamp;
   std::int64_t deleted_by_time_in_ms = kNeverMs;
   std::int64_t deleted_by_size_in_ms = kNeverMs;
@@ -26,11 +26,11 @@ struct RecordForecast {
 
 struct ForecastConditions {
   TimestampMs now;
-  double bytes_per_second = 0;  // that are appended
+  double bytes_per_second = 0;  // the append rate
   Offset read_end{INT64_MAX};   // see Log::apply_retention
 };
 
-/// The default value for an offset at or behind the log's end.
+/// Returns a default RecordForecast for an offset at or after the log end.
 RecordForecast forecast_record(std::span<const LogSegment> segments, const LogConfig& config,
                                Offset offset, const ForecastConditions& conditions);
 

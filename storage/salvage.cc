@@ -18,7 +18,8 @@ namespace {
 
 using SegmentBytes = std::vector<std::uint8_t>;
 
-/// Zeros stand for the blocks that the disk cannot read. A file that is lost is empty.
+/// Reads the file, with zeros for the blocks that the disk cannot read. A missing file reads as
+/// empty.
 Result<SegmentBytes> read_what_is_left(FileSystem& files, const std::string& path) {
   constexpr std::size_t kPieceBytes = 1 << 20;
   constexpr std::size_t kBlockBytes = 4 << 10;
@@ -41,7 +42,7 @@ Result<SegmentBytes> read_what_is_left(FileSystem& files, const std::string& pat
   return bytes;
 }
 
-/// Of a batch at the beginning of `bytes` whose CRC holds.
+/// Returns the header of the batch at the start of `bytes`, if the batch matches its CRC.
 std::optional<kafka::BatchHeader> intact_header(ByteView bytes) {
   if (bytes.size() < kafka::kBatchHeaderBytes || kafka::read_batch_header(bytes).magic != 2)
     return std::nullopt;
@@ -50,14 +51,14 @@ std::optional<kafka::BatchHeader> intact_header(ByteView bytes) {
   return *header;
 }
 
-/// Walks the segments of one log in order. Batches that their sums prove are taken first, and
-/// others only where they fit between those.
+/// Scans the segments of one log in order. Batches that match their entry in the `.sum` file are
+/// accepted first, and other batches only where they fit between those.
 class Surveyor {
  public:
   Surveyor(const TopicPartitionId& id, LeaderEpochCache epochs, bool has_gaps)
       : id_(id), epochs_(std::move(epochs)), has_gaps_(has_gaps) {}
 
-  /// `survey` comes with its files and end.
+  /// The caller has set `survey.files` and `survey.end`.
   void walk(ByteView bytes, std::span<const SumEntry> recorded, SegmentSurvey& survey) {
     bytes_ = bytes;
     recorded_ = recorded;
@@ -91,7 +92,7 @@ class Surveyor {
     good_end_ = sum.position + header.total_bytes();
   }
 
-  /// In the rest of `bytes`, and below offset `end`.
+  /// Accepts batches without a matching checksum entry in the rest of `bytes`, below offset `end`.
   void take_unproven(ByteView bytes, Offset end, SegmentSurvey& survey) {
     for (std::size_t at = good_end_; at < bytes.size(); at = std::max(at + 1, good_end_)) {
       const ByteView rest = bytes.subspan(at);
@@ -104,15 +105,16 @@ class Surveyor {
     }
   }
 
-  /// The CRC does not cover it. Among damaged bytes for which there are sums, a whole batch is a
-  /// misplaced one.
+  /// The CRC does not cover the base offset. An intact batch inside corrupt bytes for which
+  /// checksums are recorded is a misplaced one.
   [[nodiscard]] bool has_fitting_offset(const kafka::BatchHeader& header, std::size_t at) const {
     if (at > good_end_) return at >= recorded_end_ && header.base_offset >= next_;
     return header.base_offset == next_ || (has_gaps_ && header.base_offset > next_);
   }
 
-  /// Nor that. Where the sums are lost, an older release may have cut the newest epochs from their
-  /// file: then the next batch has to agree.
+  /// The CRC does not cover the leader epoch either. If the checksums are lost, an older release
+  /// may have truncated the newest epochs from the epoch checkpoint: then the next batch has to
+  /// agree.
   [[nodiscard]] bool has_fitting_epoch(const kafka::BatchHeader& header, std::size_t at,
                                        ByteView behind) const {
     const LeaderEpoch known = epochs_.epoch_at(header.base_offset);
@@ -124,7 +126,7 @@ class Surveyor {
            (!next || next->leader_epoch >= header.leader_epoch || next->leader_epoch < least);
   }
 
-  /// By a header that its sum proves.
+  /// Trusts the batch header only if it matches its recorded checksum.
   [[nodiscard]] bool is_one_data_batch(std::size_t from, std::size_t to) const {
     const auto sum = find_sum(recorded_, static_cast<std::uint32_t>(from));
     if (!sum || to - from < kafka::kBatchHeaderBytes ||
@@ -153,7 +155,7 @@ class Surveyor {
   std::span<const SumEntry> recorded_;
   Offset next_;
   std::size_t good_end_ = 0;
-  std::size_t recorded_end_ = 0;  // no sum is of a batch from here on
+  std::size_t recorded_end_ = 0;  // no checksum is recorded from this position on
 };
 
 Result<Surveyor> surveyor_of(FileSystem& files, const FoundPartition& partition) {
@@ -177,7 +179,7 @@ SegmentBytes placeholder_for(const LostRange& lost) {
   return empty_batch(header);
 }
 
-/// Writes whole batches one behind the other, and notes their sums.
+/// Writes consecutive whole batches, and collects their checksums.
 class SalvagedSegment {
  public:
   SalvagedSegment(const TopicPartitionId& id, File& file) : id_(id), file_(file) {}
@@ -214,7 +216,8 @@ bool is_as_surveyed(const TopicPartitionId& id, ByteView bytes, const SegmentSur
          });
 }
 
-/// Those that the journal alone may know. A file that cannot be read is left to recovery.
+/// Saves the compaction marks, which only the journal may have. An unreadable file is left to
+/// recovery.
 Status save_marks(FileSystem& files, const FoundPartition& partition) {
   if (partition.compaction == CompactionMarks()) return {};
   const std::string path = partition.path + "/" + kCompactionFile;
@@ -225,7 +228,7 @@ Status save_marks(FileSystem& files, const FoundPartition& partition) {
   return replace_whole_file(files, path, as_bytes(format_compaction_state(*state)));
 }
 
-/// The next start reads a segment without them whole, and makes them anew.
+/// At the next start, recovery reads a segment without indexes in full and rebuilds them.
 Status remove_indexes(FileSystem& files, const SegmentFiles& segment) {
   RETURN_IF_ERROR(remove_if_there(files, segment.path(".index")));
   return remove_if_there(files, segment.path(".timeindex"));
@@ -268,7 +271,7 @@ Status empty_journal(FileSystem& files, LogDirectory& directory) {
   return directory.mark_clean();
 }
 
-Status rebuild_sums(FileSystem& files, const SegmentSurvey& survey) {
+Status rebuild_checksums(FileSystem& files, const SegmentSurvey& survey) {
   RETURN_IF_ERROR(remove_indexes(files, survey.files));
   return replace_whole_file(files, survey.files.path(".sum"), encode_sums(survey.sums));
 }

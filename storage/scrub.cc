@@ -22,9 +22,9 @@ const LogSegment* segment_with(const Log& log, const SegmentFiles& files) {
   return found != segments.end() && found->files.get() == &files ? &*found : nullptr;
 }
 
-/// An entry whose position is damaged stays beside the right one that the journal restores. Reads
-/// pass over it, until one begins there.
-Status check_for_extra_sums(const ReadPlan& read, const ReadResult& result) {
+/// A checksum entry with a corrupt position stays beside the correct one that the journal restores.
+/// Reads ignore that entry until a read starts at its position.
+Status check_for_extra_checksums(const ReadPlan& read, const ReadResult& result) {
   const std::uint64_t begin = result.next_position - result.bytes.size();
   std::size_t batches = 0;
   for (const SharedBytes& piece : result.bytes.pieces()) {
@@ -33,7 +33,7 @@ Status check_for_extra_sums(const ReadPlan& read, const ReadResult& result) {
   }
   if (read.index->sums_between(begin, result.next_position).sums().size() == batches) return {};
   return fail(ErrorCode::kCorruptMessage,
-              fmt::format("{} has a checksum for a place where no batch begins, after byte {}",
+              fmt::format("{} has a checksum for a position where no batch begins, after byte {}",
                           read.files->path(".sum"), begin));
 }
 
@@ -57,7 +57,7 @@ Result<ScrubStep> scrub(FileSystem& files, const ScrubPlan& plan) {
     step.index = read.index;
   }
   ASSIGN_OR_RETURN(const ReadResult result, read_now(files, read));
-  RETURN_IF_ERROR(check_for_extra_sums(read, result));
+  RETURN_IF_ERROR(check_for_extra_checksums(read, result));
   step.bytes += result.bytes.size();
   step.next = result.bytes.empty() ? read.limit : result.next;
   return step;

@@ -7,20 +7,20 @@
 #include "base/result.h"
 #include "storage/read_plan.h"
 
-/// Scrubbing reads a log from the device with the checks of every read, to find damage before a
+/// Scrubbing reads a log from the device with the checks of every read, to find corruption before a
 /// consumer needs the records. Like any read it has two steps: ScrubPass plans on the log's loop,
-/// and scrub() waits for the disk anywhere.
+/// and scrub() does the blocking I/O on any thread.
 namespace millrace::storage {
 
 class Log;
 
-/// Of one step, unless a single batch is larger.
+/// The bytes that one step reads, unless a single batch is larger.
 inline constexpr std::size_t kScrubStepBytes = 1 << 20;
 
 struct ScrubPlan {
   ReadPlan read;
-  /// The segment's sums are in its files, and these are checked too, whatever the log has in
-  /// memory. `read.index` is null, or what an earlier step has loaded.
+  /// The segment's checksums are in its files, which are then checked too, even if the log has them
+  /// in memory. `read.index` is null, or the index that an earlier step has loaded.
   bool is_saved = false;
 };
 
@@ -39,9 +39,9 @@ class ScrubPass {
   ScrubPass(Offset from, Offset end) : next_(from), end_(end) {}
 
   [[nodiscard]] bool is_done(const Log& log) const;
-  /// Nothing while the log cuts or replaces files. Requires: !is_done().
+  /// Returns nothing while the log truncates or replaces files. Requires: !is_done().
   std::optional<ScrubPlan> plan(Log& log) const;
-  /// Whether the name of the planned segment may have been given to another one, or to none.
+  /// Whether the planned segment's files may have been replaced or removed since the plan was made.
   [[nodiscard]] static bool is_outdated(const Log& log, const ScrubPlan& plan);
   /// Requires: !is_outdated().
   void on_step(const ScrubPlan& plan, ScrubStep step);

@@ -10,11 +10,11 @@ namespace millrace::storage {
 /// In a partition's directory. Layout: docs/formats/segment.md.
 inline constexpr const char* kScrubFile = "scrub";
 
-/// When a log was last read whole, and how far the next pass is.
+/// When a log was last scrubbed in full, and how far the current pass is.
 struct ScrubProgress {
-  TimestampMs completed = kNoTimestamp;  // the beginning of the last pass that found no damage
-  TimestampMs begun = kNoTimestamp;      // the beginning of the pass under way
-  Offset next{0};                        // where that one goes on
+  TimestampMs completed = kNoTimestamp;  // the start of the last pass that found no corruption
+  TimestampMs begun = kNoTimestamp;      // the start of the current pass
+  Offset next{0};                        // where the current pass continues
 
   friend bool operator==(const ScrubProgress&, const ScrubProgress&) = default;
 };

@@ -130,7 +130,7 @@ ScanEnd SegmentRecovery::scan(LogSegment& segment, const SegmentIndex& old, cons
   if (!segment.index->times().empty()) take_max_timestamp(segment, segment.index->times().back());
   segment.bytes_since_entry = 0;
   // What the epoch cache says of batches that are read now, they say themselves.
-  epochs.cut_end(start.next_offset);
+  epochs.truncate_from_end(start.next_offset);
   SegmentScan walk{input_.id,         *segment.files->log, start.position, size,
                    start.next_offset, old.sums(),          acked_end_};
   ScanEnd end =

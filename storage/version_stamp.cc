@@ -14,7 +14,7 @@ namespace {
 
 constexpr const char* kStampFile = "/program-version";
 using ProgramVersion = std::array<std::uint32_t, 3>;
-/// Of the releases that wrote no stamp.
+/// The version assumed for a directory without a stamp: those releases wrote none.
 constexpr ProgramVersion kUnstamped{0, 1, 0};
 
 Result<ProgramVersion> parse_version(std::string_view text, const std::string& directory) {
@@ -24,13 +24,14 @@ Result<ProgramVersion> parse_version(std::string_view text, const std::string& d
   for (std::size_t i = 0; is_good && i < version.size(); ++i)
     is_good = absl::SimpleAtoi(parts[i], &version[i]);
   if (is_good) return version;
-  return fail(ErrorCode::kCorrupt,
-              fmt::format("{}{} does not hold a version such as 0.2.0; write that of the newest "
-                          "Millrace that ran here into it",
-                          directory, kStampFile));
+  return fail(
+      ErrorCode::kCorrupt,
+      fmt::format("{}{} does not hold a version such as 0.2.0; write the version of the newest "
+                  "Millrace that ran here into it",
+                  directory, kStampFile));
 }
 
-/// False when the stamp says `own` already.
+/// Returns false if the stamp already holds the version `own`.
 Result<bool> is_stamp_older(FileSystem& files, const std::string& directory, std::string_view own) {
   ASSIGN_OR_RETURN(const auto program, parse_version(own, directory));
   ASSIGN_OR_RETURN(const auto bytes, read_whole_file(files, directory + kStampFile));

@@ -13,8 +13,8 @@ namespace millrace::storage {
 /// Changes nothing. Errors: kUnsupportedVersion, with the version that is needed; kCorrupt; kIo.
 Status check_version_stamp(FileSystem& files, const std::string& directory, std::string_view own);
 
-/// The same under the directory's lock; then the stamp says `own`, durably. Call it before the
-/// first write. Errors: also kLocked and kNoSpace.
+/// Makes the same check under the directory's lock, then durably sets the stamp to `own`. Call it
+/// before the first write. Errors: also kLocked and kNoSpace.
 Status raise_version_stamp(FileSystem& files, const std::string& directory, std::string_view own);
 
 }  // namespace millrace::storage

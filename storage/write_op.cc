@@ -32,7 +32,7 @@ std::string text_of(const ReplaceFileOp& op) {
   return fmt::format("replace {}, {} bytes", op.path, op.content.size());
 }
 std::string text_of(const TruncateOp& op) {
-  return fmt::format("cut segment {} at byte {}, end {}, without {} segments",
+  return fmt::format("truncate segment {} at byte {}, end {}, without {} segments",
                      op.segment->base_offset.value(), op.size, op.end_offset.value(),
                      op.removed.size());
 }
@@ -46,7 +46,8 @@ std::string text_of(const RestartOp& op) {
   return fmt::format("restart at {}", op.segment->base_offset.value());
 }
 std::string text_of(const ReplaceSegmentsOp& op) {
-  if (!op.segment) return fmt::format("note deletions gone below {}", op.marks.purged_end.value());
+  if (!op.segment)
+    return fmt::format("note tombstones removed below {}", op.marks.purged_end.value());
   return fmt::format("replace {} segments from {} on by compaction {}", op.replaced.size(),
                      op.segment->base_offset.value(), op.number);
 }

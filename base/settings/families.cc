@@ -13,11 +13,11 @@ constexpr SettingFamily kFamilies[] = {
    "ssl.allow.dn.changes ssl.allow.san.changes ssl.endpoint.identification.algorithm "
    "ssl.keymanager.algorithm ssl.protocol ssl.provider ssl.secure.random.implementation "
    "ssl.trustmanager.algorithm",
-   kNoEffect, "TLS comes from OpenSSL, which does without"},
-  {"ssl.*", kNoEffect, "no such setting of TLS is known"},
-  {"sasl.mechanism.inter.broker.protocol sasl.mechanism.controller.protocol", kNoEffect, "nodes show each other certificates"},
+   kNoEffect, "TLS comes from OpenSSL, which does not need it"},
+  {"ssl.*", kNoEffect, "it is not a known TLS setting"},
+  {"sasl.mechanism.inter.broker.protocol sasl.mechanism.controller.protocol", kNoEffect, "nodes authenticate each other with certificates"},
   {"sasl.*", kNoEffect, "it belongs to GSSAPI, OAUTHBEARER or clients"},
-  {"listener.name.*", kNoEffect, "a listener has only settings of TLS and SASL for itself"},
+  {"listener.name.*", kNoEffect, "only TLS and SASL settings can be set per listener"},
   {
    "zookeeper.connect", kRefused, "there is no ZooKeeper here, the nodes keep the metadata themselves",
    "nothing for a single node, for a cluster controller.quorum.bootstrap.servers=HOST:9093,HOST:9093,HOST:9093"},
@@ -34,12 +34,12 @@ constexpr SettingFamily kFamilies[] = {
    "advertised.host.name advertised.port", kRefused, "Kafka 3 has dropped it too",
    "advertised.listeners=PLAINTEXT://HOST:PORT"},
   {
-   "control.plane.listener.name", kRefused, "it belongs to ZooKeeper's time",
+   "control.plane.listener.name", kRefused, "it applies only to clusters with ZooKeeper",
    "controller.listener.names"},
   {
    "alter.config.policy.class.name client.quota.callback.class create.topic.policy.class.name",
-   kRefused, "policies do not exist, and without one everything would be allowed"},
-  {"config.providers", kRefused, "values that lie elsewhere are not looked up"},
+   kRefused, "policy plugins are not supported, and without one everything would be allowed"},
+  {"config.providers", kRefused, "config providers are not supported"},
   {
    "follower.fetch.last.tiered.offset.enable log.local.retention.bytes log.local.retention.ms "
    "remote.fetch.max.wait.ms remote.list.offsets.request.timeout.ms "
@@ -72,13 +72,13 @@ constexpr SettingFamily kFamilies[] = {
    "controller.socket.timeout.ms early.start.listeners initial.broker.registration.timeout.ms "
    "server.max.startup.time.ms socket.connection.setup.timeout.max.ms "
    "socket.connection.setup.timeout.ms",
-   kNoEffect, "the quorum keeps its own time here"},
+   kNoEffect, "the metadata quorum has its own timeouts here"},
   {
    "internal.metadata.delete.delay.millis internal.metadata.log.segment.bytes "
    "internal.metadata.max.batch.size.in.bytes metadata.log.max.record.bytes.between.snapshots "
    "metadata.log.max.snapshot.interval.ms metadata.log.segment.bytes metadata.log.segment.ms "
    "metadata.max.idle.interval.ms metadata.max.retention.bytes metadata.max.retention.ms",
-   kNoEffect, "the metadata log is kept otherwise here"},
+   kNoEffect, "the metadata log is stored differently here"},
   {
    "group.coordinator.append.linger.ms "
    "group.coordinator.background.threads group.coordinator.cached.buffer.max.bytes "
@@ -92,7 +92,7 @@ constexpr SettingFamily kFamilies[] = {
    "group.streams.session.timeout.ms offsets.commit.required.acks "
    "offsets.commit.timeout.ms offsets.load.buffer.size "
    "offsets.topic.compression.codec",
-   kNoEffect, "the coordinators of groups work otherwise here, and there are no Streams groups"},
+   kNoEffect, "group coordinators work differently here, and there are no Streams groups"},
   {
    "group.share.assignment.interval.ms group.share.assignors group.share.delivery.count.limit "
    "group.share.enable group.share.heartbeat.interval.ms group.share.initialize.retry.interval.ms "
@@ -120,7 +120,7 @@ constexpr SettingFamily kFamilies[] = {
    "transaction.partition.verification.enable "
    "transaction.remove.expired.transaction.cleanup.interval.ms "
    "transaction.state.log.load.buffer.size transaction.two.phase.commit.enable",
-   kNoEffect, "partitions of transactions are always verified, timeouts are kept on time, and there is no two-phase commit"},
+   kNoEffect, "partitions of transactions are always verified, timeouts need no periodic check, and there is no two-phase commit"},
   {
    "alter.log.dirs.replication.quota.window.num alter.log.dirs.replication.quota.window.size.seconds "
    "controlled.shutdown.max.retries controlled.shutdown.retry.backoff.ms "
@@ -155,7 +155,7 @@ constexpr SettingFamily kFamilies[] = {
   {
    "broker.id.generation.enable inter.broker.protocol.version log.message.downconversion.enable "
    "log.message.format.version log.message.timestamp.difference.max.ms reserved.broker.max.id",
-   kNoEffect, "later releases of Kafka do without it too"},
+   kNoEffect, "later releases of Kafka have dropped it too"},
   {
    "acks allow.auto.create.topics auto.commit.interval.ms auto.offset.reset batch.size "
    "bootstrap.servers buffer.memory check.crcs client.dns.lookup client.id client.rack "
@@ -174,7 +174,7 @@ constexpr SettingFamily kFamilies[] = {
    "value.serializer",
    kNoEffect, "it is a property of producers or consumers, which Kafka's brokers ignore too"},
   {"confluent.*", kNoEffect, "it belongs to another distribution of Kafka"},
-  {"unstable.api.versions.enable unstable.feature.versions.enable", kNoEffect, "versions that are not stable are not served"},
+  {"unstable.api.versions.enable unstable.feature.versions.enable", kNoEffect, "unstable versions are not supported"},
 };
 // clang-format on
 

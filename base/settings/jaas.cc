@@ -23,7 +23,7 @@ char escaped_char(char c) {
   }
 }
 
-/// Takes what stands in the quotes that `text` begins with; nothing when they do not end.
+/// Takes the quoted string at the front of `text`. Returns nothing if it is unterminated.
 std::optional<std::string> take_quoted(std::string_view& text) {
   const char quote = text.front();
   std::string value;
@@ -83,7 +83,7 @@ std::optional<std::vector<std::string>> jaas_words(std::string_view text) {
 
 Result<JaasEntry> parse_jaas_entry(std::string_view text) {
   const auto words = jaas_words(text);
-  if (!words) return fail(ErrorCode::kInvalidConfig, "has a quote that does not end");
+  if (!words) return fail(ErrorCode::kInvalidConfig, "has an unterminated quote");
   if (words->size() < 2) return fail(ErrorCode::kInvalidConfig, "names no login module");
   JaasEntry entry;
   entry.module = words->front().substr(words->front().rfind('.') + 1);

@@ -8,15 +8,16 @@
 
 namespace millrace {
 
-/// What sasl.jaas.config says: `MODULE required name="value" ...;`
+/// The parsed value of sasl.jaas.config: `MODULE required name="value" ...;`
 struct JaasEntry {
   std::string module;  // without its package
   std::map<std::string, std::string> options;
   bool has_semicolon = false;
 };
 
-/// Values may be quoted, with escapes after backslashes. Errors: kInvalidConfig with the rest of a
-/// sentence about the setting; it never shows the text, which has passwords.
+/// Values may be quoted, with escapes after backslashes. Errors: kInvalidConfig, with a message
+/// that is meant to follow the setting's name. The message never quotes the text, which has
+/// passwords.
 Result<JaasEntry> parse_jaas_entry(std::string_view text);
 
 }  // namespace millrace

@@ -59,8 +59,8 @@ Result<std::string> take_units(std::string_view& text, const std::string& source
   if (is_whole && characters && units.find(u'\0') == std::u16string::npos)
     return *std::move(characters);
   return fail(ErrorCode::kInvalidConfig,
-              fmt::format("{}: '{}' is no valid \\uXXXX escape; write a backslash as \\\\", source,
-                          escapes.substr(0, 12)));
+              fmt::format("{}: '{}' is not a valid \\uXXXX escape; write a backslash as \\\\",
+                          source, escapes.substr(0, 12)));
 }
 
 char meaning_of(char escaped) {
@@ -153,7 +153,7 @@ Result<std::vector<Property>> parse_properties(std::string_view bytes, const std
     auto property = parse_pair(line, source);
     if (!property && !properties.empty() && properties.back().key.ends_with("password"))
       property.error().message =
-          source + ": this is not key=value; a password has to stand on the line of its name";
+          source + ": this is not key=value; a password has to be on the same line as its key";
     properties.push_back(property ? *std::move(property)
                                   : Property{"", "", source, property.error().message});
   }

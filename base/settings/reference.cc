@@ -84,8 +84,8 @@ std::string settings_reference() {
       "Made from `base/settings/table.cc`; a test keeps the two equal.\n\n"
       "A setting comes from `--config FILE` (Kafka's server.properties format) or `--set\n"
       "key=value`. One that Kafka knows and that does nothing here is warned about; one that is\n"
-      "unsafe to ignore, or that nobody knows, keeps the node from starting, and all of them are\n"
-      "told at once.\n";
+      "unsafe to ignore, or that is unknown, keeps the node from starting, and all of them are\n"
+      "reported at once.\n";
   section(page, "Read at start", SettingScope::kNode);
   section(page, "Can be altered while the cluster runs, for all nodes or for one",
           SettingScope::kCluster);

@@ -6,7 +6,7 @@
 
 namespace millrace {
 
-/// An argument as a message may show it: without what follows a word that names a secret.
+/// Returns the argument for use in a message: truncated after the first word that names a secret.
 inline std::string without_password(std::string_view argument) {
   std::size_t end = argument.size();
   for (const std::string_view word :

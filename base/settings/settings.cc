@@ -42,8 +42,9 @@ std::string bound_text(double bound) {
 }
 
 auto invalid(const SettingSpec& spec, std::string_view value, const std::string& takes) {
-  return fail(ErrorCode::kInvalidConfig,
-              fmt::format("'{}' is no value for {}: it takes {}", value, spec.name, takes));
+  return fail(
+      ErrorCode::kInvalidConfig,
+      fmt::format("'{}' is not a valid value for {}: it takes {}", value, spec.name, takes));
 }
 
 std::string range_text(const SettingSpec& spec) {
@@ -139,8 +140,8 @@ std::string scaled(const std::string& text, const BrokerSynonym& synonym) {
 Error refused(std::string_view name, std::string_view why, std::string_view instead = "") {
   return {ErrorCode::kInvalidConfig,
           fmt::format("{} cannot be used: {}; {}", name, why,
-                      instead.empty() ? "remove it to go on without"
-                                      : fmt::format("what takes its place: {}", instead))};
+                      instead.empty() ? "remove it to continue without it"
+                                      : fmt::format("use instead: {}", instead))};
 }
 
 }  // namespace

@@ -18,7 +18,7 @@ char16_t unit_of(char high, char low) {
                                static_cast<unsigned char>(low));
 }
 
-/// Nothing where it is no UTF-16.
+/// Returns nothing if the bytes are not valid UTF-16.
 std::optional<std::string> decode_utf16(std::string_view bytes, bool is_little) {
   if (bytes.size() % 2 != 0) return std::nullopt;
   std::u16string units;
@@ -39,7 +39,7 @@ std::string utf8_or_latin1(std::string_view bytes) {
 
 namespace {
 
-/// Line by line: one comment in ISO 8859-1 says nothing of the values around it.
+/// Decodes each line separately: a comment in ISO 8859-1 may stand between values in UTF-8.
 std::string decode_lines(std::string_view bytes) {
   std::string text;
   while (!bytes.empty()) {
@@ -61,10 +61,11 @@ Result<std::string> decode_settings_text(std::string_view bytes, const std::stri
     text = decode_lines(bytes.substr(bytes.starts_with(kUtf8Mark) ? kUtf8Mark.size() : 0));
   }
   if (text && text->find('\0') == std::string::npos) return *std::move(text);
-  return fail(ErrorCode::kInvalidConfig,
-              fmt::format("the configuration {} is no text, or UTF-16 without a byte-order mark: "
-                          "save it as UTF-8",
-                          name));
+  return fail(
+      ErrorCode::kInvalidConfig,
+      fmt::format("the configuration {} is not text, or is UTF-16 without a byte-order mark: "
+                  "save it as UTF-8",
+                  name));
 }
 
 }  // namespace millrace

@@ -11,7 +11,7 @@ namespace millrace {
 std::string utf8_or_latin1(std::string_view bytes);
 
 /// The text of a settings file in UTF-8, whatever it was saved in: UTF-8, UTF-16 with a byte-order
-/// mark, or ISO 8859-1. Errors: kInvalidConfig, naming the file, for what is no text.
+/// mark, or ISO 8859-1. Errors: kInvalidConfig, naming the file, if the bytes are not text.
 Result<std::string> decode_settings_text(std::string_view bytes, const std::string& name);
 
 }  // namespace millrace

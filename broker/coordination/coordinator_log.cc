@@ -150,7 +150,7 @@ void CoordinatorLog::append(const CoordinatorAppend& append) {
     return reject(ErrorCode::kMessageTooLarge,
                   "the records exceed the size of a coordinator's batch");
   if (append.bytes_before > kUndecidedBytesMax)
-    return reject(ErrorCode::kLimitReached, "too many records wait for their replicas");
+    return reject(ErrorCode::kLimitReached, "too many records are waiting to be replicated");
   const SharedBytes bytes = builder.build();
   request.id = id_;
   request.batch = {kafka::read_batch_header(bytes.view()), bytes};

@@ -4,10 +4,11 @@
 #include "broker/limits.h"
 #include "broker/partition/messages.h"
 
-/// How a partition of an internal topic is read from its start to its end, piece by piece.
+/// Helpers that read a partition of an internal topic from its start to its end, in several
+/// fetches.
 namespace millrace::broker {
 
-/// The fetch for what follows `read`.
+/// Returns the fetch request for the records that follow `read`.
 inline ShardFetchRequest fetch_after(const ReplyAddress& reply_to, const TopicPartitionId& id,
                                      LeaderEpoch epoch, const StoredEnd& read) {
   ShardFetchRequest ask;
@@ -18,9 +19,10 @@ inline ShardFetchRequest fetch_after(const ReplyAddress& reply_to, const TopicPa
   return ask;
 }
 
-/// Whether what was read below `read_end` has to be dropped: the log is another one, or compaction
-/// has removed deletions that the reader has not seen, whose keys would stay for ever.
-/// `purged_end` is the log's when the reader was at its start, and is set here.
+/// Returns whether the reader has to drop what it has read below `read_end` and start again: the
+/// log has diverged or no longer contains that offset, or compaction has removed tombstones that
+/// the reader has not seen, whose keys would stay forever. This function sets `purged_end` to the
+/// log's value while the reader is at the log start; the caller keeps it between calls.
 inline bool must_read_from_start(const PartitionFetchResult& part, Offset read_end,
                                  Offset& purged_end) {
   if (read_end <= part.log_start) purged_end = part.compaction.purged_end;

@@ -11,27 +11,27 @@
 /// The records of an internal topic, as its coordinators write and read them.
 namespace millrace::broker {
 
-/// A key and its value; without a value the key is deleted.
+/// A key and its value. A record without a value is a tombstone.
 struct KeyedRecord {
   SharedBytes key;
   std::optional<SharedBytes> value;
 };
 
-/// How far a partition's log has been read: everything below `end`, whose last batch is of `epoch`.
-/// Without an epoch nothing of it has been read.
+/// How far a partition's log has been read: all records below `end`. `epoch` is the leader epoch of
+/// the last batch, or kNoLeaderEpoch if no batch has been read.
 struct StoredEnd {
   Offset end{0};
   LeaderEpoch epoch = kNoLeaderEpoch;
   friend bool operator==(const StoredEnd&, const StoredEnd&) = default;
 };
 
-/// Calls `visit` for each batch, in order, until it fails. Returns the end of the last batch, at
-/// least `from`, and its epoch.
+/// Calls `visit` for each batch, in order, and stops at the first error. Returns the end offset of
+/// the last batch, at least `from`, and its leader epoch.
 using VisitBatch = std::function<Status(const kafka::BatchHeader& header, ByteView batch)>;
 Result<StoredEnd> visit_batches(const BytesChain& batches, Offset from, const VisitBatch& visit);
 
-/// Calls `visit(key, value)` for each record at or after `from`, in order; control records and
-/// those without a key are passed over.
+/// Calls `visit(key, value)` for each record at or after `from`, in order. Skips control records
+/// and records without a key.
 using VisitRecord = std::function<void(ByteView key, std::optional<ByteView> value)>;
 Status visit_records(const kafka::BatchHeader& header, ByteView batch, Offset from,
                      const VisitRecord& visit);

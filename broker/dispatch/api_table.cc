@@ -92,16 +92,17 @@ constexpr std::array kTable{
     entry<kafka::ProduceRequest, start_produce>(
         kTopics,
         "versions 0 to 2 are advertised, because old librdkafka looks for them before it "
-        "compresses, and refused, as in Kafka 4"),
+        "compresses, and rejected, as in Kafka 4"),
     entry<kafka::FetchRequest, start_fetch>(
         kTopics, "consumers only: nodes replicate over a port of their own"),
     entry<kafka::ListOffsetsRequest, start_list_offsets>(
-        kTopics, "version 0, which Kafka 4 has no more, tells the two ends of a partition alone"),
+        kTopics,
+        "version 0, which Kafka 4 has removed, returns only the earliest and the latest offset"),
     entry<kafka::MetadataRequest, start_metadata>(kTopics),
     entry<kafka::OffsetCommitRequest, start_offset_commit>(kGroupsAndTopics),
     entry<kafka::OffsetFetchRequest, start_offset_fetch>(kGroupsAndTopics),
     entry<kafka::FindCoordinatorRequest, start_find_coordinator>(
-        kCoordinatorKeys, "refuses share groups, which are not there yet"),
+        kCoordinatorKeys, "rejects share groups, which are not supported yet"),
     entry<kafka::JoinGroupRequest, start_join_group>(kGroups),
     entry<kafka::HeartbeatRequest, start_heartbeat>(kGroups),
     entry<kafka::LeaveGroupRequest, start_leave_group>(kGroups),
@@ -118,23 +119,24 @@ constexpr std::array kTable{
     entry<kafka::InitProducerIdRequest, start_init_producer_id>(kProducer),
     entry<kafka::OffsetForLeaderEpochRequest, start_offset_for_leader_epoch>(kTopics),
     entry<kafka::AddPartitionsToTxnRequest, start_add_partitions_to_txn>(
-        kTransactionAndTopics, "versions 4 and 5 are between Kafka's brokers"),
+        kTransactionAndTopics, "versions 4 and 5 are used only between Kafka's brokers"),
     entry<kafka::AddOffsetsToTxnRequest, start_add_offsets_to_txn>(kTransactionAndGroup),
     entry<kafka::EndTxnRequest, start_end_txn>(kTransactionalIds),
     entry<kafka::WriteTxnMarkersRequest, start_write_txn_markers>(kCluster,
                                                                   "aborts only, for operators"),
     entry<kafka::TxnOffsetCommitRequest, start_txn_offset_commit>(kTransactionGroupAndTopics),
     entry<kafka::DescribeAclsRequest, start_describe_acls>(kCluster),
-    entry<kafka::CreateAclsRequest, start_create_acls>(kCluster, "10,000 ACLs in one request"),
+    entry<kafka::CreateAclsRequest, start_create_acls>(kCluster,
+                                                       "at most 10,000 ACLs in one request"),
     entry<kafka::DeleteAclsRequest, start_delete_acls>(
-        kCluster, "1,000 filters in one request, which match 10,000 ACLs at most"),
+        kCluster, "at most 1,000 filters in one request, which match at most 10,000 ACLs"),
     entry<kafka::DescribeConfigsRequest, start_describe_configs>(kConfigResources),
     entry<kafka::AlterConfigsRequest, start_alter_configs>(kConfigResources),
     entry<kafka::AlterReplicaLogDirsRequest, start_alter_replica_log_dirs>(
         kCluster, "a node has one log directory: nothing moves"),
     entry<kafka::DescribeLogDirsRequest, start_describe_log_dirs>(kCluster),
-    entry<kafka::SaslAuthenticateRequest, start_sasl_authenticate>(kNothing,
-                                                                   "tokens may have 4 KiB", true),
+    entry<kafka::SaslAuthenticateRequest, start_sasl_authenticate>(
+        kNothing, "tokens are limited to 4 KiB", true),
     entry<kafka::CreatePartitionsRequest, start_create_partitions>(kTopics),
     entry<kafka::DeleteGroupsRequest, start_delete_groups>(kGroups),
     entry<kafka::ElectLeadersRequest, start_elect_leaders>(kCluster),
@@ -143,9 +145,9 @@ constexpr std::array kTable{
     entry<kafka::ListPartitionReassignmentsRequest, start_list_partition_reassignments>(kCluster),
     entry<kafka::OffsetDeleteRequest, start_offset_delete>(kGroupsAndTopics),
     entry<kafka::DescribeClientQuotasRequest, start_describe_client_quotas>(
-        kCluster, "there are no quotas yet"),
+        kCluster, "quotas are not supported yet"),
     entry<kafka::AlterClientQuotasRequest, start_alter_client_quotas>(
-        kCluster, "refused, as there are none yet"),
+        kCluster, "rejected: quotas are not supported yet"),
     entry<kafka::DescribeUserScramCredentialsRequest, start_describe_user_scram_credentials>(
         kCluster),
     entry<kafka::AlterUserScramCredentialsRequest, start_alter_user_scram_credentials>(
@@ -155,7 +157,7 @@ constexpr std::array kTable{
     entry<kafka::DescribeClusterRequest, start_describe_cluster>(kNothing),
     entry<kafka::DescribeProducersRequest, start_describe_producers>(kTopics),
     entry<kafka::UnregisterBrokerRequest, start_unregister_broker>(
-        kCluster, "refused while the broker lives or holds replicas"),
+        kCluster, "rejected while the broker is alive or holds replicas"),
     entry<kafka::DescribeTransactionsRequest, start_describe_transactions>(kTransactionAndTopics),
     entry<kafka::ListTransactionsRequest, start_list_transactions>(kTransactionalIds),
     entry<kafka::ConsumerGroupHeartbeatRequest, start_consumer_group_heartbeat>(
@@ -170,8 +172,8 @@ constexpr std::array kTable{
     entry<kafka::RemoveRaftVoterRequest, start_remove_raft_voter>(kCluster),
     entry<kafka::TransferQuorumLeadershipRequest, start_transfer_quorum_leadership>(
         kCluster,
-        "our own, told to the millrace command only: the quorum's leader hands over to "
-        "another voter"),
+        "Millrace's own, advertised only to the millrace command: the quorum's leader hands over "
+        "to another voter"),
 };
 
 }  // namespace

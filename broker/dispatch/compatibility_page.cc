@@ -40,8 +40,9 @@ std::string_view name_of(AuthorizedBy kind) {
 std::string compatibility_page() {
   std::string page =
       "# Kafka APIs\n\n"
-      "Made from the table that dispatches requests and answers ApiVersions\n"
-      "(`broker/dispatch/api_table.cc`); a test compares. Versions are those of Kafka 4.3.\n\n"
+      "Generated from the table that dispatches requests and that ApiVersions lists\n"
+      "(`broker/dispatch/api_table.cc`); a test compares the two. Versions are those of Kafka "
+      "4.3.\n\n"
       "| key | API | versions | allowed by | note |\n|--:|---|---|---|---|\n";
   for (const ApiEntry& api : api_table()) {
     const kafka::ApiInfo& info = api.info();
@@ -50,8 +51,8 @@ std::string compatibility_page() {
   }
   page +=
       "\nA request of another API, or of a version outside its range, closes the connection; only\n"
-      "ApiVersions answers it, with the list above and UNSUPPORTED_VERSION. Share groups\n"
-      "and Streams groups are not there yet.\n";
+      "ApiVersions responds, with the list above and UNSUPPORTED_VERSION. Share groups\n"
+      "and Streams groups are not supported yet.\n";
   return page;
 }
 

@@ -23,7 +23,7 @@ void RequestDispatcher::on_request(RequestId id, const RequestContext& client, S
   }
   // Only a certificate gives a client a principal before its first request.
   if (id.sequence == 0 && client.principal != kAnonymous)
-    handlers_.clients().report_login(
+    handlers_.clients().report_authentication(
         {client.principal, "SSL", client.client_host, client.listener, ""});
   kafka::Reader reader(std::move(frame));
   auto start = kafka::decode_request_start(reader);
@@ -33,7 +33,7 @@ void RequestDispatcher::on_request(RequestId id, const RequestContext& client, S
   call.correlation_id = start->header.correlation_id;
   if (call.api == nullptr) {
     return close_connection(
-        id, fmt::format("API key {} is not there{}", start->header.request_api_key,
+        id, fmt::format("API key {} is not supported{}", start->header.request_api_key,
                         client.is_authenticated ? "" : "; the client is not authenticated"));
   }
   if (auto reason = check_authentication(call, sasl))
@@ -49,11 +49,11 @@ std::optional<std::string> RequestDispatcher::check_authentication(const Call& c
                                                                    SaslSession* sasl) const {
   if (!call.context.is_authenticated && !call.api->before_authentication) {
     return fmt::format(
-        "{} before authentication; this listener asks for a login: set "
+        "{} before authentication; this listener requires SASL: set "
         "security.protocol to SASL_SSL or SASL_PLAINTEXT in the client",
         call.api->info().name);
   }
-  return sasl == nullptr ? std::nullopt : sasl->why_out_of_turn(call.api->key, shard_.now.mono);
+  return sasl == nullptr ? std::nullopt : sasl->check_request(call.api->key, shard_.now.mono);
 }
 
 void RequestDispatcher::reject_version(const Call& call) {

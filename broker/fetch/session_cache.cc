@@ -80,7 +80,7 @@ Result<FetchSession*> SessionCache::resume(std::int32_t id, std::int32_t epoch, 
   }
   if (session->next_epoch_ != epoch) {
     return fail(ErrorCode::kInvalidFetchSessionEpoch,
-                fmt::format("epoch {} where {} comes next", epoch, session->next_epoch_));
+                fmt::format("fetch session epoch {}, expected {}", epoch, session->next_epoch_));
   }
   session->next_epoch_ = epoch == INT32_MAX ? 1 : epoch + 1;
   session->last_used_ = now;

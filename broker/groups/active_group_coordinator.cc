@@ -37,7 +37,7 @@ KafkaError error_of_store(const std::optional<Error>& error) {
 void ActiveGroupCoordinator::flush() {
   GroupActions& actions = coordinator_.context().actions;
   for (const auto& append : actions.take_appends()) log_.append(append);
-  for (auto& [to, response] : actions.take_answers())
+  for (auto& [to, response] : actions.take_responses())
     shard_.output.send(ShardIndex(to.shard),
                        GroupCoordinatorResponse{to.token, to.slot, std::move(response)});
   for (auto& rebalance : actions.take_rebalances()) {
@@ -103,11 +103,11 @@ void ActiveGroupCoordinator::request_lags() {
   for (const auto& [name, group] : groups().all()) {
     for (const auto& [partition, committed] : group.offsets) {
       if (const auto* const topic = image.topic(std::string_view(partition.first)))
-        lags_.note(name, {topic->id, partition.second}, committed.offset);
+        lags_.track(name, {topic->id, partition.second}, committed.offset);
     }
   }
   const bool all_nodes_support_it = image.version_level() >= controller::kLagVersion;
-  for (LagRequest& request : lags_.take_questions()) {
+  for (LagRequest& request : lags_.take_requests()) {
     const controller::Partition* const state = image.partition(request.id);
     if (state == nullptr || state->leader == kNoNode) continue;
     request.leader_epoch = state->leader_epoch;

@@ -47,7 +47,7 @@ class ActiveGroupCoordinator final : public Coordinator {
   /// Sends a LagRequest to the leader of each partition for which a group has an offset.
   void request_lags();
   [[nodiscard]] MonotonicTime next_lag_request() const { return next_lag_request_; }
-  void on_lag(const LagResponse& response) { lags_.on_answer(response, shard_.now); }
+  void on_lag(const LagResponse& response) { lags_.on_response(response, shard_.now); }
 
   [[nodiscard]] const GroupTable& groups() const { return coordinator_.context().groups; }
   void add_stats(std::vector<GroupStats>& into) const;

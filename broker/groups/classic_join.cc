@@ -16,17 +16,17 @@ using kafka::KafkaError;
 using std::chrono::milliseconds;
 using Phase = Group::Phase;
 
-/// From this version on a new member joins in two steps, so that one whose first answer was lost
-/// does not leave a member behind that nobody speaks for.
+/// From this version on a new member joins in two steps, so that a lost first response does not
+/// leave an orphaned member in the group.
 constexpr std::int16_t kFirstWithMemberIdRequired = 4;
-/// ... and a leader that comes back need not assign anything.
+/// From this version on a static leader that restarts can be asked to skip the assignment.
 constexpr std::int16_t kFirstWithSkippedAssignment = 9;
 
 std::vector<std::pair<std::string, SharedBytes>> protocols_of(const JoinGroupRequest& request) {
   std::vector<std::pair<std::string, SharedBytes>> protocols;
   protocols.reserve(request.protocols.size());
   for (const auto& protocol : request.protocols) {
-    // Of its own, not of the request's frame, which is larger and would live as long.
+    // A copy, because a slice would keep the request's whole frame alive.
     protocols.emplace_back(protocol.name, SharedBytes::copy_of(protocol.metadata.view()));
   }
   return protocols;
@@ -93,8 +93,9 @@ bool ClassicJoin::accepts(const JoinGroupRequest& request) const {
   if (!is_well_formed(request)) return false;
   if (group_.members.empty()) return true;
   return request.protocol_type == group_.protocol_type &&
-         std::any_of(request.protocols.begin(), request.protocols.end(),
-                     [&](const auto& protocol) { return group_.all_know(protocol.name); });
+         std::any_of(request.protocols.begin(), request.protocols.end(), [&](const auto& protocol) {
+           return group_.all_members_support(protocol.name);
+         });
 }
 
 void ClassicJoin::join(const GroupReplyAddress& from, const GroupClient& client,
@@ -112,11 +113,11 @@ void ClassicJoin::join_new(const GroupReplyAddress& from, const GroupClient& cli
   const auto& instance = request.group_instance_id;
   if (instance && group_.instances.contains(*instance))
     return replace_static(from, client, version, request);
-  if (group_.members.size() + group_.expected.size() >= actions_.config.members_max)
+  if (group_.members.size() + group_.pending_members.size() >= actions_.config.members_max)
     return rebalance_.reject_join(from, KafkaError::kGroupMaxSizeReached, "");
   const std::string id = actions_.new_member_id(member_id_prefix(client, request));
   if (needs_member_id(request, version)) {
-    group_.expected[id] = actions_.now.mono + milliseconds(request.session_timeout_ms);
+    group_.pending_members[id] = actions_.now.mono + milliseconds(request.session_timeout_ms);
     return rebalance_.reject_join(from, KafkaError::kMemberIdRequired, id);
   }
   add(id, from, client, request);
@@ -124,14 +125,14 @@ void ClassicJoin::join_new(const GroupReplyAddress& from, const GroupClient& cli
 
 void ClassicJoin::join_again(const GroupReplyAddress& from, const GroupClient& client,
                              const JoinGroupRequest& request) {
-  if (group_.expected.erase(request.member_id) > 0)
+  if (group_.pending_members.erase(request.member_id) > 0)
     return add(request.member_id, from, client, request);
   const KafkaError known =
       rebalance_.check_member(request.member_id, request.group_instance_id, group_.generation);
   if (known != KafkaError::kNone) return rebalance_.reject_join(from, known, request.member_id);
   GroupMember& member = *group_.member(request.member_id);
   const bool is_same = member.protocols == protocols_of(request);
-  // Its answer was lost, or it looks whether anything has changed.
+  // The member's last response was lost, or the member checks whether anything has changed.
   const bool has_joined = group_.phase == Phase::kCompletingRebalance ||
                           (group_.phase == Phase::kStable && group_.leader != member.id);
   update_member(member, client, request);
@@ -141,8 +142,8 @@ void ClassicJoin::join_again(const GroupReplyAddress& from, const GroupClient& c
   }
   wait_to_join(member, from);
   if (group_.phase != Phase::kPreparingRebalance)
-    return rebalance_.prepare(fmt::format("member {} joins again{}", member.id,
-                                          is_same ? "" : " with another subscription"));
+    return rebalance_.prepare(fmt::format("member {} rejoins{}", member.id,
+                                          is_same ? "" : " with a changed subscription"));
   rebalance_.maybe_complete_join();
 }
 
@@ -165,8 +166,8 @@ void ClassicJoin::add(const std::string& member_id, const GroupReplyAddress& fro
   rebalance_.maybe_complete_join();
 }
 
-/// The same consumer after a restart, under a new id: who had its old one is fenced. It goes on
-/// with the old assignment, unless it wants something else.
+/// A static member has restarted: it gets a new member id, and the old id is fenced. It keeps its
+/// assignment, unless the group is rebalancing or has to change its protocol.
 void ClassicJoin::replace_static(const GroupReplyAddress& from, const GroupClient& client,
                                  std::int16_t version, const JoinGroupRequest& request) {
   const std::string& instance = *request.group_instance_id;
@@ -202,22 +203,23 @@ void ClassicJoin::replace_static(const GroupReplyAddress& from, const GroupClien
       const KafkaError why = error == KafkaError::kNone ? KafkaError::kUnknownMemberId : error;
       JoinGroupResponse refused;
       refused.error_code = why;
-      return actions.answer(from, refused);
+      return actions.reply(from, refused);
     }
     JoinGroupResponse response;
     response.generation_id = group->generation;
     response.protocol_type = group->protocol_type;
     response.protocol_name = group->protocol;
     response.member_id = id;
-    // An older client that is told that it leads would assign anew, and nobody would hear of it.
+    // An older client that is named as the leader would compute a new assignment, which no member
+    // would receive.
     response.leader = was_leader && !can_skip ? old_id : group->leader;
     response.skip_assignment = was_leader && can_skip;
     if (response.skip_assignment) response.members = members_for_leader(*group);
-    actions.answer(from, response);
+    actions.reply(from, response);
   });
 }
 
-/// The newest request is answered; one before it was given up by its client.
+/// Only the member's newest JoinGroup waits; the client has abandoned any earlier one.
 void ClassicJoin::wait_to_join(GroupMember& member, const GroupReplyAddress& from) {
   if (member.joining)
     rebalance_.reject_join(*member.joining, KafkaError::kUnknownMemberId, member.id);

@@ -7,7 +7,7 @@
 
 namespace millrace::broker {
 
-/// Whether it has protocols, and names that fit into records.
+/// Returns whether the request has a protocol type and protocols, and its names fit into records.
 bool is_well_formed(const kafka::JoinGroupRequest& request);
 /// Whether the client has to join again with an id from the coordinator.
 bool needs_member_id(const kafka::JoinGroupRequest& request, std::int16_t version);
@@ -15,8 +15,8 @@ std::string member_id_prefix(const GroupClient& client, const kafka::JoinGroupRe
 void update_member(GroupMember& member, const GroupClient& client,
                    const kafka::JoinGroupRequest& request);
 
-/// Handles one JoinGroup request to a classic group: it admits a new member, takes back a known
-/// one, or replaces a static member. All state is in the Group.
+/// Handles one JoinGroup request to a classic group: it admits a new member, lets a known
+/// one rejoin, or replaces a static member. All state is in the Group.
 class ClassicJoin {
  public:
   /// Both arguments outlive this object.

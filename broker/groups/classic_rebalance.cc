@@ -39,10 +39,10 @@ void ClassicRebalance::reject_join(const GroupReplyAddress& from, KafkaError err
   JoinGroupResponse response;
   response.error_code = error;
   response.member_id = std::move(member_id);
-  actions_.answer(from, std::move(response));
+  actions_.reply(from, std::move(response));
 }
 
-/// A member that never asks for its assignment would keep partitions that nobody reads.
+/// A member that never sends SyncGroup would keep partitions that no consumer reads.
 void ClassicRebalance::await_sync(GroupMember& member) {
   if (!member.sync_end) member.sync_end = actions_.now.mono + group_.rebalance_timeout();
 }
@@ -56,7 +56,7 @@ void ClassicRebalance::respond_to_join(GroupMember& member, const GroupReplyAddr
   response.leader = group_.leader;
   response.member_id = member.id;
   if (group_.leader == member.id) response.members = members_for_leader(group_);
-  actions_.answer(to, std::move(response));
+  actions_.reply(to, std::move(response));
 }
 
 // --- Rebalancing ---
@@ -65,7 +65,7 @@ void ClassicRebalance::prepare(const std::string& reason) {
   respond_to_syncs(KafkaError::kRebalanceInProgress);
   for (auto& [member_id, member] : group_.members) member.sync_end.reset();
   group_.assigned.reset();
-  actions_.tell({group_.id, group_.generation, reason});
+  actions_.report_rebalance({group_.id, group_.generation, reason});
   const bool is_first = group_.phase == Phase::kEmpty;
   group_.phase = Phase::kPreparingRebalance;
   group_.phase_end = actions_.now.mono + group_.rebalance_timeout();
@@ -81,7 +81,7 @@ void ClassicRebalance::maybe_complete_join() {
   const bool have_all = std::all_of(group_.members.begin(), group_.members.end(),
                                     [](const auto& each) { return each.second.joining; });
   if (group_.phase == Phase::kPreparingRebalance && !group_.first_join_end && have_all &&
-      group_.expected.empty())
+      group_.pending_members.empty())
     complete_join();
 }
 
@@ -109,7 +109,7 @@ void ClassicRebalance::begin_generation() {
     group_.phase = Phase::kEmpty;
     group_.protocol.clear();
     group_.leader.clear();
-    // Should it fail, the next coordinator finds members that are silent.
+    // If the append fails, the next coordinator loads the old members, whose sessions then expire.
     return store_state([](KafkaError) {});
   }
   group_.phase = Phase::kCompletingRebalance;
@@ -133,7 +133,7 @@ void ClassicRebalance::sync(const GroupReplyAddress& from, const SyncGroupReques
     refused.error_code = KafkaError::kInconsistentGroupProtocol;
   if (refused.error_code == KafkaError::kNone && group_.phase == Phase::kPreparingRebalance)
     refused.error_code = KafkaError::kRebalanceInProgress;
-  if (refused.error_code != KafkaError::kNone) return actions_.answer(from, refused);
+  if (refused.error_code != KafkaError::kNone) return actions_.reply(from, refused);
   GroupMember& member = *group_.member(request.member_id);
   renew_session(member);
   member.sync_end.reset();
@@ -143,7 +143,7 @@ void ClassicRebalance::sync(const GroupReplyAddress& from, const SyncGroupReques
   if (member.id == group_.leader && !group_.assigned) store_assignment(request);
 }
 
-/// Nobody hears of an assignment that the next coordinator might not know.
+/// No member receives an assignment that the next coordinator might not know.
 void ClassicRebalance::store_assignment(const SyncGroupRequest& request) {
   auto& assigned = group_.assigned.emplace();
   for (const auto& each : request.assignments) {
@@ -168,7 +168,7 @@ void ClassicRebalance::store_assignment(const SyncGroupRequest& request) {
   });
 }
 
-/// The assignment is stored: everybody hears of its own.
+/// The assignment is committed, so each member receives its own part.
 void ClassicRebalance::become_stable() {
   auto assigned = *std::exchange(group_.assigned, std::nullopt);
   for (auto& [member_id, member] : group_.members) member.assignment = assigned[member_id];
@@ -193,14 +193,14 @@ void ClassicRebalance::respond_to_sync(GroupMember& member, const GroupReplyAddr
     response.protocol_name = group_.protocol;
     response.assignment = member.assignment;
   }
-  actions_.answer(to, std::move(response));
+  actions_.reply(to, std::move(response));
 }
 
 void ClassicRebalance::store_state(GroupActions::Completion completion) {
   actions_.store({encode(GroupStateRecord{group_.id, group_.state()})}, std::move(completion));
 }
 
-// --- Living and leaving ---
+// --- Heartbeats and leaving ---
 
 void ClassicRebalance::renew_session(GroupMember& member) const {
   member.session_end = actions_.now.mono + member.session_timeout;
@@ -238,7 +238,7 @@ KafkaError ClassicRebalance::leave(const std::string& member_id,
     if (!id.empty() && id != known->second) return KafkaError::kFencedInstanceId;
     id = known->second;
   }
-  if (group_.expected.erase(id) > 0) {
+  if (group_.pending_members.erase(id) > 0) {
     maybe_complete_join();
     return KafkaError::kNone;
   }
@@ -258,14 +258,15 @@ void ClassicRebalance::remove(const std::string& member_id, const std::string& r
 
 void ClassicRebalance::on_tick() {
   const MonotonicTime now = actions_.now.mono;
-  std::erase_if(group_.expected, [&](const auto& each) { return each.second <= now; });
+  std::erase_if(group_.pending_members, [&](const auto& each) { return each.second <= now; });
   std::map<std::string, std::string> gone;
   for (const auto& [member_id, member] : group_.members) {
     if (member.is_waiting()) continue;
     if (member.session_end <= now && !planted(Bug::kSilentMembersKept)) {
-      gone[member_id] = fmt::format("member {} was silent for its session timeout", member_id);
+      gone[member_id] =
+          fmt::format("member {} sent no heartbeat within its session timeout", member_id);
     } else if (member.sync_end && *member.sync_end <= now) {
-      gone[member_id] = fmt::format("member {} did not ask for its assignment in time", member_id);
+      gone[member_id] = fmt::format("member {} did not send SyncGroup in time", member_id);
     }
   }
   for (const auto& [member_id, reason] : gone) {
@@ -276,10 +277,11 @@ void ClassicRebalance::on_tick() {
 }
 
 void ClassicRebalance::elect_missing_leader() {
-  if (!group_.members.empty() && group_.leader.empty()) prepare("it is a classic group again");
+  if (!group_.members.empty() && group_.leader.empty())
+    prepare("the group was converted back to the classic protocol");
 }
 
-void ClassicRebalance::refuse_waiting(KafkaError error) {
+void ClassicRebalance::fail_waiting_requests(KafkaError error) {
   for (auto& [member_id, member] : group_.members) {
     if (member.joining) reject_join(*member.joining, error, member_id);
     if (member.syncing) respond_to_sync(member, *member.syncing, error);

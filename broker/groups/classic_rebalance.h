@@ -12,13 +12,14 @@ namespace millrace::broker {
 std::vector<kafka::JoinGroupResponse::JoinGroupResponseMember> members_for_leader(
     const Group& group);
 
-/// Membership by JoinGroup, SyncGroup, Heartbeat and LeaveGroup: members join a generation, its
-/// leader assigns partitions, everybody hears of its own. A value for one event on one group; all
-/// state is in the Group.
+/// The classic group protocol (JoinGroup, SyncGroup, Heartbeat and LeaveGroup): members join a
+/// generation, the group leader assigns partitions, and each member receives its own assignment. An
+/// object handles one event of one group; all state is in the Group.
 ///
-/// Story of a rebalance: someone joins, leaves or falls silent (kPreparingRebalance); when all have
-/// joined, or their time is over, each hears of the new generation (kCompletingRebalance); the
-/// leader's SyncGroup brings the assignment, which is stored before anybody hears of it (kStable).
+/// A rebalance starts when a member joins, leaves or times out (kPreparingRebalance). When all
+/// members have joined, or the rebalance timeout has passed, the JoinGroup responses announce the
+/// new generation (kCompletingRebalance). The leader's SyncGroup carries the assignment, which is
+/// committed to the log before any member receives it (kStable).
 class ClassicRebalance {
  public:
   /// Both arguments outlive this object.
@@ -30,15 +31,15 @@ class ClassicRebalance {
   [[nodiscard]] kafka::KafkaError leave(const std::string& member_id,
                                         const std::optional<std::string>& instance_id,
                                         const std::string& reason);
-  /// Whether a member of this generation asks, and not one that was replaced.
+  /// Returns kNone if the sender is a member of the current generation and has not been fenced.
   [[nodiscard]] kafka::KafkaError check_member(const std::string& member_id,
                                                const std::optional<std::string>& instance_id,
                                                std::int32_t generation) const;
   void on_tick();
   /// Starts a rebalance if the group has come from the consumer protocol, which has no leader.
   void elect_missing_leader();
-  /// Answers all requests that wait: the group has another coordinator or protocol now.
-  void refuse_waiting(kafka::KafkaError error);
+  /// Fails all waiting requests, because the group has another coordinator or protocol now.
+  void fail_waiting_requests(kafka::KafkaError error);
 
   // The steps that ClassicJoin shares.
 

@@ -28,7 +28,7 @@ void Group::become_consumer_group(std::unique_ptr<ConsumerGroup> converted) {
   leader.clear();
   members.clear();
   instances.clear();
-  expected.clear();
+  pending_members.clear();
   assigned.reset();
   first_join_end.reset();
 }
@@ -37,7 +37,7 @@ void Group::extend_deadlines(Duration pause) {
   const auto extend = [&](std::optional<MonotonicTime>& deadline) {
     if (deadline) *deadline += pause;
   };
-  for (auto& [member_id, end] : expected) end += pause;
+  for (auto& [member_id, end] : pending_members) end += pause;
   for (auto& [member_id, each] : members) {
     each.session_end += pause;
     extend(each.sync_end);
@@ -53,7 +53,7 @@ void Group::extend_deadlines(Duration pause) {
   }
 }
 
-bool Group::all_know(const std::string& protocol_name) const {
+bool Group::all_members_support(const std::string& protocol_name) const {
   return std::all_of(members.begin(), members.end(), [&](const auto& each) {
     return each.second.subscription(protocol_name) != nullptr;
   });
@@ -65,7 +65,7 @@ std::string Group::choose_protocol() const {
   for (const auto& [member_id, member] : members) {
     for (const auto& [name, subscription] : member.protocols) {
       const auto [known, is_new] = is_common.try_emplace(name);
-      if (is_new) known->second = all_know(name);
+      if (is_new) known->second = all_members_support(name);
       if (!known->second) continue;
       ++votes[name];
       break;
@@ -138,8 +138,8 @@ void Group::set_offset(const NamedPartition& partition, std::optional<CommittedO
 }
 
 bool Group::is_idle() const {
-  return phase == Phase::kEmpty && member_count() == 0 && expected.empty() && offsets.empty() &&
-         storing.empty() && pending.empty();
+  return phase == Phase::kEmpty && member_count() == 0 && pending_members.empty() &&
+         offsets.empty() && storing.empty() && pending.empty();
 }
 
 const char* Group::state_name() const {

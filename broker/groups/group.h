@@ -17,10 +17,10 @@
 
 namespace millrace::broker {
 
-/// Of groups whose members are Kafka's consumers.
+/// The protocol type of groups whose members are Kafka consumers.
 inline constexpr const char* kConsumerProtocolType = "consumer";
 
-/// Whom to answer: a request that waits on some shard.
+/// Identifies the request, waiting on some shard, to which a response belongs.
 struct GroupReplyAddress {
   std::uint16_t shard = 0;
   std::uint64_t token = 0;
@@ -34,14 +34,14 @@ struct GroupMember {
   GroupClient client;
   Duration session_timeout{0};
   Duration rebalance_timeout{0};
-  /// Name and subscription of every protocol that it knows, the preferred one first.
+  /// The name and subscription of each protocol that the member supports, the preferred one first.
   std::vector<std::pair<std::string, SharedBytes>> protocols;
-  SharedBytes assignment;     // that is committed
-  MonotonicTime session_end;  // while it waits for no answer
-  /// Has joined the generation, and has to ask for its assignment until then.
+  SharedBytes assignment;     // the last one that was committed to the log
+  MonotonicTime session_end;  // not enforced while a request of the member is waiting
+  /// The deadline for the SyncGroup of a member that has joined the generation.
   std::optional<MonotonicTime> sync_end;
-  std::optional<GroupReplyAddress> joining;  // waits for the next generation
-  std::optional<GroupReplyAddress> syncing;  // waits for its assignment
+  std::optional<GroupReplyAddress> joining;  // a JoinGroup that waits for the next generation
+  std::optional<GroupReplyAddress> syncing;  // a SyncGroup that waits for the assignment
 
   [[nodiscard]] bool is_waiting() const { return joining || syncing; }
   [[nodiscard]] const SharedBytes* subscription(const std::string& protocol) const;
@@ -51,15 +51,15 @@ struct GroupMember {
 /// Rules of the classic protocol are in ClassicRebalance, those of KIP-848 in ConsumerRebalance.
 ///
 /// Invariants:
-///  1. The generation grows with every rebalance and never falls, also over a change of the
+///  1. The generation grows with every rebalance and never falls, even across a change of the
 ///     coordinator.
 ///  2. `instances` names exactly the static members.
-///  3. With `consumer`, it is kEmpty and has no classic members or generation of its own.
+///  3. If `consumer` is set, `phase` is kEmpty, `members` is empty and `generation` is 0.
 struct Group {
   enum class Phase {
     kEmpty,
     kPreparingRebalance,   // members join the next generation
-    kCompletingRebalance,  // its leader works out who reads what
+    kCompletingRebalance,  // the group leader computes the assignment
     kStable,
   };
 
@@ -68,23 +68,24 @@ struct Group {
   Phase phase = Phase::kEmpty;
   std::int32_t generation = 0;
   std::string protocol_type;
-  std::string protocol;  // that all members know and most prefer
+  std::string protocol;  // see choose_protocol()
   std::string leader;
   std::map<std::string, GroupMember> members;
   std::map<std::string, std::string> instances;  // static members, by instance id
-  /// Ids that were given out and have not joined yet, and until when they are waited for.
-  std::map<std::string, MonotonicTime> expected;
-  /// What the leader assigns, by member, while that is being stored.
+  /// Member ids that were returned with MEMBER_ID_REQUIRED and have not joined yet, with the
+  /// deadline for each.
+  std::map<std::string, MonotonicTime> pending_members;
+  /// The leader's assignment by member id, while its record is not committed yet.
   std::optional<std::map<std::string, SharedBytes>> assigned;
   std::map<NamedPartition, CommittedOffset> offsets;
-  /// Commits and deletions of offsets whose outcome is not known, by partition.
+  /// The number of offset commits and deletions in flight, by partition.
   std::map<NamedPartition, int> storing;
-  std::multiset<NamedPartition> storing_in_transactions;  // those of them that will be pending
+  std::multiset<NamedPartition> storing_in_transactions;  // the transactional commits among them
   PendingOffsets pending;
   TimestampMs changed_at = kNoTimestamp;
-  /// When kPreparingRebalance ends without those who are missing.
+  /// When kPreparingRebalance ends even if some members have not rejoined.
   MonotonicTime phase_end;
-  /// The first generation waits for members that start at the same time, until this at most.
+  /// The first generation waits for members that start at the same time, at most until this time.
   std::optional<MonotonicTime> first_join_end;
   bool is_ticking = false;  // see GroupTable
 
@@ -92,30 +93,30 @@ struct Group {
   [[nodiscard]] std::size_t member_count() const {
     return consumer ? consumer->members().size() : members.size();
   }
-  /// In place of its classic members. Requires: none of them waits for an answer.
+  /// Replaces the classic members with `converted`. Requires: none of them waits for a response.
   void become_consumer_group(std::unique_ptr<ConsumerGroup> converted);
-  /// Protocols that every member knows.
-  [[nodiscard]] bool all_know(const std::string& protocol_name) const;
-  /// The protocol that most members prefer among those that all know.
+  /// Returns whether every member supports the protocol.
+  [[nodiscard]] bool all_members_support(const std::string& protocol_name) const;
+  /// Returns the protocol that most members prefer, among those that all members support.
   [[nodiscard]] std::string choose_protocol() const;
   [[nodiscard]] Duration rebalance_timeout() const;
   [[nodiscard]] GroupState state() const;
   void restore(const GroupState& state, MonotonicTime now);
-  /// Gives the members that much more time for whatever they owe.
+  /// Extends all session, join, sync and revocation deadlines by `pause`.
   void extend_deadlines(Duration pause);
   void begin_storing(const NamedPartition& partition) { ++storing[partition]; }
   void end_storing(const NamedPartition& partition);
-  /// A commit or deletion outside of any transaction is in the log.
+  /// Applies a non-transactional offset commit or deletion whose record is committed in the log.
   void set_offset(const NamedPartition& partition, std::optional<CommittedOffset> committed);
-  /// Whether a commit or deletion is under way, in a transaction or not.
+  /// Returns whether a commit or deletion of the offset is in flight or in an open transaction.
   [[nodiscard]] bool is_changing(const NamedPartition& partition) const {
     return storing.contains(partition) || pending.contains(partition);
   }
   /// Whether its members are Kafka's consumers, and not for instance workers of Kafka Connect.
   [[nodiscard]] bool has_consumers() const { return protocol_type == kConsumerProtocolType; }
-  /// Nobody is in it or about to be, and it has nothing to remember.
+  /// Returns whether the group has no members or offsets, and none are pending.
   [[nodiscard]] bool is_idle() const;
-  /// Kafka's name.
+  /// Returns Kafka's name for the group's state.
   [[nodiscard]] const char* state_name() const;
 };
 

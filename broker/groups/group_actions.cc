@@ -26,10 +26,10 @@ void GroupActions::on_outcome(std::uint64_t number, KafkaError error) {
   undecided_bytes_ -= known.mapped().bytes;
   if (known.mapped().apply_outcome)
     std::move(known.mapped().apply_outcome)(error == KafkaError::kNone);
-  tell_waiting(number, error);
+  complete_waiter(number, error);
 }
 
-void GroupActions::tell_waiting(std::uint64_t number, KafkaError error) {
+void GroupActions::complete_waiter(std::uint64_t number, KafkaError error) {
   auto waiting = waiting_.extract(number);
   if (!waiting.empty()) std::move(waiting.mapped().completion)(error);
 }
@@ -40,13 +40,13 @@ void GroupActions::on_tick() {
     if (planted(Bug::kLateCommitsForgotten)) {
       on_outcome(number, KafkaError::kCoordinatorNotAvailable);
     } else {
-      tell_waiting(number, KafkaError::kCoordinatorNotAvailable);
+      complete_waiter(number, KafkaError::kCoordinatorNotAvailable);
     }
   }
 }
 
 void GroupActions::fail_all(KafkaError error) {
-  const std::uint64_t last = last_;  // those who are told may want to store something else
+  const std::uint64_t last = last_;  // the callbacks may start further appends
   while (!undecided_.empty() && undecided_.begin()->first <= last)
     on_outcome(undecided_.begin()->first, error);
 }

@@ -18,19 +18,20 @@
 
 namespace millrace::broker {
 
-/// What comes out of a coordinator while it handles one event, and what it waits for. Owned by the
-/// GroupCoordinator.
+/// Collects the responses and appends that a coordinator produces while it handles an event, and
+/// tracks the appends that are in flight. Owned by the GroupCoordinator.
 ///
-/// Story of an append: its records are committed, or refused, mostly within milliseconds. While
-/// followers are silent nobody knows: then whoever waits is told so after kCoordinatorStoreTimeMax,
-/// and the records may still be committed. What they change is applied when that happens, as the
-/// next coordinator would, and never when another node takes over first.
+/// An append is usually committed or rejected within milliseconds. While followers do not respond,
+/// its outcome is unknown: the waiting request then fails after kCoordinatorStoreTimeMax, although
+/// the records may still be committed. If they are, the coordinator applies them at that time, as
+/// the next coordinator would. It never applies them if another node takes over first.
 class GroupActions {
  public:
-  /// For whoever waits, called once: without an error when the records are committed; with one when
-  /// they are refused, or when nobody knows in time.
+  /// Completes the request that waits for an append. Called once: with kNone when the records are
+  /// committed, and with an error when they are rejected or the wait times out.
   using Completion = absl::AnyInvocable<void(kafka::KafkaError) &&>;
-  /// For what the records change, called once when the outcome is known, before Completion.
+  /// Applies the outcome of an append to the groups. Called once, when the outcome is known; that
+  /// is before the Completion unless the wait has timed out.
   using ApplyOutcome = absl::AnyInvocable<void(bool is_committed) &&>;
   using Append = CoordinatorAppend;
 
@@ -40,29 +41,29 @@ class GroupActions {
   const GroupConfig config;
   const Now& now;  // the time of the event that is being handled
 
-  void answer(const GroupReplyAddress& to, GroupResponse response) {
-    answers_.emplace_back(to, std::move(response));
+  void reply(const GroupReplyAddress& to, GroupResponse response) {
+    responses_.emplace_back(to, std::move(response));
   }
-  /// Every record is stored, or none.
+  /// Appends the records in one batch, so that all of them are committed or none.
   void store(std::vector<KeyedRecord> records, Completion completion,
              ApplyOutcome apply_outcome = nullptr,
              std::optional<TransactionalWrite> transaction = std::nullopt);
-  /// The outcome of an append: without an error the records are committed, otherwise they are not
-  /// and will not be while this node coordinates.
+  /// Reports the outcome of an append. With kNone the records are committed. Otherwise they are
+  /// not, and will not be while this node is the coordinator.
   void on_outcome(std::uint64_t number, kafka::KafkaError error);
-  /// Whoever has waited for too long is told that nobody knows.
+  /// Fails the requests that have waited too long with COORDINATOR_NOT_AVAILABLE.
   void on_tick();
-  /// Nobody will learn the outcomes here.
+  /// Fails all appends in flight, because this coordinator will not learn their outcomes.
   void fail_all(kafka::KafkaError error);
 
-  void tell(GroupRebalance rebalance) { rebalances_.push_back(std::move(rebalance)); }
-  /// "<prefix>-<uuid>", as Kafka makes them.
+  void report_rebalance(GroupRebalance rebalance) { rebalances_.push_back(std::move(rebalance)); }
+  /// Returns "<prefix>-<uuid>", the format of Kafka's member ids.
   std::string new_member_id(const std::string& prefix) {
     return prefix + "-" + Uuid::random(random_).to_string();
   }
 
-  std::vector<std::pair<GroupReplyAddress, GroupResponse>> take_answers() {
-    return std::exchange(answers_, {});
+  std::vector<std::pair<GroupReplyAddress, GroupResponse>> take_responses() {
+    return std::exchange(responses_, {});
   }
   std::vector<Append> take_appends() { return std::exchange(appends_, {}); }
   std::vector<GroupRebalance> take_rebalances() { return std::exchange(rebalances_, {}); }
@@ -77,14 +78,14 @@ class GroupActions {
     Completion completion;
   };
 
-  void tell_waiting(std::uint64_t number, kafka::KafkaError error);
+  void complete_waiter(std::uint64_t number, kafka::KafkaError error);
 
   Random random_;
   std::uint64_t last_ = 0;
-  std::map<std::uint64_t, Undecided> undecided_;  // by number of the append, as the next
+  std::map<std::uint64_t, Undecided> undecided_;  // by append number, like waiting_
   std::map<std::uint64_t, Waiting> waiting_;
   std::size_t undecided_bytes_ = 0;
-  std::vector<std::pair<GroupReplyAddress, GroupResponse>> answers_;
+  std::vector<std::pair<GroupReplyAddress, GroupResponse>> responses_;
   std::vector<Append> appends_;
   std::vector<GroupRebalance> rebalances_;
 };

@@ -10,7 +10,7 @@ namespace millrace::broker {
 
 namespace {
 
-/// Kafka takes class names, too. Those of other classes are ignored.
+/// Accepts the names of Kafka's assignor classes too, as Kafka does. Other classes are ignored.
 std::vector<std::string> assignors_named(const std::vector<std::string>& names) {
   std::vector<std::string> assignors;
   for (const std::string& name : names) {

@@ -15,43 +15,44 @@ namespace millrace::broker {
 inline constexpr const char* kUniformAssignor = "uniform";
 inline constexpr const char* kRangeAssignor = "range";
 
-/// As Kafka's messages and records have times.
+/// Converts to 32-bit milliseconds, the format of timeouts in Kafka's messages and records.
 inline std::int32_t whole_ms(Duration time) {
   return static_cast<std::int32_t>(
       std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
 }
 
-/// The times of a consumer group.
+/// The session timeout and the intervals of a consumer group.
 struct ConsumerTimes {
   Duration session{};
   Duration heartbeat{};
-  Duration assignment{};  // between two target assignments, at least
+  Duration assignment{};  // the minimum time between two target assignments
 };
 
-/// What the node's settings say about groups.
+/// The node's settings for groups.
 struct GroupConfig {
   Duration session_min{};
   Duration session_max{};
-  /// How long the first generation of a group waits for members that start at the same time; again
-  /// for each that comes, up to its rebalance timeout.
+  /// How long the first generation of a group waits for members that start at the same time. Each
+  /// new member restarts the delay, up to the rebalance timeout.
   Duration first_join_delay{};
   std::size_t members_max = 0;
-  std::size_t metadata_length_max = 0;  // of a committed offset, as Java counts
-  Duration retention{};                 // of committed offsets that nobody needs
+  std::size_t metadata_length_max = 0;  // of a committed offset, in UTF-16 code units
+  Duration retention{};                 // of committed offsets that are no longer used
   Duration retention_check{};
   std::optional<Duration> retention_max{};  // of committed offsets with records left to read
 
   // Of consumer groups (KIP-848):
   ConsumerTimes consumer_times{};
-  ConsumerTimes consumer_times_min{};  // of a single group's settings
+  ConsumerTimes consumer_times_min{};  // bounds for the settings of a single group
   ConsumerTimes consumer_times_max{};
   Duration pattern_refresh{};
   std::size_t consumers_max = 0;
   std::vector<std::string> assignors{};  // the default first; never empty
-  bool may_upgrade = false;              // a classic group with members
+  bool may_upgrade = false;              // whether a classic group with members may convert
   bool may_downgrade = false;
 
-  /// With a group's own settings laid over the node's. A session has two heartbeats at least.
+  /// Returns the node's values, overridden by the group's own settings. The heartbeat interval is
+  /// at most half the session timeout.
   [[nodiscard]] ConsumerTimes times_of(const SettingMap& of_group) const;
   static GroupConfig from(const Settings& settings);
 };

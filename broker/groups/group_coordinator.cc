@@ -35,7 +35,7 @@ Status GroupCoordinator::replay(ByteView key, std::optional<ByteView> value, Pro
       restored_[group->group_id] = std::move(*group->state);
     } else {
       restored_.erase(group->group_id);
-      // Offsets go by records of their own.
+      // Offsets are deleted by tombstones of their own.
       const auto left = groups_.all().find(group->group_id);
       if (left != groups_.all().end() && left->second.offsets.empty() &&
           left->second.pending.empty())
@@ -57,7 +57,7 @@ void GroupCoordinator::on_loaded() {
     if (stored.exists)
       install(groups_.find_or_create(id), std::make_unique<ConsumerGroup>(id, stored));
   }
-  // Those whose offsets were all deleted.
+  // Drop the groups that only had offsets, all of which were deleted.
   for (auto next = groups_.all().begin(); next != groups_.all().end();) {
     const Group& group = (next++)->second;
     if (!group.consumer && group.generation == 0 && group.is_idle()) groups_.erase(group.id);
@@ -90,7 +90,7 @@ void GroupCoordinator::handle(const GroupReplyAddress& from, const GroupClient& 
     error = KafkaError::kInvalidSessionTimeout;
   if (error == KafkaError::kNone && group == nullptr && !request.member_id.empty())
     error = KafkaError::kUnknownMemberId;
-  if (error != KafkaError::kNone) return actions_.answer(from, refusal(request, error));
+  if (error != KafkaError::kNone) return actions_.reply(from, error_response(request, error));
   if (group != nullptr && group->consumer && group->member_count() == 0)
     return handle_as_classic(*group, from, client, version, request);
   const bool is_new = group == nullptr;
@@ -100,17 +100,17 @@ void GroupCoordinator::handle(const GroupReplyAddress& from, const GroupClient& 
   } else {
     ClassicJoin(*group, context_).join(from, client, version, request);
   }
-  if (is_new && group->is_idle()) groups_.erase(request.group_id);  // it was refused
+  if (is_new && group->is_idle()) groups_.erase(request.group_id);  // the join was rejected
 }
 
 void GroupCoordinator::handle(const GroupReplyAddress& from, std::int16_t version,
                               const kafka::SyncGroupRequest& request) {
   constexpr std::int16_t kFirstWithProtocol = 5;
   if (version >= kFirstWithProtocol && !(request.protocol_type && request.protocol_name))
-    return actions_.answer(from, refusal(request, KafkaError::kInconsistentGroupProtocol));
+    return actions_.reply(from, error_response(request, KafkaError::kInconsistentGroupProtocol));
   Group* const group = groups_.find(request.group_id);
   if (group == nullptr)
-    return actions_.answer(from, refusal(request, KafkaError::kUnknownMemberId));
+    return actions_.reply(from, error_response(request, KafkaError::kUnknownMemberId));
   with_classic_members(*group, [&](auto members) { members.sync(from, request); });
 }
 
@@ -122,7 +122,7 @@ void GroupCoordinator::handle(const GroupReplyAddress& from,
       group == nullptr
           ? KafkaError::kUnknownMemberId
           : with_classic_members(*group, [&](auto members) { return members.heartbeat(request); });
-  actions_.answer(from, response);
+  actions_.reply(from, response);
 }
 
 void GroupCoordinator::handle(const GroupReplyAddress& from, std::int16_t version,
@@ -144,13 +144,13 @@ void GroupCoordinator::handle(const GroupReplyAddress& from, std::int16_t versio
          leave(member.member_id, member.group_instance_id, member.reason.value_or("")),
          {}});
   }
-  actions_.answer(from, std::move(response));
+  actions_.reply(from, std::move(response));
 }
 
 // --- Requests of the consumer protocol (KIP-848) ---
 
 void GroupCoordinator::install(Group& group, std::unique_ptr<ConsumerGroup> consumers) {
-  ClassicRebalance(group, context_).refuse_waiting(KafkaError::kRebalanceInProgress);
+  ClassicRebalance(group, context_).fail_waiting_requests(KafkaError::kRebalanceInProgress);
   group.become_consumer_group(std::move(consumers));
   ConsumerRebalance(*group.consumer, actions_, context_.topics).start_sessions();
 }
@@ -158,8 +158,8 @@ void GroupCoordinator::install(Group& group, std::unique_ptr<ConsumerGroup> cons
 void GroupCoordinator::handle(const GroupReplyAddress& from, const GroupClient& client,
                               std::int16_t /*version*/,
                               const kafka::ConsumerGroupHeartbeatRequest& request) {
-  const auto refuse = [&](const GroupRefusal& why) {
-    actions_.answer(from, heartbeat_refusal(why));
+  const auto refuse = [&](const GroupError& why) {
+    actions_.reply(from, heartbeat_error_response(why));
   };
   const ConsumerHeartbeat heartbeat(context_, client, request);
   Group* const group = groups_.find(request.group_id);
@@ -167,7 +167,7 @@ void GroupCoordinator::handle(const GroupReplyAddress& from, const GroupClient& 
     if (const auto why = heartbeat.check(*group->consumer)) return refuse(*why);
     return heartbeat.apply(*group, from);
   }
-  // Clients stop for good at GROUP_ID_NOT_FOUND, which Kafka answers.
+  // Kafka returns GROUP_ID_NOT_FOUND here, which clients treat as fatal.
   if (MemberEpoch(request.member_epoch) != kJoinEpoch)
     return refuse({KafkaError::kUnknownMemberId, "the group has no such member; join again"});
   Group unknown;
@@ -190,10 +190,12 @@ void GroupCoordinator::handle_as_classic(Group& group, const GroupReplyAddress& 
                                          const GroupClient& client, std::int16_t version,
                                          GroupRequest request) {
   ConsumerWriter(group, context_)
-      .when_classic([this, from, client, version, request = std::move(request)](KafkaError error) {
-        if (error != KafkaError::kNone) return actions_.answer(from, refusal(request, error));
-        on_request(from, client, version, request);
-      });
+      .convert_to_classic(
+          [this, from, client, version, request = std::move(request)](KafkaError error) {
+            if (error != KafkaError::kNone)
+              return actions_.reply(from, error_response(request, error));
+            on_request(from, client, version, request);
+          });
 }
 
 // --- Requests about offsets, and of admin clients ---
@@ -213,20 +215,20 @@ void GroupCoordinator::handle(const GroupReplyAddress& from, const DeleteOffsets
 
 void GroupCoordinator::handle(const GroupReplyAddress& from, const GroupClient& client,
                               std::int16_t version, const DescribeGroup& request) {
-  actions_.answer(from, describe_group(context_, client, version, request));
+  actions_.reply(from, describe_group(context_, client, version, request));
 }
 
 void GroupCoordinator::handle(const GroupReplyAddress& from, const DescribeConsumerGroup& request) {
-  actions_.answer(from, describe_group(context_, request));
+  actions_.reply(from, describe_group(context_, request));
 }
 
 void GroupCoordinator::handle(const GroupReplyAddress& from, const DeleteGroup& request) {
   Group* const group = groups_.find(request.group_id);
-  if (group == nullptr) return actions_.answer(from, KafkaError::kGroupIdNotFound);
-  if (group->member_count() > 0) return actions_.answer(from, KafkaError::kNonEmptyGroup);
+  if (group == nullptr) return actions_.reply(from, KafkaError::kGroupIdNotFound);
+  if (group->member_count() > 0) return actions_.reply(from, KafkaError::kNonEmptyGroup);
   if (group->consumer) return handle_as_classic(*group, from, {}, 0, request);
   offsets_.delete_group(request.group_id,
-                        [this, from](KafkaError stored) { actions_.answer(from, stored); });
+                        [this, from](KafkaError stored) { actions_.reply(from, stored); });
 }
 
 // --- Time ---
@@ -239,16 +241,19 @@ void GroupCoordinator::on_tick() {
 bool GroupCoordinator::tick(Group& group) {
   if (!group.consumer) {
     const auto is_waiting = [&] {
-      return !group.members.empty() || !group.expected.empty() || group.phase != Phase::kEmpty;
+      return !group.members.empty() || !group.pending_members.empty() ||
+             group.phase != Phase::kEmpty;
     };
     if (is_waiting()) ClassicRebalance(group, context_).on_tick();
     return is_waiting();
   }
-  std::erase_if(group.expected, [&](const auto& each) { return each.second <= actions_.now.mono; });
+  std::erase_if(group.pending_members,
+                [&](const auto& each) { return each.second <= actions_.now.mono; });
   ConsumerRebalance(*group.consumer, actions_, context_.topics).on_tick();
   ConsumerWriter writer(group, context_);
   writer.on_tick();
-  return group.member_count() > 0 || !group.expected.empty() || writer.has_unstored_changes();
+  return group.member_count() > 0 || !group.pending_members.empty() ||
+         writer.has_unstored_changes();
 }
 
 void GroupCoordinator::extend_deadlines(Duration pause) {
@@ -262,7 +267,7 @@ void GroupCoordinator::resign() {
   actions_.fail_all(KafkaError::kNotCoordinator);
   for (const auto& each : groups_.all()) {
     Group& group = groups_.at(each.first);
-    ClassicRebalance(group, context_).refuse_waiting(KafkaError::kNotCoordinator);
+    ClassicRebalance(group, context_).fail_waiting_requests(KafkaError::kNotCoordinator);
     if (group.consumer) ConsumerWriter(group, context_).resign();
   }
   static_cast<void>(actions_.take_appends());  // the next coordinator may have begun already

@@ -97,7 +97,7 @@ void add_group_stats(const GroupContext& context, std::vector<GroupStats>& into)
       row.topic = partition.first;
       row.partition = partition.second;
       row.offset = committed.offset;
-      const auto end = expiry.end_of(partition.first, committed);
+      const auto end = expiry.expiry_time(partition.first, committed);
       if (!end) continue;
       const auto left =
           std::chrono::milliseconds(std::max<std::int64_t>(0, *end - context.actions.now.wall));

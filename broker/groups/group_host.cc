@@ -56,7 +56,7 @@ void GroupHost::handle(const GroupCoordinatorRequest& request) {
   if (error == KafkaError::kNone) return runtime_.find_loaded(request.id)->on_request(request);
   shard_.output.send(request.reply_to.shard,
                      GroupCoordinatorResponse{request.reply_to.token, request.slot,
-                                              refusal(request.request, error)});
+                                              error_response(request.request, error)});
 }
 
 void GroupHost::handle(const ShardGroupsRequest& request) {
@@ -113,7 +113,7 @@ void GroupHost::report_progress() {
     const auto offset = group->second.offsets.find({topic, partition});
     return offset == group->second.offsets.end() ? Offset(0) : offset->second.offset;
   };
-  for (auto& [leader, progress] : group_progress_news(image, committed))
+  for (auto& [leader, progress] : group_progress_reports(image, committed))
     shard_.output.replica_messages.emplace_back(leader, std::move(progress));
 }
 

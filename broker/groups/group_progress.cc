@@ -19,9 +19,9 @@ std::set<std::string> retention_groups(const controller::MetadataImage& image) {
   return groups;
 }
 
-std::vector<AddressedProgress> group_progress_news(const controller::MetadataImage& image,
-                                                   const FindCommitted& committed) {
-  std::vector<AddressedProgress> news;
+std::vector<AddressedProgress> group_progress_reports(const controller::MetadataImage& image,
+                                                      const FindCommitted& committed) {
+  std::vector<AddressedProgress> progress;
   for (const controller::Topic* topic : image.topics()) {
     if (topic->configs.find(kRetentionGroups) == topic->configs.end()) continue;
     for (const std::string& group : Settings().topic_list(topic->configs, kRetentionGroups)) {
@@ -30,13 +30,13 @@ std::vector<AddressedProgress> group_progress_news(const controller::MetadataIma
         const PartitionIndex partition(static_cast<std::int32_t>(i));
         const auto offset = committed(group, topic->name, partition);
         if (!offset || state.leader == kNoNode) continue;
-        news.push_back(
+        progress.push_back(
             {state.leader,
              {{topic->id, partition}, state.leader_epoch, SessionNumber(0), group, *offset}});
       }
     }
   }
-  return news;
+  return progress;
 }
 
 }  // namespace millrace::broker

@@ -13,17 +13,18 @@ namespace millrace::broker {
 
 struct AddressedProgress {
   NodeId leader;
-  GroupProgress news;
+  GroupProgress progress;
 };
-/// Nothing when the group is not coordinated here; 0 when it has committed nothing.
+/// Returns the group's committed offset: 0 if it has none, and nullopt if this shard does not
+/// coordinate the group.
 using FindCommitted = std::function<std::optional<Offset>(
     const std::string& group, const std::string& topic, PartitionIndex partition)>;
 
-/// What a coordinator tells the leaders of partitions whose topics have millrace.retention.groups:
-/// how far those groups have read. Said again every kGroupProgressInterval, so that silence means
-/// that nobody knows.
-std::vector<AddressedProgress> group_progress_news(const controller::MetadataImage& image,
-                                                   const FindCommitted& committed);
+/// Returns the committed offsets that a coordinator reports to the leaders of partitions whose
+/// topics have millrace.retention.groups. The reports are repeated every kGroupProgressInterval, so
+/// a leader that receives none treats the offsets as unknown.
+std::vector<AddressedProgress> group_progress_reports(const controller::MetadataImage& image,
+                                                      const FindCommitted& committed);
 
 /// The groups that any topic names in millrace.retention.groups.
 std::set<std::string> retention_groups(const controller::MetadataImage& image);

@@ -15,12 +15,12 @@ using kafka::Writer;
 
 constexpr auto kFixed = kafka::Lengths::kFixed;
 
-// Versions of keys name their kind.
+// The version of a key identifies the kind of record.
 constexpr std::int16_t kFirstOffsetKey = 0;
 constexpr std::int16_t kOffsetKey = 1;
 constexpr std::int16_t kGroupKey = 2;
-// Of values: the first without compact lengths that have all fields, but for the time at which an
-// offset expires, which one version alone has.
+// Versions of values: the first that have all fields, without compact lengths. The expiry time of
+// an offset is the exception: only version 1 has it.
 constexpr std::int16_t kOffsetValue = 3;
 constexpr std::int16_t kOffsetValueWithExpiry = 1;
 constexpr std::int16_t kGroupValue = 3;
@@ -34,7 +34,7 @@ CommittedOffset read_offset(Reader& reader) {
   CommittedOffset committed;
   const std::int16_t version = reader.int16("version");
   if (version > kOffsetValue || version < 0) {
-    reader.fail_malformed("version", "is not one of an offset");
+    reader.fail_malformed("version", "is not supported for an offset record");
     return committed;
   }
   committed.offset = Offset(reader.int64("offset"));
@@ -72,7 +72,7 @@ GroupState read_group(Reader& reader) {
   GroupState state;
   const std::int16_t version = reader.int16("version");
   if (version > kGroupValue || version < 0) {
-    reader.fail_malformed("version", "is not one of a group");
+    reader.fail_malformed("version", "is not supported for a group record");
     return state;
   }
   state.protocol_type = reader.string(kFixed, "protocol_type");
@@ -118,7 +118,7 @@ KeyedRecord encode(const OffsetRecord& record) {
   value.int64(committed.committed_at.value());
   if (committed.retention)
     value.int64((committed.committed_at + committed.retention->count()).value());
-  // Ours alone, behind what Kafka's readers look at.
+  // A Millrace extension, after the last field that Kafka's readers decode.
   if (!committed.topic_id.is_zero()) value.uuid(committed.topic_id.uuid());
   encoded.value = finish(value);
   return encoded;

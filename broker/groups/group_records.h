@@ -19,7 +19,7 @@ namespace millrace::broker {
 struct OffsetRecord {
   std::string group_id;
   NamedPartition partition;
-  std::optional<CommittedOffset> committed;  // not set: deleted
+  std::optional<CommittedOffset> committed;  // not set: a tombstone
 
   friend bool operator==(const OffsetRecord&, const OffsetRecord&) = default;
 };
@@ -48,7 +48,7 @@ struct GroupState {
 };
 struct GroupStateRecord {
   std::string group_id;
-  std::optional<GroupState> state;  // not set: deleted
+  std::optional<GroupState> state;  // not set: a tombstone
 
   friend bool operator==(const GroupStateRecord&, const GroupStateRecord&) = default;
 };
@@ -56,7 +56,8 @@ struct GroupStateRecord {
 KeyedRecord encode(const OffsetRecord& record);
 KeyedRecord encode(const GroupStateRecord& record);
 
-/// Nothing for keys of other kinds, which newer releases of Kafka write. Errors: kMalformed.
+/// Returns std::monostate for keys of other kinds, which newer releases of Kafka write. Errors:
+/// kMalformed.
 using AnyGroupRecord = std::variant<std::monostate, OffsetRecord, GroupStateRecord>;
 Result<AnyGroupRecord> decode_group_record(ByteView key, std::optional<ByteView> value);
 

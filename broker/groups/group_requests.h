@@ -21,17 +21,18 @@
 #include "proto/kafka/messages/list_groups.h"
 #include "proto/kafka/messages/sync_group.h"
 
-/// What handlers ask the coordinator of one group, and what it answers. Requests about offsets come
-/// with topics by name, checked before; membership is asked for as Kafka's protocol has it.
+/// The requests that handlers send to the coordinator of one group, and their responses. Offset
+/// requests name topics that the handler has already checked; membership requests are Kafka's own
+/// messages.
 namespace millrace::broker {
 
-/// Who asks, as a group remembers its members.
+/// The client that sent a request. A group stores this for each member.
 struct GroupClient {
   std::string id;
   std::string host;
   std::string principal{};
   /// False where the client may use its heartbeat interval as the timeout of its heartbeats.
-  bool takes_short_intervals = true;
+  bool accepts_short_intervals = true;
 };
 
 using NamedPartition = std::pair<std::string, PartitionIndex>;
@@ -42,9 +43,9 @@ struct CommittedOffset {
   LeaderEpoch leader_epoch = kNoLeaderEpoch;
   std::string metadata;
   TimestampMs committed_at = kNoTimestamp;
-  /// Zero: not known. A topic that is made again under its name is another one.
+  /// Zero if unknown. Distinguishes a topic from a later one with the same name.
   TopicId topic_id = {};
-  /// That the client asked for instead of offsets.retention.minutes.
+  /// The retention time that the client requested instead of offsets.retention.minutes.
   std::optional<std::chrono::milliseconds> retention = {};
 
   friend bool operator==(const CommittedOffset&, const CommittedOffset&) = default;
@@ -52,15 +53,16 @@ struct CommittedOffset {
 
 struct CommitOffsets {
   std::string group_id;
-  std::int32_t generation = -1;  // or member epoch; -1: by somebody who is no member
+  std::int32_t generation = -1;  // or member epoch; -1 if the client is not a member
   std::string member_id;
   std::optional<std::string> instance_id;
   std::vector<std::pair<NamedPartition, CommittedOffset>> offsets;
-  std::optional<TransactionalWrite> transaction{};  // they count when it commits
+  /// If set, the offsets take effect when this transaction commits.
+  std::optional<TransactionalWrite> transaction{};
 };
-/// By the place in the request.
+/// The response to CommitOffsets or DeleteOffsets. `errors` is in the order of the request.
 struct OffsetErrors {
-  kafka::KafkaError error = kafka::KafkaError::kNone;  // of all
+  kafka::KafkaError error = kafka::KafkaError::kNone;  // of the whole request
   std::vector<kafka::KafkaError> errors;
 };
 
@@ -68,13 +70,13 @@ struct FetchOffsets {
   std::string group_id;
   std::optional<std::vector<NamedPartition>> partitions;  // not set: all
   bool requires_stable = false;
-  std::string member_id{};  // with member_epoch: of a member of a consumer group
+  std::string member_id{};  // with member_epoch, identifies a member of a consumer group
   std::int32_t member_epoch = -1;
 };
 struct FetchedOffsets {
   kafka::KafkaError error = kafka::KafkaError::kNone;
   std::vector<std::pair<NamedPartition, CommittedOffset>> offsets;
-  /// With requires_stable: those of them that a transaction may be about to change.
+  /// With requires_stable: the partitions whose offsets an open transaction may change.
   std::set<NamedPartition> unstable{};
 };
 
@@ -103,7 +105,7 @@ using GroupResponse =
                  kafka::ConsumerGroupHeartbeatResponse,
                  kafka::ConsumerGroupDescribeResponse::DescribedGroup>;
 
-/// The answer that says nothing but the error.
-GroupResponse refusal(const GroupRequest& request, kafka::KafkaError error);
+/// Returns a response of the request's type that carries only the error.
+GroupResponse error_response(const GroupRequest& request, kafka::KafkaError error);
 
 }  // namespace millrace::broker

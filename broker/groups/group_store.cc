@@ -11,9 +11,10 @@ namespace {
 
 using storage::KeyValueStore;
 
-/// Topic id and partition: what all keys of a partition begin with. Alone it has the StoredEnd.
+/// All keys of a partition begin with its topic id and index. The prefix alone is the key of the
+/// partition's StoredEnd.
 constexpr std::size_t kPrefixBytes = 20;
-/// Releases before wrote an end without this byte, and could leave out records below it.
+/// Earlier releases wrote the StoredEnd without this byte, and could omit records below it.
 constexpr std::uint8_t kStoredEndFormat = 1;
 constexpr std::size_t kStoredEndBytes = 13;
 
@@ -46,25 +47,26 @@ std::string encode(const StoredEnd& stored) {
   return value;
 }
 
-Result<StoredEnd> look(const KeyValueStore& store, const std::string& prefix) {
+Result<StoredEnd> read_stored_end(const KeyValueStore& store, const std::string& prefix) {
   ASSIGN_OR_RETURN(const auto value, store.get(prefix));
   if (!value) return StoredEnd{};
   std::string_view left = *value;
   if (left.size() != kStoredEndBytes || take<std::uint8_t>(left) != kStoredEndFormat)
-    return fail(ErrorCode::kCorrupt, "another release wrote it, and records may be missing");
+    return fail(ErrorCode::kCorrupt,
+                "another release wrote the group store, and records may be missing");
   const Offset end(take<std::int64_t>(left));
   return StoredEnd{end, LeaderEpoch(take<std::int32_t>(left))};
 }
 
 Result<StoredEnd> apply(KeyValueStore& store, const std::string& prefix,
                         const GroupStoreJob::Apply& work) {
-  ASSIGN_OR_RETURN(const StoredEnd before, look(store, prefix));
+  ASSIGN_OR_RETURN(const StoredEnd before, read_stored_end(store, prefix));
   const bool follows =
       before == StoredEnd() ? work.after.epoch == kNoLeaderEpoch : before == work.after;
   if (!follows) return before;
   std::vector<KeyValueStore::Change> changes;
   const auto change = [&](ByteView key, std::optional<ByteView> value) {
-    if (key.empty()) return;  // no record of a group, and the key of StoredEnd
+    if (key.empty()) return;  // not a group record, and would overwrite the StoredEnd
     changes.push_back({prefix + std::string(as_text(key)),
                        value ? std::optional(std::string(as_text(*value))) : std::nullopt});
   };
@@ -83,7 +85,7 @@ Result<StoredEnd> apply(KeyValueStore& store, const std::string& prefix,
 
 bool GroupStoreDone::is_store_broken() const {
   if (!error) return false;
-  // Those of KeyValueStore; a batch that cannot be read has others.
+  // The error codes of KeyValueStore. A batch that cannot be decoded causes other codes.
   return error->code == ErrorCode::kNoSpace || error->code == ErrorCode::kIo ||
          error->code == ErrorCode::kCorrupt;
 }
@@ -95,11 +97,11 @@ GroupStoreDone run_store_job(KeyValueStore& store, const GroupStoreJob& job) {
   const auto run = [&]() -> Result<StoredEnd> {
     if (const auto* work = std::get_if<GroupStoreJob::Apply>(&job.work))
       return apply(store, prefix, *work);
-    if (std::holds_alternative<GroupStoreJob::Forget>(job.work)) {
+    if (std::holds_alternative<GroupStoreJob::Erase>(job.work)) {
       RETURN_IF_ERROR(store.erase(prefix));
       return StoredEnd{};
     }
-    ASSIGN_OR_RETURN(const StoredEnd stored, look(store, prefix));
+    ASSIGN_OR_RETURN(const StoredEnd stored, read_stored_end(store, prefix));
     if (std::holds_alternative<GroupStoreJob::Load>(job.work)) {
       RETURN_IF_ERROR(store.scan(prefix, [&](std::string_view key, std::string_view value) {
         if (key.size() == kPrefixBytes) return;

@@ -13,33 +13,34 @@
 #include "storage/aborted_index.h"
 #include "storage/key_value_store.h"
 
-/// What a node keeps of the partitions of __consumer_offsets beside their logs: the last record of
-/// each key, so that a coordinator need not read the whole log. Layout:
+/// The group store: the last record of each key in the node's partitions of __consumer_offsets,
+/// kept beside their logs so that a coordinator need not read the whole log. Layout:
 /// docs/formats/group_store.md.
 namespace millrace::broker {
 
-/// Work for whoever has the store; it blocks. Answered by GroupStoreDone, in order.
+/// A blocking operation for the thread that owns the store. Each job yields a GroupStoreDone, in
+/// the order of the jobs.
 struct GroupStoreJob {
-  struct Look {};  // how far is it?
-  struct Load {};  // ... and what is there?
-  /// Whole batches, committed, that follow `after` in the log. An empty store takes them from any
-  /// `after` without an epoch. One that ends elsewhere, because it was made anew meanwhile, changes
-  /// nothing and answers its own end: a gap could not be seen later.
+  struct ReadEnd {};  // returns the partition's StoredEnd
+  struct Load {};     // returns the StoredEnd and all records
+  /// Applies whole, committed batches that follow `after` in the log. An empty store accepts any
+  /// `after` without an epoch. A store that ends elsewhere, because it was recreated meanwhile,
+  /// changes nothing and returns its own end: a gap could not be detected later.
   struct Apply {
     StoredEnd after;
     BytesChain batches;
     std::vector<storage::AbortedTransaction> aborted{};  // their batches are left out
   };
-  struct Forget {};
+  struct Erase {};  // deletes all that is stored for the partition
   std::uint64_t token = 0;
   TopicPartitionId id;
-  std::variant<Look, Load, Apply, Forget> work;
+  std::variant<ReadEnd, Load, Apply, Erase> work;
 };
 struct GroupStoreDone {
   std::uint64_t token = 0;
   std::optional<Error> error;
-  /// The error is one of the store, not of the job: it may have lost what it had, and has to be
-  /// made anew from the logs.
+  /// Returns whether the store itself has failed, and not just this job. The store may then have
+  /// lost data, and has to be rebuilt from the logs.
   [[nodiscard]] bool is_store_broken() const;
   StoredEnd stored;
   std::vector<std::pair<SharedBytes, SharedBytes>> records;  // of Load: keys and values

@@ -8,92 +8,93 @@
 namespace millrace::broker {
 namespace {
 
-/// How long a store that was made anew may lack a partition to which nothing is written.
-constexpr std::chrono::seconds kLookInterval{10};
+/// The longest time that a recreated store may lack a partition that receives no writes.
+constexpr std::chrono::seconds kEndCheckInterval{10};
 
 }  // namespace
 
 void GroupStoreUpdater::on_hosted(const std::set<TopicPartitionId>& hosted) {
-  std::erase_if(kept_, [&](const auto& each) {
+  std::erase_if(partitions_, [&](const auto& each) {
     const bool is_gone = !hosted.contains(each.first);
     if (is_gone)
-      output_.group_store_jobs.push_back({tokens_.next(), each.first, GroupStoreJob::Forget()});
+      output_.group_store_jobs.push_back({tokens_.next(), each.first, GroupStoreJob::Erase()});
     return is_gone;
   });
-  for (const TopicPartitionId& id : hosted) kept_.try_emplace(id);
+  for (const TopicPartitionId& id : hosted) partitions_.try_emplace(id);
 }
 
 void GroupStoreUpdater::on_tick(MonotonicTime now) {
-  for (auto& [id, kept] : kept_) {
-    if (kept.is_busy || kept.next > now) continue;
-    if (kept.stored && kept.look_next > now) {
-      fetch(id, kept);
+  for (auto& [id, state] : partitions_) {
+    if (state.is_busy || state.next > now) continue;
+    if (state.stored && state.next_end_check > now) {
+      fetch(id, state);
     } else {
-      run(id, kept, GroupStoreJob::Look());
+      run(id, state, GroupStoreJob::ReadEnd());
     }
   }
 }
 
-std::uint64_t GroupStoreUpdater::ask_about(const TopicPartitionId& id, Kept& kept) {
+std::uint64_t GroupStoreUpdater::begin_request(const TopicPartitionId& id, PartitionState& state) {
   const std::uint64_t token = tokens_.next();
-  asked_[token] = id;
-  kept.is_busy = true;
+  in_flight_[token] = id;
+  state.is_busy = true;
   return token;
 }
 
-void GroupStoreUpdater::run(const TopicPartitionId& id, Kept& kept,
+void GroupStoreUpdater::run(const TopicPartitionId& id, PartitionState& state,
                             decltype(GroupStoreJob::work) work) {
-  output_.group_store_jobs.push_back({ask_about(id, kept), id, std::move(work)});
+  output_.group_store_jobs.push_back({begin_request(id, state), id, std::move(work)});
 }
 
-void GroupStoreUpdater::fetch(const TopicPartitionId& id, Kept& kept) {
-  ShardFetchRequest ask =
-      fetch_after({self_, ask_about(id, kept)}, id, kNoLeaderEpoch, *kept.stored);
-  ask.from_follower = true;
-  ask.read_committed = true;
-  output_.send(self_, std::move(ask));
+void GroupStoreUpdater::fetch(const TopicPartitionId& id, PartitionState& state) {
+  ShardFetchRequest request =
+      fetch_after({self_, begin_request(id, state)}, id, kNoLeaderEpoch, *state.stored);
+  request.from_follower = true;
+  request.read_committed = true;
+  output_.send(self_, std::move(request));
 }
 
-/// Null when the partition has left this node since.
-GroupStoreUpdater::Kept* GroupStoreUpdater::asked_by(std::uint64_t token, TopicPartitionId& id) {
-  const auto known = asked_.extract(token);
+/// Returns null if the partition has left this node since the request was sent.
+GroupStoreUpdater::PartitionState* GroupStoreUpdater::finish_request(std::uint64_t token,
+                                                                     TopicPartitionId& id) {
+  const auto known = in_flight_.extract(token);
   if (known.empty()) return nullptr;
   id = known.mapped();
-  const auto found = kept_.find(id);
-  if (found == kept_.end()) return nullptr;
+  const auto found = partitions_.find(id);
+  if (found == partitions_.end()) return nullptr;
   found->second.is_busy = false;
   return &found->second;
 }
 
-void GroupStoreUpdater::on(const ShardFetchResponse& answer, MonotonicTime now) {
+void GroupStoreUpdater::on(const ShardFetchResponse& response, MonotonicTime now) {
   TopicPartitionId id;
-  Kept* const kept = asked_by(answer.token, id);
-  if (kept == nullptr || !kept->stored) return;
-  const PartitionFetchResult& part = answer.parts.front();
-  kept->next = now + kGroupStoreUpdateInterval;
+  PartitionState* const state = finish_request(response.token, id);
+  if (state == nullptr || !state->stored) return;
+  const PartitionFetchResult& part = response.parts.front();
+  state->next = now + kGroupStoreUpdateInterval;
   const bool begins_too_late =
-      !part.error && kept->stored->epoch == kNoLeaderEpoch && part.log_start < kept->stored->end;
-  if (must_read_from_start(part, kept->stored->end, kept->purged_end) || begins_too_late) {
-    kept->stored.reset();
-    kept->begin = std::max(Offset(0), part.log_start);
-    return run(id, *kept, GroupStoreJob::Forget());
+      !part.error && state->stored->epoch == kNoLeaderEpoch && part.log_start < state->stored->end;
+  if (must_read_from_start(part, state->stored->end, state->purged_end) || begins_too_late) {
+    state->stored.reset();
+    state->begin = std::max(Offset(0), part.log_start);
+    return run(id, *state, GroupStoreJob::Erase());
   }
   if (part.error || part.records.empty()) return;
-  if (part.has_more) kept->next = now;
-  run(id, *kept, GroupStoreJob::Apply{*kept->stored, part.records, part.aborted});
+  if (part.has_more) state->next = now;
+  run(id, *state, GroupStoreJob::Apply{*state->stored, part.records, part.aborted});
 }
 
 void GroupStoreUpdater::on(const GroupStoreDone& done, MonotonicTime now) {
   TopicPartitionId id;
-  Kept* const kept = asked_by(done.token, id);
-  if (kept == nullptr) return;
+  PartitionState* const state = finish_request(done.token, id);
+  if (state == nullptr) return;
   if (done.error) {
-    kept->stored.reset();
-    kept->next = now + kGroupStoreRetry;
+    state->stored.reset();
+    state->next = now + kGroupStoreRetry;
   } else {
-    kept->look_next = now + kLookInterval;
-    kept->stored = done.stored;
-    if (done.stored == StoredEnd()) kept->stored->end = kept->begin;
+    state->next_end_check = now + kEndCheckInterval;
+    state->stored = done.stored;
+    if (done.stored == StoredEnd()) state->stored->end = state->begin;
   }
 }
 

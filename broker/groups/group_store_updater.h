@@ -13,13 +13,14 @@
 
 namespace millrace::broker {
 
-/// Brings the node's store of groups up to the partitions of __consumer_offsets that have a replica
-/// on this shard, whether they lead or follow, so that a new leader reads little. It ends below
-/// open transactions, and has no offsets of aborted ones. The log is the truth: where the store
-/// says something else, it begins anew. The store may be made anew at any time, after damage or on
-/// a full disk, and says so only when asked. Owned by the GroupHost.
+/// Keeps the node's group store up to date with the partitions of __consumer_offsets that have a
+/// replica on this shard, leader or follower, so that a new leader has little to read. The store
+/// ends below open transactions, and has no offsets of aborted ones. The log is authoritative: if
+/// the store does not match it, the updater rebuilds that partition from scratch. The store may be
+/// recreated at any time, after corruption or on a full disk, and the updater learns that only from
+/// the result of a job. Owned by the GroupHost.
 ///
-/// Invariant: at most one question or job is under way for a partition.
+/// Invariant: at most one fetch or job is in flight for a partition.
 class GroupStoreUpdater {
  public:
   GroupStoreUpdater(ShardIndex self, ShardOutput& output) : self_(self), output_(output) {}
@@ -27,28 +28,28 @@ class GroupStoreUpdater {
   void on_hosted(const std::set<TopicPartitionId>& hosted);
   void on_tick(MonotonicTime now);
 
-  void on(const ShardFetchResponse& answer, MonotonicTime now);
+  void on(const ShardFetchResponse& response, MonotonicTime now);
   void on(const GroupStoreDone& done, MonotonicTime now);
 
  private:
-  struct Kept {
-    std::optional<StoredEnd> stored;  // as the store said last; not set: to be looked up
-    MonotonicTime look_next;          // when that is looked up again
-    Offset begin{0};                  // of the log, for a store that has nothing
-    Offset purged_end{0};             // of the log when it was read from there
+  struct PartitionState {
+    std::optional<StoredEnd> stored;  // from the last job; not set: has to be read from the store
+    MonotonicTime next_end_check;     // when `stored` is read again
+    Offset begin{0};                  // the log start, where an empty store begins
+    Offset purged_end{0};             // see must_read_from_start()
     bool is_busy = false;
     MonotonicTime next;
   };
 
-  Kept* asked_by(std::uint64_t token, TopicPartitionId& id);
-  std::uint64_t ask_about(const TopicPartitionId& id, Kept& kept);
-  void run(const TopicPartitionId& id, Kept& kept, decltype(GroupStoreJob::work) work);
-  void fetch(const TopicPartitionId& id, Kept& kept);
+  PartitionState* finish_request(std::uint64_t token, TopicPartitionId& id);
+  std::uint64_t begin_request(const TopicPartitionId& id, PartitionState& state);
+  void run(const TopicPartitionId& id, PartitionState& state, decltype(GroupStoreJob::work) work);
+  void fetch(const TopicPartitionId& id, PartitionState& state);
 
   const ShardIndex self_;
   ShardOutput& output_;
-  std::map<TopicPartitionId, Kept> kept_;
-  std::map<std::uint64_t, TopicPartitionId> asked_;
+  std::map<TopicPartitionId, PartitionState> partitions_;
+  std::map<std::uint64_t, TopicPartitionId> in_flight_;
   TokenSource tokens_{TokenOwner::kGroupStoreUpdater};
 };
 

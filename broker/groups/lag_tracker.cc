@@ -8,50 +8,51 @@
 
 namespace millrace::broker {
 
-void LagTracker::note(const std::string& group, const TopicPartitionId& id, Offset committed) {
+void LagTracker::track(const std::string& group, const TopicPartitionId& id, Offset committed) {
   if (committed < Offset(0)) return;  // clients commit -1 for "no position"
   Position& position = positions_[id][group];
   position.committed = committed;
-  position.is_noted = true;
+  position.is_tracked = true;
 }
 
-std::vector<LagRequest> LagTracker::take_questions() {
-  std::vector<LagRequest> questions;
+std::vector<LagRequest> LagTracker::take_requests() {
+  std::vector<LagRequest> requests;
   unanswered_.clear();
   for (auto& [id, groups] : positions_) {
-    std::erase_if(groups, [](const auto& each) { return !each.second.is_noted; });
+    std::erase_if(groups, [](const auto& each) { return !each.second.is_tracked; });
     std::set<Offset> offsets;
     for (auto& [group, position] : groups) {
       offsets.insert(position.committed);
-      position.is_noted = false;
-      position.is_asked = true;
+      position.is_tracked = false;
+      position.is_in_flight = true;
     }
     if (!groups.empty()) unanswered_[id] = groups.size();
     std::size_t count = 0;
     for (const Offset offset : offsets) {
-      if (count++ % kLagOffsetsMax == 0) questions.emplace_back().id = id;
-      questions.back().committed.push_back(offset);
+      if (count++ % kLagOffsetsMax == 0) requests.emplace_back().id = id;
+      requests.back().committed.push_back(offset);
     }
   }
   std::erase_if(positions_, [](const auto& each) { return each.second.empty(); });
-  return questions;
+  return requests;
 }
 
-void LagTracker::on_answer(const LagResponse& answer, Now now) {
-  const auto waiting = unanswered_.find(answer.id);
+void LagTracker::on_response(const LagResponse& response, Now now) {
+  const auto waiting = unanswered_.find(response.id);
   if (waiting == unanswered_.end()) return;
-  std::map<Offset, const LagResponse::Unread*> told;
-  for (const LagResponse::Unread& unread : answer.unread) told.emplace(unread.committed, &unread);
-  for (auto& [group, position] : positions_.at(answer.id)) {
-    const auto own = told.find(position.committed);
-    if (own == told.end() || !std::exchange(position.is_asked, false)) continue;
-    update(position, answer, *own->second, now);
+  std::map<Offset, const LagResponse::Unread*> by_offset;
+  for (const LagResponse::Unread& unread : response.unread)
+    by_offset.emplace(unread.committed, &unread);
+  for (auto& [group, position] : positions_.at(response.id)) {
+    const auto own = by_offset.find(position.committed);
+    if (own == by_offset.end() || !std::exchange(position.is_in_flight, false)) continue;
+    update(position, response, *own->second, now);
     --waiting->second;
   }
   if (waiting->second == 0) unanswered_.erase(waiting);
 }
 
-void LagTracker::update(Position& position, const LagResponse& answer,
+void LagTracker::update(Position& position, const LagResponse& response,
                         const LagResponse::Unread& unread, Now now) {
   storage::RecordForecast forecast = unread.forecast;
   // A leader may have forgotten markers that an earlier response has named.
@@ -59,24 +60,24 @@ void LagTracker::update(Position& position, const LagResponse& answer,
   const Offset next_record = std::max(position.committed + unread.markers, known);
   const auto between = [](Offset from, Offset to) { return to > from ? to - from : 0; };
   GroupLag& lag = position.lag;
-  // The first answer is the closest: later the index entry behind the record, or no index, speaks
-  // for it.
-  const Offset first_unread = std::max(next_record, answer.log_start);
+  // The first response has the most accurate time. Later ones estimate it from the index entry
+  // after the record, or without an index.
+  const Offset first_unread = std::max(next_record, response.log_start);
   if (first_unread == position.first_unread && lag.first_unread.written_by != kNoTimestamp)
     forecast.written_by = lag.first_unread.written_by;
-  lag.records = between(next_record, answer.high_watermark);
-  lag.lost_records = between(next_record, answer.log_start);
-  // What was lost before the first answer has been counted by the coordinator before this one.
+  lag.records = between(next_record, response.high_watermark);
+  lag.lost_records = between(next_record, response.log_start);
+  // The previous coordinator has counted the records that were lost before the first response.
   if (position.answered_at) {
     lag.lost_records_total +=
-        between(std::max(next_record, position.counted_start), answer.log_start);
+        between(std::max(next_record, position.counted_start), response.log_start);
   }
   const bool is_past = forecast.written_by >= TimestampMs(0) && forecast.written_by < now.wall;
   lag.age_ms = is_past ? now.wall - forecast.written_by : 0;
   lag.first_unread = forecast;
   position.next_record = next_record;
   position.first_unread = first_unread;
-  position.counted_start = std::max(position.counted_start, answer.log_start);
+  position.counted_start = std::max(position.counted_start, response.log_start);
   position.answered_at = now.mono;
   position.answered = position.committed;
 }
@@ -92,8 +93,8 @@ std::optional<GroupLag> LagTracker::lag(const std::string& group, const TopicPar
   return position.lag;
 }
 
-bool LagTracker::cannot_read_on(const std::string& group, const TopicPartitionId& id,
-                                Offset committed, MonotonicTime now) const {
+bool LagTracker::is_at_end_or_out_of_range(const std::string& group, const TopicPartitionId& id,
+                                           Offset committed, MonotonicTime now) const {
   if (committed < Offset(0)) return true;
   const auto known = lag(group, id, now);
   return known && positions_.at(id).at(group).answered == committed &&

@@ -10,41 +10,44 @@
 
 namespace millrace::broker {
 
-/// What the leaders of partitions last said of the committed offsets of the groups in one partition
-/// of __consumer_offsets. For metrics and for the expiry of offsets: a question or an answer may be
-/// lost. Owned by the ActiveGroupCoordinator.
+/// The lag of the groups in one partition of __consumer_offsets, as the partition leaders last
+/// reported it. Used for metrics and for offset expiry, so a request or a response may be lost.
+/// Owned by the ActiveGroupCoordinator.
 class LagTracker {
  public:
-  /// Before each round, for every committed offset.
-  void note(const std::string& group, const TopicPartitionId& id, Offset committed);
-  /// The questions of a round, without epoch and session. Forgets what was not noted for it.
-  std::vector<LagRequest> take_questions();
-  void on_answer(const LagResponse& answer, Now now);
+  /// To be called for every committed offset before each take_requests().
+  void track(const std::string& group, const TopicPartitionId& id, Offset committed);
+  /// Returns the requests of one round; the caller sets their epoch and session. Drops the
+  /// positions that were not passed to track() since the last round.
+  std::vector<LagRequest> take_requests();
+  void on_response(const LagResponse& response, Now now);
 
-  /// Nothing without an answer in the last kLagAgeMax.
+  /// Returns nullopt if the leader has not responded within the last kLagAgeMax.
   [[nodiscard]] std::optional<GroupLag> lag(const std::string& group, const TopicPartitionId& id,
                                             MonotonicTime now) const;
-  /// Whether the leader has said lately that no record follows `committed`, or that the next one is
-  /// deleted.
-  [[nodiscard]] bool cannot_read_on(const std::string& group, const TopicPartitionId& id,
-                                    Offset committed, MonotonicTime now) const;
+  /// Returns whether the leader has recently reported that no record follows `committed`, or that
+  /// the next record has been deleted.
+  [[nodiscard]] bool is_at_end_or_out_of_range(const std::string& group, const TopicPartitionId& id,
+                                               Offset committed, MonotonicTime now) const;
 
  private:
   struct Position {
     Offset committed;
-    bool is_noted = false;
-    bool is_asked = false;  // a later answer about `committed` is not about where the group is
+    bool is_tracked = false;
+    /// Only the first response of a round counts: the group may have committed again since.
+    bool is_in_flight = false;
     std::optional<MonotonicTime> answered_at;
-    Offset answered = kNoOffset;      // what was committed then
-    Offset next_record = kNoOffset;   // `answered`, or the offset behind the markers there
-    Offset first_unread = kNoOffset;  // that `lag` is about
-    Offset counted_start{0};          // losses below are in lost_records_total
+    Offset answered = kNoOffset;  // the committed offset at the last response
+    /// The first offset at or after `answered` that is not a transaction marker.
+    Offset next_record = kNoOffset;
+    Offset first_unread = kNoOffset;  // the record that `lag` describes
+    Offset counted_start{0};          // lost_records_total covers offsets below this
     GroupLag lag;
   };
-  static void update(Position& position, const LagResponse& answer,
+  static void update(Position& position, const LagResponse& response,
                      const LagResponse::Unread& unread, Now now);
 
-  std::map<TopicPartitionId, std::map<std::string, Position>> positions_;  // ... and by group
+  std::map<TopicPartitionId, std::map<std::string, Position>> positions_;  // by partition and group
   /// Positions that wait for a response. The trackers of a shard all see each other's responses.
   std::map<TopicPartitionId, std::size_t> unanswered_;
 };

@@ -27,7 +27,8 @@ struct GroupCoordinatorResponse {
   std::uint32_t slot = 0;
   GroupResponse response;
 };
-/// The groups that a shard coordinates, in these states; all without any.
+/// Lists the groups that a shard coordinates and that are in one of `states`, or all if it is
+/// empty.
 struct ShardGroupsRequest {
   ReplyAddress reply_to;
   std::uint32_t slot = 0;

@@ -62,7 +62,7 @@ void OffsetCleaner::check_partition(const NamedPartition& partition, std::vector
   const controller::Partition* const state = image.partition(id);
   if (state != nullptr && !contains(state->isr, shard_.config.node_id)) {
     std::erase_if(old, [&](const OldOffset& each) {
-      return !lags_.cannot_read_on(each.group_id, id, each.offset, shard_.now.mono);
+      return !lags_.is_at_end_or_out_of_range(each.group_id, id, each.offset, shard_.now.mono);
     });
     return expire(old);
   }
@@ -111,7 +111,7 @@ std::vector<OldOffset> OffsetCleaner::find_old_offsets() {
   for (; at != groups_.all().end() && old.size() < kOldOffsetsMax; ++at) {
     const OffsetExpiry expiry(at->second, actions_.config.retention);
     for (const auto& [partition, committed] : at->second.offsets) {
-      const auto end = expiry.end_of(partition.first, committed);
+      const auto end = expiry.expiry_time(partition.first, committed);
       if (!end || *end > actions_.now.wall) continue;
       const std::chrono::milliseconds age(actions_.now.wall -
                                           *expiry.unused_since(partition.first, committed));
@@ -130,7 +130,7 @@ void OffsetCleaner::delete_offsets_of_missing_topics(const TopicExists& exists, 
     const Group& group = each.second;
     const auto check = [&](const NamedPartition& partition, const CommittedOffset& newest) {
       const bool is_old = newest.committed_at + age <= actions_.now.wall;
-      // A commit under way may be of a new topic with this name; the next check looks again.
+      // A commit in flight may be for a new topic with this name; the next check decides.
       if (is_old && !group.storing.contains(partition) && !exists(partition.first, newest.topic_id))
         missing[group.id].push_back(partition);
     };
@@ -162,7 +162,7 @@ void OffsetCleaner::expire(const std::vector<OldOffset>& old) {
     if (committed == group->offsets.end()) continue;
     // A member may have joined or a client may have committed in the meantime.
     const auto end = OffsetExpiry(*group, actions_.config.retention)
-                         .end_of(each.partition.first, committed->second);
+                         .expiry_time(each.partition.first, committed->second);
     if (end && *end <= actions_.now.wall && !group->is_changing(each.partition))
       expired[each.group_id].push_back(each.partition);
   }

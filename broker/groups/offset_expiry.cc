@@ -12,8 +12,8 @@ OffsetExpiry::OffsetExpiry(const Group& group, Duration retention)
     subscribed_ = subscribed_topics(group);
 }
 
-std::optional<TimestampMs> OffsetExpiry::end_of(const std::string& topic,
-                                                const CommittedOffset& committed) const {
+std::optional<TimestampMs> OffsetExpiry::expiry_time(const std::string& topic,
+                                                     const CommittedOffset& committed) const {
   const auto since = unused_since(topic, committed);
   if (!since) return std::nullopt;
   return *since + committed.retention.value_or(retention_).count();

@@ -7,11 +7,11 @@
 
 #include "broker/groups/group.h"
 
-/// When committed offsets are forgotten that nobody needs any more. Pure.
+/// Computes when unused committed offsets expire. Pure.
 namespace millrace::broker {
 
-/// An offset that is old enough. Whether its partition has records that the group has not read and
-/// still can read is for others to find out: then it stays.
+/// A committed offset whose retention time has passed. The OffsetCleaner still keeps it if its
+/// partition has records that the group has not read and still can read.
 struct OldOffset {
   std::string group_id;
   NamedPartition partition;
@@ -19,17 +19,19 @@ struct OldOffset {
   std::chrono::milliseconds age{};  // since the group last used it
 };
 
-/// The expiry of one group's offsets, as long as the group stays as it is. The group outlives it.
+/// The expiry times of one group's offsets, valid while the group does not change. The group
+/// outlives this object.
 class OffsetExpiry {
  public:
   OffsetExpiry(const Group& group, Duration retention);
 
-  /// The retention time after the last member left or the offset was committed. While the group has
-  /// members: after the commit, for topics that none of them has subscribed to. Nothing for others,
-  /// and while the members rebalance.
-  [[nodiscard]] std::optional<TimestampMs> end_of(const std::string& topic,
-                                                  const CommittedOffset& committed) const;
-  /// When that retention time began.
+  /// Returns when the offset expires. In an empty group the retention time starts when the last
+  /// member left or the offset was committed, whichever is later. In a group with members it starts
+  /// at the commit, for topics that no member subscribes to. Returns nullopt for other topics, and
+  /// while the members rebalance.
+  [[nodiscard]] std::optional<TimestampMs> expiry_time(const std::string& topic,
+                                                       const CommittedOffset& committed) const;
+  /// Returns when the retention time of expiry_time() began.
   [[nodiscard]] std::optional<TimestampMs> unused_since(const std::string& topic,
                                                         const CommittedOffset& committed) const;
 

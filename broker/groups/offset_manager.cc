@@ -16,8 +16,9 @@ namespace {
 using kafka::KafkaError;
 using Phase = Group::Phase;
 
-/// A producer may name its consumer's member and generation, so that a member that was replaced is
-/// fenced (KIP-447). A rebalance does not stop it: the next reader waits for its marker.
+/// A producer may name its consumer's member id and generation, so that a member that was replaced
+/// is fenced (KIP-447). A rebalance does not block the commit: the partition's next consumer waits
+/// for the transaction's marker.
 KafkaError check_transactional_commit(Group& group, const CommitOffsets& request) {
   if (request.generation < 0 && request.member_id.empty() && !request.instance_id)
     return KafkaError::kNone;
@@ -54,7 +55,7 @@ KafkaError OffsetManager::check_commit(const CommitOffsets& request, std::int16_
       ClassicRebalance(*group, context_)
           .check_member(request.member_id, request.instance_id, request.generation);
   if (known != KafkaError::kNone) return known;
-  // Its assignment may be another one already, of which it has not heard.
+  // The member may already have a new assignment that it has not received yet.
   if (group->phase == Phase::kCompletingRebalance) return KafkaError::kRebalanceInProgress;
   GroupMember& member = *group->member(request.member_id);
   member.session_end = actions_.now.mono + member.session_timeout;
@@ -64,20 +65,20 @@ KafkaError OffsetManager::check_commit(const CommitOffsets& request, std::int16_
 void OffsetManager::commit(const GroupReplyAddress& from, std::int16_t version,
                            const CommitOffsets& request) {
   const KafkaError error = check_commit(request, version);
-  if (error != KafkaError::kNone) return actions_.answer(from, refusal(request, error));
-  OffsetErrors answer;
+  if (error != KafkaError::kNone) return actions_.reply(from, error_response(request, error));
+  OffsetErrors reply;
   std::vector<KeyedRecord> records;
   std::vector<std::pair<NamedPartition, CommittedOffset>> accepted;
   for (const auto& [partition, offset] : request.offsets) {
     const bool fits = java_length(offset.metadata) <= actions_.config.metadata_length_max;
-    answer.errors.push_back(fits ? KafkaError::kNone : KafkaError::kOffsetMetadataTooLarge);
+    reply.errors.push_back(fits ? KafkaError::kNone : KafkaError::kOffsetMetadataTooLarge);
     if (!fits) continue;
     CommittedOffset committed = offset;
     committed.committed_at = actions_.now.wall;
     records.push_back(encode(OffsetRecord{request.group_id, partition, committed}));
     accepted.emplace_back(partition, std::move(committed));
   }
-  if (records.empty()) return actions_.answer(from, std::move(answer));
+  if (records.empty()) return actions_.reply(from, std::move(reply));
   Group& committing = groups_.find_or_create(request.group_id);
   const ProducerId producer =
       request.transaction ? request.transaction->producer.id : kNoProducerId;
@@ -87,16 +88,16 @@ void OffsetManager::commit(const GroupReplyAddress& from, std::int16_t version,
   }
   if (planted(Bug::kCommitToldTooEarly)) {
     for (auto& [partition, offset] : accepted) committing.offsets[partition] = offset;
-    actions_.answer(from, std::move(answer));
+    actions_.reply(from, std::move(reply));
     return actions_.store(std::move(records), [](KafkaError) {});
   }
   actions_.store(
       std::move(records),
-      [this, from, answer = std::move(answer)](KafkaError stored) mutable {
-        for (KafkaError& each : answer.errors) {
+      [this, from, reply = std::move(reply)](KafkaError stored) mutable {
+        for (KafkaError& each : reply.errors) {
           if (each == KafkaError::kNone) each = stored;
         }
-        actions_.answer(from, std::move(answer));
+        actions_.reply(from, std::move(reply));
       },
       [this, id = request.group_id, producer, accepted = std::move(accepted)](
           bool is_stored) mutable { end_commit(id, std::move(accepted), producer, is_stored); },
@@ -139,7 +140,7 @@ void OffsetManager::fetch(const GroupReplyAddress& from, const FetchOffsets& req
   FetchedOffsets fetched;
   if (group != nullptr && group->consumer)
     fetched.error = check_member_fetch(*group->consumer, request);
-  if (fetched.error != KafkaError::kNone) return actions_.answer(from, std::move(fetched));
+  if (fetched.error != KafkaError::kNone) return actions_.reply(from, std::move(fetched));
   if (!request.partitions && group != nullptr)
     fetched.offsets.assign(group->offsets.begin(), group->offsets.end());
   for (const NamedPartition& partition :
@@ -157,35 +158,35 @@ void OffsetManager::fetch(const GroupReplyAddress& from, const FetchOffsets& req
         fetched.unstable.insert(partition);
     }
   }
-  actions_.answer(from, std::move(fetched));
+  actions_.reply(from, std::move(fetched));
 }
 
 void OffsetManager::on_offset_delete(const GroupReplyAddress& from, const DeleteOffsets& request) {
   const Group* const group = groups_.find(request.group_id);
   if (group == nullptr)
-    return actions_.answer(from, refusal(request, KafkaError::kGroupIdNotFound));
+    return actions_.reply(from, error_response(request, KafkaError::kGroupIdNotFound));
   const auto subscribed = subscribed_topics(*group);
   if (!subscribed && !group->has_consumers())
-    return actions_.answer(from, refusal(request, KafkaError::kNonEmptyGroup));
-  OffsetErrors answer;
+    return actions_.reply(from, error_response(request, KafkaError::kNonEmptyGroup));
+  OffsetErrors reply;
   std::vector<NamedPartition> deleted;
   for (const NamedPartition& partition : request.partitions) {
     const bool may_be_read = !subscribed || subscribed->contains(partition.first);
-    answer.errors.push_back(may_be_read ? KafkaError::kGroupSubscribedToTopic : KafkaError::kNone);
-    // Also one whose commit is under way, which would take effect after the deletion.
+    reply.errors.push_back(may_be_read ? KafkaError::kGroupSubscribedToTopic : KafkaError::kNone);
+    // Also delete an offset whose commit is in flight, or it would appear after the deletion.
     const bool is_there = group->offsets.contains(partition) || group->is_changing(partition);
     if (!may_be_read && is_there) deleted.push_back(partition);
   }
-  if (deleted.empty()) return actions_.answer(from, std::move(answer));
-  delete_offsets(request.group_id, deleted, [this, from, answer](KafkaError stored) mutable {
-    answer.error = stored;
-    actions_.answer(from, std::move(answer));
+  if (deleted.empty()) return actions_.reply(from, std::move(reply));
+  delete_offsets(request.group_id, deleted, [this, from, reply](KafkaError stored) mutable {
+    reply.error = stored;
+    actions_.reply(from, std::move(reply));
   });
 }
 
 // --- Deletions ---
 
-/// The records that delete them, which are stored next.
+/// Returns the tombstones for the offsets. The caller has to store them next.
 std::vector<KeyedRecord> OffsetManager::begin_deletion(
     Group& group, const std::vector<NamedPartition>& partitions) {
   std::vector<KeyedRecord> records;
@@ -216,7 +217,7 @@ void OffsetManager::delete_offsets(const std::string& group_id,
 
 void OffsetManager::delete_group(const std::string& id, GroupActions::Completion completion) {
   Group& group = groups_.at(id);
-  // Also those of commits that are under way: they lie before the deletion.
+  // Include the offsets of commits in flight, which precede the deletion in the log.
   std::vector<NamedPartition> partitions = group.pending.partitions();
   for (const auto& [partition, offset] : group.offsets) partitions.push_back(partition);
   for (const auto& [partition, count] : group.storing) partitions.push_back(partition);
@@ -229,8 +230,8 @@ void OffsetManager::delete_group(const std::string& id, GroupActions::Completion
                    Group* const left = groups_.find(id);
                    if (left == nullptr) return;  // deleted twice, and without offsets
                    end_deletion(*left, partitions, is_committed);
-                   // Somebody may have joined or committed meanwhile: that is stored behind the
-                   // deletion.
+                   // A client may have joined or committed meanwhile; those records follow the
+                   // deletion in the log.
                    if (is_committed && left->is_idle() && !left->consumer) groups_.erase(id);
                  });
 }
@@ -239,12 +240,12 @@ void OffsetManager::delete_if_idle(const std::string& id) {
   Group* const group = groups_.find(id);
   if (group == nullptr || !group->is_idle()) return;
   if (group->consumer) {
-    return ConsumerWriter(*group, context_).when_classic([this, id](KafkaError error) {
+    return ConsumerWriter(*group, context_).convert_to_classic([this, id](KafkaError error) {
       if (error == KafkaError::kNone) delete_if_idle(id);
     });
   }
   if (group->generation > 0) return delete_group(id, [](KafkaError) {});
-  groups_.erase(id);  // it never had members, and no record
+  groups_.erase(id);  // the group never had members, so it has no record
 }
 
 }  // namespace millrace::broker

@@ -8,22 +8,22 @@
 
 namespace millrace::broker {
 
-/// The offsets of one group that are stored within transactions without a marker yet. Everything is
-/// told in the order of the log, where the later of two records with one key holds, whichever
-/// commits first: so it is after compaction, too.
+/// The offsets that one group has committed in transactions that have no marker yet. The caller
+/// reports all events in log order. Of two records with the same key the later one wins, whichever
+/// transaction commits first, as it does after compaction.
 class PendingOffsets {
  public:
   void add(ProducerId producer, const NamedPartition& partition, CommittedOffset offset);
   /// A record outside of any transaction has committed or deleted this offset.
   void supersede(const NamedPartition& partition) { pending_.erase(partition); }
-  /// Ends the producer's transaction. Returns the offsets that count from now on.
+  /// Ends the producer's transaction. Returns the offsets that take effect.
   std::vector<std::pair<NamedPartition, CommittedOffset>> end(ProducerId producer, bool is_commit);
 
   [[nodiscard]] bool contains(const NamedPartition& partition) const {
     return pending_.contains(partition);
   }
   [[nodiscard]] std::vector<NamedPartition> partitions() const;
-  /// The one that was stored last. Requires: contains(partition).
+  /// Returns the pending offset that was stored last. Requires: contains(partition).
   [[nodiscard]] const CommittedOffset& newest(const NamedPartition& partition) const {
     return pending_.at(partition).back().offset;
   }

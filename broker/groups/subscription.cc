@@ -6,14 +6,14 @@ namespace millrace::broker {
 
 std::optional<std::set<std::string>> subscribed_topics(const Group& group) {
   if (group.consumer) {
-    if (group.consumer->has_unmatched_pattern()) return std::nullopt;
+    if (group.consumer->has_unresolved_pattern()) return std::nullopt;
     return group.consumer->subscribed_topics();
   }
   std::set<std::string> topics;
   if (group.members.empty()) return topics;
   if (!group.has_consumers()) return std::nullopt;
   for (const auto& [member_id, member] : group.members) {
-    // Before the generation begins nobody knows which of its protocols a member will use.
+    // The protocol is not chosen until the generation begins, so all of them count.
     for (const auto& [protocol, subscription] : member.protocols) {
       const auto decoded = kafka::decode_subscription(subscription);
       if (!decoded) return std::nullopt;

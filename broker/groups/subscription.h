@@ -6,11 +6,11 @@
 
 #include "broker/groups/group.h"
 
-/// What a group reads. Pure.
+/// The topics that a group subscribes to. Pure.
 namespace millrace::broker {
 
-/// Topics that members have subscribed to. Nothing when that cannot be known: only consumers tell
-/// it, and one of them may not in the format that others can read.
+/// Returns the topics that the members subscribe to, or nullopt if they are unknown: the members
+/// are not consumers, a subscription cannot be decoded, or a pattern is not resolved yet.
 std::optional<std::set<std::string>> subscribed_topics(const Group& group);
 
 }  // namespace millrace::broker

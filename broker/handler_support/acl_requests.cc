@@ -10,7 +10,7 @@ namespace {
 using controller::Permission;
 using kafka::KafkaError;
 
-/// The values of an enumeration without gaps, as requests carry them.
+/// Parses a field of an ACL whose valid values in requests are the contiguous range of an enum.
 template <class Enum>
 struct AclField {
   static constexpr std::int8_t kAny = 1;
@@ -47,33 +47,34 @@ constexpr AclField<Permission> kPermissionField{"permission", Permission::kDeny,
 
 }  // namespace
 
-AclRefusal acl_refusal_of(const Error& error) {
+AclError to_acl_error(const Error& error) {
   return {to_kafka(error.code), error.message};
 }
 
-std::optional<AclRefusal> check_acl_request(HandlerContext& context, const Call& call,
-                                            Operation operation) {
+std::optional<AclError> check_acl_request(HandlerContext& context, const Call& call,
+                                          Operation operation) {
   if (!context.access(call).cluster(operation)) {
-    return AclRefusal{KafkaError::kClusterAuthorizationFailed,
-                      fmt::format("not allowed to {} ACLs: that needs {} on the cluster",
-                                  operation == Operation::kAlter ? "change" : "see",
-                                  controller::name_of(operation))};
+    return AclError{KafkaError::kClusterAuthorizationFailed,
+                    fmt::format("not allowed to {} ACLs: that needs {} on the cluster",
+                                operation == Operation::kAlter ? "change" : "see",
+                                controller::name_of(operation))};
   }
   if (context.config().authorizer != nullptr) return std::nullopt;
-  return AclRefusal{KafkaError::kSecurityDisabled,
-                    fmt::format("node {} has no authorizer: set authorizer.class.name and "
-                                "super.users on every node, and restart them",
-                                context.config().node_id.value())};
+  return AclError{KafkaError::kSecurityDisabled,
+                  fmt::format("node {} has no authorizer: set authorizer.class.name and "
+                              "super.users on every node, and restart them",
+                              context.config().node_id.value())};
 }
 
-std::optional<AclRefusal> check_acl_changes(HandlerContext& context, const Call& call,
-                                            std::size_t count, std::size_t count_max) {
+std::optional<AclError> check_acl_changes(HandlerContext& context, const Call& call,
+                                          std::size_t count, std::size_t count_max) {
   if (auto refusal = check_acl_request(context, call, Operation::kAlter)) return refusal;
   if (auto why = controller::why_no_security(context.metadata().image()))
-    return AclRefusal{KafkaError::kUnsupportedVersion, std::move(*why)};
+    return AclError{KafkaError::kUnsupportedVersion, std::move(*why)};
   if (count <= count_max) return std::nullopt;
-  return AclRefusal{KafkaError::kPolicyViolation,
-                    fmt::format("more than {} in one request; send several", count_max)};
+  return AclError{
+      KafkaError::kPolicyViolation,
+      fmt::format("more than {} ACLs or filters in one request; send several requests", count_max)};
 }
 
 Result<controller::Acl> parse_acl(const kafka::CreateAclsRequest::AclCreation& creation) {
@@ -84,7 +85,8 @@ Result<controller::Acl> parse_acl(const kafka::CreateAclsRequest::AclCreation& c
   ASSIGN_OR_RETURN(acl.operation, kOperationField.parse(creation.operation));
   ASSIGN_OR_RETURN(acl.permission, kPermissionField.parse(creation.permission_type));
   if (!is_utf8(acl.name) || !is_utf8(acl.principal) || !is_utf8(acl.host))
-    return fail(ErrorCode::kInvalidRequest, "a text of the ACL is not UTF-8");
+    return fail(ErrorCode::kInvalidRequest,
+                "the resource name, principal or host of the ACL is not UTF-8");
   RETURN_IF_ERROR(controller::check_acl(acl));
   return acl;
 }

@@ -8,28 +8,28 @@
 #include "proto/kafka/messages/create_acls.h"
 #include "proto/kafka/messages/delete_acls.h"
 
-/// What DescribeAcls, CreateAcls and DeleteAcls share.
+/// Code that the handlers of DescribeAcls, CreateAcls and DeleteAcls share.
 namespace millrace::broker {
 
-struct AclRefusal {
+struct AclError {
   kafka::KafkaError error;
   std::string message;
 
-  /// `row`: any part of a response that has an error.
+  /// Sets the error code and message of `row`, which is a response or a part of one.
   template <class Row>
-  void put_into(Row& row) const {
+  void write_to(Row& row) const {
     row.error_code = error;
     row.error_message = message;
   }
 };
-AclRefusal acl_refusal_of(const Error& error);
+AclError to_acl_error(const Error& error);
 
-/// Why this client cannot see (kDescribe) or change (kAlter) any ACL at this node.
-std::optional<AclRefusal> check_acl_request(HandlerContext& context, const Call& call,
-                                            Operation operation);
-/// The same for a request with `count` changes, of which it may have `count_max`.
-std::optional<AclRefusal> check_acl_changes(HandlerContext& context, const Call& call,
-                                            std::size_t count, std::size_t count_max);
+/// Returns an error if the client cannot describe (kDescribe) or change (kAlter) ACLs on this node.
+std::optional<AclError> check_acl_request(HandlerContext& context, const Call& call,
+                                          Operation operation);
+/// Like check_acl_request(), for a request that has `count` changes and may have `count_max`.
+std::optional<AclError> check_acl_changes(HandlerContext& context, const Call& call,
+                                          std::size_t count, std::size_t count_max);
 
 /// Errors of both: kInvalidRequest.
 Result<controller::Acl> parse_acl(const kafka::CreateAclsRequest::AclCreation& creation);

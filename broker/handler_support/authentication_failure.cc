@@ -5,7 +5,7 @@
 namespace millrace::broker {
 namespace {
 
-/// Of a name or a mechanism that nobody has checked: more of it is not repeated.
+/// A user name that the client has sent is truncated to this length in reports.
 constexpr std::size_t kReportedBytesMax = 128;
 
 std::string reported(std::string_view text) {
@@ -32,8 +32,9 @@ class DelayedAuthenticationFailure final : public PendingRequest {
 
 }  // namespace
 
-LoginReport make_login_report(const Call& call, std::string_view mechanism, std::string_view user) {
-  LoginReport report;
+AuthenticationReport make_authentication_report(const Call& call, std::string_view mechanism,
+                                                std::string_view user) {
+  AuthenticationReport report;
   if (!user.empty()) report.principal = "User:" + reported(user);
   report.mechanism = mechanism;
   report.client_host = call.context.client_host;
@@ -41,14 +42,14 @@ LoginReport make_login_report(const Call& call, std::string_view mechanism, std:
   return report;
 }
 
-void refuse_login(HandlerContext& context, const Call& call, std::string_view mechanism,
-                  const LoginRefusal& refusal, BytesChain answer) {
-  auto report = make_login_report(call, mechanism, refusal.user);
+void fail_authentication(HandlerContext& context, const Call& call, std::string_view mechanism,
+                         const SaslFailure& refusal, BytesChain answer) {
+  auto report = make_authentication_report(call, mechanism, refusal.user);
   report.refusal = refusal.reason;
-  context.clients().report_login(std::move(report));
+  context.clients().report_authentication(std::move(report));
   context.pending().add(context.pending().next_token(),
                         std::make_unique<DelayedAuthenticationFailure>(call, std::move(answer)),
-                        context.now().mono + context.config().sasl->refusal_delay);
+                        context.now().mono + context.config().sasl->failed_authentication_delay);
 }
 
 }  // namespace millrace::broker

@@ -4,13 +4,14 @@
 
 namespace millrace::broker {
 
-/// Tells the operator, and the client after connection.failed.authentication.delay.ms: whoever
-/// tries passwords has to wait for each. Then the connection ends. An empty `answer`: it ends
-/// without a word. Requires: the listener has SASL.
-void refuse_login(HandlerContext& context, const Call& call, std::string_view mechanism,
-                  const LoginRefusal& refusal, BytesChain answer);
+/// Reports the failure for the log. After connection.failed.authentication.delay.ms, which slows
+/// down password guessing, sends `answer` to the client and closes the connection. If `answer` is
+/// empty, nothing is sent. Requires: the listener uses SASL.
+void fail_authentication(HandlerContext& context, const Call& call, std::string_view mechanism,
+                         const SaslFailure& refusal, BytesChain answer);
 
-/// What is reported of every login that was decided.
-LoginReport make_login_report(const Call& call, std::string_view mechanism, std::string_view user);
+/// Returns the fields that the reports of successful and of failed authentication share.
+AuthenticationReport make_authentication_report(const Call& call, std::string_view mechanism,
+                                                std::string_view user);
 
 }  // namespace millrace::broker

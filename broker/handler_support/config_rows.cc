@@ -9,7 +9,7 @@ namespace millrace::broker {
 
 namespace {
 
-/// Kafka's numbers of types.
+/// Returns Kafka's ConfigType id for the type.
 std::int8_t type_number(SettingType type) {
   switch (type) {
     case SettingType::kBool:
@@ -39,7 +39,7 @@ ConfigRow make_row(const SettingSpec& spec, std::vector<SettingValue> values) {
   row.doc = spec.doc;
   if (!values.empty()) {
     row.source = values.front().source;
-    // A number that is not set has no value; an empty text is one.
+    // An unset number has a null value, whereas an empty string is a value.
     const bool is_unset = spec.is_number() && values.front().text.empty();
     if (!row.is_sensitive && !is_unset) row.value = values.front().text;
   }
@@ -73,7 +73,7 @@ std::vector<ConfigRow> broker_config_rows(const Settings& settings,
   for (const SettingSpec& spec : all_settings()) {
     if (spec.scope == SettingScope::kTopic) continue;
     auto values = settings.values(spec.name);
-    if (const auto in_force = controller::default_in_force(settings, image, spec.name))
+    if (const auto in_force = controller::effective_default(settings, image, spec.name))
       values.front().text = std::to_string(*in_force);
     rows.push_back(make_row(spec, std::move(values)));
   }

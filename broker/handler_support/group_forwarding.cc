@@ -7,8 +7,8 @@ namespace millrace::broker {
 
 using kafka::KafkaError;
 
-GroupPlace find_group(HandlerContext& context, const Call& call, Operation operation,
-                      const std::string& group_id) {
+GroupCoordinatorLookup find_group_coordinator(HandlerContext& context, const Call& call,
+                                              Operation operation, const std::string& group_id) {
   if (!context.access(call).group(operation, group_id))
     return {KafkaError::kGroupAuthorizationFailed, {}};
   if (group_id.size() > kGroupNameBytesMax || !is_utf8(group_id))
@@ -25,15 +25,16 @@ GroupPlace find_group(HandlerContext& context, const Call& call, Operation opera
 void send_to_group_coordinator(HandlerContext& context, const Call& call, Token token,
                                std::uint32_t slot, const TopicPartitionId& id,
                                GroupRequest request) {
-  // librdkafka does not, and its bindings give it many names; it always sends one.
+  // librdkafka cannot handle short heartbeat intervals. Its bindings send many different software
+  // names, but never an empty one, so this lists the other clients.
   const std::string& software = context.clients().software(call.id.connection).name;
-  const bool takes_short_intervals =
+  const bool accepts_short_intervals =
       software.empty() || software == "apache-kafka-java" || software == "kgo";
   context.send_to_shard(
       context.owner_of(id),
       GroupCoordinatorRequest{context.reply_address(token), slot, id,
                               GroupClient{call.context.client_id, call.context.client_host,
-                                          call.context.principal, takes_short_intervals},
+                                          call.context.principal, accepts_short_intervals},
                               call.version, std::move(request)});
 }
 

@@ -7,22 +7,22 @@
 #include "broker/groups/messages.h"
 #include "broker/requests/handler_context.h"
 
-/// For requests about one group: the shard that coordinates it answers.
+/// Forwards requests about one group to the shard that coordinates the group.
 namespace millrace::broker {
 
-/// Where a group lives, when this node coordinates it.
-struct GroupPlace {
+/// The group's partition if this node is its coordinator, or else the error for the client.
+struct GroupCoordinatorLookup {
   kafka::KafkaError error = kafka::KafkaError::kNone;
   TopicPartitionId id;  // of __consumer_offsets
 };
-GroupPlace find_group(HandlerContext& context, const Call& call, Operation operation,
-                      const std::string& group_id);
+GroupCoordinatorLookup find_group_coordinator(HandlerContext& context, const Call& call,
+                                              Operation operation, const std::string& group_id);
 
 void send_to_group_coordinator(HandlerContext& context, const Call& call, Token token,
                                std::uint32_t slot, const TopicPartitionId& id,
                                GroupRequest request);
 
-/// A request that is passed on as it is.
+/// A request that is forwarded unchanged; the coordinator's response goes to the client.
 template <class Response>
 class PendingGroupRequest final : public PendingRequestFor<GroupCoordinatorResponse> {
  public:
@@ -34,14 +34,17 @@ class PendingGroupRequest final : public PendingRequestFor<GroupCoordinatorRespo
   }
 };
 
-/// Of a member: only offsets can belong to a group without a name.
+/// Forwards the request of a group member. Rejects an empty group id, which is valid only in
+/// requests about offsets.
 template <class Response, class Request>
 void forward_to_group_coordinator(HandlerContext& context, Call call, Request request) {
-  GroupPlace place = find_group(context, call, Operation::kRead, request.group_id);
+  GroupCoordinatorLookup place =
+      find_group_coordinator(context, call, Operation::kRead, request.group_id);
   if (place.error == kafka::KafkaError::kNone && request.group_id.empty())
     place.error = kafka::KafkaError::kInvalidGroupId;
   if (place.error != kafka::KafkaError::kNone) {
-    context.reply(call, std::get<Response>(refusal(GroupRequest(std::move(request)), place.error)));
+    context.reply(
+        call, std::get<Response>(error_response(GroupRequest(std::move(request)), place.error)));
     return;
   }
   const Token token = context.pending().next_token();

@@ -9,7 +9,7 @@ namespace millrace::broker {
 
 namespace {
 
-/// `prefix`: what the names of its settings begin with.
+/// `prefix` is the common prefix of the settings for this topic.
 controller::CreateTopics coordinator_topic(const MetadataView& metadata, const char* name,
                                            const std::string& prefix) {
   const Settings& settings = metadata.settings();
@@ -20,7 +20,7 @@ controller::CreateTopics coordinator_topic(const MetadataView& metadata, const c
   topic.partitions = static_cast<std::int32_t>(settings.get_long(prefix + "num.partitions"));
   topic.replication_factor =
       static_cast<std::int16_t>(std::min(nodes, settings.get_long(prefix + "replication.factor")));
-  // Retention would forget a key that is not written for a while.
+  // Compacted, because retention would delete a key that has not been written for a while.
   topic.configs = {{"cleanup.policy", "compact"},
                    {"segment.bytes", settings.text(prefix + "segment.bytes")}};
   return create;

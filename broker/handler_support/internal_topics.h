@@ -3,7 +3,7 @@
 #include "broker/metadata_view.h"
 #include "controller/metadata/command.h"
 
-/// The commands that make the topics of the coordinators, when the first client needs one.
+/// Return the commands that create the coordinators' topics when the first client needs them.
 namespace millrace::broker {
 
 controller::CreateTopics offsets_topic(const MetadataView& metadata);

@@ -11,7 +11,8 @@
 
 namespace millrace::broker {
 
-/// AlterConfigs and IncrementalAlterConfigs, which differ in how changes are written only.
+/// An AlterConfigs or IncrementalAlterConfigs request; the two differ only in how they encode
+/// changes.
 template <class Response>
 class PendingAlterConfigs final : public ControllerRequest {
  public:
@@ -20,8 +21,8 @@ class PendingAlterConfigs final : public ControllerRequest {
   Response response;
   controller::AlterConfigs command;
 
-  /// Appends the answer for a resource. Whether the client may alter it.
-  bool begin_answer(const Access& access, std::int8_t type, const std::string& name) {
+  /// Appends the result for a resource to `response`. Returns whether the client may alter it.
+  bool append_result(const Access& access, std::int8_t type, const std::string& name) {
     auto& answer = response.responses.emplace_back();
     answer.resource_type = type;
     answer.resource_name = name;
@@ -32,10 +33,11 @@ class PendingAlterConfigs final : public ControllerRequest {
     return false;
   }
 
-  /// The same. Where the changes of the resource go, or null when it is refused.
+  /// Calls append_result() and adds the resource to the command. Returns the list for the
+  /// resource's changes, or null if the resource is rejected.
   std::vector<controller::ConfigChange>* add(const Access& access, std::int8_t type,
                                              const std::string& name) {
-    if (!begin_answer(access, type, name)) return nullptr;
+    if (!append_result(access, type, name)) return nullptr;
     auto& answer = response.responses.back();
     if (type != kTopicResource && type != kBrokerResource && type != kGroupResource) {
       answer.error_code = kafka::KafkaError::kInvalidRequest;
@@ -51,7 +53,7 @@ class PendingAlterConfigs final : public ControllerRequest {
     return &resource.changes;
   }
 
-  /// Takes back what add() began for the last resource.
+  /// Rejects the resource of the last add(), and removes it from the command.
   void refuse_last(std::string why) {
     response.responses.back().error_code = kafka::KafkaError::kInvalidRequest;
     response.responses.back().error_message = std::move(why);
@@ -59,7 +61,7 @@ class PendingAlterConfigs final : public ControllerRequest {
     places_.pop_back();
   }
 
-  /// A resource that is named twice is altered by none of both.
+  /// Rejects every occurrence of a resource that the request names more than once.
   void refuse_repeated() {
     std::map<std::pair<std::int8_t, std::string>, int> times;
     for (const auto& answer : response.responses)
@@ -91,7 +93,7 @@ class PendingAlterConfigs final : public ControllerRequest {
   }
 
  private:
-  std::vector<std::size_t> places_;  // in the response, by item of the command
+  std::vector<std::size_t> places_;  // for each item of the command, its index in the response
 };
 
 template <class Response>

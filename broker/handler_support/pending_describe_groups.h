@@ -12,16 +12,16 @@
 
 namespace millrace::broker {
 
-/// DescribeGroups or ConsumerGroupDescribe, while the coordinators of its groups answer.
+/// A DescribeGroups or ConsumerGroupDescribe request that waits for the groups' coordinators.
 template <class Response>
 class PendingDescribeGroups final : public PendingRequestFor<GroupCoordinatorResponse> {
  public:
   using Row = typename Response::DescribedGroup;
-  /// Takes out of a coordinator's answer what the client may not see.
-  using Censor = void (*)(const Access& access, Row& row);
+  /// Removes from a coordinator's response what the client is not authorized to see.
+  using RedactFunction = void (*)(const Access& access, Row& row);
 
-  PendingDescribeGroups(Call call, Censor censor)
-      : PendingRequestFor(std::move(call)), censor_(censor) {}
+  PendingDescribeGroups(Call call, RedactFunction redact)
+      : PendingRequestFor(std::move(call)), redact_(redact) {}
 
   Response response;
   std::size_t outstanding = 0;
@@ -30,7 +30,7 @@ class PendingDescribeGroups final : public PendingRequestFor<GroupCoordinatorRes
     Row& row = response.groups[answer.slot];
     const std::int32_t operations = row.authorized_operations;
     row = std::get<Row>(std::move(answer.response));
-    if (censor_ != nullptr) censor_(context.access(call_), row);
+    if (redact_ != nullptr) redact_(context.access(call_), row);
     row.authorized_operations = operations;
     if (--outstanding > 0) return false;
     context.reply(call_, response);
@@ -38,16 +38,16 @@ class PendingDescribeGroups final : public PendingRequestFor<GroupCoordinatorRes
   }
 
  private:
-  const Censor censor_;
+  const RedactFunction redact_;
 };
 
-/// `Question` is what each group's coordinator is asked.
-template <class Response, class Question>
+/// `DescribeRequest` is the type of the request to each group's coordinator.
+template <class Response, class DescribeRequest>
 void describe_groups(HandlerContext& context, const Call& call,
                      const std::vector<std::string>& group_ids, bool with_operations,
-                     typename PendingDescribeGroups<Response>::Censor censor = nullptr) {
+                     typename PendingDescribeGroups<Response>::RedactFunction redact = nullptr) {
   const Token token = context.pending().next_token();
-  auto describing = std::make_unique<PendingDescribeGroups<Response>>(call, censor);
+  auto describing = std::make_unique<PendingDescribeGroups<Response>>(call, redact);
   describing->response.groups.resize(group_ids.size());
   RepeatLimit<std::string_view> repeats;
   for (std::size_t slot = 0; slot < group_ids.size(); ++slot) {
@@ -55,13 +55,14 @@ void describe_groups(HandlerContext& context, const Call& call,
     row.group_id = group_ids[slot];
     if (with_operations)
       row.authorized_operations = context.access(call).group_operations(row.group_id);
-    const GroupPlace place = find_group(context, call, Operation::kDescribe, row.group_id);
+    const GroupCoordinatorLookup place =
+        find_group_coordinator(context, call, Operation::kDescribe, row.group_id);
     row.error_code = place.error;
     if (place.error == kafka::KafkaError::kNone && !repeats.admits(group_ids[slot]))
       row.error_code = kafka::KafkaError::kInvalidRequest;
     if (row.error_code != kafka::KafkaError::kNone) continue;
     send_to_group_coordinator(context, call, token, static_cast<std::uint32_t>(slot), place.id,
-                              Question{row.group_id});
+                              DescribeRequest{row.group_id});
     ++describing->outstanding;
   }
   if (describing->outstanding == 0) return context.reply(call, describing->response);

@@ -10,19 +10,19 @@
 
 namespace millrace::broker {
 
-/// OffsetCommit or TxnOffsetCommit, while the group's coordinator stores the offsets.
+/// An OffsetCommit or TxnOffsetCommit request that waits for the coordinator to store the offsets.
 template <class Response>
 class PendingOffsetCommit final : public PendingRequestFor<GroupCoordinatorResponse> {
  public:
-  /// What a version of the request knows an error as.
-  using NameError = kafka::KafkaError (*)(kafka::KafkaError error, std::int16_t version);
+  /// Maps an error to the one that this version of the request expects.
+  using ErrorMapper = kafka::KafkaError (*)(kafka::KafkaError error, std::int16_t version);
 
-  explicit PendingOffsetCommit(Call call, NameError name_error = nullptr)
-      : PendingRequestFor(std::move(call)), name_error_(name_error) {}
+  explicit PendingOffsetCommit(Call call, ErrorMapper map_error = nullptr)
+      : PendingRequestFor(std::move(call)), map_error_(map_error) {}
 
   Response response;
 
-  /// The coordinator is asked for the partition that was added to the response last.
+  /// Expects a result from the coordinator for the partition that was appended to `response` last.
   void expect_last() {
     places_.emplace_back(response.topics.size() - 1, response.topics.back().partitions.size() - 1);
   }
@@ -35,18 +35,19 @@ class PendingOffsetCommit final : public PendingRequestFor<GroupCoordinatorRespo
   void finish(HandlerContext& context, const std::vector<kafka::KafkaError>& errors) {
     for (std::size_t i = 0; i < places_.size(); ++i) {
       response.topics[places_[i].first].partitions[places_[i].second].error_code =
-          name_error_ == nullptr ? errors[i] : name_error_(errors[i], call_.version);
+          map_error_ == nullptr ? errors[i] : map_error_(errors[i], call_.version);
     }
     context.reply(call_, response);
   }
 
  private:
-  const NameError name_error_;
+  const ErrorMapper map_error_;
   std::vector<std::pair<std::size_t, std::size_t>> places_;  // topic and partition in the response
 };
 
 template <class Response>
-void commit_offsets(HandlerContext& context, const GroupPlace& place, CommitOffsets commit,
+void commit_offsets(HandlerContext& context, const GroupCoordinatorLookup& place,
+                    CommitOffsets commit,
                     std::unique_ptr<PendingOffsetCommit<Response>> committing) {
   if (place.error != kafka::KafkaError::kNone || commit.offsets.empty())
     return committing->finish(context, std::vector(commit.offsets.size(), place.error));

@@ -32,7 +32,7 @@ bool check_names_voter(HandlerContext& context, const Call& call, NodeId id,
   if (directory.is_zero()) {
     refuse<Response>(context, call, kafka::KafkaError::kInvalidVoterKey,
                      fmt::format("node {} is named without the id of its directory; "
-                                 "DescribeQuorum version 2 tells it",
+                                 "DescribeQuorum version 2 returns it",
                                  id.value()));
     return false;
   }

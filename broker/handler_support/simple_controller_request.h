@@ -6,7 +6,7 @@
 
 #include "broker/requests/controller_request.h"
 
-/// For requests whose whole answer is one error code and a sentence.
+/// Replies with an error, for APIs whose response is only an error code and a message.
 namespace millrace::broker {
 
 template <class Response>
@@ -18,12 +18,13 @@ void refuse(HandlerContext& context, const Call& call, kafka::KafkaError error,
   context.reply(call, response);
 }
 
-/// Whether a request that may name its cluster means this one.
+/// Whether the request's optional cluster id is absent or that of this cluster.
 inline bool is_this_cluster(HandlerContext& context, const std::optional<std::string>& cluster_id) {
   return !cluster_id || *cluster_id == context.metadata().image().full_cluster_id().to_string();
 }
 
-/// Refuses a request whose sender may not alter the cluster, or that means another cluster.
+/// Replies with an error and returns false if the client may not alter the cluster, or if the
+/// request names another cluster.
 template <class Response>
 bool check_alters_this_cluster(HandlerContext& context, const Call& call,
                                const std::optional<std::string>& cluster_id = std::nullopt) {
@@ -42,19 +43,19 @@ bool check_alters_this_cluster(HandlerContext& context, const Call& call,
   return true;
 }
 
-/// A command that is done or refused as a whole. `name_error` is to_kafka, or what an API that has
-/// errors of its own makes of ours.
+/// A request whose command succeeds or fails as a whole. `map_error` is to_kafka, or the mapping of
+/// an API that has error codes of its own.
 template <class Response>
 class SimpleControllerRequest final : public ControllerRequest {
  public:
-  using NameError = kafka::KafkaError (*)(ErrorCode);
+  using ErrorMapper = kafka::KafkaError (*)(ErrorCode);
 
-  explicit SimpleControllerRequest(Call call, NameError name_error = to_kafka)
-      : ControllerRequest(std::move(call)), name_error_(name_error) {}
+  explicit SimpleControllerRequest(Call call, ErrorMapper map_error = to_kafka)
+      : ControllerRequest(std::move(call)), map_error_(map_error) {}
 
   void finish(HandlerContext& context, const controller::CommandResult& result) override {
     if (result.error) {
-      refuse<Response>(context, call_, name_error_(result.error->code), result.error->message);
+      refuse<Response>(context, call_, map_error_(result.error->code), result.error->message);
       return;
     }
     Response response;
@@ -63,7 +64,7 @@ class SimpleControllerRequest final : public ControllerRequest {
   }
 
  private:
-  const NameError name_error_;
+  const ErrorMapper map_error_;
 };
 
 }  // namespace millrace::broker

@@ -9,14 +9,15 @@ namespace {
 
 using kafka::KafkaError;
 
-/// Null where the request cannot need one.
+/// Returns the request's field for a new producer id, or null if the request cannot need one.
 ProducerId* unused_id_in(TransactionRequest& request) {
   if (auto* const init = std::get_if<InitProducer>(&request)) return &init->unused_id;
   auto* const end = std::get_if<EndTransaction>(&request);
   return end != nullptr && end->producer.epoch >= kProducerEpochMax ? &end->unused_id : nullptr;
 }
 
-/// Whether only the order of connections tells a late copy of it from the next transaction's.
+/// Whether consecutive transactions send this request with the same producer epoch. Only the order
+/// of connections then distinguishes a delayed copy from the next transaction's request.
 bool shares_epoch(const TransactionRequest& request) {
   const auto* const end = std::get_if<EndTransaction>(&request);
   return end != nullptr ? !end->raises_epoch : std::holds_alternative<AddPartitions>(request);
@@ -25,17 +26,18 @@ bool shares_epoch(const TransactionRequest& request) {
 class PendingTransactionRequest final : public PendingRequest {
  public:
   PendingTransactionRequest(Call call, TransactionCoordinatorRequest ask, RespondToProducer respond)
-      : PendingRequest(std::move(call)), ask_(std::move(ask)), respond_(std::move(respond)) {}
+      : PendingRequest(std::move(call)), request_(std::move(ask)), respond_(std::move(respond)) {}
 
-  /// False while the shard has no producer id for it.
-  bool try_ask(HandlerContext& context) {
-    if (ProducerId* const unused = unused_id_in(ask_.request)) {
+  /// Sends the request to the coordinator. Returns false if the request needs a new producer id and
+  /// the shard has none.
+  bool try_send(HandlerContext& context) {
+    if (ProducerId* const unused = unused_id_in(request_.request)) {
       const auto taken = context.producer_ids().take();
       if (!taken) return false;
       *unused = *taken;
     }
-    const ShardIndex owner = context.owner_of(ask_.id);
-    context.send_to_shard(owner, std::move(ask_));
+    const ShardIndex owner = context.owner_of(request_.id);
+    context.send_to_shard(owner, std::move(request_));
     return true;
   }
 
@@ -46,14 +48,14 @@ class PendingTransactionRequest final : public PendingRequest {
   }
 
   bool on_response(HandlerContext& context, CommandDone& done) {
-    if (!done.result->error && try_ask(context)) return false;
+    if (!done.result->error && try_send(context)) return false;
     respond_(context, call_, {KafkaError::kCoordinatorNotAvailable});
     return true;
   }
 
   bool on_response(HandlerContext& context, TransactionCoordinatorResponse& answer) {
     if (answer.outcome.is_late) {
-      context.close(call_, "its producer has continued the transaction on a newer connection");
+      context.close(call_, "the producer has continued the transaction on a newer connection");
     } else {
       respond_(context, call_, answer.outcome);
     }
@@ -61,7 +63,7 @@ class PendingTransactionRequest final : public PendingRequest {
   }
 
  private:
-  TransactionCoordinatorRequest ask_;
+  TransactionCoordinatorRequest request_;
   RespondToProducer respond_;
 };
 
@@ -71,8 +73,8 @@ bool has_transactions(const MetadataView& metadata) {
   return metadata.image().version_level() >= controller::kTransactionsVersion;
 }
 
-TransactionPlace find_transaction(const MetadataView& metadata,
-                                  const std::string& transactional_id) {
+TransactionCoordinatorLookup find_transaction_coordinator(const MetadataView& metadata,
+                                                          const std::string& transactional_id) {
   if (transactional_id.empty() || transactional_id.size() > kTransactionalIdBytesMax)
     return {KafkaError::kInvalidRequest, {}};
   if (!has_transactions(metadata)) return {KafkaError::kUnsupportedVersion, {}};
@@ -88,7 +90,8 @@ TransactionPlace find_transaction(const MetadataView& metadata,
 void send_to_transaction_coordinator(HandlerContext& context, Call call,
                                      std::string transactional_id, TransactionRequest request,
                                      RespondToProducer respond) {
-  const TransactionPlace place = find_transaction(context.metadata(), transactional_id);
+  const TransactionCoordinatorLookup place =
+      find_transaction_coordinator(context.metadata(), transactional_id);
   if (place.error != KafkaError::kNone) return respond(context, call, {place.error});
   const Token token = context.pending().next_token();
   const auto connection = shares_epoch(request) ? std::optional(call.id.connection) : std::nullopt;
@@ -97,12 +100,12 @@ void send_to_transaction_coordinator(HandlerContext& context, Call call,
       TransactionCoordinatorRequest{context.reply_address(token), place.id,
                                     std::move(transactional_id), std::move(request), connection},
       std::move(respond));
-  const bool is_asked = running->try_ask(context);
+  const bool is_sent = running->try_send(context);
   context.pending().add(token, std::move(running));
-  if (!is_asked) context.producer_ids().await(token);
+  if (!is_sent) context.producer_ids().await(token);
 }
 
-KafkaError fenced_as_known(KafkaError error, const Call& call, std::int16_t first_with_fenced) {
+KafkaError map_fenced_error(KafkaError error, const Call& call, std::int16_t first_with_fenced) {
   const bool is_unknown = error == KafkaError::kProducerFenced && call.version < first_with_fenced;
   return is_unknown ? KafkaError::kInvalidProducerEpoch : error;
 }

@@ -9,21 +9,21 @@
 #include "broker/requests/handler_context.h"
 #include "broker/transactions/messages.h"
 
-/// For requests about one transactional id: the shard that coordinates it answers.
+/// Forwards requests about one transactional id to the shard that coordinates the id.
 namespace millrace::broker {
 
-/// Whether the cluster's millrace.version has transactions.
+/// Whether the cluster's millrace.version supports transactions.
 bool has_transactions(const MetadataView& metadata);
 
-/// Where a transactional id lives.
-struct TransactionPlace {
+/// The partition and the coordinator of a transactional id, or else the error for the client.
+struct TransactionCoordinatorLookup {
   kafka::KafkaError error = kafka::KafkaError::kNone;
   TopicPartitionId id;  // of __transaction_state
   NodeId leader = kNoNode;
 };
-/// On any node. Asks the authorizer nothing.
-TransactionPlace find_transaction(const MetadataView& metadata,
-                                  const std::string& transactional_id);
+/// The coordinator may be on any node. Does not check authorization.
+TransactionCoordinatorLookup find_transaction_coordinator(const MetadataView& metadata,
+                                                          const std::string& transactional_id);
 
 using RespondToProducer =
     absl::AnyInvocable<void(HandlerContext&, const Call&, const TransactionOutcome&)>;
@@ -33,8 +33,8 @@ void send_to_transaction_coordinator(HandlerContext& context, Call call,
                                      std::string transactional_id, TransactionRequest request,
                                      RespondToProducer respond);
 
-/// Versions below `first_with_fenced` know PRODUCER_FENCED as INVALID_PRODUCER_EPOCH.
-kafka::KafkaError fenced_as_known(kafka::KafkaError error, const Call& call,
-                                  std::int16_t first_with_fenced);
+/// Maps PRODUCER_FENCED to INVALID_PRODUCER_EPOCH for request versions below `first_with_fenced`.
+kafka::KafkaError map_fenced_error(kafka::KafkaError error, const Call& call,
+                                   std::int16_t first_with_fenced);
 
 }  // namespace millrace::broker

@@ -200,7 +200,7 @@ class Gate {
                           fmt::format("there is no topic '{}'", name));
     if (is_internal_topic(name))
       return refuse_batch(KafkaError::kInvalidTopicException,
-                          fmt::format("{} is written by the cluster alone", name));
+                          fmt::format("{} is an internal topic; clients cannot write to it", name));
     return topic;
   }
 
@@ -219,8 +219,8 @@ class Gate {
     const TopicTraits& traits = context_.metadata().traits(topic);
     kafka::ValidateOptions options = traits.validate;
     options.produce_version = call_.version;
-    const bool fits_loop = packed_bytes_ + records.size() <= kPackedBytesOnLoopMax;
-    options.unpack_now_bytes_max = fits_loop ? records.size() * kUnpackRatioOnLoopMax : 0;
+    const bool fits_loop = packed_bytes_ + records.size() <= kCompressedBytesOnLoopMax;
+    options.unpack_now_bytes_max = fits_loop ? records.size() * kExpansionRatioOnLoopMax : 0;
     auto batch = kafka::validate_for_append(std::move(records), context_.now().wall, options);
     if (!batch || batch->header.compression_id() != 0) packed_bytes_ += part.bytes;
     if (!batch) {
@@ -253,8 +253,8 @@ class Gate {
       return refuse_batch(KafkaError::kTransactionalIdAuthorizationFailed,
                           "a transactional batch needs its transactional id in the request");
     }
-    const TransactionPlace place =
-        find_transaction(context_.metadata(), *request_.transactional_id);
+    const TransactionCoordinatorLookup place =
+        find_transaction_coordinator(context_.metadata(), *request_.transactional_id);
     if (place.error == KafkaError::kCoordinatorNotAvailable)
       return refuse_batch(KafkaError::kNotEnoughReplicas,
                           "the transaction has no coordinator now; nothing was stored");

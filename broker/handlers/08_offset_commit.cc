@@ -17,13 +17,13 @@ using kafka::OffsetCommitResponse;
 
 constexpr std::int16_t kCommitsByTopicId = 10;
 
-/// That versions 2 to 4 may ask for.
+/// Returns the retention time that versions 2 to 4 may request.
 std::optional<std::chrono::milliseconds> retention_of(const OffsetCommitRequest& request) {
   if (request.retention_time_ms < 0) return std::nullopt;
   return std::min(std::chrono::milliseconds(request.retention_time_ms), kGroupTimeMax);
 }
 
-/// The topic's name, or why its offsets are not taken.
+/// Sets `name` to the topic's name. Returns the error if its offsets cannot be committed.
 KafkaError resolve(HandlerContext& context, const Call& call,
                    const OffsetCommitRequest::OffsetCommitRequestTopic& asked, std::string& name) {
   const controller::MetadataImage& image = context.metadata().image();
@@ -42,7 +42,8 @@ KafkaError resolve(HandlerContext& context, const Call& call,
 }  // namespace
 
 void start_offset_commit(HandlerContext& context, Call call, OffsetCommitRequest request) {
-  const GroupPlace place = find_group(context, call, Operation::kRead, request.group_id);
+  const GroupCoordinatorLookup place =
+      find_group_coordinator(context, call, Operation::kRead, request.group_id);
   const bool is_denied = place.error == KafkaError::kGroupAuthorizationFailed;
   CommitOffsets commit{request.group_id,
                        request.generation_id_or_member_epoch,

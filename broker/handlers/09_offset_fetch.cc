@@ -5,7 +5,8 @@
 #include "broker/handler_support/group_forwarding.h"
 #include "broker/handler_support/repeat_limit.h"
 
-/// OffsetFetch: of one group, or of several from version 8 on, which other shards may coordinate.
+/// OffsetFetch names one group, or from version 8 on several, which different shards may
+/// coordinate.
 namespace millrace::broker {
 
 namespace {
@@ -21,7 +22,7 @@ constexpr std::int16_t kOffsetsByTopicId = 10;
 using GroupPart = OffsetFetchRequest::OffsetFetchRequestGroup;
 using GroupRow = OffsetFetchResponse::OffsetFetchResponseGroup;
 
-/// One group's part, whatever the version.
+/// Returns the request's groups in the form of version 8, whatever its version.
 std::vector<GroupPart> groups_of(OffsetFetchRequest request, std::int16_t version) {
   if (version >= kFirstWithManyGroups) return std::move(request.groups);
   GroupPart group;
@@ -51,7 +52,7 @@ class PendingOffsetFetch final : public PendingRequestFor<GroupCoordinatorRespon
 
   std::vector<GroupRow> rows;
   std::size_t outstanding = 0;
-  /// Of a version whose answers have errors of partitions alone.
+  /// The requested groups; kept only for versions whose response has no top-level error.
   std::vector<GroupPart> asked;
 
   bool on_response(HandlerContext& context, GroupCoordinatorResponse& answer) override {
@@ -123,9 +124,10 @@ class PendingOffsetFetch final : public PendingRequestFor<GroupCoordinatorRespon
   }
 };
 
-/// The partitions asked for, by name; those of unknown and denied topics are answered here.
-FetchOffsets asked_of(HandlerContext& context, const Call& call, const GroupPart& group,
-                      GroupRow& row) {
+/// Returns the request to the coordinator, with topics by name. Errors for unknown and unauthorized
+/// topics go into `row` instead.
+FetchOffsets make_fetch_offsets(HandlerContext& context, const Call& call, const GroupPart& group,
+                                GroupRow& row) {
   RepeatLimit<std::pair<std::string, PartitionIndex>> repeats;
   FetchOffsets fetch{group.group_id, std::nullopt};
   fetch.member_id = group.member_id.value_or("");
@@ -178,12 +180,13 @@ void start_offset_fetch(HandlerContext& context, Call call, OffsetFetchRequest r
   for (std::size_t slot = 0; slot < groups.size(); ++slot) {
     GroupRow& row = fetching->rows[slot];
     row.group_id = groups[slot].group_id;
-    const GroupPlace place = find_group(context, call, Operation::kDescribe, row.group_id);
+    const GroupCoordinatorLookup place =
+        find_group_coordinator(context, call, Operation::kDescribe, row.group_id);
     row.error_code = place.error;
     if (place.error == KafkaError::kNone && !repeats.admits(groups[slot].group_id))
       row.error_code = KafkaError::kInvalidRequest;
     if (row.error_code != KafkaError::kNone) continue;
-    FetchOffsets fetch = asked_of(context, call, groups[slot], row);
+    FetchOffsets fetch = make_fetch_offsets(context, call, groups[slot], row);
     fetch.requires_stable = requires_stable;
     send_to_group_coordinator(context, call, token, static_cast<std::uint32_t>(slot), place.id,
                               std::move(fetch));

@@ -57,10 +57,10 @@ Coordinator find_leader_of(HandlerContext& context, const Call& call, const Coor
   const MetadataView& metadata = context.metadata();
   const auto* const topic = kind.in(metadata);
   if (topic == nullptr) {
-    return refused(
-        KafkaError::kCoordinatorNotAvailable,
-        fmt::format("the topic of {} {}{}", kind.holds,
-                    why_no_topic.empty() ? "is being made" : "cannot be made: ", why_no_topic));
+    return refused(KafkaError::kCoordinatorNotAvailable,
+                   fmt::format("the {} topic {}{}", kind.holds,
+                               why_no_topic.empty() ? "is being created" : "cannot be created: ",
+                               why_no_topic));
   }
   const std::size_t index = kind.index_of(*topic, key);
   const NodeId leader = topic->partitions[index].leader;
@@ -101,7 +101,7 @@ Coordinator find(HandlerContext& context, const Call& call, std::int8_t key_type
       if (!access.cluster(Operation::kClusterAction))
         return refused(KafkaError::kClusterAuthorizationFailed, "not allowed to act as a broker");
       return refused(KafkaError::kInvalidRequest,
-                     "share groups are not there yet in this version of Millrace");
+                     "share groups are not supported yet in this version of Millrace");
     default:
       if (!access.cluster(Operation::kDescribe)) {
         return refused(KafkaError::kClusterAuthorizationFailed,

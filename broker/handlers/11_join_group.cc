@@ -9,8 +9,8 @@ namespace millrace::broker {
 
 namespace {
 
-/// Other members are told all of it, and some clients end at what is no UTF-8.
-bool is_readable(const kafka::JoinGroupRequest& request) {
+/// Other members receive these strings, and some clients fail on invalid UTF-8.
+bool join_has_utf8_strings(const kafka::JoinGroupRequest& request) {
   return is_utf8(request.member_id) && is_utf8(request.group_instance_id.value_or("")) &&
          is_utf8(request.protocol_type) &&
          std::all_of(request.protocols.begin(), request.protocols.end(),
@@ -27,9 +27,9 @@ bool fits_a_group(const kafka::JoinGroupRequest& request) {
 }  // namespace
 
 void start_join_group(HandlerContext& context, Call call, kafka::JoinGroupRequest request) {
-  if (!is_readable(request) || !fits_a_group(request)) {
+  if (!join_has_utf8_strings(request) || !fits_a_group(request)) {
     const auto refused =
-        refusal(GroupRequest(std::move(request)), kafka::KafkaError::kInvalidRequest);
+        error_response(GroupRequest(std::move(request)), kafka::KafkaError::kInvalidRequest);
     return context.reply(call, std::get<kafka::JoinGroupResponse>(refused));
   }
   forward_to_group_coordinator<kafka::JoinGroupResponse>(context, std::move(call),

@@ -40,7 +40,7 @@ class PendingListGroups final : public PendingRequestFor<ShardGroupsResponse> {
 
  private:
   std::size_t outstanding_;
-  std::set<std::string> types_;  // all without any
+  std::set<std::string> types_;  // empty: all types
   kafka::ListGroupsResponse response_;
 };
 

@@ -13,30 +13,31 @@ std::vector<std::string> names_of(const SaslListener& listener) {
   return names;
 }
 
-/// The mechanism is the client's text: it is told in the reason, and not counted by.
+/// The client chooses the mechanism's name, so the name appears only in the logged reason, and the
+/// failure is counted under "other".
 void refuse_mechanism(HandlerContext& context, const Call& call, const std::string& mechanism,
                       const kafka::SaslHandshakeResponse& response) {
   constexpr std::size_t kNameBytesMax = 64;
   auto answer = kafka::encode_response(call.correlation_id, call.version, response);
-  refuse_login(context, call, "other",
-               {"", fmt::format("the client asks for {}, the listener has {}",
-                                as_utf8(mechanism.substr(0, kNameBytesMax)),
-                                fmt::join(response.mechanisms, ", "))},
-               answer ? std::move(*answer) : BytesChain());
+  fail_authentication(context, call, "other",
+                      {"", fmt::format("the client asks for {}, the listener has {}",
+                                       as_utf8(mechanism.substr(0, kNameBytesMax)),
+                                       fmt::join(response.mechanisms, ", "))},
+                      answer ? std::move(*answer) : BytesChain());
 }
 
 }  // namespace
 
-/// A listener without SASL gives its error to a client that is set up for it: that ends the client
-/// with a sentence; a closed connection would look like a network that fails.
+/// On a listener without SASL the client gets an error, so that it fails with a clear message. A
+/// closed connection would look like a network failure.
 void start_sasl_handshake(HandlerContext& context, Call call, kafka::SaslHandshakeRequest request) {
   kafka::SaslHandshakeResponse response;
   SaslSession* const login = context.clients().sasl(call);
   if (login == nullptr) {
     response.error_code = kafka::KafkaError::kIllegalSaslState;
-    auto report = make_login_report(call, "other", "");
+    auto report = make_authentication_report(call, "other", "");
     report.refusal = "the client is set up for SASL, and this listener has none";
-    context.clients().report_login(std::move(report));
+    context.clients().report_authentication(std::move(report));
     context.reply(call, response);
     return;
   }
@@ -47,7 +48,7 @@ void start_sasl_handshake(HandlerContext& context, Call call, kafka::SaslHandsha
     response.mechanisms = names_of(login->listener());
   if (answer.error == kafka::KafkaError::kUnsupportedSaslMechanism) {
     refuse_mechanism(context, call, request.mechanism, response);
-  } else if (answer.ends_connection) {
+  } else if (answer.closes_connection) {
     context.reply_last(call, response);
   } else {
     context.reply(call, response);

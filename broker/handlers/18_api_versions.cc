@@ -71,8 +71,8 @@ void start_api_versions(HandlerContext& context, Call call, kafka::ApiVersionsRe
                                                       request.client_software_version};
   }
   SaslSession* const login = context.clients().sasl(call);
-  if (login != nullptr && !login->try_tell_versions()) {
-    context.close(call, "a second ApiVersions before the login");
+  if (login != nullptr && !login->admit_api_versions()) {
+    context.close(call, "a second ApiVersions before authentication");
     return;
   }
   kafka::ApiVersionsResponse response =

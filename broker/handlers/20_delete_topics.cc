@@ -76,7 +76,7 @@ bool check(HandlerContext& context, const Access& access, const controller::Topi
   }
   if (is_internal_topic(name)) {
     refuse(answer, KafkaError::kInvalidTopicException,
-           "the cluster keeps in it what all consumer groups have read; it is not deleted");
+           "an internal topic holds group offsets or transaction state and cannot be deleted");
     return false;
   }
   if (topic == nullptr && name.empty()) {
@@ -137,7 +137,7 @@ void start_delete_topics(HandlerContext& context, Call call, kafka::DeleteTopics
     auto& answer = deleting->response.responses[place];
     if (!check(context, access, asked[place], answer)) continue;
     if (!times.is_once(asked[place])) {
-      refuse(answer, KafkaError::kInvalidRequest, "the topic is meant more than once");
+      refuse(answer, KafkaError::kInvalidRequest, "the request names the topic more than once");
       continue;
     }
     deleting->places.push_back(place);

@@ -48,7 +48,7 @@ class PendingProducerId final : public PendingRequestFor<CommandDone> {
 void reply_to_init(HandlerContext& context, const Call& call, const TransactionOutcome& outcome) {
   constexpr std::int16_t kFirstWithFenced = 4;
   InitProducerIdResponse response;
-  response.error_code = fenced_as_known(outcome.error, call, kFirstWithFenced);
+  response.error_code = map_fenced_error(outcome.error, call, kFirstWithFenced);
   response.producer_id = outcome.producer.id;
   response.producer_epoch = outcome.producer.epoch;
   context.reply(call, response);

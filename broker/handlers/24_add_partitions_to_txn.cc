@@ -12,8 +12,8 @@ namespace {
 constexpr std::int16_t kAddPartitionsWithFenced = 2;
 
 /// Gives the error to the partitions that have none of their own.
-void reply_to_adding(HandlerContext& context, const Call& call,
-                     kafka::AddPartitionsToTxnResponse& response, KafkaError error) {
+void reply_to_add_partitions(HandlerContext& context, const Call& call,
+                             kafka::AddPartitionsToTxnResponse& response, KafkaError error) {
   for (auto& topic : response.results_by_topic_v3_and_below) {
     for (auto& partition : topic.results_by_partition) {
       if (partition.partition_error_code == KafkaError::kNone)
@@ -49,13 +49,13 @@ void start_add_partitions_to_txn(HandlerContext& context, Call call,
       add.partitions[found.id] = topic.name;
     }
   }
-  if (error != KafkaError::kNone) return reply_to_adding(context, call, response, error);
+  if (error != KafkaError::kNone) return reply_to_add_partitions(context, call, response, error);
   send_to_transaction_coordinator(
       context, std::move(call), std::move(request.v3_and_below_transactional_id), std::move(add),
       [response = std::move(response)](HandlerContext& to, const Call& asked,
                                        const TransactionOutcome& outcome) mutable {
-        reply_to_adding(to, asked, response,
-                        fenced_as_known(outcome.error, asked, kAddPartitionsWithFenced));
+        reply_to_add_partitions(to, asked, response,
+                                map_fenced_error(outcome.error, asked, kAddPartitionsWithFenced));
       });
 }
 

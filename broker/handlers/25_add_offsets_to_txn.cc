@@ -16,12 +16,12 @@ constexpr std::int16_t kAddOffsetsWithFenced = 2;
 void reply_to_add_offsets(HandlerContext& context, const Call& call,
                           const TransactionOutcome& outcome) {
   kafka::AddOffsetsToTxnResponse response;
-  response.error_code = fenced_as_known(outcome.error, call, kAddOffsetsWithFenced);
+  response.error_code = map_fenced_error(outcome.error, call, kAddOffsetsWithFenced);
   context.reply(call, response);
 }
 
-/// A producer may commit offsets before any consumer has looked for a coordinator. It asks again
-/// when the topic is there.
+/// Creates the offsets topic, since a producer may commit offsets before any consumer has sent
+/// FindCoordinator. The producer gets a retriable error, and its retry finds the topic.
 class PendingOffsetsTopicCreation final : public ControllerRequest {
  public:
   using ControllerRequest::ControllerRequest;

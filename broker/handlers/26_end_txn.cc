@@ -13,7 +13,7 @@ constexpr std::int16_t kEndTxnWithNewEpoch = 5;
 
 void reply_to_end(HandlerContext& context, const Call& call, const TransactionOutcome& outcome) {
   kafka::EndTxnResponse response;
-  response.error_code = fenced_as_known(outcome.error, call, kEndTxnWithFenced);
+  response.error_code = map_fenced_error(outcome.error, call, kEndTxnWithFenced);
   response.producer_id = outcome.producer.id;
   response.producer_epoch = outcome.producer.epoch;
   context.reply(call, response);

@@ -5,7 +5,7 @@
 
 namespace millrace::broker {
 
-/// Answered when the decision is stored, before the markers are written.
+/// Responds when the decision to commit or abort is stored, before the markers are written.
 void start_end_txn(HandlerContext& context, Call call, kafka::EndTxnRequest request);
 
 }  // namespace millrace::broker

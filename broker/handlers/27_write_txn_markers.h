@@ -5,7 +5,8 @@
 
 namespace millrace::broker {
 
-/// Aborts only: a commit by hand could not be part of any decision.
+/// Accepts only abort markers: a manual commit marker would have no coordinator's decision behind
+/// it.
 void start_write_txn_markers(HandlerContext& context, Call call,
                              kafka::WriteTxnMarkersRequest request);
 

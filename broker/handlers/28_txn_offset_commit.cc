@@ -15,7 +15,7 @@ constexpr std::int16_t kTxnCommitWithLoading = 2;
 constexpr std::int16_t kTxnCommitWithAbortable = 4;
 constexpr std::int16_t kTxnCommitThatAdds = 5;
 
-KafkaError commit_error_as_known(KafkaError error, std::int16_t version) {
+KafkaError map_txn_commit_error(KafkaError error, std::int16_t version) {
   if (error == KafkaError::kCoordinatorLoadInProgress && version < kTxnCommitWithLoading)
     return KafkaError::kCoordinatorNotAvailable;
   if (error == KafkaError::kInvalidTxnState && version >= kTxnCommitWithAbortable)
@@ -28,13 +28,13 @@ KafkaError commit_error_as_known(KafkaError error, std::int16_t version) {
 void start_txn_offset_commit(HandlerContext& context, Call call,
                              kafka::TxnOffsetCommitRequest request) {
   const Access access = context.access(call);
-  GroupPlace place{KafkaError::kTransactionalIdAuthorizationFailed, {}};
+  GroupCoordinatorLookup place{KafkaError::kTransactionalIdAuthorizationFailed, {}};
   if (access.transactional_id(Operation::kWrite, request.transactional_id))
-    place = find_group(context, call, Operation::kRead, request.group_id);
+    place = find_group_coordinator(context, call, Operation::kRead, request.group_id);
   const bool is_denied = place.error == KafkaError::kTransactionalIdAuthorizationFailed ||
                          place.error == KafkaError::kGroupAuthorizationFailed;
-  const TransactionPlace coordinator =
-      find_transaction(context.metadata(), request.transactional_id);
+  const TransactionCoordinatorLookup coordinator =
+      find_transaction_coordinator(context.metadata(), request.transactional_id);
   if (place.error == KafkaError::kNone) place.error = coordinator.error;
   const bool is_producer =
       request.producer_id >= ProducerId(0) && request.producer_epoch >= ProducerEpoch(0);
@@ -50,7 +50,7 @@ void start_txn_offset_commit(HandlerContext& context, Call call,
                          {request.transactional_id, coordinator.id, coordinator.leader,
                           call.version >= kTxnCommitThatAdds}}};
   auto committing = std::make_unique<PendingOffsetCommit<kafka::TxnOffsetCommitResponse>>(
-      call, commit_error_as_known);
+      call, map_txn_commit_error);
   for (const auto& asked : request.topics) {
     auto& topic = committing->response.topics.emplace_back();
     topic.name = asked.name;

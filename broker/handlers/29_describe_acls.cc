@@ -7,7 +7,7 @@ namespace {
 
 using kafka::DescribeAclsResponse;
 
-/// ACLs come sorted by resource, so those of one pattern are neighbours.
+/// ACLs are sorted by resource, so those of one resource pattern are adjacent.
 void add_described_acl(const controller::Acl& acl, DescribeAclsResponse& response) {
   const auto type = static_cast<std::int8_t>(acl.resource);
   const auto pattern = static_cast<std::int8_t>(acl.pattern);
@@ -29,9 +29,9 @@ void start_describe_acls(HandlerContext& context, Call call, kafka::DescribeAcls
       {request.resource_type_filter, request.resource_name_filter, request.pattern_type_filter,
        request.principal_filter, request.host_filter, request.operation, request.permission_type});
   if (const auto refusal = check_acl_request(context, call, Operation::kDescribe)) {
-    refusal->put_into(response);
+    refusal->write_to(response);
   } else if (!filter) {
-    acl_refusal_of(filter.error()).put_into(response);
+    to_acl_error(filter.error()).write_to(response);
   } else {
     for (const controller::Acl& acl : *context.metadata().image().acls()) {
       if (controller::fits(*filter, acl)) add_described_acl(acl, response);

@@ -5,7 +5,7 @@
 
 namespace millrace::broker {
 
-/// Answered from the shard's image.
+/// Responds from the shard's metadata image.
 void start_describe_acls(HandlerContext& context, Call call, kafka::DescribeAclsRequest request);
 
 }  // namespace millrace::broker

@@ -11,12 +11,12 @@ class PendingCreateAcls final : public ControllerRequest {
   using ControllerRequest::ControllerRequest;
 
   kafka::CreateAclsResponse response;
-  std::vector<std::size_t> places;  // in the response, by item of the command
+  std::vector<std::size_t> places;  // for each item of the command, its index in the response
 
   void finish(HandlerContext& context, const controller::CommandResult& result) override {
     for (std::size_t item = 0; item < places.size(); ++item) {
       if (const Error* const error = error_of(result, item))
-        acl_refusal_of(*error).put_into(response.results[places[item]]);
+        to_acl_error(*error).write_to(response.results[places[item]]);
     }
     context.reply(call_, response);
   }
@@ -32,14 +32,14 @@ void start_create_acls(HandlerContext& context, Call call, kafka::CreateAclsRequ
     auto& row = creating->response.results.emplace_back();
     row.error_message.reset();
     if (refusal) {
-      refusal->put_into(row);
+      refusal->write_to(row);
     } else if (auto acl = parse_acl(creation)) {
       context.audit().add_access_change(call, Operation::kCreate,
                                         "ACL " + controller::describe(*acl));
       creating->places.push_back(creating->response.results.size() - 1);
       command.acls.push_back(std::move(*acl));
     } else {
-      acl_refusal_of(acl.error()).put_into(row);
+      to_acl_error(acl.error()).write_to(row);
     }
   }
   if (command.acls.empty()) return context.reply(call, creating->response);

@@ -40,13 +40,13 @@ class PendingDeleteAcls final : public ControllerRequest {
   using ControllerRequest::ControllerRequest;
 
   kafka::DeleteAclsResponse response;
-  std::vector<std::size_t> places;  // in the response, by item of the command
+  std::vector<std::size_t> places;  // for each item of the command, its index in the response
 
   void finish(HandlerContext& context, const controller::CommandResult& result) override {
     for (std::size_t item = 0; item < places.size(); ++item) {
       auto& row = response.filter_results[places[item]];
       if (const Error* const error = error_of(result, item)) {
-        acl_refusal_of(*error).put_into(row);
+        to_acl_error(*error).write_to(row);
         continue;
       }
       for (const auto& acl : result.items[item].acls)
@@ -66,13 +66,13 @@ void start_delete_acls(HandlerContext& context, Call call, kafka::DeleteAclsRequ
     auto& row = deleting->response.filter_results.emplace_back();
     row.error_message.reset();
     if (refusal) {
-      refusal->put_into(row);
+      refusal->write_to(row);
     } else if (auto filter = parse_acl_filter(asked)) {
       context.audit().add_access_change(call, Operation::kDelete, describe_filter(*filter));
       deleting->places.push_back(deleting->response.filter_results.size() - 1);
       command.filters.push_back(std::move(*filter));
     } else {
-      acl_refusal_of(filter.error()).put_into(row);
+      to_acl_error(filter.error()).write_to(row);
     }
   }
   if (command.filters.empty()) return context.reply(call, deleting->response);

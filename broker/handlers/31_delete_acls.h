@@ -5,7 +5,7 @@
 
 namespace millrace::broker {
 
-/// Answers each filter with the ACLs that it deleted.
+/// The response lists, for each filter, the ACLs that it has deleted.
 void start_delete_acls(HandlerContext& context, Call call, kafka::DeleteAclsRequest request);
 
 }  // namespace millrace::broker

@@ -17,7 +17,7 @@ void start_alter_configs(HandlerContext& context, Call call, kafka::AlterConfigs
     const bool all_there = std::all_of(resource.configs.begin(), resource.configs.end(),
                                        [](const auto& config) { return config.value; });
     if (!all_there) {
-      altering->refuse_last("a setting without a value; leave it out to have its default");
+      altering->refuse_last("a setting has a null value; omit the setting to use its default");
       continue;
     }
     for (const auto& config : resource.configs) {

@@ -6,8 +6,8 @@ namespace {
 
 using kafka::KafkaError;
 
-KafkaError judge(HandlerContext& context, const std::string& path, const std::string& topic,
-                 PartitionIndex partition) {
+KafkaError check_replica_log_dir(HandlerContext& context, const std::string& path,
+                                 const std::string& topic, PartitionIndex partition) {
   if (path != context.config().log_directory) return KafkaError::kLogDirNotFound;
   const controller::Topic* const known = context.metadata().image().topic(std::string_view(topic));
   const auto index = static_cast<std::size_t>(partition.value());
@@ -30,8 +30,9 @@ void start_alter_replica_log_dirs(HandlerContext& context, Call call,
       for (const PartitionIndex partition : topic.partitions) {
         auto& judged = result.partitions.emplace_back();
         judged.partition_index = partition;
-        judged.error_code = is_allowed ? judge(context, directory.path, topic.name, partition)
-                                       : KafkaError::kClusterAuthorizationFailed;
+        judged.error_code =
+            is_allowed ? check_replica_log_dir(context, directory.path, topic.name, partition)
+                       : KafkaError::kClusterAuthorizationFailed;
       }
     }
   }

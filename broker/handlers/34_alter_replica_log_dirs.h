@@ -5,7 +5,8 @@
 
 namespace millrace::broker {
 
-/// A node has one log directory: a replica that shall be there is there.
+/// A node has one log directory, so nothing moves: naming that directory for a local replica
+/// succeeds.
 void start_alter_replica_log_dirs(HandlerContext& context, Call call,
                                   kafka::AlterReplicaLogDirsRequest request);
 

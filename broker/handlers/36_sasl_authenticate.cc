@@ -14,25 +14,25 @@ BytesChain chain_of(std::string_view text) {
   return BytesChain(SharedBytes::copy_of(as_bytes(text)));
 }
 
-/// One token until its answer is known; kept while a password is checked.
+/// Handles one SASL token. The request is pending only while a password is checked.
 class PendingSaslAuthenticate final : public PendingRequestFor<PasswordChecked> {
  public:
   PendingSaslAuthenticate(Call call, Token token)
       : PendingRequestFor(std::move(call)), token_(token) {}
 
-  /// False: it waits for a password.
-  bool take(HandlerContext& context, LoginStep step) {
+  /// Replies to the client and returns true, or queues a password check and returns false.
+  bool take(HandlerContext& context, SaslStep step) {
     if (auto* const job = std::get_if<PasswordJob>(&step)) {
       job->token = token_;
       context.clients().password_checks().add(std::move(*job));
       return false;
     }
-    if (const auto* const challenge = std::get_if<LoginChallenge>(&step)) {
+    if (const auto* const challenge = std::get_if<SaslChallenge>(&step)) {
       answer(context, challenge->token, Duration(0), std::nullopt);
-    } else if (auto* const done = std::get_if<LoginDone>(&step)) {
+    } else if (auto* const done = std::get_if<SaslSuccess>(&step)) {
       accept(context, std::move(*done));
     } else {
-      refuse(context, std::get<LoginRefusal>(step));
+      refuse(context, std::get<SaslFailure>(step));
     }
     return true;
   }
@@ -46,7 +46,7 @@ class PendingSaslAuthenticate final : public PendingRequestFor<PasswordChecked> 
   }
 
  private:
-  void answer(HandlerContext& context, std::string_view token, Duration login_time,
+  void answer(HandlerContext& context, std::string_view token, Duration session_lifetime,
               std::optional<std::string> principal) {
     Reply reply;
     reply.principal = std::move(principal);
@@ -56,32 +56,34 @@ class PendingSaslAuthenticate final : public PendingRequestFor<PasswordChecked> 
       SaslAuthenticateResponse response;
       response.auth_bytes = SharedBytes::copy_of(as_bytes(token));
       response.session_lifetime_ms =
-          std::chrono::duration_cast<std::chrono::milliseconds>(login_time).count();
+          std::chrono::duration_cast<std::chrono::milliseconds>(session_lifetime).count();
       reply.frame = kafka::encode_response(call_.correlation_id, call_.version, response).value();
     }
     context.send_reply(call_, std::move(reply));
   }
 
-  void accept(HandlerContext& context, LoginDone done) {
+  void accept(HandlerContext& context, SaslSuccess done) {
     SaslSession& login = *context.clients().sasl(call_);
-    context.clients().report_login(make_login_report(call_, login.mechanism(), done.login.user));
+    context.clients().report_authentication(
+        make_authentication_report(call_, login.mechanism(), done.login.user));
     auto principal = "User:" + done.login.user;
-    login.log_in(std::move(done.login), context.now().mono);
-    answer(context, done.token, login.login_time_max().value_or(Duration(0)), std::move(principal));
+    login.complete_authentication(std::move(done.login), context.now().mono);
+    answer(context, done.token, login.session_lifetime_max().value_or(Duration(0)),
+           std::move(principal));
   }
 
-  void refuse(HandlerContext& context, const LoginRefusal& refusal) {
+  void refuse(HandlerContext& context, const SaslFailure& refusal) {
     const auto mechanism = context.clients().sasl(call_)->mechanism();
     BytesChain told;
     if (call_.version != kBareTokens) {
       SaslAuthenticateResponse response;
       response.error_code = KafkaError::kSaslAuthenticationFailed;
-      response.error_message =
-          fmt::format("authentication with {} failed: {}", mechanism,
-                      refusal.is_told ? refusal.reason : "wrong user name or password");
+      response.error_message = fmt::format(
+          "authentication with {} failed: {}", mechanism,
+          refusal.is_visible_to_client ? refusal.reason : "wrong user name or password");
       told = kafka::encode_response(call_.correlation_id, call_.version, response).value();
     }
-    refuse_login(context, call_, mechanism, refusal, std::move(told));
+    fail_authentication(context, call_, mechanism, refusal, std::move(told));
   }
 
   const Token token_;
@@ -113,9 +115,9 @@ void start_sasl_authenticate(HandlerContext& context, Call call,
     SaslAuthenticateResponse response;
     response.error_code = KafkaError::kIllegalSaslState;
     response.error_message = login == nullptr
-                                 ? "this listener does not ask for SASL: set security.protocol "
-                                   "without it in the client"
-                                 : "the client has logged in already";
+                                 ? "this listener does not use SASL: set security.protocol "
+                                   "to SSL or PLAINTEXT in the client"
+                                 : "the client is already authenticated";
     context.reply(call, response);
   }
 }
@@ -123,7 +125,7 @@ void start_sasl_authenticate(HandlerContext& context, Call call,
 void start_raw_sasl_token(HandlerContext& context, Call call, const SharedBytes& token) {
   call.version = kBareTokens;
   SaslSession& login = *context.clients().sasl(call);
-  if (auto reason = login.why_out_of_turn(call.api->key, context.now().mono)) {
+  if (auto reason = login.check_request(call.api->key, context.now().mono)) {
     context.close(call, std::move(*reason));
     return;
   }

@@ -45,7 +45,8 @@ void start_create_partitions(HandlerContext& context, Call call,
     }
     if (is_internal_topic(topic.name)) {
       result.error_code = KafkaError::kInvalidTopicException;
-      result.error_message = topic.name + " keeps its partitions: groups would lose their offsets";
+      result.error_message =
+          topic.name + " cannot get more partitions: groups would lose their offsets";
       continue;
     }
     adding->places.push_back(adding->response.results.size() - 1);

@@ -34,7 +34,8 @@ void start_delete_groups(HandlerContext& context, Call call, kafka::DeleteGroups
   for (const std::string& id : request.groups_names) {
     if (!named.insert(id).second) continue;
     const std::size_t slot = deleting->response.results.size();
-    const GroupPlace place = find_group(context, call, Operation::kDelete, id);
+    const GroupCoordinatorLookup place =
+        find_group_coordinator(context, call, Operation::kDelete, id);
     deleting->response.results.push_back({id, place.error, {}});
     if (place.error != KafkaError::kNone) continue;
     send_to_group_coordinator(context, call, token, static_cast<std::uint32_t>(slot), place.id,

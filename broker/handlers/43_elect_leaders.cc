@@ -22,7 +22,7 @@ class PendingElectLeaders final : public ControllerRequest {
     kafka::ElectLeadersResponse response;
     for (std::size_t item = 0; item < partitions_.size(); ++item) {
       const Error* const error = error_of(result, item);
-      // Who asks for all does not want to hear of those where there is nothing to do.
+      // A request for all partitions omits those that need no election from its response.
       if (is_for_all_ && error != nullptr && error->code == ErrorCode::kElectionNotNeeded) continue;
       const auto& [topic, partition] = partitions_[item];
       auto& topics = response.replica_election_results;
@@ -41,7 +41,7 @@ class PendingElectLeaders final : public ControllerRequest {
   const bool is_for_all_;
 };
 
-/// Those that an election may be for.
+/// Returns the partitions without a leader (unclean election), or without their preferred leader.
 std::vector<controller::PartitionName> candidates(const controller::MetadataImage& image,
                                                   bool is_unclean) {
   std::vector<controller::PartitionName> found;
@@ -56,7 +56,7 @@ std::vector<controller::PartitionName> candidates(const controller::MetadataImag
   return found;
 }
 
-/// Version 0 has an error for each partition only.
+/// Version 0 has no top-level error, only one for each partition.
 kafka::ElectLeadersResponse refuse(const Call& call, const kafka::ElectLeadersRequest& request,
                                    KafkaError error) {
   kafka::ElectLeadersResponse response;

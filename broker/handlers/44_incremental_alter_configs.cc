@@ -33,7 +33,7 @@ Status alter_loggers(const ShardConfig& node, const Request::AlterConfigsResourc
       const auto operation = static_cast<controller::ConfigOperation>(config.config_operation);
       const bool is_set = operation == controller::ConfigOperation::kSet && config.value;
       if (!is_set && operation != controller::ConfigOperation::kDelete)
-        return fail(ErrorCode::kInvalidRequest, "a logger's level can be set and deleted");
+        return fail(ErrorCode::kInvalidRequest, "a logger's level can only be set or deleted");
       RETURN_IF_ERROR(
           node.loggers->set(config.name, is_set ? config.value : std::nullopt, only_check));
     }
@@ -65,7 +65,8 @@ void start_incremental_alter_configs(HandlerContext& context, Call call, Request
   altering->command.validate_only = request.validate_only;
   for (const auto& resource : request.resources) {
     if (resource.resource_type == kBrokerLoggerResource && context.config().loggers != nullptr) {
-      if (!altering->begin_answer(access, resource.resource_type, resource.resource_name)) continue;
+      if (!altering->append_result(access, resource.resource_type, resource.resource_name))
+        continue;
       const auto altered = alter_loggers(context.config(), resource, request.validate_only);
       if (altered) continue;
       altering->response.responses.back().error_code = to_kafka(altered.error().code);
@@ -87,7 +88,7 @@ void start_incremental_alter_configs(HandlerContext& context, Call call, Request
                                      static_cast<std::int8_t>(controller::ConfigOperation::kDelete);
         });
     if (!all_there) {
-      altering->refuse_last("only an operation that deletes comes without a value");
+      altering->refuse_last("only the delete operation may have a null value");
       continue;
     }
     for (const auto& config : resource.configs) {

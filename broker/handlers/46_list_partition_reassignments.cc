@@ -9,11 +9,11 @@ namespace {
 using kafka::KafkaError;
 using kafka::ListPartitionReassignmentsResponse;
 
-/// Adds the partition when it moves. Others are passed over, also those that are not there.
+/// Adds the partition to the response if it exists and is being reassigned.
 void add(const controller::Topic& topic, PartitionIndex index,
          ListPartitionReassignmentsResponse& response) {
   const auto place = static_cast<std::size_t>(index.value());
-  if (place >= topic.partitions.size() || !is_moving(topic.partitions[place])) return;
+  if (place >= topic.partitions.size() || !is_reassigning(topic.partitions[place])) return;
   const controller::Partition& state = topic.partitions[place];
   if (response.topics.empty() || response.topics.back().name != topic.name)
     response.topics.emplace_back().name = topic.name;

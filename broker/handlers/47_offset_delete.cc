@@ -16,7 +16,7 @@ class PendingOffsetDelete final : public PendingRequestFor<GroupCoordinatorRespo
   using PendingRequestFor::PendingRequestFor;
 
   OffsetDeleteResponse response;
-  /// What the coordinator is asked for: topic and partition in the response.
+  /// For each partition sent to the coordinator, its topic and partition index in the response.
   std::vector<std::pair<std::size_t, std::size_t>> places;
 
   bool on_response(HandlerContext& context, GroupCoordinatorResponse& answer) override {
@@ -33,7 +33,8 @@ class PendingOffsetDelete final : public PendingRequestFor<GroupCoordinatorRespo
 }  // namespace
 
 void start_offset_delete(HandlerContext& context, Call call, OffsetDeleteRequest request) {
-  GroupPlace place = find_group(context, call, Operation::kDelete, request.group_id);
+  GroupCoordinatorLookup place =
+      find_group_coordinator(context, call, Operation::kDelete, request.group_id);
   if (place.error == KafkaError::kNone && request.group_id.empty())
     place.error = KafkaError::kInvalidGroupId;
   if (place.error != KafkaError::kNone) {

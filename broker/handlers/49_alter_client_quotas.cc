@@ -10,7 +10,7 @@ void start_alter_client_quotas(HandlerContext& context, Call call,
     auto& result = response.entries.emplace_back();
     result.error_code = is_allowed ? kafka::KafkaError::kInvalidRequest
                                    : kafka::KafkaError::kClusterAuthorizationFailed;
-    result.error_message = is_allowed ? "quotas are not there yet in this version of Millrace"
+    result.error_message = is_allowed ? "quotas are not supported yet in this version of Millrace"
                                       : "not allowed to change quotas";
     for (auto& part : entry.entity)
       result.entity.push_back({std::move(part.entity_type), std::move(part.entity_name), {}});

@@ -5,7 +5,7 @@
 
 namespace millrace::broker {
 
-/// Refused: quotas do not exist yet.
+/// Rejects every entry: quotas are not supported yet.
 void start_alter_client_quotas(HandlerContext& context, Call call,
                                kafka::AlterClientQuotasRequest request);
 

@@ -12,7 +12,8 @@ using kafka::KafkaError;
 using UserRow = DescribeUserScramCredentialsResponse::DescribeUserScramCredentialsResult;
 using CredentialRows = std::vector<DescribeUserScramCredentialsResponse::CredentialInfo>;
 
-/// How often each user is asked for; all that have a credential when none is named.
+/// Returns how often the request names each user; if it names none, every user with a credential
+/// once.
 std::map<std::string, int> asked_users(const kafka::DescribeUserScramCredentialsRequest& request,
                                        const std::map<std::string, CredentialRows>& credentials) {
   std::map<std::string, int> asked;

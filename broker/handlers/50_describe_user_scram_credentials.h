@@ -5,7 +5,7 @@
 
 namespace millrace::broker {
 
-/// Tells of each credential its mechanism and how many iterations it has, and nothing else.
+/// Responds with only the mechanism and the iteration count of each credential.
 void start_describe_user_scram_credentials(HandlerContext& context, Call call,
                                            kafka::DescribeUserScramCredentialsRequest request);
 

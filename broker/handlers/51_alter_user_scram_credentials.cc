@@ -23,8 +23,8 @@ using ScramUpsertion = AlterUserScramCredentialsRequest::ScramCredentialUpsertio
 constexpr std::size_t kUserNameBytesMax = controller::kAclTextBytesMax - 5;
 constexpr std::size_t kSaltBytesMax = 1024;
 
-/// What a user's answer says when nothing is sent to the controller.
-struct UserRefusal {
+/// The error for a user whose change is rejected before it reaches the controller.
+struct UserError {
   KafkaError error;
   std::string why;
 };
@@ -34,7 +34,7 @@ class PendingAlterScramCredentials final : public ControllerRequest {
   using ControllerRequest::ControllerRequest;
 
   AlterUserScramCredentialsResponse response;
-  /// By item of the command: the user's place in the response.
+  /// For each item of the command, the user's index in the response.
   std::vector<std::size_t> places;
 
   void finish(HandlerContext& context, const controller::CommandResult& result) override {
@@ -49,7 +49,7 @@ class PendingAlterScramCredentials final : public ControllerRequest {
   }
 };
 
-/// Every user of the request once, with how many changes it has.
+/// Returns the number of changes for each user in the request.
 std::map<std::string, int> changes_by_user(const AlterUserScramCredentialsRequest& request) {
   std::map<std::string, int> count;
   for (const auto& deletion : request.deletions) ++count[deletion.name];
@@ -57,45 +57,43 @@ std::map<std::string, int> changes_by_user(const AlterUserScramCredentialsReques
   return count;
 }
 
-std::optional<UserRefusal> check_scram_id(const std::string& user, std::int8_t mechanism) {
-  if (user.empty()) return UserRefusal{KafkaError::kUnacceptableCredential, "a user needs a name"};
+std::optional<UserError> check_scram_id(const std::string& user, std::int8_t mechanism) {
+  if (user.empty()) return UserError{KafkaError::kUnacceptableCredential, "a user needs a name"};
   if (user.size() > kUserNameBytesMax || !is_utf8(user) || user.find('\0') != std::string::npos) {
-    return UserRefusal{
+    return UserError{
         KafkaError::kUnacceptableCredential,
         fmt::format("a user's name is UTF-8 text of at most {} bytes", kUserNameBytesMax)};
   }
   if (mechanism != static_cast<std::int8_t>(ScramMechanism::kSha256) &&
       mechanism != static_cast<std::int8_t>(ScramMechanism::kSha512)) {
-    return UserRefusal{KafkaError::kUnsupportedSaslMechanism,
-                       fmt::format("there is no SCRAM mechanism {}; 1 is SCRAM-SHA-256, 2 "
-                                   "SCRAM-SHA-512",
-                                   mechanism)};
+    return UserError{KafkaError::kUnsupportedSaslMechanism,
+                     fmt::format("there is no SCRAM mechanism {}; 1 is SCRAM-SHA-256, 2 "
+                                 "SCRAM-SHA-512",
+                                 mechanism)};
   }
   return std::nullopt;
 }
 
-std::optional<UserRefusal> check_upsertion(const ScramUpsertion& upsertion) {
+std::optional<UserError> check_upsertion(const ScramUpsertion& upsertion) {
   if (auto refusal = check_scram_id(upsertion.name, upsertion.mechanism)) return refusal;
   const auto unacceptable = [](std::string why) {
-    return UserRefusal{KafkaError::kUnacceptableCredential, std::move(why)};
+    return UserError{KafkaError::kUnacceptableCredential, std::move(why)};
   };
   if (upsertion.iterations < controller::kScramIterationsMin ||
       upsertion.iterations > controller::kScramIterationsMax) {
-    return unacceptable(fmt::format("{} iterations; there have to be {} to {}",
+    return unacceptable(fmt::format("{} iterations; the count must be {} to {}",
                                     upsertion.iterations, controller::kScramIterationsMin,
                                     controller::kScramIterationsMax));
   }
   if (upsertion.name == controller::kAnyName)
     return unacceptable("no user can be called '*', which stands for everybody in ACLs");
   if (upsertion.salt.empty() || upsertion.salt.size() > kSaltBytesMax)
-    return unacceptable(fmt::format("a salt has 1 to {} bytes", kSaltBytesMax));
+    return unacceptable(fmt::format("the salt must have 1 to {} bytes", kSaltBytesMax));
   const std::size_t size =
       upsertion.mechanism == static_cast<std::int8_t>(ScramMechanism::kSha256) ? 32 : 64;
   if (upsertion.salted_password.size() != size) {
-    return unacceptable(
-        fmt::format("the salted password has {} bytes; with this mechanism it has "
-                    "{}",
-                    upsertion.salted_password.size(), size));
+    return unacceptable(fmt::format("the salted password has {} bytes; this mechanism requires {}",
+                                    upsertion.salted_password.size(), size));
   }
   return std::nullopt;
 }
@@ -109,7 +107,7 @@ ScramChange change_of(const ScramUpsertion& upsertion) {
                                       upsertion.iterations}};
 }
 
-/// Begins the answers, one a user, and the command with what can be done.
+/// Builds the response, with one result for each user, and the command, with the valid changes.
 class UserChanges {
  public:
   UserChanges(PendingAlterScramCredentials& altering,
@@ -121,18 +119,19 @@ class UserChanges {
       row.user = user;
       row.error_message.reset();
       if (times > changes_of_user_max) {
-        refuse(user, {KafkaError::kDuplicateResource,
-                      "a user is changed once in a request; send one request for each mechanism"});
+        refuse(user,
+               {KafkaError::kDuplicateResource,
+                "a request may change a user only once; send one request for each mechanism"});
       }
     }
   }
 
-  void refuse_all(const UserRefusal& refusal) {
+  void refuse_all(const UserError& refusal) {
     for (const auto& [user, place] : places_) refuse(user, refusal);
   }
-  /// `make` is called for what is not refused.
+  /// Adds the change that `make` returns to the command, unless the change or its user is rejected.
   template <class Make>
-  void add(const std::string& user, const std::optional<UserRefusal>& refusal, const Make& make) {
+  void add(const std::string& user, const std::optional<UserError>& refusal, const Make& make) {
     const std::size_t place = places_.at(user);
     if (altering_.response.results[place].error_code != KafkaError::kNone) return;
     if (refusal) return refuse(user, *refusal);
@@ -143,7 +142,7 @@ class UserChanges {
   controller::AlterScramCredentials command;
 
  private:
-  void refuse(const std::string& user, const UserRefusal& refusal) {
+  void refuse(const std::string& user, const UserError& refusal) {
     auto& row = altering_.response.results[places_.at(user)];
     row.error_code = refusal.error;
     row.error_message = refusal.why;
@@ -153,12 +152,12 @@ class UserChanges {
   std::map<std::string, std::size_t> places_;
 };
 
-/// Why no user can be changed by this client, in this cluster.
-std::optional<UserRefusal> check_users_change(HandlerContext& context, const Call& call) {
+/// Returns an error if the client may not change users, or the cluster does not support them yet.
+std::optional<UserError> check_users_change(HandlerContext& context, const Call& call) {
   if (!context.access(call).cluster(Operation::kAlter))
-    return UserRefusal{KafkaError::kClusterAuthorizationFailed, "not allowed to change users"};
+    return UserError{KafkaError::kClusterAuthorizationFailed, "not allowed to change users"};
   if (auto why = controller::why_no_security(context.metadata().image()))
-    return UserRefusal{KafkaError::kUnsupportedVersion, std::move(*why)};
+    return UserError{KafkaError::kUnsupportedVersion, std::move(*why)};
   return std::nullopt;
 }
 
@@ -167,8 +166,8 @@ std::optional<UserRefusal> check_users_change(HandlerContext& context, const Cal
 void start_alter_user_scram_credentials(HandlerContext& context, Call call,
                                         AlterUserScramCredentialsRequest request) {
   auto altering = std::make_unique<PendingAlterScramCredentials>(call);
-  // Kafka takes one change of a user. Our command changes both mechanisms in one transaction, so
-  // that an old password never stays valid for one of them.
+  // Kafka accepts one change per user. The millrace command changes both mechanisms in one
+  // transaction, so that an old password never stays valid for one of them.
   const bool is_own_command = context.clients().software(call.id.connection).name == kOwnSoftware;
   UserChanges changes(*altering, request, is_own_command ? 2 : 1);
   if (const auto refusal = check_users_change(context, call)) {

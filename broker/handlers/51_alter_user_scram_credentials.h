@@ -5,8 +5,9 @@
 
 namespace millrace::broker {
 
-/// A user has one answer, and so one change in a request, also with two mechanisms. Of the salted
-/// password that a client sends only the keys are kept, which do not let anybody log in.
+/// The response has one result per user, so a request may change a user only once, even for two
+/// mechanisms; only the millrace command may change both. The salted password is not stored, only
+/// the keys derived from it, which do not suffice to authenticate.
 void start_alter_user_scram_credentials(HandlerContext& context, Call call,
                                         kafka::AlterUserScramCredentialsRequest request);
 

@@ -123,7 +123,7 @@ class PendingDescribeQuorum final : public ControllerRequest {
       // Another node's bug must not end this one.
       DescribeQuorumResponse response;
       response.error_code = KafkaError::kUnknownServerError;
-      response.error_message = "the leader's answer does not describe the quorum";
+      response.error_message = "the leader's response does not describe the quorum";
       context.reply(call_, response);
     }
   }

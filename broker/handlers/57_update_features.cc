@@ -23,7 +23,7 @@ class PendingUpdateFeatures final : public ControllerRequest {
 
   void finish(HandlerContext& context, const controller::CommandResult& result) override {
     if (const Error* const error = first_error(result)) {
-      refuse<UpdateFeaturesResponse>(context, call_, name_error(error->code), error->message);
+      refuse<UpdateFeaturesResponse>(context, call_, map_error(error->code), error->message);
       return;
     }
     UpdateFeaturesResponse response;
@@ -39,7 +39,7 @@ class PendingUpdateFeatures final : public ControllerRequest {
   }
 
  private:
-  static KafkaError name_error(ErrorCode code) {
+  static KafkaError map_error(ErrorCode code) {
     switch (code) {
       case ErrorCode::kInvalidArgument:
       case ErrorCode::kInvalidRequest:
@@ -81,8 +81,8 @@ bool check_updates(HandlerContext& context, const Call& call,
     if (type < 1 || type > 3) {
       refuse<UpdateFeaturesResponse>(
           context, call, KafkaError::kInvalidUpdateVersion,
-          fmt::format("feature {}: there is no type of upgrade {}; 1 is an upgrade, 2 a downgrade "
-                      "without loss, 3 one with loss",
+          fmt::format("feature {}: there is no upgrade type {}; 1 is an upgrade, 2 a safe "
+                      "downgrade, 3 an unsafe downgrade",
                       update.feature, type));
       return false;
     }

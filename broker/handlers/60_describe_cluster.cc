@@ -42,7 +42,7 @@ void start_describe_cluster(HandlerContext& context, Call call,
   const Access access = context.access(call);
   if (request.endpoint_type == kControllers) {
     refuse(context, call, KafkaError::kMismatchedEndpointType,
-           "this listener is for clients of brokers; it does not tell controllers");
+           "this is a broker listener; it does not return the endpoints of controllers");
     return;
   }
   if (request.endpoint_type != kBrokers) {

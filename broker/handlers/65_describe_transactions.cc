@@ -59,7 +59,7 @@ void start_describe_transactions(HandlerContext& context, Call call,
   RepeatLimit<std::string> repeats;
   for (std::uint32_t slot = 0; slot < request.transactional_ids.size(); ++slot) {
     std::string& id = request.transactional_ids[slot];
-    const TransactionPlace place = find_transaction(context.metadata(), id);
+    const TransactionCoordinatorLookup place = find_transaction_coordinator(context.metadata(), id);
     if (!access.transactional_id(Operation::kDescribe, id)) {
       describing->refuse(slot, KafkaError::kTransactionalIdAuthorizationFailed);
     } else if (place.error != KafkaError::kNone) {

@@ -28,8 +28,8 @@ std::size_t owned_count(const ConsumerGroupHeartbeatRequest& request) {
   return count;
 }
 
-/// Operators are shown all of it, and some clients end at what is no UTF-8.
-bool has_only_text(const ConsumerGroupHeartbeatRequest& request) {
+/// Admin clients receive these strings, and some clients fail on invalid UTF-8.
+bool has_utf8_strings(const ConsumerGroupHeartbeatRequest& request) {
   const auto& names = request.subscribed_topic_names;
   return is_utf8(request.member_id) && is_utf8(request.instance_id.value_or("")) &&
          is_utf8(request.rack_id.value_or("")) &&
@@ -37,8 +37,8 @@ bool has_only_text(const ConsumerGroupHeartbeatRequest& request) {
          (!names || std::ranges::all_of(*names, [](const auto& name) { return is_utf8(name); }));
 }
 
-/// Empty when the request is well-formed.
-std::string malformation_of(const ConsumerGroupHeartbeatRequest& request, std::int16_t version) {
+/// Returns why the request is malformed, or an empty string if it is well-formed.
+std::string validate_heartbeat(const ConsumerGroupHeartbeatRequest& request, std::int16_t version) {
   const MemberEpoch epoch(request.member_epoch);
   if (request.group_id.empty()) return "the group id is empty";
   if (request.member_id.empty() && (version >= kFirstWithOwnMemberId || epoch != kJoinEpoch))
@@ -48,40 +48,40 @@ std::string malformation_of(const ConsumerGroupHeartbeatRequest& request, std::i
   if (epoch == kRestartEpoch && !request.instance_id) return "member epoch -2 needs an instance id";
   if (request.subscribed_topic_names &&
       request.subscribed_topic_names->size() > kSubscribedTopicsMax)
-    return fmt::format("a subscription may name {} topics", kSubscribedTopicsMax);
+    return fmt::format("a subscription may name at most {} topics", kSubscribedTopicsMax);
   if (owned_count(request) > kOwnedPartitionsMax)
-    return fmt::format("a member may own {} partitions", kOwnedPartitionsMax);
-  if (!has_only_text(request)) return "an id, the rack or the subscription is not UTF-8";
+    return fmt::format("a member may own at most {} partitions", kOwnedPartitionsMax);
+  if (!has_utf8_strings(request)) return "an id, the rack or the subscription is not UTF-8";
   if (epoch != kJoinEpoch) return "";
-  if (request.rebalance_timeout_ms < 0) return "a member joins with a rebalance timeout";
+  if (request.rebalance_timeout_ms < 0) return "a joining member must send a rebalance timeout";
   if (!request.subscribed_topic_names && !request.subscribed_topic_regex)
-    return "a member joins with a subscription";
+    return "a joining member must send a subscription";
   if (!request.topic_partitions || owned_count(request) > 0)
-    return "a member joins with an empty list of partitions";
+    return "a joining member must send an empty list of partitions";
   return "";
 }
 
-std::optional<GroupRefusal> check_heartbeat(HandlerContext& context, const Call& call,
-                                            const ConsumerGroupHeartbeatRequest& request) {
+std::optional<GroupError> check_heartbeat(HandlerContext& context, const Call& call,
+                                          const ConsumerGroupHeartbeatRequest& request) {
   if (!context.metadata().image().features().contains(controller::kGroupFeature)) {
-    return GroupRefusal{KafkaError::kUnsupportedVersion,
-                        "this cluster does not allow group.protocol=consumer yet; an operator "
-                        "allows it with: millrace feature raise group.version"};
+    return GroupError{KafkaError::kUnsupportedVersion,
+                      "this cluster does not allow group.protocol=consumer yet; an operator "
+                      "allows it with: millrace feature raise group.version"};
   }
   const Access access = context.access(call);
   if (!access.group(Operation::kRead, request.group_id))
-    return GroupRefusal{KafkaError::kGroupAuthorizationFailed, "not allowed to read in this group"};
-  if (std::string why = malformation_of(request, call.version); !why.empty())
-    return GroupRefusal{KafkaError::kInvalidRequest, std::move(why)};
+    return GroupError{KafkaError::kGroupAuthorizationFailed, "not allowed to read in this group"};
+  if (std::string why = validate_heartbeat(request, call.version); !why.empty())
+    return GroupError{KafkaError::kInvalidRequest, std::move(why)};
   const auto& names = request.subscribed_topic_names;
   if (names && !std::ranges::all_of(*names, [&](const auto& name) {
         return access.topic(Operation::kDescribe, name);
       }))
-    return GroupRefusal{KafkaError::kTopicAuthorizationFailed,
-                        "not allowed to describe a subscribed topic"};
+    return GroupError{KafkaError::kTopicAuthorizationFailed,
+                      "not allowed to describe a subscribed topic"};
   const auto& pattern = request.subscribed_topic_regex;
-  if (auto why = pattern && !pattern->empty() ? pattern_problem(*pattern) : std::nullopt)
-    return GroupRefusal{KafkaError::kInvalidRegularExpression, as_utf8(*why)};
+  if (auto why = pattern && !pattern->empty() ? validate_pattern(*pattern) : std::nullopt)
+    return GroupError{KafkaError::kInvalidRegularExpression, as_utf8(*why)};
   return std::nullopt;
 }
 
@@ -91,7 +91,7 @@ void start_consumer_group_heartbeat(HandlerContext& context, Call call,
                                     ConsumerGroupHeartbeatRequest request) {
   using Response = kafka::ConsumerGroupHeartbeatResponse;
   if (const auto refusal = check_heartbeat(context, call, request))
-    return context.reply(call, std::get<Response>(heartbeat_refusal(*refusal)));
+    return context.reply(call, std::get<Response>(heartbeat_error_response(*refusal)));
   forward_to_group_coordinator<Response>(context, std::move(call), std::move(request));
 }
 

@@ -13,23 +13,23 @@ class ColdReads {
  public:
   explicit ColdReads(std::size_t running_max = kColdReadsMax) : running_max_(running_max) {}
 
-  void start(ColdJob job, ShardOutput& outbox) {
+  void start(ColdJob job, ShardOutput& output) {
     if (running_ >= running_max_) {
       line_.push_back(std::move(job));
       return;
     }
     ++running_;
-    outbox.cold_jobs.push_back(std::move(job));
+    output.cold_jobs.push_back(std::move(job));
   }
 
   /// One has come back.
-  void finish(ShardOutput& outbox) {
+  void finish(ShardOutput& output) {
     CHECK(running_ > 0);
     --running_;
     if (line_.empty()) return;
     ColdJob next = std::move(line_.front());
     line_.pop_front();
-    start(std::move(next), outbox);
+    start(std::move(next), output);
   }
 
   [[nodiscard]] std::size_t running() const { return running_; }

@@ -2,26 +2,26 @@
 
 namespace millrace::broker {
 
-void DeletionWaiters::answer_if(const std::function<bool(Waiter&)>& take, ShardOutput& outbox) {
+void DeletionWaiters::answer_if(const std::function<bool(Waiter&)>& take, ShardOutput& output) {
   for (Waiter& waiter : std::exchange(waiters_, {})) {
     if (take(waiter)) {
-      outbox.send(waiter.reply_to, std::move(waiter.answer));
+      output.send(waiter.reply_to, std::move(waiter.answer));
     } else {
       waiters_.push_back(std::move(waiter));
     }
   }
 }
 
-void DeletionWaiters::complete(Offset log_start, ShardOutput& outbox) {
+void DeletionWaiters::complete(Offset log_start, ShardOutput& output) {
   answer_if(
       [&](Waiter& waiter) {
         waiter.answer.log_start = log_start;
         return log_start >= waiter.upto;
       },
-      outbox);
+      output);
 }
 
-void DeletionWaiters::expire(MonotonicTime now, ShardOutput& outbox) {
+void DeletionWaiters::expire(MonotonicTime now, ShardOutput& output) {
   answer_if(
       [&](Waiter& waiter) {
         if (waiter.deadline > now) return false;
@@ -30,16 +30,16 @@ void DeletionWaiters::expire(MonotonicTime now, ShardOutput& outbox) {
                                     "has made that durable within the timeout"};
         return true;
       },
-      outbox);
+      output);
 }
 
-void DeletionWaiters::fail_all(const Error& error, ShardOutput& outbox) {
+void DeletionWaiters::fail_all(const Error& error, ShardOutput& output) {
   answer_if(
       [&](Waiter& waiter) {
         waiter.answer.error = error;
         return true;
       },
-      outbox);
+      output);
 }
 
 }  // namespace millrace::broker

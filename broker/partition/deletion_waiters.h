@@ -8,7 +8,7 @@
 
 namespace millrace::broker {
 
-/// DeleteRecords requests about one partition that wait for its other replicas to have the new log
+/// DeleteRecords requests for one partition that wait for its other replicas to have the new log
 /// start. Owned by the LeaderRole. Each is answered exactly once.
 class DeletionWaiters {
  public:
@@ -22,14 +22,15 @@ class DeletionWaiters {
   void add(Waiter waiter) { waiters_.push_back(std::move(waiter)); }
   [[nodiscard]] bool empty() const { return waiters_.empty(); }
 
-  /// No replica that may lead has a record below `log_start` any more.
-  void complete(Offset log_start, ShardOutput& outbox);
-  void expire(MonotonicTime now, ShardOutput& outbox);
-  void fail_all(const Error& error, ShardOutput& outbox);
+  /// Completes the requests up to `log_start`. Requires: no replica that may become the leader has
+  /// a record below it.
+  void complete(Offset log_start, ShardOutput& output);
+  void expire(MonotonicTime now, ShardOutput& output);
+  void fail_all(const Error& error, ShardOutput& output);
 
  private:
-  /// Answers those for which `take` says so; it sets the rest of their answer.
-  void answer_if(const std::function<bool(Waiter&)>& take, ShardOutput& outbox);
+  /// Responds to the waiters for which `take` returns true; `take` fills in their responses.
+  void answer_if(const std::function<bool(Waiter&)>& take, ShardOutput& output);
 
   std::vector<Waiter> waiters_;
 };

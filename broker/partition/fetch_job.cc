@@ -11,14 +11,14 @@ namespace millrace::broker {
 
 namespace {
 
-/// An answer with less room than this part of its limit is full: trying to fill it to the last byte
-/// reads batches that do not fit.
+/// A response counts as full when less than 1/kFullParts of its limit is left. Trying to fill it to
+/// the last byte would read batches that do not fit.
 constexpr std::size_t kFullParts = 16;
 
 }  // namespace
 
 std::size_t FetchJob::left() const {
-  return ask_.max_bytes > bytes_ ? ask_.max_bytes - bytes_ : 0;
+  return request_.max_bytes > bytes_ ? request_.max_bytes - bytes_ : 0;
 }
 
 std::size_t FetchJob::room_for(const PartitionFetch& part) const {
@@ -28,25 +28,25 @@ std::size_t FetchJob::room_for(const PartitionFetch& part) const {
 }
 
 std::optional<storage::ReadPlan> FetchJob::run(const Find& find, storage::ReadMemory& memory) {
-  while (next_ < ask_.parts.size()) {
-    const PartitionFetch& part = ask_.parts[next_];
+  while (next_ < request_.parts.size()) {
+    const PartitionFetch& part = request_.parts[next_];
     Partition* const partition = find(part.id);
     if (partition == nullptr) {
       PartitionFetchResult missing;
       missing.slot = part.slot;
       missing.error = Error{ErrorCode::kNotLeaderOrFollower, "the partition is not on this node"};
-      answer_.parts.push_back(std::move(missing));
+      response_.parts.push_back(std::move(missing));
       ++next_;
       continue;
     }
-    auto start = plan_fetch(partition->replica(), part, ask_, room_for(part));
+    auto start = plan_fetch(partition->replica(), part, request_, room_for(part));
     if (!start.plan) {
-      answer_.parts.push_back(std::move(start.part));
+      response_.parts.push_back(std::move(start.part));
       ++next_;
       continue;
     }
     start.plan->first_batch_bytes_max =
-        bytes_ == 0 ? std::max(left(), ask_.first_batch_bytes_max) : left();
+        bytes_ == 0 ? std::max(left(), request_.first_batch_bytes_max) : left();
     auto read = storage::read_cached(*start.plan, memory);
     if (!read && read.error().code == ErrorCode::kWouldBlock) {
       waiting_ = std::move(start);
@@ -61,7 +61,7 @@ void FetchJob::on_read(const Find& find, Result<storage::ReadResult> read) {
   CHECK(waiting_.has_value());
   PlannedRead start = std::move(*waiting_);
   waiting_.reset();
-  Partition* const partition = find(ask_.parts[next_].id);
+  Partition* const partition = find(request_.parts[next_].id);
   if (partition == nullptr || is_outdated(partition->replica(), *start.plan))
     return;  // run() plans again
   if (read && read->loaded) partition->replica().log->install(*start.plan, read->loaded);
@@ -69,7 +69,7 @@ void FetchJob::on_read(const Find& find, Result<storage::ReadResult> read) {
 }
 
 /// Returns false if no record is left and the partition has more batches, in the next segment for
-/// example. The part then starts behind the empty ones.
+/// example. The next read of the partition then starts after the empty batches.
 bool FetchJob::hide_empty_batches(storage::ReadResult& read, PartitionFetchResult& part) {
   BytesChain with_records = kafka::without_empty_batches(read.bytes);
   if (!with_records.empty()) {
@@ -78,8 +78,9 @@ bool FetchJob::hide_empty_batches(storage::ReadResult& read, PartitionFetchResul
     read.bytes = BytesChain(kafka::plain_empty_batch(kafka::last_batch_header(read.bytes)));
     part.has_only_empty_batch = true;
   } else {
-    ask_.parts[next_].offset = read.next;
-    ask_.parts[next_].last_fetched_epoch = kNoLeaderEpoch;  // was checked at the consumer's offset
+    request_.parts[next_].offset = read.next;
+    request_.parts[next_].last_fetched_epoch =
+        kNoLeaderEpoch;  // was checked at the consumer's offset
     return false;
   }
   return true;
@@ -93,22 +94,22 @@ void FetchJob::take(Partition& partition, PlannedRead start, Result<storage::Rea
       unreadable_.push_back({partition.replica().id, start.plan->from, read.error()});
     part.error = std::move(read).error();
     part.has_more = false;
-    // A client that is told of corrupt records gives up; another replica will serve them soon.
+    // A client gives up on CORRUPT_MESSAGE, but another replica will serve these records soon.
     if (is_unreadable &&
         (part.error->code == ErrorCode::kIo || partition.repair().can_be_replaced()))
       part.error->code = ErrorCode::kStorageError;
   } else {
     part.has_more = read->next < start.plan->limit;
-    if (ask_.hides_empty_batches && read->has_empty_batch && !hide_empty_batches(*read, part))
+    if (request_.hides_empty_batches && read->has_empty_batch && !hide_empty_batches(*read, part))
       return;
     bytes_ += read->bytes.size();
-    // Nothing, though there was a plan: the next batch does not fit.
-    full_ = bytes_ > 0 && (read->bytes.empty() || left() < ask_.max_bytes / kFullParts);
-    if (ask_.read_committed && !planted(Bug::kAbortedNotListed))
+    // A planned read is empty if the next batch does not fit.
+    full_ = bytes_ > 0 && (read->bytes.empty() || left() < request_.max_bytes / kFullParts);
+    if (request_.read_committed && !planted(Bug::kAbortedNotListed))
       part.aborted = partition.replica().log->aborted_in(*start.plan, *read);
     part.records = std::move(read->bytes);
   }
-  answer_.parts.push_back(std::move(part));
+  response_.parts.push_back(std::move(part));
   ++next_;
 }
 

@@ -11,42 +11,43 @@
 
 namespace millrace::broker {
 
-/// One ShardFetchRequest being filled, partition after partition, so that later ones know what room
-/// is left. It stops at the first read that has to wait for the disk and goes on when that is done:
-/// a fetch has at most one such read under way.
+/// Builds the response to one ShardFetchRequest, one partition after the other, so that each knows
+/// how much room is left. The job pauses at a read that has to wait for the disk, and resumes when
+/// that read is done: a fetch has at most one disk read in flight.
 class FetchJob {
  public:
-  /// Null when the partition is not on this shard.
+  /// Returns null if the partition is not on this shard.
   using Find = std::function<Partition*(const TopicPartitionId&)>;
 
-  explicit FetchJob(ShardFetchRequest ask)
-      : ask_(std::move(ask)), answer_{ask_.reply_to.token, {}} {}
+  explicit FetchJob(ShardFetchRequest request)
+      : request_(std::move(request)), response_{request_.reply_to.token, {}} {}
 
-  /// Goes on as far as the page cache allows. The plan of the read to wait for, or nothing when the
-  /// answer is complete.
+  /// Continues as far as the page cache allows. Returns the plan of the disk read to wait for, or
+  /// nothing if the response is complete.
   std::optional<storage::ReadPlan> run(const Find& find, storage::ReadMemory& memory);
-  /// The read that run() asked for is done; run() again.
+  /// The read that run() returned is done. The caller then calls run() again.
   void on_read(const Find& find, Result<storage::ReadResult> read);
 
-  [[nodiscard]] ShardIndex reply_shard() const { return ask_.reply_to.shard; }
-  ShardFetchResponse take_answer() { return std::move(answer_); }
-  /// Why records that are there were not read, as the disk or their checksums said.
+  [[nodiscard]] ShardIndex reply_shard() const { return request_.reply_to.shard; }
+  ShardFetchResponse take_response() { return std::move(response_); }
+  /// Returns the reads that failed because of a disk error or a wrong checksum.
   std::vector<ReadFailure> take_unreadable() { return std::exchange(unreadable_, {}); }
 
  private:
-  /// What the answer may still take.
+  /// Returns how many more bytes fit into the response.
   [[nodiscard]] std::size_t left() const;
   [[nodiscard]] std::size_t room_for(const PartitionFetch& part) const;
-  /// Goes to the next part, unless this one has to be read on from a later offset.
+  /// Adds the read to the response and advances to the next partition, unless this partition has to
+  /// be read again from a later offset.
   void take(Partition& partition, PlannedRead start, Result<storage::ReadResult> read);
   bool hide_empty_batches(storage::ReadResult& read, PartitionFetchResult& part);
 
-  ShardFetchRequest ask_;
-  ShardFetchResponse answer_;
+  ShardFetchRequest request_;
+  ShardFetchResponse response_;
   std::vector<ReadFailure> unreadable_;
   std::size_t next_ = 0;
   std::size_t bytes_ = 0;
-  bool full_ = false;  // nothing more goes in; what is left of max_bytes is too little to try
+  bool full_ = false;  // the rest of max_bytes is too small to try another read
   std::optional<PlannedRead> waiting_;
 };
 

@@ -6,8 +6,8 @@
 
 #include "broker/limits.h"
 #include "broker/planted.h"
+#include "broker/replication/batches_checksum.h"
 #include "broker/replication/divergence.h"
-#include "broker/replication/run_checksum.h"
 
 namespace millrace::broker {
 
@@ -106,7 +106,7 @@ void FollowerRole::maybe_attach(Offset acked_end) {
                                       .has_room = history_.has_room,
                                       .window = {kInSyncWindowBytes, kCatchUpWindowBytes},
                                       .purged_end = log().compaction().marks.purged_end,
-                                      .tells_log_start = true,
+                                      .reports_log_start = true,
                                       .is_slow = is_slow_});
   state_ = State::kAttaching;
   retry_at_ = context_.now.mono + kAttachTimeout;
@@ -122,7 +122,7 @@ void FollowerRole::on_attach_response(const AttachResponse& response) {
   switch (response.outcome) {
     case AttachOutcome::kStart:
       if (response.offset != log().log_end())
-        return reject("it starts at another offset than the follower's log end");
+        return reject("the leader starts at another offset than the follower's log end");
       if (planted(Bug::kCutAtHighWatermark) && history_.session == SessionNumber(1))
         return begin_truncation(replica_.high_watermark);
       state_ = State::kFollowing;
@@ -148,15 +148,15 @@ void FollowerRole::on_diverged(const AttachResponse& response) {
     return is_all_written(log()) ? begin_restart(end) : wait(context_.now.mono);
   if (replica_.is_electable() && (end < replica_.high_watermark || end < log().log_start())) {
     return reject(fmt::format(
-        "it would truncate committed records from offset {} on; the high watermark is {}",
+        "the follower would truncate committed records from offset {} on; the high watermark is {}",
         end.value(), replica_.high_watermark.value()));
   }
-  if (end >= log().log_end()) return reject("it names a divergence where there is none");
+  if (end >= log().log_end()) return reject("the leader reports a divergence where there is none");
   begin_truncation(end);
 }
 
 void FollowerRole::on_reset(const AttachResponse& response) {
-  if (response.offset < Offset(0)) return reject("it resets the log to a negative offset");
+  if (response.offset < Offset(0)) return reject("the leader resets the log to a negative offset");
   // A leader never resets a replica whose records are needed, so newer metadata is about to arrive.
   const bool is_empty = log().log_start() == log().log_end();
   if (!is_empty && replica_.is_electable()) return wait(context_.now.mono + kAttachTimeout);
@@ -227,7 +227,7 @@ void FollowerRole::on_truncated() {
 Status FollowerRole::append(const ReplicaData& data) {
   if (data.batches.empty()) return {};
   const SharedBytes batches = as_one_piece(data.batches);
-  if (run_checksum(replica_.id, batches.view()) != data.checksum)
+  if (batches_checksum(replica_.id, batches.view()) != data.checksum)
     return fail(ErrorCode::kCorruptMessage, "the data does not match its checksum");
   // Remember whether the leader's compaction removed records before this follower received them.
   const auto if_missed = [&](Offset end) { return data.from < end ? end : Offset(0); };

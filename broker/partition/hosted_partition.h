@@ -10,20 +10,20 @@
 
 namespace millrace::broker {
 
-/// What metadata says about one partition that this shard owns on this node.
+/// The metadata of one partition that this shard owns.
 struct HostedPartition {
   TopicPartitionId id;
   std::string topic;
   LeaderAndIsr role;
   storage::LogConfig config;
-  /// Whether a replica that is new here has its directory. Without it the partition is left out
-  /// where it is new, and stays where it was.
+  /// Whether a replica that is new on this node has its directory yet. Until then the shard does
+  /// not create the partition, but keeps one that it already has.
   bool is_made = true;
 };
 
 /// What a metadata image means for the partitions of one shard.
 struct HostedPartitions {
-  std::vector<HostedPartition> assigned;  // those of the scope that the shard owns from now on
+  std::vector<HostedPartition> assigned;  // the partitions in `scope` that the shard now owns
   /// The partitions that may have changed; all if it is not set.
   std::optional<std::set<TopicPartitionId>> scope{};
 };

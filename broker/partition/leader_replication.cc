@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "broker/planted.h"
+#include "broker/replication/batches_checksum.h"
 #include "broker/replication/divergence.h"
-#include "broker/replication/run_checksum.h"
 
 namespace millrace::broker {
 
@@ -50,8 +50,8 @@ std::optional<storage::ReadPlan> LeaderReplication::plan_send(NodeId follower,
   const auto found = followers_.sessions().find(follower);
   if (found == followers_.sessions().end()) return std::nullopt;
   const FollowerProgress& progress = found->second;
-  if (!progress.wants_data(log.written_end())) return std::nullopt;
-  bool has_missed_tombstones = progress.lacks_deletions(log.compaction().marks);
+  if (!progress.needs_records(log.written_end())) return std::nullopt;
+  bool has_missed_tombstones = progress.has_missed_tombstones(log.compaction().marks);
   if (planted(Bug::kDeletionsNotMissed)) has_missed_tombstones = false;
   if (progress.next() < first_offset_to_send() || has_missed_tombstones) {
     reset_follower(follower, first_offset_to_send());
@@ -104,7 +104,7 @@ bool LeaderReplication::send_records(NodeId follower, const storage::ReadResult&
     return false;
   }
   ReplicaData data = empty_data_for(follower, progress);
-  data.checksum = run_checksum(replica_.id, batches);
+  data.checksum = batches_checksum(replica_.id, batches);
   data.batches = read.bytes;
   data.compaction = log.compaction().marks;
   replica_.context.send_to_node(follower, std::move(data));
@@ -122,7 +122,7 @@ void LeaderReplication::send_offsets() {
   if (!replica_.has_usable_log()) return;
   const Offset log_start = replica_.log->log_start();
   for (auto& [follower, progress] : followers_.sessions()) {
-    if (!progress.wants_ends(replica_.high_watermark, log_start)) continue;
+    if (!progress.needs_offsets(replica_.high_watermark, log_start)) continue;
     replica_.context.send_to_node(follower, empty_data_for(follower, progress));
     progress.on_sent(progress.next(), replica_.high_watermark, log_start);
   }
@@ -131,8 +131,8 @@ void LeaderReplication::send_offsets() {
 std::optional<controller::IsrChange> LeaderReplication::propose_isr(bool has_corruption) {
   if (!replica_.has_usable_log() || replica_.leadership.replicas.size() < 2) return std::nullopt;
   const PartitionContext& context = replica_.context;
-  const LeaderEnds ends{replica_.log->written_end(), replica_.high_watermark, replica_.epoch_start,
-                        replica_.log->log_start(), has_corruption};
+  const LeaderLogState ends{replica_.log->written_end(), replica_.high_watermark,
+                            replica_.epoch_start, replica_.log->log_start(), has_corruption};
   return followers_.propose(replica_.id, ends, context.brokers, context.isr_limits,
                             context.now.mono);
 }

@@ -64,7 +64,7 @@ Status LeaderRole::check_append(const AppendRequest& request) const {
 void LeaderRole::reject(const AppendRequest& request, Error error) const {
   // If this leader has been replaced, it lacks the batches that the producer has sent to the new
   // one.
-  if (error.code == ErrorCode::kOutOfOrderSequence && !replication_.followers().is_followed())
+  if (error.code == ErrorCode::kOutOfOrderSequence && !replication_.followers().is_isr_attached())
     error.code = ErrorCode::kNotLeaderOrFollower;
   reject_append(replica_, request, std::move(error));
 }
@@ -77,7 +77,7 @@ void LeaderRole::append(AppendRequest request) {
     return store(std::move(request));
   if (const Status allowed = check_may_wait(producers, verification_, request); !allowed)
     return reject(request, allowed.error());
-  verification_.park(std::move(request), context_.now.mono);
+  verification_.enqueue(std::move(request), context_.now.mono);
   request_verifications();
 }
 
@@ -103,7 +103,7 @@ void LeaderRole::store(AppendRequest request) {
   if (!stored) return reject(request, std::move(stored).error());
   if (request.marker) {
     // A confirmation in flight may be for the transaction that this marker has ended.
-    verification_.ask_again(request.marker->marker.producer.id);
+    verification_.restart_verification(request.marker->marker.producer.id);
     request_verifications();
   }
   AppendResponse response{request.reply_to.token, request.slot,        {},
@@ -121,7 +121,7 @@ void LeaderRole::store(AppendRequest request) {
 // --- Verification of transactional batches ---
 
 void LeaderRole::request_verifications() {
-  for (auto& [number, claim, producer] : verification_.take_questions()) {
+  for (auto& [number, claim, producer] : verification_.take_requests()) {
     context_.send_to_node(claim.coordinator_node,
                           TransactionMessage{claim.coordinator, kNoLeaderEpoch, number, replica_.id,
                                              replica_.leadership.leader_epoch,
@@ -134,7 +134,7 @@ void LeaderRole::on_transaction_message(const TransactionMessage& message) {
   const auto* const verified = std::get_if<PartitionVerified>(&message.body);
   if (verified == nullptr || message.leader_epoch != replica_.leadership.leader_epoch) return;
   std::vector<AppendRequest> requests =
-      verification_.take_answered(message.session, context_.now.mono);
+      verification_.take_batches_for(message.session, context_.now.mono);
   if (requests.empty()) return;
   const auto* const known =
       replica_.log->producers().find(requests.front().batch.header.producer_id);
@@ -161,7 +161,7 @@ void LeaderRole::reject_unverified(const std::vector<AppendRequest>& requests,
   for (const AppendRequest& request : requests) {
     const bool is_new = replica_.log->producers().find(request.batch.header.producer_id) == nullptr;
     if (is_new && error.code == ErrorCode::kNotEnoughReplicas)
-      verification_.note_refused(request.batch.header, context_.now.mono);
+      verification_.record_rejected(request.batch.header, context_.now.mono);
     reject(request, error);
   }
 }
@@ -207,7 +207,7 @@ void LeaderRole::delete_records(const AdvanceLogStartRequest& request) {
 void LeaderRole::complete_deletions() {
   if (deletions_.empty()) return;
   const Offset own = replica_.log->durable_log_start();
-  Offset everywhere = replication_.followers().log_start_everywhere(context_.brokers, own);
+  Offset everywhere = replication_.followers().lowest_log_start(context_.brokers, own);
   if (planted(Bug::kDeletionNotAwaited)) everywhere = own;
   deletions_.complete(everywhere, context_.output);
 }

@@ -12,7 +12,7 @@ namespace millrace::broker {
 
 Error high_watermark_not_current_error() {
   return {ErrorCode::kOffsetNotAvailable,
-          "the new leader does not know yet how far its records are committed"};
+          "the new leader has not yet advanced its high watermark to the start of its epoch"};
 }
 
 std::uint64_t BatchSizes::remove_below(Offset end) {
@@ -89,12 +89,12 @@ Status LocalReplica::check_not_superseded() const {
   if (!steps_down && !may_be_replaced) return {};
   if (context.is_disk_slow) {
     return fail(ErrorCode::kNotLeaderOrFollower,
-                fmt::format("the disk of node {} is slow, and another node is to lead {}-{}",
+                fmt::format("the disk of node {} is slow, and another node will lead {}-{}",
                             context.node.value(), topic, id.partition.value()));
   }
   return fail(
       ErrorCode::kNotLeaderOrFollower,
-      fmt::format("the controller does not answer node {}, and another one may lead {}-{} by now",
+      fmt::format("node {} cannot reach the controller, and another node may lead {}-{} by now",
                   context.node.value(), topic, id.partition.value()));
 }
 

@@ -19,8 +19,8 @@
 /// a meaning only for the sender of the request.
 namespace millrace::broker {
 
-/// The deadline of who has to know the outcome: it is answered when the records are committed,
-/// gone, or no longer this leader's.
+/// The deadline for a sender that has to know the outcome. The response comes when the records are
+/// committed or dropped, or when this node stops being the leader.
 inline constexpr MonotonicTime kUntilDecided = MonotonicTime::max();
 
 /// Append one validated batch to a partition that the receiver owns.
@@ -34,8 +34,8 @@ struct AppendRequest {
   MonotonicTime deadline;                     // when waiting for all replicas ends with kTimedOut
   LeaderEpoch leader_epoch = kNoLeaderEpoch;  // -1: do not check
   std::optional<TransactionClaim> transaction{};  // of a transactional batch
-  std::optional<WriteMarker> marker{};            // of a control batch: what it says
-  /// Its producer has just sent a first batch, which may have been refused: see RecentFirstBatch.
+  std::optional<WriteMarker> marker{};            // the content of a control batch
+  /// The producer has just sent a first batch, which may have been rejected: see RecentFirstBatch.
   bool follows_first_batch = false;
 };
 struct AppendResponse {
@@ -46,7 +46,7 @@ struct AppendResponse {
   TimestampMs append_time = kNoTimestamp;
   Offset log_start = kNoOffset;
   std::vector<std::int32_t>
-      invalid_records{};  // indexes in the batch of those that `error` is about
+      invalid_records{};  // the indexes in the batch of the records that caused `error`
 };
 
 /// One partition of a fetch, as its owner needs it.
@@ -62,11 +62,11 @@ struct ShardFetchRequest {
   ReplyAddress reply_to;
   std::vector<PartitionFetch> parts;  // all owned by the receiver, in the order to fill them
   std::size_t max_bytes = 0;          // of all parts together
-  /// The first batch of the answer may be larger than that, up to this.
+  /// The first batch of the response may exceed `max_bytes`, up to this size.
   std::size_t first_batch_bytes_max = 0;
   bool read_committed = false;  // only below the last stable offset
-  bool from_follower = false;   // a replica that does not lead may answer, by what it knows
-  /// For consumers: batches without records are left out, and the read goes on behind them.
+  bool from_follower = false;   // a follower may respond, up to its own high watermark
+  /// For consumers: batches without records are skipped, and the read continues after them.
   bool hides_empty_batches = false;
 };
 struct PartitionFetchResult {
@@ -77,7 +77,7 @@ struct PartitionFetchResult {
   Offset log_start = kNoOffset;
   std::optional<storage::LeaderEpochCache::EpochEnd> diverging;
   BytesChain records;
-  bool has_more = false;  // records follow that could be read now, in another answer
+  bool has_more = false;  // more records could be read now, with another fetch
   storage::CompactionMarks compaction{};
   std::vector<storage::AbortedTransaction> aborted{};  // of `records`, with read_committed
   /// With hides_empty_batches: no record is left up to the end, and `records` is one empty batch
@@ -90,8 +90,8 @@ struct ShardFetchResponse {
   std::vector<PartitionFetchResult> parts;
 };
 
-/// Tell the asker once when these partitions together have `bytes` more to read than when their
-/// high watermarks were as given, or when one of them changes its leader, breaks or goes.
+/// Requests one WatchFired: when these partitions together have grown by `bytes` from the given
+/// high watermarks, or when one of them changes its leader, fails or is removed.
 struct WatchRequest {
   ReplyAddress reply_to;
   std::vector<std::pair<TopicPartitionId, Offset>> parts;
@@ -116,9 +116,9 @@ struct OffsetLookupRequest {
   LeaderEpoch current_leader_epoch = kNoLeaderEpoch;
   std::int64_t timestamp = 0;
   bool read_committed = false;
-  /// A replica that does not lead may answer, with an end that no committed record lies behind.
+  /// A follower may respond. The result is the log end offset, which no committed record exceeds.
   bool from_follower = false;
-  /// A log that has lost committed records to corruption answers kStorageError, not its end.
+  /// A log that has lost committed records to corruption returns kStorageError, not its end.
   bool needs_whole_log = false;
 };
 struct OffsetLookupResponse {
@@ -130,7 +130,7 @@ struct OffsetLookupResponse {
   Offset markers_from = kNoOffset;
 };
 
-/// OffsetForLeaderEpoch, DeleteRecords and DescribeLogDirs of one partition.
+/// OffsetForLeaderEpoch of one partition.
 struct EpochEndRequest {
   ReplyAddress reply_to;
   std::uint32_t slot = 0;
@@ -184,7 +184,7 @@ struct ReplicaInfoResponse {
   ScrubStats scrub{};
 };
 
-/// The I/O pool finished what a ColdJob asked for.
+/// The I/O pool has finished a ColdJob.
 struct ColdDone {
   std::uint64_t job_id = 0;
   std::variant<Result<storage::ReadResult>, Result<storage::FoundRecord>, Result<storage::Cut>,
@@ -192,13 +192,13 @@ struct ColdDone {
       result;
 };
 
-/// A step of a compaction is done: a segment is ready, or (nothing) the pass is over.
+/// A step of a compaction is done. `next` is a rewritten segment, or empty if the pass is over.
 struct CompactionDone {
   CompactionJob job;
   Result<std::optional<storage::Replacement>> next;
 };
 
-/// What the directory's writer reports, in its order.
+/// The events of the log directory's writer, in order.
 struct WriterReport {
   std::vector<storage::WriterEvent> events;
 };

@@ -169,7 +169,7 @@ bool Partition::awaits_followers() const {
   // The next leader but one waits only for this replica, which has to pass on what it receives.
   if (hand_over_ && hand_over_->next.leader == context_.node) return true;
   return leader() != nullptr && replica_.has_usable_log() &&
-         leader()->replication().followers().lack_records(replica_.log->log_end());
+         leader()->replication().followers().has_unacked_records(replica_.log->log_end());
 }
 
 void Partition::shut_down(const Error& error) {
@@ -326,7 +326,7 @@ EpochEndResponse Partition::end_of_epoch(const EpochEndRequest& request) const {
   if (const Status allowed = replica_.check_leader(request.current_leader_epoch); !allowed) {
     response.error = allowed.error();
   } else if (request.epoch > current && (!replica_.check_not_superseded() ||
-                                         !leader()->replication().followers().is_followed())) {
+                                         !leader()->replication().followers().is_isr_attached())) {
     // The client may have read from this leader's successor. It would take "no such epoch" for a
     // truncation of the log.
     response.error = Error{ErrorCode::kUnknownLeaderEpoch,

@@ -78,7 +78,7 @@ void PartitionHost::report_corrupt_replicas() {
   const BrokerStates& brokers = context_.brokers;
   const auto self = brokers.find(context_.node);
   if (self == brokers.end() || self->second.is_fenced)
-    return context_.output.damaged.clear();  // asked again later
+    return context_.output.damaged.clear();  // reported again later
   controller::ReportUnreadable command{context_.node, self->second.epoch, {}};
   for (const auto& each : context_.output.damaged) {
     command.partitions.push_back(each.id);
@@ -90,10 +90,10 @@ void PartitionHost::report_corrupt_replicas() {
 
 void PartitionHost::set_isolated(bool is_isolated) {
   context_.is_isolated = is_isolated;
-  if (is_isolated) send_clients_elsewhere();
+  if (is_isolated) redirect_clients();
 }
 
-void PartitionHost::send_clients_elsewhere() {
+void PartitionHost::redirect_clients() {
   for (auto& [id, partition] : partitions_) {
     if (LeaderRole* const leader = partition->leader()) leader->fail_if_superseded();
     publish_changes(*partition);
@@ -104,7 +104,7 @@ void PartitionHost::send_clients_elsewhere() {
 void PartitionHost::set_disk_slow(bool is_slow, bool is_stepping_down) {
   context_.is_disk_slow = is_slow;
   context_.is_stepping_down = is_stepping_down;
-  if (is_stepping_down) send_clients_elsewhere();
+  if (is_stepping_down) redirect_clients();
   for (auto& [id, partition] : partitions_) {
     partition->on_tick();  // a follower reports the change to its leader
     publish_changes(*partition);
@@ -121,14 +121,15 @@ void PartitionHost::on_metadata(const HostedPartitions& changed, std::vector<Ope
                                 BrokerStates brokers, const RoleElsewhere& role_elsewhere) {
   const auto& [assigned, scope] = changed;
   context_.brokers = std::move(brokers);
-  // One that is to come back gets a new directory, for which the old one has to go first.
+  // A replica that is reassigned to this node while it leaves gets a new directory, so the old one
+  // has to be removed first.
   std::set<TopicPartitionId> kept;
   for (const HostedPartition& hosted : assigned)
     if (hosted.is_made || !leaving_.contains(hosted.id)) kept.insert(hosted.id);
   remove_unassigned(scope, kept, role_elsewhere);
   for (OpenedLog& log : opened) {
-    if (!kept.contains(log.id)) {  // deleted or moved away while its directory was made
-      context_.output.let_go.push_back(log.id);
+    if (!kept.contains(log.id)) {  // deleted or reassigned while its directory was created
+      context_.output.released_partitions.push_back(log.id);
       continue;
     }
     partitions_[log.id] =
@@ -177,7 +178,7 @@ void PartitionHost::remove_unassigned(const std::optional<std::set<TopicPartitio
 void PartitionHost::remove(const TopicPartitionId& id) {
   Partition& partition = *partitions_.at(id);
   partition.shut_down(
-      {ErrorCode::kUnknownTopicOrPartition, "the partition was deleted or moved away"});
+      {ErrorCode::kUnknownTopicOrPartition, "the partition was deleted or reassigned"});
   publish_changes(partition);
   wake(watches_.on_change(id));
   unwritten_bytes_ -= partition.replica().unwritten.total();
@@ -187,7 +188,7 @@ void PartitionHost::remove(const TopicPartitionId& id) {
   replication_.forget(id);
   compaction_.forget(id);
   partitions_.erase(id);
-  context_.output.let_go.push_back(id);
+  context_.output.released_partitions.push_back(id);
 }
 
 void PartitionHost::publish_offline() {
@@ -248,7 +249,7 @@ void PartitionHost::continue_fetch(FetchJob job) {
   auto plan = job.run(finder(), read_memory_);
   for (auto& each : job.take_unreadable()) context_.read_failures.push_back(std::move(each));
   if (!plan) {
-    context_.output.send(job.reply_shard(), job.take_answer());
+    context_.output.send(job.reply_shard(), job.take_response());
     return;
   }
   start_cold(std::move(*plan), std::move(job));
@@ -259,7 +260,7 @@ void PartitionHost::handle(WatchRequest request) {
   bool has_changed = false;
   for (const auto& [id, high_watermark] : request.parts) {
     const Partition* const partition = find(id);
-    // One that was not known yet will grow, which tells the asker.
+    // A high watermark that the fetch did not know yet is about to advance, which fires the watch.
     const bool has_moved = partition != nullptr && high_watermark != kNoOffset &&
                            partition->replica().high_watermark != high_watermark;
     has_changed = has_changed || partition == nullptr || has_moved;
@@ -491,7 +492,7 @@ void PartitionHost::close() {
     if (partition->replica().has_usable_log()) partition->replica().log->close();
     publish_changes(*partition);
     if (LeaderRole* const leader = partition->leader())
-      leader->fail_waiting({ErrorCode::kNotLeaderOrFollower, "the node stops"});
+      leader->fail_waiting({ErrorCode::kNotLeaderOrFollower, "the node is shutting down"});
     publish_changes(*partition);
   }
 }

@@ -24,9 +24,9 @@
 
 namespace millrace::broker {
 
-/// The partitions that one shard owns: brings what is asked and reported to the right one, and
-/// keeps what several of them share (watches, disk reads, the bound on unwritten bytes). Owned by
-/// the Shard, lives on its loop. Everything it wants done is in the outbox when a call returns.
+/// The partitions that one shard owns. The host routes requests and events to them, and keeps what
+/// they share (watches, disk reads, the limit on unwritten bytes). Owned by the Shard, and used on
+/// its loop. When a call returns, all resulting work is in the ShardOutput.
 class PartitionHost {
  public:
   /// `unwritten_bytes_max`: see kUnwrittenBytesMax.
@@ -45,7 +45,7 @@ class PartitionHost {
             read_memory),
         compaction_(compaction) {}
 
-  /// As they are from now on.
+  /// Replaces the limits.
   void set_limits(Duration retention_interval, const CompactionLimits& compaction,
                   const ScrubLimits& scrub) {
     retention_interval_ = retention_interval;
@@ -54,11 +54,11 @@ class PartitionHost {
     scrubber_.set_limits(scrub);
   }
 
-  /// The moment of the calls that follow.
+  /// Sets the time for the calls that follow.
   void begin(Now now) { context_.now = now; }
 
-  /// The role of a partition that has no replica here any more; without a leader when it is
-  /// deleted.
+  /// Returns the leader and ISR of a partition that no longer has a replica on this node. A deleted
+  /// partition has no leader.
   using RoleElsewhere = std::function<LeaderAndIsr(const TopicPartitionId&)>;
   /// `opened` are the logs of the partitions that are new.
   void on_metadata(const HostedPartitions& hosted, std::vector<OpenedLog> opened,
@@ -74,7 +74,7 @@ class PartitionHost {
 
   void on_replicas(const ReplicaMessages& received) { replication_.on_received(received); }
   void on_stream(const ReplicaStreamChanged& changed);
-  /// The answer to the command with kIsrToken.
+  /// The controller's response to the command with kIsrToken.
   void on_isr_done(const controller::CommandResult& result) { replication_.on_isr_done(result); }
 
   /// Ignores responses.
@@ -102,12 +102,12 @@ class PartitionHost {
   struct OffsetSearch {
     OffsetLookupRequest request;
     std::vector<storage::ReadPlan> plans;
-    bool was_high_watermark_current = true;  // when it began
+    bool was_high_watermark_current = true;  // when the search began
   };
   struct Truncation {
     TopicPartitionId id;
   };
-  /// Who waits for the disk.
+  /// The operation that waits for a ColdJob.
   using ColdWaiter =
       std::variant<FetchJob, OffsetSearch, ReplicaFeed::ColdFeed, Truncation, storage::ScrubPlan>;
 
@@ -137,7 +137,7 @@ class PartitionHost {
   void finish(OffsetSearch search, Result<storage::FoundRecord> found);
   template <class Work>
   void start_cold(Work work, ColdWaiter waiter);
-  void send_clients_elsewhere();
+  void redirect_clients();
   void report_corrupt_replicas();
   void maybe_scrub();
   void on_scrubbed(const storage::ScrubPlan& plan, Result<storage::ScrubStep> step);
@@ -151,11 +151,11 @@ class PartitionHost {
   storage::ReadMemory& read_memory_;
   const std::uint64_t unwritten_bytes_max_;
   std::map<TopicPartitionId, std::unique_ptr<Partition>> partitions_;
-  std::map<TopicPartitionId, std::uint64_t> unwritten_;  // of those that have any
+  std::map<TopicPartitionId, std::uint64_t> unwritten_;  // only partitions with unwritten bytes
   std::uint64_t unwritten_bytes_ = 0;                    // their sum
   std::set<TopicPartitionId> with_waiters_;
   std::set<TopicPartitionId> offline_;
-  std::set<TopicPartitionId> leaving_;  // assigned no more, and still handing over to others
+  std::set<TopicPartitionId> leaving_;  // unassigned, but still handing over to a new leader
   Watches watches_;
   ColdReads cold_reads_;
   std::uint64_t next_token_ = 1;

@@ -8,7 +8,7 @@
 
 namespace millrace::broker {
 
-/// How far the log and its replicas have come, for the question who may be answered.
+/// The progress of the log and its replicas, which decides whether an append has its acks.
 struct AckProgress {
   Offset written_end;
   Offset durable_end;  // or written, with durability=memory
@@ -23,26 +23,26 @@ class ProduceWaiters {
 
   struct Waiter {
     ReplyAddress reply_to;
-    AppendResponse answer;  // what it gets when all is well
+    AppendResponse answer;  // the response if the append succeeds
     Offset end_offset;      // after its last record
     std::int16_t acks = -1;
     MonotonicTime deadline;
-    bool is_idempotent = false;  // writing it again does no harm
+    bool is_idempotent = false;  // a retry of the append cannot create duplicates
   };
 
   void add(Waiter waiter);
   [[nodiscard]] bool empty() const { return size() == 0; }
   [[nodiscard]] std::size_t size() const;
 
-  /// Answers whoever has what it waits for.
+  /// Responds to the appends that have their acks.
   void complete(const AckProgress& progress, Offset log_start, const Answer& answer);
-  /// Those that reach to or beyond `from` get the error.
+  /// Fails the appends that have records at or above `from`.
   void fail_from(Offset from, const Error& error, const Answer& answer);
   void fail_all(const Error& error, const Answer& answer) { fail_from(kNoOffset, error, answer); }
-  /// Idempotent ones that wait for all in-sync replicas get the error.
+  /// Fails the idempotent appends with acks=all.
   void fail_idempotent(const Error& error, const Answer& answer);
-  /// Only who waits for all in-sync replicas: the leader's own disk comes to an end by itself, and
-  /// a client that is told of a timeout writes its records again.
+  /// Times out only appends with acks=all. The others wait only for the leader's own disk, which
+  /// ends without a timeout, and a client that gets a timeout would write its records again.
   void expire(MonotonicTime now, const Answer& answer);
 
  private:
@@ -50,7 +50,7 @@ class ProduceWaiters {
 
   [[nodiscard]] Queue& queue(std::int16_t acks) { return queues_[acks == -1 ? 2 : acks]; }
   static void answer_front(Queue& queue, const Answer& answer);
-  /// Takes out those for which `take` says so, and gives them the error.
+  /// Removes the appends for which `take` returns true, and fails them with `error`.
   static void fail_if(Queue& queue, const std::function<bool(const Waiter&)>& take,
                       const Error& error, const Answer& answer);
 

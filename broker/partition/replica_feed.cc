@@ -12,7 +12,7 @@ namespace millrace::broker {
 bool ReplicaFeed::Node::has_room(DataClass data_class) const {
   const std::uint64_t size =
       data_class == DataClass::kInSync ? window.in_sync_bytes : window.catch_up_bytes;
-  return lanes[static_cast<std::size_t>(data_class)].under_way < size;
+  return lanes[static_cast<std::size_t>(data_class)].in_flight < size;
 }
 
 void ReplicaFeed::feed(Partition& partition) {
@@ -32,8 +32,8 @@ void ReplicaFeed::feed_one(Partition& partition, NodeId follower, LastRead& last
     if (!plan) return;
     if (!node.has_room(data_class)) {
       Lane& lane = node.lane(data_class);
-      if (lane.in_line.insert(partition.replica().id).second)
-        lane.line.push_back(partition.replica().id);
+      if (lane.queued.insert(partition.replica().id).second)
+        lane.queue.push_back(partition.replica().id);
       return;
     }
     if (last.from != plan->from) {
@@ -58,7 +58,7 @@ void ReplicaFeed::feed_one(Partition& partition, NodeId follower, LastRead& last
 void ReplicaFeed::send(LeaderReplication& leader, NodeId follower,
                        const storage::ReadResult& read) {
   if (leader.send_records(follower, read))
-    nodes_[follower].lane(leader.followers().class_of(follower)).under_way += read.bytes.size();
+    nodes_[follower].lane(leader.followers().class_of(follower)).in_flight += read.bytes.size();
 }
 
 void ReplicaFeed::on_read(const ColdFeed& cold, Result<storage::ReadResult> read) {
@@ -66,7 +66,7 @@ void ReplicaFeed::on_read(const ColdFeed& cold, Result<storage::ReadResult> read
   Partition* const partition = find_(cold.id);
   if (partition == nullptr || partition->leader() == nullptr) return;
   LeaderReplication& leader = partition->leader()->replication();
-  // What the follower wants now: it may have attached anew meanwhile, or the log may have changed.
+  // Plan again: the follower may have begun a new session meanwhile, or the log may have changed.
   const auto wanted = leader.plan_send(cold.follower, kReplicaDataBytes);
   if (!wanted) return;
   const bool is_current =
@@ -90,15 +90,15 @@ std::vector<ReplicaFeed::Feed> ReplicaFeed::find_stalled_reads(Duration elapsed)
   return stalled;
 }
 
-void ReplicaFeed::on_taken(NodeId node, DataClass data_class, std::uint64_t bytes) {
+void ReplicaFeed::on_credit(NodeId node, DataClass data_class, std::uint64_t bytes) {
   const auto found = nodes_.find(node);
   if (found == nodes_.end()) return;
   Lane& lane = found->second.lane(data_class);
-  lane.under_way -= std::min(lane.under_way, bytes);
-  while (!lane.line.empty() && found->second.has_room(data_class)) {
-    const TopicPartitionId id = lane.line.front();
-    lane.line.pop_front();
-    lane.in_line.erase(id);
+  lane.in_flight -= std::min(lane.in_flight, bytes);
+  while (!lane.queue.empty() && found->second.has_room(data_class)) {
+    const TopicPartitionId id = lane.queue.front();
+    lane.queue.pop_front();
+    lane.queued.erase(id);
     LastRead none;
     if (Partition* const partition = find_(id)) feed_one(*partition, node, none);
   }
@@ -107,9 +107,9 @@ void ReplicaFeed::on_taken(NodeId node, DataClass data_class, std::uint64_t byte
 std::string ReplicaFeed::describe() const {
   std::string text;
   for (const auto& [id, node] : nodes_) {
-    text += fmt::format(" {}:{}+{} bytes under way, {} partitions in line", id.value(),
-                        node.lanes[0].under_way, node.lanes[1].under_way,
-                        node.lanes[0].line.size() + node.lanes[1].line.size());
+    text += fmt::format(" {}:{}+{} bytes in flight, {} partitions queued", id.value(),
+                        node.lanes[0].in_flight, node.lanes[1].in_flight,
+                        node.lanes[0].queue.size() + node.lanes[1].queue.size());
   }
   return text;
 }

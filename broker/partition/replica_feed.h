@@ -17,18 +17,19 @@
 namespace millrace::broker {
 
 /// Sends the records of one shard's partitions to the followers on other nodes, as far as their
-/// windows allow: what in-sync replicas wait for goes first, so that a replica that catches up does
-/// not delay acknowledgements. Owned by the PartitionHost.
+/// windows allow. Data for in-sync replicas goes first, so that a replica that catches up does not
+/// delay acknowledgements. Owned by the PartitionHost.
 ///
 /// Invariants:
-///  1. What is under way to a node in one class exceeds its window by one batch at most.
-///  2. A partition that has something to send and no room waits in line once for each node.
-///  3. One read at most is under way for each partition and follower.
+///  1. The bytes in flight to a node in one class exceed its window by at most one batch.
+///  2. A partition that has records to send while a node's window is full is queued once for that
+///     node.
+///  3. At most one read is in flight for each partition and follower.
 class ReplicaFeed {
  public:
   using Find = std::function<Partition*(const TopicPartitionId&)>;
   using Feed = std::pair<TopicPartitionId, NodeId>;  // a partition and one of its followers
-  /// A read that has to wait for the disk; on_read() takes it back.
+  /// A read that has to wait for the disk. The caller passes it to on_read() with the result.
   struct ColdFeed {
     TopicPartitionId id;
     NodeId follower;
@@ -38,14 +39,13 @@ class ReplicaFeed {
   ReplicaFeed(PartitionContext& context, Find find, storage::ReadMemory& memory)
       : context_(context), find_(std::move(find)), memory_(memory) {}
 
-  /// The window that a node told last.
+  /// Records the latest window that a node has announced.
   void on_window(NodeId node, const ReplicationWindow& window) { nodes_[node].window = window; }
-  /// The node has done with so much data.
-  void on_taken(NodeId node, DataClass data_class, std::uint64_t bytes);
-  /// What was under way is lost, and nobody is attached any more.
+  /// The node has returned the credit for `bytes` of data.
+  void on_credit(NodeId node, DataClass data_class, std::uint64_t bytes);
+  /// The data in flight to the node is lost, and none of its replicas is attached any more.
   void on_stream_lost(NodeId node) { nodes_.erase(node); }
-  /// Followers of the partition may have something to get.
-  /// Requires: the replica is the leader.
+  /// Sends the records that the partition's followers lack. Requires: the replica is the leader.
   void feed(Partition& partition);
   void on_read(const ColdFeed& cold, Result<storage::ReadResult> read);
 
@@ -58,9 +58,9 @@ class ReplicaFeed {
 
  private:
   struct Lane {
-    std::uint64_t under_way = 0;
-    std::deque<TopicPartitionId> line;  // partitions that wait for room
-    std::set<TopicPartitionId> in_line;
+    std::uint64_t in_flight = 0;
+    std::deque<TopicPartitionId> queue;  // partitions that wait for room
+    std::set<TopicPartitionId> queued;
   };
   struct Node {
     ReplicationWindow window;
@@ -69,7 +69,7 @@ class ReplicaFeed {
     [[nodiscard]] bool has_room(DataClass data_class) const;
     Lane& lane(DataClass data_class) { return lanes[static_cast<std::size_t>(data_class)]; }
   };
-  /// What was read last, for the next follower that wants the same.
+  /// The last read, kept for the next follower that needs the same offset.
   struct LastRead {
     Offset from = kNoOffset;
     storage::ReadResult result;

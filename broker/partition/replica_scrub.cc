@@ -10,7 +10,7 @@ namespace millrace::broker {
 
 namespace {
 
-/// A restart reads so much again at most.
+/// The progress is saved after this many bytes, so a restart repeats at most this much.
 constexpr std::uint64_t kScrubNoteBytes = 64 << 20;
 
 }  // namespace
@@ -45,13 +45,13 @@ std::optional<Error> ReplicaScrub::on_step(storage::Log& log, const storage::Scr
   if (!step) {
     if (!is_read_failure(step.error()) && step.error().code != ErrorCode::kNotFound)
       return std::nullopt;  // such as a lack of descriptors: the step is tried again
-    asked_in_ = kNoLeaderEpoch;
+    requested_in_ = kNoLeaderEpoch;
     return std::move(step).error();
   }
-  unnoted_bytes_ += step->bytes;
+  unsaved_bytes_ += step->bytes;
   pass_->on_step(plan, std::move(*step));
-  if (unnoted_bytes_ >= kScrubNoteBytes) {
-    unnoted_bytes_ = 0;
+  if (unsaved_bytes_ >= kScrubNoteBytes) {
+    unsaved_bytes_ = 0;
     storage::ScrubProgress progress = log.scrub_progress();
     progress.next = pass_->next();
     log.note_scrub(progress);
@@ -61,9 +61,9 @@ std::optional<Error> ReplicaScrub::on_step(storage::Log& log, const storage::Scr
 
 bool ReplicaScrub::verify(storage::Log& log, LeaderEpoch epoch, Now now) {
   if (planted(Bug::kLeaderNotScrubbed)) return true;
-  if (asked_in_ == epoch && !verified_at_) return false;
-  if (asked_in_ == epoch && now.mono - *verified_at_ < kScrubResponseAgeMax) return true;
-  asked_in_ = epoch;
+  if (requested_in_ == epoch && !verified_at_) return false;
+  if (requested_in_ == epoch && now.mono - *verified_at_ < kScrubResponseAgeMax) return true;
+  requested_in_ = epoch;
   verified_at_.reset();
   begin(log, now.wall);
   return false;

@@ -6,7 +6,7 @@ namespace millrace::broker {
 
 namespace {
 
-/// How long segments have to be saved. Those that take longer have their turn with the next look.
+/// How long compaction waits for segments to be saved. Slower ones are left to the next check.
 constexpr std::chrono::seconds kSaveWait{1};
 
 }  // namespace
@@ -18,9 +18,9 @@ CompactionLimits CompactionLimits::from(const Settings& settings) {
           settings.get_double("log.cleaner.io.max.bytes.per.second")};
 }
 
-void ShardCompaction::on_tick(const Partitions& partitions, Now now, ShardOutput& outbox) {
+void ShardCompaction::on_tick(const Partitions& partitions, Now now, ShardOutput& output) {
   if (next_ == MonotonicTime())
-    next_ = now.mono + limits_.interval;  // after a start others go first
+    next_ = now.mono + limits_.interval;  // after a start, other work goes first
   if (!limits_.is_enabled || busy_with_ || now.mono < next_) return;
   next_ = now.mono + limits_.interval;
   if (!std::exchange(has_saved_, true) && save_segments(partitions, now)) {
@@ -47,7 +47,7 @@ void ShardCompaction::on_tick(const Partitions& partitions, Now now, ShardOutput
       leader != nullptr ? leader->replication().tombstone_limit() : log.log_end();
   auto pass = std::make_unique<storage::Compaction>(
       log.plan_compaction(most, tombstone_limit, now.wall), limits_.key_map_bytes);
-  outbox.compactions.push_back({std::move(pass), nullptr, limits_.bytes_per_second});
+  output.compactions.push_back({std::move(pass), nullptr, limits_.bytes_per_second});
 }
 
 bool ShardCompaction::save_segments(const Partitions& partitions, Now now) {
@@ -61,11 +61,11 @@ bool ShardCompaction::save_segments(const Partitions& partitions, Now now) {
 }
 
 void ShardCompaction::on_done(CompactionDone done, Partition* partition, Now now,
-                              ShardOutput& outbox) {
+                              ShardOutput& output) {
   const auto work = done.job.pass->take_work();
   work_.bytes_read += work.bytes_read;
   work_.bytes_written += work.bytes_written;
-  // One that has left the node meanwhile may have come back, with another log.
+  // A partition that was removed meanwhile may have been added again, with another log.
   if (std::exchange(is_dropped_, false)) partition = nullptr;
   const bool is_replacement = done.next && done.next->has_value();
   const bool has_log = partition != nullptr && partition->replica().has_usable_log();
@@ -79,25 +79,25 @@ void ShardCompaction::on_done(CompactionDone done, Partition* partition, Now now
                           has_log &&
                           partition->replica().log->is_compacting(done.job.pass->number());
   if (has_failed)
-    outbox.failed_compactions.push_back(
+    output.failed_compactions.push_back(
         {partition->replica().topic, partition->replica().id, done.next.error()});
   partition->compaction().on_pass_ended(*done.job.pass, has_failed ? &done.next.error() : nullptr,
                                         done.next && !is_replacement, now);
-  next_ = now.mono;  // another one may have waited
+  next_ = now.mono;  // another partition may be due
 }
 
-void ShardCompaction::after(const Partition& partition, ShardOutput& outbox) {
+void ShardCompaction::after(const Partition& partition, ShardOutput& output) {
   if (!waiting_ || waiting_->pass->id() != partition.replica().id) return;
   if (partition.replica().directory_error) return forget(partition.replica().id);
   if (partition.replica().log->replacing()) return;
-  outbox.compactions.push_back(std::move(*waiting_));
+  output.compactions.push_back(std::move(*waiting_));
   waiting_.reset();
 }
 
 void ShardCompaction::forget(const TopicPartitionId& id) {
   if (busy_with_ != id) return;
   if (!waiting_) {
-    is_dropped_ = true;  // the pass comes back first
+    is_dropped_ = true;  // on_done() cleans up when the running step returns
     return;
   }
   waiting_.reset();

@@ -20,31 +20,31 @@ struct CompactionLimits {
   static CompactionLimits from(const Settings& settings);
 };
 
-/// Compacts the partitions of one shard, one after the other: first the one that has most to gain.
+/// Compacts the partitions of one shard, one at a time: overdue ones first, then by dirty ratio.
 /// Owned by the PartitionHost.
 ///
 ///   idle -> saving -> rewriting <-> replacing -> idle
 ///
-/// Saving makes the files of full segments complete, which waits for a checkpoint otherwise. Then
-/// the pass is on its way, or a segment of it is.
+/// Saving completes the files of full segments, which would otherwise wait for a checkpoint. After
+/// that, either the compaction thread runs the pass, or the writer installs one of its segments.
 class ShardCompaction {
  public:
   using Partitions = std::map<TopicPartitionId, std::unique_ptr<Partition>>;
 
   explicit ShardCompaction(const CompactionLimits& limits) : limits_(limits) {}
 
-  /// From the next pass on.
+  /// The new limits apply from the next pass on.
   void set_limits(const CompactionLimits& limits) { limits_ = limits; }
 
-  /// Looks for work. What a partition wants done is settled by the caller.
-  void on_tick(const Partitions& partitions, Now now, ShardOutput& outbox);
-  /// `partition` is null when it has left the node since.
-  void on_done(CompactionDone done, Partition* partition, Now now, ShardOutput& outbox);
-  /// Something happened to the partition.
-  void after(const Partition& partition, ShardOutput& outbox);
+  /// Starts a pass if one is due. The caller handles the resulting output of the partitions.
+  void on_tick(const Partitions& partitions, Now now, ShardOutput& output);
+  /// `partition` is null if it has been removed from the node in the meantime.
+  void on_done(CompactionDone done, Partition* partition, Now now, ShardOutput& output);
+  /// To be called after every event of a partition. Resumes a pass whose segment is installed.
+  void after(const Partition& partition, ShardOutput& output);
   void forget(const TopicPartitionId& id);
 
-  /// Since the start.
+  /// The totals since the node started.
   [[nodiscard]] const storage::Compaction::Work& work() const { return work_; }
 
  private:
@@ -52,10 +52,10 @@ class ShardCompaction {
 
   CompactionLimits limits_;
   MonotonicTime next_;
-  bool has_saved_ = false;  // since it found nothing to do
+  bool has_saved_ = false;  // since the last check that found nothing to compact
   std::optional<TopicPartitionId> busy_with_;
-  std::optional<CompactionJob> waiting_;  // until its last segment is in its place
-  bool is_dropped_ = false;               // the partition has gone while its pass was out
+  std::optional<CompactionJob> waiting_;  // until its last rewritten segment is installed
+  bool is_dropped_ = false;               // the partition was removed while its pass was running
   storage::Compaction::Work work_;
 };
 

@@ -16,7 +16,7 @@ void ShardReplication::take_credit(NodeId from, const ReplicaMessage& message) {
   if (const auto* attach = std::get_if<AttachRequest>(&message)) {
     feed_.on_window(from, attach->window);
   } else if (const auto* ack = std::get_if<ReplicaAck>(&message)) {
-    if (ack->taken_bytes > 0) feed_.on_taken(from, ack->data_class, ack->taken_bytes);
+    if (ack->taken_bytes > 0) feed_.on_credit(from, ack->data_class, ack->taken_bytes);
   }
 }
 
@@ -127,7 +127,7 @@ void ShardReplication::on_isr_done(const controller::CommandResult& result) {
     Partition* const partition = find_(change.id);
     if (partition == nullptr) continue;
     if (LeaderRole* const leader = partition->leader())
-      leader->replication().followers().on_answer(change);
+      leader->replication().followers().on_proposal_result(change);
     publish_changes_(*partition);
   }
 }

@@ -11,13 +11,13 @@ namespace {
 using Seconds = std::chrono::duration<double>;
 
 constexpr std::chrono::seconds kDueLookInterval{1};
-/// Replicas that one look puts in line.
+/// The number of replicas that one check queues.
 constexpr std::size_t kDueReplicasMax = 100;
-/// After a start, or a tenth of the interval if that is less: catching up goes first.
+/// The delay after a start, or a tenth of the interval if that is less. Replicas catch up first.
 constexpr std::chrono::minutes kScrubStartDelay{1};
-/// The least pace, unless the budget is less: small logs are not spread over days.
+/// The minimum rate, unless the budget is lower, so that small logs are not spread over days.
 constexpr double kScrubPaceMin = 128 << 10;
-/// What a step costs at least, and one that failed.
+/// The minimum cost of a step, and the cost of a failed step, in bytes.
 constexpr double kScrubStepCostMin = 4 << 10;
 constexpr double kFailedScrubStepCost = storage::kScrubStepBytes;
 /// Unused credit is kept for so long.
@@ -43,8 +43,8 @@ bool ShardScrubber::is_due(Partition& partition, Now now) const {
   return std::abs(now.wall - progress.completed) >= half_ms;
 }
 
-void ShardScrubber::look_for_due(const Partitions& partitions, Now now) {
-  next_look_ = now.mono + kDueLookInterval;
+void ShardScrubber::queue_due_replicas(const Partitions& partitions, Now now) {
+  next_check_ = now.mono + kDueLookInterval;
   std::vector<std::tuple<bool, TimestampMs, TopicPartitionId>> due;
   double bytes = 0;
   bool is_urgent = false;
@@ -67,23 +67,23 @@ void ShardScrubber::look_for_due(const Partitions& partitions, Now now) {
 
 std::optional<storage::ScrubPlan> ShardScrubber::next_step(const Partitions& partitions, Now now) {
   if (!started_at_) started_at_ = credited_at_ = now.mono;
-  if (now.mono >= next_look_) look_for_due(partitions, now);
+  if (now.mono >= next_check_) queue_due_replicas(partitions, now);
   const Seconds passed = now.mono - std::exchange(credited_at_, now.mono);
   credit_ = std::min(credit_ + pace_ * passed.count(), pace_ * kScrubBurst.count());
-  if (is_step_out_ || credit_ < 0) return std::nullopt;
+  if (is_step_in_flight_ || credit_ < 0) return std::nullopt;
   for (; !due_.empty(); due_.pop_front()) {
     const auto found = partitions.find(due_.front());
     if (found == partitions.end() || !is_due(*found->second, now)) continue;
     auto plan = found->second->repair().plan_scrub();
     found->second->replica().flush_writes();
-    is_step_out_ = plan.has_value();
+    is_step_in_flight_ = plan.has_value();
     if (plan) return plan;
   }
   return std::nullopt;
 }
 
 void ShardScrubber::on_step(const Result<storage::ScrubStep>& step) {
-  is_step_out_ = false;
+  is_step_in_flight_ = false;
   credit_ -=
       step ? std::max(kScrubStepCostMin, static_cast<double>(step->bytes)) : kFailedScrubStepCost;
   if (step) bytes_read_ += step->bytes;

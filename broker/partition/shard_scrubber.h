@@ -12,42 +12,42 @@
 namespace millrace::broker {
 
 struct ScrubLimits {
-  Duration interval{0};         // millrace.scrub.interval.ms; 0: only when a follower asks
+  Duration interval{0};         // millrace.scrub.interval.ms; 0: only at a follower's request
   double bytes_per_second = 0;  // this shard's part of millrace.scrub.bytes.per.second
 
   static ScrubLimits from(const Settings& settings, std::size_t shard_count);
 };
 
-/// Decides which replica of a shard is scrubbed, and how fast. One step is out at a time. Owned by
-/// the PartitionHost.
+/// Decides which replica of a shard is scrubbed, and how fast. At most one step is in flight. Owned
+/// by the PartitionHost.
 ///
-/// A replica is due half an interval after its last pass began, and the pace would read all
-/// replicas in the other half.
+/// A replica is due half an interval after its last pass began. The rate is chosen so that all
+/// replicas can be read in the other half.
 class ShardScrubber {
  public:
   using Partitions = std::map<TopicPartitionId, std::unique_ptr<Partition>>;
 
   void set_limits(const ScrubLimits& limits) { limits_ = limits; }
 
-  /// The step to begin now, if any. To be called with every tick and after on_step().
+  /// Returns the step to begin now, if any. To be called on every tick and after on_step().
   std::optional<storage::ScrubPlan> next_step(const Partitions& partitions, Now now);
   void on_step(const Result<storage::ScrubStep>& step);
 
-  /// Since the start.
+  /// The total since the node started.
   [[nodiscard]] std::uint64_t bytes_read() const { return bytes_read_; }
 
  private:
-  void look_for_due(const Partitions& partitions, Now now);
+  void queue_due_replicas(const Partitions& partitions, Now now);
   [[nodiscard]] bool is_due(Partition& partition, Now now) const;
 
   ScrubLimits limits_;
   std::optional<MonotonicTime> started_at_;
-  MonotonicTime next_look_;
+  MonotonicTime next_check_;
   std::deque<TopicPartitionId> due_;  // in order
   double pace_ = 0;                   // bytes a second
   double credit_ = 0;                 // bytes; a step may overdraw it
   MonotonicTime credited_at_;
-  bool is_step_out_ = false;
+  bool is_step_in_flight_ = false;
   std::uint64_t bytes_read_ = 0;
 };
 

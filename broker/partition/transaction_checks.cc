@@ -11,7 +11,7 @@ bool needs_verification(const storage::ProducerState& producers,
                         const TransactionVerification& verification,
                         const kafka::BatchHeader& header) {
   if (planted(Bug::kLateBatchUnverified)) return false;
-  if (verification.has_parked(header.producer_id)) return true;
+  if (verification.has_queued(header.producer_id)) return true;
   const storage::ProducerEntry* const known = producers.find(header.producer_id);
   if (known != nullptr && known->is_in_transaction() && known->epoch == header.producer_epoch)
     return false;
@@ -26,12 +26,12 @@ Status check_may_wait(const storage::ProducerState& producers,
   const kafka::BatchHeader& header = request.batch.header;
   if (!verification.has_room())
     return fail(ErrorCode::kLimitReached,
-                "too many batches wait for their coordinators; try again");
+                "too many batches wait for their transaction coordinators; try again");
   const bool is_first =
-      !verification.has_parked(header.producer_id) && producers.find(header.producer_id) == nullptr;
+      !verification.has_queued(header.producer_id) && producers.find(header.producer_id) == nullptr;
   // With transaction version 2 each transaction has its own epoch, so its sequences start at 0.
   const bool skips = request.transaction->adds_partition ? header.base_sequence > Sequence(0)
-                                                         : verification.overtakes_refused(header);
+                                                         : verification.overtakes_rejected(header);
   if (!is_first || !skips) return {};
   return fail(ErrorCode::kOutOfOrderSequence,
               fmt::format("producer {} sent sequence {} before its first batch",
@@ -47,13 +47,14 @@ Status check_marker(const storage::ProducerState& producers, const WriteMarker& 
       (write.has_new_epoch && marker.producer.epoch == known->epoch && known->is_in_transaction());
   if (is_of_earlier_transaction) {
     return fail(ErrorCode::kInvalidProducerEpoch,
-                fmt::format("producer {} has written with epoch {} since",
+                fmt::format("producer {} has since written with epoch {}",
                             marker.producer.id.value(), known->epoch.value()));
   }
   if (marker.coordinator_epoch >= known->coordinator_epoch) return {};
-  return fail(ErrorCode::kTransactionCoordinatorFenced,
-              fmt::format("the marker has coordinator epoch {}, and epoch {} was seen",
-                          marker.coordinator_epoch.value(), known->coordinator_epoch.value()));
+  return fail(
+      ErrorCode::kTransactionCoordinatorFenced,
+      fmt::format("the marker has coordinator epoch {}, but the partition has seen epoch {}",
+                  marker.coordinator_epoch.value(), known->coordinator_epoch.value()));
 }
 
 Error error_of_verification(kafka::KafkaError error) {

@@ -7,12 +7,12 @@
 
 namespace millrace::broker {
 
-/// The transaction that a batch says it is of, and who can confirm that.
+/// The transaction that a batch claims to belong to, and the coordinator that can verify the claim.
 struct TransactionClaim {
   std::string transactional_id;
   TopicPartitionId coordinator;  // of __transaction_state
   NodeId coordinator_node = kNoNode;
-  bool adds_partition = false;  // transaction version 2: the client has not added it
+  bool adds_partition = false;  // transaction version 2: the coordinator has to add the partition
 };
 
 /// Records that a coordinator writes for a producer.

@@ -13,59 +13,60 @@ namespace millrace::broker {
 
 /// The transactional batches of one partition that wait until their coordinator confirms that the
 /// partition belongs to the transaction (KIP-890). Without that, a batch that was delayed past the
-/// abort would open a transaction that nobody ends. Owned by the LeaderRole.
+/// abort would open a hanging transaction. Owned by the LeaderRole.
 ///
 /// Invariants:
 ///  1. A producer's batches leave in the order of their arrival.
-///  2. One question is under way for each producer that has any: about the epoch of its first one.
+///  2. Each producer with queued batches has one request in flight, for the epoch of its first
+///     batch.
 class TransactionVerification {
  public:
-  /// What to ask the coordinator of the claim.
-  struct Question {
+  /// A verification request for the coordinator that the claim names.
+  struct Request {
     SessionNumber number;
     TransactionClaim claim;
     kafka::ProducerIdAndEpoch producer;
   };
 
-  [[nodiscard]] bool has_parked(ProducerId producer) const { return lines_.contains(producer); }
+  [[nodiscard]] bool has_queued(ProducerId producer) const { return queues_.contains(producer); }
   [[nodiscard]] bool has_room() const;
   /// Requires: the batch has a claim.
-  void park(AppendRequest batch, MonotonicTime now);
-  /// Answers to what was asked about this producer so far do not count.
-  void ask_again(ProducerId producer);
+  void enqueue(AppendRequest batch, MonotonicTime now);
+  /// Issues a new request for the producer's queued batches; responses to earlier ones are ignored.
+  void restart_verification(ProducerId producer);
 
-  /// The batches that the answer to this question is about; none when it does not count.
-  std::vector<AppendRequest> take_answered(SessionNumber number, MonotonicTime now);
-  /// The batches that have had no answer by `now`.
+  /// Removes and returns the batches that request `number` covers; none if the request is outdated.
+  std::vector<AppendRequest> take_batches_for(SessionNumber number, MonotonicTime now);
+  /// Removes and returns the batches whose verification has timed out by `now`.
   std::vector<AppendRequest> take_expired(MonotonicTime now);
-  std::vector<Question> take_questions() { return std::exchange(questions_, {}); }
+  std::vector<Request> take_requests() { return std::exchange(requests_, {}); }
 
-  /// A producer that the log does not know may begin with any sequence. When its first batch was
-  /// refused, the next one, which is under way, must not take its place.
-  void note_refused(const kafka::BatchHeader& header, MonotonicTime now);
-  [[nodiscard]] bool overtakes_refused(const kafka::BatchHeader& header) const;
+  /// A producer that the log does not know may begin with any sequence. If its first batch was
+  /// rejected, the next one, which is already in flight, must not be accepted as the first.
+  void record_rejected(const kafka::BatchHeader& header, MonotonicTime now);
+  [[nodiscard]] bool overtakes_rejected(const kafka::BatchHeader& header) const;
 
-  [[nodiscard]] bool empty() const { return lines_.empty() && refused_.empty(); }
+  [[nodiscard]] bool empty() const { return queues_.empty() && rejected_.empty(); }
 
  private:
-  struct Line {
-    std::vector<AppendRequest> parked;
-    SessionNumber question;
+  struct ProducerQueue {
+    std::vector<AppendRequest> batches;
+    SessionNumber request_number;
     MonotonicTime deadline;
   };
-  struct Refused {
+  struct RejectedBatch {
     ProducerEpoch epoch;
     Sequence sequence;
     MonotonicTime until;
   };
 
-  void ask(Line& line);
+  void issue_request(ProducerQueue& queue);
 
-  std::map<ProducerId, Line> lines_;
-  std::map<ProducerId, Refused> refused_;
-  std::size_t parked_bytes_ = 0;
-  std::uint64_t last_question_ = 0;
-  std::vector<Question> questions_;
+  std::map<ProducerId, ProducerQueue> queues_;
+  std::map<ProducerId, RejectedBatch> rejected_;
+  std::size_t queued_bytes_ = 0;
+  std::uint64_t last_request_ = 0;
+  std::vector<Request> requests_;
 };
 
 }  // namespace millrace::broker

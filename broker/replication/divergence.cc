@@ -19,8 +19,8 @@ Attachment compare_logs(const storage::LeaderEpochCache& epochs, Offset log_star
   const auto ours = epochs.end_of(follower.last_epoch, log_end);
   if (ours.epoch == follower.last_epoch && ours.end_offset >= follower.log_end)
     return {AttachOutcome::kStart, follower.log_end};
-  // No follower has records of an epoch that began after its leader's: nothing that it says may
-  // cost it a record.
+  // A follower cannot have records of an epoch newer than its leader's. Such a request is
+  // inconsistent, and must not make the follower truncate.
   if (ours.epoch == kNoLeaderEpoch) return {AttachOutcome::kNotHere, kNoOffset};
   return {AttachOutcome::kDiverged, ours.end_offset, ours.epoch};
 }
@@ -28,7 +28,7 @@ Attachment compare_logs(const storage::LeaderEpochCache& epochs, Offset log_star
 Offset truncation_point(const storage::LeaderEpochCache& epochs, Offset log_end, LeaderEpoch epoch,
                         Offset end) {
   const auto own = epochs.end_of(epoch, log_end);
-  // An epoch above all of ours ends with our log.
+  // If the epoch is above all of the follower's epochs, it ends at the follower's log end.
   const Offset own_end = own.epoch == kNoLeaderEpoch ? log_end : own.end_offset;
   return std::min({end, own_end, log_end});
 }

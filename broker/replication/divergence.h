@@ -4,18 +4,18 @@
 #include "broker/replication/messages.h"
 #include "storage/leader_epoch_cache.h"
 
-/// Where two logs of one partition part (KIP-101, KIP-279): by leader epochs, never by high
-/// watermarks, which a follower knows late. Pure functions.
+/// Finds where two logs of one partition diverge (KIP-101, KIP-279). Uses leader epochs, never high
+/// watermarks, which a follower learns late. Pure functions.
 namespace millrace::broker {
 
-/// What a follower's log is, as its leader compares it.
+/// The properties of a follower's log that the leader compares with its own.
 struct LogExtent {
   Offset log_start;
   Offset log_end;
   LeaderEpoch last_epoch = kNoLeaderEpoch;  // of the last record; none in an empty log
 };
 
-/// What the leader answers to a follower that attaches.
+/// The leader's decision about a follower that attaches.
 struct Attachment {
   AttachOutcome outcome;
   Offset offset;
@@ -23,15 +23,17 @@ struct Attachment {
   friend bool operator==(const Attachment&, const Attachment&) = default;
 };
 
-/// On the leader, whose log is [log_start, log_end) with `epochs`. kStart: the follower's log is a
-/// prefix of the leader's, as far as the leader's reaches back. kReset: it ends where the leader's
-/// no longer reaches, or it is empty and begins beyond the leader's end. kDiverged: its last epoch
-/// ended earlier here. kNotHere: it tells of an epoch that cannot be.
+/// Runs on the leader, whose log is [log_start, log_end) with `epochs`. Returns kStart if the
+/// follower's log is a prefix of the leader's, as far back as the leader's log reaches; kReset if
+/// it ends before the leader's log starts, or is empty and begins beyond the leader's end;
+/// kDiverged if its last epoch ends earlier in the leader's log; kNotHere if that epoch is newer
+/// than the leader's.
 Attachment compare_logs(const storage::LeaderEpochCache& epochs, Offset log_start, Offset log_end,
                         const LogExtent& follower);
 
-/// On the follower, which was told that the leader's records of `epoch` and before end at `end`:
-/// everything from the result on is not the leader's. At most `log_end`.
+/// Runs on the follower, after the leader has responded that its records up to `epoch` end at
+/// `end`.
+/// Returns the first offset whose record the leader does not have; at most `log_end`.
 Offset truncation_point(const storage::LeaderEpochCache& epochs, Offset log_end, LeaderEpoch epoch,
                         Offset end);
 

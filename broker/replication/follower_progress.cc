@@ -9,26 +9,26 @@
 
 namespace millrace::broker {
 
-void FollowerProgress::attach(const AttachRequest& ask, Offset log_end, MonotonicTime now,
+void FollowerProgress::attach(const AttachRequest& request, Offset log_end, MonotonicTime now,
                               Offset purged_end) {
-  if (ask.broker_epoch != broker_epoch_) {
+  if (request.broker_epoch != broker_epoch_) {
     hold_off_ = Duration(0);
     hold_off_until_ = {};
   }
   is_attached_ = true;
-  has_room_ = ask.has_room;
-  is_slow_ = ask.is_slow;
-  number_ = ask.session;
-  broker_epoch_ = ask.broker_epoch;
-  next_ = ask.log_end;
-  // Without a record it has none that was deleted.
-  copied_purged_end_ = ask.last_epoch == kNoLeaderEpoch ? purged_end : ask.purged_end;
-  acked_end_ =
-      planted(Bug::kAttachedEndCounted) ? ask.log_end : std::min(ask.acked_end, ask.log_end);
-  log_start_ = ask.log_start;
-  tells_log_start_ = ask.tells_log_start;
-  told_high_watermark_ = kNoOffset;
-  told_log_start_ = kNoOffset;
+  has_room_ = request.has_room;
+  is_slow_ = request.is_slow;
+  number_ = request.session;
+  broker_epoch_ = request.broker_epoch;
+  next_ = request.log_end;
+  // An empty follower has no record that a removed tombstone would have deleted.
+  copied_purged_end_ = request.last_epoch == kNoLeaderEpoch ? purged_end : request.purged_end;
+  acked_end_ = planted(Bug::kAttachedEndCounted) ? request.log_end
+                                                 : std::min(request.acked_end, request.log_end);
+  log_start_ = request.log_start;
+  reports_log_start_ = request.reports_log_start;
+  sent_high_watermark_ = kNoOffset;
+  sent_log_start_ = kNoOffset;
   if (acked_end_ >= log_end) caught_up_at_ = now;
   last_ack_at_ = now;
   log_end_at_last_ack_ = log_end;
@@ -44,7 +44,7 @@ bool FollowerProgress::on_ack(const ReplicaAck& ack, Offset log_end, MonotonicTi
   } else if (acked_end_ >= log_end_at_last_ack_) {
     caught_up_at_ = std::max(caught_up_at_, last_ack_at_);
   } else {
-    return true;  // not yet where the log ended then: that moment stays the one to prove
+    return true;  // still below log_end_at_last_ack_, which remains the target
   }
   last_ack_at_ = now;
   log_end_at_last_ack_ = log_end;
@@ -57,12 +57,12 @@ void FollowerProgress::on_write(Offset written_end, MonotonicTime now) {
 
 void FollowerProgress::on_sent(Offset next, Offset high_watermark, Offset log_start) {
   next_ = next;
-  told_high_watermark_ = high_watermark;
-  told_log_start_ = log_start;
+  sent_high_watermark_ = high_watermark;
+  sent_log_start_ = log_start;
 }
 
 void FollowerProgress::hold_off(MonotonicTime now) {
-  // It has kept up for longer than it had to wait: what was is forgiven.
+  // The delay starts over if the follower has kept up for longer than its last delay.
   if (now - hold_off_until_ > hold_off_) hold_off_ = Duration(0);
   hold_off_ = std::clamp<Duration>(hold_off_ * 2, kRejoinDelayMin, kRejoinDelayMax);
   hold_off_until_ = now + hold_off_;

@@ -11,7 +11,7 @@ namespace millrace::broker {
 
 namespace {
 
-BrokerState standing_of(const BrokerStates& brokers, NodeId node) {
+BrokerState broker_state_of(const BrokerStates& brokers, NodeId node) {
   const auto found = brokers.find(node);
   return found == brokers.end() ? BrokerState() : found->second;
 }
@@ -36,7 +36,7 @@ void Followers::on_role(const LeaderAndIsr& role, MonotonicTime now) {
   replicas_.set_replicas(role.replicas);
   replicas_.commit_isr(role.isr, role.min_insync_replicas);
   if (!is_settled) return;
-  // A proposal is carried out in the partition epoch that it names or never.
+  // The controller applies a proposal only in the partition epoch that the proposal names.
   replicas_.withdraw_all();
   is_outcome_unknown_ = false;
 }
@@ -50,11 +50,11 @@ void Followers::on_brokers(const BrokerStates& brokers) {
   }
 }
 
-bool Followers::attach(NodeId from, const AttachRequest& ask, Offset written_end, MonotonicTime now,
-                       Offset purged_end) {
+bool Followers::attach(NodeId from, const AttachRequest& request, Offset written_end,
+                       MonotonicTime now, Offset purged_end) {
   const auto found = sessions_.find(from);
   if (found == sessions_.end()) return false;
-  found->second.attach(ask, written_end, now, purged_end);
+  found->second.attach(request, written_end, now, purged_end);
   replicas_.restart(from, found->second.acked_end());
   return true;
 }
@@ -81,29 +81,30 @@ void Followers::restart_lag_clock(NodeId follower, MonotonicTime now) {
   }
 }
 
-std::vector<FollowerStanding> Followers::standings(const BrokerStates& brokers,
-                                                   const LeaderEnds& ends,
-                                                   MonotonicTime now) const {
-  std::vector<FollowerStanding> standings;
+std::vector<FollowerStatus> Followers::statuses(const BrokerStates& brokers,
+                                                const LeaderLogState& ends,
+                                                MonotonicTime now) const {
+  std::vector<FollowerStatus> statuses;
   for (const NodeId node : role_.replicas) {  // in order of preference
     if (node == self_) continue;
     const FollowerProgress& session = sessions_.at(node);
-    const BrokerState broker = standing_of(brokers, node);
+    const BrokerState broker = broker_state_of(brokers, node);
     const bool is_there = !broker.is_fenced && (broker.epoch == session.broker_epoch() ||
                                                 planted(Bug::kOldIncarnationCounted));
-    // Without enough in sync the partition takes no writes: then nobody is held off.
+    // Below min.insync.replicas the partition accepts no writes, so the rejoin delay does not
+    // apply.
     const bool is_welcome = !session.is_held_off(now) || !replicas_.has_min_isr();
     // Deleted records would come back with a leader that still has them.
     const bool has_deleted = session.log_start(ends.log_start) >= ends.log_start;
-    standings.push_back({node, session.is_attached() && is_there && is_welcome && has_deleted,
-                         session.acked_end(), session.behind(ends.written_end, now),
-                         session.is_slow() && !ends.is_damaged});
+    statuses.push_back({node, session.is_attached() && is_there && is_welcome && has_deleted,
+                        session.acked_end(), session.behind(ends.written_end, now),
+                        session.is_slow() && !ends.is_damaged});
   }
-  return standings;
+  return statuses;
 }
 
 std::optional<controller::IsrChange> Followers::propose(const TopicPartitionId& id,
-                                                        const LeaderEnds& ends,
+                                                        const LeaderLogState& ends,
                                                         const BrokerStates& brokers,
                                                         const IsrLimits& limits,
                                                         MonotonicTime now) {
@@ -111,10 +112,11 @@ std::optional<controller::IsrChange> Followers::propose(const TopicPartitionId& 
   const IsrMembership membership{self_, role_.isr, role_.min_insync_replicas, ends.high_watermark,
                                  ends.epoch_start};
   // Followers may wait for records that this leader cannot read, and one of them is about to lead.
-  const IsrLimits patience{limits.lag_max, ends.is_damaged ? limits.lag_max : limits.stall_max};
-  auto members = wanted_isr(membership, standings(brokers, ends, now), patience);
-  // What an earlier proposal would add may hold the high watermark back for ever: only another
-  // partition epoch tells what became of it.
+  const IsrLimits effective_limits{limits.lag_max,
+                                   ends.is_damaged ? limits.lag_max : limits.stall_max};
+  auto members = wanted_isr(membership, statuses(brokers, ends, now), effective_limits);
+  // A follower that an earlier proposal would add may hold back the high watermark forever. Only a
+  // new partition epoch settles that proposal, so the leader proposes the current ISR.
   if (!members && is_outcome_unknown_) members = role_.isr;
   if (!members) return std::nullopt;
   for (const NodeId node : role_.replicas) {
@@ -130,7 +132,8 @@ std::optional<controller::IsrChange> Followers::propose(const TopicPartitionId& 
   return make_proposal(id, *members);
 }
 
-/// The incarnation that has caught up is named, not whichever has registered since.
+/// Names the broker epoch of the incarnation that has caught up, even if a newer one has
+/// registered.
 controller::IsrChange Followers::make_proposal(const TopicPartitionId& id,
                                                const std::vector<NodeId>& members) const {
   controller::IsrChange proposal{id, role_.leader_epoch, role_.partition_epoch, {}};
@@ -142,7 +145,7 @@ controller::IsrChange Followers::make_proposal(const TopicPartitionId& id,
   return proposal;
 }
 
-void Followers::on_answer(const IsrChangeResult& answer) {
+void Followers::on_proposal_result(const IsrChangeResult& answer) {
   if (proposed_in_ != answer.proposed_in) return;
   const bool is_settled = proposed_in_ != role_.partition_epoch;
   proposed_in_.reset();
@@ -151,23 +154,23 @@ void Followers::on_answer(const IsrChangeResult& answer) {
   if (!is_outcome_unknown_) replicas_.withdraw_all();
 }
 
-bool Followers::is_followed() const {
+bool Followers::is_isr_attached() const {
   return std::all_of(role_.isr.begin(), role_.isr.end(), [&](NodeId node) {
     return node == self_ || sessions_.at(node).is_attached();
   });
 }
 
-bool Followers::lack_records(Offset log_end) const {
+bool Followers::has_unacked_records(Offset log_end) const {
   return std::any_of(sessions_.begin(), sessions_.end(), [&](const auto& each) {
     return contains(role_.isr, each.first) && each.second.is_attached() &&
            each.second.acked_end() < log_end;
   });
 }
 
-Offset Followers::log_start_everywhere(const BrokerStates& brokers, Offset own) const {
+Offset Followers::lowest_log_start(const BrokerStates& brokers, Offset own) const {
   Offset lowest = own;
   for (const auto& [node, session] : sessions_) {
-    const bool may_lead = contains(role_.isr, node) || !standing_of(brokers, node).is_fenced;
+    const bool may_lead = contains(role_.isr, node) || !broker_state_of(brokers, node).is_fenced;
     if (may_lead) lowest = std::min(lowest, session.log_start(own));
   }
   return lowest;

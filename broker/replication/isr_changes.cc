@@ -9,7 +9,7 @@ namespace millrace::broker {
 
 namespace {
 
-bool has_caught_up(const IsrMembership& now, const FollowerStanding& follower) {
+bool has_caught_up(const IsrMembership& now, const FollowerStatus& follower) {
   if (planted(Bug::kJoinsTooEarly)) return follower.may_join;
   return follower.may_join && follower.acked_end >= now.high_watermark &&
          follower.acked_end >= now.epoch_start;
@@ -18,9 +18,9 @@ bool has_caught_up(const IsrMembership& now, const FollowerStanding& follower) {
 }  // namespace
 
 std::optional<std::vector<NodeId>> wanted_isr(const IsrMembership& now,
-                                              std::span<const FollowerStanding> followers,
+                                              std::span<const FollowerStatus> followers,
                                               const IsrLimits& limits) {
-  const auto keeps_up = [&](const FollowerStanding& follower, Duration behind_max) {
+  const auto keeps_up = [&](const FollowerStatus& follower, Duration behind_max) {
     return contains(now.isr, follower.id) ? follower.behind <= behind_max
                                           : has_caught_up(now, follower);
   };

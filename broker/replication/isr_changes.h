@@ -8,24 +8,25 @@
 #include "base/clock.h"
 #include "base/ids.h"
 
-/// Who joins or leaves the in-sync replicas of a partition, as its leader sees it. Pure.
+/// The leader's decision which followers join or leave the ISR of a partition. Pure functions.
 namespace millrace::broker {
 
 /// One follower at the moment of the decision.
-struct FollowerStanding {
+struct FollowerStatus {
   NodeId id;
-  /// Attached by the incarnation that is registered and not fenced, and not held off.
+  /// Attached by the registered, unfenced incarnation, and not waiting for its rejoin delay.
   bool may_join = false;
   Offset acked_end;
-  /// How long it has not had everything; 0 when it has.
+  /// How long the follower has lacked records; 0 if it has all.
   Duration behind{0};
-  /// Its disk is slow: it is a member only where too few others are.
+  /// The follower's disk is slow, so it is in the ISR only if min.insync.replicas requires it.
   bool is_slow = false;
 };
 
 struct IsrLimits {
   Duration lag_max;  // replica.lag.time.max.ms
-  /// A member may be this far behind while enough others are in sync: producers wait for it.
+  /// The lag limit while min.insync.replicas other replicas are in sync. It is shorter, because
+  /// producers wait for a lagging member.
   Duration stall_max;
 };
 
@@ -33,16 +34,16 @@ struct IsrMembership {
   NodeId leader;
   std::span<const NodeId> isr;  // committed
   std::int32_t isr_min = 1;
-  /// A follower that joins has everything below both: what is committed, and what earlier leaders
-  /// left.
+  /// A follower joins only if it has all records below both offsets: the committed records, and
+  /// those of earlier leaders.
   Offset high_watermark;
   Offset epoch_start;
 };
 
-/// The members that the leader wants, itself first, then in the order of `followers`; nothing when
-/// they are the committed ones. The leader is always one.
+/// Returns the ISR that the leader wants: always the leader first, then members in the order of
+/// `followers`. Returns nothing if that is the committed ISR.
 std::optional<std::vector<NodeId>> wanted_isr(const IsrMembership& now,
-                                              std::span<const FollowerStanding> followers,
+                                              std::span<const FollowerStatus> followers,
                                               const IsrLimits& limits);
 
 }  // namespace millrace::broker

@@ -11,18 +11,18 @@
 
 namespace millrace::broker {
 
-/// The changes of in-sync replicas that the leaders of one shard ask the controller for: one
-/// command at a time carries all that have gathered. Owned by the PartitionHost.
+/// Batches the ISR changes that the leaders of one shard request from the controller. One command
+/// is in flight at a time, and carries all queued changes. Owned by ShardReplication.
 class IsrRequests {
  public:
-  void add(controller::IsrChange change) { gathered_.push_back(std::move(change)); }
-  /// The command to send now, if there is one; its answer comes to on_done().
+  void add(controller::IsrChange change) { queued_.push_back(std::move(change)); }
+  /// Returns the command to send now, if any. The caller passes its result to on_done().
   std::optional<controller::AlterPartitions> take_command(NodeId self, BrokerEpoch epoch);
   std::vector<IsrChangeResult> on_done(const controller::CommandResult& result);
 
  private:
-  std::vector<controller::IsrChange> gathered_;
-  std::vector<controller::IsrChange> asked_;  // of the command under way
+  std::vector<controller::IsrChange> queued_;
+  std::vector<controller::IsrChange> in_flight_;  // the changes of the command in flight
 };
 
 }  // namespace millrace::broker

@@ -14,8 +14,7 @@ namespace millrace::broker {
   return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
 }
 
-/// Whether the controller can have another replica than `self` lead the partition: one in the ISR
-/// or ELR.
+/// Whether the ISR or the ELR has a replica other than `self` that the controller can elect.
 [[nodiscard]] inline bool has_other_candidate(std::span<const NodeId> isr,
                                               std::span<const NodeId> elr, NodeId self) {
   const auto is_other = [self](NodeId node) { return node != self; };
@@ -23,20 +22,20 @@ namespace millrace::broker {
          std::any_of(elr.begin(), elr.end(), is_other);
 }
 
-/// What committed metadata says of one partition.
+/// The committed metadata of one partition.
 struct LeaderAndIsr {
   NodeId leader = kNoNode;
   LeaderEpoch leader_epoch = kNoLeaderEpoch;
   PartitionEpoch partition_epoch;
   std::vector<NodeId> replicas;
   std::vector<NodeId> isr;
-  std::vector<NodeId> elr;  // not in sync, but has all that is committed
+  std::vector<NodeId> elr;  // not in sync, but with all committed records
   std::int32_t min_insync_replicas = 1;
 
   friend bool operator==(const LeaderAndIsr&, const LeaderAndIsr&) = default;
 };
 
-/// What committed metadata says of the brokers that replicas live on.
+/// The committed metadata of one broker.
 struct BrokerState {
   BrokerEpoch epoch = kNoBrokerEpoch;  // of the incarnation that registered last
   bool is_fenced = true;

@@ -11,22 +11,24 @@
 #include "storage/retention_forecast.h"
 #include "storage/write_op.h"
 
-/// What the leader and a follower of one partition tell each other. Plain values: node/replication
-/// turns them into frames (docs/formats/replication.md), the simulator delays and loses them.
+/// The messages between the leader and a follower of one partition. They are plain values:
+/// node/replication turns them into frames (docs/formats/replication.md), and the simulator delays
+/// and loses them.
 ///
-/// A follower attaches, is told where to begin, and is sent data from then on; it acknowledges what
-/// is durable. Messages about one partition arrive in the order sent, or the stream is lost and
-/// both sides are told; those of in-sync replicas may overtake others.
+/// A follower attaches, the leader responds with the offset to begin at and then sends data, and
+/// the follower acknowledges what is durable. Messages about one partition arrive in the order
+/// sent, or else the stream is lost and both sides are notified. Messages for in-sync replicas may
+/// overtake others.
 namespace millrace::broker {
 
-/// One attachment of a follower to its leader. The follower counts them; what belongs to an older
-/// one is dropped and counted by whoever gets it.
+/// Identifies one attachment of a follower to its leader. The follower numbers its sessions. The
+/// receiver drops a message of an older session, but still accounts for its bytes.
 using SessionNumber = Strong<struct SessionNumberTag, std::uint64_t>;
 
 /// In-sync data leaves first: a follower that catches up must not delay acknowledgements.
 enum class DataClass : std::uint8_t { kInSync = 0, kCatchUp = 1 };
 
-/// Bytes of each class that may be under way to a node from one shard of the leader.
+/// Bytes of each class that may be in flight to a node from one shard of the leader.
 struct ReplicationWindow {
   std::uint32_t in_sync_bytes = 0;
   std::uint32_t catch_up_bytes = 0;
@@ -35,27 +37,28 @@ struct ReplicationWindow {
 
 // --- From a follower ---
 
-/// "I am a follower of this partition in this epoch, and this is my log." Who led before says by it
-/// that all its records are at the new leader, or will not come. A leader that does not know the
-/// epoch yet answers when it does.
+/// A follower starts a session in this leader epoch, and describes its log. From the previous
+/// leader, the request also means that it will hand over no more records to the new leader. A
+/// leader that does not know the epoch yet responds when it does.
 struct AttachRequest {
   TopicPartitionId id;
-  LeaderEpoch leader_epoch;  // that the follower knows of
+  LeaderEpoch leader_epoch;  // the latest one that the follower knows
   SessionNumber session;
-  BrokerEpoch broker_epoch;  // of the follower's incarnation; none: its replica is about to go
+  BrokerEpoch broker_epoch;  // of the follower's incarnation; none if its replica is being removed
   Offset log_start;
   LeaderEpoch last_epoch = kNoLeaderEpoch;  // of its last record
   Offset log_end;
   Offset acked_end;
-  /// False while its disk is full: it is told of the log start and nothing else, which frees space.
+  /// False while the follower's disk is full. The leader then sends no records, but still sends its
+  /// log start offset, which frees space.
   bool has_room = true;
-  ReplicationWindow window;  // the newest one told holds for the whole node
-  /// Of storage::CompactionMarks: deletions below may be gone, in the log that this one is a copy
-  /// of.
+  ReplicationWindow window;  // the latest window applies to the follower's whole node
+  /// From storage::CompactionMarks: tombstones below this offset may have been removed from the log
+  /// that the follower copied from.
   Offset purged_end{0};
-  /// Whether ReplicaAck::log_start will tell of later log starts.
-  bool tells_log_start = false;
-  /// Its disk is slow: it is in the ISR only where it is needed.
+  /// Whether the follower will report later log start offsets in ReplicaAck::log_start.
+  bool reports_log_start = false;
+  /// The follower's disk is slow, so it should be in the ISR only if it is needed there.
   bool is_slow = false;
   friend bool operator==(const AttachRequest&, const AttachRequest&) = default;
 };
@@ -67,18 +70,18 @@ struct ReplicaAck {
   LeaderEpoch leader_epoch;
   SessionNumber session;
   Offset acked_end;
-  /// Bytes of data that the follower has done with since its last ack, of this attachment or an
-  /// older one, appended or dropped: they no longer count as under way.
+  /// The credit that the follower returns: the bytes that it has written or dropped since its last
+  /// ack, from this session or an older one. They no longer count as in flight.
   DataClass data_class = DataClass::kInSync;
   std::uint64_t taken_bytes = 0;
-  /// Of the follower's log; kNoOffset: as it was told last.
+  /// The follower's log start offset; kNoOffset means unchanged.
   Offset log_start = kNoOffset;
   bool is_slow = false;  // see AttachRequest
   friend bool operator==(const ReplicaAck&, const ReplicaAck&) = default;
 };
 
-/// From the coordinator of a group to whoever leads a partition, for millrace.retention.groups: the
-/// group has committed this offset. `session` means nothing.
+/// From the coordinator of a group to the leader of a partition, for millrace.retention.groups: the
+/// group has committed this offset. `session` is unused.
 struct GroupProgress {
   TopicPartitionId id;
   LeaderEpoch leader_epoch;  // that the coordinator knows of
@@ -88,9 +91,9 @@ struct GroupProgress {
   friend bool operator==(const GroupProgress&, const GroupProgress&) = default;
 };
 
-/// From a coordinator of groups to whoever leads a partition, for metrics: what is unread from
-/// these committed offsets on? `session` is the shard that asks. Only a leader that knows its end
-/// answers.
+/// From a group coordinator to the leader of a partition, for metrics: requests the lag from each
+/// of these committed offsets. `session` is the index of the requesting shard. A leader responds
+/// only if its high watermark is current.
 struct LagRequest {
   TopicPartitionId id;
   LeaderEpoch leader_epoch;  // that the coordinator knows of
@@ -99,8 +102,9 @@ struct LagRequest {
   friend bool operator==(const LagRequest&, const LagRequest&) = default;
 };
 
-/// From a damaged follower whose leader is the only other in-sync replica: before it drops records,
-/// the leader has to read its whole log. Repeated until it is answered. `session` means nothing.
+/// From a corrupt follower whose leader is the only other in-sync replica: the leader has to scrub
+/// its whole log before the follower truncates records. Repeated until the leader responds.
+/// `session` is unused.
 struct ScrubRequest {
   TopicPartitionId id;
   LeaderEpoch leader_epoch;
@@ -110,7 +114,7 @@ struct ScrubRequest {
 
 // --- From a leader ---
 
-/// The leader has read its whole log since it was asked, and found no damage.
+/// The leader has scrubbed its whole log since the request, and has found no corruption.
 struct ScrubResponse {
   TopicPartitionId id;
   LeaderEpoch leader_epoch;
@@ -121,7 +125,7 @@ struct ScrubResponse {
 struct LagResponse {
   TopicPartitionId id;
   LeaderEpoch leader_epoch;
-  SessionNumber session;  // of the question
+  SessionNumber session;  // of the request
   Offset log_start;
   Offset high_watermark;
   struct Unread {
@@ -139,8 +143,8 @@ enum class AttachOutcome : std::uint8_t {
   kDiverged = 1,      // the leader's records of `epoch` end at `offset`: truncate, attach again
   kReset = 2,         // start again empty at `offset`, the leader's log start; attach again
   kFenced = 3,        // the follower's epoch is older than the leader's: wait for metadata
-  kUnknownEpoch = 4,  // ... newer, and the leader does not keep the question: attach again
-  kNotHere = 5,       // not the leader, or its log is out of use: attach again
+  kUnknownEpoch = 4,  // ... newer, and the leader does not hold the request: attach again
+  kNotHere = 5,       // not the leader, or its log is offline: attach again
 };
 
 struct AttachResponse {
@@ -154,7 +158,7 @@ struct AttachResponse {
   friend bool operator==(const AttachResponse&, const AttachResponse&) = default;
 };
 
-/// Whole batches, or none: then only high watermark and log start are told.
+/// Whole batches. A message without batches only updates the high watermark and the log start.
 struct ReplicaData {
   TopicPartitionId id;
   LeaderEpoch leader_epoch;
@@ -163,7 +167,7 @@ struct ReplicaData {
   Offset high_watermark;
   Offset log_start;
   DataClass data_class = DataClass::kInSync;
-  /// Over topic id, partition and the header of each batch: see run_checksum().
+  /// Covers topic id, partition and the header of each batch: see batches_checksum().
   std::uint32_t checksum = 0;
   BytesChain batches;
   storage::CompactionMarks compaction{};  // of the leader's log
@@ -172,7 +176,7 @@ struct ReplicaData {
 
 // --- Between leaders ---
 
-/// A request or an answer from the leader of one partition to the leader of another, on any node.
+/// A request or a response from the leader of one partition to the leader of another, on any node.
 /// Both travel on the sender's own stream, in order, and may be lost. `session` numbers the
 /// request.
 struct TransactionMessage {
@@ -199,15 +203,16 @@ struct ReplicaMessages {
   std::vector<ReplicaMessage> messages;
 };
 
-/// The stream that this node, as a follower, opened to `node`, or (`is_leader` false) the one that
-/// `node` opened to this node, is there or gone. What was under way on a lost one is lost.
+/// A replication stream was connected or lost: the one that this node opened to `node` as a
+/// follower, or, if `is_leader` is false, the one that `node` opened to this node. Messages in
+/// flight on a lost stream are lost.
 struct ReplicaStreamChanged {
   NodeId node;
   bool is_leader = false;  // whether `node` is the leader's side of the stream
   bool is_connected = false;
 };
 
-/// Whether a message goes from a follower to its leader, which says on which stream it travels.
+/// Whether a message goes to a leader. That decides on which stream it travels.
 [[nodiscard]] inline bool is_for_leader(const ReplicaMessage& message) {
   return std::holds_alternative<AttachRequest>(message) ||
          std::holds_alternative<ReplicaAck>(message) ||

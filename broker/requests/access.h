@@ -10,14 +10,16 @@
 
 namespace millrace::broker {
 
-/// What the sender of one request may do. The only way of handlers to the authorizer.
+/// Checks what the client that has sent one request may do. Handlers reach the authorizer only
+/// through this class.
 class Access {
  public:
-  /// Without an authorizer everything is allowed; without a trail nothing is reported.
+  /// Without an authorizer everything is allowed; without a trail nothing is audited.
   Access(const Authorizer* authorizer, const Call& call, AuditTrail* trail)
       : authorizer_(authorizer), call_(call), trail_(trail) {}
 
-  /// For questions that only filter an answer: the client has not tried to use these resources.
+  /// Returns an Access that is not audited, for checks that only filter a response: the client has
+  /// not tried to use these resources.
   [[nodiscard]] Access unaudited() const { return {authorizer_, call_, nullptr}; }
 
   [[nodiscard]] bool topic(Operation operation, std::string_view name) const {
@@ -32,9 +34,9 @@ class Access {
   [[nodiscard]] bool cluster(Operation operation) const {
     return allows(operation, ResourceType::kCluster, kClusterResource);
   }
-  /// Create and Delete on the cluster hold for every topic.
+  /// For Create and Delete: permission on the cluster applies to every topic.
   [[nodiscard]] bool cluster_or_topic(Operation operation, std::string_view name) const;
-  /// Whether it is allowed on some topic, which need not exist.
+  /// Whether the operation is allowed on at least one topic, which need not exist.
   [[nodiscard]] bool any_topic(Operation operation) const;
 
   /// A bit per allowed operation, as Metadata and DescribeCluster report them.

@@ -14,16 +14,16 @@ namespace millrace::broker {
 
 class HandlerContext;
 
-/// Which resources of a request the authorizer is asked for.
+/// The resources of a request that the authorizer checks.
 enum class AuthorizedBy : std::uint8_t {
-  kNothing,          // nothing: answers are the same for everyone
-  kTopics,           // every topic it names
+  kNothing,          // all clients get the same response
+  kTopics,           // every topic in the request
   kCluster,          // the cluster as a whole
   kTopicsOrCluster,  // the cluster, else every topic
   kConfigResources,  // topics and the cluster, as named
   kCoordinatorKeys,  // groups and transactional ids
-  kGroups,           // every group it names
-  kGroupsAndTopics,  // ... and every topic
+  kGroups,           // every group in the request
+  kGroupsAndTopics,  // every group and every topic in the request
   kProducer,         // the transactional id, else the cluster or any topic
   kTransactionalIds,
   kTransactionAndTopics,
@@ -44,7 +44,8 @@ struct ApiEntry {
   [[nodiscard]] const kafka::ApiInfo& info() const { return kafka::api_info(key); }
 };
 
-/// Keys from here on are ours: advertised only to a client whose software name is kOwnSoftware.
+/// API keys from this one up are Millrace's own. They are advertised only to a client whose
+/// software name is kOwnSoftware.
 inline constexpr std::int16_t kOwnKeysFrom = 10'000;
 inline constexpr std::string_view kOwnSoftware = "millrace";
 

@@ -35,7 +35,7 @@ void AuditTrail::add_decision(const Call& call, Operation operation, ResourceTyp
       decision.is_allowed ? AuditReport::Kind::kChange : AuditReport::Kind::kDenial, call,
       operation, fmt::format("{}:{}", controller::name_of(type), name.substr(0, kNameBytesMax)));
   report.rule = controller::describe(decision);
-  // Handlers ask once for each partition of a topic.
+  // Skips duplicates: handlers check a topic once for each of its partitions.
   if (reports_.empty() || reports_.back() != report) reports_.push_back(std::move(report));
 }
 

@@ -15,20 +15,20 @@ namespace millrace::broker {
 /// HandlerContext.
 class AuditTrail {
  public:
-  /// Denials of one event that are reported; the others are only counted.
+  /// The most denials that are reported for one event; further ones are only counted.
   static constexpr std::size_t kDenialsMax = 10;
-  /// Of a resource's name, which the client chooses.
+  /// A resource's name, which the client chooses, is truncated to this length.
   static constexpr std::size_t kNameBytesMax = 256;
 
   /// Reports denials and allowed changes. Allowed reads and writes of records are not reported.
   void add_decision(const Call& call, Operation operation, ResourceType type, std::string_view name,
                     const AclDecision& decision);
-  /// An ACL or a user. Reported when the change is submitted: the client may be gone before the
-  /// result is known.
+  /// Reports a change of an ACL or a user. Called when the change is submitted, because the client
+  /// may disconnect before the result is known.
   void add_access_change(const Call& call, Operation operation, std::string what);
 
   std::vector<AuditReport> take();
-  /// Since the start.
+  /// The number of denials since the shard started.
   [[nodiscard]] std::uint64_t denials() const { return denials_; }
 
  private:

@@ -8,7 +8,7 @@ namespace millrace::broker {
 
 struct ApiEntry;
 
-/// One request that was understood, and what its answer needs to know.
+/// A client's request whose header has been decoded, with the data needed to respond to it.
 struct Call {
   RequestId id;
   RequestContext context;

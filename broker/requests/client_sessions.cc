@@ -26,10 +26,10 @@ std::string ClientSessions::next_nonce() {
   return absl::WebSafeBase64Escape({bytes.data(), bytes.size()});
 }
 
-void ClientSessions::report_login(LoginReport report) {
-  auto& counted = counters_.logins[report.mechanism];
+void ClientSessions::report_authentication(AuthenticationReport report) {
+  auto& counted = counters_.authentications[report.mechanism];
   ++(report.refusal.empty() ? counted.accepted : counted.refused);
-  shard_.output.logins.push_back(std::move(report));
+  shard_.output.authentications.push_back(std::move(report));
 }
 
 std::vector<ClientSessions::RevokedSession> ClientSessions::revoke_outdated_sessions() {
@@ -39,8 +39,8 @@ std::vector<ClientSessions::RevokedSession> ClientSessions::revoke_outdated_sess
   std::vector<RevokedSession> revoked;
   for (const auto& [connection, session] : sessions_) {
     if (!session.sasl || !session.sasl->login()) continue;
-    const Login& login = *session.sasl->login();
-    if (still_hold(login.credentials, *credentials_)) continue;
+    const AuthenticatedUser& login = *session.sasl->login();
+    if (are_credentials_current(login.credentials, *credentials_)) continue;
     session.sasl->revoke();
     revoked.push_back({connection, login.user});
   }

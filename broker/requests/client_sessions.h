@@ -47,7 +47,7 @@ class ClientSessions {
   std::string next_nonce();
   PasswordCheckQueue& password_checks() { return password_checks_; }
   /// Counts an authentication attempt, and reports it for the log.
-  void report_login(LoginReport report);
+  void report_authentication(AuthenticationReport report);
 
   /// Revokes and returns the sessions whose user was deleted or has another password in the newest
   /// metadata image.

@@ -7,9 +7,10 @@
 
 namespace millrace::broker {
 
-/// A request that is one command to the controller or the quorum: waits for its result, then until
-/// this shard has seen what it did, so that the client's next request finds it. Where nothing was
-/// done there is no image to wait for.
+/// A client's request that becomes one command to the controller or the quorum. It waits for the
+/// command's result, and then until this shard's metadata image contains the change, so that the
+/// client's next request sees it. If the command has changed nothing, there is no image to wait
+/// for.
 class ControllerRequest : public PendingRequestFor<CommandDone> {
  public:
   explicit ControllerRequest(Call call) : PendingRequestFor(std::move(call)) {}
@@ -30,7 +31,7 @@ class ControllerRequest : public PendingRequestFor<CommandDone> {
     return true;
   }
 
-  /// Answers the request. With `result.error` nothing is known of the single items.
+  /// Replies to the client. If `result.error` is set, the result says nothing about single items.
   virtual void finish(HandlerContext& context, const controller::CommandResult& result) = 0;
 
  private:
@@ -44,25 +45,25 @@ class ControllerRequest : public PendingRequestFor<CommandDone> {
   std::shared_ptr<const controller::CommandResult> result_;
 };
 
-/// The error of one item of a command, or nothing.
+/// Returns the error of the whole command, else that of the item, else null.
 inline const Error* error_of(const controller::CommandResult& result, std::size_t item) {
   if (result.error) return &*result.error;
   CHECK(item < result.items.size());
   return result.items[item].error ? &*result.items[item].error : nullptr;
 }
 
-/// Submits a command and keeps the request until it is done, or its timeout has passed.
+/// Submits a command, and keeps the request pending until the command is done or times out.
 inline void submit_and_wait(HandlerContext& context, std::unique_ptr<ControllerRequest> running,
                             controller::Request command, std::int32_t timeout_ms) {
   const Token token = context.pending().next_token();
-  const auto patience =
+  const auto timeout =
       std::min<Duration>(std::chrono::milliseconds(std::max(0, timeout_ms)), kCommandWaitMax);
   context.submit(token, std::move(command));
-  context.pending().add(token, std::move(running), context.now().mono + patience);
+  context.pending().add(token, std::move(running), context.now().mono + timeout);
   context.pending().await_metadata(token);
 }
 
-/// For requests that bring no timeout of their own.
+/// The timeout for requests that have none of their own.
 inline constexpr std::int32_t kCommandTimeoutMs = 30'000;
 
 }  // namespace millrace::broker

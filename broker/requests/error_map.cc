@@ -25,8 +25,8 @@ KafkaError to_kafka(ErrorCode code) {
     case ErrorCode::kWouldBlock:
       return KafkaError::kUnknownServerError;
 
-    // Clients ask for metadata again and retry: the partition may have another leader by then, and
-    // space may have come back.
+    // Clients refresh their metadata and retry: by then the partition may have another leader, or
+    // the disk may have free space again.
     case ErrorCode::kIo:
       return KafkaError::kKafkaStorageError;
     case ErrorCode::kNoSpace:

@@ -5,7 +5,7 @@
 
 namespace millrace::broker {
 
-/// The one table from our errors to Kafka's.
+/// The only mapping from Millrace's error codes to Kafka's.
 kafka::KafkaError to_kafka(ErrorCode code);
 
 }  // namespace millrace::broker

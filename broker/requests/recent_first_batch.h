@@ -5,15 +5,16 @@
 
 namespace millrace::broker {
 
-/// The last batch with sequence 0 that a connection has carried.
+/// The last batch with sequence 0 that a client has sent on one connection.
 ///
-/// A partition takes any sequence from a producer that it does not know, as it may have forgotten
-/// it. But if it took the second batch after the first was refused, say because the topic was not
-/// known yet, every retry of the first would be out of order until the producer gave it up.
+/// A partition accepts any sequence from an unknown producer, since it may have expired the
+/// producer's state. But if it accepted the second batch after the first was rejected (for example
+/// because the topic was not known yet), every retry of the first batch would be out of order until
+/// the producer gave up.
 class RecentFirstBatch {
  public:
-  /// Told of every batch, refused or not. Returns whether this one comes shortly after a first
-  /// batch of its producer.
+  /// To be called for every batch, rejected or not. Returns whether the batch comes shortly after a
+  /// first batch of the same producer.
   bool on_batch(const kafka::BatchHeader& header, MonotonicTime now) {
     if (header.producer_id == kNoProducerId || header.base_sequence == kNoSequence) return false;
     if (header.base_sequence != Sequence(0)) return header.producer_id == producer_ && now < until_;

@@ -21,7 +21,8 @@ class RecordCheckQueue {
     AppendRequest ask;
     std::optional<RecordCheckJob> check;
   };
-  /// What follows from one check.
+  /// The result of one check: the response if the batch is invalid, and the appends that may
+  /// proceed.
   struct Released {
     std::optional<AppendResponse> refusal;
     std::vector<AppendRequest> appends;  // in the order of their arrival
@@ -30,7 +31,7 @@ class RecordCheckQueue {
   [[nodiscard]] bool holds(ConnectionId connection) const { return appends_.contains(connection); }
   /// Requires: the append has a check, or holds(connection).
   void add(ConnectionId connection, Append append);
-  /// The check to run now, if any; on_checked() has to follow.
+  /// Returns the check to run now, if any. The caller then has to call on_checked().
   std::optional<RecordCheckJob> take_next();
   Released on_checked(RecordsChecked checked);
 

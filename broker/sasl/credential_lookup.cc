@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kUsualSaltBytes = 16;
 
-/// `size` bytes that nobody can foretell without the secret.
+/// Returns `size` bytes that are unpredictable without the secret.
 std::string derive_bytes(std::string_view secret, std::string_view purpose,
                          const controller::ScramId& id, std::size_t size) {
   std::string bytes;
@@ -25,9 +25,11 @@ std::string derive_bytes(std::string_view secret, std::string_view purpose,
   return bytes;
 }
 
-/// As many iterations and as much salt as the next user has: what is usual in this cluster.
-controller::ScramCredential make_up(const controller::ScramCredentials& all,
-                                    const controller::ScramId& id, std::string_view secret) {
+/// Copies the iteration count and the salt length from the next real user, so that the fake
+/// credential looks like the others in this cluster.
+controller::ScramCredential make_fake_credential(const controller::ScramCredentials& all,
+                                                 const controller::ScramId& id,
+                                                 std::string_view secret) {
   auto like = all.lower_bound(id);
   if (like == all.end()) like = all.begin();
   const bool is_first = like == all.end();
@@ -41,15 +43,16 @@ controller::ScramCredential make_up(const controller::ScramCredentials& all,
 
 }  // namespace
 
-LoginCredential find_login_credential(const controller::ScramCredentials& all,
-                                      controller::ScramId id, std::string_view secret) {
-  auto made_up = make_up(all, id, secret);  // always, or the time would tell who exists
+UserCredential find_user_credential(const controller::ScramCredentials& all, controller::ScramId id,
+                                    std::string_view secret) {
+  auto made_up = make_fake_credential(all, id, secret);  // always, so that timing reveals nothing
   const auto found = all.find(id);
   if (found != all.end()) return {std::move(id), found->second, true};
   return {std::move(id), std::move(made_up), false};
 }
 
-bool still_hold(const std::vector<UsedCredential>& used, const controller::ScramCredentials& all) {
+bool are_credentials_current(const std::vector<UsedCredential>& used,
+                             const controller::ScramCredentials& all) {
   return std::all_of(used.begin(), used.end(), [&](const UsedCredential& each) {
     const auto found = all.find(each.id);
     return found != all.end() && equal_secrets(found->second.stored_key, each.stored_key);

@@ -8,28 +8,31 @@
 
 namespace millrace::broker {
 
-/// What a login is checked against.
-struct LoginCredential {
+/// The SCRAM credential against which a client is authenticated.
+struct UserCredential {
   controller::ScramId id;
   controller::ScramCredential credential;
-  /// False: there is no such user, and the credential is made up. A login with it goes the same way
-  /// as one with a wrong password, and always fails: nobody learns from outside who exists.
+  /// False if the user does not exist and the credential is fake. Authentication then takes the
+  /// same steps as with a wrong password and always fails, so clients cannot find out which users
+  /// exist.
   bool is_real = false;
 };
 
-/// `secret` is the node's own, so the salt of an unknown user is the same each time, as that of a
-/// known one is; after a restart it is another one.
-LoginCredential find_login_credential(const controller::ScramCredentials& all,
-                                      controller::ScramId id, std::string_view secret);
+/// Returns the user's credential, or a fake one that is derived from the node's `secret`. The salt
+/// of an unknown user is therefore as stable as that of a real one, until the node restarts.
+UserCredential find_user_credential(const controller::ScramCredentials& all, controller::ScramId id,
+                                    std::string_view secret);
 
-/// A credential that somebody has logged in with, as far as it is needed to see whether it still
-/// holds. Another password gives another key, and so does the same one with another salt.
+/// Identifies the credential with which a client has authenticated, to detect that it has changed.
+/// The stored key changes with the password and with the salt.
 struct UsedCredential {
   controller::ScramId id;
   std::string stored_key;
 
   friend bool operator==(const UsedCredential&, const UsedCredential&) = default;
 };
-bool still_hold(const std::vector<UsedCredential>& used, const controller::ScramCredentials& all);
+/// Whether every credential of `used` is in `all`, with the same stored key.
+bool are_credentials_current(const std::vector<UsedCredential>& used,
+                             const controller::ScramCredentials& all);
 
 }  // namespace millrace::broker

@@ -9,10 +9,10 @@
 
 namespace millrace::broker {
 
-/// How a client can show who it is.
+/// The supported SASL mechanisms.
 enum class SaslMechanism : std::uint8_t { kScramSha256, kScramSha512, kPlain };
 
-/// As clients and settings write it, e.g. SCRAM-SHA-256.
+/// Returns the name that clients and settings use, e.g. SCRAM-SHA-256.
 std::string_view name_of(SaslMechanism mechanism);
 std::optional<SaslMechanism> parse_sasl_mechanism(std::string_view name);
 

@@ -11,7 +11,7 @@ PasswordChecked check_password(const PasswordJob& job) {
     const ScramKeys keys = scram_keys(
         hash, salted_password(hash, job.password, credential.salt, credential.iterations));
     if (equal_secrets(keys.stored_key, credential.stored_key) && is_real)
-      checked.fits.push_back({id, credential.stored_key});
+      checked.matched.push_back({id, credential.stored_key});
   }
   return checked;
 }

@@ -10,35 +10,35 @@
 
 namespace millrace::broker {
 
-/// A password that came in plain text, and what it has to fit. Secret.
+/// A PLAIN password, and the credentials to check it against. Secret.
 struct PasswordJob {
-  std::uint64_t token = 0;  // of the request that waits
+  std::uint64_t token = 0;  // of the pending request
   std::string password;
-  std::vector<LoginCredential> credentials;
+  std::vector<UserCredential> credentials;
 };
 struct PasswordChecked {
   std::uint64_t token = 0;
-  std::vector<UsedCredential> fits;
+  std::vector<UsedCredential> matched;
 };
 
-/// Any thread; takes milliseconds for each credential, on purpose, and as long whether one fits or
-/// not.
+/// Returns the credentials that match the password. May run on any thread. By design it takes
+/// milliseconds for each credential, and equally long whether the password matches or not.
 PasswordChecked check_password(const PasswordJob& job);
 
-/// The passwords that wait on one shard. One at a time is checked: whoever tries thousands waits
-/// himself, and not the disk, whose threads do the work.
+/// The passwords that wait to be checked on one shard. One check per shard runs at a time, so that
+/// authentication attempts cannot starve disk I/O, which uses the same threads.
 class PasswordCheckQueue {
  public:
   void add(PasswordJob job) { waiting_.emplace(job.token, std::move(job)); }
-  /// Nobody waits for it any more.
+  /// Removes the job of an abandoned request, unless its check has started.
   void drop(std::uint64_t token) { waiting_.erase(token); }
-  /// The one to check now, if its turn has come; on_checked() has to follow.
+  /// Returns the oldest job, unless a check is running. The caller then has to call on_checked().
   std::optional<PasswordJob> take_next();
   void on_checked() { is_busy_ = false; }
   [[nodiscard]] std::size_t size() const { return waiting_.size(); }
 
  private:
-  std::map<std::uint64_t, PasswordJob> waiting_;  // tokens rise, so the first came first
+  std::map<std::uint64_t, PasswordJob> waiting_;  // tokens increase, so oldest first
   bool is_busy_ = false;
 };
 

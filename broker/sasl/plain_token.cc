@@ -7,7 +7,7 @@ Result<PlainToken> parse_plain_token(std::string_view token) {
   const auto second = first == std::string_view::npos ? first : token.find('\0', first + 1);
   if (second == std::string_view::npos || token.find('\0', second + 1) != std::string_view::npos) {
     return fail(ErrorCode::kMalformed,
-                "the token does not consist of three parts: whom to act as, user and password");
+                "the token does not consist of three parts: authorization id, user and password");
   }
   const auto acts_as = token.substr(0, first);
   const auto user = token.substr(first + 1, second - first - 1);

@@ -7,14 +7,14 @@
 
 namespace millrace::broker {
 
-/// RFC 4616: who, and with which password.
+/// The user name and password in a token of SASL/PLAIN (RFC 4616).
 struct PlainToken {
   std::string user;
   std::string password;
 };
 
-/// Errors: kMalformed, also for a client that wants to act as somebody else. Messages have nothing
-/// of the token.
+/// Errors: kMalformed, also if the authorization id names another user. Error messages never quote
+/// the token.
 Result<PlainToken> parse_plain_token(std::string_view token);
 
 }  // namespace millrace::broker

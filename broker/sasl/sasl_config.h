@@ -10,27 +10,29 @@
 
 namespace millrace::broker {
 
-/// How clients log in at one listener.
+/// The SASL settings of one listener.
 struct SaslListener {
-  std::vector<SaslMechanism> mechanisms;  // in the order that clients are told
-  /// Users of PLAIN that stand in the configuration, with their passwords. Secret.
+  std::vector<SaslMechanism> mechanisms;  // in the order in which SaslHandshake lists them
+  /// The PLAIN users that the configuration defines, with their passwords. Secret.
   std::map<std::string, std::string, std::less<>> plain_users;
-  /// connections.max.reauth.ms. With another mechanism a login lasts as long as its connection.
-  std::map<SaslMechanism, Duration> login_times;
+  /// connections.max.reauth.ms by mechanism. Without an entry, a session lasts as long as its
+  /// connection.
+  std::map<SaslMechanism, Duration> session_lifetimes;
 
-  [[nodiscard]] std::optional<Duration> login_time_max(SaslMechanism mechanism) const {
-    const auto found = login_times.find(mechanism);
-    return found == login_times.end() ? std::nullopt : std::optional(found->second);
+  [[nodiscard]] std::optional<Duration> session_lifetime_max(SaslMechanism mechanism) const {
+    const auto found = session_lifetimes.find(mechanism);
+    return found == session_lifetimes.end() ? std::nullopt : std::optional(found->second);
   }
 };
 
-/// What a node's shards have to know to log clients in. Immutable; outlives them.
+/// The SASL settings that all shards of a node share. Immutable; outlives the shards.
 struct SaslConfig {
-  std::map<std::string, SaslListener, std::less<>> listeners;  // those that have SASL
-  /// Random bytes of this process: nonces and the salts of unknown users are made of them. Secret.
+  std::map<std::string, SaslListener, std::less<>> listeners;  // only those that use SASL
+  /// Random bytes of this process, from which nonces and the salts of unknown users are derived.
+  /// Secret.
   std::string secret;
   /// connection.failed.authentication.delay.ms
-  Duration refusal_delay = std::chrono::milliseconds(100);
+  Duration failed_authentication_delay = std::chrono::milliseconds(100);
 };
 
 }  // namespace millrace::broker

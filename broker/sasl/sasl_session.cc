@@ -9,34 +9,37 @@ namespace millrace::broker {
 using kafka::ApiKey;
 using kafka::KafkaError;
 
-std::optional<std::string> SaslSession::why_out_of_turn(ApiKey key, MonotonicTime now) const {
+std::optional<std::string> SaslSession::check_request(ApiKey key, MonotonicTime now) const {
   if (is_revoked_) return "the user was deleted or has another password";
-  if (is_undecided_) return "a request before the login was decided";
-  // A second SaslHandshake is answered with its error.
+  if (blocks_requests_) return "a request before authentication has completed";
+  // on_handshake() responds to an unexpected SaslHandshake with an error.
   if (key == ApiKey::kSaslHandshake) return std::nullopt;
   if (exchange_ && key != ApiKey::kSaslAuthenticate)
-    return fmt::format("{} in the middle of a login", kafka::api_info(key).name);
-  if (!exchange_ && login_end_ && now > *login_end_) {
-    return "the login has ended after connections.max.reauth.ms, and the client did not log in "
-           "again";
+    return fmt::format("{} in the middle of a SASL exchange", kafka::api_info(key).name);
+  if (!exchange_ && session_expires_at_ && now > *session_expires_at_) {
+    return "the SASL session has expired after connections.max.reauth.ms, and the client did not "
+           "re-authenticate";
   }
   return std::nullopt;
 }
 
-bool SaslSession::try_tell_versions() {
-  if (login_) return true;
-  return !std::exchange(has_told_versions_, true);
+bool SaslSession::admit_api_versions() {
+  if (authenticated_user_) return true;
+  return !std::exchange(has_seen_api_versions_, true);
 }
 
-SaslSession::HandshakeAnswer SaslSession::on_handshake(std::string_view mechanism,
+SaslSession::HandshakeResult SaslSession::on_handshake(std::string_view mechanism,
                                                        std::int16_t version, MonotonicTime now,
                                                        std::string nonce) {
   if (exchange_) return {KafkaError::kIllegalSaslState, true};
-  if (login_) {
-    // Bare tokens could not be told from the requests that a client has under way.
-    const bool is_too_soon = began_again_at_ && now - *began_again_at_ < kAgainMin;
-    if (!login_end_ || version == 0 || is_too_soon) return {KafkaError::kIllegalSaslState, false};
-    began_again_at_ = now;
+  if (authenticated_user_) {
+    // Version 0 cannot re-authenticate: its bare tokens would be indistinguishable from the
+    // client's requests in flight.
+    const bool is_too_soon = reauthentication_started_at_ &&
+                             now - *reauthentication_started_at_ < kReauthenticationIntervalMin;
+    if (!session_expires_at_ || version == 0 || is_too_soon)
+      return {KafkaError::kIllegalSaslState, false};
+    reauthentication_started_at_ = now;
   }
   const auto parsed = parse_sasl_mechanism(mechanism);
   const auto& served = listener_.mechanisms;
@@ -47,35 +50,36 @@ SaslSession::HandshakeAnswer SaslSession::on_handshake(std::string_view mechanis
   return {};
 }
 
-LoginStep SaslSession::on_token(std::string_view token, const SaslUsers& users) {
+SaslStep SaslSession::on_token(std::string_view token, const SaslUsers& users) {
   if (mechanism_ && *mechanism_ != exchange_->mechanism()) {
-    const auto reason = fmt::format("logged in with {} before, the client cannot change to {}",
+    const auto reason = fmt::format("the client has authenticated with {} and cannot change to {}",
                                     name_of(*mechanism_), mechanism());
-    return take(LoginRefusal{login_->user, reason, true}, users);
+    return take(SaslFailure{authenticated_user_->user, reason, true}, users);
   }
   return take(exchange_->on_token(token, users), users);
 }
 
-LoginStep SaslSession::on_checked(const PasswordChecked& checked, const SaslUsers& users) {
+SaslStep SaslSession::on_checked(const PasswordChecked& checked, const SaslUsers& users) {
   return take(exchange_->on_checked(checked), users);
 }
 
-LoginStep SaslSession::take(LoginStep step, const SaslUsers& users) {
-  if (const auto* const done = std::get_if<LoginDone>(&step)) {
-    if (auto refusal = why_not(done->login, users)) step = std::move(*refusal);
+SaslStep SaslSession::take(SaslStep step, const SaslUsers& users) {
+  if (const auto* const done = std::get_if<SaslSuccess>(&step)) {
+    if (auto refusal = check_authenticated_user(done->login, users)) step = std::move(*refusal);
   }
-  is_undecided_ =
-      std::holds_alternative<PasswordJob>(step) || std::holds_alternative<LoginRefusal>(step);
+  blocks_requests_ =
+      std::holds_alternative<PasswordJob>(step) || std::holds_alternative<SaslFailure>(step);
   return step;
 }
 
-/// What the exchange alone does not see: who the client was before, and that its password may have
-/// been changed while the exchange went on.
-std::optional<LoginRefusal> SaslSession::why_not(const Login& login, const SaslUsers& users) const {
-  if (login_ && login_->user != login.user)
-    return LoginRefusal{login.user, "the connection is logged in as another user", true};
-  if (!still_hold(login.credentials, users.credentials))
-    return LoginRefusal{login.user, "the password was changed meanwhile"};
+/// Checks what the exchange cannot: that a client re-authenticates as the same user, and that the
+/// password has not changed during the exchange.
+std::optional<SaslFailure> SaslSession::check_authenticated_user(const AuthenticatedUser& login,
+                                                                 const SaslUsers& users) const {
+  if (authenticated_user_ && authenticated_user_->user != login.user)
+    return SaslFailure{login.user, "the connection is authenticated as another user", true};
+  if (!are_credentials_current(login.credentials, users.credentials))
+    return SaslFailure{login.user, "the password was changed during authentication"};
   return std::nullopt;
 }
 
@@ -84,11 +88,11 @@ std::string_view SaslSession::mechanism() const {
   return mechanism_ ? name_of(*mechanism_) : "";
 }
 
-void SaslSession::log_in(Login login, MonotonicTime now) {
+void SaslSession::complete_authentication(AuthenticatedUser login, MonotonicTime now) {
   mechanism_ = exchange_->mechanism();
   exchange_.reset();
-  login_ = std::move(login);
-  if (const auto time = login_time_max()) login_end_ = now + *time;
+  authenticated_user_ = std::move(login);
+  if (const auto time = session_lifetime_max()) session_expires_at_ = now + *time;
 }
 
 }  // namespace millrace::broker

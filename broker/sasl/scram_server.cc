@@ -22,9 +22,10 @@ Result<ScramFirstMessage> parse_scram_first_message(std::string_view token) {
   auto rest = token;
   const auto binding = take_scram_attribute(rest);
   if (binding.starts_with("p="))
-    return fail(ErrorCode::kMalformed, "the client asks for channel binding, which is not there");
+    return fail(ErrorCode::kMalformed,
+                "the client asks for channel binding, which is not supported");
   if (binding != "n" && binding != "y")
-    return fail(ErrorCode::kMalformed, "the client's first message does not begin as one of SCRAM");
+    return fail(ErrorCode::kMalformed, "the client's first message has no valid SCRAM header");
   const auto acts_as = take_scram_attribute(rest);
 
   ScramFirstMessage message;
@@ -62,7 +63,8 @@ Result<std::string> ScramServer::finish(std::string_view last) const {
   const auto without_proof = last.substr(0, proof_at);
   auto rest = without_proof;
   if (take_scram_attribute(rest) != "c=" + to_base64(first_.header))
-    return fail(ErrorCode::kMalformed, "the client's two messages differ in what they ask for");
+    return fail(ErrorCode::kMalformed,
+                "the channel binding differs between the client's two messages");
   // librdkafka before 2.6.1 puts its own nonce in front of the server's, which begins with it.
   const auto nonce = take_scram_attribute(rest);
   if (nonce != "r=" + nonce_ && nonce != "r=" + first_.nonce + nonce_) {
@@ -74,12 +76,12 @@ Result<std::string> ScramServer::finish(std::string_view last) const {
   // A message that was altered in any way is refused, even if only its padding differs.
   const bool is_canonical = proof && to_base64(*proof) == proof_text;
   const auto exchange = fmt::format("{},{},{}", first_.bare, first_message_, without_proof);
-  if (!is_canonical || !is_proof(*proof, exchange))
+  if (!is_canonical || !is_valid_proof(*proof, exchange))
     return fail(ErrorCode::kPermission, "wrong password");
   return "v=" + to_base64(scram_hmac(hash_, credential_.server_key, exchange));
 }
 
-bool ScramServer::is_proof(std::string_view proof, std::string_view exchange) const {
+bool ScramServer::is_valid_proof(std::string_view proof, std::string_view exchange) const {
   const auto signature = scram_hmac(hash_, credential_.stored_key, exchange);
   if (proof.size() != signature.size()) return false;
   const auto client_key = scram_xor(signature, proof);

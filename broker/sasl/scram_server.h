@@ -11,36 +11,36 @@ namespace millrace::broker {
 
 /// A client's first message (RFC 5802): `n,,n=NAME,r=NONCE`.
 struct ScramFirstMessage {
-  std::string header;  // up to the second comma: what the client wants of the channel
+  std::string header;  // the GS2 header, up to the second comma: channel binding and authzid
   std::string bare;    // the rest
   std::string user;
   std::string nonce;
 };
-/// Errors: kMalformed, without anything of the token in it. Channel binding is not there, and a
-/// client may act as itself only.
+/// Errors: kMalformed, whose message never quotes the token. Channel binding is not supported, and
+/// the authorization id may name only the user itself.
 Result<ScramFirstMessage> parse_scram_first_message(std::string_view token);
 
-/// The server's side of one exchange, once it knows the user's credential. A value; decides by its
-/// arguments alone.
+/// The server's side of one SCRAM exchange, once the user's credential is known. A value type whose
+/// results depend only on its arguments.
 class ScramServer {
  public:
   /// `nonce` must never have been used before.
   ScramServer(ScramHash hash, ScramFirstMessage first, controller::ScramCredential credential,
               std::string_view nonce);
 
-  /// What the client gets for its first message.
+  /// The server-first message, which responds to the client's first message.
   [[nodiscard]] const std::string& first_message() const { return first_message_; }
-  /// What it gets for its last one, and with it the proof that the server knows the user, too.
-  /// Errors: kMalformed; kPermission: the password is wrong.
+  /// Verifies the client's final message. Returns the server-final message, which proves that the
+  /// server knows the user's credential. Errors: kMalformed; kPermission if the password is wrong.
   [[nodiscard]] Result<std::string> finish(std::string_view last) const;
 
  private:
-  [[nodiscard]] bool is_proof(std::string_view proof, std::string_view exchange) const;
+  [[nodiscard]] bool is_valid_proof(std::string_view proof, std::string_view exchange) const;
 
   const ScramHash hash_;
   const ScramFirstMessage first_;
   const controller::ScramCredential credential_;
-  const std::string nonce_;  // of both
+  const std::string nonce_;  // the client's nonce, followed by the server's
   const std::string first_message_;
 };
 

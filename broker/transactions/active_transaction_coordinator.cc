@@ -68,7 +68,7 @@ void ActiveTransactionCoordinator::on_request(const std::string& id, Transaction
 void ActiveTransactionCoordinator::on_marker_written(SessionNumber number,
                                                      const MarkerWritten& response) {
   begin_event();
-  markers_.on_answer(number, response, shard_.now.mono);
+  markers_.on_response(number, response, shard_.now.mono);
   flush();
 }
 

@@ -9,7 +9,8 @@
 
 namespace millrace::broker {
 
-/// Whether its coordinator should have aborted it by now, whatever timeout its producer asked for.
+/// Whether the transaction is open for longer than any producer's timeout allows, so that its
+/// coordinator should have aborted it.
 inline bool is_late(const std::optional<OpenTransaction>& open, const Settings& settings,
                     TimestampMs now) {
   return open && now - open->since > settings.get_long("transaction.max.timeout.ms") +

@@ -14,7 +14,7 @@ void MarkerSender::add(const std::string& transactional_id, const Transaction& t
       transaction.has_new_epoch};
   const auto missing = missing_.emplace(transactional_id, transaction.partitions.size()).first;
   for (const auto& [partition, topic] : transaction.partitions)
-    send({missing, partition, write, kMarkerPatienceMin}, image, now);
+    send({missing, partition, write, kMarkerTimeoutMin}, image, now);
 }
 
 void MarkerSender::send(Marker marker, const controller::MetadataImage& image, MonotonicTime now) {
@@ -22,7 +22,7 @@ void MarkerSender::send(Marker marker, const controller::MetadataImage& image, M
   if (state == nullptr) return count_done(marker.transaction);  // its topic is deleted
   marker.leader = state->leader;
   marker.leader_epoch = state->leader_epoch;
-  marker.resend_at = now + marker.patience;
+  marker.resend_at = now + marker.timeout;
   const SessionNumber number(++last_number_);
   if (marker.leader != kNoNode) {
     messages_.emplace_back(marker.leader, TransactionMessage{marker.partition, marker.leader_epoch,
@@ -35,7 +35,8 @@ void MarkerSender::count_done(Missing::iterator transaction) {
   if (--transaction->second == 0) done_.push_back(std::move(missing_.extract(transaction).key()));
 }
 
-void MarkerSender::on_answer(SessionNumber number, const MarkerWritten& answer, MonotonicTime now) {
+void MarkerSender::on_response(SessionNumber number, const MarkerWritten& answer,
+                               MonotonicTime now) {
   const auto found = sent_.find(number);
   if (found == sent_.end()) return;
   if (answer.is_done) {
@@ -63,7 +64,7 @@ void MarkerSender::resend(const controller::MetadataImage& image, MonotonicTime 
     return is_due;
   });
   for (Marker& marker : again) {
-    marker.patience = std::min<Duration>(2 * marker.patience, kMarkerPatienceMax);
+    marker.timeout = std::min<Duration>(2 * marker.timeout, kMarkerTimeoutMax);
     send(marker, image, now);
   }
 }

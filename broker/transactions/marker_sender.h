@@ -13,11 +13,11 @@
 
 namespace millrace::broker {
 
-/// Brings the markers of one coordinator's ending transactions to the leaders of their partitions,
-/// until each is committed. Owned by the ActiveTransactionCoordinator.
+/// Sends the markers of one coordinator's ending transactions to the leaders of their partitions,
+/// and retries until each is committed. Owned by the ActiveTransactionCoordinator.
 ///
-/// Only the answer to the last copy of a marker counts. Copies arrive in order, so none is under
-/// way any more when the next transaction begins, which it would end.
+/// Only the response to the last copy of a marker counts. Copies arrive in order, so none is still
+/// in flight when the producer's next transaction begins; a late copy would end that transaction.
 class MarkerSender {
  public:
   /// The coordinator's partition and leader epoch.
@@ -26,16 +26,16 @@ class MarkerSender {
   /// Requires: the transaction is ending.
   void add(const std::string& transactional_id, const Transaction& transaction,
            const controller::MetadataImage& image, MonotonicTime now);
-  void on_answer(SessionNumber number, const MarkerWritten& answer, MonotonicTime now);
-  /// Markers for this node, or their answers, may be lost.
+  void on_response(SessionNumber number, const MarkerWritten& answer, MonotonicTime now);
+  /// Markers for `node`, or their responses, may have been lost. The next resend() repeats them.
   void on_stream_changed(NodeId node);
-  /// Sends those again whose time has come or whose leader has changed.
+  /// Resends the markers that have timed out, or whose partition has a new leader epoch.
   void resend(const controller::MetadataImage& image, MonotonicTime now);
 
   std::vector<std::pair<NodeId, TransactionMessage>> take_messages() {
     return std::exchange(messages_, {});
   }
-  /// The transactional ids that have all their markers.
+  /// Returns the transactional ids whose markers are all committed.
   std::vector<std::string> take_done() { return std::exchange(done_, {}); }
   [[nodiscard]] std::size_t size() const { return sent_.size(); }
 
@@ -45,7 +45,7 @@ class MarkerSender {
     Missing::iterator transaction;
     TopicPartitionId partition;
     WriteMarker write;
-    Duration patience;
+    Duration timeout;
     NodeId leader = kNoNode;
     LeaderEpoch leader_epoch = kNoLeaderEpoch;
     MonotonicTime resend_at{};
@@ -56,7 +56,7 @@ class MarkerSender {
 
   TopicPartitionId id_;
   LeaderEpoch epoch_;
-  Missing missing_;                       // markers, by transactional id
+  Missing missing_;                       // the number of uncommitted markers, by transactional id
   std::map<SessionNumber, Marker> sent_;  // by the number of the last copy
   std::uint64_t last_number_ = 0;
   std::vector<std::pair<NodeId, TransactionMessage>> messages_;

@@ -23,7 +23,7 @@ struct TransactionCoordinatorRequest {
 };
 struct TransactionOutcome {
   kafka::KafkaError error = kafka::KafkaError::kNone;
-  kafka::ProducerIdAndEpoch producer{};  // that the client goes on with
+  kafka::ProducerIdAndEpoch producer{};  // the id and epoch that the client continues with
   bool is_late = false;                  // the client has used a newer connection since
 };
 struct TransactionCoordinatorResponse {
@@ -56,7 +56,7 @@ struct ListedTransaction {
 struct ShardTransactionsResponse {
   std::uint64_t token = 0;
   std::uint32_t slot = 0;
-  bool is_loading = false;  // some are missing
+  bool is_loading = false;  // a coordinator is still loading, so the list is incomplete
   std::vector<ListedTransaction> transactions;
 };
 /// An operator's abort marker for one partition. Answered by AppendResponse.

@@ -31,7 +31,7 @@ std::size_t count_new(const Transaction& transaction, const AddPartitions& reque
   }));
 }
 
-KafkaError error_of_stranger(const Transaction* current, const ProducerIdAndEpoch& producer) {
+KafkaError error_of_wrong_producer(const Transaction* current, const ProducerIdAndEpoch& producer) {
   const bool has_had_id =
       current != nullptr && producer.id != kNoProducerId &&
       (producer.id == current->producer.id || producer.id == current->previous.id);
@@ -90,13 +90,13 @@ TransactionDecision decide_one(const Transaction* current, const EndTransaction&
   const bool is_repeated =
       current != nullptr && request.raises_epoch && is_previous(*current, request.producer);
   if (!is_repeated && (current == nullptr || !is_current(*current, request.producer)))
-    return {error_of_stranger(current, request.producer)};
+    return {error_of_wrong_producer(current, request.producer)};
   const bool has_same_result =
       current->state ==
       (request.is_commit ? TransactionState::kCompleteCommit : TransactionState::kCompleteAbort);
   if (has_same_result && (is_repeated || !request.raises_epoch)) {
     Transaction next = *current;
-    // A timeout has used up the epochs.
+    // The epoch bump of a timeout has exhausted the epochs.
     if (next.producer.epoch > kProducerEpochMax)
       next.producer = {request.unused_id, ProducerEpoch(0)};
     return {.next = std::move(next)};
@@ -129,7 +129,7 @@ ProducerIdAndEpoch Transaction::next_producer() const {
 
 KafkaError error_of_adding(const Transaction* current, const AddPartitions& request) {
   if (current == nullptr || !is_current(*current, request.producer))
-    return error_of_stranger(current, request.producer);
+    return error_of_wrong_producer(current, request.producer);
   const std::size_t added = count_new(*current, request);
   if (added > 0 && request.only_verifies) return KafkaError::kInvalidTxnState;
   if (current->partitions.size() + added > kTransactionPartitionsMax)

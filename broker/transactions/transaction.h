@@ -11,11 +11,11 @@
 #include "proto/kafka/errors/kafka_error.h"
 #include "proto/kafka/records/transaction_marker.h"
 
-/// The state of one transactional id, and what each request makes of it. Pure. The table of states
-/// is in docs/formats/transactions.md.
+/// The state of one transactional id, and the transition for each request. Pure functions. The
+/// table of states is in docs/formats/transactions.md.
 namespace millrace::broker {
 
-/// With the numbers that are stored.
+/// The numeric values are stored in __transaction_state.
 enum class TransactionState : std::int8_t {
   kEmpty = 0,
   kOngoing = 1,
@@ -24,22 +24,24 @@ enum class TransactionState : std::int8_t {
   kCompleteCommit = 4,
   kCompleteAbort = 5,
 };
-/// Kafka's name.
+/// Returns Kafka's name for the state.
 std::string_view name_of(TransactionState state);
 
-/// The last epoch that a producer gets. The one above is for the markers that end its use.
+/// The highest epoch that a producer gets. The next one is reserved for the markers that end the
+/// use of its producer id.
 inline constexpr ProducerEpoch kProducerEpochMax{INT16_MAX - 1};
 
-/// With the names of their topics.
+/// Maps each partition to the name of its topic.
 using TransactionPartitions = std::map<TopicPartitionId, std::string>;
 
 struct Transaction {
   TransactionState state = TransactionState::kEmpty;
   kafka::ProducerIdAndEpoch producer;
-  /// Who has had its epoch raised and may not have heard: it may repeat its request. Unset once
-  /// another producer has taken over, or the next transaction has begun.
+  /// The producer before the last epoch bump. The client may have missed the response, and may
+  /// repeat its request with this epoch. Unset once another producer has taken over, or the next
+  /// transaction has begun.
   kafka::ProducerIdAndEpoch previous;
-  ProducerId next_producer_id = kNoProducerId;  // when the epochs are used up; while it is ending
+  ProducerId next_producer_id = kNoProducerId;  // set while ending, if the epochs are exhausted
   bool has_new_epoch = false;                   // see WriteMarker
   std::int32_t timeout_ms = 0;
   TimestampMs started_at = kNoTimestamp;
@@ -47,17 +49,17 @@ struct Transaction {
   TransactionPartitions partitions;
 
   [[nodiscard]] bool is_ongoing() const { return state == TransactionState::kOngoing; }
-  /// Its outcome is decided, and its markers are being written.
+  /// Whether the outcome is decided, and the markers are being written.
   [[nodiscard]] bool is_ending() const {
     return state == TransactionState::kPrepareCommit || state == TransactionState::kPrepareAbort;
   }
-  /// What the client goes on with.
+  /// Returns the producer id and epoch that the client continues with.
   [[nodiscard]] kafka::ProducerIdAndEpoch next_producer() const;
 
   friend bool operator==(const Transaction&, const Transaction&) = default;
 };
 
-/// `unused_id` is a producer id that nobody has had, in case one is needed.
+/// `unused_id` is a producer id that was never assigned, in case a new one is needed.
 struct InitProducer {
   kafka::ProducerIdAndEpoch expected;  // unset: a new instance, which fences the last one
   std::int32_t timeout_ms = 0;
@@ -78,21 +80,22 @@ using TransactionRequest = std::variant<InitProducer, AddPartitions, EndTransact
 
 struct TransactionDecision {
   kafka::KafkaError error = kafka::KafkaError::kNone;
-  /// Stored before the answer. A repeated InitProducer or EndTransaction stores what is there
-  /// again: a coordinator that was replaced without knowing must not confirm it.
+  /// The state to store before the response. A repeated InitProducer or EndTransaction stores the
+  /// same state again, so that a coordinator that was replaced without knowing cannot confirm it.
   std::optional<Transaction> next{};
-  bool is_decided_again = false;  // no answer yet: the request is decided again when `next` ended
+  /// No response yet: the request is decided again when the transaction in `next` has ended.
+  bool is_decided_again = false;
 };
 
-/// `current` is null for an unknown id. Requires: it is not ending.
+/// `current` is null for an unknown id. Requires: the transaction is not ending.
 TransactionDecision decide(const Transaction* current, const TransactionRequest& request,
                            TimestampMs now);
 /// decide() for AddPartitions in two steps, without a copy of the transaction.
 kafka::KafkaError error_of_adding(const Transaction* current, const AddPartitions& request);
 void add_partitions(Transaction& transaction, const AddPartitions& request, TimestampMs now);
-/// Requires: it is ongoing.
+/// Returns the state after the transaction has timed out. Requires: the transaction is ongoing.
 Transaction timed_out(Transaction transaction, TimestampMs now);
-/// Requires: it is ending, and all its markers are committed.
+/// Requires: the transaction is ending, and all its markers are committed.
 Transaction completed(Transaction transaction, TimestampMs now);
 
 }  // namespace millrace::broker

@@ -34,8 +34,8 @@ void TransactionCoordinator::on_loaded() {
 
 // --- Time ---
 
-/// By the monotonic clock, and never later than a whole period from now, whatever the wall clock of
-/// another node said.
+/// Returns the monotonic time at which `period` ends. That is never more than a whole period from
+/// now, even if `since` comes from another node's wall clock.
 MonotonicTime TransactionCoordinator::end_of(Duration period, TimestampMs since) const {
   const auto whole = std::chrono::duration_cast<std::chrono::milliseconds>(period);
   const std::chrono::milliseconds passed(
@@ -76,7 +76,7 @@ void TransactionCoordinator::on_tick() {
     refuse_waiting(entries_.at(id), now_.mono, KafkaError::kConcurrentTransactions,
                    KafkaError::kCoordinatorNotAvailable);
   }
-  // One that has an append under way is looked at again with its outcome.
+  // An id with an append in flight is checked again in on_outcome().
   while (!due_.empty() && due_.begin()->first <= now_.mono)
     advance(entries_.find(due_.extract(due_.begin()).value().second));
 }
@@ -160,9 +160,9 @@ void TransactionCoordinator::advance(Entries::iterator at) {
   entries_.erase(at);
 }
 
-/// A client that has given up a connection repeats its request on a new one. When the first copy
-/// arrives after all, it would end or extend the next transaction. The request of a producer with
-/// another epoch is no such copy, however old its connection.
+/// A client that has abandoned a connection repeats its request on a new one. If the first copy
+/// arrives after all, it would end or extend the next transaction. A request with another producer
+/// epoch is not such a copy, however old its connection is.
 bool TransactionCoordinator::is_late(Entry& entry, const Request& request) {
   if (!request.connection || planted(Bug::kLateEndTaken)) return false;
   const auto* const adding = std::get_if<AddPartitions>(&request.body);
@@ -243,7 +243,7 @@ void TransactionCoordinator::on_outcome(std::uint64_t number, bool is_committed)
   } else {
     outcome.error = KafkaError::kCoordinatorNotAvailable;
     set_due(id, entry, std::max(entry.due, now_.mono + kTransactionRetry));
-    // Their records would be refused as well, and at once.
+    // The records of the queued requests would be rejected too, and immediately.
     refuse_waiting(entry, MonotonicTime::max(), outcome.error, outcome.error);
   }
   note_if_idle(id, entry);

@@ -18,18 +18,18 @@
 
 namespace millrace::broker {
 
-/// The transactional ids of one partition of __transaction_state, while this node leads it. A core:
-/// whoever takes its appends stores them, and whoever takes its ending transactions writes their
-/// markers. Owned by the ActiveTransactionCoordinator.
+/// The transactional ids of one partition of __transaction_state, while this node leads it. The
+/// class does no I/O: its owner, the ActiveTransactionCoordinator, stores the records from
+/// take_appends(), and writes the markers for the ids from take_ending().
 ///
-/// A request that meets a change under way waits for it, where Kafka tells the client to try again
-/// later; the partitions that several waiting requests add go into one record.
+/// A request waits while a change of its id is in flight, whereas Kafka makes the client retry. The
+/// partitions that several waiting requests add go into one record.
 ///
 /// Invariants:
-///  1. An id has at most one append under way, and its state changes when that is committed.
+///  1. An id has at most one append in flight, and its state changes when that is committed.
 ///  2. Requests about one id are decided in the order of their arrival, and answered once.
 ///  3. At the limit of ids a new one evicts those that have been idle longest. An id with an open
-///     or ending transaction, or with a request under way, is never evicted.
+///     or ending transaction, or with a request in flight, is never evicted.
 class TransactionCoordinator {
  public:
   using Answer = absl::AnyInvocable<void(const TransactionOutcome&)>;
@@ -39,12 +39,14 @@ class TransactionCoordinator {
 
   void begin(Now now) { now_ = now; }
 
-  /// One record of the partition, in order, before on_loaded(). Errors: kMalformed.
+  /// Applies one record of the partition, in log order, before on_loaded(). Errors: kMalformed.
   Status replay(ByteView key, std::optional<ByteView> value);
-  /// Ongoing transactions get what is left of their timeouts, and ending ones their markers again.
+  /// Ongoing transactions get the rest of their timeouts; ending ones have their markers sent
+  /// again.
   void on_loaded();
 
-  /// `connection`: the client's, where all its transactions share an epoch.
+  /// `connection` is the client's connection, if all of the client's transactions share one epoch.
+  /// It is used to detect a delayed copy of a request.
   void on_request(const std::string& id, TransactionRequest request,
                   std::optional<ConnectionId> connection, Answer answer);
   /// See Coordinator::on_append_done().
@@ -56,9 +58,9 @@ class TransactionCoordinator {
   /// Another node coordinates these ids now.
   void resign();
 
-  /// What is committed; null for an unknown id.
+  /// Returns the committed state; null for an unknown id.
   [[nodiscard]] const Transaction* find(const std::string& id) const;
-  /// For operators, here and in list(): with all its markers written a transaction is complete.
+  /// For operators. Here and in list(), a transaction with all its markers is shown as complete.
   [[nodiscard]] std::optional<Transaction> describe(const std::string& id) const;
   void list(std::vector<ListedTransaction>& into) const;
   [[nodiscard]] std::size_t id_count() const { return entries_.size(); }
@@ -81,28 +83,30 @@ class TransactionCoordinator {
   struct Storing {
     std::optional<Transaction> next;  // not set: the id expires
     std::vector<Answer> waiting;
-    MonotonicTime deadline;  // of those who wait
+    MonotonicTime deadline;  // of the requests in `waiting`
     std::size_t bytes = 0;
   };
   struct Entry {
     std::optional<Transaction> stored;
     std::optional<Storing> storing;
     std::list<Request> queue;
-    /// When it times out, is completed or expires, by its state.
+    /// When the transaction times out or is completed, or the id expires, depending on the state.
     MonotonicTime due = MonotonicTime::max();
     ConnectionId last_adding{0};           // the connection that added partitions last, ...
     kafka::ProducerIdAndEpoch last_adder;  // ... and its producer
 
-    /// An ending transaction is due at no time until then. Requires: `stored`.
+    /// An ending transaction has no due time until all its markers are committed. Requires:
+    /// `stored`.
     [[nodiscard]] bool has_all_markers() const {
       return stored->is_ending() && due != MonotonicTime::max();
     }
   };
   using Entries = std::map<std::string, Entry>;
 
-  /// Does what the id can do now, and forgets it if nothing is known of it.
+  /// Handles the id's timeout and queued requests as far as possible, and removes an entry without
+  /// state.
   void advance(Entries::iterator at);
-  /// Evicts idle ids until a new one of that length fits. False if too few are idle.
+  /// Evicts idle ids until a new one of that length fits. Returns false if too few are idle.
   bool make_room(std::size_t id_bytes);
   void note_if_idle(const std::string& id, const Entry& entry);
   void decide_next(const std::string& id, Entry& entry);
@@ -118,11 +122,12 @@ class TransactionCoordinator {
   const Duration id_expiry_;
   Now now_{};
   Entries entries_;
-  std::size_t id_bytes_ = 0;  // of its keys
+  std::size_t id_bytes_ = 0;  // the total length of the keys of entries_
   std::set<std::pair<MonotonicTime, std::string>> due_;
-  /// Ids without a transaction or an append under way, by their last change; views of the keys.
+  /// Ids with no open transaction and no append in flight, by their last change. The views point to
+  /// the keys of entries_.
   std::set<std::pair<TimestampMs, std::string_view>> idle_;
-  std::size_t leaving_ids_ = 0;  // whose tombstones are under way, and their bytes
+  std::size_t leaving_ids_ = 0;  // the ids whose tombstones are in flight, and their bytes
   std::size_t leaving_id_bytes_ = 0;
   std::uint64_t evictions_ = 0;
   std::set<std::string> busy_;                      // ids for which requests may wait

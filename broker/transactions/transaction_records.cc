@@ -14,12 +14,12 @@ constexpr auto kCompactLengths = kafka::Lengths::kCompact;
 constexpr std::int16_t kTransactionKey = 0;
 constexpr std::int16_t kTransactionValue = 1;
 
-// Tags of the value; from 10,000 up they are our own.
+// Tags of the value; those from 10,000 up are Millrace's own.
 constexpr std::uint32_t kPreviousIdTag = 0;
 constexpr std::uint32_t kNextIdTag = 1;
 constexpr std::uint32_t kClientVersionTag = 2;
 constexpr std::uint32_t kPreviousEpochTag = 10'000;
-/// Of each topic. A topic that is made again under its name is another one.
+/// A tag of each topic. A topic that is recreated under the same name has another id.
 constexpr std::uint32_t kTopicIdTag = 10'000;
 constexpr std::int16_t kVersionWithNewEpochs = 2;
 

@@ -15,7 +15,7 @@
 namespace millrace::cli {
 namespace {
 
-/// Of what the aws command prints when it fails.
+/// Limit for the error output of the aws command.
 constexpr std::size_t kAwsMessageBytesMax = 2000;
 
 Problem cannot_run_aws(int error) {
@@ -69,7 +69,7 @@ Answer<AwsRun> run_captured(AwsCli::Words line, const std::string& input) {
   return AwsRun{status == 0, captured_text(out), captured_text(err)};
 }
 
-/// Of "An error occurred (CODE) when calling ...".
+/// Extracts CODE from "An error occurred (CODE) when calling ...".
 std::string aws_error_code(const std::string& message) {
   constexpr std::string_view kBefore = "error occurred (";
   const auto at = message.find(kBefore);
@@ -85,7 +85,7 @@ Problem aws_failure(const std::string& operation, const std::string& err) {
   const auto code = aws_error_code(said);
   const bool is_denied = code.starts_with("AccessDenied") || code == "UnauthorizedOperation";
   return {ExitCode::kFailed, code, operation, fmt::format("aws {} failed: {}", operation, said),
-          is_denied ? "docs/operations/aws.md lists the rights that you need" : ""};
+          is_denied ? "docs/operations/aws.md lists the permissions that you need" : ""};
 }
 
 }  // namespace

@@ -22,10 +22,10 @@ struct StackLeftovers {
   std::vector<Leftover> items;  // volumes first
 };
 
-/// All that deleted stacks of this name have left, except what a parameter of any stack names.
-/// While a stack has the name, only the volumes that it does not use. Problems: that stack is
-/// changing or has failed, so that it does not show which volumes it needs; one of the volumes is
-/// attached.
+/// Returns the resources that deleted stacks of this name have left, except those that a parameter
+/// of any stack names. While a stack of this name exists, returns only the volumes that it does not
+/// use. Problems: that stack is changing or has failed, so that it does not show which volumes it
+/// needs; one of the volumes is attached.
 Answer<StackLeftovers> find_leftovers(const AwsCli& aws, const std::string& stack_name);
 
 }  // namespace millrace::cli

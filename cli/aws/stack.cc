@@ -52,7 +52,7 @@ Answer<std::optional<StackDescription>> describe_stack(const AwsCli& aws,
 
 Answer<std::vector<StackDescription>> describe_all_stacks(const AwsCli& aws) {
   CLI_LET(response, aws.call({"cloudformation", "describe-stacks"}));
-  // "No stack" lets millrace aws purge delete volumes, so it has to be AWS's own word.
+  // "No stack" lets millrace aws purge delete volumes, so AWS must have reported it explicitly.
   if (!response.contains("Stacks"))
     return problem({ExitCode::kFailed, "AWS_FAILED", "",
                     "aws cloudformation describe-stacks printed no list of stacks", ""});
@@ -99,9 +99,9 @@ Answer<PackageBucket> package_bucket(const AwsCli& aws) {
   if (!found && found.error().code == "403") {
     return problem(
         {ExitCode::kFailed, "FOREIGN_BUCKET", bucket.name,
-         fmt::format(
-             "the bucket {} belongs to another account, or you lack the right s3:ListBucket on it",
-             bucket.name),
+         fmt::format("the bucket {} belongs to another account, or you lack the permission "
+                     "s3:ListBucket on it",
+                     bucket.name),
          "upload the package to a bucket of your own, and give --package s3://BUCKET/NAME.deb"});
   }
   if (!found) return problem(found.error());

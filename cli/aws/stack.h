@@ -35,7 +35,7 @@ Answer<std::optional<StackDescription>> describe_stack(const AwsCli& aws,
                                                        const std::string& name_or_id);
 /// All stacks of the region that are not deleted.
 Answer<std::vector<StackDescription>> describe_all_stacks(const AwsCli& aws);
-/// Nothing while the node has none.
+/// Returns the id of the node's running instance, or nothing if it has none.
 Answer<std::optional<std::string>> running_instance(const AwsCli& aws,
                                                     const std::string& stack_name, long long node);
 Answer<std::vector<StackResource>> resources_of_stack(const AwsCli& aws, const std::string& id);

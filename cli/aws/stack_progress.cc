@@ -13,7 +13,7 @@ namespace millrace::cli {
 namespace {
 
 constexpr std::chrono::seconds kStackPollInterval{10};
-/// In a row. One request that is throttled or lost does not end the wait.
+/// Consecutive failures. One request that is throttled or lost does not end the wait.
 constexpr int kFailedPollsMax = 6;
 constexpr const char* kNoSuchStack = "NO_SUCH_STACK";
 
@@ -55,7 +55,7 @@ Answer<void> StackProgress::skip_events(const std::string& stack_id) {
 }
 
 Answer<StackDescription> StackProgress::poll(const std::string& stack_id) {
-  // In this order, the events of an operation that has ended are complete.
+  // Read the status before the events, so that the events of a finished operation are complete.
   CLI_LET(stack, describe_stack(aws_, stack_id));
   if (!stack)
     return problem({ExitCode::kFailed, kNoSuchStack, stack_id, "the stack no longer exists", ""});

@@ -15,9 +15,9 @@ class StackProgress {
  public:
   StackProgress(const AwsCli& aws, std::ostream& progress) : aws_(aws), progress_(progress) {}
 
-  /// Before an operation on a stack that exists: its events so far are of earlier operations.
+  /// Call before an operation on an existing stack, to ignore the events of earlier operations.
   Answer<void> skip_events(const std::string& stack_id);
-  /// The stack when its operation has ended, with or without success.
+  /// Returns the stack once its operation has ended, with or without success.
   Answer<StackDescription> wait(const std::string& stack_id);
   /// Why resources failed; for a node also the boot step's last line in its console log.
   [[nodiscard]] std::vector<std::string> failures(const std::string& stack_name) const;

@@ -16,7 +16,7 @@ std::vector<std::string> template_parts(const std::string& name) {
   return absl::StrSplit(shipped_file(name), "---\n");
 }
 
-/// As the block that stack.yaml has below "ZipFile".
+/// The function's source, as the block in stack.yaml below "ZipFile".
 std::string function_source() {
   const std::string source = shipped_file("aws/custom_resources.py");
   std::string block;

@@ -15,12 +15,12 @@
 namespace millrace::cli {
 namespace {
 
-/// A partition that is younger counts as so old: its first records say little of its rate.
+/// A younger partition is treated as this old: its first records say little of its rate.
 constexpr double kMeasuredSecondsMin = 60;
-/// A longer retention counts as none.
+/// A longer retention counts as unlimited.
 constexpr double kRetentionSecondsMax = 10 * 365 * 86'400.0;
 
-/// Of each partition with records, how much of what it holds is written in a second.
+/// Returns for each partition with records the share of its content that is written per second.
 Answer<std::map<GroupPartition, double>> shares_per_second(
     Client& client, const std::vector<GroupPartition>& partitions,
     std::chrono::milliseconds window) {
@@ -63,7 +63,7 @@ Answer<std::map<GroupPartition, int>> groups_by_partition(Context& context, Clie
   return counts;
 }
 
-/// Of one partition, once retention deletes as fast as it is written; nothing where it never does.
+/// The size of a partition once retention deletes as fast as producers write; nothing if unbounded.
 std::optional<double> steady_bytes(const TopicConfigs& configs, double bytes_per_second) {
   const double seconds = static_cast<double>(configs.retention_ms) / 1000;
   double bytes = std::numeric_limits<double>::infinity();

@@ -9,8 +9,9 @@
 
 namespace millrace::cli {
 
-/// The workload of a running cluster, Apache Kafka too, by the timestamps of the records that it
-/// got in the last `window`. What the numbers leave out is added to `notes`.
+/// Measures the workload of a running cluster, which may be Apache Kafka, from the timestamps of
+/// the records that it received in the last `window`. What the numbers leave out is added to
+/// `notes`.
 Answer<Workload> measure_workload(Context& context, std::chrono::milliseconds window,
                                   std::vector<std::string>& notes);
 

@@ -11,12 +11,12 @@ namespace {
 constexpr double kMiB = 0x1p20;
 constexpr double kGiB = 0x1p30;
 constexpr double kHoursAMonth = 730;
-/// Of the nodes, those that are left without a zone; of the clients, those in another zone than a
-/// leader.
+/// The share of the nodes that survive the loss of a zone, and of the clients that are in another
+/// zone than a given leader.
 constexpr double kOtherZones = (kZones - 1.0) / kZones;
 constexpr double kVolumeFillMax = 0.7;
 constexpr double kPageCacheShare = 0.75;
-// Of gp3: what its price includes.
+// The throughput and IOPS that the base price of gp3 includes.
 constexpr std::int64_t kIncludedMibps = 125;
 constexpr std::int64_t kIncludedIops = 3000;
 constexpr std::int64_t kIopsPerMibps = 4;
@@ -34,7 +34,7 @@ struct Amplification {
   double zone_down;
 };
 
-/// Lost replicas are not made anew, so a survivor writes what it wrote before.
+/// Lost replicas are not recreated, so a survivor writes what it wrote before.
 Amplification disk_amplification(const Workload& load) {
   return {load.replication + load.cold_groups, load.replication + load.cold_groups / kOtherZones};
 }
@@ -101,7 +101,7 @@ void size_volume(const Workload& load, const PlanChoices& choices, CapacityPlan&
   plan.volume_iops = std::max(kIncludedIops, plan.volume_mibps * kIopsPerMibps);
 }
 
-/// `plan` has its instance type and nodes.
+/// Fills in the rest of `plan`, whose instance type and number of nodes are set.
 CapacityPlan completed(CapacityPlan plan, const Workload& load, const PlanChoices& choices,
                        const Prices& prices) {
   const InstanceType& type = prices.instances.at(plan.instance);
@@ -124,7 +124,7 @@ CapacityPlan completed(CapacityPlan plan, const Workload& load, const PlanChoice
   return plan;
 }
 
-/// Of two that cost about the same, the one that was tried first stays: it has fewer nodes.
+/// Of two plans that cost about the same, the one that was tried first wins: it has fewer nodes.
 bool is_better_plan(const CapacityPlan& plan, const CapacityPlan& than) {
   if (plan.fits() != than.fits()) return plan.fits();
   if (!plan.fits() && plan.strain != than.strain) return plan.strain < than.strain;

@@ -13,10 +13,11 @@ namespace millrace::cli {
 
 inline constexpr int kZones = 3;
 inline constexpr int kNodesPerZoneMax = 10;
-/// Of gp3. AWS raises them now and then, so a user may ask for more.
+/// Limits of gp3. AWS raises them now and then, so a user may ask for more.
 inline constexpr std::int64_t kVolumeMibpsMax = 2000;
 inline constexpr std::int64_t kVolumeGibMax = 65'536;
-/// All gp3 volumes of an account in one region, until AWS raises the quota on request.
+/// The quota for all gp3 volumes of an account in one region, until AWS raises the quota on
+/// request.
 inline constexpr std::int64_t kDefaultGp3QuotaTib = 50;
 
 /// Bytes are counted once and as they are stored, after compression.
@@ -25,7 +26,7 @@ struct Workload {
   double peak_bytes_per_second = 0;
   double retained_bytes = 0;
   double consumer_groups = 1;  // how often each byte is read
-  double cold_groups = 0;      // of them, from the disk
+  double cold_groups = 0;      // those of the groups that read from the disk
   int replication = 3;
   std::int64_t partitions = 0;
   bool follower_fetch = false;
@@ -37,17 +38,17 @@ struct PlanChoices {
   std::optional<int> nodes_per_az;
   std::optional<std::int64_t> volume_gib;
   std::optional<std::int64_t> volume_mibps;
-  double use_max = 0.8;            // of each limit
+  double use_max = 0.8;            // the share of each limit that may be used
   double rebuild_seconds_max = 0;  // 0: any
 };
 
-/// The most that producers can write to the cluster, as far as one resource goes.
+/// The most that producers can write to the cluster, as limited by one resource.
 struct IngressLimit {
   std::string name;
   std::string formula;
   double normal = 0;
   double zone_down = 0;
-  double used = 0;  // by the peak, of the smaller
+  double used = 0;  // the peak's share of the smaller of the two limits
 };
 
 /// Dollars a month.
@@ -74,7 +75,7 @@ struct CapacityPlan {
   /// The largest ratio of what is needed to what may be used; up to 1 the plan fits.
   double strain = 0;
   double page_cache_seconds = 0;
-  /// To copy all that a node holds beside the mean load; nothing where that leaves no room.
+  /// The time to copy all data of a node during the mean load; nothing if no bandwidth is left.
   std::optional<double> rebuild_seconds;
   bool rebuilds_too_slowly = false;
   MonthlyCost cost;

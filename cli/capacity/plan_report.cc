@@ -9,7 +9,7 @@
 namespace millrace::cli {
 namespace {
 
-/// A consumer that fails on Friday evening should still find its records when it is mended.
+/// A consumer that fails on Friday evening should still find its records when it is fixed.
 constexpr double kConsumerOutageSeconds = 48 * 3600;
 /// The default of millrace.partitions.max.
 constexpr std::int64_t kPartitionsOfNodeMax = 10'000;
@@ -161,7 +161,7 @@ Shape plan_shape() {
                    {"formula", kString, "MB/s of a node x nodes / times that each byte passes"},
                    {"mb_per_second", kInteger, "with all zones"},
                    {"zone_down_mb_per_second", kInteger, "without one zone"},
-                   {"used_percent", kInteger, "by the peak, of the smaller"},
+                   {"used_percent", kInteger, "the peak's share of the smaller limit"},
                    {"binds", kBoolean, "whether it is the tightest"}}},
                  {"dollars_per_month",
                   kObject,
@@ -174,7 +174,7 @@ Shape plan_shape() {
                    {"producers", kInteger, "their traffic between zones"},
                    {"consumers", kInteger, "their traffic between zones"}}},
                  {"prices_date", kString, "when the prices were taken"},
-                 {"prices_region", kString, "where they hold"},
+                 {"prices_region", kString, "the region of the prices"},
                  {"gp3_quota_tib", kInteger, "the quota of gp3 storage that all volumes need"},
                  {"needs_higher_quota", kBoolean, "whether that is above AWS's default of 50 TiB"}},
       .columns = {{"LIMIT", "limits.name"},

@@ -4,7 +4,7 @@
 #include "cli/output/outcome.h"
 #include "cli/output/shape.h"
 
-/// A plan as people and scripts read it.
+/// The output schema of a plan.
 namespace millrace::cli {
 
 Shape plan_shape();

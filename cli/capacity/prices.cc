@@ -14,7 +14,7 @@
 namespace millrace::cli {
 namespace {
 
-/// Of every number in the file; sizes and rates are also at least its inverse.
+/// Upper limit for every number in the file; sizes and rates are also at least its inverse.
 constexpr double kPriceNumberMax = 100'000;
 
 tl::unexpected<Problem> bad_prices(std::string message) {
@@ -22,7 +22,7 @@ tl::unexpected<Problem> bad_prices(std::string message) {
                                "millrace capacity prices prints a file to start from"));
 }
 
-/// The lines of a file that nobody has asked for yet.
+/// The lines of a price file that the parser has not taken yet.
 struct PriceLines {
   std::string source;
   std::map<std::string, Property> left;

@@ -16,7 +16,7 @@ struct InstanceType {
   double network_gbit_per_second = 0;
 };
 
-/// deploy/aws/prices.properties says what each is.
+/// deploy/aws/prices.properties describes each field.
 struct Prices {
   std::string date;
   std::string region;
@@ -33,7 +33,7 @@ std::string processor_of(const std::string& instance_type);
 
 /// Problems name `source` and the line.
 Answer<Prices> parse_prices(std::string_view text, const std::string& source);
-/// Of the file; without one, those that the program was built with.
+/// Reads the prices from the file; without a path, returns the built-in prices.
 Answer<Prices> load_prices(const std::optional<std::string>& path);
 
 }  // namespace millrace::cli

@@ -96,7 +96,7 @@ Answer<SessionPtr> Client::advertised_node(const MetadataResponse& cluster, Node
   if (broker == cluster.brokers.end()) {
     return problem({ExitCode::kUnreachable, "BROKER_NOT_AVAILABLE", to_string(node),
                     fmt::format("node {} is not alive", to_string(node)),
-                    "millrace cluster info lists the nodes that are"});
+                    "millrace cluster info lists the nodes that are alive"});
   }
   const Endpoint endpoint{broker->host, static_cast<std::uint16_t>(broker->port)};
   if (session_ != nullptr && session_->endpoint() == endpoint && session_->is_usable())

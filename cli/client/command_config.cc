@@ -19,7 +19,7 @@
 namespace millrace::cli {
 namespace {
 
-/// Of Kafka's clients, and meant alike by librdkafka under the same name.
+/// Properties of Kafka's clients that have the same name and meaning in librdkafka.
 constexpr std::array kSameNames{"acks",
                                 "batch.size",
                                 "client.id",
@@ -45,8 +45,8 @@ constexpr std::array kTranslatedNames{"bootstrap.servers",
                                       "ssl.truststore.location",
                                       "ssl.truststore.password"};
 
-/// Of Kafka's clients, without a meaning for this command.
-constexpr std::array kPassedOverNames{
+/// Properties of Kafka's clients that this command ignores.
+constexpr std::array kIgnoredNames{
     "allow.auto.create.topics",
     "auto.commit.interval.ms",
     "auto.offset.reset",
@@ -107,7 +107,7 @@ constexpr std::array kPassedOverNames{
     "ssl.enabled.protocols",
     "ssl.engine.factory.class",
     "ssl.keymanager.algorithm",
-    "ssl.keystore.type",  // the file tells by itself
+    "ssl.keystore.type",  // detected from the content of the file
     "ssl.protocol",
     "ssl.provider",
     "ssl.secure.random.implementation",
@@ -118,8 +118,8 @@ constexpr std::array kPassedOverNames{
     "value.deserializer",
     "value.serializer",
 };
-constexpr std::array kPassedOverFamilies{"sasl.kerberos.", "sasl.login.", "sasl.oauthbearer.",
-                                         "partitioner.",   "share.",      "transaction."};
+constexpr std::array kIgnoredFamilies{"sasl.kerberos.", "sasl.login.", "sasl.oauthbearer.",
+                                      "partitioner.",   "share.",      "transaction."};
 
 using PropertyValues = std::map<std::string, std::string>;
 
@@ -134,18 +134,18 @@ bool is_own_name(const std::string& name) {
                      [&](const PropertySpec& spec) { return spec.name == name; });
 }
 
-/// Names of plugins, which nobody but them knows, are as welcome as in Kafka; those that are nearly
-/// one of Kafka's are a mistake.
+/// Accepts unknown names as Kafka does, because they may belong to plugins. Rejects a name that
+/// looks like a misspelling of one of Kafka's.
 Answer<void> check_name(const Property& property) {
   const auto& name = property.key;
   const bool is_known = has_name(kSameNames, name) || has_name(kTranslatedNames, name) ||
-                        has_name(kPassedOverNames, name) || is_own_name(name) ||
-                        std::any_of(kPassedOverFamilies.begin(), kPassedOverFamilies.end(),
+                        has_name(kIgnoredNames, name) || is_own_name(name) ||
+                        std::any_of(kIgnoredFamilies.begin(), kIgnoredFamilies.end(),
                                     [&](const char* family) { return name.starts_with(family); });
   if (is_known) return {};
   std::vector<std::string> names(kTranslatedNames.begin(), kTranslatedNames.end());
   names.insert(names.end(), kSameNames.begin(), kSameNames.end());
-  names.insert(names.end(), kPassedOverNames.begin(), kPassedOverNames.end());
+  names.insert(names.end(), kIgnoredNames.begin(), kIgnoredNames.end());
   const auto near = did_you_mean(name, names);
   if (near.empty()) return {};
   return problem(
@@ -162,7 +162,7 @@ std::string value_of(const PropertyValues& values, const char* name) {
   return found == values.end() ? "" : found->second;
 }
 
-/// Collects what -X would say.
+/// Collects the equivalent -X properties.
 class Translation {
  public:
   Translation(const PropertyValues& values, const std::string& file)
@@ -217,7 +217,7 @@ class Translation {
     const auto file =
         inline_certificates.empty()
             ? trusted_certificates(store, value_of(values_, "ssl.truststore.password"))
-            : make_memory_file(tidy_pem(inline_certificates));
+            : make_memory_file(normalize_pem(inline_certificates));
     if (!file) return problem(file.error());
     add("ssl.ca.location", *file);
     return {};
@@ -229,8 +229,8 @@ class Translation {
     const auto store = value_of(values_, "ssl.keystore.location");
     PemFiles files;
     if (!chain.empty() && !key.empty()) {
-      const auto chain_file = make_memory_file(tidy_pem(chain));
-      const auto key_file = make_memory_file(tidy_pem(key));
+      const auto chain_file = make_memory_file(normalize_pem(chain));
+      const auto key_file = make_memory_file(normalize_pem(key));
       if (!chain_file || !key_file)
         return problem(chain_file ? key_file.error() : chain_file.error());
       files = {*chain_file, *key_file};
@@ -261,10 +261,10 @@ Answer<CommandConfig> parse_command_config(std::string_view text, const std::str
   for (const auto& property : *properties) {
     // The line itself may hold a password.
     if (!property.problem.empty()) {
-      return problem(usage_problem("--command-config",
-                                   fmt::format("{}: not a line of the form key=value, or with a "
-                                               "\\u escape that is none",
-                                               property.source)));
+      return problem(usage_problem(
+          "--command-config",
+          fmt::format("{}: not a line of the form key=value, or it has an invalid \\u escape",
+                      property.source)));
     }
     CLI_TRY(check_name(property));
     values[property.key] = property.value;

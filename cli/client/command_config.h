@@ -12,13 +12,13 @@ namespace millrace::cli {
 
 struct CommandConfig {
   std::optional<std::string> bootstrap_servers;
-  /// In librdkafka's names, which -X has too. Certificates are in PEM files, some in memory.
+  /// In librdkafka's names, which -X also uses. Certificates are in PEM files, some in memory.
   Properties properties;
 };
 
-/// Properties of Kafka's clients that mean nothing to this command are passed over, so that a file
+/// Properties of Kafka's clients that mean nothing to this command are ignored, so that a file
 /// of an application works. Problems: the file or a store that it names cannot be read, a name is
-/// misspelled, a value is none. None of them shows a password.
+/// misspelled, a value is invalid. None of them shows a password.
 Answer<CommandConfig> read_command_config(const std::string& path);
 
 /// The same for a text; `name` stands for the file in problems.

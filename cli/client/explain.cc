@@ -46,7 +46,7 @@ std::string next_step(const ConnectionError& error, const AddressOrigin& origin)
                "set with -X ssl.certificate.location=FILE -X ssl.key.location=FILE";
       if (error.detail.find("mismatch") != std::string::npos)
         return "the certificate is trusted, but not for this address: connect by a name that it "
-               "has, or issue it anew with this one";
+               "has, or reissue it with this one";
       return "the certificates to trust are set with -X ssl.ca.location=FILE; -X list names more";
     default:
       break;
@@ -141,11 +141,12 @@ Problem not_answered(const std::string& step, const Endpoint& endpoint,
             changes ? unknown : "try a longer --timeout, or look at that node"};
   }
   const bool may_want_login = !changes && error.kind == Kind::kClosed;
-  return {ExitCode::kUnreachable, "CONNECTION_LOST", endpoint.text(),
-          fmt::format("{} failed: {}: {}", step, endpoint.text(), error.detail),
-          may_want_login
-              ? "if that port asks for a login, say who you are with --command-config FILE"
-              : unknown};
+  return {
+      ExitCode::kUnreachable, "CONNECTION_LOST", endpoint.text(),
+      fmt::format("{} failed: {}: {}", step, endpoint.text(), error.detail),
+      may_want_login
+          ? "if that port requires authentication, give your credentials with --command-config FILE"
+          : unknown};
 }
 
 Problem no_login(KafkaError error, const Endpoint& endpoint, const std::string& mechanism,
@@ -153,22 +154,23 @@ Problem no_login(KafkaError error, const Endpoint& endpoint, const std::string& 
   const auto name = std::string(kafka::name_of(error));
   if (error == KafkaError::kUnsupportedSaslMechanism) {
     return {ExitCode::kFailed, name, endpoint.text(),
-            fmt::format("{} does not let anybody log in by {}", endpoint.text(), mechanism),
+            fmt::format("{} has not enabled the SASL mechanism {}", endpoint.text(), mechanism),
             offered.empty() ? "the node's sasl.enabled.mechanisms names none"
                             : fmt::format("it has {}: try -X sasl.mechanism={}",
                                           fmt::join(offered, ", "), offered.front())};
   }
   return {ExitCode::kFailed, name, endpoint.text(),
-          fmt::format("{} does not ask for a login", endpoint.text()),
+          fmt::format("{} does not use SASL authentication", endpoint.text()),
           "that port is for clients without SASL: leave sasl_ out of security.protocol, or use "
           "another port"};
 }
 
 Problem login_refused(KafkaError error, const Endpoint& endpoint, const std::string& user,
                       const std::string& said) {
-  return {ExitCode::kFailed, std::string(kafka::name_of(error)), endpoint.text(),
-          fmt::format("{} does not let {} in: {}", endpoint.text(), user, reason(error, said)),
-          "check user name, password and sasl.mechanism; a user has a password for each mechanism"};
+  return {
+      ExitCode::kFailed, std::string(kafka::name_of(error)), endpoint.text(),
+      fmt::format("{} refused to authenticate {}: {}", endpoint.text(), user, reason(error, said)),
+      "check user name, password and sasl.mechanism; a user has a password for each mechanism"};
 }
 
 Problem refused_by_node(KafkaError error, const std::string& said, const std::string& target,

@@ -7,7 +7,7 @@
 
 namespace millrace::cli {
 
-/// What sasl.jaas.config says: `MODULE required username="..." password="...";`
+/// The credentials in sasl.jaas.config: `MODULE required username="..." password="...";`
 struct JaasLogin {
   std::string module;  // ScramLoginModule or PlainLoginModule, without its package
   std::string username;
@@ -15,7 +15,7 @@ struct JaasLogin {
 };
 
 /// Reads the entry as Java does: values may be quoted, with escapes after backslashes. Problems
-/// never show the text, which has the password; `source` says where it stands.
+/// never show the text, which has the password; `source` names its origin.
 Answer<JaasLogin> parse_jaas(std::string_view text, const std::string& source);
 
 }  // namespace millrace::cli

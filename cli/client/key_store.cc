@@ -25,7 +25,7 @@ Problem unusable_store(const std::string& file, const Error& error) {
 }
 
 bool is_pem_store(std::string_view bytes) {
-  return store_format(bytes) == StoreFormat::kPem && !tidy_pem(bytes).empty();
+  return store_format(bytes) == StoreFormat::kPem && !normalize_pem(bytes).empty();
 }
 
 std::string joined_pem(const std::vector<Certificate>& certificates) {
@@ -40,7 +40,7 @@ Answer<std::string> trusted_certificates(const std::string& file, const std::str
   const auto bytes = read_store_file(file);
   if (!bytes) return problem(unusable_store(file, bytes.error()));
   if (is_pem_store(*bytes)) {
-    const auto pem = tidy_pem(*bytes);
+    const auto pem = normalize_pem(*bytes);
     if (pem == *bytes) return file;
     return make_memory_file(pem);
   }

@@ -14,8 +14,8 @@ constexpr std::size_t kNonceBytes = 24;
 
 Problem distrusted(const std::string& node, const Error& error) {
   return {ExitCode::kFailed, "SASL_AUTHENTICATION_FAILED", node,
-          fmt::format("cannot log in at {}: {}", node, error.message),
-          "check the address: the password was not told"};
+          fmt::format("cannot authenticate to {}: {}", node, error.message),
+          "check the address: the password was not sent"};
 }
 
 Answer<void> log_in_by_scram(ScramClient client, const std::string& node, const SendToken& send) {

@@ -9,11 +9,12 @@
 
 namespace millrace::cli {
 
-/// Sends a token of the mechanism to a node and returns the node's.
+/// Sends a token of the mechanism to a node and returns the node's response token.
 using SendToken = std::function<Answer<SharedBytes>(const std::string& token)>;
 
-/// Logs in, after the node has agreed to the mechanism. `node` names it in problems: the node
-/// breaks the rules of the mechanism, or cannot prove that it knows the password's keys.
+/// Authenticates, after the node has accepted the mechanism. `node` is its name in messages.
+/// Problems: the node violates the mechanism's protocol, or cannot prove that it knows the
+/// password's keys.
 Answer<void> log_in(const SaslOptions& options, const std::string& node, const SendToken& send);
 
 }  // namespace millrace::cli

@@ -6,9 +6,9 @@
 
 namespace millrace::cli {
 
-/// A file that lies in memory alone and goes with this process: certificates and keys that were
-/// taken out of something else reach every client library in this way, and no disk. The result is
-/// its path, for this process. Problems: the system has no more descriptors.
+/// Creates a file that exists only in memory, until this process ends. It passes extracted
+/// certificates and keys to client libraries without writing them to a disk. Returns a path that is
+/// valid in this process. Problems: the system has no more descriptors.
 Answer<std::string> make_memory_file(const std::string& content);
 
 }  // namespace millrace::cli

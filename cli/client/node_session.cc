@@ -107,7 +107,7 @@ ConnectionResult<void> NodeSession::learn_versions(Deadline deadline) {
   const auto& api = kafka::api_info(kafka::ApiKey::kApiVersions);
   // Brokers that do not know our version answer in version 0 (KIP-511), those before Kafka 2.4
   // without the list of APIs, and some servers in a form of their own: version 0 they all have.
-  ConnectionError first{Kind::kFrame, "it names no API that it has"};
+  ConnectionError first{Kind::kFrame, "it lists no supported API"};
   for (const std::int16_t version : {api.max, std::int16_t{0}}) {
     auto frame = ask_versions(version, deadline);
     if (!frame) return tl::unexpected<ConnectionError>(version == 0 ? first : frame.error());
@@ -157,7 +157,8 @@ Answer<kafka::Reader> NodeSession::exchange(kafka::ApiKey key, std::int16_t vers
   const auto header = kafka::decode_response_header(reader, api, version);
   if (!header) return problem(malformed(response, header.error()));
   if (header->correlation_id != id) {
-    return problem(malformed(response, {ErrorCode::kMalformed, "it answers another request"}));
+    return problem(
+        malformed(response, {ErrorCode::kMalformed, "it is the response to another request"}));
   }
   return reader;
 }

@@ -60,15 +60,15 @@ Answer<SaslOptions> sasl_options(const Properties& properties) {
   sasl.user = last_value(properties, "sasl.username");
   sasl.password = last_value(properties, "sasl.password");
   if (sasl.mechanism.empty()) {
-    return problem(
-        usage_problem("sasl.mechanism", "sasl.mechanism is missing: how to log in", kLoginHint));
+    return problem(usage_problem(
+        "sasl.mechanism", "sasl.mechanism is missing: SASL authentication needs it", kLoginHint));
   }
   if (sasl.mechanism != "PLAIN" && scram_mechanism_named(sasl.mechanism) == nullptr)
     return problem(wrong_value("sasl.mechanism", sasl.mechanism));
   if (!sasl.user.empty() && !sasl.password.empty()) return sasl;
   const char* missing = sasl.user.empty() ? "sasl.username" : "sasl.password";
-  return problem(usage_problem(missing, fmt::format("{} is missing: the login needs it", missing),
-                               kLoginHint));
+  return problem(usage_problem(
+      missing, fmt::format("{} is missing: SASL authentication needs it", missing), kLoginHint));
 }
 
 Answer<void> set_one(const std::string& name, const std::string& value,
@@ -98,11 +98,11 @@ const std::vector<PropertySpec>& client_properties() {
       {"client.id", "text", "the name that nodes see in their logs and quotas"},
       {"security.protocol", "plaintext, ssl, sasl_plaintext or sasl_ssl",
        "how connections are secured"},
-      {"sasl.mechanism", "SCRAM-SHA-256, SCRAM-SHA-512 or PLAIN", "how to log in"},
-      {"sasl.username", "text", "the user to log in as"},
+      {"sasl.mechanism", "SCRAM-SHA-256, SCRAM-SHA-512 or PLAIN", "the SASL mechanism"},
+      {"sasl.username", "text", "the user to authenticate as"},
       {"sasl.password", "text", "its password; better in the file of --command-config"},
       {"ssl.ca.location", "a PEM file", "certificates to trust instead of the system's"},
-      {"ssl.certificate.location", "a PEM file", "the certificate to show to nodes"},
+      {"ssl.certificate.location", "a PEM file", "the client certificate"},
       {"ssl.key.location", "a PEM file", "its private key"},
       {"ssl.key.password", "text", "the private key's password"},
       {"enable.ssl.certificate.verification", "true or false",

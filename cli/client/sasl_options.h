@@ -4,7 +4,7 @@
 
 namespace millrace::cli {
 
-/// How this command logs in. Secret.
+/// The SASL credentials of this command. Secret.
 struct SaslOptions {
   std::string mechanism;  // PLAIN, or one of scram_mechanisms()
   std::string user;

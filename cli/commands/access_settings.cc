@@ -13,7 +13,7 @@ constexpr const char* kAuthorizer = "authorizer.class.name";
 constexpr const char* kSuperUsers = "super.users";
 constexpr const char* kOpenWithoutAcls = "allow.everyone.if.no.acl.found";
 
-DescribeConfigsRequest access_question(NodeId node) {
+DescribeConfigsRequest access_settings_request(NodeId node) {
   DescribeConfigsRequest request;
   auto& resource = request.resources.emplace_back();
   resource.resource_type = kBrokerResource;
@@ -25,18 +25,18 @@ DescribeConfigsRequest access_question(NodeId node) {
 
 }  // namespace
 
-std::map<NodeId, AccessSettings> ask_access_settings(Client& client,
-                                                     const kafka::MetadataResponse& metadata) {
+std::map<NodeId, AccessSettings> read_access_settings(Client& client,
+                                                      const kafka::MetadataResponse& metadata) {
   std::map<NodeId, AccessSettings> settings;
   for (const auto& broker : metadata.brokers) {
     const auto node = client.advertised_node(metadata, broker.node_id);
     if (!node) continue;
-    const auto told = (*node)->ask<DescribeConfigsResponse>(
-        [&](std::int16_t) { return access_question(broker.node_id); });
-    if (!told || told->results.size() != 1) continue;
-    if (told->results[0].error_code != kafka::KafkaError::kNone) continue;
+    const auto response = (*node)->ask<DescribeConfigsResponse>(
+        [&](std::int16_t) { return access_settings_request(broker.node_id); });
+    if (!response || response->results.size() != 1) continue;
+    if (response->results[0].error_code != kafka::KafkaError::kNone) continue;
     std::map<std::string, std::string> values;
-    for (const auto& config : told->results[0].configs)
+    for (const auto& config : response->results[0].configs)
       values[config.name] = config.value.value_or("");
     if (!values.contains(kAuthorizer)) continue;
     settings[broker.node_id] = {values[kAuthorizer], values[kSuperUsers],

@@ -16,8 +16,8 @@
 namespace millrace::cli {
 namespace {
 
-/// What is asked.
-struct AccessQuestion {
+/// The access that the command line asks about.
+struct AccessQuery {
   std::string principal;
   std::int8_t operation = 0;
   std::int8_t resource_type = 0;
@@ -35,45 +35,44 @@ Answer<std::int8_t> number_named(const std::vector<AclWord>& words, const std::s
       did_you_mean(text, known)));
 }
 
-/// "topic orders", "topic:orders" or "cluster".
-Answer<AccessQuestion> question_in(const Invocation& invocation) {
+/// The resource may be written as "topic orders", "topic:orders" or "cluster".
+Answer<AccessQuery> parse_access_query(const Invocation& invocation) {
   const auto& words = invocation.arguments();
-  AccessQuestion question;
-  question.principal = principal_named(words[0]);
-  question.host = invocation.text_or("--host", "*");
-  if (question.host != "*" && !parse_ip_address(question.host))
-    return problem(usage_problem("--host",
-                                 fmt::format("--host '{}' is no IP address", question.host),
-                                 "nodes know their clients by address only"));
+  AccessQuery query;
+  query.principal = principal_named(words[0]);
+  query.host = invocation.text_or("--host", "*");
+  if (query.host != "*" && !parse_ip_address(query.host))
+    return problem(usage_problem("--host", fmt::format("--host '{}' is no IP address", query.host),
+                                 "nodes identify clients by IP address, not by host name"));
   const auto operation = number_named(operation_words(), words[1], "OPERATION");
   if (!operation) return problem(operation.error());
-  question.operation = *operation;
+  query.operation = *operation;
   const auto colon = words.size() == 3 ? words[2].find(':') : std::string::npos;
   const auto type = number_named(resource_words(), words[2].substr(0, colon), "RESOURCE");
   if (!type) return problem(type.error());
-  question.resource_type = *type;
-  if (words.size() == 4) question.resource_name = words[3];
-  if (colon != std::string::npos) question.resource_name = words[2].substr(colon + 1);
+  query.resource_type = *type;
+  if (words.size() == 4) query.resource_name = words[3];
+  if (colon != std::string::npos) query.resource_name = words[2].substr(colon + 1);
   const bool is_cluster = *type == static_cast<std::int8_t>(controller::ResourceType::kCluster);
-  if (is_cluster) question.resource_name = controller::kClusterResource;
-  if (!question.resource_name.empty()) return question;
+  if (is_cluster) query.resource_name = controller::kClusterResource;
+  if (!query.resource_name.empty()) return query;
   return problem(
-      usage_problem("RESOURCE", fmt::format("it is not said which {}", words[2]),
+      usage_problem("RESOURCE", fmt::format("the name of the {} is missing", words[2]),
                     fmt::format("millrace acl check {} {} {} NAME", words[0], words[1], words[2])));
 }
 
-/// Every rule that counts for the resource.
-Answer<std::vector<AclEntry>> fitting_acls(Client& client, const AccessQuestion& question) {
+/// Returns every ACL that applies to the resource, including prefixed and wildcard ACLs.
+Answer<std::vector<AclEntry>> applicable_acls(Client& client, const AccessQuery& query) {
   constexpr std::int8_t kMatchPattern = 2;
   auto filter = any_acl();
-  filter.resource_type_filter = question.resource_type;
-  filter.resource_name_filter = question.resource_name;
+  filter.resource_type_filter = query.resource_type;
+  filter.resource_name_filter = query.resource_name;
   filter.pattern_type_filter = kMatchPattern;
   return find_acls(client, {filter});
 }
 
-/// Those that this command understands.
-std::shared_ptr<const controller::Acls> rules_in(const std::vector<AclEntry>& entries) {
+/// Converts the entries, and skips those that are not valid ACLs for this release.
+std::shared_ptr<const controller::Acls> to_controller_acls(const std::vector<AclEntry>& entries) {
   auto acls = std::make_shared<controller::Acls>();
   for (const auto& entry : entries) {
     controller::Acl acl{static_cast<controller::ResourceType>(entry.resource_type),
@@ -98,7 +97,7 @@ AclEntry entry_of(const controller::Acl& acl) {
           static_cast<std::int8_t>(acl.permission)};
 }
 
-/// What one node says to the question.
+/// The authorization decision of one node.
 struct Verdict {
   bool is_allowed = false;
   std::string reason;
@@ -107,7 +106,7 @@ struct Verdict {
   friend bool operator==(const Verdict&, const Verdict&) = default;
 };
 
-Answer<Verdict> judge(const AccessQuestion& question, const AccessSettings& settings,
+Answer<Verdict> judge(const AccessQuery& query, const AccessSettings& settings,
                       const std::shared_ptr<const controller::Acls>& acls) {
   if (settings.authorizer.empty())
     return Verdict{true, "without authorizer.class.name everybody may do everything", std::nullopt};
@@ -118,90 +117,90 @@ Answer<Verdict> judge(const AccessQuestion& question, const AccessSettings& sett
                     ""});
   }
   controller::AclRules rules(acls, {std::move(*super_users), settings.is_open});
-  rules.set_matches_networks(question.networks_match);
-  const auto decision = rules.decide(
-      question.principal, question.host, static_cast<controller::Operation>(question.operation),
-      static_cast<controller::ResourceType>(question.resource_type), question.resource_name);
+  rules.set_matches_networks(query.networks_match);
+  const auto decision =
+      rules.decide(query.principal, query.host, static_cast<controller::Operation>(query.operation),
+                   static_cast<controller::ResourceType>(query.resource_type), query.resource_name);
   Verdict verdict{decision.is_allowed, controller::describe(decision), std::nullopt};
   if (decision.acl != nullptr) verdict.acl = entry_of(*decision.acl);
   return verdict;
 }
 
-std::string flags_for(const AccessQuestion& question) {
-  const auto type = word_of(resource_words(), question.resource_type);
+std::string flags_for(const AccessQuery& query) {
+  const auto type = word_of(resource_words(), query.resource_type);
   if (type == "cluster") return "--cluster";
-  return fmt::format("--{} '{}'", type == "user" ? "user-principal" : type, question.resource_name);
+  return fmt::format("--{} '{}'", type == "user" ? "user-principal" : type, query.resource_name);
 }
 
-/// The rule to add, or to look at.
-std::string advice_for(const AccessQuestion& question, const Verdict& verdict) {
-  const auto operation = word_of(operation_words(), question.operation);
-  if (verdict.acl) return "that rule wins over all that allow; millrace acl delete removes it";
+/// The hint after a denial: how to delete the deny ACL, or which ACL to add.
+std::string advice_for(const AccessQuery& query, const Verdict& verdict) {
+  const auto operation = word_of(operation_words(), query.operation);
+  if (verdict.acl) return "that deny ACL overrides every allow ACL; millrace acl delete removes it";
   return fmt::format(
       "this would allow it: millrace acl create --allow-principal '{}' --operation {} {}",
-      question.principal, operation, flags_for(question));
+      query.principal, operation, flags_for(query));
 }
 
-Json verdict_json(const AccessQuestion& question, const Verdict& verdict) {
+Json verdict_json(const AccessQuery& query, const Verdict& verdict) {
   return {{"allowed", verdict.is_allowed},
-          {"principal", question.principal},
-          {"operation", word_of(operation_words(), question.operation)},
-          {"resource_type", word_of(resource_words(), question.resource_type)},
-          {"resource_name", question.resource_name},
-          {"host", question.host},
+          {"principal", query.principal},
+          {"operation", word_of(operation_words(), query.operation)},
+          {"resource_type", word_of(resource_words(), query.resource_type)},
+          {"resource_name", query.resource_name},
+          {"host", query.host},
           {"reason", verdict.reason},
           {"rule", verdict.acl ? Json(acl_sentence(*verdict.acl)) : Json()}};
 }
 
-/// Nodes with other settings may answer in another way.
-Answer<void> compare_nodes(const AccessQuestion& question,
-                           const std::map<NodeId, AccessSettings>& nodes,
+/// Adds a note for each node whose settings lead to a different decision than `first`.
+Answer<void> compare_nodes(const AccessQuery& query, const std::map<NodeId, AccessSettings>& nodes,
                            const std::shared_ptr<const controller::Acls>& acls,
                            const Verdict& first, Outcome& outcome) {
   for (const auto& [id, settings] : nodes) {
-    const auto verdict = judge(question, settings, acls);
+    const auto verdict = judge(query, settings, acls);
     if (!verdict) return problem(verdict.error());
     if (verdict->is_allowed == first.is_allowed) continue;
-    outcome.notes.push_back(fmt::format("node {} decides otherwise, by its own settings: {}",
-                                        to_string(id), verdict->reason));
+    outcome.notes.push_back(
+        fmt::format("node {} decides differently because of its own settings: {}", to_string(id),
+                    verdict->reason));
   }
   return {};
 }
 
-Outcome verdict_outcome(const AccessQuestion& question, const Verdict& verdict) {
+Outcome verdict_outcome(const AccessQuery& query, const Verdict& verdict) {
   Outcome outcome;
-  outcome.items.push_back(verdict_json(question, verdict));
-  const auto target = fmt::format(
-      "{} {} on {} {}", question.principal, word_of(operation_words(), question.operation),
-      word_of(resource_words(), question.resource_type), question.resource_name);
+  outcome.items.push_back(verdict_json(query, verdict));
+  const auto target =
+      fmt::format("{} {} on {} {}", query.principal, word_of(operation_words(), query.operation),
+                  word_of(resource_words(), query.resource_type), query.resource_name);
   if (verdict.is_allowed) {
     outcome.notes.push_back(fmt::format("{}: allowed; {}", target, verdict.reason));
   } else {
-    outcome.errors.push_back({ExitCode::kFailed, "DENIED", question.principal,
+    outcome.errors.push_back({ExitCode::kFailed, "DENIED", query.principal,
                               fmt::format("{}: denied; {}", target, verdict.reason),
-                              advice_for(question, verdict)});
+                              advice_for(query, verdict)});
   }
   return outcome;
 }
 
 Outcome check_access(Context& context) {
-  auto question = question_in(context.invocation());
-  if (!question) return Outcome::failed(question.error());
+  auto query = parse_access_query(context.invocation());
+  if (!query) return Outcome::failed(query.error());
   auto client = context.client();
   if (!client) return Outcome::failed(client.error());
   const auto metadata = (*client)->cluster_metadata();
   if (!metadata) return Outcome::failed(metadata.error());
-  const auto nodes = ask_access_settings(**client, *metadata);
+  const auto nodes = read_access_settings(**client, *metadata);
   if (nodes.empty()) {
     return Outcome::failed({ExitCode::kFailed, "CLUSTER_AUTHORIZATION_FAILED", "",
-                            "no node tells its authorizer.class.name",
+                            "no node reports its authorizer.class.name",
                             "that needs describe-configs on the cluster"});
   }
   const bool is_guarded = std::any_of(
       nodes.begin(), nodes.end(), [](const auto& node) { return !node.second.authorizer.empty(); });
   std::vector<AclEntry> found;
   if (is_guarded) {
-    auto acls = fitting_acls(**client, *question);
+    auto acls = applicable_acls(**client, *query);
     if (!acls) return Outcome::failed(acls.error());
     found = std::move(*acls);
   }
@@ -209,19 +208,19 @@ Outcome check_access(Context& context) {
           found, [](const AclEntry& acl) { return parse_ip_network(acl.host).has_value(); })) {
     const auto matches = networks_match(**client);
     if (!matches) return Outcome::failed(matches.error());
-    question->networks_match = *matches;
+    query->networks_match = *matches;
   }
-  const auto acls = rules_in(found);
-  const auto first = judge(*question, nodes.begin()->second, acls);
+  const auto acls = to_controller_acls(found);
+  const auto first = judge(*query, nodes.begin()->second, acls);
   if (!first) return Outcome::failed(first.error());
-  auto outcome = verdict_outcome(*question, *first);
-  if (auto compared = compare_nodes(*question, nodes, acls, *first, outcome); !compared)
+  auto outcome = verdict_outcome(*query, *first);
+  if (auto compared = compare_nodes(*query, nodes, acls, *first, outcome); !compared)
     return Outcome::failed(compared.error());
   const bool has_hosts =
       std::any_of(found.begin(), found.end(), [](const AclEntry& acl) { return acl.host != "*"; });
-  if (has_hosts && question->host == "*") {
+  if (has_hosts && query->host == "*") {
     outcome.notes.emplace_back(
-        "rules for single addresses and networks were left out: --host ADDRESS asks for one");
+        "ACLs for specific addresses and networks were ignored: --host ADDRESS checks one address");
   }
   return outcome;
 }
@@ -231,29 +230,29 @@ Outcome check_access(Context& context) {
 Command acl_check_command() {
   return {
       .path = "acl check",
-      .summary = "Tell whether a user may do something, and which rule decides",
+      .summary = "Check whether a user is authorized, and by which ACL",
       .details =
-          "Judges as the nodes do, by the cluster's rules and by what their settings say in "
-          "authorizer.class.name, super.users and allow.everyone.if.no.acl.found. OPERATION is "
-          "what "
-          "acl create takes, RESOURCE the type and the name: topic orders, group billing, or "
-          "cluster. Exits with 0 for yes and with 1 for no.",
+          "Decides as the nodes do, from the cluster's ACLs and the nodes' settings "
+          "authorizer.class.name, super.users and allow.everyone.if.no.acl.found. OPERATION is one "
+          "of the operations of acl create. RESOURCE is the type and the name: topic orders, group "
+          "billing, or cluster. Exits with 0 if the access is allowed and with 1 if it is denied.",
       .argument = {.name = "USER OPERATION RESOURCE",
-                   .text = "who, what and with which resource",
+                   .text = "the user, the operation and the resource to check",
                    .min = 3,
                    .max = 4},
       .options =
           {{.names = "--host",
             .value = "ADDRESS",
-            .text = "from this address; without it rules for addresses and networks do not count"}},
-      .shape = {.fields = {{"allowed", FieldType::kBoolean, "whether the user may"},
+            .text =
+                "the client's address; without it, ACLs for addresses and networks are ignored"}},
+      .shape = {.fields = {{"allowed", FieldType::kBoolean, "whether the access is allowed"},
                            {"principal", FieldType::kString, "the user, as User:NAME"},
-                           {"operation", FieldType::kString, "what"},
-                           {"resource_type", FieldType::kString, "with a topic, group and so on"},
-                           {"resource_name", FieldType::kString, "its name"},
-                           {"host", FieldType::kString, "from which address; * for any other"},
-                           {"reason", FieldType::kString, "why"},
-                           {"rule", FieldType::kString, "the rule that decides; null for none",
+                           {"operation", FieldType::kString, "the operation"},
+                           {"resource_type", FieldType::kString, "topic, group and so on"},
+                           {"resource_name", FieldType::kString, "name of the resource"},
+                           {"host", FieldType::kString, "the client's address; * without --host"},
+                           {"reason", FieldType::kString, "reason for the decision"},
+                           {"rule", FieldType::kString, "the ACL that decides; null for none",
                             true}},
                 .columns = {{"ALLOWED", "allowed"},
                             {"PRINCIPAL", "principal"},

@@ -30,7 +30,7 @@ CreateAclsRequest request_for(const std::vector<AclEntry>& acls) {
 }
 
 Outcome create_acls(Context& context) {
-  const auto acls = described_acls(context.invocation());
+  const auto acls = acls_from_flags(context.invocation());
   if (!acls) return Outcome::failed(acls.error());
   auto client = context.client();
   if (!client) return Outcome::failed(client.error());
@@ -48,7 +48,7 @@ Outcome create_acls(Context& context) {
     const auto& acl = (*acls)[i];
     if (result.error_code == KafkaError::kNone) {
       outcome.items.push_back(acl_json(acl, "created"));
-      const auto why = why_without_effect(acl);
+      const auto why = ineffective_acl_warning(acl);
       if (why && std::ranges::count(outcome.notes, "warning: " + *why) == 0)
         outcome.notes.push_back("warning: " + *why);
     } else {
@@ -72,11 +72,11 @@ std::vector<Option> acl_create_options() {
 Command acl_create_command() {
   return {
       .path = "acl create",
-      .summary = "Add rules that say who may do what",
+      .summary = "Create ACLs",
       .details =
-          "Each user that is named gets a rule for each operation on each resource; without "
-          "--operation for all. Who may read, write, delete or alter something may also describe "
-          "it. A rule that denies wins over all that allow. A rule that is there already is no "
+          "Creates an ACL for each named user, operation and resource; without --operation, the "
+          "operation is all. A user who may read, write, delete or alter a resource may also "
+          "describe it. A deny ACL overrides every allow ACL. An ACL that already exists is not an "
           "error. The flags are those of kafka-acls.sh --add.",
       .options = acl_create_options(),
       .shape = acl_shape("created"),
@@ -85,10 +85,10 @@ Command acl_create_command() {
                     "an application that reads one topic"},
                    {"millrace acl create --allow-principal shop --producer --topic shop. "
                     "--resource-pattern-type prefixed",
-                    "one that writes to all topics whose names begin with shop."},
+                    "an application that writes to all topics whose names begin with shop."},
                    {"millrace acl create --deny-principal '*' --deny-host 10.0.0.9 --operation "
                     "write --topic orders",
-                    "nobody writes from that address"}},
+                    "deny all writes to the topic from that address"}},
       .answer = create_acls,
   };
 }

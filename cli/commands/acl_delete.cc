@@ -16,7 +16,7 @@ using kafka::KafkaError;
 
 constexpr const char* kDeletedPattern = "literal";
 
-/// A line that names nothing would delete everything.
+/// Requires a resource or a principal, because an empty filter would delete every ACL.
 Answer<void> check_named(const Invocation& invocation) {
   for (const auto& option : acl_resource_options(kDeletedPattern)) {
     if (invocation.has(option.key()) && option.key() != "--resource-pattern-type") return {};
@@ -24,7 +24,7 @@ Answer<void> check_named(const Invocation& invocation) {
   for (const char* key : {"--allow-principal", "--deny-principal"}) {
     if (invocation.has(key)) return {};
   }
-  return problem(usage_problem("--topic", "it is not said which rules to delete",
+  return problem(usage_problem("--topic", "specify which ACLs to delete",
                                "name a resource, such as --topic NAME, or a user with "
                                "--allow-principal or --deny-principal"));
 }
@@ -34,10 +34,10 @@ Answer<void> confirm_acls(Context& context, const std::vector<AclEntry>& acls) {
     for (const auto& acl : acls) context.io().err << acl_sentence(acl) << "\n";
   }
   return confirm_deletion(context,
-                          acls.size() == 1 ? "a rule" : fmt::format("{} rules", acls.size()));
+                          acls.size() == 1 ? "an ACL" : fmt::format("{} ACLs", acls.size()));
 }
 
-Outcome told(const std::vector<AclEntry>& acls, const char* result) {
+Outcome outcome_with_result(const std::vector<AclEntry>& acls, const char* result) {
   Outcome outcome;
   for (const auto& acl : acls) outcome.items.push_back(acl_json(acl, result));
   return outcome;
@@ -61,7 +61,7 @@ Outcome outcome_of(const DeleteAclsResponse& response) {
   }
   std::sort(deleted.begin(), deleted.end());
   deleted.erase(std::unique(deleted.begin(), deleted.end()), deleted.end());
-  auto outcome = told(deleted, "deleted");
+  auto outcome = outcome_with_result(deleted, "deleted");
   outcome.errors = std::move(errors);
   return outcome;
 }
@@ -69,7 +69,7 @@ Outcome outcome_of(const DeleteAclsResponse& response) {
 Outcome delete_acls(Context& context) {
   const auto& invocation = context.invocation();
   if (auto named = check_named(invocation); !named) return Outcome::failed(named.error());
-  const auto filters = described_filters(invocation, kDeletedPattern);
+  const auto filters = acl_filters_from_flags(invocation, kDeletedPattern);
   if (!filters) return Outcome::failed(filters.error());
   auto client = context.client();
   if (!client) return Outcome::failed(client.error());
@@ -77,12 +77,11 @@ Outcome delete_acls(Context& context) {
   if (!found) return Outcome::failed(found.error());
   if (found->empty()) {
     if (invocation.has("--if-exists")) return {};
-    return Outcome::failed({ExitCode::kFailed, "RESOURCE_NOT_FOUND", "",
-                            "there is no such rule; nothing was deleted",
-                            "millrace acl list shows the rules; those for names that begin alike "
-                            "need --resource-pattern-type prefixed"});
+    return Outcome::failed(
+        {ExitCode::kFailed, "RESOURCE_NOT_FOUND", "", "there is no such ACL; nothing was deleted",
+         "millrace acl list shows the ACLs; prefixed ACLs need --resource-pattern-type prefixed"});
   }
-  if (invocation.has("--dry-run")) return told(*found, "would delete");
+  if (invocation.has("--dry-run")) return outcome_with_result(*found, "would delete");
   if (auto sure = confirm_acls(context, *found); !sure) return Outcome::failed(sure.error());
   const auto response = (*client)->change<DeleteAclsResponse>(
       [&](std::int16_t) {
@@ -102,9 +101,8 @@ std::vector<Option> acl_delete_options() {
   auto options = acl_entry_options();
   for (auto& option : acl_resource_options(kDeletedPattern)) options.push_back(std::move(option));
   for (auto& option : acl_role_options()) options.push_back(std::move(option));
-  options.push_back({.names = "--if-exists",
-                     .text = "it is no error when there is no such rule",
-                     .kind = ValueKind::kFlag});
+  options.push_back(
+      {.names = "--if-exists", .text = "do not fail if no ACL matches", .kind = ValueKind::kFlag});
   options.push_back(yes_option());
   options.push_back({.names = "--dry-run",
                      .text = "show what would be deleted, delete nothing",
@@ -117,17 +115,17 @@ std::vector<Option> acl_delete_options() {
 Command acl_delete_command() {
   return {
       .path = "acl delete",
-      .summary = "Delete rules that say who may do what",
+      .summary = "Delete ACLs",
       .details =
-          "Deletes the rules that fit every flag that is given; without --operation, for instance, "
-          "those about every operation. Shows them and asks when standard input and output are "
-          "terminals; elsewhere it needs --yes.",
+          "Deletes the ACLs that match every given flag; without --operation, for instance, those "
+          "of any operation. Shows them and asks for confirmation when standard input and output "
+          "are terminals; elsewhere it needs --yes.",
       .options = acl_delete_options(),
       .shape = acl_shape("deleted or would delete"),
       .examples = {{"millrace acl delete --allow-principal ann --topic orders",
-                    "what a user may do with a topic"},
+                    "a user's allow ACLs on a topic"},
                    {"millrace acl delete --allow-principal ann --deny-principal ann --yes",
-                    "all about a user who is gone"}},
+                    "all ACLs of a former user"}},
       .answer = delete_acls,
   };
 }

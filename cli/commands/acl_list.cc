@@ -8,7 +8,7 @@ namespace {
 constexpr const char* kListedPattern = "any";
 
 Outcome list_acls(Context& context) {
-  const auto filters = described_filters(context.invocation(), kListedPattern);
+  const auto filters = acl_filters_from_flags(context.invocation(), kListedPattern);
   if (!filters) return Outcome::failed(filters.error());
   auto client = context.client();
   if (!client) return Outcome::failed(client.error());
@@ -23,15 +23,15 @@ std::vector<Option> acl_list_options() {
   auto options = acl_resource_options(kListedPattern);
   options.push_back({.names = "--principal",
                      .value = "USER",
-                     .text = "rules for this user; those for everybody have User:*",
+                     .text = "ACLs of this user; ACLs for all users have User:*",
                      .repeatable = true});
   options.push_back({.names = "--host",
                      .value = "ADDRESS",
-                     .text = "with --principal: rules with this very address",
+                     .text = "with --principal: ACLs with exactly this address",
                      .repeatable = true});
   options.push_back({.names = "--operation",
                      .value = "NAME",
-                     .text = "rules about this operation",
+                     .text = "ACLs for this operation",
                      .repeatable = true});
   return options;
 }
@@ -41,16 +41,16 @@ std::vector<Option> acl_list_options() {
 Command acl_list_command() {
   return {
       .path = "acl list",
-      .summary = "List the rules that say who may do what",
+      .summary = "List ACLs",
       .details =
-          "All, or those that fit every flag that is given. millrace acl check tells which of them "
-          "decides.",
+          "Lists all ACLs, or those that match every given flag. millrace acl check shows which of "
+          "them decides about an access.",
       .options = acl_list_options(),
       .shape = acl_shape(""),
-      .examples = {{"millrace acl list", "all"},
+      .examples = {{"millrace acl list", "all ACLs"},
                    {"millrace acl list --topic orders --resource-pattern-type match",
-                    "every rule that counts for a topic, also prefixed ones and those for '*'"},
-                   {"millrace acl list --principal ann", "what is said about a user"}},
+                    "every ACL that applies to a topic, including prefixed ACLs and those for '*'"},
+                   {"millrace acl list --principal ann", "the ACLs of one user"}},
       .answer = list_acls,
   };
 }

@@ -66,7 +66,7 @@ Answer<std::vector<std::int8_t>> named_operations(const Invocation& invocation) 
   return operations;
 }
 
-/// Who, from where, and whether they may or may not.
+/// A principal and a host, and whether the ACL allows or denies them.
 struct Party {
   std::int8_t permission;
   std::string principal;
@@ -98,7 +98,7 @@ void grant(std::vector<AclEntry>& acls, const Party& party, const NamedResource&
   }
 }
 
-/// What producers and consumers need of a resource.
+/// Adds the ACLs that --producer and --consumer stand for on this resource.
 void grant_roles(std::vector<AclEntry>& acls, const Invocation& invocation, const Party& party,
                  const NamedResource& resource) {
   const bool produces = invocation.has("--producer");
@@ -121,10 +121,13 @@ Answer<void> check_roles(const Invocation& invocation) {
   for (const char* other : {"--operation", "--deny-principal", "--deny-host", "--cluster"}) {
     if (!invocation.has(other)) continue;
     return problem(usage_problem(
-        other, fmt::format("{} does not go with --producer or --consumer, which say all", other)));
+        other, fmt::format(
+                   "{} does not go with --producer or --consumer, which define the ACLs themselves",
+                   other)));
   }
   if (!invocation.has("--topic"))
-    return problem(usage_problem("--topic", "--topic is missing: where it produces or consumes"));
+    return problem(usage_problem(
+        "--topic", "--topic is missing: name the topic to produce to or consume from"));
   if (consumes && !invocation.has("--group")) {
     return problem(usage_problem("--group", "--group is missing: consumers read as a group",
                                  "--group '*' stands for all groups"));
@@ -135,14 +138,14 @@ Answer<void> check_roles(const Invocation& invocation) {
   if (unused == nullptr) return {};
   return problem(usage_problem(
       unused, fmt::format("{} does not go with {}", unused, produces ? "--producer" : "--consumer"),
-      "give both --producer and --consumer if it does both"));
+      "give both --producer and --consumer if the application does both"));
 }
 
 Answer<void> check_hosts_have_principals(const Invocation& invocation) {
   for (const std::string kind : {"--allow-", "--deny-", "--"}) {
     if (!invocation.has(kind + "host") || invocation.has(kind + "principal")) continue;
     return problem(usage_problem(kind + "host", fmt::format("{0}host needs {0}principal", kind),
-                                 "the principal '*' is that of rules for everybody"));
+                                 "the principal '*' stands for all users"));
   }
   return {};
 }
@@ -153,18 +156,19 @@ Answer<void> check_described(const Invocation& invocation,
   CLI_TRY(check_roles(invocation));
   CLI_TRY(check_hosts_have_principals(invocation));
   if (who.empty()) {
-    return problem(usage_problem("--allow-principal", "it is not said for whom",
+    return problem(usage_problem("--allow-principal", "no principal is given",
                                  "give --allow-principal USER or --deny-principal USER"));
   }
   if (resources.empty()) {
-    return problem(usage_problem("--topic", "it is not said for which resource",
+    return problem(usage_problem("--topic", "no resource is given",
                                  "give --topic NAME, --group NAME, --transactional-id NAME or "
                                  "--cluster; '*' stands for all names"));
   }
   return {};
 }
 
-/// One filter for each principal that the command line names; one for all when it names none.
+/// One filter for each principal that the command line names; if it names none, one filter that
+/// matches any principal.
 std::vector<AclFilter> party_filters(const Invocation& invocation, const AclFilter& base) {
   std::vector<AclFilter> filters;
   const auto add = [&](std::int8_t permission, const char* principals, const char* hosts) {
@@ -187,9 +191,9 @@ std::vector<AclFilter> party_filters(const Invocation& invocation, const AclFilt
   return filters;
 }
 
-/// Exactly the rules that acl create makes of the same flags.
+/// Filters that match exactly the ACLs that `acl create` creates from the same flags.
 Answer<std::vector<AclFilter>> role_filters(const Invocation& invocation) {
-  const auto acls = described_acls(invocation);
+  const auto acls = acls_from_flags(invocation);
   if (!acls) return problem(acls.error());
   std::vector<AclFilter> filters;
   for (const auto& acl : *acls)
@@ -216,7 +220,7 @@ std::vector<Option> new_acl_resource_options() {
       repeated("--user-principal", "USER", "a user whose tokens are created or described"),
       {.names = "--resource-pattern-type",
        .value = "TYPE",
-       .text = "literal: the name is the whole name; prefixed: it is how names begin",
+       .text = "literal: the name is the whole name; prefixed: the name is a prefix",
        .kind = ValueKind::kChoice,
        .fallback = "literal",
        .choices = {"literal", "prefixed"}},
@@ -227,8 +231,8 @@ std::vector<Option> acl_resource_options(const std::string& pattern_default) {
   auto options = new_acl_resource_options();
   auto& pattern = options.back();
   pattern.text =
-      "literal or prefixed: rules of this type with the very name; any: of both; match: every rule "
-      "that counts for the name";
+      "literal or prefixed: ACLs of this type with exactly this name; any: of both types; match: "
+      "every ACL that applies to the name";
   pattern.fallback = pattern_default;
   pattern.choices = all_words(pattern_words());
   return options;
@@ -237,10 +241,10 @@ std::vector<Option> acl_resource_options(const std::string& pattern_default) {
 std::vector<Option> acl_entry_options() {
   return {
       repeated("--allow-principal", "USER",
-               "who may, as User:NAME or NAME alone; '*' stands for everybody"),
-      repeated("--deny-principal", "USER", "who may not, whatever other rules allow"),
-      repeated("--allow-host", "ADDRESS", "only from this address or network"),
-      repeated("--deny-host", "ADDRESS", "not from this address or network"),
+               "the user to allow, as User:NAME or NAME; '*' stands for all users"),
+      repeated("--deny-principal", "USER", "the user to deny, whatever other ACLs allow"),
+      repeated("--allow-host", "ADDRESS", "allow only from this address or network"),
+      repeated("--deny-host", "ADDRESS", "deny only from this address or network"),
       repeated("--operation", "NAME",
                "read, write, create, delete, alter, describe, alter-configs, describe-configs, "
                "cluster-action, idempotent-write, two-phase-commit, create-tokens, "
@@ -259,12 +263,12 @@ std::vector<Option> acl_role_options() {
        .kind = ValueKind::kFlag},
       {.names = "--idempotent",
        .text = "with --producer: idempotent-write on the cluster, which brokers before Kafka 2.8 "
-               "want",
+               "require",
        .kind = ValueKind::kFlag},
   };
 }
 
-Answer<std::vector<AclEntry>> described_acls(const Invocation& invocation) {
+Answer<std::vector<AclEntry>> acls_from_flags(const Invocation& invocation) {
   const auto resources = named_resources(invocation, "literal");
   const auto who = parties(invocation);
   CLI_TRY(check_described(invocation, resources, who));
@@ -292,8 +296,8 @@ Answer<std::vector<AclEntry>> described_acls(const Invocation& invocation) {
   return acls;
 }
 
-Answer<std::vector<AclFilter>> described_filters(const Invocation& invocation,
-                                                 const std::string& pattern_default) {
+Answer<std::vector<AclFilter>> acl_filters_from_flags(const Invocation& invocation,
+                                                      const std::string& pattern_default) {
   if (invocation.has("--producer") || invocation.has("--consumer") ||
       invocation.has("--idempotent"))
     return role_filters(invocation);
@@ -326,7 +330,7 @@ Answer<std::vector<AclFilter>> described_filters(const Invocation& invocation,
   return filters;
 }
 
-std::optional<std::string> why_without_effect(const AclEntry& acl) {
+std::optional<std::string> ineffective_acl_warning(const AclEntry& acl) {
   if (acl.host != "*" && !parse_ip_address(acl.host) && !parse_ip_network(acl.host))
     return fmt::format("the host '{}' matches no client: it has to be an IP address or a network",
                        acl.host);

@@ -16,7 +16,7 @@ namespace {
 using kafka::DescribeAclsRequest;
 using kafka::DescribeAclsResponse;
 
-DescribeAclsRequest question_of(const AclFilter& filter) {
+DescribeAclsRequest describe_acls_request(const AclFilter& filter) {
   DescribeAclsRequest request;
   request.resource_type_filter = filter.resource_type_filter;
   request.resource_name_filter = filter.resource_name_filter;
@@ -45,8 +45,8 @@ AclFilter any_acl() {
 Answer<std::vector<AclEntry>> find_acls(Client& client, const std::vector<AclFilter>& filters) {
   std::set<AclEntry> found;
   for (const auto& filter : filters) {
-    const auto response =
-        client.ask<DescribeAclsResponse>([&](std::int16_t) { return question_of(filter); });
+    const auto response = client.ask<DescribeAclsResponse>(
+        [&](std::int16_t) { return describe_acls_request(filter); });
     if (!response) return problem(response.error());
     if (response->error_code != kafka::KafkaError::kNone) {
       return problem(refused_by_node(response->error_code, response->error_message.value_or(""), "",
@@ -91,14 +91,14 @@ Json acl_json(const AclEntry& acl, const char* result) {
 Shape acl_shape(const std::string& result_text) {
   Shape shape;
   shape.fields = {
-      {"permission", FieldType::kString, "allow or deny; a rule that denies wins"},
-      {"principal", FieldType::kString, "for whom, as TYPE:NAME; User:* is everybody"},
-      {"operation", FieldType::kString, "what, such as read; all is everything"},
+      {"permission", FieldType::kString, "allow or deny; deny overrides allow"},
+      {"principal", FieldType::kString, "the principal, as TYPE:NAME; User:* is every user"},
+      {"operation", FieldType::kString, "such as read; all is every operation"},
       {"resource_type", FieldType::kString,
        "topic, group, cluster, transactional-id, delegation-token or user"},
-      {"resource_name", FieldType::kString, "its name, or how it begins"},
+      {"resource_name", FieldType::kString, "name or prefix of the resource"},
       {"pattern_type", FieldType::kString, "literal, where * is every name, or prefixed"},
-      {"host", FieldType::kString, "the address that it counts for; * is every address"}};
+      {"host", FieldType::kString, "client address that the ACL applies to; * is every address"}};
   shape.columns = {{"PERMISSION", "permission"},
                    {"PRINCIPAL", "principal"},
                    {"OPERATION", "operation"},

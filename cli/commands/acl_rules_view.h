@@ -11,10 +11,9 @@
 #include "cli/output/shape.h"
 #include "proto/kafka/messages/delete_acls.h"
 
-/// ACLs as the command has them from any cluster: numbers that are new to it stay what they are.
+/// ACLs as any Kafka cluster reports them. Codes that this release does not know are preserved.
 namespace millrace::cli {
 
-/// One rule.
 struct AclEntry {
   std::int8_t resource_type = 0;
   std::string resource_name;
@@ -27,12 +26,12 @@ struct AclEntry {
   friend auto operator<=>(const AclEntry&, const AclEntry&) = default;
 };
 
-/// Which rules are meant; DescribeAcls has the same fields.
+/// Selects ACLs; DescribeAcls has the same fields.
 using AclFilter = kafka::DeleteAclsRequest::DeleteAclsFilter;
-/// The filter that fits everything.
+/// The filter that matches every ACL.
 AclFilter any_acl();
 
-/// The rules that one of the filters fits, each once, in order.
+/// Returns the ACLs that match at least one of the filters, sorted and without duplicates.
 Answer<std::vector<AclEntry>> find_acls(Client& client, const std::vector<AclFilter>& filters);
 
 /// Whether the cluster's millrace.version lets networks match as hosts. True for a cluster without
@@ -42,11 +41,11 @@ Answer<bool> networks_match(Client& client);
 /// "User:ann" for "ann": most principals are users.
 std::string principal_named(const std::string& text);
 
-/// `result` is left out where it is null.
+/// Omits the field "result" if `result` is null.
 Json acl_json(const AclEntry& acl, const char* result);
-/// Of items made by acl_json(), with `result` meaning this; "" for none.
+/// The shape of acl_json() items. `result_text` describes the field "result"; "" omits the field.
 Shape acl_shape(const std::string& result_text);
-/// "allow User:ann read on topic orders from every host"
+/// "allow User:ann read on topic orders from 10.0.0.9"
 std::string acl_sentence(const AclEntry& acl);
 
 }  // namespace millrace::cli

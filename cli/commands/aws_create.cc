@@ -40,7 +40,7 @@ Answer<void> check_package(const StackRequest& request) {
   const std::string build = "./dev package --release trixie --arch amd64 builds one";
   if (!name.ends_with(".deb")) return refusal("does not end in .deb", build);
   if (!std::ranges::all_of(name, is_allowed))
-    return refusal("has a name that the template does not take",
+    return refusal("has a name that the template does not accept",
                    "rename it; letters, digits and _.+~- are allowed");
   std::error_code error;
   if (request.uploads_package() && !std::filesystem::is_regular_file(request.package, error))
@@ -110,7 +110,7 @@ Answer<void> check_creation_failed(const AwsCli& aws, const std::string& name,
                                    const StackDescription& stack) {
   if (!stack.is_millrace)
     return problem({ExitCode::kFailed, "STACK_EXISTS", name,
-                    fmt::format("the stack {} exists, and is not one of Millrace", name),
+                    fmt::format("the stack {} exists, and is not a Millrace stack", name),
                     "choose another name"});
   if (stack.status == "CREATE_FAILED" || stack.status == "UPDATE_FAILED") {
     CLI_LET(resources, resources_of_stack(aws, stack.id));
@@ -120,7 +120,7 @@ Answer<void> check_creation_failed(const AwsCli& aws, const std::string& name,
     if (std::ranges::none_of(resources, is_node_3_created)) return {};
   }
   std::string hint = "choose another name; docs/operations/aws.md says how to update a stack";
-  if (stack.status.ends_with("_IN_PROGRESS")) hint = "wait until that has ended";
+  if (stack.status.ends_with("_IN_PROGRESS")) hint = "wait until that operation has ended";
   if (stack.status.starts_with("ROLLBACK_") || stack.status == "DELETE_FAILED")
     hint = fmt::format("delete it first: aws cloudformation delete-stack --stack-name {}{}", name,
                        aws.flags_text());
@@ -135,7 +135,8 @@ struct StackSources {
   AwsCli::Words template_flag;
 };
 
-/// Uploads the package and the template to S3, as far as they have to be read from there.
+/// Uploads the package and the template to S3, unless the package is there already or the template
+/// is small enough to pass directly.
 Answer<StackSources> upload(const AwsCli& aws, const StackRequest& request,
                             std::ostream& progress) {
   StackSources sources{request.package, {"--template-body", request.template_text}};
@@ -194,8 +195,8 @@ Outcome created_outcome(const AwsCli& aws, StackDescription& stack) {
                     left->items.size(), stack.name, aws.flags_text()));
   }
   outcome.notes.push_back(
-      fmt::format("nodes 1 to 3 serve; for a shell on a node: millrace aws shell {}{}", stack.name,
-                  aws.flags_text()));
+      fmt::format("nodes 1 to 3 are ready; for a shell on a node: millrace aws shell {}{}",
+                  stack.name, aws.flags_text()));
   return outcome;
 }
 
@@ -214,8 +215,8 @@ Answer<Outcome> create_stack(Context& context) {
   CLI_LET(id, start_operation(aws, earlier ? "update-stack" : "create-stack", request,
                               sources.template_flag));
   err << fmt::format(
-             "creating the stack {}, one node after the other; that goes on if you stop this "
-             "command\n",
+             "creating the stack {}, one node after the other; the creation continues if you stop "
+             "this command\n",
              request.name)
       << std::flush;
   CLI_LET(stack, progress.wait(id));
@@ -241,9 +242,9 @@ Command aws_create_command() {
       .summary = "Create a cluster in three AWS zones",
       .details =
           "Uploads the package, creates a stack from the template of millrace aws template, and "
-          "waits until the cluster serves. The stack gets a VPC of its own, unless VpcId is set. "
+          "waits until the cluster is ready. The stack gets a VPC of its own, unless VpcId is set. "
           "If the creation fails, repeat the whole command with your correction. It runs the aws "
-          "command, with its credentials; docs/operations/aws.md lists parameters, rights and "
+          "command, with its credentials; docs/operations/aws.md lists parameters, permissions and "
           "costs.",
       .argument = stack_argument(),
       .options = AwsCli::options(

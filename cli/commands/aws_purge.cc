@@ -34,7 +34,7 @@ Answer<void> confirm_purge(Context& context, const AwsCli& aws, const std::strin
   for (const auto& each : leftovers.items)
     context.io().err << fmt::format("{} {}: {}\n", each.kind, each.id, each.description);
   CLI_TRY(confirm_deletion(context, what_is_purged(name, leftovers)));
-  // The question may have stood there for a long time.
+  // The user may have taken a long time to confirm, so the list is read again.
   CLI_LET(now, find_leftovers(aws, name));
   if (now.items == leftovers.items) return {};
   return problem({ExitCode::kFailed, "CHANGED", name,
@@ -67,7 +67,8 @@ Answer<Outcome> purge_stack(Context& context) {
   CLI_TRY(confirm_purge(context, aws, name, leftovers));
   bool has_kept_volume = false;
   for (const auto& each : leftovers.items) {
-    // A volume that stays needs the password, and the parameter that says that it holds data.
+    // A volume that could not be deleted still needs the password, and the parameter that marks it
+    // as holding data.
     if (has_kept_volume && each.kind != "volume") break;
     if (auto deleted = delete_leftover(aws, each)) {
       outcome.items.push_back(leftover_json(each, "deleted"));
@@ -88,9 +89,9 @@ Command aws_purge_command() {
       .summary = "Delete the volumes that a deleted stack has left",
       .details =
           "Deleting a stack keeps its volumes, the password of admin, the KMS key, its parameters "
-          "and its packages. This command lists them, asks, and deletes them; the records on the "
-          "volumes are lost for ever. While a stack of that name exists, it deletes only volumes "
-          "that this stack does not use.",
+          "and its packages. This command lists them, asks for confirmation, and deletes them; the "
+          "records on the volumes are lost for ever. While a stack of that name exists, it deletes "
+          "only volumes that this stack does not use.",
       .argument = stack_argument(),
       .options = AwsCli::options({yes_option(),
                                   {.names = "--dry-run",
@@ -99,7 +100,7 @@ Command aws_purge_command() {
       .shape = {.fields = {{"kind", FieldType::kString,
                             "volume, secret, key, hosted_zone, parameters or packages"},
                            {"id", FieldType::kString, "its id or path in AWS"},
-                           {"description", FieldType::kString, "what it is"},
+                           {"description", FieldType::kString, "description of the resource"},
                            {"result", FieldType::kString, "deleted, or would delete"}},
                 .columns = {{"KIND", "kind"},
                             {"ID", "id"},

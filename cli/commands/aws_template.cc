@@ -27,7 +27,7 @@ Command aws_template_command() {
       .summary = "Print the CloudFormation template of a cluster",
       .details =
           "Nodes in three availability zones, each with a volume that outlives its machine. A "
-          "template for more nodes leaves those that exist as they are. Asks nothing of AWS; "
+          "template for more nodes leaves the existing nodes unchanged. Sends no request to AWS; "
           "docs/operations/aws.md has the steps.",
       .options = {nodes_per_zone_option(),
                   {.names = "--create-vpc",

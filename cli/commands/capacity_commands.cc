@@ -15,7 +15,7 @@ namespace {
 constexpr double kIngressMax = 1e11;
 constexpr double kRetainedBytesMax = 1e18;
 
-/// The positive value of a flag; 0 where it is not given.
+/// Returns the value of a flag, which must be positive, or 0 if the flag is not given.
 Answer<double> quantity_of(const Invocation& invocation, const std::string& flag,
                            std::optional<double> (*read)(std::string_view),
                            std::string_view example) {
@@ -34,7 +34,8 @@ std::optional<double> read_seconds(std::string_view text) {
   return duration ? std::optional(std::chrono::duration<double>(*duration).count()) : std::nullopt;
 }
 
-/// Before compression, and before the flags that hold for a measured workload too.
+/// The workload from --ingress, --messages or --from-cluster, before compression and the other
+/// flags are applied.
 Answer<Workload> base_workload(Context& context, std::vector<std::string>& notes) {
   const auto& invocation = context.invocation();
   const bool measures = invocation.has("--from-cluster");
@@ -72,12 +73,12 @@ Answer<void> check_workload(const Workload& load) {
     return problem(usage_problem("--peak", "--peak is below the mean rate"));
   if (load.cold_groups > load.consumer_groups)
     return problem(usage_problem("--cold-groups", "--cold-groups is above --consumer-groups",
-                                 "the cold ones count among them"));
+                                 "--consumer-groups includes the cold groups"));
   if (load.bytes_per_second < 1 || load.peak_bytes_per_second > kIngressMax ||
       load.retained_bytes > kRetainedBytesMax)
     return problem(usage_problem("--ingress",
                                  "plans are for 1 B/s to 100 GB/s, and for at most 1,000,000 TB",
-                                 "look at the units"));
+                                 "check the units"));
   return {};
 }
 
@@ -93,7 +94,7 @@ Answer<Workload> planned_workload(Context& context, std::vector<std::string>& no
   CLI_LET(load, base_workload(context, notes));
   load.peak_bytes_per_second = peak > 0 ? peak : load.bytes_per_second;
   if (seconds > 0) load.retained_bytes = load.bytes_per_second * seconds;
-  // The busiest hour is on the disks, too; that matters where little else is.
+  // The disks also hold the extra bytes of the peak hour, which matters if retention is short.
   const double peak_seconds = std::min(load.retained_bytes / load.bytes_per_second, 3600.0);
   load.retained_bytes += (load.peak_bytes_per_second - load.bytes_per_second) * peak_seconds;
   for (double* amount : {&load.bytes_per_second, &load.peak_bytes_per_second, &load.retained_bytes})
@@ -151,24 +152,26 @@ std::vector<Option> plan_options() {
        .text = "what producers write on average, such as 100MB/s"},
       {.names = "--messages",
        .value = "RATE",
-       .text = "instead: records a second, such as 50000/s"},
-      {.names = "--size", .value = "SIZE", .text = "with --messages: of one record, such as 2KB"},
+       .text = "instead of --ingress: records per second, such as 50000/s"},
+      {.names = "--size",
+       .value = "SIZE",
+       .text = "with --messages: size of one record, such as 2KB"},
       {.names = "--from-cluster",
-       .text =
-           "instead: measure rate, retention, groups, partitions and replicas of a running cluster",
+       .text = "instead of --ingress: measure rate, retention, groups, partitions and replicas of "
+               "a running cluster",
        .kind = ValueKind::kFlag},
       {.names = "--window",
        .value = "DURATION",
-       .text = "with --from-cluster: the past that the rate is the mean of",
+       .text = "with --from-cluster: the period over which the rate is averaged",
        .kind = ValueKind::kDuration,
        .fallback = "24h"},
       {.names = "--peak",
        .value = "RATE",
-       .text = "what they write in the busiest hour",
+       .text = "what producers write in the busiest hour",
        .fallback = "the mean"},
       {.names = "--compression",
        .value = "RATIO",
-       .text = "by how much producers shrink all that",
+       .text = "compression ratio of the producers",
        .fallback = "1"},
       {.names = "--retention",
        .value = "DURATION",
@@ -176,21 +179,22 @@ std::vector<Option> plan_options() {
        .fallback = "7d"},
       {.names = "--retention-bytes",
        .value = "SIZE",
-       .text = "how much is kept in all, counted once"},
+       .text = "total bytes retained, before replication"},
       count_option("--consumer-groups", "groups that read everything", "1", 0, 1000),
-      count_option("--cold-groups",
-                   "of them, those that are so far behind that they read from disks", "0", 0, 1000),
+      count_option("--cold-groups", "how many of those groups lag so far that they read from disk",
+                   "0", 0, 1000),
       {.names = "--follower-fetch",
        .text = "consumers set client.rack and read in their own zone",
        .kind = ValueKind::kFlag},
       count_option("-r,--replication-factor", "replicas of each partition", "3", 1, 9),
-      count_option("--partitions", "of all topics; each replica takes up to a segment more", "0", 0,
+      count_option("--partitions",
+                   "partitions of all topics; each replica needs up to one extra segment", "0", 0,
                    1'000'000),
       count_option("--headroom", "percent of each limit that stays unused at the peak", "20", 0,
                    90),
       {.names = "--rebuild-within",
        .value = "DURATION",
-       .text = "how long it may take to copy a lost volume again, beside the mean load"},
+       .text = "how long it may take to replicate a lost volume again, under the mean load"},
       {.names = "--instance",
        .value = "TYPE",
        .text = "instance type",
@@ -215,18 +219,18 @@ std::vector<Problem> print_prices(Context& context) {
 Command capacity_plan_command() {
   return {
       .path = "capacity plan",
-      .summary = "Work out nodes, disks, network and monthly cost on AWS",
+      .summary = "Estimate nodes, disks, network and monthly cost on AWS",
       .details =
-          "For three zones, so that the peak takes at most 80 % of what disks and network sustain, "
-          "also while a zone is lost. Exits with 1 when the workload does not fit. Only "
-          "--from-cluster asks a cluster.",
+          "Plans for three zones, so that the peak takes at most 80 % of what disks and network "
+          "sustain, also while a zone is lost. Exits with 1 when the workload does not fit. Only "
+          "--from-cluster connects to a cluster.",
       .options = plan_options(),
       .shape = plan_shape(),
       .examples = {{"millrace capacity plan --messages 50000/s --size 2KB --retention 3d "
                     "--consumer-groups 3",
                     "a new cluster"},
                    {"millrace capacity plan --from-cluster --instance m7g.large --nodes-per-az 1",
-                    "are these three nodes enough for what they get?"}},
+                    "are these three nodes enough for their load?"}},
       .answer = or_failed<show_plan>,
   };
 }

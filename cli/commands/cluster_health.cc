@@ -31,17 +31,18 @@ Answer<void> look_at_moves(Client& client, Health& health) {
   auto node = client.any_node();
   if (!node) return problem(node.error());
   if (!(*node)->has(kafka::ApiKey::kListPartitionReassignments)) return {};
-  const auto moving = moves_under_way(client);
+  const auto moving = list_reassignments(client);
   if (!moving) return {};  // who may not see them is not told of them
   const auto is_internal = [](const auto& each) { return each.topic.starts_with("__"); };
   const auto internal = std::count_if(moving->begin(), moving->end(), is_internal);
   if (internal > 0) {
     health.notes.push_back(
-        fmt::format("{} partitions of internal topics get more replicas", internal));
+        fmt::format("{} partitions of internal topics are getting more replicas", internal));
   }
   const auto others = static_cast<std::ptrdiff_t>(moving->size()) - internal;
   if (others > 0)
-    health.notes.push_back(fmt::format("{} partitions move: see millrace partition moves", others));
+    health.notes.push_back(
+        fmt::format("{} partitions are being reassigned: see millrace partition moves", others));
   return {};
 }
 
@@ -138,7 +139,7 @@ Outcome check_health(Context& context) {
   outcome.notes = std::move(health->notes);
   for (const auto& warning : health->warnings) outcome.notes.push_back(warning.message);
   if (shown.size() < health->reasons.size())
-    outcome.notes.emplace_back("-o wide shows each topic and node by itself");
+    outcome.notes.emplace_back("-o wide shows each topic and node separately");
   for (const auto& rack : health->racks)
     outcome.notes.push_back(fmt::format("rack {} {}", rack.rack, rack.message));
   if (health->reasons.empty()) {
@@ -159,14 +160,14 @@ std::vector<Field> reason_fields() {
            "log_offline, node_unreachable, disk_full, disk_slow, damaged, damaged_waiting, "
            "certificate, no_authorizer, acl_network, writes_refused, "
            "late_transaction, no_margin or under_replicated"},
-          {"subject", FieldType::kString, "the node or topic that it is about"},
+          {"subject", FieldType::kString, "the affected node or topic"},
           {"message", FieldType::kString, "what is wrong and what to do"}};
 }
 
 std::vector<Field> rack_fields() {
   return {{"rack", FieldType::kString, "rack or availability zone"},
           {"can_be_lost", FieldType::kBoolean,
-           "whether every partition would take writes, and the quorum keep a majority"},
+           "whether every partition would accept writes, and the quorum keep a majority"},
           {"message", FieldType::kString, "the same in words"}};
 }
 
@@ -175,21 +176,19 @@ std::vector<Field> rack_fields() {
 Command cluster_health_command() {
   return {
       .path = "cluster health",
-      .summary = "Tell whether anything is missing, and what to do about it",
+      .summary = "Check the cluster's health, and show how to fix problems",
       .details =
-          "Not healthy is a cluster with a voter that was not heard of for 10 s, a rack that holds "
-          "a majority of the voters and need not, a fenced broker, a node that leads partitions "
-          "and does not answer or cannot start again with its certificate, a full or slow disk, a "
-          "damaged replica, a node "
-          "without the authorizer that others have, a transaction that has outlived every timeout, "
-          "a "
-          "partition without a leader, "
-          "whose leader cannot use its log, or with a replica that is not in sync, or without a "
-          "leader of the metadata quorum. Exits with 0 when healthy, with 1 when not. The table "
-          "has one line for each cause, -o wide and the other formats one for each topic.",
+          "A cluster is not healthy if it has any of these: a metadata quorum without a leader; a "
+          "voter that has been silent for 10 s; a rack that needlessly holds a majority of the "
+          "voters; a fenced broker; a node that leads partitions and does not respond, or that "
+          "could not restart with its certificate; a full or slow disk; a corrupt replica; a node "
+          "without the authorizer that others have; a transaction that has outlived every timeout; "
+          "a partition that has no leader, whose leader cannot use its log, or that is "
+          "under-replicated. Exits with 0 when healthy, with 1 when not. The table has one line "
+          "for each cause, -o wide and the other formats one for each topic.",
       .options = {{.names = "--wait",
                    .value = "DURATION",
-                   .text = "look again until the cluster is healthy, at most so long",
+                   .text = "repeat the check until the cluster is healthy, for at most this long",
                    .kind = ValueKind::kDuration}},
       .shape = {.fields = {{"healthy", FieldType::kBoolean, "whether there are no reasons"},
                            {"reasons", FieldType::kObjects, "why it is not healthy", false,
@@ -206,7 +205,7 @@ Command cluster_health_command() {
                 .rows = "reasons",
                 .name = "reasons.subject"},
       .examples = {{"millrace cluster health", "before a node is restarted"},
-                   {"millrace cluster health --wait 2m", "after it was"},
+                   {"millrace cluster health --wait 2m", "after the restart"},
                    {"millrace cluster health -o json | jq -r '.items[0].reasons[].kind'",
                     "for an alarm"}},
       .answer = check_health,

@@ -1,6 +1,6 @@
 #include "cli/commands/commands.h"
 #include "cli/commands/node_conditions.h"
-#include "cli/placement/carry_out.h"
+#include "cli/placement/run_reassignments.h"
 #include "cli/text/duration.h"
 
 namespace millrace::cli {
@@ -13,12 +13,12 @@ Outcome rebalance(Context& context) {
   const auto placement = read_placement(**client);
   if (!placement) return Outcome::failed(placement.error());
   controller::ReplicaPlan plan(placement->hosts, placement->partitions);
-  plan.level();
+  plan.balance();
   const auto moves = plan.moves();
-  auto how = carrying_of(context.invocation());
-  if (!how.patience) how.patience = kDurationMax;
+  auto how = parse_reassign_options(context.invocation());
+  if (!how.timeout) how.timeout = kDurationMax;
   how.awaited = placement->moving;
-  auto outcome = carry_out(context, **client, *placement, moves, how);
+  auto outcome = run_reassignments(context, **client, *placement, moves, how);
   if (outcome.items.empty() && outcome.errors.empty())
     outcome.notes.emplace_back("every node has its share: nothing has to move");
   return outcome;
@@ -31,13 +31,13 @@ Command cluster_rebalance_command() {
       .path = "cluster rebalance",
       .summary = "Spread partitions and leaders over the nodes again",
       .details =
-          "After nodes joined. Replicas of a partition go to different racks, and every node gets "
-          "as many replicas and leaders as the others, with as few moves as that takes, a few at a "
-          "time. When it is interrupted, run it again: it goes on from there.",
-      .options = carrying_options(),
+          "Use it after adding nodes. Replicas of a partition go to different racks, and every "
+          "node gets as many replicas and leaders as the others, with as few reassignments as "
+          "possible, a few at a time. If the command is interrupted, run it again to continue.",
+      .options = reassign_flags(),
       .shape = move_shape(),
       .examples = {{"millrace cluster rebalance --dry-run", "what would move"},
-                   {"millrace cluster rebalance", "do it, and return when it is done"}},
+                   {"millrace cluster rebalance", "rebalance, and wait until it is complete"}},
       .answer = rebalance,
   };
 }

@@ -31,7 +31,7 @@ health::TopicState topic_state_of(const MetadataTopic& topic,
   return state;
 }
 
-/// Nothing if the quorum has no leader.
+/// Returns nothing if the quorum has no leader.
 Answer<std::optional<QuorumView>> read_quorum(Client& client) {
   auto quorum = describe_quorum(client);
   if (quorum) return std::optional(std::move(*quorum));
@@ -62,8 +62,8 @@ void add_node_reports(Client& client, const std::vector<NodeView>& brokers,
     return cluster.unreachable_leaders.contains(broker.node_id);
   });
   if (quorum) add_fenced_brokers(brokers, *quorum, metadata);
-  cluster.conditions = ask_conditions(client, metadata);
-  cluster.late_transactions = ask_late_transactions(client, metadata, cluster.conditions);
+  cluster.conditions = read_node_conditions(client, metadata);
+  cluster.late_transactions = read_late_transactions(client, metadata, cluster.conditions);
   std::erase_if(metadata.brokers,
                 [&](const auto& broker) { return !cluster.conditions.contains(broker.node_id); });
   cluster.damaged_replicas = ScrubView(client, metadata).damage();
@@ -104,10 +104,10 @@ Answer<health::ClusterSnapshot> read_cluster_snapshot(Client& client,
                                                       std::vector<std::string>& notes) {
   CLI_LET(quorum, read_quorum(client));
   if (quorum && !quorum->tells_times)
-    notes.emplace_back("this cluster does not tell when voters were heard of");
+    notes.emplace_back("this cluster does not report when voters last fetched");
   CLI_LET(brokers, registered_brokers(client));
   if (!brokers.tells_fenced)
-    notes.emplace_back("this cluster does not tell which brokers are fenced");
+    notes.emplace_back("this cluster does not report which brokers are fenced");
   CLI_LET(metadata, read_all_metadata(client));
   CLI_LET(configs, read_min_isr_configs(client, metadata.topics));
   auto cluster = snapshot_of(brokers.nodes, quorum, metadata.topics, configs);
@@ -117,8 +117,8 @@ Answer<health::ClusterSnapshot> read_cluster_snapshot(Client& client,
     cluster.unenforced_acls = read_unenforced_acls(client, notes);
   if (configs.size() < metadata.topics.size()) {
     notes.push_back(
-        fmt::format("the settings of {} topics may not be read: whether they have a replica to "
-                    "lose is not known",
+        fmt::format("the settings of {} topics may not be read by this user: whether these topics "
+                    "can lose a replica is not known",
                     metadata.topics.size() - configs.size()));
   }
   return cluster;

@@ -19,7 +19,8 @@ health::ClusterSnapshot snapshot_of(const std::vector<NodeView>& brokers,
                                     const std::vector<MetadataTopic>& topics,
                                     const std::map<std::string, TopicConfigs>& configs);
 
-/// The metadata of all topics, sorted. Problems: it would not show the state of every partition.
+/// The metadata of all topics, sorted. Problems: ACLs hide topics, or a leader lacks the listener,
+/// so that the state of some partitions would be missing.
 Answer<kafka::MetadataResponse> read_all_metadata(Client& client);
 /// min.insync.replicas of those topics whose settings the client may read.
 Answer<std::map<std::string, TopicConfigs>> read_min_isr_configs(

@@ -11,12 +11,12 @@ namespace {
 
 using kafka::DescribeLogDirsRequest;
 using kafka::DescribeLogDirsResponse;
-using Questions = std::map<NodeId, DescribeLogDirsRequest>;
+using LogDirsRequests = std::map<NodeId, DescribeLogDirsRequest>;
 
-/// To each leader, about the partitions that it leads.
-Questions questions_about(const kafka::MetadataResponse& metadata,
-                          const std::set<std::string>& topics) {
-  Questions questions;
+/// Builds one request for each leader, for the partitions of `topics` that it leads.
+LogDirsRequests log_dirs_requests(const kafka::MetadataResponse& metadata,
+                                  const std::set<std::string>& topics) {
+  LogDirsRequests requests;
   for (const auto& topic : metadata.topics) {
     const std::string name = topic.name.value_or("");
     if (!topics.contains(name)) continue;
@@ -25,27 +25,27 @@ Questions questions_about(const kafka::MetadataResponse& metadata,
       if (partition.leader_id != kNoNode)
         led[partition.leader_id].push_back(partition.partition_index);
     for (auto& [leader, partitions] : led) {
-      auto& request = questions[leader];
+      auto& request = requests[leader];
       if (!request.topics) request.topics.emplace();
       auto& asked = request.topics->emplace_back();
       asked.topic = name;
       asked.partitions = std::move(partitions);
     }
   }
-  return questions;
+  return requests;
 }
 
 }  // namespace
 
 CompactionView::CompactionView(Client& client, const kafka::MetadataResponse& metadata,
                                const std::set<std::string>& topics) {
-  for (const auto& [leader, request] : questions_about(metadata, topics)) {
+  for (const auto& [leader, request] : log_dirs_requests(metadata, topics)) {
     const auto node = client.advertised_node(metadata, leader);
     if (!node) continue;
-    const auto told = (*node)->ask<DescribeLogDirsResponse>(
+    const auto response = (*node)->ask<DescribeLogDirsResponse>(
         [&request = request](std::int16_t) { return request; });
-    if (!told) continue;
-    for (const auto& directory : told->results) take(directory);
+    if (!response) continue;
+    for (const auto& directory : response->results) take(directory);
   }
 }
 
@@ -65,7 +65,7 @@ void CompactionView::add_to(Json& partition, const std::string& topic) const {
   const bool is_known = found != states_.end();
   const bool has_failed = is_known && !found->second.error.empty();
   partition["compacted_end"] = is_known ? Json(found->second.end.value()) : Json();
-  partition["dirty_percent"] = is_known ? Json(found->second.waiting_percent) : Json();
+  partition["dirty_percent"] = is_known ? Json(found->second.dirty_percent) : Json();
   partition["compaction_error"] = has_failed ? Json(found->second.error) : Json();
 }
 
@@ -74,7 +74,7 @@ std::vector<std::string> CompactionView::lines(const std::string& topic) const {
   int most = -1;
   for (auto at = states_.lower_bound({topic, 0}); at != states_.end() && at->first.first == topic;
        ++at) {
-    most = std::max(most, at->second.waiting_percent);
+    most = std::max(most, at->second.dirty_percent);
     if (at->second.error.empty()) continue;
     lines.push_back(
         fmt::format("{}-{} cannot be compacted: {}", topic, at->first.second, at->second.error));
@@ -92,9 +92,9 @@ std::vector<Field> compaction_fields() {
       {"compacted_end", FieldType::kInteger,
        "below this offset no key has two records; null unless the topic is compacted", true},
       {"dirty_percent", FieldType::kInteger,
-       "of its full segments, the part that was never compacted", true},
-      {"compaction_error", FieldType::kString, "why compaction failed last; null when it did not",
-       true},
+       "percentage of the full segments that was never compacted", true},
+      {"compaction_error", FieldType::kString,
+       "the error of the last compaction; null if it did not fail", true},
   };
 }
 

@@ -11,24 +11,25 @@
 #include "cli/output/shape.h"
 #include "proto/kafka/messages/describe_log_dirs.h"
 
-/// How far the partitions of compacted topics are compacted, as their leaders tell.
+/// The compaction progress of partitions, as their leaders report it.
 namespace millrace::cli {
 
 class CompactionView {
  public:
-  /// Asks the leaders of these topics' partitions. Clusters that tell nothing leave it empty.
+  /// Queries the leaders of these topics' partitions. The view is empty if the cluster does not
+  /// report compaction progress.
   CompactionView(Client& client, const kafka::MetadataResponse& metadata,
                  const std::set<std::string>& topics);
 
   /// Fills in compaction_fields() of one partition.
   void add_to(Json& partition, const std::string& topic) const;
-  /// Lines for a person, below the table.
+  /// Returns the lines to print below the table.
   [[nodiscard]] std::vector<std::string> lines(const std::string& topic) const;
 
  private:
   struct State {
     Offset end;
-    int waiting_percent = 0;
+    int dirty_percent = 0;
     std::string error;
   };
   void take(const kafka::DescribeLogDirsResponse::DescribeLogDirsResult& directory);

@@ -39,9 +39,9 @@ Answer<std::vector<ConfigChange>> parse_config_changes(const std::vector<std::st
           "such as log.retention.ms=3d, or root=debug for a log level"));
     }
     const auto name = argument.substr(0, equals);
-    if (equals + 1 == argument.size()) {  // as from a shell variable that is not set
+    if (equals + 1 == argument.size()) {  // probably an unset shell variable
       return problem(usage_problem(name, name + " is given no value",
-                                   "millrace config unset takes a setting back"));
+                                   "millrace config unset removes a setting"));
     }
     changes.push_back({name, setting_value(name, argument.substr(equals + 1))});
   }

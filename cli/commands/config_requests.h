@@ -8,7 +8,7 @@
 #include "cli/commands/config_resource.h"
 #include "proto/kafka/messages/describe_configs.h"
 
-/// Settings as the commands ask for them and change them.
+/// The requests with which commands read and change settings.
 namespace millrace::cli {
 
 /// A topic, a group, a node, its loggers, or (a broker without a name) the cluster.
@@ -25,14 +25,14 @@ Answer<std::vector<DescribedConfig>> describe_configs(NodeSession& node,
 
 struct ConfigChange {
   std::string name;
-  std::optional<std::string> value;  // nothing: back to the default
+  std::optional<std::string> value;  // nothing: delete the setting
 };
-/// Of arguments NAME=VALUE, with units resolved.
+/// Parses NAME=VALUE arguments, and converts values with units to plain numbers.
 Answer<std::vector<ConfigChange>> parse_config_changes(const std::vector<std::string>& arguments);
-/// All or none.
+/// Applies all of the changes, or none of them.
 Answer<void> change_configs(NodeSession& node, const ConfigResource& resource,
                             const std::vector<ConfigChange>& changes, bool validate_only);
-/// With the nearest of `known` as a hint.
+/// The error for an unknown setting. Its hint suggests the most similar name in `known`.
 Problem no_such_setting(const std::string& name, const std::vector<std::string>& known);
 
 }  // namespace millrace::cli

@@ -11,7 +11,7 @@
 namespace millrace::cli {
 namespace {
 
-/// A node takes the deletion of any name, so a misspelled one would pass for done.
+/// A node accepts the deletion of any name, so a misspelled name would appear to succeed.
 Answer<void> check_unset_names(NodeSession& node, const ConfigResource& resource,
                                const std::vector<ConfigChange>& changes) {
   CLI_LET(configs, describe_configs(node, resource));
@@ -105,8 +105,8 @@ Command config_set_command() {
       .path = "config set",
       .summary = "Change settings of the cluster, a node or a group",
       .details =
-          "All or none, without a restart; they outlast restarts. Times and sizes may have units. "
-          "millrace topic alter changes the settings of a topic.",
+          "Applies all changes or none. They need no restart, and persist across restarts. Times "
+          "and sizes may have units. millrace topic alter changes the settings of a topic.",
       .argument = {.name = "NAME=VALUE", .text = "settings to change", .min = 1, .max = -1},
       .options = config_change_options(),
       .shape = config_change_shape(),
@@ -122,14 +122,15 @@ Command config_set_command() {
 Command config_unset_command() {
   return {
       .path = "config unset",
-      .summary = "Take back what config set has set",
+      .summary = "Remove settings that were made with config set",
       .details =
-          "For a node the cluster's value counts again, for the cluster each node's file or the "
-          "default.",
-      .argument = {.name = "NAME", .text = "settings to take back", .min = 1, .max = -1},
+          "With --node, the cluster-wide value applies again. For the cluster, the value in each "
+          "node's configuration file or the default applies again.",
+      .argument = {.name = "NAME", .text = "settings to remove", .min = 1, .max = -1},
       .options = config_change_options(),
       .shape = config_change_shape(),
-      .examples = {{"millrace config unset log.retention.ms", "back to the files"}},
+      .examples = {{"millrace config unset log.retention.ms",
+                    "use the value in the configuration files again"}},
       .answer = or_failed<unset_settings>,
   };
 }

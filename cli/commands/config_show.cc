@@ -28,7 +28,7 @@ std::string source_name(std::int8_t source) {
   }
 }
 
-/// Nodes that agree share an item.
+/// Nodes with the same value and source share one item.
 void add_setting(const DescribedConfig& config, std::optional<NodeId> node,
                  std::vector<Json>& items) {
   Json value = config.value ? Json(*config.value) : Json();
@@ -64,7 +64,7 @@ Answer<Outcome> show_settings(Context& context) {
   const auto& asked = invocation.arguments();
   if (invocation.has("--topic") && invocation.has("--group"))
     return problem(usage_problem("--group", "--group and --topic exclude each other"));
-  std::optional<ConfigResource> other;  // than the nodes
+  std::optional<ConfigResource> other;  // a topic or group; nothing: the nodes
   if (const auto topic = invocation.text("--topic")) other = {kTopicResource, *topic};
   if (const auto group = invocation.text("--group")) other = {kGroupResource, *group};
   CLI_LET(nodes, chosen_nodes(context));
@@ -95,12 +95,12 @@ Answer<Outcome> show_settings(Context& context) {
 Command config_show_command() {
   return {
       .path = "config show",
-      .summary = "Show the settings in force, and where each comes from",
+      .summary = "Show the effective settings and the source of each",
       .details =
-          "Asks each node that serves; nodes that agree share a row. What is set for a node goes "
-          "before what is set for the cluster, and that before the node's file.",
+          "Queries each active node; nodes that agree share a row. A value set for a node "
+          "overrides the cluster-wide value, which overrides the node's configuration file.",
       .argument = {.name = "NAME",
-                   .text = "settings to show; without any, those that somebody has set",
+                   .text = "settings to show; without any, those that are set explicitly",
                    .max = -1},
       .options = {node_option("only this node"),
                   {.names = "--topic",
@@ -110,16 +110,16 @@ Command config_show_command() {
                    .value = "GROUP",
                    .text = "the settings of this consumer group instead"},
                   {.names = "--all",
-                   .text = "also those that have their default",
+                   .text = "include settings that have their default value",
                    .kind = ValueKind::kFlag}},
       .shape = {.fields = {{"name", FieldType::kString, "name of the setting"},
                            {"value", FieldType::kString, "its value; (hidden) for a secret", true},
                            {"source", FieldType::kString,
                             "topic, group, node, cluster, file or default"},
                            {"node_ids", FieldType::kIntegers,
-                            "where it holds; empty for a topic or a group"},
+                            "nodes that have this value; empty for a topic or a group"},
                            {"read_only", FieldType::kBoolean,
-                            "whether a change takes the file and a restart"}},
+                            "whether a change requires editing the file and a restart"}},
                 .columns = {{"NAME", "name"},
                             {"SOURCE", "source"},
                             {"NODES", "node_ids"},
@@ -128,7 +128,7 @@ Command config_show_command() {
                 .name = "name"},
       .examples = {{"millrace config show", "what differs from the defaults"},
                    {"millrace config show --topic orders --all",
-                    "everything that holds for a topic"}},
+                    "all effective settings of a topic"}},
       .answer = or_failed<show_settings>,
   };
 }

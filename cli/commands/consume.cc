@@ -106,7 +106,7 @@ Answer<std::unique_ptr<RecordSource>> open_member(Context& context, const Offset
   }
   if (!options.begins_at_end && offset.kind != OffsetSpec::Kind::kStart) {
     return problem(usage_problem("--offset", "with --group, --offset is start or end",
-                                 "millrace group seek moves a group to any offset"));
+                                 "millrace group seek resets a group to any offset"));
   }
   CLI_TRY(check_topic_is_usable(context, options.topic, {}));
   return join_group(context.globals(), std::move(options));
@@ -189,13 +189,14 @@ std::vector<Option> consume_options() {
        .repeatable = true},
       {.names = "-g,--group",
        .value = "GROUP",
-       .text = "read as a member of this consumer group, from its committed offsets, and commit "
-               "what was printed. --offset start or end holds where it has none"},
+       .text =
+           "read as a member of this consumer group, from its committed offsets, and commit what "
+           "was printed. --offset start or end applies to partitions without a committed offset"},
       {.names = "-f,--format",
        .value = "FORMAT",
-       .text = "print each record so: %s value (%v too), %S its bytes, %R the same as 4 big-endian "
-               "bytes, %k key, %K its bytes, %t topic, %p partition, %o offset, %T timestamp in "
-               "ms, %h headers, %%, and \\n \\t \\xHH",
+       .text = "output format of a record: %s value (%v too), %S its length, %R the same as 4 "
+               "big-endian bytes, %k key, %K its length, %t topic, %p partition, %o offset, %T "
+               "timestamp in ms, %h headers, %%, and \\n \\t \\xHH",
        .fallback = "%s\\n"},
       {.names = "--key-delimiter",
        .value = "TEXT",
@@ -210,14 +211,14 @@ Command consume_command() {
       .path = "consume",
       .summary = "Read records to standard output",
       .details =
-          "Without --group nothing is remembered on the cluster. With -o json it "
-          "prints one object a line; if reading fails, the last line is a document with `errors`.",
+          "Without --group no offsets are committed. With -o json it prints one object a line; if "
+          "reading fails, the last line is a document with `errors`.",
       .argument = {.name = "TOPIC", .text = "topic to read", .min = 1, .max = 1, .is_topic = true},
       .options = consume_options(),
       .shape = record_shape(),
       .examples = {{"millrace consume orders --exit-at-end", "all values, one a line"},
                    {"millrace consume orders --offset -10 -f '%p/%o %k=%s\\n'",
-                    "the last ten of each partition, then those that come"},
+                    "the last ten of each partition, then new records"},
                    {"millrace consume orders --offset @-1h -e -o json | jq .value",
                     "the last hour"}},
       .stream = consume,

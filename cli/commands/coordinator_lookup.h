@@ -10,7 +10,7 @@
 
 namespace millrace::cli {
 
-/// With the numbers of FindCoordinator.
+/// The values are the key types of FindCoordinator.
 enum class CoordinatorKind : std::int8_t { kGroup = 0, kTransaction = 1 };
 
 struct FoundCoordinator {
@@ -18,15 +18,15 @@ struct FoundCoordinator {
   std::string message;
   NodeId node;
 };
-/// Asks once.
+/// Sends one FindCoordinator request. Does not retry if the response has an error.
 Answer<FoundCoordinator> find_coordinator(Client& client, CoordinatorKind kind,
                                           const std::string& key);
-/// The keys by their coordinator, with one request. Keys without a coordinator are left out.
+/// Groups the keys by their coordinator, with one request. Keys without a coordinator are left out.
 using KeysByCoordinator = std::map<NodeId, std::vector<std::string>>;
 Answer<KeysByCoordinator> find_coordinators(Client& client, CoordinatorKind kind,
                                             std::span<const std::string> keys);
 
-/// Whether asking again a little later may help.
+/// Whether the coordinator is moving or loading, so that a later retry may succeed.
 bool is_coordinator_changing(kafka::KafkaError error);
 
 }  // namespace millrace::cli

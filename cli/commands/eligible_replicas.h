@@ -9,7 +9,7 @@
 namespace millrace::cli {
 
 /// The eligible leader replicas of the topic's partitions that have no leader: any of them can
-/// lead without loss once it runs. Empty where the cluster does not tell.
+/// become the leader without data loss once it runs. Empty if the cluster does not report them.
 std::map<PartitionIndex, std::vector<std::int32_t>> eligible_replicas(Client& client,
                                                                       const MetadataTopic& topic);
 

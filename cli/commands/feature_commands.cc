@@ -15,7 +15,7 @@ namespace {
 
 struct FeatureLevels {
   std::int16_t finalized = 0;
-  std::int16_t supported = INT16_MAX;  // by every node that serves
+  std::int16_t supported = INT16_MAX;  // by every active node
 };
 using Features = std::map<std::string, FeatureLevels>;
 
@@ -24,10 +24,10 @@ Answer<Features> read_features(Context& context) {
   Features features;
   for (const NodeId id : nodes.ids) {
     CLI_LET(node, nodes.client->advertised_node(nodes.cluster, id));
-    CLI_LET(told, node->ask<kafka::ApiVersionsResponse>(api_versions_request));
-    for (const auto& each : told.supported_features)
+    CLI_LET(response, node->ask<kafka::ApiVersionsResponse>(api_versions_request));
+    for (const auto& each : response.supported_features)
       features[each.name].supported = std::min(features[each.name].supported, each.max_version);
-    for (const auto& each : told.finalized_features)
+    for (const auto& each : response.finalized_features)
       features[each.name].finalized =
           std::max(features[each.name].finalized, each.max_version_level);
   }
@@ -63,7 +63,7 @@ Answer<void> update_feature(Client& client, const std::string& name, std::int16_
   return judge_update(response);
 }
 
-/// Of NAME=LEVEL; nothing for NAME.
+/// Returns the level of NAME=LEVEL, or nothing for a plain NAME.
 Answer<std::optional<std::int16_t>> level_in(std::string_view argument) {
   const auto equals = argument.find('=');
   if (equals == std::string_view::npos) return std::optional<std::int16_t>();
@@ -105,11 +105,11 @@ Command feature_list_command() {
   return {
       .path = "feature list",
       .summary = "Show the level of millrace.version and other features",
-      .details = "SUPPORTED is the highest level that all serving nodes have.",
+      .details = "SUPPORTED is the highest level that all active nodes support.",
       .shape = {.fields = {{"name", FieldType::kString, "name of the feature"},
-                           {"level", FieldType::kInteger, "in force"},
+                           {"level", FieldType::kInteger, "finalized level"},
                            {"supported_level", FieldType::kInteger,
-                            "highest that all serving nodes have"}},
+                            "highest level that all active nodes support"}},
                 .columns = {{"FEATURE", "name"},
                             {"LEVEL", "level"},
                             {"SUPPORTED", "supported_level"}},
@@ -122,10 +122,10 @@ Command feature_list_command() {
 Command feature_raise_command() {
   return {
       .path = "feature raise",
-      .summary = "Raise the level of a feature, for good",
+      .summary = "Raise the level of a feature permanently",
       .details =
-          "A level never goes down again, and nodes that lack it cannot join any more. The cluster "
-          "refuses a level that one of its registered nodes lacks.",
+          "A level cannot be lowered, and nodes that do not support it can no longer join. The "
+          "cluster rejects a level that one of its registered nodes does not support.",
       .argument = {.name = "NAME[=LEVEL]",
                    .text = "the feature; without a level, the highest that is supported",
                    .min = 1,
@@ -134,8 +134,8 @@ Command feature_raise_command() {
                    .text = "let the cluster check everything, change nothing",
                    .kind = ValueKind::kFlag}},
       .shape = {.fields = {{"name", FieldType::kString, "name of the feature"},
-                           {"before", FieldType::kInteger, "level until now"},
-                           {"level", FieldType::kInteger, "level from now on"},
+                           {"before", FieldType::kInteger, "previous level"},
+                           {"level", FieldType::kInteger, "new level"},
                            {"result", FieldType::kString, "raised, would raise or unchanged"}},
                 .columns = {{"FEATURE", "name"},
                             {"BEFORE", "before"},

@@ -5,7 +5,7 @@
 /// The groups that a command line names.
 namespace millrace::cli {
 
-/// The items of `group list`, and the problems of nodes that did not tell theirs.
+/// Returns the items of `group list`, with an error for each node that failed to list its groups.
 Outcome list_groups(Context& context);
 
 Option all_groups_option();

@@ -6,8 +6,10 @@
 namespace millrace::cli {
 namespace {
 
-/// What the coordinator answers, or would.
-Answer<kafka::KafkaError> ask_to_delete(Client& client, const std::string& name, bool is_dry) {
+/// Returns the coordinator's error code for DeleteGroups; in a dry run, the code that it would
+/// return.
+Answer<kafka::KafkaError> request_group_deletion(Client& client, const std::string& name,
+                                                 bool is_dry) {
   CLI_LET(coordinator, coordinator_of(client, name));
   if (is_dry) {
     CLI_LET(group, describe_group(coordinator, name));
@@ -21,7 +23,7 @@ Answer<kafka::KafkaError> ask_to_delete(Client& client, const std::string& name,
 }
 
 Answer<void> delete_group(Client& client, const std::string& name, bool is_dry) {
-  CLI_LET(error, ask_to_delete(client, name, is_dry));
+  CLI_LET(error, request_group_deletion(client, name, is_dry));
   if (error == kafka::KafkaError::kNone) return {};
   const bool has_members = error == kafka::KafkaError::kNonEmptyGroup;
   const bool is_unknown = error == kafka::KafkaError::kGroupIdNotFound;
@@ -36,9 +38,10 @@ Outcome delete_groups(Context& context) {
   const auto& invocation = context.invocation();
   const bool is_dry = invocation.has("--dry-run");
   if (!is_dry && !invocation.has("--yes")) {
-    return Outcome::failed(usage_problem("--yes", "not deleting without --yes",
-                                         "a deleted group begins anew where auto.offset.reset "
-                                         "says; millrace group describe shows what it has read"));
+    return Outcome::failed(
+        usage_problem("--yes", "not deleting without --yes",
+                      "consumers of a deleted group restart at auto.offset.reset; millrace group "
+                      "describe shows its committed offsets"));
   }
   auto client = context.client();
   if (!client) return Outcome::failed(client.error());
@@ -58,7 +61,7 @@ Outcome delete_groups(Context& context) {
 Command group_delete_command() {
   return {
       .path = "group delete",
-      .summary = "Delete groups and what they have committed",
+      .summary = "Delete groups and their committed offsets",
       .details = "Refused while a group has members.",
       .argument = {.name = "GROUP", .text = "groups to delete", .max = -1},
       .options = {all_groups_option(),

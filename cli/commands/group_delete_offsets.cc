@@ -10,15 +10,17 @@
 namespace millrace::cli {
 namespace {
 
-Problem offsets_stay(kafka::KafkaError error, const std::string& group, const std::string& what) {
+Problem offset_delete_problem(kafka::KafkaError error, const std::string& group,
+                              const std::string& what) {
   const bool is_read = error == kafka::KafkaError::kGroupSubscribedToTopic ||
                        error == kafka::KafkaError::kNonEmptyGroup;
   return refused_by_node(
       error, is_read ? "members of the group read the topic; stop them first" : "", group,
-      fmt::format("cannot delete what group {} has committed for {}", group, what));
+      fmt::format("cannot delete the offsets of group {} for {}", group, what));
 }
 
-/// Takes those that stay out of `offsets`, and returns why they do. Requires: all are of one topic.
+/// Deletes the committed offsets. Removes those that could not be deleted from `offsets`, and
+/// returns their errors. Requires: all offsets belong to one topic.
 Answer<std::vector<Problem>> delete_committed(NodeSession& coordinator, const std::string& group,
                                               GroupOffsets& offsets) {
   const std::string topic = offsets.begin()->first.first;
@@ -29,13 +31,13 @@ Answer<std::vector<Problem>> delete_committed(NodeSession& coordinator, const st
   CLI_LET(response, coordinator.ask<kafka::OffsetDeleteResponse>(
                         [&](std::int16_t) { return request; }, true));
   if (response.error_code != kafka::KafkaError::kNone)
-    return problem(offsets_stay(response.error_code, group, topic));
+    return problem(offset_delete_problem(response.error_code, group, topic));
   std::vector<Problem> problems;
   for (const auto& each : response.topics.at(0).partitions) {
     if (each.error_code == kafka::KafkaError::kNone) continue;
     offsets.erase({topic, each.partition_index});
-    problems.push_back(
-        offsets_stay(each.error_code, group, partition_name({topic, each.partition_index})));
+    problems.push_back(offset_delete_problem(each.error_code, group,
+                                             partition_name({topic, each.partition_index})));
   }
   return problems;
 }
@@ -55,7 +57,7 @@ Answer<Outcome> delete_offsets(Context& context) {
     return problem(
         {ExitCode::kFailed, "NO_OFFSET", topic,
          fmt::format("group {} has no committed offset in these partitions of {}", group, topic),
-         "millrace group describe " + group + " shows those that it has"});
+         "millrace group describe " + group + " shows its committed offsets"});
   }
   Outcome outcome;
   const bool is_dry = invocation.has("--dry-run");
@@ -64,7 +66,8 @@ Answer<Outcome> delete_offsets(Context& context) {
     for (const auto& member : described.members) {
       const auto is_of_topic = [&](const GroupPartition& id) { return id.first == topic; };
       if (std::ranges::any_of(assigned_partitions(member.member_assignment), is_of_topic))
-        return problem(offsets_stay(kafka::KafkaError::kGroupSubscribedToTopic, group, topic));
+        return problem(
+            offset_delete_problem(kafka::KafkaError::kGroupSubscribedToTopic, group, topic));
     }
   } else {
     CLI_TRY(confirm_deletion(context, fmt::format("offsets of group {} in {}", group, topic)));
@@ -84,10 +87,10 @@ Answer<Outcome> delete_offsets(Context& context) {
 Command group_delete_offsets_command() {
   return {
       .path = "group delete-offsets",
-      .summary = "Delete what a group has committed for one topic",
+      .summary = "Delete a group's committed offsets for one topic",
       .details =
-          "For a topic that the group no longer reads: its lag then leaves the metrics. The group "
-          "may have members, if none subscribes to the topic.",
+          "For a topic that the group no longer reads: its lag then disappears from the metrics. "
+          "The group may have members, if none subscribes to the topic.",
       .argument = {.name = "GROUP TOPIC", .text = "the group and the topic", .min = 2, .max = 2},
       .options = {partitions_option(),
                   yes_option(),
@@ -96,7 +99,7 @@ Command group_delete_offsets_command() {
                    .kind = ValueKind::kFlag}},
       .shape = {.fields = {{"topic", FieldType::kString, "topic"},
                            {"partition", FieldType::kInteger, "partition"},
-                           {"offset", FieldType::kInteger, "that was committed"},
+                           {"offset", FieldType::kInteger, "the committed offset"},
                            {"result", FieldType::kString, "deleted or would delete"}},
                 .columns = {{"TOPIC", "topic"},
                             {"PARTITION", "partition"},

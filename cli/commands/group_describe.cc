@@ -24,7 +24,7 @@ Json partition_json(const GroupPartition& id, const GroupOffsets& committed, con
   Json row{{"topic", id.first}, {"partition", id.second.value()}};
   row["committed_offset"] = has_offset ? Json(offset->second.value()) : Json();
   row["log_end"] = end != ends.end() ? Json(end->second.offset.value()) : Json();
-  // Not known is not 0.
+  // An unknown lag is null, not 0.
   row["lag"] =
       has_offset && end != ends.end() ? Json(end->second.records_behind(offset->second)) : Json();
   row["member_id"] = reader != readers.end() ? Json(reader->second.member_id) : Json();
@@ -55,7 +55,7 @@ Answer<Json> described(Client& client, const std::string& name) {
   std::map<GroupPartition, bool> all;
   const ConsumerGroupView none;
   for (const auto& member : (*consumers ? **consumers : none).members) {
-    // Until it has given them up it is their reader.
+    // A member owns the partitions that it is revoking until the revocation is complete.
     for (const auto& topic : member.revoking) {
       for (const PartitionIndex index : topic.partitions)
         readers[{topic.topic_name, index}] = {member.member_id, member.client_id};
@@ -108,7 +108,7 @@ Outcome describe_groups(Context& context) {
       continue;
     }
     outcome.table_footer.push_back(summary_line(name, *group));
-    for (std::string& line : unsettled_members(*group))
+    for (std::string& line : reconciling_member_lines(*group))
       outcome.table_footer.push_back(std::move(line));
     outcome.items.push_back(std::move(*group));
   }
@@ -122,16 +122,17 @@ std::vector<Field> group_partition_fields() {
           {"log_end", FieldType::kInteger, "end of what consumers may read", true},
           {"lag", FieldType::kInteger,
            "offsets between the two; 0 if only markers and aborted records are left", true},
-          {"member_id", FieldType::kString, "member that reads it", true},
+          {"member_id", FieldType::kString, "member that owns the partition", true},
           {"client_id", FieldType::kString, "its client.id", true},
-          {"target_member_id", FieldType::kString, "member that should read it", true}};
+          {"target_member_id", FieldType::kString, "its owner in the target assignment", true}};
 }
 
 std::vector<Field> group_member_fields() {
-  std::vector<Field> fields{{"member_id", FieldType::kString, "id of the member"},
-                            {"instance_id", FieldType::kString, "of a static member", true},
-                            {"client_id", FieldType::kString, "its client.id"},
-                            {"host", FieldType::kString, "where it connects from"}};
+  std::vector<Field> fields{
+      {"member_id", FieldType::kString, "id of the member"},
+      {"instance_id", FieldType::kString, "group.instance.id of a static member", true},
+      {"client_id", FieldType::kString, "its client.id"},
+      {"host", FieldType::kString, "address of the client"}};
   for (Field& field : member_epoch_fields()) fields.push_back(std::move(field));
   return fields;
 }
@@ -141,12 +142,12 @@ std::vector<Field> group_member_fields() {
 Command group_describe_command() {
   return {
       .path = "group describe",
-      .summary = "Show how far groups have read, and who reads for them",
+      .summary = "Show the offsets, lag and members of groups",
       .details =
-          "A lag that is not known, of a partition without a leader or without a committed "
-          "offset, is shown as such and not as 0. Groups of type consumer also have epochs and a "
-          "target assignment; below the table stands what each member still has to give up or to "
-          "get.",
+          "The lag of a partition without a leader or without a committed offset is shown as "
+          "unknown, not as 0. Groups of type consumer also have epochs and a target assignment; "
+          "lines below the table show the partitions that each member still has to revoke or to "
+          "receive.",
       .argument = {.name = "GROUP", .text = "groups to show", .max = -1},
       .options = {all_groups_option()},
       .shape = {.fields = {{"name", FieldType::kString, "id of the group"},
@@ -157,8 +158,8 @@ Command group_describe_command() {
                            {"coordinator_id", FieldType::kInteger, "node that coordinates it"},
                            {"members", FieldType::kObjects, "its members", false,
                             group_member_fields()},
-                           {"partitions", FieldType::kObjects, "what it reads", false,
-                            group_partition_fields()},
+                           {"partitions", FieldType::kObjects, "partitions that the group reads",
+                            false, group_partition_fields()},
                            {"type", FieldType::kString,
                             "classic, or consumer for the protocol of KIP-848"},
                            {"group_epoch", FieldType::kInteger,
@@ -179,7 +180,7 @@ Command group_describe_command() {
       .examples =
           {{"millrace group describe billing", "one group"},
            {"millrace group describe billing -o json | jq '[.items[].partitions[].lag] | add'",
-            "its lag in all"}},
+            "its total lag"}},
       .answer = with_all_groups<describe_groups>,
   };
 }

@@ -72,7 +72,7 @@ Answer<std::optional<ConsumerGroupView>> describe_consumer_group(
   if (described.error_code == kafka::KafkaError::kNone) return std::move(described);
   if (described.error_code == kafka::KafkaError::kGroupIdNotFound) return std::nullopt;
   return problem(refused_by_node(described.error_code, described.error_message.value_or(""), group,
-                                 "cannot look at group " + group));
+                                 "cannot describe group " + group));
 }
 
 void add_epochs(const std::optional<ConsumerGroupView>& group, Json& item) {
@@ -102,14 +102,15 @@ void add_epochs(const std::optional<ConsumerGroupView>& group, Json& item) {
   }
 }
 
-std::vector<std::string> unsettled_members(const Json& item) {
+std::vector<std::string> reconciling_member_lines(const Json& item) {
   std::vector<std::string> lines;
   for (const Json& member : item["members"]) {
     if (member["member_epoch"].is_null()) continue;
     std::string steps;
     if (!member["to_revoke"].empty())
-      steps += "; has to give up " + partitions_text(member["to_revoke"]);
-    if (!member["to_get"].empty()) steps += "; is to get " + partitions_text(member["to_get"]);
+      steps += "; has to revoke " + partitions_text(member["to_revoke"]);
+    if (!member["to_get"].empty())
+      steps += "; will be assigned " + partitions_text(member["to_get"]);
     if (!member["pattern"].is_null() && item["partitions"].empty())
       steps += "; no topic's whole name matches " + member["pattern"].get<std::string>();
     const int epoch = member["member_epoch"].get<int>();
@@ -128,15 +129,17 @@ std::vector<std::string> unsettled_members(const Json& item) {
 std::vector<Field> member_epoch_fields() {
   const std::vector<Field> partition{{"topic", FieldType::kString, "topic"},
                                      {"partition", FieldType::kInteger, "partition"}};
-  return {{"type", FieldType::kString, "its protocol: classic or consumer"},
-          {"member_epoch", FieldType::kInteger,
-           "epoch of the last target that it has reached; -2 while a static member restarts", true},
-          {"pattern", FieldType::kString, "that it has subscribed to", true},
-          {"target", FieldType::kObjects, "partitions that it should read", true, partition},
-          {"to_revoke", FieldType::kObjects, "partitions that it still has to give up", true,
-           partition},
-          {"to_get", FieldType::kObjects, "partitions of its target that it does not have yet",
-           true, partition}};
+  return {
+      {"type", FieldType::kString, "its protocol: classic or consumer"},
+      {"member_epoch", FieldType::kInteger,
+       "epoch of the last target assignment that the member has reached; -2 while a static member "
+       "restarts",
+       true},
+      {"pattern", FieldType::kString, "regular expression of its subscription", true},
+      {"target", FieldType::kObjects, "its target assignment", true, partition},
+      {"to_revoke", FieldType::kObjects, "partitions that it still has to revoke", true, partition},
+      {"to_get", FieldType::kObjects, "partitions of its target that it does not have yet", true,
+       partition}};
 }
 
 }  // namespace millrace::cli

@@ -57,7 +57,7 @@ Json group_json(const std::string& name, const std::vector<PartitionLag>& partit
           {"partitions", std::move(rows)}};
 }
 
-/// What the sum leaves out.
+/// Returns lines that say how many partitions the total lag omits, and why.
 std::vector<std::string> left_out(const std::string& name, const GroupLag& sum, std::size_t all) {
   std::vector<std::string> lines;
   const auto add = [&](int count, const char* why) {
@@ -66,12 +66,12 @@ std::vector<std::string> left_out(const std::string& name, const GroupLag& sum, 
                                 count == 1 ? "is" : "are", why));
   };
   add(sum.without_commit, "the group has committed no offset there");
-  add(sum.without_end, "no leader tells where it ends");
+  add(sum.without_end, "no leader reports the end offset");
   return lines;
 }
 
-/// Why the group is not within --max, or nothing. Partitions that members read without a commit do
-/// not count: some programs never commit for a part of their topics.
+/// Returns an error if the group's lag exceeds --max or is unknown. Partitions that members read
+/// without a commit do not count: some programs never commit for a part of their topics.
 std::optional<Problem> check_max(const std::string& name, const GroupLag& lag, bool has_partitions,
                                  std::int64_t max) {
   if (lag.records > max) {
@@ -106,7 +106,7 @@ Outcome show_lag(Context& context) {
     for (const auto& [partition, committed] : *offsets)
       partitions.push_back(health::partition_lag(*logs, partition, committed, wall_now()));
     const auto lag = sum_of(partitions);
-    // Not every group reads topics: those of Kafka Connect only share out work.
+    // Not every group reads topics: those of Kafka Connect only distribute tasks.
     if (partitions.empty() && context.invocation().has("--all")) continue;
     if (max) {
       if (auto failed = check_max(name, lag, !partitions.empty(), *max))
@@ -119,7 +119,7 @@ Outcome show_lag(Context& context) {
     for (const auto& each : partitions) deleted += each.deleted;
     if (deleted > 0)
       outcome.table_footer.push_back(
-          fmt::format("{}: {} unread records are deleted", name, deleted));
+          fmt::format("{}: {} unread records were deleted", name, deleted));
   }
   return outcome;
 }
@@ -144,7 +144,7 @@ Command group_lag_command() {
                    .max = INT64_MAX}},
       .shape = {.fields = {{"name", FieldType::kString, "id of the group"},
                            {"lag", FieldType::kInteger,
-                            "records left to read; null when it is known for no partition", true},
+                            "records left to read; null if no partition's lag is known", true},
                            {"lag_seconds", FieldType::kInteger, "age of the oldest of them", true},
                            {"unknown_partitions", FieldType::kInteger,
                             "partitions whose lag is not known and not in the sum"},

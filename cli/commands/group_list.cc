@@ -25,7 +25,7 @@ Command group_list_command() {
                 .name = "name"},
       .examples = {{"millrace group list", "one row a group"},
                    {"millrace group list -o json | jq '.items[] | select(.state == \"Empty\")'",
-                    "groups that nobody reads for"}},
+                    "groups without members"}},
       .answer = list_groups,
   };
 }

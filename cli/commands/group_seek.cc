@@ -35,16 +35,17 @@ Answer<std::vector<GroupPartition>> partitions_of(Client& client, const std::str
   return partitions;
 }
 
-Problem not_there(const GroupPartition& partition) {
-  return {ExitCode::kFailed, "LEADER_NOT_AVAILABLE", partition.first,
-          fmt::format("partition {} of topic {} is not there or has no leader; nothing was moved",
-                      partition.second.value(), partition.first),
-          "millrace topic describe " + partition.first + " shows its partitions"};
+Problem partition_unavailable(const GroupPartition& partition) {
+  return {
+      ExitCode::kFailed, "LEADER_NOT_AVAILABLE", partition.first,
+      fmt::format("partition {} of topic {} does not exist or has no leader; no offset was reset",
+                  partition.second.value(), partition.first),
+      "millrace topic describe " + partition.first + " shows its partitions"};
 }
 
-/// Moves each offset to the nearest one that its partition has. A negative one is taken for the
-/// end: no record is so young, and the group reads what comes.
-Answer<GroupOffsets> within_partitions(Client& client, GroupOffsets offsets) {
+/// Clamps each offset to the range of its partition. A negative offset means that no record is as
+/// new as the requested time, and becomes the end offset.
+Answer<GroupOffsets> clamp_to_log_bounds(Client& client, GroupOffsets offsets) {
   std::vector<GroupPartition> partitions;
   partitions.reserve(offsets.size());
   for (const auto& [partition, offset] : offsets) partitions.push_back(partition);
@@ -56,14 +57,14 @@ Answer<GroupOffsets> within_partitions(Client& client, GroupOffsets offsets) {
     const auto first = start->find(partition);
     const auto last = end->find(partition);
     if (first == start->end() || last == end->end()) {
-      return problem(not_there(partition));
+      return problem(partition_unavailable(partition));
     }
     offset = offset < Offset(0) ? last->second : std::clamp(offset, first->second, last->second);
   }
   return offsets;
 }
 
-/// Where each partition of the topic goes by --to.
+/// The new offsets for --to, for every partition of the topic.
 Answer<GroupOffsets> offsets_by_spec(Client& client, const std::string& topic,
                                      const OffsetSpec& to) {
   const auto partitions = partitions_of(client, topic);
@@ -78,7 +79,7 @@ Answer<GroupOffsets> offsets_by_spec(Client& client, const std::string& topic,
                           is_before_end ? OffsetSpec{.kind = OffsetSpec::Kind::kEnd} : to);
   if (!found) return problem(std::move(found).error());
   for (const auto& partition : *partitions) {
-    if (!found->contains(partition)) return problem(not_there(partition));
+    if (!found->contains(partition)) return problem(partition_unavailable(partition));
   }
   if (is_before_end) {
     for (auto& [partition, offset] : *found) offset = std::max(Offset(0), offset - to.value);
@@ -86,7 +87,8 @@ Answer<GroupOffsets> offsets_by_spec(Client& client, const std::string& topic,
   return found;
 }
 
-/// ... by --shift: from where the group is. Partitions that it has not committed stay as they are.
+/// The new offsets for --shift, relative to the committed offsets. Omits partitions without a
+/// committed offset.
 Answer<GroupOffsets> shifted(const GroupOffsets& before, const std::string& topic,
                              std::int64_t by) {
   GroupOffsets offsets;
@@ -99,7 +101,7 @@ Answer<GroupOffsets> shifted(const GroupOffsets& before, const std::string& topi
                   "the group has not committed an offset of topic " + topic, "use --to"});
 }
 
-/// ... by --file.
+/// The new offsets for --file.
 Answer<GroupOffsets> listed(const std::string& path) {
   std::error_code ignored;
   const bool is_directory = std::filesystem::is_directory(path, ignored);
@@ -123,11 +125,11 @@ Answer<GroupOffsets> listed(const std::string& path) {
   return offsets;
 }
 
-/// What the coordinator answers to a commit while members read.
+/// The error that the coordinator returns for such a commit while the group has members.
 Problem has_members(const std::string& group) {
   return refused_by_node(KafkaError::kUnknownMemberId,
                          "the group has members; stop its consumers first", group,
-                         "cannot move group " + group);
+                         "cannot reset the offsets of group " + group);
 }
 
 Answer<void> commit(Client& client, const GroupCoordinator& coordinator, const std::string& group,
@@ -162,8 +164,8 @@ Answer<void> commit(Client& client, const GroupCoordinator& coordinator, const s
     for (const auto& partition : topic.partitions) {
       if (partition.error_code == KafkaError::kNone) continue;
       if (partition.error_code == KafkaError::kUnknownMemberId) return problem(has_members(group));
-      return problem(
-          refused_by_node(partition.error_code, "", group, "cannot move group " + group));
+      return problem(refused_by_node(partition.error_code, "", group,
+                                     "cannot reset the offsets of group " + group));
     }
   }
   return {};
@@ -185,7 +187,8 @@ Answer<void> check_usage(const Invocation& invocation) {
   const int ways =
       int{invocation.has("--to")} + int{invocation.has("--shift")} + int{invocation.has("--file")};
   if (ways != 1) {
-    return problem(usage_problem("--to", "say where to: one of --to, --shift and --file",
+    return problem(usage_problem("--to",
+                                 "specify the new offsets with one of --to, --shift and --file",
                                  "for example --to start"));
   }
   const bool names_topic = invocation.arguments().size() == 2;
@@ -195,7 +198,7 @@ Answer<void> check_usage(const Invocation& invocation) {
                   : usage_problem("TOPIC", "no topic is given", "write GROUP TOPIC"));
 }
 
-/// Compares the name with those of the groups that exist.
+/// The warning suggests an existing group with a similar name, in case of a typo.
 std::string new_group_warning(const std::string& group, const Outcome& listed, bool is_dry) {
   std::vector<std::string> names;
   for (const Json& item : listed.items) {
@@ -214,14 +217,14 @@ Outcome seek(Context& context) {
   const auto& group = invocation.arguments().at(0);
   const auto coordinator = coordinator_of(**client, group);
   if (!coordinator) return Outcome::failed(coordinator.error());
-  // A group that is not there yet can be given offsets.
+  // Offsets can also be committed for a group that does not exist yet.
   const auto seen = describe_group(*coordinator, group);
   if (seen && !seen->members.empty()) return Outcome::failed(has_members(group));
   const auto before = committed_offsets(**client, *coordinator, group);
   if (!before) return Outcome::failed(before.error());
   auto chosen = wanted(invocation, **client, *before);
   if (!chosen) return Outcome::failed(chosen.error());
-  const auto offsets = within_partitions(**client, std::move(*chosen));
+  const auto offsets = clamp_to_log_bounds(**client, std::move(*chosen));
   if (!offsets) return Outcome::failed(offsets.error());
   const bool is_dry = invocation.has("--dry-run");
   if (!is_dry) {
@@ -249,11 +252,12 @@ Outcome seek(Context& context) {
 Command group_seek_command() {
   return {
       .path = "group seek",
-      .summary = "Move a group to another place of a topic",
+      .summary = "Reset a group's offsets",
       .details =
-          "For groups without members: its consumers go on from there when they start again. "
-          "An offset outside of a partition becomes its nearest end. -N and --shift count offsets, "
-          "so transaction markers too. A group that does not exist is created, with a warning.",
+          "The group must have no members; its consumers resume at the new offsets when they "
+          "restart. An offset that is out of range becomes the partition's start or end offset. -N "
+          "and --shift count offsets, which include transaction markers. A group that does not "
+          "exist is created, with a warning.",
       .argument = {.name = "GROUP [TOPIC]",
                    .text = "the group, and the topic that it reads",
                    .min = 1,
@@ -264,7 +268,7 @@ Command group_seek_command() {
                    .kind = ValueKind::kText},
                   {.names = "--shift",
                    .value = "N",
-                   .text = "N records on from where the group is; -N back",
+                   .text = "move the committed offsets forward by N records; -N moves them back",
                    .kind = ValueKind::kInteger,
                    .min = -INT64_MAX,
                    .max = INT64_MAX},
@@ -274,12 +278,12 @@ Command group_seek_command() {
                            "kafka-consumer-groups exports them",
                    .kind = ValueKind::kText},
                   {.names = "--dry-run",
-                   .text = "show where it would go, change nothing",
+                   .text = "show the new offsets, change nothing",
                    .kind = ValueKind::kFlag}},
       .shape = {.fields = {{"topic", FieldType::kString, "topic"},
                            {"partition", FieldType::kInteger, "partition"},
-                           {"before", FieldType::kInteger, "committed offset until now", true},
-                           {"offset", FieldType::kInteger, "committed offset from now on"},
+                           {"before", FieldType::kInteger, "previous committed offset", true},
+                           {"offset", FieldType::kInteger, "new committed offset"},
                            {"result", FieldType::kString, "moved, or would move"}},
                 .columns = {{"TOPIC", "topic"},
                             {"PARTITION", "partition"},
@@ -289,7 +293,7 @@ Command group_seek_command() {
                 .name = "partition"},
       .examples = {{"millrace group seek billing orders --to start", "read everything again"},
                    {"millrace group seek billing orders --to @2026-01-31T08:00:00Z --dry-run",
-                    "what a moment means"}},
+                    "show the offsets for a point in time"}},
       .answer = seek,
   };
 }

@@ -19,8 +19,8 @@ namespace {
 
 using kafka::KafkaError;
 
-constexpr std::chrono::milliseconds kAskAgain{100};
-/// Another node coordinates the groups of one that died within this.
+constexpr std::chrono::milliseconds kCoordinatorRetryDelay{100};
+/// When a coordinator dies, another node takes over its groups within this time.
 constexpr std::chrono::seconds kTakeOverTime{5};
 constexpr std::int16_t kFirstWithManyGroups = 8;  // of OffsetFetch
 constexpr std::size_t kGroupsPerRequest = 1000;
@@ -33,7 +33,7 @@ bool is_loading(const Problem& problem) {
 }
 
 std::string attempt(const std::string& group) {
-  return "cannot look at group " + group;
+  return "cannot describe group " + group;
 }
 
 std::int64_t timestamp_of(const OffsetSpec& at) {
@@ -129,8 +129,8 @@ Answer<void> add_positions(NodeSession& coordinator, const std::vector<std::stri
 
 Answer<GroupCoordinator> coordinator_of(Client& client, const std::string& group) {
   const auto begin = std::chrono::steady_clock::now();
-  const auto is_over = [&](std::chrono::milliseconds patience) {
-    return std::chrono::steady_clock::now() + kAskAgain > begin + patience;
+  const auto is_over = [&](std::chrono::milliseconds timeout) {
+    return std::chrono::steady_clock::now() + kCoordinatorRetryDelay > begin + timeout;
   };
   for (;;) {
     auto found = find_coordinator(client, CoordinatorKind::kGroup, group);
@@ -139,7 +139,7 @@ Answer<GroupCoordinator> coordinator_of(Client& client, const std::string& group
       auto cluster = client.cluster_metadata();
       if (!cluster) return problem(std::move(cluster).error());
       auto session = client.advertised_node(*cluster, found->node);
-      // A node that has just died is named until another one takes over.
+      // FindCoordinator returns a dead node until another node takes over.
       const bool may_move = !session && session.error().exit == ExitCode::kUnreachable;
       if (!session && (!may_move || is_over(kTakeOverTime)))
         return problem(std::move(session).error());
@@ -151,7 +151,7 @@ Answer<GroupCoordinator> coordinator_of(Client& client, const std::string& group
     } else if (!is_coordinator_changing(found->error) || is_over(client.timeout())) {
       return problem(refused_by_node(found->error, found->message, group, attempt(group)));
     }
-    std::this_thread::sleep_for(kAskAgain);
+    std::this_thread::sleep_for(kCoordinatorRetryDelay);
   }
 }
 

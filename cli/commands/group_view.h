@@ -10,7 +10,7 @@
 #include "health/cluster_snapshot.h"
 #include "proto/kafka/messages/describe_groups.h"
 
-/// What the commands about consumer groups ask of the cluster.
+/// The requests that the consumer group commands send to the cluster.
 namespace millrace::cli {
 
 using GroupPartition = std::pair<std::string, PartitionIndex>;  // topic, partition
@@ -20,7 +20,8 @@ using health::LogBound;
 
 using LogBounds = std::map<GroupPartition, LogBound>;
 
-/// The node that coordinates the group; waits a little for one that is being found or that loads.
+/// The node that coordinates a group. coordinator_of() retries for a limited time while the
+/// coordinator is being elected or is loading.
 struct GroupCoordinator {
   NodeId node;
   SessionPtr session;
@@ -31,14 +32,15 @@ Answer<kafka::DescribeGroupsResponse::DescribedGroup> describe_group(
     const GroupCoordinator& coordinator, const std::string& group);
 Answer<GroupOffsets> committed_offsets(Client& client, const GroupCoordinator& coordinator,
                                        const std::string& group);
-/// Where the partitions end, or begin, or what was the first offset at a time. Partitions without a
-/// leader or that are gone are left out.
+/// Returns each partition's end offset, start offset, or first offset at a timestamp. Omits
+/// partitions that have no leader or do not exist.
 Answer<GroupOffsets> offsets_at(Client& client, const std::vector<GroupPartition>& partitions,
                                 const OffsetSpec& at);
 Answer<LogBounds> bounds_at(Client& client, const std::vector<GroupPartition>& partitions,
                             const OffsetSpec& at);
 
-/// What a group has committed. A partition that a member reads without a commit has kNoOffset.
+/// The committed offsets of each group. A partition that a member reads without a commit has
+/// kNoOffset.
 using GroupPositions = std::map<std::string, Answer<GroupOffsets>>;
 /// Needs a few requests for each coordinator, however many groups there are.
 Answer<GroupPositions> positions_of(Client& client, const std::vector<std::string>& groups);

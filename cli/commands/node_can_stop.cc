@@ -24,10 +24,10 @@ Answer<health::HealthReasons> find_reasons(Client& client, NodeId node) {
     return problem(no_such_node(node));
   CLI_LET(metadata, read_all_metadata(client));
   CLI_LET(configs, read_min_isr_configs(client, metadata.topics));
-  auto reasons =
-      health::reasons_to_stay(node, snapshot_of(brokers->nodes, *quorum, metadata.topics, configs));
+  auto reasons = health::reasons_not_to_stop(
+      node, snapshot_of(brokers->nodes, *quorum, metadata.topics, configs));
   add_fenced_brokers(brokers->nodes, *quorum, metadata);
-  for (auto& reason : health::certificates_to_renew(node, ask_conditions(client, metadata)))
+  for (auto& reason : health::certificates_to_renew(node, read_node_conditions(client, metadata)))
     reasons.push_back(std::move(reason));
   return reasons;
 }
@@ -51,10 +51,11 @@ Outcome can_stop(Context& context) {
   } else {
     outcome.errors.push_back(
         {ExitCode::kFailed, "CANNOT_STOP", to_string(*id),
-         fmt::format("node {} cannot be stopped without harm, for {} reason{}", to_string(*id),
+         fmt::format("node {} cannot be stopped safely, for {} reason{}", to_string(*id),
                      reasons->size(), reasons->size() == 1 ? "" : "s"),
-         "start what millrace cluster health misses; a topic with one replica gets more with "
-         "millrace topic alter --replication-factor, and millrace node drain empties the node"});
+         "start the nodes that millrace cluster health reports as missing; a topic with one "
+         "replica gets more with millrace topic alter --replication-factor, and millrace node "
+         "drain empties the node"});
   }
   return outcome;
 }
@@ -64,9 +65,9 @@ Outcome can_stop(Context& context) {
 Command node_can_stop_command() {
   return {
       .path = "node can-stop",
-      .summary = "Tell whether a node can be stopped without harm",
+      .summary = "Check whether a node can be stopped safely",
       .details =
-          "Yes when every partition would keep a leader and take writes, the metadata quorum "
+          "Yes when every partition would keep a leader and accept writes, the metadata quorum "
           "would keep a majority, and the node could start again with its certificate. Exits with "
           "0 for yes and with 1 for no.",
       .argument = {.name = "ID", .text = "the node to stop", .min = 1, .max = 1},

@@ -20,8 +20,8 @@ Answer<ChosenNodes> chosen_nodes(Context& context) {
   }
   if (ids.empty()) {
     return problem({ExitCode::kFailed, "BROKER_NOT_AVAILABLE", "--node",
-                    only ? "node " + std::to_string(*only) + " is not there, or does not serve"
-                         : "no node serves",
+                    only ? "node " + std::to_string(*only) + " does not exist, or is not active"
+                         : "no node is active",
                     "millrace node list shows the nodes"});
   }
   std::sort(ids.begin(), ids.end());
@@ -29,7 +29,7 @@ Answer<ChosenNodes> chosen_nodes(Context& context) {
   const Brokers registered = only ? Brokers() : registered_brokers(*client).value_or(Brokers());
   for (const auto& node : registered.nodes) {
     if (node.fenced.value_or(false))
-      chosen.notes.push_back("node " + to_string(node.id) + " does not serve, and is left out");
+      chosen.notes.push_back("node " + to_string(node.id) + " is fenced, and was skipped");
   }
   return chosen;
 }

@@ -6,16 +6,16 @@
 
 namespace millrace::cli {
 
-/// The nodes that a command asks one by one.
+/// The nodes that a command queries one by one.
 struct ChosenNodes {
   Client* client = nullptr;
   kafka::MetadataResponse cluster;
   std::vector<NodeId> ids;         // sorted
-  std::vector<std::string> notes;  // of registered nodes that are left out
+  std::vector<std::string> notes;  // one for each fenced node that is skipped
 };
 
 Option node_option(std::string text);
-/// That of --node, or all that serve. Problems: no such node serves.
+/// Returns the node of --node, or else all active nodes. Problems: no such node is active.
 Answer<ChosenNodes> chosen_nodes(Context& context);
 
 }  // namespace millrace::cli

@@ -11,14 +11,14 @@ using kafka::DescribeLogDirsResponse;
 
 namespace {
 
-DescribeLogDirsRequest about_no_topic(std::int16_t /*version*/) {
+DescribeLogDirsRequest request_without_topics(std::int16_t /*version*/) {
   DescribeLogDirsRequest request;
   request.topics.emplace();
   return request;
 }
 
-DescribeLogDirsRequest about_led_partitions(const kafka::MetadataResponse& metadata,
-                                            NodeId leader) {
+DescribeLogDirsRequest request_for_led_partitions(const kafka::MetadataResponse& metadata,
+                                                  NodeId leader) {
   DescribeLogDirsRequest request;
   request.topics.emplace();
   for (const auto& topic : metadata.topics) {
@@ -33,9 +33,9 @@ DescribeLogDirsRequest about_led_partitions(const kafka::MetadataResponse& metad
 
 }  // namespace
 
-std::vector<LateTransaction> ask_late_transactions(Client& client,
-                                                   const kafka::MetadataResponse& metadata,
-                                                   const std::map<NodeId, NodeCondition>& nodes) {
+std::vector<LateTransaction> read_late_transactions(Client& client,
+                                                    const kafka::MetadataResponse& metadata,
+                                                    const std::map<NodeId, NodeCondition>& nodes) {
   std::vector<LateTransaction> late;
   const auto is_of_transactions = [](const auto& topic) {
     return topic.name == "__transaction_state";
@@ -44,10 +44,10 @@ std::vector<LateTransaction> ask_late_transactions(Client& client,
   for (const auto& each : nodes) {
     const auto node = client.advertised_node(metadata, each.first);
     if (!node) continue;
-    const auto told = (*node)->ask<DescribeLogDirsResponse>(
-        [&](std::int16_t) { return about_led_partitions(metadata, each.first); });
-    if (!told || told->results.empty()) continue;
-    for (const auto& topic : told->results.front().topics) {
+    const auto response = (*node)->ask<DescribeLogDirsResponse>(
+        [&](std::int16_t) { return request_for_led_partitions(metadata, each.first); });
+    if (!response || response->results.empty()) continue;
+    for (const auto& topic : response->results.front().topics) {
       for (const auto& partition : topic.partitions) {
         if (partition.late_producer_id != kNoProducerId)
           late.push_back({topic.name, partition.partition_index, partition.late_producer_id,
@@ -62,11 +62,11 @@ Answer<void> check_sees_all_topics(Client& client) {
   const auto node = client.any_node();
   if (!node) return problem(node.error());
   if (!(*node)->has(kafka::ApiKey::kDescribeLogDirs)) return {};
-  const auto told = client.ask<DescribeLogDirsResponse>(about_no_topic);
-  if (!told) return problem(told.error());
-  if (!told->hides_topics) return {};
+  const auto response = client.ask<DescribeLogDirsResponse>(request_without_topics);
+  if (!response) return problem(response.error());
+  if (!response->hides_topics) return {};
   return problem({ExitCode::kFailed, "TOPIC_AUTHORIZATION_FAILED", "",
-                  "this command has to know every topic, and ACLs hide some from this user",
+                  "this command has to see every topic, and ACLs hide some from this user",
                   "it needs describe and describe-configs on the topic '*'"});
 }
 
@@ -83,22 +83,23 @@ Answer<void> check_leaders_have_listener(const kafka::MetadataResponse& metadata
   return {};
 }
 
-std::map<NodeId, NodeCondition> ask_conditions(Client& client,
-                                               const kafka::MetadataResponse& metadata) {
+std::map<NodeId, NodeCondition> read_node_conditions(Client& client,
+                                                     const kafka::MetadataResponse& metadata) {
   std::map<NodeId, NodeCondition> conditions;
   for (const auto& broker : metadata.brokers) {
     const auto node = client.advertised_node(metadata, broker.node_id);
     if (!node || !(*node)->has(kafka::ApiKey::kDescribeLogDirs)) continue;
-    const auto told = (*node)->ask<DescribeLogDirsResponse>(about_no_topic);
-    if (!told) continue;
+    const auto response = (*node)->ask<DescribeLogDirsResponse>(request_without_topics);
+    if (!response) continue;
     auto& condition = conditions[broker.node_id];
-    condition.is_disk_full = std::any_of(told->results.begin(), told->results.end(),
+    condition.is_disk_full = std::any_of(response->results.begin(), response->results.end(),
                                          [](const auto& directory) { return directory.is_full; });
-    if (!told->results.empty()) condition.slow_disk = told->results.front().slow_reason;
-    condition.certificate = static_cast<CertificateCondition>(told->certificate_state);
-    condition.certificate_problem = told->certificate_problem;
+    if (!response->results.empty()) condition.slow_disk = response->results.front().slow_reason;
+    condition.certificate = static_cast<CertificateCondition>(response->certificate_state);
+    condition.certificate_problem = response->certificate_problem;
     condition.has_authorizer =
-        told->has_authorizer || told->error_code == kafka::KafkaError::kClusterAuthorizationFailed;
+        response->has_authorizer ||
+        response->error_code == kafka::KafkaError::kClusterAuthorizationFailed;
   }
   return conditions;
 }

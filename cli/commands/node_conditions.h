@@ -14,22 +14,25 @@ using health::CertificateCondition;
 using health::LateTransaction;
 using health::NodeCondition;
 
-/// Asks every broker in `metadata`. One that cannot be asked, or does not tell, is left out.
-std::map<NodeId, NodeCondition> ask_conditions(Client& client,
-                                               const kafka::MetadataResponse& metadata);
+/// Requests the condition of every broker in `metadata`. Omits brokers that are unreachable or do
+/// not support the request.
+std::map<NodeId, NodeCondition> read_node_conditions(Client& client,
+                                                     const kafka::MetadataResponse& metadata);
 
-/// Asks the leaders among `nodes`, where the cluster has ever had a transaction.
-std::vector<LateTransaction> ask_late_transactions(Client& client,
-                                                   const kafka::MetadataResponse& metadata,
-                                                   const std::map<NodeId, NodeCondition>& nodes);
+/// Requests the late transactions from the leaders among `nodes`. Sends no request if the cluster
+/// has never had a transaction.
+std::vector<LateTransaction> read_late_transactions(Client& client,
+                                                    const kafka::MetadataResponse& metadata,
+                                                    const std::map<NodeId, NodeCondition>& nodes);
 
-/// For commands whose answer is about all topics: a problem where ACLs hide some from this client.
+/// Fails if ACLs hide topics from this client. For commands whose result depends on all topics.
 Answer<void> check_sees_all_topics(Client& client);
-/// Fails where leaders lack the listener that was asked: their partitions look as if they had none.
+/// Fails if a leader lacks the listener that the client uses, because its partitions would appear
+/// to have no leader.
 Answer<void> check_leaders_have_listener(const kafka::MetadataResponse& metadata);
 
-/// Adds brokers that are fenced and that the quorum hears: clients are not told of them, but they
-/// are there to be asked why.
+/// Adds the fenced brokers that still fetch from the quorum. Metadata responses omit them, but they
+/// are running and can report why they are fenced.
 void add_fenced_brokers(const std::vector<NodeView>& nodes, const QuorumView& quorum,
                         kafka::MetadataResponse& metadata);
 

@@ -44,7 +44,7 @@ Outcome describe_nodes(Context& context) {
 Command node_describe_command() {
   return {
       .path = "node describe",
-      .summary = "Show what single nodes do",
+      .summary = "Show the roles and partition counts of given nodes",
       .details = "Shows the same as millrace node list, for the nodes named.",
       .argument = {.name = "ID", .text = "nodes to show", .min = 1, .max = -1},
       .shape = node_shape(),

@@ -34,12 +34,12 @@ Answer<Outcome> show_disks(Context& context) {
   CLI_LET(nodes, chosen_nodes(context));
   Outcome outcome{.notes = nodes.notes};
   for (const NodeId id : nodes.ids) {
-    const auto told = log_dirs_of(*nodes.client, nodes.cluster, id);
-    if (!told) {
-      outcome.errors.push_back(told.error());
+    const auto response = log_dirs_of(*nodes.client, nodes.cluster, id);
+    if (!response) {
+      outcome.errors.push_back(response.error());
       continue;
     }
-    for (const auto& disk : told->results) outcome.items.push_back(disk_json(id, disk));
+    for (const auto& disk : response->results) outcome.items.push_back(disk_json(id, disk));
   }
   return outcome;
 }
@@ -50,16 +50,18 @@ Command node_disks_command() {
   return {
       .path = "node disks",
       .summary = "Show how full the disks of nodes are",
-      .details = "Asks each node that serves. millrace topic size shows what takes the space.",
+      .details = "Queries each active node. millrace topic size shows what takes the space.",
       .options = {node_option("only this node")},
       .shape = {.fields = {{"node_id", FieldType::kInteger, "the node"},
                            {"log_dir", FieldType::kString, "its data directory"},
                            {"state", FieldType::kString, "ok, slow, full or offline"},
                            {"logs", FieldType::kString, "log_bytes with a unit"},
                            {"free", FieldType::kString, "free_bytes with a unit", true},
-                           {"used_percent", FieldType::kInteger, "of the file system", true},
-                           {"log_bytes", FieldType::kInteger, "of all partitions"},
-                           {"free_bytes", FieldType::kInteger, "that the node can still use", true},
+                           {"used_percent", FieldType::kInteger, "used share of the file system",
+                            true},
+                           {"log_bytes", FieldType::kInteger, "size of all partitions"},
+                           {"free_bytes", FieldType::kInteger, "space that the node can still use",
+                            true},
                            {"total_bytes", FieldType::kInteger, "size of the file system", true}},
                 .columns = {{"NODE", "node_id"},
                             {"STATE", "state"},

@@ -16,7 +16,7 @@ Outcome drain_nodes(Context& context) {
   auto client = context.client();
   if (!client) return Outcome::failed(client.error());
   if (auto seen = check_sees_all_topics(**client); !seen) return Outcome::failed(seen.error());
-  return drain(context, **client, nodes, carrying_of(context.invocation()));
+  return drain(context, **client, nodes, parse_reassign_options(context.invocation()));
 }
 
 }  // namespace
@@ -24,12 +24,13 @@ Outcome drain_nodes(Context& context) {
 Command node_drain_command() {
   return {
       .path = "node drain",
-      .summary = "Move everything that nodes hold and lead to the others",
+      .summary = "Move all replicas and leaderships off nodes",
       .details =
-          "Before nodes are taken away for good. Name all that will go at once, so that nothing "
-          "moves twice. Where there is no other node for a replica it stays, and others lead.",
+          "Use it before removing nodes permanently. Name all of them at once, so that no replica "
+          "is reassigned twice. A replica that no other node can take stays, and another replica "
+          "becomes the leader.",
       .argument = {.name = "ID", .text = "nodes to empty", .min = 1, .max = -1},
-      .options = carrying_options(),
+      .options = reassign_flags(),
       .shape = move_shape(),
       .examples = {{"millrace node drain 4 --wait 1h", "return when node 4 is empty"},
                    {"millrace node drain 4 5 6 --dry-run", "where everything would go"}},

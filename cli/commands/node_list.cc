@@ -20,14 +20,14 @@ Outcome list_nodes(Context& context) {
 Command node_list_command() {
   return {
       .path = "node list",
-      .summary = "List nodes with what each of them does",
+      .summary = "List nodes with their roles and partition counts",
       .details =
-          "Lists every registered broker, fenced ones included, and controllers that are no "
+          "Lists every registered broker, fenced ones included, and controllers that are not "
           "brokers.",
       .shape = node_shape(),
       .examples = {{"millrace node list", "one row a node"},
                    {"millrace node list -o json | jq '.items[] | select(.fenced)'",
-                    "those that lead nothing"}},
+                    "the fenced nodes"}},
       .answer = list_nodes,
   };
 }

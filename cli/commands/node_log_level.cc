@@ -43,21 +43,22 @@ Answer<Outcome> set_log_levels(Context& context) {
 Command node_log_level_command() {
   return {
       .path = "node log-level",
-      .summary = "Show or change what nodes log",
+      .summary = "Show or change the log levels of nodes",
       .details =
-          "Levels are debug, info, warn and error; default follows the logger root again. They "
-          "last until the node ends; millrace config set millrace.log.level=LEVEL lasts longer.",
+          "Levels are debug, info, warn and error; default makes a logger follow the root logger "
+          "again. Levels last until the node stops; millrace config set millrace.log.level=LEVEL "
+          "persists across restarts.",
       .argument = {.name = "LOGGER=LEVEL",
                    .text = "levels to set; without any they are shown",
                    .max = -1},
       .options = {node_option("only this node")},
       .shape = {.fields = {{"node_id", FieldType::kInteger, "the node"},
-                           {"logger", FieldType::kString, "a part of it, or root"},
-                           {"level", FieldType::kString, "in force now"}},
+                           {"logger", FieldType::kString, "a component of the node, or root"},
+                           {"level", FieldType::kString, "current level"}},
                 .columns = {{"NODE", "node_id"}, {"LOGGER", "logger"}, {"LEVEL", "level"}},
                 .name = "logger"},
       .examples = {{"millrace node log-level clients=debug --node 1", "log each connection"},
-                   {"millrace node log-level clients=default", "no longer"}},
+                   {"millrace node log-level clients=default", "stop logging them"}},
       .answer = or_failed<set_log_levels>,
   };
 }

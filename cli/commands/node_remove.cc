@@ -17,23 +17,22 @@ using kafka::KafkaError;
 using kafka::UnregisterBrokerRequest;
 using kafka::UnregisterBrokerResponse;
 
-/// A voter that is gone counts towards the majority all the same.
-Answer<void> check_no_voter(Client& client, NodeId id) {
+/// Fails for a voter, because a removed node would still count towards the size of the quorum.
+Answer<void> check_not_voter(Client& client, NodeId id) {
   const auto quorum = describe_quorum(client);
   if (!quorum) return problem(quorum.error());
   for (const auto& voter : quorum->voters) {
     if (voter.node != id) continue;
-    return problem(
-        {ExitCode::kFailed, "NODE_VOTES", to_string(id),
-         fmt::format("node {} has a vote in the metadata quorum", to_string(id)),
-         fmt::format("take it away with millrace quorum remove-voter --node {}, and give another "
-                     "node one with add-voter",
-                     to_string(id))});
+    return problem({ExitCode::kFailed, "NODE_VOTES", to_string(id),
+                    fmt::format("node {} is a voter of the metadata quorum", to_string(id)),
+                    fmt::format("remove it with millrace quorum remove-voter --node {}, and add "
+                                "another voter with add-voter",
+                                to_string(id))});
   }
   return {};
 }
 
-/// One that runs would register again.
+/// Fails for a running node, which would register again.
 Answer<void> check_stopped(Client& client, NodeId id) {
   const auto brokers = registered_brokers(client);
   if (!brokers) return problem(brokers.error());
@@ -60,7 +59,7 @@ Answer<void> unregister(Client& client, NodeId id) {
   if (response->error_code == KafkaError::kNone) return {};
   return problem(refused_by_node(response->error_code, response->error_message.value_or(""),
                                  to_string(id),
-                                 fmt::format("cannot forget node {}", to_string(id))));
+                                 fmt::format("cannot unregister node {}", to_string(id))));
 }
 
 Outcome remove_node(Context& context) {
@@ -69,18 +68,18 @@ Outcome remove_node(Context& context) {
   auto client = context.client();
   if (!client) return Outcome::failed(client.error());
   if (auto seen = check_sees_all_topics(**client); !seen) return Outcome::failed(seen.error());
-  if (auto votes = check_no_voter(**client, *id); !votes) return Outcome::failed(votes.error());
+  if (auto votes = check_not_voter(**client, *id); !votes) return Outcome::failed(votes.error());
   if (auto stopped = check_stopped(**client, *id); !stopped)
     return Outcome::failed(stopped.error());
-  auto how = carrying_of(context.invocation());
-  if (!how.patience) how.patience = kDurationMax;
+  auto how = parse_reassign_options(context.invocation());
+  if (!how.timeout) how.timeout = kDurationMax;
   auto outcome = drain(context, **client, {*id}, how);
   if (how.is_dry || !outcome.errors.empty()) return outcome;
   outcome.notes.clear();
   if (auto done = unregister(**client, *id); !done) {
     outcome.errors.push_back(done.error());
   } else {
-    outcome.notes.push_back(fmt::format("node {} is forgotten", to_string(*id)));
+    outcome.notes.push_back(fmt::format("node {} is unregistered", to_string(*id)));
   }
   return outcome;
 }
@@ -90,14 +89,14 @@ Outcome remove_node(Context& context) {
 Command node_remove_command() {
   return {
       .path = "node remove",
-      .summary = "Replace the replicas of a node that is gone, and forget it",
+      .summary = "Reassign the replicas of a dead node, and unregister it",
       .details =
-          "For a node that will not come back. Others get its replicas first, from those that are "
-          "in sync; it stays registered where it has the only copy of anything.",
-      .argument = {.name = "ID", .text = "the node that is gone", .min = 1, .max = 1},
-      .options = carrying_options(),
+          "For a node that will not come back. Its replicas are first rebuilt on other nodes, from "
+          "in-sync replicas. The node stays registered if it has the only copy of a partition.",
+      .argument = {.name = "ID", .text = "the node to remove", .min = 1, .max = 1},
+      .options = reassign_flags(),
       .shape = move_shape(),
-      .examples = {{"millrace node remove 3", "return when others have everything"}},
+      .examples = {{"millrace node remove 3", "return when all its replicas are reassigned"}},
       .answer = remove_node,
   };
 }

@@ -12,7 +12,7 @@ namespace millrace::cli {
 Answer<PartitionIndex> parse_partition(const std::string& text);
 Problem no_such_partition(const std::string& topic, PartitionIndex index);
 
-/// Those of `all` that are named. Problems: there is no such partition.
+/// Returns the partitions of `all` that the arguments name. Fails if there is no such partition.
 Answer<std::vector<PlacedPartition>> chosen_partitions(const Invocation& invocation,
                                                        const ClusterPlacement& all);
 

@@ -5,8 +5,8 @@
 #include "cli/commands/commands.h"
 #include "cli/commands/partition_choice.h"
 #include "cli/commands/topic_items.h"
-#include "cli/placement/carry_out.h"
 #include "cli/placement/replica_sizes.h"
+#include "cli/placement/run_reassignments.h"
 #include "proto/kafka/messages/elect_leaders.h"
 
 namespace millrace::cli {
@@ -19,11 +19,11 @@ using kafka::KafkaError;
 constexpr std::int8_t kPreferred = 0;
 constexpr std::int8_t kUnclean = 1;
 
-/// An election, and who would win it.
-struct Wanted {
+/// An election to request, and the replica that would win it.
+struct PlannedElection {
   PlacedPartition partition;
   NodeId leader;
-  std::int64_t bytes = 0;  // that the leader has; of an unclean election
+  std::int64_t bytes = 0;  // size of the new leader's replica; only for unclean elections
 };
 
 const MetadataPartition* state_of(const ClusterPlacement& placement, const PlacedPartition& of) {
@@ -35,9 +35,9 @@ const MetadataPartition* state_of(const ClusterPlacement& placement, const Place
   return nullptr;
 }
 
-std::vector<Wanted> preferred(const ClusterPlacement& placement,
-                              const std::vector<PlacedPartition>& chosen) {
-  std::vector<Wanted> wanted;
+std::vector<PlannedElection> preferred(const ClusterPlacement& placement,
+                                       const std::vector<PlacedPartition>& chosen) {
+  std::vector<PlannedElection> wanted;
   for (const auto& each : chosen) {
     const auto* state = state_of(placement, each);
     if (state != nullptr && state->leader_id != state->replica_nodes.front())
@@ -52,8 +52,8 @@ const MovingPartition* move_of(const ClusterPlacement& placement, const PlacedPa
   return nullptr;
 }
 
-/// Who may lead: of a partition that moves the controller takes the first old replica that is
-/// alive, else the first new one.
+/// Returns the replicas that can be elected. During a reassignment the controller elects the first
+/// old replica that is alive, or else the first new one.
 std::vector<NodeId> candidates_of(const ClusterPlacement& placement, const PlacedPartition& of,
                                   const std::set<NodeId>& alive) {
   const auto* moving = move_of(placement, of);
@@ -66,19 +66,19 @@ std::vector<NodeId> candidates_of(const ClusterPlacement& placement, const Place
   return order;
 }
 
-/// Of the replicas that are alive the one that has most.
-std::vector<Wanted> unclean(Client& client, const ClusterPlacement& placement,
-                            const std::vector<PlacedPartition>& chosen, Outcome& outcome) {
+/// For each partition without a leader, chooses the largest replica that is alive.
+std::vector<PlannedElection> unclean(Client& client, const ClusterPlacement& placement,
+                                     const std::vector<PlacedPartition>& chosen, Outcome& outcome) {
   std::set<NodeId> alive;
   for (const auto& host : placement.hosts)
-    if (host.may_get) alive.insert(host.id);
-  std::vector<Wanted> wanted;
+    if (host.accepts_replicas) alive.insert(host.id);
+  std::vector<PlannedElection> wanted;
   std::optional<ReplicaSizes> sizes;
   for (const auto& each : chosen) {
     const auto* state = state_of(placement, each);
     if (state == nullptr || state->leader_id != kNoNode) continue;
     if (!sizes) sizes = replica_sizes(client, placement.metadata, alive);
-    Wanted one{each, kNoNode, -1};
+    PlannedElection one{each, kNoNode, -1};
     for (const auto id : candidates_of(placement, each, alive)) {
       const auto bytes = sizes->of(id, each.topic, each.partition);
       if (alive.contains(id) && bytes > one.bytes) one = {each, id, bytes};
@@ -97,20 +97,20 @@ std::vector<Wanted> unclean(Client& client, const ClusterPlacement& placement,
   return wanted;
 }
 
-/// The controller takes the first that is alive.
-void put_first(Client& client, const ClusterPlacement& placement, const std::vector<Wanted>& wanted,
-               Outcome& outcome) {
-  std::vector<WantedMove> orders;
+/// Makes the chosen leader the first replica, because the controller elects the first live one.
+void put_first(Client& client, const ClusterPlacement& placement,
+               const std::vector<PlannedElection>& wanted, Outcome& outcome) {
+  std::vector<ReassignmentTarget> orders;
   for (const auto& each : wanted) {
     const auto& before = each.partition.replicas;
     if (before.front() == each.leader || move_of(placement, each.partition) != nullptr) continue;
     auto replicas = with_first(before, [&](NodeId id) { return id == each.leader; });
     orders.push_back({each.partition.topic, each.partition.partition, std::move(replicas)});
   }
-  if (!orders.empty()) begin_moves(client, orders, outcome.errors);
+  if (!orders.empty()) start_reassignments(client, orders, outcome.errors);
 }
 
-Answer<ElectLeadersResponse> elect(Client& client, const std::vector<Wanted>& wanted,
+Answer<ElectLeadersResponse> elect(Client& client, const std::vector<PlannedElection>& wanted,
                                    std::int8_t type) {
   return client.change<ElectLeadersResponse>(
       [&](std::int16_t) {
@@ -128,8 +128,8 @@ Answer<ElectLeadersResponse> elect(Client& client, const std::vector<Wanted>& wa
       [](const auto& answer) { return answer.error_code == KafkaError::kNotController; });
 }
 
-void judge(const ElectLeadersResponse& response, const std::vector<Wanted>& wanted,
-           Outcome& outcome) {
+void report_elections(const ElectLeadersResponse& response,
+                      const std::vector<PlannedElection>& wanted, Outcome& outcome) {
   if (response.error_code != KafkaError::kNone) {
     outcome.errors.push_back(refused_by_node(response.error_code, "", "", "cannot elect leaders"));
     return;
@@ -157,8 +157,8 @@ void judge(const ElectLeadersResponse& response, const std::vector<Wanted>& want
   }
 }
 
-/// Says what would be lost, and does nothing.
-void warn(const std::vector<Wanted>& wanted, Outcome& outcome) {
+/// Reports what the unclean elections would lose, without requesting them.
+void warn(const std::vector<PlannedElection>& wanted, Outcome& outcome) {
   for (const auto& each : wanted) {
     outcome.items.push_back({{"topic", each.partition.topic},
                              {"partition", each.partition.partition.value()},
@@ -201,10 +201,10 @@ Outcome elect_leaders(Context& context) {
     return outcome;
   }
   if (is_unclean) put_first(**client, *placement, wanted, outcome);
-  if (!outcome.errors.empty()) return outcome;  // another would lead than was said
+  if (!outcome.errors.empty()) return outcome;  // a different replica would be elected
   const auto response = elect(**client, wanted, is_unclean ? kUnclean : kPreferred);
   if (!response) return Outcome::failed(response.error());
-  judge(*response, wanted, outcome);
+  report_elections(*response, wanted, outcome);
   return outcome;
 }
 
@@ -213,27 +213,26 @@ Outcome elect_leaders(Context& context) {
 Command partition_elect_command() {
   return {
       .path = "partition elect",
-      .summary = "Let the preferred replicas lead, or one that may lack records",
+      .summary = "Run a preferred or an unclean leader election",
       .details =
-          "Without --unclean leaderships go back to the first replica of each partition, which the "
-          "cluster does by itself after a while. --unclean is for partitions that nobody leads "
-          "because the disks of all in-sync replicas are lost: it says what would be lost, and "
-          "with "
-          "--accept-loss lets the replica lead that has most.",
+          "Without --unclean leadership goes back to the first replica of each partition, which "
+          "the cluster does by itself after a while. --unclean is for partitions that have no "
+          "leader because the disks of all in-sync replicas are lost: it says what would be lost, "
+          "and with --accept-loss elects the replica with the most data.",
       .argument = {.name = "[TOPIC [PARTITION]]",
-                   .text = "partitions to elect leaders for; all without",
+                   .text = "partitions to elect leaders for; all if omitted",
                    .min = 0,
                    .max = 2,
                    .is_topic = true},
       .options = {{.names = "--unclean",
-                   .text = "for partitions that have nobody else",
+                   .text = "elect an out-of-sync replica where a partition has no leader",
                    .kind = ValueKind::kFlag},
                   {.names = "--accept-loss",
-                   .text = "do it, whatever records are lost",
+                   .text = "run the unclean election, even if records are lost",
                    .kind = ValueKind::kFlag}},
       .shape = {.fields = {{"topic", FieldType::kString, "topic"},
                            {"partition", FieldType::kInteger, "partition"},
-                           {"leader_id", FieldType::kInteger, "node that leads, or would"},
+                           {"leader_id", FieldType::kInteger, "node that was or would be elected"},
                            {"result", FieldType::kString, "elected, refused or would elect"}},
                 .columns = {{"TOPIC", "topic"},
                             {"PARTITION", "partition"},

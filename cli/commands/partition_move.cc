@@ -2,7 +2,7 @@
 
 #include "cli/commands/commands.h"
 #include "cli/commands/partition_choice.h"
-#include "cli/placement/carry_out.h"
+#include "cli/placement/run_reassignments.h"
 #include "cli/text/node_ids.h"
 
 namespace millrace::cli {
@@ -26,28 +26,29 @@ Outcome move_partition(Context& context) {
   }
   for (const auto& each : placement->moving) {
     if (each.topic != topic || each.partition != *index) continue;
-    return Outcome::failed({ExitCode::kFailed, "REASSIGNMENT_IN_PROGRESS", topic,
-                            fmt::format("partition {} of {} moves already", index->value(), topic),
-                            "wait, or take that back with millrace partition cancel"});
+    return Outcome::failed(
+        {ExitCode::kFailed, "REASSIGNMENT_IN_PROGRESS", topic,
+         fmt::format("partition {} of {} is already being reassigned", index->value(), topic),
+         "wait, or cancel the reassignment with millrace partition cancel"});
   }
-  return carry_out(context, **client, *placement, {{topic, *index, std::move(*replicas)}},
-                   carrying_of(invocation));
+  return run_reassignments(context, **client, *placement, {{topic, *index, std::move(*replicas)}},
+                           parse_reassign_options(invocation));
 }
 
 }  // namespace
 
 Command partition_move_command() {
-  auto options = carrying_options();
+  auto options = reassign_flags();
   options.insert(options.begin(), {.names = "--replicas",
                                    .value = "ID,...",
-                                   .text = "nodes that are to hold it, the preferred leader first",
+                                   .text = "the target replicas, the preferred leader first",
                                    .required = true});
   return {
       .path = "partition move",
       .summary = "Move a partition to other nodes",
       .details =
           "New replicas are added first and catch up behind live traffic; when all are in sync the "
-          "old ones leave. Clients go on meanwhile.",
+          "old ones leave. Clients keep working meanwhile.",
       .argument = {.name = "TOPIC PARTITION",
                    .text = "the partition to move",
                    .min = 2,
@@ -55,7 +56,8 @@ Command partition_move_command() {
                    .is_topic = true},
       .options = std::move(options),
       .shape = move_shape(),
-      .examples = {{"millrace partition move orders 0 --replicas 4,5,6", "begin, and return"},
+      .examples = {{"millrace partition move orders 0 --replicas 4,5,6",
+                    "start the reassignment and return"},
                    {"millrace partition move orders 0 --replicas 4,5,6 --wait 10m",
                     "return when it is done"}},
       .answer = move_partition,

@@ -4,14 +4,14 @@
 
 #include "cli/commands/commands.h"
 #include "cli/context.h"
-#include "cli/placement/carry_out.h"
 #include "cli/placement/cluster_placement.h"
 #include "cli/placement/replica_sizes.h"
+#include "cli/placement/run_reassignments.h"
 
 namespace millrace::cli {
 namespace {
 
-/// Between the two looks that tell how fast data is copied.
+/// The time between the two samples from which the copy rate is computed.
 constexpr std::chrono::milliseconds kSample{1000};
 
 struct Progress {
@@ -28,7 +28,7 @@ NodeId leader_of(const kafka::MetadataResponse& metadata, const MovingPartition&
   return kNoNode;
 }
 
-/// Each new replica is to have what the leader has.
+/// Each adding replica has to copy as many bytes as the leader has.
 Progress progress_of(const MovingPartition& moving, NodeId leader, const ReplicaSizes& sizes) {
   const auto whole = sizes.of(leader, moving.topic, moving.partition);
   Progress progress;
@@ -62,7 +62,7 @@ Outcome list_moves(Context& context) {
   if (!placement) return Outcome::failed(placement.error());
   Outcome outcome;
   if (placement->moving.empty()) {
-    outcome.notes.emplace_back("no partition moves");
+    outcome.notes.emplace_back("no reassignment is in progress");
     return outcome;
   }
   std::set<NodeId> nodes;
@@ -88,17 +88,19 @@ Outcome list_moves(Context& context) {
 Command partition_moves_command() {
   return {
       .path = "partition moves",
-      .summary = "Show the partitions that move, how far they are and how long it takes",
-      .details = "Looks twice, a second apart, to tell how fast data is copied.",
+      .summary = "Show reassignments in progress and their remaining time",
+      .details = "Samples the replica sizes twice, a second apart, to measure the copy rate.",
       .shape = {.fields = {{"topic", FieldType::kString, "topic"},
                            {"partition", FieldType::kInteger, "partition"},
                            {"replicas", FieldType::kIntegers, "nodes that hold it, old and new"},
-                           {"adding", FieldType::kIntegers, "those that are new"},
-                           {"removing", FieldType::kIntegers, "those that will leave"},
-                           {"bytes_copied", FieldType::kInteger, "what the new ones have"},
-                           {"bytes_total", FieldType::kInteger, "what they are to have"},
+                           {"adding", FieldType::kIntegers, "replicas being added"},
+                           {"removing", FieldType::kIntegers, "replicas being removed"},
+                           {"bytes_copied", FieldType::kInteger,
+                            "bytes that the new replicas have"},
+                           {"bytes_total", FieldType::kInteger,
+                            "bytes that the new replicas need in total"},
                            {"seconds_left", FieldType::kInteger,
-                            "at the speed of now; null while nothing is copied", true}},
+                            "at the current copy rate; null while nothing is copied", true}},
                 .columns = {{"TOPIC", "topic"},
                             {"PARTITION", "partition"},
                             {"REPLICAS", "replicas"},
@@ -108,7 +110,7 @@ Command partition_moves_command() {
                             {"TOTAL", "bytes_total"},
                             {"SECONDS_LEFT", "seconds_left"}},
                 .name = "partition"},
-      .examples = {{"millrace partition moves", "what is under way"}},
+      .examples = {{"millrace partition moves", "the reassignments in progress"}},
       .answer = list_moves,
   };
 }

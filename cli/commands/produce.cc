@@ -177,7 +177,7 @@ std::vector<Option> produce_options() {
        .repeatable = true},
       {.names = "--key-delimiter",
        .value = "TEXT",
-       .text = "what stands before it on a line is the key; a line without it has no key. \\t and "
+       .text = "the text before it on a line is the key; a line without it has no key. \\t and "
                "\\xHH are understood"},
       {.names = "--format",
        .value = "FORMAT",
@@ -197,7 +197,7 @@ std::vector<Option> produce_options() {
        .choices = {"none", "gzip", "snappy", "lz4", "zstd"}},
       {.names = "-a,--acks",
        .value = "ACKS",
-       .text = "who must have a record: all replicas in sync, the leader alone (1), nobody (0)",
+       .text = "acknowledgements to wait for: all in-sync replicas, only the leader (1), none (0)",
        .kind = ValueKind::kChoice,
        .fallback = "all",
        .choices = {"all", "1", "0", "-1"}},
@@ -215,8 +215,8 @@ Shape produced_shape() {
                      {"partition", FieldType::kInteger, "number of the partition"},
                      {"records", FieldType::kInteger, "records acknowledged"},
                      {"first_offset", FieldType::kInteger,
-                      "lowest offset of them; null when the cluster did not say", true},
-                     {"last_offset", FieldType::kInteger, "highest offset of them", true}},
+                      "their lowest offset; null when the cluster did not say", true},
+                     {"last_offset", FieldType::kInteger, "their highest offset", true}},
           .columns = {{"TOPIC", "topic"},
                       {"PARTITION", "partition"},
                       {"RECORDS", "records"},

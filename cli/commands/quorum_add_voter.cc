@@ -92,10 +92,11 @@ Command quorum_add_voter_command() {
                      .repeatable = true});
   return {
       .path = "quorum add-voter",
-      .summary = "Give a node that observes a vote",
+      .summary = "Make an observer a voter of the metadata quorum",
       .details =
-          "The node has to follow the leader and to have caught up. It answers when a majority has "
-          "agreed. Succeeds where the node votes already, so that it can be repeated.",
+          "The node has to follow the leader and to have caught up. The command returns when a "
+          "majority has agreed. It succeeds if the node is a voter already, so that it can be "
+          "repeated.",
       .options = std::move(options),
       .shape = voter_shape("added"),
       .examples = {{"millrace quorum add-voter --node 4", "the one directory that node 4 has"},

@@ -34,7 +34,7 @@ Answer<void> check_margin(const QuorumView& quorum, const VoterChoice& leaving) 
   for (const auto& voter : quorum.voters) {
     if (voter.node == leaving.node && voter.directory_id == leaving.directory.to_string()) continue;
     ++remaining;
-    if (!quorum.tells_times || takes_part(voter)) {
+    if (!quorum.tells_times || is_active_voter(voter)) {
       ++alive;
     } else {
       silent.push_back(voter.node);
@@ -51,8 +51,7 @@ Answer<void> check_margin(const QuorumView& quorum, const VoterChoice& leaving) 
              "topic, setting or leader could be changed any more",
              to_string(leaving.node), remaining, remaining == 1 ? "" : "s", alive,
              majority_of(remaining)),
-         fmt::format("start {} first; --force takes the vote away nevertheless",
-                     silent_ones(silent))});
+         fmt::format("start {} first; --force removes the voter anyway", silent_ones(silent))});
   }
   return problem(
       {ExitCode::kFailed, "NO_MARGIN", to_string(leaving.node),
@@ -108,7 +107,7 @@ Outcome remove_voter(Context& context) {
   }
   return change_vote<RemoveRaftVoterResponse>(
       **client, RemoveRaftVoterRequest(), *voter,
-      fmt::format("cannot take node {}'s vote away", to_string(voter->node)), "removed");
+      fmt::format("cannot remove node {} from the voters", to_string(voter->node)), "removed");
 }
 
 }  // namespace
@@ -116,18 +115,18 @@ Outcome remove_voter(Context& context) {
 Command quorum_remove_voter_command() {
   auto options = voter_options();
   options.push_back({.names = "--force",
-                     .text = "also when the voters that stay could not lose one more",
+                     .text = "even if the remaining voters could not tolerate another failure",
                      .kind = ValueKind::kFlag});
   auto shape = voter_shape("removed");
   shape.fields[1].text += "; null when the node had no vote and its directory is not known";
   shape.fields[1].nullable = true;
   return {
       .path = "quorum remove-voter",
-      .summary = "Take a voter's vote away",
+      .summary = "Remove a voter from the metadata quorum",
       .details =
-          "The node goes on as an observer. Refused without --force when the voters that stay "
-          "would be no majority, so that no metadata could be changed, or could not lose one more. "
-          "Succeeds where the node has no vote, so that it can be repeated.",
+          "The node continues as an observer. Refused without --force if the remaining live voters "
+          "would not be a majority, so that no metadata could be changed, or could not tolerate "
+          "another failure. Succeeds if the node is not a voter, so that it can be repeated.",
       .options = std::move(options),
       .shape = std::move(shape),
       .examples = {{"millrace quorum remove-voter --node 3", "after a fourth one was added"},

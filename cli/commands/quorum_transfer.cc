@@ -22,10 +22,11 @@ Answer<void> check_can_transfer(Client& client) {
   auto node = client.any_node();
   if (!node) return problem(node.error());
   if ((*node)->has(kafka::ApiKey::kTransferQuorumLeadership)) return {};
-  return problem({ExitCode::kFailed, "UNSUPPORTED_VERSION", (*node)->endpoint().text(),
-                  fmt::format("{} has no request to hand the lead over: Apache Kafka has none",
-                              (*node)->endpoint().text()),
-                  "there another voter leads when the leader is stopped"});
+  return problem(
+      {ExitCode::kFailed, "UNSUPPORTED_VERSION", (*node)->endpoint().text(),
+       fmt::format("{} has no request to transfer the quorum's leadership: Apache Kafka has none",
+                   (*node)->endpoint().text()),
+       "in Apache Kafka, stop the leader so that another voter is elected"});
 }
 
 Answer<void> ask_to_transfer(Client& client, NodeId to) {
@@ -42,7 +43,7 @@ Answer<void> ask_to_transfer(Client& client, NodeId to) {
   if (response->error_code == KafkaError::kNone) return {};
   const auto id = to_string(to);
   return problem(refused_by_node(response->error_code, response->error_message.value_or(""), id,
-                                 fmt::format("cannot hand the lead to node {}", id)));
+                                 fmt::format("cannot transfer leadership to node {}", id)));
 }
 
 Answer<void> check_may_lead(const QuorumView& quorum, NodeId to) {
@@ -50,13 +51,14 @@ Answer<void> check_may_lead(const QuorumView& quorum, NodeId to) {
   const auto voter = std::ranges::find(quorum.voters, to, &QuorumReplica::node);
   if (voter == quorum.voters.end()) {
     return problem({ExitCode::kFailed, "VOTER_NOT_FOUND", id,
-                    fmt::format("cannot hand the lead to node {}: it is no voter", id),
+                    fmt::format("cannot transfer leadership to node {}: it is not a voter", id),
                     "millrace quorum describe shows the voters"});
   }
   if (!voter->last_fetch_ms_ago || !voter->is_silent()) return {};
-  return problem({ExitCode::kFailed, "VOTER_MISSING", id,
-                  fmt::format("cannot hand the lead to node {}: the leader does not hear it", id),
-                  "start it, or choose another voter"});
+  return problem(
+      {ExitCode::kFailed, "VOTER_MISSING", id,
+       fmt::format("cannot transfer leadership to node {}: the leader has no contact with it", id),
+       "start it, or choose another voter"});
 }
 
 // The lead is handed over by an election, which takes a moment and may go another way.
@@ -101,7 +103,7 @@ Outcome transfer(Context& context) {
 Command quorum_transfer_command() {
   return {
       .path = "quorum transfer",
-      .summary = "Let another voter lead the metadata quorum",
+      .summary = "Transfer leadership of the metadata quorum to another voter",
       .details =
           "Returns when the voter leads, at once if it does already. For maintenance, so that the "
           "quorum is not without a "
@@ -109,11 +111,11 @@ Command quorum_transfer_command() {
           "for a moment. Apache Kafka has no such request.",
       .options = {{.names = "--to",
                    .value = "ID",
-                   .text = "voter that shall lead",
+                   .text = "voter that becomes the leader",
                    .kind = ValueKind::kInteger,
                    .required = true}},
       .shape = {.fields = {{"leader_id", FieldType::kInteger, "node that leads now"},
-                           {"leader_epoch", FieldType::kInteger, "counts the leaders"}},
+                           {"leader_epoch", FieldType::kInteger, "epoch of the leader"}},
                 .columns = {{"LEADER", "leader_id"}, {"EPOCH", "leader_epoch"}},
                 .name = "leader_id"},
       .examples = {{"millrace quorum transfer --to 2", "before the leader's node is restarted"}},

@@ -134,7 +134,7 @@ Answer<QuorumView> describe_quorum(Client& client) {
   }
   if (response->topics.size() != 1 || response->topics[0].partitions.size() != 1) {
     return problem({ExitCode::kFailed, "MALFORMED_RESPONSE", kMetadataTopic,
-                    "the cluster's answer does not describe the metadata quorum",
+                    "the cluster's response does not describe the metadata quorum",
                     "this is a bug of that node: please report it"});
   }
   const auto& partition = response->topics[0].partitions[0];
@@ -168,9 +168,10 @@ std::vector<Field> replica_fields() {
       {"log_end_offset", FieldType::kInteger, "end of its log; null when not known", true},
       {"lag", FieldType::kInteger, "records behind the leader; null when not known", true},
       {"last_fetch_ms_ago", FieldType::kInteger,
-       "since the leader last heard of it, in ms; null for the leader and when never", true},
+       "ms since its last contact with the leader; null for the leader, or if there was none",
+       true},
       {"last_caught_up_ms_ago", FieldType::kInteger,
-       "since it last had all that the leader had, in ms; null when never", true},
+       "ms since it was last caught up with the leader; null if it never was", true},
   };
 }
 

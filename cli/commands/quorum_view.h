@@ -17,9 +17,9 @@
 /// metadata log is. Shared by the commands about quorum, nodes and health.
 namespace millrace::cli {
 
+using health::is_active_voter;
 using health::majority_of;
 using health::QuorumReplica;
-using health::takes_part;
 
 struct QuorumView {
   NodeId leader;

@@ -66,9 +66,10 @@ void ScrubView::add_to(Json& partition, const std::string& topic) const {
 std::vector<Field> scrub_fields() {
   return {
       {"scrubbed_at", FieldType::kString,
-       "since then every replica was read whole; null when one never was, or does not tell", true},
+       "every replica was fully scrubbed since then; null if one never was, or does not report it",
+       true},
       {"damaged_replicas", FieldType::kIntegers,
-       "nodes that have found damage and not repaired it yet"},
+       "nodes that have found corruption and not repaired it yet"},
   };
 }
 

@@ -15,10 +15,12 @@ namespace millrace::cli {
 
 using health::ReplicaDamage;
 
-/// When replicas were last read whole, and which are damaged, as their nodes tell.
+/// When each replica was last fully scrubbed, and which replicas are corrupt, as reported by their
+/// brokers.
 class ScrubView {
  public:
-  /// Asks the brokers of `metadata` about its topics. One that does not tell is left out.
+  /// Sends DescribeLogDirs for the topics of `metadata` to its brokers. Skips a broker that does
+  /// not respond.
   ScrubView(Client& client, const kafka::MetadataResponse& metadata);
 
   /// Fills in scrub_fields() of one partition.
@@ -30,7 +32,7 @@ class ScrubView {
   struct State {
     std::size_t replicas = 0;
     std::size_t in_sync = 0;
-    std::vector<std::int64_t> scrubbed_ms;  // of the replicas that tell a time
+    std::vector<std::int64_t> scrubbed_ms;  // of the replicas that report a time
     std::vector<int> damaged;
   };
   void ask(Client& client, const kafka::MetadataResponse& metadata, NodeId node);

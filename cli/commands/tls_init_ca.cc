@@ -24,8 +24,8 @@ Result<Identity> make_files(const std::string& directory, const Invocation& invo
   ASSIGN_OR_RETURN(const bool there, has_identity(directory, kAuthorityName));
   if (there && !invocation.has("--force")) {
     return fail(ErrorCode::kAlreadyExists,
-                fmt::format("{} holds an authority already; use another directory, or --force to "
-                            "make a new one and issue every certificate anew",
+                fmt::format("{} already holds a CA; use another directory, or --force to make a "
+                            "new one and reissue every certificate",
                             directory));
   }
   if (invocation.has("--sign-with") && read_key_file(directory + "/ca.key")) {
@@ -59,17 +59,17 @@ Outcome init_ca(Context& context) {
 Command tls_init_ca_command() {
   return {
       .path = "tls init-ca",
-      .summary = "Make the authority of a cluster's certificates",
+      .summary = "Create the certificate authority (CA) of a cluster",
       .details =
-          "Writes ca.crt, which every node needs, and ca.key, which only tls issue needs: whoever "
-          "has the key can make nodes of the cluster, so keep it away from them.",
+          "Writes ca.crt, which every node needs, and ca.key, which only tls issue needs: anyone "
+          "with the key can issue node certificates, so do not store it on the nodes.",
       .options = {{.names = "--dir",
                    .value = "DIR",
-                   .text = "where to; created if it is missing",
+                   .text = "output directory; created if it is missing",
                    .required = true},
                   {.names = "--days",
                    .value = "N",
-                   .text = "how long the authority holds",
+                   .text = "how long the CA is valid",
                    .kind = ValueKind::kInteger,
                    .fallback = "3650",
                    .min = 1,
@@ -78,9 +78,7 @@ Command tls_init_ca_command() {
                   {.names = "--public-key",
                    .value = "FILE",
                    .text = "with --sign-with: the public half of its key, as PEM or DER"},
-                  {.names = "--force",
-                   .text = "take the place of the authority that is there",
-                   .kind = ValueKind::kFlag}},
+                  {.names = "--force", .text = "replace an existing CA", .kind = ValueKind::kFlag}},
       .shape = {.fields = {{"certificate", FieldType::kString, "file of the certificate"},
                            {"key", FieldType::kString, "file of the key; empty with --sign-with"},
                            {"valid_until", FieldType::kString, "last day, as 2027-11-28 (UTC)"}},
@@ -88,7 +86,7 @@ Command tls_init_ca_command() {
                             {"KEY", "key"},
                             {"VALID_UNTIL", "valid_until"}},
                 .name = "certificate"},
-      .examples = {{"millrace tls init-ca --dir ca", "once a cluster"}},
+      .examples = {{"millrace tls init-ca --dir ca", "once per cluster"}},
       .answer = init_ca,
   };
 }

@@ -48,15 +48,14 @@ Result<Identity> make_files(const std::string& directory, const std::string& nam
   const auto authority = authority_in(directory, signer == nullptr);
   if (!authority && authority.error().code == ErrorCode::kNotFound) {
     return fail(ErrorCode::kNotFound,
-                fmt::format("there is no authority in {}; make one with millrace tls init-ca "
-                            "--dir {}",
+                fmt::format("there is no CA in {}; make one with millrace tls init-ca --dir {}",
                             directory, directory));
   }
   if (!authority) return fail(authority.error());
   ASSIGN_OR_RETURN(const bool there, has_identity(directory, name));
   if (there && !invocation.has("--force")) {
     return fail(ErrorCode::kAlreadyExists,
-                fmt::format("{} holds a certificate or key of {} already; --force takes its place",
+                fmt::format("{} holds a certificate or key of {} already; --force replaces it",
                             directory, name));
   }
   ASSIGN_OR_RETURN(auto identity, issue_certificate(*authority, wanted, signer));
@@ -106,14 +105,14 @@ std::vector<Option> issue_options() {
        .fallback = "this machine's name, localhost and 127.0.0.1"},
       {.names = "--days",
        .value = "N",
-       .text = "how long it holds, but not longer than the authority",
+       .text = "how long the certificate is valid, at most as long as the CA",
        .kind = ValueKind::kInteger,
        .fallback = "365",
        .min = 1,
        .max = 36'500},
       sign_with_option(),
       {.names = "--force",
-       .text = "take the place of the certificate and key that are there",
+       .text = "replace an existing certificate and key",
        .kind = ValueKind::kFlag},
   };
 }
@@ -123,14 +122,14 @@ std::vector<Option> issue_options() {
 Command tls_issue_command() {
   return {
       .path = "tls issue",
-      .summary = "Make the certificate of a node",
+      .summary = "Issue the certificate of a node",
       .details =
-          "Writes node-N.crt and node-N.key. Nodes know each other by what the certificate says, "
-          "millrace://CLUSTER_ID/node/N, so it is good for this node of this cluster only. It "
-          "serves and it asks.",
+          "Writes node-N.crt and node-N.key. Nodes identify each other by the URI in the "
+          "certificate, millrace://CLUSTER_ID/node/N, so it is valid for this node of this cluster "
+          "only. It is both a server and a client certificate.",
       .options = issue_options(),
       .shape = {.fields = {{"node_id", FieldType::kInteger, "the node"},
-                           {"uri", FieldType::kString, "what other nodes know it by"},
+                           {"uri", FieldType::kString, "the node's identity in the certificate"},
                            {"hosts", FieldType::kString, "names and addresses, with commas"},
                            {"certificate", FieldType::kString, "file of the certificate"},
                            {"key", FieldType::kString, "file of the key"},

@@ -9,7 +9,7 @@
 #include "cli/commands/config_resource.h"
 #include "cli/commands/topic_choice.h"
 #include "cli/context.h"
-#include "cli/placement/carry_out.h"
+#include "cli/placement/run_reassignments.h"
 #include "cli/text/nearest.h"
 #include "cli/text/setting_value.h"
 #include "proto/kafka/messages/create_partitions.h"
@@ -154,23 +154,22 @@ void alter_factor(Context& context, Client& client, Outcome& outcome) {
   controller::ReplicaPlan plan(placement->hosts, placement->partitions);
   if (!plan.set_factor(name, factor)) {
     judge(invocation, KafkaError::kInvalidReplicationFactor,
-          fmt::format("there are {} nodes, and as many replicas need as many that serve",
+          fmt::format("there are {} nodes, and each replica needs a live node of its own",
                       placement->hosts.size()),
           {change}, outcome);
     return;
   }
-  auto how = carrying_of(invocation);
+  auto how = parse_reassign_options(invocation);
   std::copy_if(placement->moving.begin(), placement->moving.end(), std::back_inserter(how.awaited),
                [&](const auto& moving) { return moving.topic == name; });
-  auto moves = carry_out(context, client, *placement, plan.moves(), how);
+  auto moves = run_reassignments(context, client, *placement, plan.moves(), how);
   if (moves.errors.empty()) {
     outcome.items.push_back(altered_json(invocation, change));
     const auto count = moves.items.size();
     if (count > 0 && !invocation.has("--dry-run") && !invocation.has("--wait")) {
-      outcome.notes.push_back(
-          fmt::format("{} partition{} on the way: millrace partition moves shows "
-                      "how far",
-                      count, count == 1 ? " is" : "s are"));
+      outcome.notes.push_back(fmt::format(
+          "{} partition{} being reassigned: millrace partition moves shows the progress", count,
+          count == 1 ? " is" : "s are"));
     }
   }
   std::move(moves.errors.begin(), moves.errors.end(), std::back_inserter(outcome.errors));
@@ -218,7 +217,7 @@ Command topic_alter_command() {
                    .repeatable = true},
                   {.names = "--delete-config",
                    .value = "KEY",
-                   .text = "remove a setting, so that the node's default counts again",
+                   .text = "remove a setting, so that the node's default applies again",
                    .kind = ValueKind::kText,
                    .repeatable = true},
                   {.names = "-p,--partitions",
@@ -235,7 +234,7 @@ Command topic_alter_command() {
                   {.names = "--wait",
                    .value = "DURATION",
                    .text = "with --replication-factor: return when the replicas are in sync, or "
-                           "after so long",
+                           "after this timeout",
                    .kind = ValueKind::kDuration},
                   {.names = "--dry-run",
                    .text = "let the cluster check everything, change nothing",

@@ -19,7 +19,7 @@ Answer<std::set<std::string>> matching_topics(Context& context) {
     const RE2 pattern(text, RE2::Quiet);
     if (!pattern.ok()) {
       return problem(usage_problem(
-          text, fmt::format("'{}' is no regular expression: {}", text, pattern.error()),
+          text, fmt::format("'{}' is not a regular expression: {}", text, pattern.error()),
           "write .* for any text, as in 'orders-.*'"));
     }
     bool matches = false;
@@ -42,9 +42,7 @@ Answer<std::set<std::string>> matching_topics(Context& context) {
 
 Option regex_option() {
   return {.names = "--regex",
-          .text =
-              "each NAME is a regular expression for whole names; it leaves out the cluster's own "
-              "topics",
+          .text = "each NAME is a regular expression for whole names; internal topics do not match",
           .kind = ValueKind::kFlag};
 }
 
@@ -66,7 +64,7 @@ Answer<kafka::MetadataResponse> named_topics(Client& client,
   for (const auto& topic : metadata.topics) {
     if (topic.error_code == kafka::KafkaError::kNone) continue;
     const auto name = topic.name.value_or("");
-    return problem(refused_by_node(topic.error_code, "", name, "cannot look at topic " + name));
+    return problem(refused_by_node(topic.error_code, "", name, "cannot describe topic " + name));
   }
   return std::move(metadata);
 }
@@ -102,7 +100,7 @@ std::string partition_name(const GroupPartition& partition) {
 
 Problem no_offsets_of(const GroupPartition& partition) {
   return {ExitCode::kFailed, "LEADER_NOT_AVAILABLE", partition.first,
-          "no leader tells the offsets of " + partition_name(partition),
+          "no leader returned the offsets of " + partition_name(partition),
           "millrace cluster health says why"};
 }
 

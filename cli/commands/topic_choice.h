@@ -18,16 +18,17 @@ Outcome with_patterns(Context& context) {
   return answer_for_matches(context, Run);
 }
 
-/// The topics of the arguments, or all, sorted. Problems: one of them is not there.
+/// Returns the metadata of the topics in `names`, or of all topics if it is empty, sorted. Fails if
+/// a topic does not exist.
 Answer<kafka::MetadataResponse> named_topics(Client& client, const std::vector<std::string>& names);
 
 Option partitions_option();
-/// Those of --partition, or all. Problems: a topic does not have one of them.
+/// Returns the partitions that --partition names, or all. Fails if a topic lacks one of them.
 Answer<std::vector<GroupPartition>> named_partitions(const Invocation& invocation,
                                                      const std::vector<MetadataTopic>& topics);
 /// "orders-3"
 std::string partition_name(const GroupPartition& partition);
-/// Of a partition that offsets_at() has left out.
+/// The error for a partition that is missing from the result of offsets_at().
 Problem no_offsets_of(const GroupPartition& partition);
 
 }  // namespace millrace::cli

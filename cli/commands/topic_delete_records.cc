@@ -13,21 +13,24 @@
 namespace millrace::cli {
 namespace {
 
-struct LogCut {
+struct LogStartChange {
   Offset old_start;
   Offset new_start;
 };
-using LogCuts = std::map<GroupPartition, LogCut>;
+using LogStartChanges = std::map<GroupPartition, LogStartChange>;
 
-/// Fixed offsets, so that what is written while a person is asked is not deleted.
-Answer<LogCuts> plan_cuts(Client& client, const std::vector<GroupPartition>& partitions,
-                          const OffsetSpec& before) {
+/// Resolves `before` to fixed offsets, so that records produced during the confirmation prompt are
+/// not deleted.
+Answer<LogStartChanges> plan_log_starts(Client& client,
+                                        const std::vector<GroupPartition>& partitions,
+                                        const OffsetSpec& before) {
   using Kind = OffsetSpec::Kind;
   CLI_LET(starts, offsets_at(client, partitions, {Kind::kStart}));
-  // The end first: where no record is as young as a time, all up to this end are older.
+  // Read the end offsets first: if no record is at or after the timestamp, then all records below
+  // these ends are older.
   CLI_LET(ends, offsets_at(client, partitions, {Kind::kEnd}));
   CLI_LET(found, offsets_at(client, partitions, before));
-  LogCuts cuts;
+  LogStartChanges cuts;
   for (const auto& id : partitions) {
     if (!starts.contains(id) || !ends.contains(id) || !found.contains(id))
       return problem(no_offsets_of(id));
@@ -46,8 +49,8 @@ Answer<LogCuts> plan_cuts(Client& client, const std::vector<GroupPartition>& par
   return cuts;
 }
 
-Answer<void> cut_log(Client& client, const kafka::MetadataResponse& metadata,
-                     const GroupPartition& id, Offset start) {
+Answer<void> advance_log_start(Client& client, const kafka::MetadataResponse& metadata,
+                               const GroupPartition& id, Offset start) {
   const auto& partition =
       metadata.topics.at(0).partitions.at(static_cast<std::size_t>(id.second.value()));
   CLI_LET(leader, client.advertised_node(metadata, partition.leader_id));
@@ -62,7 +65,7 @@ Answer<void> cut_log(Client& client, const kafka::MetadataResponse& metadata,
       refused_by_node(error, "", id.first, "cannot delete records of " + partition_name(id)));
 }
 
-/// What the leaders would refuse, so that a dry run does too.
+/// Rejects a topic that the leaders would reject, so that a dry run fails too.
 Answer<void> check_cleanup_policy(Client& client, const std::string& topic) {
   CLI_LET(configs, topic_configs(client, {topic}));
   if (configs[topic].is_deleted || !configs[topic].is_compacted) return {};
@@ -83,7 +86,7 @@ Answer<Outcome> delete_records(Context& context) {
   CLI_LET(metadata, named_topics(*client, invocation.arguments()));
   CLI_LET(partitions, named_partitions(invocation, metadata.topics));
   CLI_TRY(check_cleanup_policy(*client, invocation.arguments().front()));
-  CLI_LET(cuts, plan_cuts(*client, partitions, before));
+  CLI_LET(cuts, plan_log_starts(*client, partitions, before));
   std::int64_t records = 0;
   for (const auto& [id, cut] : cuts) records += cut.new_start - cut.old_start;
   const bool is_dry = invocation.has("--dry-run");
@@ -94,7 +97,8 @@ Answer<Outcome> delete_records(Context& context) {
   if (before.kind == OffsetSpec::Kind::kMoment)
     outcome.notes.push_back("records before " + moment_text(TimestampMs(before.value)));
   for (const auto& [id, cut] : cuts) {
-    if (const auto done = is_dry ? Answer<void>() : cut_log(*client, metadata, id, cut.new_start);
+    if (const auto done =
+            is_dry ? Answer<void>() : advance_log_start(*client, metadata, id, cut.new_start);
         !done) {
       outcome.errors.push_back(done.error());
       continue;
@@ -115,8 +119,8 @@ Command topic_delete_records_command() {
       .path = "topic delete-records",
       .summary = "Delete the oldest records of a topic",
       .details =
-          "Moves the start of its partitions forward, on all replicas and for good. Asks first on "
-          "a terminal; elsewhere it needs --yes.",
+          "Advances the log start offset of the partitions, on all replicas and permanently. Asks "
+          "first on a terminal; elsewhere it needs --yes.",
       .argument = {.name = "NAME", .text = "the topic", .min = 1, .max = 1, .is_topic = true},
       .options = {{.names = "--before",
                    .value = "OFFSET",
@@ -132,7 +136,7 @@ Command topic_delete_records_command() {
                            {"partition", FieldType::kInteger, "partition"},
                            {"records", FieldType::kInteger,
                             "offsets between the old start and the new"},
-                           {"log_start", FieldType::kInteger, "the new start"},
+                           {"log_start", FieldType::kInteger, "the new log start offset"},
                            {"result", FieldType::kString, "deleted or would delete"}},
                 .columns = {{"TOPIC", "topic"},
                             {"PARTITION", "partition"},

@@ -163,9 +163,9 @@ Command topic_describe_command() {
       .path = "topic describe",
       .summary = "Show partitions, leaders, replicas and settings of topics",
       .details =
-          "Without a name it shows all topics. With filters it shows the partitions for "
-          "which one of them holds, and prints nothing when there are none. -o wide adds when each "
-          "partition was last read whole.",
+          "Without a name it shows all topics. With filters it shows the partitions that match any "
+          "of them, and prints nothing when there are none. -o wide adds when each partition was "
+          "last fully scrubbed.",
       .argument = {.name = "NAME", .text = "topics to show", .max = -1, .is_topic = true},
       .options = {regex_option(),
                   filter("--under-replicated", "partitions with a replica that is not in sync"),

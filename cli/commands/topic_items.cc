@@ -25,8 +25,8 @@ std::size_t replication_factor(const MetadataTopic& topic) {
 std::vector<Field> partition_fields() {
   return {
       {"partition", FieldType::kInteger, "number of the partition"},
-      {"leader_id", FieldType::kInteger, "node that leads it; null when nobody does", true},
-      {"leader_epoch", FieldType::kInteger, "counts its leaders; null from old clusters", true},
+      {"leader_id", FieldType::kInteger, "its leader; null when it has none", true},
+      {"leader_epoch", FieldType::kInteger, "epoch of its leader; null from old clusters", true},
       {"replicas", FieldType::kIntegers, "nodes that hold it, the preferred leader first"},
       {"isr", FieldType::kIntegers, "replicas in sync with the leader"},
       {"offline_replicas", FieldType::kIntegers, "replicas whose node or disk is down"},

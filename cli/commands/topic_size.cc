@@ -52,7 +52,7 @@ Command topic_size_command() {
       .summary = "Show how much disk space topics take",
       .details = "The largest first. SIZE counts each partition once, ON_DISKS every replica.",
       .argument = {.name = "NAME",
-                   .text = "topics to show; all without any",
+                   .text = "topics to show; all if omitted",
                    .max = -1,
                    .is_topic = true},
       .options = {regex_option()},

@@ -19,7 +19,7 @@ Json abort_item(const std::string& name, ProducerId producer, bool is_aborted) {
           {"result", is_aborted ? "aborted" : "not open"}};
 }
 
-/// As a new instance of its producer would.
+/// Aborts with InitProducerId, as a new instance of the producer would.
 Answer<Outcome> abort_by_id(Context& context, Client& client, const std::string& id) {
   CLI_LET(view, describe_transaction(client, id));
   const bool is_open = view.state.transaction_state == "Ongoing";
@@ -27,8 +27,8 @@ Answer<Outcome> abort_by_id(Context& context, Client& client, const std::string&
     CLI_TRY(confirm_abort(context, "the open transaction of " + id));
     kafka::InitProducerIdRequest request;
     request.transactional_id = id;
-    // The producer's own may be above transaction.max.timeout.ms by now. Its successor sets
-    // another.
+    // The producer's own timeout may exceed transaction.max.timeout.ms by now. The next producer
+    // with this id sets a new timeout.
     request.transaction_timeout_ms = 1;
     CLI_TRY(with_transaction_coordinator(
         client, id, "cannot abort the transaction of " + id,
@@ -43,7 +43,7 @@ Answer<Outcome> abort_by_id(Context& context, Client& client, const std::string&
   return outcome;
 }
 
-/// False when the producer has no open transaction in the partition.
+/// Returns false if the producer has no open transaction in the partition.
 Answer<bool> abort_in_partition(NodeSession& leader, const std::string& topic,
                                 PartitionIndex partition, ProducerId producer) {
   const std::string name = fmt::format("{}-{}", topic, partition.value());
@@ -107,8 +107,8 @@ Answer<Outcome> abort_by_producer(Context& context, Client& client, const std::s
   CLI_LET(partitions, named_partitions(context.invocation(), metadata.topics));
   if (!context.invocation().has("--force"))
     CLI_TRY(check_unknown_to_coordinators(context, producer, partitions));
-  CLI_TRY(confirm_abort(context,
-                        fmt::format("what producer {} has open in {}", producer.value(), topic)));
+  CLI_TRY(confirm_abort(
+      context, fmt::format("the open transaction of producer {} in {}", producer.value(), topic)));
   Outcome outcome;
   for (const auto& each : metadata.topics.front().partitions) {
     const GroupPartition id(topic, each.partition_index);
@@ -144,16 +144,15 @@ Command transaction_abort_command() {
       .summary = "Abort an open transaction",
       .details =
           "With an ID the coordinator aborts it in all its partitions, and its producer is fenced. "
-          "--topic and --producer-id write abort markers past the coordinator, for a late "
-          "transaction that it has lost. "
-          "That is refused while a transactional id that you may describe has the partition in its "
-          "transaction.",
+          "--topic and --producer-id write abort markers directly, for a hanging transaction that "
+          "the coordinator does not know. That is refused while a transactional id that you may "
+          "describe has the partition in its transaction.",
       .argument = {.name = "ID", .text = "the transactional id", .min = 0, .max = 1},
       .options =
-          {{.names = "--topic", .value = "NAME", .text = "where a transaction hangs"},
+          {{.names = "--topic", .value = "NAME", .text = "topic with a hanging transaction"},
            {.names = "--producer-id",
             .value = "NUMBER",
-            .text = "whose it is, as cluster health says",
+            .text = "producer of that transaction, as cluster health shows it",
             .kind = ValueKind::kInteger,
             .max = INT64_MAX},
            partitions_option(),
@@ -163,7 +162,7 @@ Command transaction_abort_command() {
             .kind = ValueKind::kFlag},
            yes_option()},
       .shape = {.fields = {{"name", FieldType::kString, "the transactional id, or the partition"},
-                           {"producer_id", FieldType::kInteger, "as partitions know its producer"},
+                           {"producer_id", FieldType::kInteger, "id of its producer"},
                            {"result", FieldType::kString, "aborted or not open"}},
                 .columns = {{"NAME", "name"}, {"PRODUCER", "producer_id"}, {"RESULT", "result"}},
                 .name = "name"},

@@ -9,7 +9,7 @@ namespace {
 /// A node that has failed is listed as a broker until it is fenced, which takes less than this.
 constexpr std::chrono::seconds kFencingTime{10};
 
-/// A node that cannot be asked is an error of the outcome, beside the items of the others.
+/// An unreachable node adds an error to the outcome; the ids of the other nodes are still listed.
 Answer<Outcome> list_once(Context& context) {
   CLI_LET(nodes, chosen_nodes(context));
   kafka::ListTransactionsRequest request;
@@ -46,7 +46,7 @@ Answer<Outcome> list_transactions(Context& context) {
     const bool has_lost_node = std::ranges::any_of(
         outcome.errors, [](const Problem& each) { return each.exit == ExitCode::kUnreachable; });
     if (!has_lost_node || std::chrono::steady_clock::now() > deadline) return std::move(outcome);
-    std::this_thread::sleep_for(kTransactionAskAgain);
+    std::this_thread::sleep_for(kTransactionRetryBackoff);
   }
 }
 
@@ -67,7 +67,7 @@ Command transaction_list_command() {
                {{"name", FieldType::kString, "the transactional id"},
                 {"state", FieldType::kString,
                  "Empty, Ongoing, PrepareCommit, PrepareAbort, CompleteCommit or CompleteAbort"},
-                {"producer_id", FieldType::kInteger, "as partitions know its producer"},
+                {"producer_id", FieldType::kInteger, "id of its producer"},
                 {"coordinator_id", FieldType::kInteger, "node that coordinates it"},
                 {"open_seconds", FieldType::kInteger,
                  "age of the transaction; null if it has ended", true}},
@@ -78,7 +78,7 @@ Command transaction_list_command() {
                        {"OPEN_SECONDS", "open_seconds"}},
            .name = "name"},
       .examples = {{"millrace transaction list --open",
-                    "who holds up consumers with read_committed?"}},
+                    "which transactions block read_committed consumers?"}},
       .answer = or_failed<list_transactions>,
   };
 }

@@ -15,7 +15,7 @@ Answer<kafka::ListTransactionsResponse> transactions_of(
       return problem(refused_by_node(response.error_code, "", to_string(id),
                                      "cannot list the transactions of node " + to_string(id)));
     }
-    std::this_thread::sleep_for(kTransactionAskAgain);
+    std::this_thread::sleep_for(kTransactionRetryBackoff);
   }
 }
 
@@ -31,7 +31,7 @@ Answer<TransactionView> describe_transaction(Client& client, const std::string& 
                     "there is no transactional id '" + id + "'",
                     "millrace transaction list shows them"});
   };
-  CLI_LET(node, with_transaction_coordinator(client, id, "cannot look at transactional id " + id,
+  CLI_LET(node, with_transaction_coordinator(client, id, "cannot describe transactional id " + id,
                                              describe));
   view.coordinator = node;
   return view;

@@ -10,13 +10,14 @@
 #include "proto/kafka/messages/describe_transactions.h"
 #include "proto/kafka/messages/list_transactions.h"
 
-/// What the commands about transactions ask of the cluster.
+/// The requests that the transaction commands share.
 namespace millrace::cli {
 
-inline constexpr std::chrono::milliseconds kTransactionAskAgain{100};
+inline constexpr std::chrono::milliseconds kTransactionRetryBackoff{100};
 
-/// Calls `ask(session)` with the coordinator of the id until the error code that it returns is
-/// none, or final. `attempt` says what could not be done.
+/// Calls `ask(session)` on the coordinator of `id`, and retries until it returns no error or a
+/// non-retriable one, or the timeout expires. Returns the coordinator. `attempt` begins the error
+/// message.
 template <class Ask>
 Answer<NodeId> with_transaction_coordinator(Client& client, const std::string& id,
                                             const std::string& attempt, Ask ask) {
@@ -31,15 +32,15 @@ Answer<NodeId> with_transaction_coordinator(Client& client, const std::string& i
       error = answered;
     }
     if (error == kafka::KafkaError::kNone) return found.node;
-    const bool may_pass =
+    const bool is_retriable =
         is_coordinator_changing(error) || error == kafka::KafkaError::kConcurrentTransactions;
-    if (!may_pass || std::chrono::steady_clock::now() + kTransactionAskAgain > deadline)
+    if (!is_retriable || std::chrono::steady_clock::now() + kTransactionRetryBackoff > deadline)
       return problem(refused_by_node(error, found.message, id, attempt));
-    std::this_thread::sleep_for(kTransactionAskAgain);
+    std::this_thread::sleep_for(kTransactionRetryBackoff);
   }
 }
 
-/// Those that one of the nodes coordinates.
+/// Lists the transactions that node `id` coordinates.
 Answer<kafka::ListTransactionsResponse> transactions_of(
     const ChosenNodes& nodes, NodeId id, const kafka::ListTransactionsRequest& request);
 

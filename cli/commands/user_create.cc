@@ -11,7 +11,7 @@ namespace {
 
 using Mechanisms = std::vector<const ScramMechanism*>;
 
-/// Those of --mechanism; nothing when it is not given.
+/// Returns the mechanisms that --mechanism names; empty without that option.
 Mechanisms chosen_mechanisms(const Invocation& invocation) {
   Mechanisms chosen;
   for (const auto& mechanism : scram_mechanisms()) {
@@ -60,7 +60,7 @@ Outcome create_user(Context& context) {
   return set_passwords(context, **client, mechanisms, kScramIterationsDefault, "created");
 }
 
-/// Also for mechanisms that are not named: none keeps the old password.
+/// Also changes the user's mechanisms that are not named, so that none keeps the old password.
 Outcome change_password(Context& context) {
   auto client = context.client();
   if (!client) return Outcome::failed(client.error());
@@ -95,7 +95,8 @@ std::vector<Option> password_options(const std::string& mechanism_text) {
            .choices = names},
           {.names = "--iterations",
            .value = "N",
-           .text = "how often the password is hashed: more make each login and each guess slower",
+           .text = "how often the password is hashed: more iterations slow down both "
+                   "authentication and guessing",
            .kind = ValueKind::kInteger,
            .fallback = fmt::format("{}, or what the user has", kScramIterationsDefault),
            .min = kScramIterationsDefault,
@@ -107,13 +108,13 @@ std::vector<Option> password_options(const std::string& mechanism_text) {
 Command user_create_command() {
   return {
       .path = "user create",
-      .summary = "Create a user that logs in with a password",
+      .summary = "Create a SCRAM user with a password",
       .details =
-          "The password is asked for at the terminal, and never sent: the cluster keeps keys that "
-          "check it and do not let anybody log in. What the user may do is said by millrace acl "
-          "create; until then that is nothing, where an authorizer is on.",
+          "The password is asked for at the terminal, and never sent: the cluster stores keys that "
+          "can verify it but cannot be used to authenticate. Grant permissions with millrace acl "
+          "create; if an authorizer is enabled, the user has none until then.",
       .argument = {.name = "NAME", .text = "the new user", .min = 1, .max = 1},
-      .options = password_options("how it may log in; without it in every way that there is"),
+      .options = password_options("SCRAM mechanism to set the password for; all if omitted"),
       .shape = user_shape("created"),
       .examples = {{"millrace user create ann", "asks for the password"},
                    {"millrace user create ann --password-file ann.password", "in a script"},
@@ -128,8 +129,8 @@ Command user_passwd_command() {
       .path = "user passwd",
       .summary = "Change the password of a user",
       .details =
-          "For every mechanism that the user has a password for. Whoever is logged in with the old "
-          "one has to log in again.",
+          "Changes it for every mechanism that the user has a password for. Clients that "
+          "authenticated with the old password have to authenticate again.",
       .argument = {.name = "NAME", .text = "the user", .min = 1, .max = 1},
       .options = password_options("set it for this mechanism, too"),
       .shape = user_shape("changed"),

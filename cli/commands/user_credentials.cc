@@ -35,7 +35,8 @@ Answer<void> send_user_changes(Client& client, const std::string& user,
   return {};
 }
 
-/// Apache Kafka takes only one change of a user in a request.
+/// Apache Kafka accepts only one change per user in a request, so this falls back to one request
+/// per change.
 Answer<void> alter_user(Client& client, const std::string& user,
                         const AlterUserScramCredentialsRequest& request,
                         const std::string& attempted) {

@@ -12,7 +12,7 @@
 /// What the commands about users share.
 namespace millrace::cli {
 
-/// A password of a user for one mechanism, as far as a cluster tells of it.
+/// A user's SCRAM credential for one mechanism, as far as the cluster reveals it.
 struct UserCredential {
   std::int8_t mechanism = 0;
   std::int32_t iterations = 0;
@@ -24,18 +24,18 @@ struct User {
 
 struct FoundUsers {
   std::vector<User> users;       // by name
-  std::vector<Problem> missing;  // those that were asked for and do not exist
+  std::vector<Problem> missing;  // requested users that do not exist
 };
-/// All, or those that are named.
+/// Returns the users in `names`, or all users if it is empty.
 Answer<FoundUsers> find_users(Client& client, const std::vector<std::string>& names);
 
-/// Both: for all credentials that `user` names; at once where the cluster can do that.
+/// Both functions change every credential of `user`, in one request if the cluster supports that.
 Answer<void> set_password(Client& client, const User& user, const std::string& password);
 Answer<void> delete_user(Client& client, const User& user);
 
 /// `result` is left out where it is null.
 Json user_json(const User& user, const char* result);
-/// Of items made by user_json(), with `result` meaning this; "" for none.
+/// The shape of user_json() items. `result_text` describes the field `result`; "" omits the field.
 Shape user_shape(const std::string& result_text);
 
 }  // namespace millrace::cli

@@ -47,9 +47,9 @@ Outcome delete_users(Context& context) {
 Command user_delete_command() {
   return {
       .path = "user delete",
-      .summary = "Delete users, so that they cannot log in any more",
+      .summary = "Delete users, so that they can no longer authenticate",
       .details =
-          "Their ACLs stay, and count again for a user of the same name: millrace acl delete "
+          "Their ACLs stay, and apply again to a user of the same name: millrace acl delete "
           "removes them. Asks before it deletes when standard input and output are terminals; "
           "elsewhere it needs --yes.",
       .argument = {.name = "NAME", .text = "users to delete", .min = 1, .max = -1},
@@ -58,7 +58,7 @@ Command user_delete_command() {
                    .kind = ValueKind::kFlag},
                   yes_option(),
                   {.names = "--dry-run",
-                   .text = "show who would be deleted, delete nobody",
+                   .text = "show which users would be deleted, delete nothing",
                    .kind = ValueKind::kFlag}},
       .shape = user_shape("deleted or would delete"),
       .examples = {{"millrace user delete ann", "asks first"},

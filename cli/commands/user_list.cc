@@ -21,10 +21,10 @@ Outcome list_users(Context& context) {
 Command user_list_command() {
   return {
       .path = "user list",
-      .summary = "List the users that log in with a password",
+      .summary = "List the SCRAM users",
       .details =
-          "All, or those that are named. Users that log in with a certificate are not listed: the "
-          "cluster knows them by it alone.",
+          "Lists all users, or the named ones. Users that authenticate with a certificate are not "
+          "listed: the cluster stores nothing about them.",
       .argument = {.name = "NAME", .text = "users to show", .max = -1},
       .shape = user_shape(""),
       .examples = {{"millrace user list", "all"},

@@ -18,7 +18,7 @@ Problem no_directory(NodeId node, const std::vector<std::string>& found) {
   const auto id = to_string(node);
   if (found.empty()) {
     return {ExitCode::kFailed, "REPLICA_NOT_AVAILABLE", id,
-            fmt::format("the quorum does not tell of a directory of node {}", id),
+            fmt::format("the quorum reports no directory of node {}", id),
             "start the node and wait until millrace quorum describe lists it, or give "
             "--directory-id"};
   }
@@ -56,13 +56,14 @@ std::vector<Option> voter_options() {
   return {
       {.names = "--node",
        .value = "ID",
-       .text = "node that it is about",
+       .text = "id of the node",
        .kind = ValueKind::kInteger,
        .required = true},
       {.names = "--directory-id",
        .value = "UUID",
-       .text = "directory of the node's metadata log; without it the one that the quorum knows; "
-               "after its disk was replaced the one that can be meant, if there is exactly one"}};
+       .text =
+           "directory of the node's metadata log; by default the one that the quorum knows; after "
+           "a disk replacement, the one that fits this command, if there is exactly one"}};
 }
 
 Shape voter_shape(const std::string& result_text) {

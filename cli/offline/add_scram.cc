@@ -16,7 +16,7 @@ namespace {
 
 using ScramValues = std::map<std::string, std::string>;
 
-Problem wrong_user(const std::string& why, std::string hint = "") {
+Problem add_scram_error(const std::string& why, std::string hint = "") {
   if (hint.empty()) hint = "it looks like 'SCRAM-SHA-256=[name=admin,password=SECRET]'";
   return usage_problem("--add-scram", "--add-scram " + why, std::move(hint));
 }
@@ -27,7 +27,7 @@ std::string_view without_blanks(std::string_view text) {
   return text;
 }
 
-/// Up to the next comma outside of quotes, which is taken, too.
+/// Removes and returns the text up to the next unquoted comma. The comma is removed too.
 std::string_view take_scram_part(std::string_view& text) {
   bool is_quoted = false;
   std::size_t end = 0;
@@ -50,15 +50,15 @@ Answer<ScramValues> values_in(std::string_view text) {
     if (part.empty()) continue;
     const auto equals = part.find('=');
     if (equals == std::string_view::npos) {
-      return problem(wrong_user("has a part without '='",
-                                "a value with a comma needs double quotes: password=\"a,b\""));
+      return problem(add_scram_error("has a part without '='",
+                                     "a value with a comma needs double quotes: password=\"a,b\""));
     }
     const std::string name(without_blanks(part.substr(0, equals)));
     auto value = part.substr(equals + 1);
     if (value.size() > 1 && value.starts_with('"') && value.ends_with('"'))
       value = value.substr(1, value.size() - 2);
     if (std::find(names.begin(), names.end(), name) == names.end()) {
-      return problem(wrong_user(
+      return problem(add_scram_error(
           "has a part that is none of name, password, iterations, salt and saltedpassword",
           did_you_mean(name, names)));
     }
@@ -80,14 +80,14 @@ Answer<std::int32_t> iterations_in(const ScramValues& values) {
   if (error == std::errc() && end == text.data() + text.size() &&
       iterations >= kScramIterationsDefault && iterations <= kScramIterationsHighest)
     return iterations;
-  return problem(wrong_user(fmt::format("iterations={}: not a number from {} to {}", text,
-                                        kScramIterationsDefault, kScramIterationsHighest)));
+  return problem(add_scram_error(fmt::format("iterations={}: not a number from {} to {}", text,
+                                             kScramIterationsDefault, kScramIterationsHighest)));
 }
 
 Answer<std::string> base64_in(const ScramValues& values, const char* name) {
   const auto bytes = from_base64(value_in(values, name));
   if (bytes && !bytes->empty()) return *bytes;
-  return problem(wrong_user(fmt::format("has a {} that is not base64", name)));
+  return problem(add_scram_error(fmt::format("has a {} that is not base64", name)));
 }
 
 Answer<HashedPassword> hashed_in(const ScramMechanism& mechanism, const ScramValues& values,
@@ -96,9 +96,9 @@ Answer<HashedPassword> hashed_in(const ScramMechanism& mechanism, const ScramVal
   if (!iterations) return problem(iterations.error());
   if (values.contains("saltedpassword")) {
     if (values.contains("password"))
-      return problem(wrong_user("has both password and saltedpassword"));
+      return problem(add_scram_error("has both password and saltedpassword"));
     if (!values.contains("salt"))
-      return problem(wrong_user("has a saltedpassword without its salt"));
+      return problem(add_scram_error("has a saltedpassword without its salt"));
     const auto salt = base64_in(values, "salt");
     if (!salt) return problem(salt.error());
     const auto salted = base64_in(values, "saltedpassword");
@@ -111,7 +111,7 @@ Answer<HashedPassword> hashed_in(const ScramMechanism& mechanism, const ScramVal
     if (!asked) return problem(std::move(asked).error());
     password = std::move(*asked);
   }
-  if (password.empty()) return problem(wrong_user("has an empty password"));
+  if (password.empty()) return problem(add_scram_error("has an empty password"));
   if (!values.contains("salt")) return hash_password(mechanism, password, *iterations);
   const auto salt = base64_in(values, "salt");
   if (!salt) return problem(salt.error());
@@ -123,15 +123,15 @@ Answer<controller::ScramChange> parse_user(std::string_view text, const Password
   const auto equals = text.find('=');
   const auto* const mechanism = scram_mechanism_named(without_blanks(text.substr(0, equals)));
   if (equals == std::string_view::npos || mechanism == nullptr)
-    return problem(wrong_user("begins neither with SCRAM-SHA-256= nor with SCRAM-SHA-512="));
+    return problem(add_scram_error("begins neither with SCRAM-SHA-256= nor with SCRAM-SHA-512="));
   auto inner = without_blanks(text.substr(equals + 1));
   if (!inner.starts_with('[') || !inner.ends_with(']'))
-    return problem(wrong_user("has no square brackets around the user"));
+    return problem(add_scram_error("has no square brackets around the user"));
   const auto values = values_in(inner.substr(1, inner.size() - 2));
   if (!values) return problem(values.error());
   const auto name = value_in(*values, "name");
-  if (name.empty()) return problem(wrong_user("names no user"));
-  if (name == "*") return problem(wrong_user("names '*', which stands for everybody in ACLs"));
+  if (name.empty()) return problem(add_scram_error("names no user"));
+  if (name == "*") return problem(add_scram_error("names '*', which stands for everybody in ACLs"));
   const auto hashed = hashed_in(*mechanism, *values, ask);
   if (!hashed) return problem(hashed.error());
   auto keys = scram_keys(mechanism->hash, hashed->salted_password);
@@ -152,8 +152,8 @@ Answer<std::vector<controller::ScramChange>> parse_add_scram(const std::vector<s
     const bool is_repeated = std::any_of(users.begin(), users.end(),
                                          [&](const auto& each) { return each.id == user->id; });
     if (is_repeated) {
-      return problem(
-          wrong_user(fmt::format("names user {} twice with the same mechanism", user->id.user)));
+      return problem(add_scram_error(
+          fmt::format("names user {} twice with the same mechanism", user->id.user)));
     }
     users.push_back(std::move(*user));
   }

@@ -9,13 +9,13 @@
 
 namespace millrace::cli {
 
-/// Asks for the password of a user that the command line does not tell.
+/// Supplies a user's password when the command line does not contain it.
 using PasswordSource = std::function<Answer<std::string>(const std::string& user)>;
 
-/// Users as kafka-storage takes them with --add-scram:
+/// Parses --add-scram values in the syntax of kafka-storage:
 /// `SCRAM-SHA-256=[name=admin,password=...,iterations=8192]`, or instead of the password the salt
-/// and the salted password in base64. Values may stand in double quotes, and then have commas.
-/// Problems name what is wrong, and never show the text, which has the password.
+/// and the salted password in base64. A value in double quotes may contain commas. Errors never
+/// quote the text, because it contains the password.
 Answer<std::vector<controller::ScramChange>> parse_add_scram(const std::vector<std::string>& texts,
                                                              const PasswordSource& ask);
 

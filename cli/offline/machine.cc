@@ -67,8 +67,7 @@ Answer<ChosenDirectory> chosen_directory(const Invocation& invocation, storage::
   const auto log_dir = invocation.text("--log-dir");
   if (config.has_value() == log_dir.has_value()) {
     return problem(usage_problem(
-        "--log-dir",
-        config ? "--config and --log-dir do not go together" : "it is not said which directory",
+        "--log-dir", config ? "--config and --log-dir do not go together" : "no directory is given",
         "give --log-dir DIR, or --config FILE of the node"));
   }
   if (log_dir) {
@@ -79,7 +78,7 @@ Answer<ChosenDirectory> chosen_directory(const Invocation& invocation, storage::
   }
   if (invocation.has("--node-id")) {
     return problem(usage_problem("--node-id", "--node-id does not go with --config",
-                                 "the configuration says it in node.id"));
+                                 "the configuration sets it in node.id"));
   }
   auto chosen = directory_of_config(files, *config);
   if (!chosen) return problem(local_problem(chosen.error(), *config));
@@ -90,7 +89,7 @@ std::vector<Option> directory_options() {
   return {
       {.names = "-c,--config",
        .value = "FILE",
-       .text = "the node's configuration, which says log.dirs and node.id",
+       .text = "the node's configuration, which sets log.dirs and node.id",
        .kind = ValueKind::kText},
       {.names = "--log-dir",
        .value = "DIR",

@@ -28,11 +28,11 @@ Shape dump_shape() {
                      {"timestamp", FieldType::kInteger,
                       "when, in ms since 1970 (UTC); null of a snapshot", true},
                      {"kind", FieldType::kString, "snapshot, leader_change, voters or records"},
-                     {"voters", FieldType::kObjects, "who votes from here on; empty in other kinds",
-                      false, voter_fields()},
+                     {"voters", FieldType::kObjects,
+                      "the voters from this entry on; empty in other kinds", false, voter_fields()},
                      {"records",
                       FieldType::kObjects,
-                      "what it says, empty in other kinds",
+                      "the metadata records; empty in other kinds",
                       false,
                       {{"type", FieldType::kString, "kind of record; its own fields follow"}}}},
           .columns = {{"OFFSET", "offset"},
@@ -129,7 +129,7 @@ Result<Json> item_of(const node::InspectedEntry& inspected) {
 
 Problem damage_problem(const node::QuorumDamage& damage) {
   return {ExitCode::kFailed, "CORRUPT", damage.file, damage.describe(),
-          "what is shown lies before it"};
+          "the output ends before the corruption"};
 }
 
 /// The snapshots, and then the entries up to the first that cannot be read.
@@ -196,7 +196,7 @@ Command metadata_dump_command() {
   auto options = directory_options();
   options.push_back({.names = "--from",
                      .value = "OFFSET",
-                     .text = "leave out what ends before",
+                     .text = "skip entries and snapshots that end before this offset",
                      .kind = ValueKind::kInteger,
                      .fallback = "0",
                      .max = std::numeric_limits<long long>::max()});
@@ -204,11 +204,11 @@ Command metadata_dump_command() {
       .path = "metadata dump",
       .summary = "Show the metadata log of a node's directory",
       .details =
-          "Reads the snapshots and the log of __cluster_metadata-0 of a node that does not "
-          "run, or of a copy, and changes nothing. Entries that are in the log need not be "
-          "committed. What is damaged is named with its place, what lies before it is "
-          "shown, and the exit code is 1. With -o json it prints one object a line; if "
-          "something is damaged, the last line is a document with `errors`.",
+          "Reads the snapshots and the log of __cluster_metadata-0 of a node that does not run, or "
+          "of a copy, and changes nothing. Entries that are in the log need not be committed. On "
+          "corruption it shows the entries before it, reports the position, and exits with 1. With "
+          "-o json it prints one object a line; on corruption, the last line is a document with "
+          "`errors`.",
       .options = std::move(options),
       .shape = dump_shape(),
       .examples = {{"millrace metadata dump --log-dir /data", "all of it"},

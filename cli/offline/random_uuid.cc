@@ -20,7 +20,7 @@ Command storage_random_uuid_command() {
   return {
       .path = "storage random-uuid",
       .summary = "Print a new id",
-      .details = "For --cluster-id, once a cluster, and for the directories of its first voters.",
+      .details = "For --cluster-id, once per cluster, and for the directories of its first voters.",
       .shape = {.fields = {{"uuid", FieldType::kString, "22 characters of URL-safe base64"}},
                 .columns = {{"UUID", "uuid"}},
                 .name = "uuid"},

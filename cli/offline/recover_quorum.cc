@@ -76,20 +76,19 @@ Outcome recover(Context& context) {
 Command storage_recover_quorum_command() {
   auto options = directory_options();
   options.push_back({.names = kConsent,
-                     .text = "say that you do; without it nothing is done",
+                     .text = "confirm the risk; without this flag nothing is changed",
                      .kind = ValueKind::kFlag});
   return {
       .path = "storage recover-quorum",
       .summary = "Make the last surviving disk a quorum of its own",
       .details =
           "For a cluster whose majority of voters lost their disks for ever, and for nothing else. "
-          "The node does not run. Its directory becomes the only voter, in a term far above all "
+          "The node must be stopped. Its directory becomes the only voter, in a term far above all "
           "that the lost voters can have used; everything in its metadata log is kept. A copy of "
           "the log is left beside it. Take the survivor whose log reaches furthest: millrace "
-          "storage "
-          "info shows the largest LAST_TERM, the term of its last entry, and among those the "
-          "largest LOG_END; TERM, the last election that it knows of, says nothing here. The "
-          "disks of all other nodes must be formatted anew with --no-initial-controllers: they "
+          "storage info shows the largest LAST_TERM, the term of its last entry, and among those "
+          "the largest LOG_END; TERM, the last election that it knows of, says nothing here. The "
+          "disks of all other nodes must be formatted again with --no-initial-controllers: they "
           "may hold what this one does not, and their voters still make a majority of the old "
           "quorum.",
       .options = std::move(options),
@@ -99,7 +98,7 @@ Command storage_recover_quorum_command() {
                            {"term", FieldType::kInteger, "of the entry that was written"},
                            {"offset", FieldType::kInteger,
                             "of that entry; all below were kept, committed or not"},
-                           {"voters_before", FieldType::kObjects, "who voted before", false,
+                           {"voters_before", FieldType::kObjects, "the previous voters", false,
                             voter_fields()},
                            {"backup", FieldType::kString,
                             "copy of the metadata log as it was before"}},

@@ -28,16 +28,16 @@ Result<std::unique_ptr<storage::LogDirectory>> open_stopped(storage::FileSystem&
   if (!directory->was_clean())
     return fail(
         ErrorCode::kInvalidArgument,
-        "the node of " + path + " did not stop in order; start it, and stop it with SIGTERM");
+        "the node of " + path + " did not shut down cleanly; start it, and stop it with SIGTERM");
   if (will_write) RETURN_IF_ERROR(storage::empty_journal(files, *directory));
   return directory;
 }
 
-/// The newest whole snapshot with all entries behind it.
+/// Returns the image of the newest intact snapshot with all later log entries applied.
 Result<controller::ImagePtr> recorded_image(storage::FileSystem& files, const std::string& path) {
   ASSIGN_OR_RETURN(const auto snapshots, node::inspect_snapshots(files, path));
   Result<controller::ImagePtr> image =
-      fail(ErrorCode::kCorrupt, "the metadata of " + path + " has no whole snapshot");
+      fail(ErrorCode::kCorrupt, "the metadata of " + path + " has no intact snapshot");
   for (const auto& each : snapshots) {
     if (each.content) image = each.content->image;
   }
@@ -81,7 +81,7 @@ Answer<std::size_t> recorded_replicas(storage::FileSystem& files,
   const auto image = recorded_image(files, partition.directory->path());
   if (!image) return problem(local_problem(image.error(), partition.directory->path()));
   const controller::Partition* const state = (*image)->partition(partition.found.id);
-  return state == nullptr ? 0 : controller::origin_of(*state).size();
+  return state == nullptr ? 0 : controller::original_replicas(*state).size();
 }
 
 }  // namespace millrace::cli

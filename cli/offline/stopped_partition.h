@@ -7,19 +7,21 @@
 
 namespace millrace::cli {
 
-/// One partition on the disk of a node that was stopped in order. The node cannot start while this
-/// lives.
+/// One partition on the disk of a node that was shut down cleanly. The node cannot start while this
+/// object exists.
 struct StoppedPartition {
   std::unique_ptr<storage::LogDirectory> directory;
   storage::FoundPartition found;
 };
 
-/// The partition that the arguments TOPIC PARTITION name, in the directory of chosen_directory().
-/// With `will_write` the directory is this release's from now on, and its journal is empty.
+/// Opens the partition that the arguments TOPIC PARTITION name, in the directory of
+/// chosen_directory(). With `will_write` it also raises the directory's version stamp to this
+/// release and empties the journal.
 Answer<StoppedPartition> open_stopped_partition(const Invocation& invocation,
                                                 storage::FileSystem& files, bool will_write);
 
-/// How many replicas the node's own metadata gives the partition, without those that a move adds.
+/// Returns the partition's replica count in the node's own metadata, without the replicas that a
+/// reassignment is adding.
 Answer<std::size_t> recorded_replicas(storage::FileSystem& files,
                                       const StoppedPartition& partition);
 

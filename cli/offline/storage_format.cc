@@ -34,7 +34,9 @@ Answer<void> check_mode(const Invocation& invocation) {
     modes += invocation.has(mode) ? 1 : 0;
   if (modes == 1) return {};
   return problem(usage_problem(
-      "--standalone", modes == 0 ? "it is not said who votes" : "who votes is said twice",
+      "--standalone",
+      modes == 0 ? "the initial voters are not specified"
+                 : "the initial voters are specified twice",
       "give one of --standalone, --initial-controllers LIST and --no-initial-controllers"));
 }
 
@@ -65,7 +67,7 @@ Answer<Plan> plan_of(const Invocation& invocation, storage::FileSystem& files) {
   const auto directory = chosen_directory(invocation, files);
   if (!directory) return problem(directory.error());
   if (!directory->node_id) {
-    return problem(usage_problem("--node-id", "it is not said which node the directory is for",
+    return problem(usage_problem("--node-id", "no node id is given for the directory",
                                  "give --node-id N, or set node.id in the configuration"));
   }
   Plan plan;
@@ -111,8 +113,7 @@ std::string other_voters(storage::FileSystem& files, const Plan& plan) {
 
 Problem formatted_already(const Plan& plan, const DirectoryIdentity& found,
                           const std::string& other) {
-  std::string hint =
-      "--ignore-formatted takes that for done; for another cluster use an empty directory";
+  std::string hint = "--ignore-formatted accepts that; for another cluster use an empty directory";
   if (!is_as_planned(plan, found)) {
     hint = fmt::format("it is not {}: use an empty directory, or correct the command line",
                        identity_text(plan.formation.identity));
@@ -184,7 +185,7 @@ Outcome format(Context& context) {
   if (formed) return outcome_of(*plan, plan->formation.identity, true);
   auto failed = Outcome::failed(local_problem(formed.error(), plan->path));
   if (formed.error().code == ErrorCode::kNotFound)
-    failed.errors.front().hint = "create the directory that it shall lie in first";
+    failed.errors.front().hint = "create its parent directory first";
   if (formed.error().code != ErrorCode::kAlreadyExists) return failed;
   const auto found = storage::LogDirectory::identity_of(*files, plan->path);
   if (!found || !*found) return failed;
@@ -238,12 +239,12 @@ std::vector<Field> format_fields() {
       {"result", FieldType::kString, "formatted, or was formatted (with --ignore-formatted)"},
       {"cluster_id", FieldType::kString, "cluster that it belongs to"},
       {"node_id", FieldType::kInteger, "node that it belongs to"},
-      {"directory_id", FieldType::kString, "its own id, for ever"},
+      {"directory_id", FieldType::kString, "its own id, which never changes"},
       {"voters", FieldType::kObjects, "the voters that were written", false, voter_fields()},
       {"controller_quorum_voters", FieldType::kString,
        "value for the configuration; null without --initial-controllers", true},
       {"controller_quorum_bootstrap_servers", FieldType::kString,
-       "the other way to say it; null without --initial-controllers", true},
+       "the alternative setting's value; null without --initial-controllers", true},
   };
 }
 
@@ -252,18 +253,18 @@ std::vector<Field> format_fields() {
 Command storage_format_command() {
   return {
       .path = "storage format",
-      .summary = "Make a directory the disk of a node",
+      .summary = "Format the log directory of a node",
       .details =
           "Forming a cluster is an explicit act: a node never makes itself a voter, or two that "
           "lost their disks could outvote the one that remembers. Run it once for each node, "
-          "before its first start. --initial-controllers says who decides: one, three or five "
+          "before its first start. --initial-controllers names the voters: one, three or five "
           "nodes, spread so that no availability zone holds a majority of them. Zones are not in "
           "the list, so nothing can check that here. HOST:PORT only says where to look for each; "
           "it is printed as a line for the configuration. All of it is written, or the directory "
           "is as if nothing had happened and can be formatted again. --add-scram is for the first "
           "administrator, who makes the others with millrace user create. One node that has it is "
           "enough; where several do, the first to start decides. A cluster that ever had users "
-          "takes none in this way.",
+          "ignores --add-scram.",
       .options = format_options(),
       .shape = {.fields = format_fields(),
                 .columns = {{"RESULT", "result"},

@@ -88,10 +88,9 @@ Outcome outcome_of(const std::string& path, const DirectoryIdentity& identity,
   outcome.table_footer = {"voters: " + voters_text(seen.voters),
                           "snapshots: " + snapshots_text(seen)};
   if (seen.log.unfinished_bytes > 0) {
-    outcome.table_footer.push_back(
-        fmt::format("the last {} bytes of the log were never acknowledged; the next start cuts "
-                    "them off",
-                    seen.log.unfinished_bytes));
+    outcome.table_footer.push_back(fmt::format(
+        "the last {} bytes of the log were never acknowledged; the next start truncates them",
+        seen.log.unfinished_bytes));
   }
   for (const auto& damage : seen.damage) {
     outcome.errors.push_back(
@@ -111,7 +110,7 @@ Outcome info(Context& context) {
   if (!*identity) {
     return Outcome::failed({ExitCode::kFailed, "NOT_FORMATTED", directory->path,
                             directory->path + " is not formatted",
-                            "millrace storage format makes it the disk of a node"});
+                            "millrace storage format formats it for a node"});
   }
   const auto seen = node::inspect_quorum(*files, directory->path);
   if (!seen) return Outcome::failed(local_problem(seen.error(), directory->path));
@@ -148,7 +147,7 @@ std::vector<Field> info_fields() {
         {"whole", FieldType::kBoolean, "whether it can be read"}}},
       {"damage",
        FieldType::kObjects,
-       "what is not as it should be",
+       "corruption that was found",
        false,
        {{"file", FieldType::kString, "file or directory"},
         {"position", FieldType::kInteger, "byte; null when it is not one place", true},
@@ -162,11 +161,11 @@ std::vector<Field> info_fields() {
 Command storage_info_command() {
   return {
       .path = "storage info",
-      .summary = "Show whose disk a directory is",
+      .summary = "Show the identity and quorum state of a log directory",
       .details =
-          "Reads and changes nothing: identity, voters, term and vote, the metadata log and "
-          "its snapshots. Exit code 1 when it is not formatted or something is damaged. Of "
-          "a node that runs it shows the moment at which it was read.",
+          "Changes nothing. Shows identity, voters, term and vote, the metadata log and its "
+          "snapshots. Exit code 1 when it is not formatted or something is corrupt. For a running "
+          "node it shows the state at the moment of reading.",
       .options = directory_options(),
       .shape = {.fields = info_fields(),
                 .columns = {{"NODE", "node_id"},
@@ -182,7 +181,7 @@ Command storage_info_command() {
                 .name = "directory_id"},
       .examples = {{"millrace storage info -c node.properties", "the node's directory"},
                    {"millrace storage info --log-dir /data -o json | jq '.items[0].voters'",
-                    "who votes"}},
+                    "the voters"}},
       .answer = info,
   };
 }

@@ -25,7 +25,7 @@ Answer<Surveys> survey(storage::FileSystem& files, const StoppedPartition& parti
   return std::move(*surveys);
 }
 
-Answer<Outcome> rebuild_sums(Context& context) {
+Answer<Outcome> rebuild_checksums(Context& context) {
   const auto files = storage::make_posix_file_system();
   const bool is_accepted = context.invocation().has("--accept-unproven");
   CLI_LET(partition, open_stopped_partition(context.invocation(), *files, is_accepted));
@@ -33,7 +33,7 @@ Answer<Outcome> rebuild_sums(Context& context) {
   Outcome outcome;
   for (const auto& each : surveys) {
     if (each.unproven == 0) continue;
-    const Status done = is_accepted ? storage::rebuild_sums(*files, each) : Status();
+    const Status done = is_accepted ? storage::rebuild_checksums(*files, each) : Status();
     if (!done) return problem(local_problem(done.error(), each.files.path(".sum")));
     outcome.items.push_back({{"file", each.files.path(".sum")},
                              {"first_offset", each.files.base_offset.value()},
@@ -43,7 +43,7 @@ Answer<Outcome> rebuild_sums(Context& context) {
   }
   outcome.notes.emplace_back(
       outcome.items.empty()
-          ? "every intact batch has its sum: nothing to rebuild"
+          ? "every intact batch has its checksum: nothing to rebuild"
           : "the records of these batches match their CRCs, and their offsets are in order; that "
             "does not prove that they belong to this topic, this partition and these offsets");
   if (std::ranges::any_of(surveys, [](const auto& each) { return !each.lost.empty(); }))
@@ -134,18 +134,19 @@ std::vector<Option> options_with(const char* consent, const char* text) {
 Command storage_rebuild_sums_command() {
   return {
       .path = "storage rebuild-sums",
-      .summary = "Make lost or damaged .sum files anew from the batches",
+      .summary = "Rebuild lost or corrupt checksum (.sum) files from the batches",
       .details =
-          "For a partition without another replica; a replica is copied again by itself. The node "
-          "was stopped in order. A sum binds a batch to its topic, partition and offset, which the "
-          "batch's own CRC does not cover: new sums take all three on trust. Without "
-          "--accept-unproven nothing is changed.",
+          "For a partition without another replica; a replicated one is repaired automatically. "
+          "The node must have been shut down cleanly. A checksum in the .sum file binds a batch to "
+          "its topic, partition and offset, which the batch's own CRC does not cover: new "
+          "checksums take all three on trust. Without --accept-unproven nothing is changed.",
       .argument = partition_argument(),
-      .options = options_with("--accept-unproven", "do it"),
-      .shape = {.fields = {{"file", FieldType::kString, "the sum file"},
+      .options = options_with("--accept-unproven", "rebuild the files"),
+      .shape = {.fields = {{"file", FieldType::kString, "the checksum file"},
                            {"first_offset", FieldType::kInteger, "of its segment"},
                            {"last_offset", FieldType::kInteger, "of its segment"},
-                           {"unproven_batches", FieldType::kInteger, "that had no matching sum"},
+                           {"unproven_batches", FieldType::kInteger,
+                            "batches that had no matching checksum"},
                            {"result", FieldType::kString, "rebuilt or would rebuild"}},
                 .columns = {{"FIRST_OFFSET", "first_offset"},
                             {"LAST_OFFSET", "last_offset"},
@@ -155,28 +156,28 @@ Command storage_rebuild_sums_command() {
                 .name = "file"},
       .examples = {{"millrace storage rebuild-sums orders 0 -c node.properties",
                     "what would be rebuilt"}},
-      .answer = or_failed<rebuild_sums>,
+      .answer = or_failed<rebuild_checksums>,
   };
 }
 
 Command storage_drop_damaged_command() {
-  auto options = options_with("--accept-loss", "do it");
+  auto options = options_with("--accept-loss", "drop the records");
   options.push_back({.names = kMarkerConsent,
                      .text = "also where the marker of a transaction may be lost",
                      .kind = ValueKind::kFlag});
   return {
       .path = "storage drop-damaged",
-      .summary = "Give up the unreadable records of a partition with one replica",
+      .summary = "Drop the unreadable records of a partition with one replica",
       .details =
-          "The node was stopped in order. Each damaged range becomes a batch without records, so "
-          "that consumers get past it and the partition can be moved. Takes free space for one "
-          "segment. Without --accept-loss it says which offsets would be lost, and changes "
+          "The node must have been shut down cleanly. Each corrupt range becomes a batch without "
+          "records, so that consumers get past it and the partition can be moved. Takes free space "
+          "for one segment. Without --accept-loss it says which offsets would be lost, and changes "
           "nothing.",
       .argument = partition_argument(),
       .options = std::move(options),
       .shape = {.fields = {{"file", FieldType::kString, "the segment"},
-                           {"position", FieldType::kInteger, "where the damaged bytes begin"},
-                           {"bytes", FieldType::kInteger, "how many they are"},
+                           {"position", FieldType::kInteger, "where the corrupt range begins"},
+                           {"bytes", FieldType::kInteger, "length of the corrupt range"},
                            {"first_offset", FieldType::kInteger, "that is lost; null when none is",
                             true},
                            {"last_offset", FieldType::kInteger, "that is lost; null when none is",

@@ -39,14 +39,15 @@ Json stray_json(const Stray& stray) {
 }
 
 Shape stray_shape() {
-  return {.fields = {{"name", FieldType::kString, "of the directory"},
-                     {"size", FieldType::kString, "bytes with a unit"},
-                     {"age", FieldType::kString, "since written_ms; null of an empty one", true},
-                     {"bytes", FieldType::kInteger, "of its files"},
-                     {"written_ms", FieldType::kInteger,
-                      "when a file in it was written last, in ms since 1970", true}},
-          .columns = {{"NAME", "name"}, {"SIZE", "size"}, {"AGE", "age"}, {"BYTES", "bytes", true}},
-          .name = "name"};
+  return {
+      .fields = {{"name", FieldType::kString, "of the directory"},
+                 {"size", FieldType::kString, "bytes with a unit"},
+                 {"age", FieldType::kString, "since written_ms; null for an empty directory", true},
+                 {"bytes", FieldType::kInteger, "of its files"},
+                 {"written_ms", FieldType::kInteger,
+                  "when a file in it was written last, in ms since 1970", true}},
+      .columns = {{"NAME", "name"}, {"SIZE", "size"}, {"AGE", "age"}, {"BYTES", "bytes", true}},
+      .name = "name"};
 }
 
 Problem problem_with(const fs::path& path, const std::error_code& error) {
@@ -66,7 +67,8 @@ Stray measure_stray(const fs::path& path, std::error_code& error) {
   return stray;
 }
 
-/// By name. A link is none: it may lead to a partition that is in use.
+/// Returns the stray directories, sorted by name. Skips symbolic links, which may point to a
+/// partition that is in use.
 Answer<Strays> strays_in(const std::string& path) {
   Strays strays;
   std::error_code error;
@@ -142,9 +144,9 @@ Command storage_strays_command() {
       .path = "storage strays",
       .summary = "Show directories of partitions that a node has set aside",
       .details =
-          "A start renames the directory of a partition that is not assigned to the node any more "
-          "to *.stray: the topic was deleted or the replica moved away while the node was down. "
-          "The node may run.",
+          "At startup the node renames the directory of a partition that is not assigned to the "
+          "node any more to *.stray: the topic was deleted or the replica moved away while the "
+          "node was down. The node may be running.",
       .options = directory_options(),
       .shape = stray_shape(),
       .examples = {{"millrace storage strays -c node.properties", "with size and age"}},
@@ -161,7 +163,7 @@ Command storage_remove_strays_command() {
   return {
       .path = "storage remove-strays",
       .summary = "Remove directories that a node has set aside",
-      .details = "Their records are gone for good. The node may run.",
+      .details = "Their records are gone for good. The node may be running.",
       .argument = {.name = "NAME", .text = "as millrace storage strays shows them", .max = -1},
       .options = std::move(options),
       .shape = stray_shape(),

@@ -15,7 +15,7 @@ namespace {
 using kafka::ListPartitionReassignmentsRequest;
 using kafka::ListPartitionReassignmentsResponse;
 
-/// Of a partition that moves, those that will stay.
+/// Returns the replicas that the partition will have after its reassignment, if there is one.
 std::vector<NodeId> final_replicas(const std::vector<NodeId>& replicas,
                                    const std::vector<MovingPartition>& moving,
                                    const std::string& topic, PartitionIndex index) {
@@ -43,7 +43,7 @@ bool ClusterPlacement::has_node(NodeId id) const {
   return std::any_of(hosts.begin(), hosts.end(), [&](const auto& host) { return host.id == id; });
 }
 
-Answer<std::vector<MovingPartition>> moves_under_way(Client& client) {
+Answer<std::vector<MovingPartition>> list_reassignments(Client& client) {
   const auto response = client.ask<ListPartitionReassignmentsResponse>([&](std::int16_t) {
     ListPartitionReassignmentsRequest request;
     request.timeout_ms = client.node_timeout_ms();
@@ -52,7 +52,7 @@ Answer<std::vector<MovingPartition>> moves_under_way(Client& client) {
   if (!response) return problem(response.error());
   if (response->error_code != kafka::KafkaError::kNone) {
     return problem(refused_by_node(response->error_code, response->error_message.value_or(""), "",
-                                   "cannot list the partitions that move"));
+                                   "cannot list the partition reassignments"));
   }
   std::vector<MovingPartition> moving;
   for (const auto& topic : response->topics) {
@@ -70,7 +70,7 @@ Answer<ClusterPlacement> read_placement(Client& client) {
   if (!brokers) return problem(brokers.error());
   for (const auto& node : brokers->nodes)
     placement.hosts.push_back({node.id, node.rack.value_or(""), !node.fenced.value_or(false)});
-  auto moving = moves_under_way(client);
+  auto moving = list_reassignments(client);
   if (!moving) return problem(moving.error());
   placement.moving = std::move(*moving);
   auto metadata = client.metadata_of_all();

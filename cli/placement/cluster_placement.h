@@ -9,7 +9,7 @@ namespace millrace::cli {
 
 using controller::PlacedPartition;
 
-/// A partition on its way to other replicas.
+/// A partition with a reassignment in progress.
 struct MovingPartition {
   std::string topic;
   PartitionIndex partition;
@@ -18,7 +18,7 @@ struct MovingPartition {
   std::vector<NodeId> removing;
 };
 
-/// Where everything lies, and where it is going.
+/// The cluster's nodes, the replicas of every partition, and the reassignments in progress.
 struct ClusterPlacement {
   std::vector<controller::ReplicaHost> hosts;
   std::vector<PlacedPartition> partitions;  // with the replicas that they will have
@@ -29,7 +29,7 @@ struct ClusterPlacement {
   [[nodiscard]] bool has_node(NodeId id) const;
 };
 
-Answer<std::vector<MovingPartition>> moves_under_way(Client& client);
+Answer<std::vector<MovingPartition>> list_reassignments(Client& client);
 Answer<ClusterPlacement> read_placement(Client& client);
 
 /// The nodes for which `goes_first` is true, then the others, each in their order.
@@ -44,7 +44,7 @@ std::vector<NodeId> with_first(const std::vector<NodeId>& nodes, Predicate goes_
   return ordered;
 }
 
-/// The problem that names a node nobody knows.
+/// The error for a node id that is not registered.
 Problem no_such_node(NodeId id);
 
 }  // namespace millrace::cli

@@ -13,9 +13,9 @@ bool is_among(const std::vector<NodeId>& nodes, NodeId id) {
   return std::find(nodes.begin(), nodes.end(), id) != nodes.end();
 }
 
-/// Nobody leads it, and every replica that could is on these nodes.
-bool is_only_there(const ClusterPlacement& placement, const PlacedPartition& partition,
-                   const std::vector<NodeId>& nodes) {
+/// Whether the partition has no leader and all its in-sync replicas are on `nodes`.
+bool is_unavailable_on(const ClusterPlacement& placement, const PlacedPartition& partition,
+                       const std::vector<NodeId>& nodes) {
   for (const auto& topic : placement.metadata.topics) {
     if (topic.name != partition.topic) continue;
     for (const auto& each : topic.partitions) {
@@ -42,18 +42,19 @@ std::string named(const std::vector<PlacedPartition>& partitions) {
 DrainPlan plan_drain(const ClusterPlacement& placement, const std::vector<NodeId>& nodes) {
   DrainPlan drain;
   auto hosts = placement.hosts;
-  for (auto& host : hosts) host.may_get = host.may_get && !is_among(nodes, host.id);
+  for (auto& host : hosts)
+    host.accepts_replicas = host.accepts_replicas && !is_among(nodes, host.id);
   auto partitions = placement.partitions;
   std::erase_if(partitions, [&](const auto& each) {
     const bool is_lost = std::any_of(each.replicas.begin(), each.replicas.end(),
                                      [&](NodeId id) { return is_among(nodes, id); }) &&
-                         is_only_there(placement, each, nodes);
-    if (is_lost) drain.only_there.push_back(each);
+                         is_unavailable_on(placement, each, nodes);
+    if (is_lost) drain.unavailable.push_back(each);
     return is_lost;
   });
   controller::ReplicaPlan plan(hosts, std::move(partitions));
   for (const auto id : nodes) {
-    for (auto& each : plan.empty(id)) {
+    for (auto& each : plan.drain(id)) {
       std::erase_if(drain.stuck, [&](const auto& other) {
         return other.topic == each.topic && other.partition == each.partition;
       });
@@ -73,20 +74,20 @@ DrainPlan plan_drain(const ClusterPlacement& placement, const std::vector<NodeId
 }
 
 Outcome drain(Context& context, Client& client, const std::vector<NodeId>& nodes,
-              const Carrying& how) {
+              const ReassignOptions& how) {
   const auto placement = read_placement(client);
   if (!placement) return Outcome::failed(placement.error());
   for (const auto id : nodes) {
     if (!placement->has_node(id)) return Outcome::failed(no_such_node(id));
   }
   const auto plan = plan_drain(*placement, nodes);
-  Carrying all = how;
+  ReassignOptions all = how;
   std::copy_if(placement->moving.begin(), placement->moving.end(), std::back_inserter(all.awaited),
                [&](const MovingPartition& moving) {
                  return std::any_of(moving.removing.begin(), moving.removing.end(),
                                     [&](NodeId id) { return is_among(nodes, id); });
                });
-  auto outcome = carry_out(context, client, *placement, plan.moves, all);
+  auto outcome = run_reassignments(context, client, *placement, plan.moves, all);
   if (!plan.stuck.empty()) {
     outcome.errors.push_back(
         {ExitCode::kFailed, "NO_OTHER_NODE", "",
@@ -95,16 +96,16 @@ Outcome drain(Context& context, Client& client, const std::vector<NodeId>& nodes
          "start more nodes, or ask for fewer replicas with millrace topic alter "
          "--replication-factor"});
   }
-  if (!plan.only_there.empty()) {
+  if (!plan.unavailable.empty()) {
     outcome.errors.push_back(
         {ExitCode::kFailed, "ONLY_COPY", "",
-         fmt::format("nobody else has {} partition{}: {}", plan.only_there.size(),
-                     plan.only_there.size() == 1 ? "" : "s", named(plan.only_there)),
+         fmt::format("no other node has {} partition{}: {}", plan.unavailable.size(),
+                     plan.unavailable.size() == 1 ? "" : "s", named(plan.unavailable)),
          "start the node; if its disk is lost, move them to another with millrace partition move, "
-         "and let that lead with millrace partition elect --unclean"});
+         "and elect that one with millrace partition elect --unclean"});
   }
   if (outcome.items.empty() && outcome.errors.empty())
-    outcome.notes.emplace_back("nothing is there that has to move");
+    outcome.notes.emplace_back("no replica has to move");
   return outcome;
 }
 

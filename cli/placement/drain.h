@@ -1,21 +1,23 @@
 #pragma once
 
-#include "cli/placement/carry_out.h"
+#include "cli/placement/run_reassignments.h"
 
 namespace millrace::cli {
 
-/// What has to move so that some nodes hold nothing.
+/// The reassignments that remove all replicas from some nodes.
 struct DrainPlan {
   std::vector<PlacedPartition> moves;
-  /// For which no other node is left: they stay, and others are to lead them where there are some.
+  /// Partitions for which no other node is available. Their replicas stay, but a replica on another
+  /// node, if there is one, becomes the preferred leader.
   std::vector<PlacedPartition> stuck;
-  /// That nobody else has: nothing can be copied while the nodes are down.
-  std::vector<PlacedPartition> only_there;
+  /// Partitions whose in-sync replicas are all on the drained nodes, and cannot be copied while
+  /// those nodes are down.
+  std::vector<PlacedPartition> unavailable;
 };
 DrainPlan plan_drain(const ClusterPlacement& placement, const std::vector<NodeId>& nodes);
 
-/// Moves what can be moved; problems name what cannot.
+/// Reassigns the partitions that can be moved, and reports the others as errors.
 Outcome drain(Context& context, Client& client, const std::vector<NodeId>& nodes,
-              const Carrying& how);
+              const ReassignOptions& how);
 
 }  // namespace millrace::cli

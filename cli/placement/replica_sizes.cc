@@ -21,7 +21,7 @@ Answer<kafka::DescribeLogDirsResponse> log_dirs_of(Client& client,
   CLI_LET(told, node->ask<kafka::DescribeLogDirsResponse>([&](std::int16_t) { return request; }));
   if (told.error_code == kafka::KafkaError::kNone) return std::move(told);
   return problem(refused_by_node(told.error_code, "", to_string(id),
-                                 "cannot look at the disks of node " + to_string(id)));
+                                 "cannot describe the log directories of node " + to_string(id)));
 }
 
 ReplicaSizes replica_sizes(Client& client, const kafka::MetadataResponse& metadata) {
@@ -39,8 +39,8 @@ ReplicaSizes replica_sizes(Client& client, const kafka::MetadataResponse& metada
   for (const NodeId id : nodes) {
     const auto told = log_dirs_of(client, metadata, id);
     if (!told) {
-      sizes.notes.push_back(
-          fmt::format("what node {} holds is not known: {}", to_string(id), told.error().message));
+      sizes.notes.push_back(fmt::format("the replica sizes of node {} are not known: {}",
+                                        to_string(id), told.error().message));
       continue;
     }
     for (const auto& directory : told->results) {

@@ -12,13 +12,13 @@
 
 namespace millrace::cli {
 
-/// Bytes of each replica on some nodes, as they tell themselves.
+/// The size in bytes of each replica on some nodes, from DescribeLogDirs.
 struct ReplicaSizes {
   std::map<std::tuple<NodeId, std::string, PartitionIndex>, std::int64_t> bytes;
-  std::map<NodeId, std::int64_t> usable;  // free bytes of each node that tells them
+  std::map<NodeId, std::int64_t> usable;  // free bytes of each node that reports them
   std::vector<std::string> notes;         // nodes that could not be asked
 
-  /// 0 where it is not known.
+  /// Returns 0 if the size is not known.
   [[nodiscard]] std::int64_t of(NodeId node, const std::string& topic,
                                 PartitionIndex partition) const;
 };
@@ -27,7 +27,7 @@ Answer<kafka::DescribeLogDirsResponse> log_dirs_of(Client& client,
                                                    const kafka::MetadataResponse& metadata,
                                                    NodeId id);
 
-/// Of all nodes that hold a replica of the topics in `metadata`.
+/// Asks every node that holds a replica of the topics in `metadata`.
 ReplicaSizes replica_sizes(Client& client, const kafka::MetadataResponse& metadata);
 ReplicaSizes replica_sizes(Client& client, const kafka::MetadataResponse& metadata,
                            const std::set<NodeId>& nodes);

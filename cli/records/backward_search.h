@@ -12,9 +12,10 @@ struct OffsetRange {
   std::int64_t end;
 };
 
-/// A window that is larger than the count of missing records holds so many offsets at most.
+/// A window that is larger than the count of missing records holds at most this many offsets.
 inline constexpr std::int64_t kWindowOffsetsMax = 1 << 20;
-/// A window after the first has at least so many offsets, so that a few markers cost one more read.
+/// A window after the first has at least this many offsets, so that a few markers cost one more
+/// read.
 inline constexpr std::int64_t kWindowOffsetsMin = 64;
 
 /// Finds the offset at which the last `count` records of a partition begin. The caller reads one

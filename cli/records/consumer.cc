@@ -147,8 +147,8 @@ Problem Consumer::read_problem(const rd_kafka_message_t& message) const {
   return {ExitCode::kFailed, "CORRUPT_MESSAGE", options_.topic,
           fmt::format("{} cannot be read at offset {}: what its leader has stored there is damaged",
                       where, message.offset),
-          fmt::format("the log of that node names the file; --partition {} --offset, with one "
-                      "further on, reads what lies behind",
+          fmt::format("the log of that node names the file; --partition {} --offset, with a later "
+                      "offset, reads the records after it",
                       message.partition)};
 }
 
@@ -178,7 +178,7 @@ Answer<void> Consumer::look_for_silent_partition() {
     if (asked_.insert(partition).second) continue;
     return problem({ExitCode::kTimedOut, "TIMED_OUT", options_.topic,
                     fmt::format("{}/{} cannot be read to its end at {}: its leader answers, but "
-                                "refuses readers there",
+                                "refuses fetches at that offset",
                                 options_.topic, partition, bounds->end),
                     "millrace cluster health and the log of that node say why"});
   }

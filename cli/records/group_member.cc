@@ -16,7 +16,7 @@ RdPartitions no_partitions() {
   return {rd_kafka_topic_partition_list_new(1), rd_kafka_topic_partition_list_destroy};
 }
 
-/// Is its own RdTrouble, since librdkafka gives one pointer to all callbacks.
+/// Derives from RdTrouble, since librdkafka gives one pointer to all callbacks.
 class GroupMember final : public RecordSource, public RdTrouble {
  public:
   GroupMember(const Globals& globals, MemberOptions options)
@@ -102,8 +102,8 @@ class GroupMember final : public RecordSource, public RdTrouble {
     bool is_commit_checked = false;
   };
 
-  /// librdkafka reports no end where the group's offset lies behind an open transaction. Asked once
-  /// for each partition that is silent after its first fetch.
+  /// librdkafka reports no end of a partition if the group's offset is past the start of an open
+  /// transaction. Checked once for each partition that is silent after its first fetch.
   void note_commits_behind_stable_end() {
     const int timeout_ms = static_cast<int>(timeout_.count());
     for (auto& [partition, position] : assigned_) {

@@ -118,7 +118,7 @@ void Producer::delivered(const rd_kafka_message_t& message) {
     const bool has_no_key = message.key == nullptr && message.key_len == 0;
     if (message.err == RD_KAFKA_RESP_ERR_INVALID_RECORD && has_no_key) {
       why.hint =
-          "the record has no key, and a compacted topic takes none without: give it one with "
+          "the record has no key, and a compacted topic requires one: give it one with "
           "--key or --key-delimiter";
     }
     fail(std::move(why));

@@ -47,7 +47,7 @@ rd_kafka_resp_err_t on_new(rd_kafka_t* handle, const rd_kafka_conf_t*, void* tro
 
 int on_certificate(rd_kafka_t*, const char*, std::int32_t, int* error, int, const char* der,
                    std::size_t der_bytes, char* why, std::size_t why_bytes, void*) {
-  const auto refusal = judge_as_java_does(*error, {der, der_bytes});
+  const auto refusal = verify_as_java_does(*error, {der, der_bytes});
   if (!refusal) return 1;
   *fmt::format_to_n(why, why_bytes - 1, "{}", *refusal).out = '\0';
   return 0;

@@ -81,14 +81,12 @@ Json record_json(const Record& record) {
 
 Answer<Record> record_from_json(std::string_view line) {
   if (is_too_deep(line))
-    return problem(
-        not_a_record(fmt::format("more than {} objects within each other", kJsonDepthMax)));
+    return problem(not_a_record(fmt::format("more than {} nested objects", kJsonDepthMax)));
   const Json json = Json::parse(line, nullptr, false);
   if (!json.is_object()) return problem(not_a_record("not a JSON object"));
   // A misspelled name must not delete the key from a compacted topic.
   if (!json.contains("value"))
-    return problem(
-        not_a_record("there is no \"value\"; null, which deletes the key, has to be said"));
+    return problem(not_a_record("there is no \"value\"; for a tombstone, write null explicitly"));
   Record record;
   auto key = get_bytes(json, "key", "key_encoding");
   if (!key) return problem(std::move(key).error());
@@ -99,7 +97,7 @@ Answer<Record> record_from_json(std::string_view line) {
   const auto timestamp = json.find("timestamp");
   if (timestamp != json.end() && !timestamp->is_null()) {
     if (!timestamp->is_number_integer())
-      return problem(not_a_record("the timestamp is no number of milliseconds since 1970"));
+      return problem(not_a_record("the timestamp is not a number of milliseconds since 1970"));
     record.timestamp = TimestampMs(timestamp->get<std::int64_t>());
   }
   record.key = std::move(*key);

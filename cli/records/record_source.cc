@@ -7,7 +7,7 @@
 namespace millrace::cli {
 namespace {
 
-// How long a node holds back the answer that says "no more".
+// How long a node delays an empty fetch response.
 constexpr const char* kQuickFetchWaitMs = "10";
 
 std::optional<std::string> bytes_or_null(const void* data, std::size_t size) {

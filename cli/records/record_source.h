@@ -18,7 +18,7 @@ class RecordSource {
   virtual ~RecordSource() = default;
 
   /// Fills `record`, waiting at most `wait_ms`. kAllAtEnd comes when the last partition reached its
-  /// end. Problems: what ends reading, such as an offset that is not there.
+  /// end. Problems: errors that end reading, such as an offset out of range.
   virtual Answer<Event> next(Record& record, int wait_ms) = 0;
   /// All records so far have been written to the output.
   virtual void on_written() {}
@@ -26,17 +26,17 @@ class RecordSource {
   virtual Answer<void> finish() { return {}; }
 };
 
-/// rd_configuration() for a consumer. `quick_end`: somebody waits for the ends of partitions.
+/// rd_configuration() for a consumer. `quick_end`: the caller waits for the ends of partitions.
 Answer<RdConfiguration> rd_reader_configuration(const Globals& globals, RdTrouble& trouble,
                                                 bool quick_end);
 void fill_record(const std::string& topic, const rd_kafka_message_t& message, Record& record);
-/// librdkafka goes on by itself after such an error.
+/// Whether librdkafka recovers from the error by itself.
 bool is_transient(rd_kafka_resp_err_t error);
-/// A problem when no node could be reached for `timeout`, or one has refused the login.
+/// A problem when no node could be reached for `timeout`, or authentication has failed.
 Answer<void> check_reachable(const RdTrouble& trouble, const std::string& topic,
                              std::chrono::milliseconds timeout);
 
-/// As the last fetch of the partition said; negative before the first.
+/// The high watermark in the partition's last fetch response; negative before the first one.
 std::int64_t rd_fetched_high_watermark(rd_kafka_t* handle, const std::string& topic,
                                        std::int32_t partition);
 

@@ -10,9 +10,9 @@ namespace millrace::cli {
 namespace {
 
 constexpr std::string_view kUtf8Mark = "\xef\xbb\xbf";
-/// As much as is looked at to tell what the text is saved in.
+/// The number of bytes that are read first to detect the encoding.
 constexpr std::size_t kLookBytes = 8;
-/// So much of the first line is looked at.
+/// At most this much of the first line is examined.
 constexpr std::size_t kFirstLineBytesMax = 1 << 20;
 
 /// Latin letters in UTF-16 are every second byte, with zeros between them. Requires: whole pairs.
@@ -26,8 +26,8 @@ bool has_zeros_between(std::string_view start) {
   return is_little || is_big;
 }
 
-/// Other letters of UTF-16 show at the end of their line alone, which has two bytes as they have.
-/// `peek` looks at the byte behind `start`, and waits for it.
+/// UTF-16 in other scripts is recognisable only by its two-byte line end. `peek` returns the byte
+/// after `start`, and blocks until it arrives.
 template <class Peek>
 bool ends_in_pair(std::string_view start, Peek peek) {
   const auto end = start.find('\n');
@@ -40,7 +40,8 @@ bool ends_in_pair(std::string_view start, Peek peek) {
 
 Answer<void> TextLines::check_encoding() {
   auto* const buffer = in_.rdbuf();
-  // Whoever types has the line sent. A line end that is half of a character is none.
+  // Do not wait for more input after a typed line. An LF among zero bytes may be half of a UTF-16
+  // character, and does not count.
   const auto is_typed_line = [&] {
     return start_.ends_with('\n') && start_.find('\0') == std::string::npos;
   };

@@ -16,18 +16,18 @@ class TextLines {
  public:
   explicit TextLines(std::istream& in) : in_(in) {}
 
-  /// The next line without its end. Problems: the text is UTF-16, of which bytes would be taken for
-  /// lines. Ask once, before next().
+  /// Call once, before next(). Problems: the text is UTF-16, which cannot be split at single bytes.
   Answer<void> check_encoding();
+  /// Reads the next line, without its line end.
   LineRead next(std::string& line);
 
  private:
   LineRead next_of_cr_text(std::string& line);
 
   std::istream& in_;
-  std::string start_;                   // what check_encoding() has looked at
-  std::optional<std::string> cr_text_;  // whole, where CR alone ends its lines
-  std::size_t read_ = 0;                // of it
+  std::string start_;                   // the bytes that check_encoding() has read
+  std::optional<std::string> cr_text_;  // the whole text, if CR alone ends its lines
+  std::size_t read_ = 0;                // bytes of cr_text_ that were consumed
   bool is_first_ = true;
 };
 

@@ -19,7 +19,7 @@ struct ListedOffset {
 
 /// Lines of topic, partition and offset, between commas, semicolons or tabs: what
 /// kafka-consumer-groups exports and reads, also as a spreadsheet saves it. A first line of
-/// headings is passed over. Problems name `path` and the line.
+/// headings is skipped. Problems name `path` and the line.
 Answer<std::vector<ListedOffset>> parse_offset_list(std::string_view text, const std::string& path);
 
 }  // namespace millrace::cli

@@ -146,13 +146,13 @@ Result<Authority> read_authority(const Identity& pem, bool needs_key) {
   ERR_clear_error();
   if (!fits) {
     return fail(ErrorCode::kCorrupt,
-                "ca.crt and ca.key are not an authority and its key; put them back from a backup, "
-                "or make a new authority with init-ca --force and issue every certificate anew");
+                "ca.crt and ca.key are not a CA certificate and its key; restore them from a "
+                "backup, or make a new CA with init-ca --force and reissue every certificate");
   }
   if (X509_cmp_current_time(X509_get0_notAfter(authority.certificate.get())) < 0) {
     return fail(ErrorCode::kInvalidArgument,
-                "the authority in ca.crt has expired; make a new one with init-ca --force and "
-                "issue every certificate anew");
+                "the CA in ca.crt has expired; make a new one with init-ca --force and reissue "
+                "every certificate");
   }
   return authority;
 }
@@ -204,7 +204,7 @@ Status replace_signature(X509* certificate, EVP_PKEY* public_key, const Signer& 
   ERR_clear_error();
   if (holds) return {};
   return fail(ErrorCode::kInvalidArgument,
-              "what --sign-with printed is no signature by the authority's key; it has to sign the "
+              "what --sign-with printed is not a signature by the CA's key; it has to sign the "
               "32 bytes on its standard input with ECDSA, without hashing them again, and print "
               "DER or its base64");
 }

@@ -39,9 +39,10 @@ tl::unexpected<Error> failed(const char* what, const std::string& path) {
   const int error = errno;
   const auto code = code_of(error);
   const char* advice = "";
-  if (code == ErrorCode::kPermission) advice = "; run it as a user who may, or elsewhere";
+  if (code == ErrorCode::kPermission)
+    advice = "; run the command as a user with permission, or use another directory";
   if (code == ErrorCode::kNotFound && std::string_view(what) != "read")
-    advice = "; create the directory that it shall lie in first";
+    advice = "; create its parent directory first";
   return fail(code, fmt::format("cannot {} {}: {}{}", what, path, std::strerror(error), advice));
 }
 

@@ -15,8 +15,8 @@ void ServingTimes::run(const MetadataImage& image, MonotonicTime now) {
 }
 
 std::optional<ServingTimes::Steady> ServingTimes::take_steady(MonotonicTime now) {
-  if (last_look_ && now - *last_look_ < kPreferredElectionInterval) return std::nullopt;
-  last_look_ = now;
+  if (last_check_ && now - *last_check_ < kPreferredElectionInterval) return std::nullopt;
+  last_check_ = now;
   Steady steady;
   for (auto& [id, serving] : serving_) {
     if (now - serving.since < kSteadyAfter) continue;

@@ -9,14 +9,14 @@
 
 namespace millrace::controller {
 
-/// A broker leads what it prefers to lead again when it has served for so long: one that comes and
-/// goes would take its partitions along each time.
+/// A broker gets its preferred leaderships back once it has been unfenced for this long. Otherwise
+/// a flapping broker would move its partitions' leaders each time.
 inline constexpr Duration kSteadyAfter = std::chrono::seconds(10);
-/// Between two looks for leaderships that go back.
+/// The time between two checks for preferred leader elections.
 inline constexpr Duration kPreferredElectionInterval = std::chrono::seconds(5);
 
-/// Since when each broker serves, as the active controller has seen it. A value without a clock, in
-/// no log: for a new active controller all begin anew.
+/// Tracks since when each broker has been unfenced, as seen by the active controller. Has no clock
+/// and is not persisted: a new active controller starts all times from zero.
 ///
 /// Owner: the controller, on the metadata loop.
 class ServingTimes {
@@ -24,12 +24,12 @@ class ServingTimes {
   /// To be called with every tick.
   void run(const MetadataImage& image, MonotonicTime now);
 
-  /// Brokers that have served for so long that they may get something.
+  /// The brokers that have been unfenced for kSteadyAfter, and may get leaderships and replicas.
   struct Steady {
     std::set<NodeId> brokers;
-    bool has_new = false;  // one of them was not there at the last look
+    bool has_new = false;  // one of them was not steady at the last check
   };
-  /// Nothing while the last look is too recent.
+  /// Returns nothing if the last check was less than kPreferredElectionInterval ago.
   std::optional<Steady> take_steady(MonotonicTime now);
 
  private:
@@ -40,7 +40,7 @@ class ServingTimes {
   };
 
   std::map<NodeId, Serving> serving_;
-  std::optional<MonotonicTime> last_look_;
+  std::optional<MonotonicTime> last_check_;
 };
 
 }  // namespace millrace::controller

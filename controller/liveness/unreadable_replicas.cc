@@ -11,7 +11,7 @@ bool UnreadableReplicas::contains(const TopicPartitionId& id, NodeId node) const
   return found != partitions_.end() && found->second.nodes.contains(node);
 }
 
-bool UnreadableReplicas::take_turn(const TopicPartitionId& id, MonotonicTime now) {
+bool UnreadableReplicas::try_rotate_leader(const TopicPartitionId& id, MonotonicTime now) {
   Unreadable& known = partitions_[id];
   if (now < known.next_turn) return false;
   known.next_turn = now + known.turn;
@@ -24,7 +24,7 @@ void UnreadableReplicas::forget(NodeId node) {
   std::erase_if(partitions_, [](const auto& each) { return each.second.nodes.empty(); });
 }
 
-void UnreadableReplicas::forget_outside(const MetadataImage& image) {
+void UnreadableReplicas::forget_outside_isr(const MetadataImage& image) {
   for (auto& [id, known] : partitions_) {
     const auto* state = image.partition(id);
     std::erase_if(known.nodes, [&](NodeId node) {

@@ -8,26 +8,27 @@
 
 namespace millrace::controller {
 
-/// How long a partition stays with a leader that cannot read some of its records, when all others
-/// that could lead have such records too; twice as long each time.
+/// How long a partition keeps a leader that cannot read some of its records, when all other
+/// candidates have unreadable records too. The time doubles with each change of leader.
 inline constexpr Duration kUnreadableTurnMin = std::chrono::seconds(10);
 inline constexpr Duration kUnreadableTurnMax = std::chrono::seconds(160);
 
-/// Replicas that told of records which they cannot read, and that the ISR still needs: others lead
-/// where they can. In no log: a new active controller hears of them when one of them leads again.
+/// The replicas that have reported unreadable records but are still needed in the ISR. Other
+/// replicas are preferred as leaders. Not persisted: a new active controller learns of such a
+/// replica when that replica leads again.
 ///
 /// Owner: the controller, on the metadata loop.
 class UnreadableReplicas {
  public:
   void note(const TopicPartitionId& id, NodeId node) { partitions_[id].nodes.insert(node); }
   [[nodiscard]] bool contains(const TopicPartitionId& id, NodeId node) const;
-  /// Whether another of them may lead now: it may be able to read what this one cannot. Counts as
-  /// done.
-  bool take_turn(const TopicPartitionId& id, MonotonicTime now);
-  /// A new process of the broker may find them readable.
+  /// Returns whether leadership may move to another of these replicas now, which may be able to
+  /// read what the current leader cannot. Returning true starts the next waiting period.
+  bool try_rotate_leader(const TopicPartitionId& id, MonotonicTime now);
+  /// Forgets the broker's replicas: after a restart it may be able to read the records.
   void forget(NodeId node);
-  /// Who has left the ISR copies the records again.
-  void forget_outside(const MetadataImage& image);
+  /// Forgets the replicas that have left the ISR: they copy the records again.
+  void forget_outside_isr(const MetadataImage& image);
 
  private:
   struct Unreadable {

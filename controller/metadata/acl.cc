@@ -72,7 +72,7 @@ std::string describe(const Acl& acl) {
 Status check_acl(const Acl& acl) {
   if (std::max({acl.name.size(), acl.principal.size(), acl.host.size()}) > kAclTextBytesMax) {
     return fail(ErrorCode::kInvalidRequest,
-                fmt::format("a text of the ACL has more than {} bytes; a prefixed ACL covers a "
+                fmt::format("a field of the ACL has more than {} bytes; a prefixed ACL covers a "
                             "resource with a longer name",
                             kAclTextBytesMax));
   }

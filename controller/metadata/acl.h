@@ -23,8 +23,8 @@ enum class ResourceType : std::int8_t {
   kUser = 7,
 };
 enum class PatternType : std::int8_t {
-  kLiteral = 3,   // the resource of this name; "*" stands for all of the type
-  kPrefixed = 4,  // those whose names begin so; "*" is a character like any other
+  kLiteral = 3,   // the resource with this name; "*" matches all of the type
+  kPrefixed = 4,  // resources with this prefix; "*" is an ordinary character
 };
 enum class Operation : std::int8_t {
   kAll = 2,
@@ -46,15 +46,15 @@ enum class Permission : std::int8_t { kDeny = 2, kAllow = 3 };
 
 /// The name of the only resource of type kCluster.
 inline constexpr std::string_view kClusterResource = "kafka-cluster";
-/// Of a literal pattern or a host: any.
+/// The wildcard, as the name in a literal pattern or as a host.
 inline constexpr std::string_view kAnyName = "*";
 inline constexpr std::string_view kAnyPrincipal = "User:*";
 
-/// One rule: who may or may not do what, from where, on which resources.
+/// Allows or denies a principal one operation, from a host, on the resources that match a pattern.
 struct Acl {
   ResourceType resource = ResourceType::kTopic;
   PatternType pattern = PatternType::kLiteral;
-  std::string name;       // of the resource, or how it begins
+  std::string name;       // the resource's name or prefix
   std::string principal;  // TYPE:NAME
   std::string host;       // an address, or "*"
   Operation operation = Operation::kAll;
@@ -63,7 +63,7 @@ struct Acl {
   friend auto operator<=>(const Acl&, const Acl&) = default;
 };
 
-/// As Kafka's tools write them: Topic, DescribeConfigs.
+/// Returns the names that Kafka's tools use, such as Topic and DescribeConfigs.
 std::string_view name_of(ResourceType type);
 std::string_view name_of(Operation operation);
 /// `Allow User:alice Read on Topic 'orders' from *`.
@@ -74,20 +74,20 @@ using Acls = SharedSet<Acl>;
 /// From this millrace.version on, the host of an ACL can be a network.
 inline constexpr std::int16_t kAclNetworksVersion = 4;
 
-/// Rules that a cluster may have.
+/// The most ACLs that a cluster may have.
 inline constexpr std::size_t kAclsMax = 50'000;
 
-/// Of a resource's name, a principal or a host. Longer names are covered by a prefix.
+/// The longest resource name, principal or host. A prefixed ACL covers longer resource names.
 inline constexpr std::size_t kAclTextBytesMax = 1'000;
 
-/// Errors: kInvalidRequest, one sentence. Nothing in the metadata breaks this.
+/// Validates an ACL; every ACL in the metadata passes. Errors: kInvalidRequest, with one sentence.
 Status check_acl(const Acl& acl);
 
-/// Which rules to tell or to delete. What is not set fits all.
+/// Selects the ACLs to describe or to delete. A field that is not set matches every ACL.
 struct AclFilter {
   enum class Pattern : std::int8_t {
-    kAny = 1,    // a rule with this very name, literal or prefixed
-    kMatch = 2,  // every rule that applies to a resource of this name
+    kAny = 1,    // an ACL with exactly this name, literal or prefixed
+    kMatch = 2,  // every ACL that applies to a resource with this name
     kLiteral = 3,
     kPrefixed = 4,
   };
@@ -102,7 +102,7 @@ struct AclFilter {
   friend bool operator==(const AclFilter&, const AclFilter&) = default;
 };
 
-/// Whether a rule's pattern is for the resource of this name; its type is not looked at.
+/// Whether the ACL's pattern matches this resource name. The resource type is not compared.
 bool applies_to(const Acl& acl, std::string_view name);
 bool fits(const AclFilter& filter, const Acl& acl);
 

@@ -9,7 +9,7 @@
 namespace millrace::controller {
 namespace {
 
-/// Who may do the one may do the other, where that is allowed. A denial says only what it says.
+/// Whether allowing `granted` also allows `asked`. Denying an operation implies no other denial.
 bool implies(Operation granted, Operation asked) {
   using enum Operation;
   if (asked == kDescribe)
@@ -57,18 +57,19 @@ std::string describe(const AclDecision& decision) {
       return "it is a super user";
     case DecidedBy::kAcl:
       return fmt::format("the ACL says: {}", describe(*decision.acl));
-    case DecidedBy::kNoFittingAcl:
+    case DecidedBy::kNoMatchingAcl:
       return "no ACL allows it";
     case DecidedBy::kNoAcls:
-      return fmt::format("no ACL is for this resource, and allow.everyone.if.no.acl.found is {}",
-                         decision.is_allowed);
+      return fmt::format(
+          "no ACL applies to this resource, and allow.everyone.if.no.acl.found is {}",
+          decision.is_allowed);
     case DecidedBy::kReservedName:
       return "no user can be called '*', which stands for everybody";
   }
   return "";
 }
 
-/// Who asks; made once for each question.
+/// The client to authorize; built once for each decision.
 struct AclRules::Client {
   std::string_view principal;
   std::string_view host;
@@ -142,7 +143,7 @@ void AclRules::add_prefixes(const OfType& rules, std::string_view name, Candidat
   }
 }
 
-/// All rules for the resource of this name, for whomever they are.
+/// Returns all ACLs that apply to the resource with this name, for any principal.
 AclRules::Candidates AclRules::for_resource(const OfType& rules, std::string_view name) {
   Candidates found;
   const auto add_literal = [&](std::string_view literal) {
@@ -155,7 +156,7 @@ AclRules::Candidates AclRules::for_resource(const OfType& rules, std::string_vie
   return found;
 }
 
-/// All rules for every resource that has this pattern.
+/// Returns the ACLs that apply to every resource that `pattern` matches.
 AclRules::Candidates AclRules::covering(const OfType& rules, const Acl& pattern) {
   Candidates found;
   if (!is_for_all(pattern)) {
@@ -200,14 +201,14 @@ AclDecision AclRules::decide(std::string_view principal, std::string_view host, 
     return {false, DecidedBy::kAcl, acl};
   if (const Acl* const acl = find(candidates, asking, operation, Permission::kAllow))
     return {true, DecidedBy::kAcl, acl};
-  return {false, DecidedBy::kNoFittingAcl};
+  return {false, DecidedBy::kNoMatchingAcl};
 }
 
 AclDecision AclRules::decide_any(std::string_view principal, std::string_view host,
                                  Operation operation, ResourceType type) const {
   if (const auto decided = decide_by_principal(principal)) return *decided;
   const OfType& rules = of_type(type);
-  // Without ACLs for all resources there are always names that no ACL is for.
+  // Without a wildcard ACL there are always resource names to which no ACL applies.
   if (!rules.literal.contains(kAnyName) &&
       (policy_.allow_without_acls || rules.by_principal.empty()))
     return {policy_.allow_without_acls, DecidedBy::kNoAcls};

@@ -15,44 +15,44 @@
 #include "base/result.h"
 #include "controller/metadata/acl.h"
 
-/// The decision who may do what, as Kafka's StandardAuthorizer takes it. docs/operations/
-/// access-control.md has the rules for operators.
+/// Authorization decisions, made as Kafka's StandardAuthorizer makes them.
+/// docs/operations/access-control.md explains them for operators.
 namespace millrace::controller {
 
 /// Principals that may do everything.
 using SuperUsers = std::set<std::string, std::less<>>;
 
-/// Of `super.users`: TYPE:NAME, separated by ';', since names of certificates have commas. Errors:
-/// kInvalidConfig.
+/// Parses `super.users`: TYPE:NAME entries, separated by ';' because the names in certificates
+/// contain commas. Errors: kInvalidConfig.
 Result<SuperUsers> parse_super_users(std::string_view text);
 
 /// What the settings of a node say about access, beside the cluster's ACLs.
 struct AccessPolicy {
   SuperUsers super_users;
-  /// allow.everyone.if.no.acl.found: resources without any ACL are free for all.
+  /// allow.everyone.if.no.acl.found: every principal may use a resource that has no ACL.
   bool allow_without_acls = false;
 };
 
 enum class DecidedBy : std::uint8_t {
   kSuperUser,
-  kAcl,           // the one that the decision names
-  kNoFittingAcl,  // there are ACLs for the resource, but none of them says this: denied
-  kNoAcls,        // none for the resource: the policy decides
-  kReservedName,  // a user called '*' would be taken for everybody: denied
+  kAcl,            // the ACL in AclDecision::acl
+  kNoMatchingAcl,  // the resource has ACLs, but none matches the request: denied
+  kNoAcls,         // the resource has no ACLs: the AccessPolicy decides
+  kReservedName,   // a user named '*' would be mistaken for the wildcard: denied
 };
 
 struct AclDecision {
   bool is_allowed = false;
-  DecidedBy by = DecidedBy::kNoFittingAcl;
+  DecidedBy by = DecidedBy::kNoMatchingAcl;
   const Acl* acl = nullptr;  // with kAcl; lives as long as the AclRules
 
   friend bool operator==(const AclDecision&, const AclDecision&) = default;
 };
-/// Why, in a few words: `no ACL allows it`.
+/// Returns the reason for the decision in a few words, such as `no ACL allows it`.
 std::string describe(const AclDecision& decision);
 
-/// Answers questions about access by one list of ACLs. One thread at a time. A question costs a few
-/// look-ups: the name, '*', and one prefix of the name for each length that a prefixed ACL has.
+/// Authorizes requests against one set of ACLs. Used by one thread at a time. A decision costs a
+/// few look-ups: the name, '*', and one prefix of the name for each length that a prefixed ACL has.
 class AclRules {
  public:
   /// Requires: every ACL passes check_acl().
@@ -60,20 +60,21 @@ class AclRules {
   AclRules(const AclRules&) = delete;
   AclRules& operator=(const AclRules&) = delete;
 
-  /// Takes a time that follows the number of ACLs that have changed. Earlier decisions are invalid
-  /// afterwards.
+  /// Takes time in proportion to the number of ACLs that have changed. Invalidates earlier
+  /// decisions.
   void update(std::shared_ptr<const Acls> acls);
   /// Until this is set, an ACL whose host is a network matches no client; see kAclNetworksVersion.
   void set_matches_networks(bool matches) { matches_networks_ = matches; }
 
-  /// `principal` is TYPE:NAME, `host` an address. Where several ACLs decide alike, it names that of
-  /// the very resource before those with longer, then shorter prefixes, and '*' last.
+  /// `principal` is TYPE:NAME, `host` an address. If several ACLs give the same result, the
+  /// decision names the most specific one: the exact name, then longer before shorter prefixes,
+  /// then '*'.
   [[nodiscard]] AclDecision decide(std::string_view principal, std::string_view host,
                                    Operation operation, ResourceType type,
                                    std::string_view name) const;
 
-  /// Whether there can be a resource of this type with which it is allowed, as idempotent producers
-  /// need it for Write. Asked of the ACLs: whether such a resource exists does not matter.
+  /// Decides whether the operation is allowed on any resource of this type, as idempotent producers
+  /// need for Write. Only the ACLs count: such a resource does not have to exist.
   [[nodiscard]] AclDecision decide_any(std::string_view principal, std::string_view host,
                                        Operation operation, ResourceType type) const;
 
@@ -117,7 +118,7 @@ class AclRules {
   AccessPolicy policy_;
   std::map<ResourceType, OfType> by_type_;
   bool matches_networks_ = false;
-  std::size_t acls_with_host_ = 0;  // without any, no address has to be parsed
+  std::size_t acls_with_host_ = 0;  // while 0, client addresses need not be parsed
 };
 
 }  // namespace millrace::controller

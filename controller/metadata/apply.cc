@@ -48,7 +48,7 @@ class ImageBuilder {
   /// When it happened: at this entry, or as the snapshot remembers it.
   Result<Offset> moment(const std::optional<Offset>& since) {
     if (since.has_value() != in_snapshot_ || (since && *since >= image_->end_offset_)) {
-      return fail(misfit("of an offset that cannot be").error());
+      return fail(misfit("its offset is invalid").error());
     }
     return since.value_or(image_->end_offset_);
   }
@@ -207,7 +207,7 @@ class ImageBuilder {
   }
 
   Status apply_one(const ProducerIdsRecord& record) {
-    if (record.next < image_->next_producer_id_) return misfit("producer ids run backwards");
+    if (record.next < image_->next_producer_id_) return misfit("the next producer id decreases");
     replace(hash_of_producer_ids(image_->next_producer_id_), hash_of_producer_ids(record.next));
     image_->next_producer_id_ = record.next;
     return {};
@@ -217,7 +217,7 @@ class ImageBuilder {
     const auto old = image_->features_.find(record.name);
     const bool had = old != image_->features_.end();
     const bool may_fall = !had || record.name == kTransactionFeature;
-    if (record.level < (may_fall ? 1 : old->second)) return misfit(record.name + " runs backwards");
+    if (record.level < (may_fall ? 1 : old->second)) return misfit(record.name + " decreases");
     replace(had ? hash_of_feature(record.name, old->second) : 0,
             hash_of_feature(record.name, record.level));
     image_->features_.insert_or_assign(record.name, record.level);
@@ -242,7 +242,7 @@ class ImageBuilder {
   Status apply_one(const AclRecord& record) {
     auto& acls = own(image_->acls_);
     const bool is_changed = record.is_removed ? acls.erase(record.acl) : acls.insert(record.acl);
-    if (!is_changed) return misfit("an ACL that is there already, or not there to be removed");
+    if (!is_changed) return misfit("an added ACL exists already, or a removed ACL does not");
     if (record.is_removed) {
       replace(hash_of(record.acl), 0);
     } else {
@@ -259,7 +259,7 @@ class ImageBuilder {
       replace(hash_of(old->first, old->second), 0);
       credentials.erase(record.id);
     } else if (!record.credential) {
-      return misfit("a SCRAM credential that is not there to be removed");
+      return misfit("a removed SCRAM credential does not exist");
     }
     if (!record.credential) return {};
     replace(0, hash_of(record.id, *record.credential));

@@ -157,7 +157,7 @@ std::uint32_t version_of(const MetadataRecord& record) {
   const auto* partition = std::get_if<PartitionRecord>(&record);
   if (partition == nullptr) return 1;
   const auto& state = partition->state;
-  return state.elr.empty() && state.min_isr == 1 && !is_moving(state) ? 1 : 2;
+  return state.elr.empty() && state.min_isr == 1 && !is_reassigning(state) ? 1 : 2;
 }
 
 void fill(const MetadataTransaction& from, pb::Entry& to) {
@@ -302,8 +302,8 @@ Result<MetadataRecord> read(const pb::Partition& from) {
   record.state.adding = static_cast<std::uint16_t>(from.adding());
   record.state.removing = static_cast<std::uint16_t>(from.removing());
   if (record.state.adding != from.adding() || record.state.removing != from.removing() ||
-      !has_valid_move(record.state)) {
-    return corrupt("a move of replicas that are not there");
+      !has_valid_reassignment(record.state)) {
+    return corrupt("a reassignment with invalid replicas");
   }
   ASSIGN_OR_RETURN(record.since, since_of(from));
   return MetadataRecord(std::move(record));
@@ -388,7 +388,7 @@ Result<VersionRange> versions_of(const pb::Broker& from) {
   if (from.has_version_max()) {
     ASSIGN_OR_RETURN(range.max, level_of(from.version_max()));
   }
-  if (range.min > range.max) return corrupt("a range of versions without any");
+  if (range.min > range.max) return corrupt("an empty range of versions");
   return range;
 }
 
@@ -463,7 +463,7 @@ Result<MetadataRecord> read(const pb::ScramCredential& from) {
       from.salt().empty() && from.stored_key().empty() && from.server_key().empty();
   if (from.iterations() > static_cast<std::uint32_t>(kScramIterationsMax) ||
       is_empty != (from.iterations() == 0)) {
-    return corrupt("a SCRAM credential that is not whole");
+    return corrupt("an incomplete SCRAM credential");
   }
   if (from.iterations() == 0) return MetadataRecord(std::move(record));
   record.credential = ScramCredential{from.salt(), from.stored_key(), from.server_key(),
@@ -518,10 +518,11 @@ Result<MetadataTransaction> read(const pb::Entry& from, std::uint32_t level = kM
   records.reserve(static_cast<std::size_t>(from.records_size()));
   for (const auto& each : from.records()) {
     if (const auto kind = unknown_field(each)) {
-      return fail(ErrorCode::kUnsupportedVersion,
-                  fmt::format("the metadata holds {} (kind {}), which do not work in this program; "
-                              "start the program that wrote it, or a newer one",
-                              reserved_kind(*kind), *kind));
+      return fail(
+          ErrorCode::kUnsupportedVersion,
+          fmt::format("the metadata holds {} (kind {}), which this program does not support; "
+                      "start the program that wrote it, or a newer one",
+                      reserved_kind(*kind), *kind));
     }
     ASSIGN_OR_RETURN(auto record, read_kind(each));
     records.push_back(std::move(record));

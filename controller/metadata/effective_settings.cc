@@ -5,7 +5,7 @@ namespace millrace::controller {
 Settings effective_settings(const Settings& node, const MetadataImage& image, NodeId self) {
   auto settings = node;
   for (const auto& [name, value] : image.cluster_configs()) {
-    // One that an older version stored and this one does not take keeps the node's value.
+    // If this release rejects a value that an older one stored, the node's own value stays.
     (void)settings.set(name, value, SettingSource::kDynamicCluster);
   }
   const auto own = image.broker_configs().find(self);

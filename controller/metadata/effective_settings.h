@@ -5,8 +5,8 @@
 
 namespace millrace::controller {
 
-/// The node's settings under those altered for the whole cluster, and all of them under those
-/// altered for the broker `self` alone.
+/// Returns the node's settings, overridden by the dynamic settings of the cluster, and those by the
+/// dynamic settings of the broker `self`.
 Settings effective_settings(const Settings& node, const MetadataImage& image,
                             NodeId self = kNoNode);
 

@@ -18,7 +18,8 @@ inline constexpr std::string_view kGroupAssignmentInterval = "consumer.assignmen
 inline constexpr std::array kGroupSettings{kGroupAssignmentInterval, kGroupHeartbeatInterval,
                                            kGroupSessionTimeout};
 
-/// Groups that have settings of their own, and the id of such a group. Every node keeps them all.
+/// Limits on the number of groups with their own settings and on the length of their ids, because
+/// every node keeps them all.
 inline constexpr std::size_t kGroupsWithSettingsMax = 10'000;
 inline constexpr std::size_t kIdOfGroupWithSettingsBytesMax = 1'000;
 

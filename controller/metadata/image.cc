@@ -34,9 +34,9 @@ std::string describe_topic(const Topic& topic) {
     if (!partition.elr.empty()) text += " elr";
     for (const auto id : partition.elr) text += fmt::format(" {}", id.value());
     if (partition.min_isr != 1) text += fmt::format(" min isr {}", partition.min_isr);
-    if (is_moving(partition)) text += " moves to";
-    if (is_moving(partition))
-      for (const auto id : target_of(partition)) text += fmt::format(" {}", id.value());
+    if (is_reassigning(partition)) text += " moves to";
+    if (is_reassigning(partition))
+      for (const auto id : target_replicas(partition)) text += fmt::format(" {}", id.value());
     text += "\n";
   }
   return text;

@@ -11,7 +11,8 @@ SmallList<NodeId, 4> elr_after(const Partition& partition, const SmallList<NodeI
 
 /// Makes `partition` what `now` says of it: another partition epoch, and another leader epoch when
 /// it is led by another from now on (or by nobody); the ELR follows from the ISR. These epochs grow
-/// nowhere else, but that relieve() (controller/ops/fencing.h) ends one whose leader stays.
+/// nowhere else, except that evict_corrupt_replica() (controller/ops/fencing.h) ends a leader
+/// epoch whose leader stays.
 /// Requires: has_next_epochs().
 void lead(Partition& partition, const Leadership& now);
 

@@ -6,16 +6,16 @@
 namespace millrace::controller {
 namespace {
 
-std::uint32_t all_places(const Partition& partition) {
-  return (std::uint32_t{1} << std::min(partition.replicas.size(), kMovingReplicasMax)) - 1;
+std::uint32_t all_replicas_mask(const Partition& partition) {
+  return (std::uint32_t{1} << std::min(partition.replicas.size(), kReassignmentReplicasMax)) - 1;
 }
 
 }  // namespace
 
-bool has_valid_move(const Partition& partition) {
-  if (!is_moving(partition)) return true;
-  const std::uint32_t all = all_places(partition);
-  return partition.replicas.size() <= kMovingReplicasMax &&
+bool has_valid_reassignment(const Partition& partition) {
+  if (!is_reassigning(partition)) return true;
+  const std::uint32_t all = all_replicas_mask(partition);
+  return partition.replicas.size() <= kReassignmentReplicasMax &&
          ((partition.adding | partition.removing) & ~all) == 0 && partition.removing != all &&
          partition.adding != all;
 }
@@ -30,20 +30,20 @@ bool has_new_replica(const Partition& before, const Partition& after) {
 
 std::vector<NodeId> replicas_in(const Partition& partition, std::uint32_t mask) {
   std::vector<NodeId> chosen;
-  for (std::size_t i = 0; i < std::min(partition.replicas.size(), kMovingReplicasMax); ++i) {
+  for (std::size_t i = 0; i < std::min(partition.replicas.size(), kReassignmentReplicasMax); ++i) {
     if ((mask >> i & 1) != 0) chosen.push_back(partition.replicas[i]);
   }
   return chosen;
 }
 
-std::vector<NodeId> target_of(const Partition& partition) {
-  return is_moving(partition) ? replicas_in(partition, ~partition.removing)
-                              : std::vector<NodeId>(partition.replicas);
+std::vector<NodeId> target_replicas(const Partition& partition) {
+  return is_reassigning(partition) ? replicas_in(partition, ~partition.removing)
+                                   : std::vector<NodeId>(partition.replicas);
 }
 
-std::vector<NodeId> origin_of(const Partition& partition) {
-  return is_moving(partition) ? replicas_in(partition, ~partition.adding)
-                              : std::vector<NodeId>(partition.replicas);
+std::vector<NodeId> original_replicas(const Partition& partition) {
+  return is_reassigning(partition) ? replicas_in(partition, ~partition.adding)
+                                   : std::vector<NodeId>(partition.replicas);
 }
 
 Partition with_replicas(const Partition& partition, const std::vector<NodeId>& replicas,

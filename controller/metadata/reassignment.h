@@ -5,31 +5,32 @@
 
 #include "controller/metadata/records.h"
 
-/// A partition that moves to other replicas (KIP-455). The new ones are added to those that it has;
-/// when all of them are in sync, the old ones leave. Until then it can go back.
+/// Partition reassignment (KIP-455). The new replicas are added to the existing ones; when all
+/// target replicas are in sync, the old ones are removed. Until then the reassignment can be
+/// cancelled.
 namespace millrace::controller {
 
-/// Replicas that a moving partition may have, old and new ones together.
-inline constexpr std::size_t kMovingReplicasMax = 16;
+/// The most replicas that a partition may have during a reassignment, old and new ones together.
+inline constexpr std::size_t kReassignmentReplicasMax = 16;
 
-[[nodiscard]] inline bool is_moving(const Partition& partition) {
+[[nodiscard]] inline bool is_reassigning(const Partition& partition) {
   return (partition.adding | partition.removing) != 0;
 }
-/// Whether the masks speak of replicas that are there, and some stay.
-[[nodiscard]] bool has_valid_move(const Partition& partition);
+/// Whether the masks `adding` and `removing` name only existing replicas, and neither names all.
+[[nodiscard]] bool has_valid_reassignment(const Partition& partition);
 
-/// Whether a node gets a replica by this change: a new one, or, where an unclean election makes
-/// somebody lead who was not in sync, perhaps an empty one in place of what was lost.
+/// Whether this change gives a node a replica: either an added one, or, if an unclean election
+/// picks an out-of-sync replica, possibly an empty one that replaces a lost one.
 [[nodiscard]] bool has_new_replica(const Partition& before, const Partition& after);
 
-/// The replicas at the places that a mask names, in order.
+/// Returns the replicas whose bits are set in `mask`, in the order of the assignment.
 [[nodiscard]] std::vector<NodeId> replicas_in(const Partition& partition, std::uint32_t mask);
-/// The replicas that it will have, and those that it had.
-[[nodiscard]] std::vector<NodeId> target_of(const Partition& partition);
-[[nodiscard]] std::vector<NodeId> origin_of(const Partition& partition);
+/// Return the partition's replicas after the reassignment, and before it.
+[[nodiscard]] std::vector<NodeId> target_replicas(const Partition& partition);
+[[nodiscard]] std::vector<NodeId> original_replicas(const Partition& partition);
 
-/// The partition with these replicas; members of ISR and ELR that are not among them leave, and the
-/// leader is for the caller to see to. `directory_of` says where a new replica lies.
+/// Returns the partition with these replicas, and without other members in its ISR and ELR. The
+/// caller has to update the leader. `directories` has the log directory of each replica.
 [[nodiscard]] Partition with_replicas(const Partition& partition,
                                       const std::vector<NodeId>& replicas,
                                       const std::vector<DirectoryId>& directories);

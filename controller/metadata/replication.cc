@@ -29,8 +29,8 @@ std::int64_t default_replication_factor(const Settings& settings, const Metadata
   return std::clamp<std::int64_t>(nodes, 1, kDefaultFactor);
 }
 
-std::optional<std::int64_t> default_in_force(const Settings& settings, const MetadataImage& image,
-                                             std::string_view name) {
+std::optional<std::int64_t> effective_default(const Settings& settings, const MetadataImage& image,
+                                              std::string_view name) {
   if ((name != kFactor && name != kMinIsr) || settings.is_set(name)) return std::nullopt;
   const auto factor = default_replication_factor(settings, image);
   return name == kFactor ? factor : min_isr_of(settings, {}, static_cast<std::size_t>(factor));

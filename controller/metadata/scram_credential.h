@@ -10,7 +10,7 @@ namespace millrace::controller {
 /// The numbers are Kafka's.
 enum class ScramMechanism : std::int8_t { kSha256 = 1, kSha512 = 2 };
 
-/// Under what a credential is kept: a user has one for each mechanism.
+/// The key of a credential: a user has one credential for each mechanism.
 struct ScramId {
   std::string user;
   ScramMechanism mechanism = ScramMechanism::kSha256;
@@ -18,8 +18,8 @@ struct ScramId {
   friend auto operator<=>(const ScramId&, const ScramId&) = default;
 };
 
-/// What RFC 5802 lets a server keep of a password. Secret: it never reaches a log, a metric or an
-/// answer, except how many iterations it has.
+/// What a server stores instead of a password (RFC 5802). Secret: only the iteration count may
+/// appear in a log, a metric or a response.
 struct ScramCredential {
   std::string salt;
   std::string stored_key;
@@ -31,7 +31,7 @@ struct ScramCredential {
 
 inline constexpr std::int32_t kScramIterationsMin = 4096;
 inline constexpr std::int32_t kScramIterationsMax = 16384;
-/// Credentials that a cluster may have; each change of one copies the list of them.
+/// The most credentials that a cluster may have; each change of one copies the list of them.
 inline constexpr std::size_t kScramCredentialsMax = 50'000;
 
 }  // namespace millrace::controller

@@ -7,8 +7,8 @@
 
 namespace millrace::controller {
 
-/// Why the cluster can have no ACLs and no users yet, and what to do, in a sentence; nothing when
-/// it can. Commands about them may be sent to other nodes only then.
+/// Returns one sentence on why the cluster cannot have ACLs and users yet, and what to do; nothing
+/// if it can. Commands about ACLs and users may be sent to other nodes only if it can.
 std::optional<std::string> why_no_security(const MetadataImage& image);
 
 }  // namespace millrace::controller

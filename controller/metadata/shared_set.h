@@ -87,7 +87,7 @@ class SharedSet {
     return found->second;
   }
 
-  /// False, and no change, if its key is there already.
+  /// Returns false, and changes nothing, if the item's key exists already.
   bool insert(Item item) {
     Iterator place = lower_bound(KeyOf()(item));
     if (place != end() && KeyOf()(*place) == KeyOf()(item)) return false;
@@ -114,8 +114,8 @@ class SharedSet {
     return true;
   }
 
-  /// Reports each item that only one of the two sets shares, and skips the chunks that both share.
-  /// Of two items with one key, the removal comes first.
+  /// Reports each item that is in only one of the two sets, and skips the chunks that they share.
+  /// If an item was replaced by one with the same key, the removal is reported first.
   template <class OnRemoved, class OnAdded>
   void changes_since(const SharedSet& before, OnRemoved on_removed, OnAdded on_added) const {
     Iterator old = before.begin();

@@ -46,11 +46,12 @@ Status check_texts(const BrokerRecord& broker) {
 
 Status check_cluster(const MetadataImage& image, const RegisterBroker& command) {
   if (command.cluster_id != image.cluster_id()) {
-    return fail(ErrorCode::kInvalidRequest,
-                fmt::format("node {} is of cluster {}, this is cluster {}; point it at its own "
-                            "cluster, or format an empty directory for this one",
-                            command.broker.id.value(), command.cluster_id.to_string(),
-                            image.full_cluster_id().to_string()));
+    return fail(
+        ErrorCode::kInvalidRequest,
+        fmt::format("node {} belongs to cluster {}, this is cluster {}; point it at its own "
+                    "cluster, or format an empty directory for this one",
+                    command.broker.id.value(), command.cluster_id.to_string(),
+                    image.full_cluster_id().to_string()));
   }
   const auto& versions = command.broker.versions;
   if (versions.contains(image.version_level())) return {};
@@ -160,7 +161,8 @@ Plan plan(const Context& context, const UnfenceBroker& command) {
   context.liveness.hear(command.id, context.now);
   Plan plan;
   plan.result.broker_epoch = broker->epoch;
-  plan.records = lose(context.image, *broker, {command.lost.begin(), command.lost.end()});
+  plan.records =
+      remove_lost_replicas(context.image, *broker, {command.lost.begin(), command.lost.end()});
   if (!broker->fenced) return plan;
   // Elections see what is lost: it must not lead that.
   const auto image = apply_records(context.image, plan.records);
@@ -174,12 +176,14 @@ Plan plan(const Context& context, const ReportUnreadable& command) {
   const auto* broker = context.image.broker(command.broker);
   if (broker == nullptr || broker->epoch != command.epoch) {
     return refuse(ErrorCode::kStaleBrokerEpoch,
-                  fmt::format("broker {} has registered anew since", command.broker.value()));
+                  fmt::format("broker {} has registered again, with a newer broker epoch",
+                              command.broker.value()));
   }
   if (broker->fenced) return {};  // it leads nothing, and tells again when it serves
   for (const auto& id : command.partitions) context.unreadable.note(id, command.broker);
-  return {relieve(context.image, *broker, {command.partitions.begin(), command.partitions.end()},
-                  serving_in(context), context.unreadable, context.now, command.scrubbed_in),
+  return {evict_corrupt_replica(
+              context.image, *broker, {command.partitions.begin(), command.partitions.end()},
+              serving_in(context), context.unreadable, context.now, command.scrubbed_in),
           {}};
 }
 
@@ -187,7 +191,8 @@ Plan plan(const Context& context, const AllocateProducerIds& command) {
   const auto* broker = context.image.broker(command.broker);
   if (broker == nullptr || broker->epoch != command.epoch) {
     return refuse(ErrorCode::kInvalidRequest,
-                  fmt::format("broker {} has registered anew since", command.broker.value()));
+                  fmt::format("broker {} has registered again, with a newer broker epoch",
+                              command.broker.value()));
   }
   const auto first = std::max(context.image.next_producer_id(), context.producer_ids_start);
   if (first.value() > INT64_MAX - kProducerIdBlock) {
@@ -210,7 +215,7 @@ Plan plan(const Context& context, const UnregisterBroker& command) {
   if (context.liveness.is_running(command.id, context.now)) {
     return refuse(
         ErrorCode::kInvalidRequest,
-        fmt::format("broker {} is fenced, but alive: it recovers, or was cut off; stop it "
+        fmt::format("broker {} is fenced, but alive: it is recovering, or was cut off; stop it "
                     "first",
                     command.id.value()));
   }

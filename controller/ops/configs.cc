@@ -85,7 +85,7 @@ Status change_one(const Context& context, bool topic, const ConfigChange& change
   if (change.operation != ConfigOperation::kSet) {
     if (spec->type != SettingType::kList) {
       return fail(ErrorCode::kInvalidConfig,
-                  change.name + " is no list: nothing can be added to it or taken from it");
+                  change.name + " is not a list: APPEND and SUBTRACT do not apply to it");
     }
     ASSIGN_OR_RETURN(const auto part, checked(topic, *spec, value));
     value = changed_list(current_value(context, topic, configs, change.name), part,
@@ -234,7 +234,7 @@ Result<MetadataTransaction> alter(const Context& context, const AlterConfig& res
     const bool is_deleted = change.operation == ConfigOperation::kDelete;
     if (broker != kNoNode && !is_deleted && is_of_controller(change.name)) {
       return fail(ErrorCode::kInvalidConfig,
-                  change.name + " holds for all nodes: alter it without naming a broker");
+                  change.name + " applies to all nodes: alter it without naming a broker");
     }
     RETURN_IF_ERROR(change_one(context, is_topic, change, after));
   }
@@ -261,11 +261,11 @@ MetadataTransaction min_isr_changes(const Context& context, const MetadataTransa
   const auto& of_cluster = (*image)->cluster_configs();
   if (const auto found = of_cluster.find(kMinIsrSetting); found != of_cluster.end())
     (void)settings.set(kMinIsrSetting, found->second, SettingSource::kDynamicCluster);
-  if (of_cluster != context.image.cluster_configs()) return follow_min_isr(settings, **image);
+  if (of_cluster != context.image.cluster_configs()) return update_min_isr(settings, **image);
   std::vector<const Topic*> changed;
   for (const auto& [before, after] : (*image)->topics_changed_since(context.image))
     changed.push_back(after);
-  return follow_min_isr(settings, changed);
+  return update_min_isr(settings, changed);
 }
 
 }  // namespace

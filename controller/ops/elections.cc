@@ -17,15 +17,16 @@ Result<Partition> elect_preferred(const Partition& state, const IsAlive& is_aliv
   const auto now = preferred_leadership(state, is_alive);
   if (!now) {
     return fail(ErrorCode::kPreferredLeaderNotAvailable,
-                fmt::format("broker {} is preferred, and not in sync or not alive", first.value()));
+                fmt::format("the preferred replica, broker {}, is not in sync or not alive",
+                            first.value()));
   }
   Partition after = state;
   lead(after, *now);
   return after;
 }
 
-/// Records that only the dead have are lost. What the others had acknowledged counts no more: none
-/// of them is eligible, and when they return they follow.
+/// Records that only dead replicas have are lost. The ISR and the ELR are cleared: their former
+/// members are no longer eligible, and become followers when they return.
 Result<Partition> elect_unclean(const Context& context, const Partition& state,
                                 const IsAlive& is_alive) {
   if (state.leader != kNoNode)
@@ -33,12 +34,12 @@ Result<Partition> elect_unclean(const Context& context, const Partition& state,
   for (const NodeId id : state.replicas) {
     const bool has_all = contains(state.isr, id) || contains(state.elr, id);
     if (!has_all || !context.liveness.is_running(id, context.now)) continue;
-    return fail(
-        ErrorCode::kEligibleLeadersNotAvailable,
-        fmt::format("broker {} has all committed records and recovers: wait for it", id.value()));
+    return fail(ErrorCode::kEligibleLeadersNotAvailable,
+                fmt::format("broker {} has all committed records and is recovering: wait for it",
+                            id.value()));
   }
-  // New replicas of a partition that moves have least.
-  std::vector<NodeId> candidates = origin_of(state);
+  // Prefer the original replicas: those that a reassignment adds have the fewest records.
+  std::vector<NodeId> candidates = original_replicas(state);
   candidates.insert(candidates.end(), state.replicas.begin(), state.replicas.end());
   for (const NodeId id : candidates) {
     if (!is_alive(id)) continue;
@@ -48,7 +49,7 @@ Result<Partition> elect_unclean(const Context& context, const Partition& state,
     lead(after, {{}, id, {id}});
     return after;
   }
-  return fail(ErrorCode::kEligibleLeadersNotAvailable, "none of its replicas is alive");
+  return fail(ErrorCode::kEligibleLeadersNotAvailable, "no replica of the partition is alive");
 }
 
 }  // namespace
@@ -56,8 +57,8 @@ Result<Partition> elect_unclean(const Context& context, const Partition& state,
 Plan plan(const Context& context, const ElectLeaders& command) {
   if (context.image.version_level() < kReplicationVersion) {
     return refuse(ErrorCode::kUnsupportedVersion,
-                  fmt::format("leaders can be elected from {} {} on, the cluster is at {}",
-                              kVersionFeature, kReplicationVersion, context.image.version_level()));
+                  fmt::format("leader elections need {} {}, the cluster is at {}", kVersionFeature,
+                              kReplicationVersion, context.image.version_level()));
   }
   const auto alive = alive_in(context.image);
   const auto is_alive = [&](NodeId id) { return alive.contains(id); };

@@ -106,8 +106,8 @@ MetadataTransaction restarted(const MetadataImage& image, const BrokerRecord& br
   return records;
 }
 
-MetadataTransaction lose(const MetadataImage& image, const Broker& broker,
-                         const std::set<TopicPartitionId>& lost) {
+MetadataTransaction remove_lost_replicas(const MetadataImage& image, const Broker& broker,
+                                         const std::set<TopicPartitionId>& lost) {
   const auto alive = alive_in(image);
   MetadataTransaction records;
   for (const auto& id : lost) {
@@ -119,11 +119,10 @@ MetadataTransaction lose(const MetadataImage& image, const Broker& broker,
   return records;
 }
 
-MetadataTransaction relieve(const MetadataImage& image, const Broker& broker,
-                            const std::set<TopicPartitionId>& partitions,
-                            const std::set<NodeId>& serving, UnreadableReplicas& unreadable,
-                            MonotonicTime now,
-                            const std::map<TopicPartitionId, LeaderEpoch>& scrubbed_in) {
+MetadataTransaction evict_corrupt_replica(
+    const MetadataImage& image, const Broker& broker, const std::set<TopicPartitionId>& partitions,
+    const std::set<NodeId>& serving, UnreadableReplicas& unreadable, MonotonicTime now,
+    const std::map<TopicPartitionId, LeaderEpoch>& scrubbed_in) {
   const auto alive = alive_in(image);
   MetadataTransaction records;
   for (const auto& id : partitions) {
@@ -144,7 +143,7 @@ MetadataTransaction relieve(const MetadataImage& image, const Broker& broker,
       if (after && after->leader_epoch == state->leader_epoch)
         after->leader_epoch = LeaderEpoch(state->leader_epoch.value() + 1);
     } else if (state->leader == broker.id) {
-      if (!next && unreadable.take_turn(id, now))
+      if (!next && unreadable.try_rotate_leader(id, now))
         next = handed_over(*state, broker.id, in(serving));
       if (next) lead(after.emplace(*state), *next);
     }

@@ -41,8 +41,8 @@ MetadataTransaction restarted(const MetadataImage& image, const BrokerRecord& br
                               const std::set<NodeId>& serving);
 
 /// Takes replicas that `broker` has `lost` out of ISR and ELR, even as the last members.
-MetadataTransaction lose(const MetadataImage& image, const Broker& broker,
-                         const std::set<TopicPartitionId>& lost);
+MetadataTransaction remove_lost_replicas(const MetadataImage& image, const Broker& broker,
+                                         const std::set<TopicPartitionId>& lost);
 
 /// `broker`, which serves, has met records that it cannot read in these partitions. It leaves their
 /// ISRs where two other members are among `serving`, and as many as commit, to copy the records
@@ -50,11 +50,10 @@ MetadataTransaction lose(const MetadataImage& image, const Broker& broker,
 /// had before. Elsewhere it stays, and another member leads, at best one that has not told of such
 /// records: it can bring others into the ISR. One other member is enough if it leads in the epoch
 /// of `scrubbed_in`.
-MetadataTransaction relieve(const MetadataImage& image, const Broker& broker,
-                            const std::set<TopicPartitionId>& partitions,
-                            const std::set<NodeId>& serving, UnreadableReplicas& unreadable,
-                            MonotonicTime now,
-                            const std::map<TopicPartitionId, LeaderEpoch>& scrubbed_in = {});
+MetadataTransaction evict_corrupt_replica(
+    const MetadataImage& image, const Broker& broker, const std::set<TopicPartitionId>& partitions,
+    const std::set<NodeId>& serving, UnreadableReplicas& unreadable, MonotonicTime now,
+    const std::map<TopicPartitionId, LeaderEpoch>& scrubbed_in = {});
 
 /// A broker with a slow disk gives up its leaderships, and its place in their ISRs, where as many
 /// other members as commit are among `serving`, and none is damaged. As a follower it tells its

@@ -65,14 +65,14 @@ MetadataTransaction tidy_up(const Context& context) {
   std::erase_if(steady->brokers, [&](NodeId id) {
     return context.liveness.is_leaving(id) || context.liveness.is_disk_slow(id);
   });
-  if (auto finished = finish_moves(context); !finished.empty()) return finished;
-  if (auto followed = follow_min_isr(context.settings, context.image); !followed.empty())
+  if (auto finished = complete_reassignments(context); !finished.empty()) return finished;
+  if (auto followed = update_min_isr(context.settings, context.image); !followed.empty())
     return followed;
   if (steady->has_new) {
-    if (auto raised = raise_internal_topics(context, steady->brokers); !raised.empty())
+    if (auto raised = expand_internal_topics(context, steady->brokers); !raised.empty())
       return raised;
   }
-  context.unreadable.forget_outside(context.image);
+  context.unreadable.forget_outside_isr(context.image);
   return elect_preferred_leaders(context.image, steady->brokers, context.unreadable);
 }
 

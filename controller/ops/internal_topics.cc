@@ -25,7 +25,7 @@ constexpr InternalTopic kInternalTopics[] = {
 };
 
 bool is_short_of(const Partition& partition, std::size_t factor) {
-  return !is_moving(partition) && partition.replicas.size() < factor;
+  return !is_reassigning(partition) && partition.replicas.size() < factor;
 }
 
 MetadataTransaction raise(const Context& context, const std::set<NodeId>& brokers,
@@ -44,7 +44,7 @@ MetadataTransaction raise(const Context& context, const std::set<NodeId>& broker
   MetadataTransaction records;
   for (const auto& move : plan.moves()) {
     const TopicPartitionId id{topic.id, move.partition};
-    auto begun = begin_move(context, topic, *context.image.partition(id), move.replicas);
+    auto begun = begin_reassignment(context, topic, *context.image.partition(id), move.replicas);
     if (begun) records.push_back(PartitionRecord{id, std::move(*begun)});
   }
   return records;
@@ -70,7 +70,8 @@ Status keep_compacted(std::string_view topic, const SettingMap& before, SettingM
   return {};
 }
 
-MetadataTransaction raise_internal_topics(const Context& context, const std::set<NodeId>& brokers) {
+MetadataTransaction expand_internal_topics(const Context& context,
+                                           const std::set<NodeId>& brokers) {
   if (context.image.version_level() < kReplicationVersion) return {};
   for (const auto& [name, setting, holds] : kInternalTopics) {
     const auto* topic = context.image.topic(name);

@@ -13,11 +13,12 @@
 namespace millrace::controller {
 namespace {
 
-/// Whether the leader speaks of the partition as it is. What is ahead of this controller was
-/// decided by a newer one.
+/// Checks that the leader's request is based on the partition's current state. Higher epochs than
+/// this controller knows come from a newer controller.
 Status check_state(const Partition& state, const IsrChange& change, NodeId leader) {
   if (change.leader_epoch > state.leader_epoch || change.partition_epoch > state.partition_epoch) {
-    return fail(ErrorCode::kNotController, "the partition is newer elsewhere; ask who leads now");
+    return fail(ErrorCode::kNotController,
+                "the request has newer partition state than this controller; find the active one");
   }
   if (change.leader_epoch < state.leader_epoch || state.leader != leader) {
     return fail(ErrorCode::kFencedLeaderEpoch,
@@ -27,14 +28,14 @@ Status check_state(const Partition& state, const IsrChange& change, NodeId leade
   }
   if (change.partition_epoch < state.partition_epoch) {
     return fail(ErrorCode::kInvalidUpdateVersion,
-                fmt::format("the partition has changed since its epoch {}, to {}; look again",
+                fmt::format("the partition epoch has changed from {} to {}; refresh the metadata",
                             change.partition_epoch.value(), state.partition_epoch.value()));
   }
   return {};
 }
 
-/// Whether `member` may join: a registration since the leader heard of it may have come with a disk
-/// that lacks records.
+/// Checks that `member` may join the ISR. If the broker has registered again since the leader
+/// learned its epoch, it may now have a disk that lacks records.
 Status check_added(const Context& context, const Partition& state, const IsrMember& member) {
   const auto refuse = [&](std::string_view why) {
     return fail(ErrorCode::kIneligibleReplica,
@@ -45,7 +46,7 @@ Status check_added(const Context& context, const Partition& state, const IsrMemb
   if (broker->fenced) return refuse("it is fenced");
   if (context.liveness.is_leaving(member.id)) return refuse("it is shutting down");
   if (broker->epoch != member.epoch && !planted(Bug::kStaleBrokerEpochAdded)) {
-    return refuse("it has registered anew since");
+    return refuse("it has registered again, with a newer broker epoch");
   }
   return {};
 }
@@ -57,8 +58,8 @@ Status check_members(const Context& context, const Partition& state, const IsrCh
       return fail(ErrorCode::kInvalidRequest,
                   fmt::format("broker {} is in the ISR twice", at->id.value()));
     }
-    // Who is in it already stays whatever its epoch: a registration that costs it its place is
-    // another partition epoch.
+    // An existing member stays whatever its broker epoch is: a registration that removes it from
+    // the ISR also raises the partition epoch.
     if (!contains(state.isr, at->id)) RETURN_IF_ERROR(check_added(context, state, *at));
   }
   const auto is_leader = [&](const IsrMember& member) { return member.id == state.leader; };
@@ -91,14 +92,15 @@ Result<Leadership> altered(const Context& context, NodeId leader, const IsrChang
   return Leadership{change.id.partition, leader, ordered(*state, change.isr)};
 }
 
-/// The partition, when this change of its ISR ends its move.
-std::optional<Partition> moved_by(const Context& context, const TopicPartitionId& id,
-                                  const Leadership& now) {
+/// Returns the partition's new state if this ISR change completes its reassignment.
+std::optional<Partition> reassignment_completed_by(const Context& context,
+                                                   const TopicPartitionId& id,
+                                                   const Leadership& now) {
   Partition state = *context.image.partition(id);
-  if (!is_moving(state)) return std::nullopt;
+  if (!is_reassigning(state)) return std::nullopt;
   lead(state, now);
-  auto done = moved(context, *context.image.topic(id.topic_id), state);
-  // One change of the state, with one step of its epochs.
+  auto done = try_complete_reassignment(context, *context.image.topic(id.topic_id), state);
+  // Both steps are one record, so the partition epoch rises only once.
   if (done) done->partition_epoch = state.partition_epoch;
   return done;
 }
@@ -108,15 +110,17 @@ std::optional<Partition> moved_by(const Context& context, const TopicPartitionId
 Plan plan(const Context& context, const AlterPartitions& command) {
   if (context.image.version_level() < kReplicationVersion) {
     return refuse(ErrorCode::kUnsupportedVersion,
-                  fmt::format("an ISR can be altered from {} {} on, the cluster is at {}",
-                              kVersionFeature, kReplicationVersion, context.image.version_level()));
+                  fmt::format("ISR changes need {} {}, the cluster is at {}", kVersionFeature,
+                              kReplicationVersion, context.image.version_level()));
   }
   const auto* broker = context.image.broker(command.broker);
   if (broker == nullptr || broker->epoch != command.epoch) {
     return refuse(ErrorCode::kStaleBrokerEpoch,
-                  fmt::format("broker {} has registered anew since", command.broker.value()));
+                  fmt::format("broker {} has registered again, with a newer broker epoch",
+                              command.broker.value()));
   }
-  context.unreadable.forget_outside(context.image);  // a replica that joins now has been repaired
+  context.unreadable.forget_outside_isr(
+      context.image);  // a replica that joins now has been repaired
   Plan plan;
   std::map<TopicId, LeadershipRecord> records;
   for (const auto& change : command.changes) {
@@ -128,7 +132,7 @@ Plan plan(const Context& context, const AlterPartitions& command) {
               : altered(context, command.broker, change);
     plan.result.isr_outcomes.push_back({now ? std::nullopt : std::optional(now.error())});
     if (!now) continue;
-    if (auto done = moved_by(context, change.id, *now)) {
+    if (auto done = reassignment_completed_by(context, change.id, *now)) {
       plan.records.push_back(PartitionRecord{change.id, std::move(*done)});
     } else {
       record.changes.push_back(std::move(*now));

@@ -8,7 +8,8 @@ namespace millrace::controller {
 namespace {
 
 std::size_t old_replicas_of(const Partition& partition) {
-  return is_moving(partition) ? origin_of(partition).size() : partition.replicas.size();
+  return is_reassigning(partition) ? original_replicas(partition).size()
+                                   : partition.replicas.size();
 }
 
 /// Whether `min_isr` would end the eligibility of the replicas that the partition waits for.
@@ -18,11 +19,11 @@ bool waits_for_elr(const Partition& partition, std::int32_t min_isr) {
 
 }  // namespace
 
-MetadataTransaction follow_min_isr(const Settings& settings, const MetadataImage& image) {
-  return follow_min_isr(settings, image.topics());
+MetadataTransaction update_min_isr(const Settings& settings, const MetadataImage& image) {
+  return update_min_isr(settings, image.topics());
 }
 
-MetadataTransaction follow_min_isr(const Settings& settings,
+MetadataTransaction update_min_isr(const Settings& settings,
                                    const std::vector<const Topic*>& topics) {
   MetadataTransaction records;
   for (const auto* topic : topics) {
@@ -38,7 +39,7 @@ MetadataTransaction follow_min_isr(const Settings& settings,
       if (records.size() == kMinIsrChangesMax) return records;
       auto after = partition;
       after.min_isr = min_isr;
-      // Where the ISR is large enough from now on, the ELR is empty: fewer may commit.
+      // If the ISR is now large enough, this empties the ELR: records may be committed without it.
       lead(after, {{}, partition.leader, partition.isr});
       const PartitionIndex index(static_cast<std::int32_t>(i));
       records.push_back(PartitionRecord{{topic->id, index}, std::move(after)});

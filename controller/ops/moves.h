@@ -6,18 +6,19 @@
 
 namespace millrace::controller {
 
-/// The partition on its way to the replicas in `target`, or there already where all of them are in
-/// sync. Errors: kInvalidReplicaAssignment when they would be too many together.
-Result<Partition> begin_move(const Context& context, const Topic& topic, const Partition& state,
-                             const std::vector<NodeId>& target);
+/// Returns the partition with a reassignment to `target` in progress, or already complete if all
+/// target replicas are in sync. Errors: kInvalidReplicaAssignment (too many old and new replicas
+/// together).
+Result<Partition> begin_reassignment(const Context& context, const Topic& topic,
+                                     const Partition& state, const std::vector<NodeId>& target);
 
-/// A partition whose move is done: every replica that it is to have is in sync, so the others
-/// leave, and one of them that leads is followed by another. Nothing while something is missing, or
-/// where the partition does not move.
-std::optional<Partition> moved(const Context& context, const Topic& topic,
-                               const Partition& partition);
+/// Returns the partition with its reassignment completed: the replicas outside the target are
+/// removed, and a removed leader is replaced. Returns nothing if a target replica is not in sync,
+/// if no replica can lead, or if no reassignment is in progress.
+std::optional<Partition> try_complete_reassignment(const Context& context, const Topic& topic,
+                                                   const Partition& partition);
 
-/// The ends of moves for which nobody could lead when the last replica came to be in sync.
-MetadataTransaction finish_moves(const Context& context);
+/// Completes the reassignments that had no possible leader when their last replica joined the ISR.
+MetadataTransaction complete_reassignments(const Context& context);
 
 }  // namespace millrace::controller

@@ -11,10 +11,10 @@
 namespace millrace::controller {
 namespace {
 
-/// ACLs that the filters of one command may match in all: its result names each of them.
+/// The most ACLs that the filters of one command may match together: the result lists each one.
 constexpr std::size_t kDeletedAclsMax = 10'000;
 
-/// Why the cluster has no ACLs and no users yet; nothing when it can have them.
+/// Returns an error if the cluster's millrace.version is too low for ACLs and users.
 std::optional<Error> check_level(const MetadataImage& image) {
   if (auto reason = why_no_security(image))
     return Error{ErrorCode::kUnsupportedVersion, std::move(*reason)};
@@ -27,7 +27,7 @@ std::optional<Error> check_network(const MetadataImage& image, const std::string
   if (!parse_ip_network(host))
     return Error{
         ErrorCode::kInvalidRequest,
-        fmt::format("the host '{}' is no network such as 10.0.0.0/8 or 2001:db8::/32", host)};
+        fmt::format("the host '{}' is not a network such as 10.0.0.0/8 or 2001:db8::/32", host)};
   if (image.version_level() >= kAclNetworksVersion) return std::nullopt;
   return Error{
       ErrorCode::kUnsupportedVersion,
@@ -70,7 +70,7 @@ Plan plan(const Context& context, const CreateAcls& command) {
     if (const auto checked = check_acl(acl); !checked) {
       item.error = checked.error();
     } else if (now.contains(acl) || added.contains(acl)) {
-      // As Kafka has it: what is wanted is there.
+      // As in Kafka, creating an ACL that exists succeeds.
     } else if (auto error = check_network(context.image, acl.host)) {
       item.error = std::move(error);
     } else if (now.size() + added.size() >= kAclsMax) {

@@ -168,7 +168,7 @@ Result<MetadataTransaction> grow(const Context& context, const MetadataImage& im
   const auto added = more.count - have;
   RETURN_IF_ERROR(check_room(context, image, added));
   // As many replicas as the others have, or will have after their move.
-  const auto replica_count = target_of(topic->partitions.front()).size();
+  const auto replica_count = target_replicas(topic->partitions.front()).size();
   auto assignments = more.assignments;
   if (assignments.empty()) {
     ASSIGN_OR_RETURN(assignments,
@@ -252,11 +252,11 @@ Result<MetadataTransaction> remove(const Context& context, const MetadataImage& 
 
 Status check_topic_name(std::string_view name) {
   const auto refuse = [&](const char* why) {
-    return fail(ErrorCode::kInvalidTopic,
-                fmt::format("'{}' is no topic name: {}", name.substr(0, kTopicNameMax), why));
+    return fail(ErrorCode::kInvalidTopic, fmt::format("'{}' is not a valid topic name: {}",
+                                                      name.substr(0, kTopicNameMax), why));
   };
   if (name.empty()) return fail(ErrorCode::kInvalidTopic, "a topic name cannot be empty");
-  if (name == "." || name == "..") return refuse("it means a folder");
+  if (name == "." || name == "..") return refuse("it is reserved for directories");
   if (name.size() > kTopicNameMax) return refuse("it has more than 249 characters");
   for (const char c : name) {
     const bool fine = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||

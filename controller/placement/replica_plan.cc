@@ -18,9 +18,9 @@ ReplicaPlan::ReplicaPlan(const std::vector<ReplicaHost>& hosts,
                          std::vector<PlacedPartition> partitions)
     : partitions_(std::move(partitions)), before_(partitions_) {
   for (const auto& host : hosts) {
-    // No rack is called so: names are trimmed.
+    // This cannot collide with a real rack, because rack names are trimmed.
     const auto rack = host.rack.empty() ? " node " + to_string(host.id) : host.rack;
-    hosts_[host.id] = Host{rack, host.may_get, 0, 0, {}};
+    hosts_[host.id] = Host{rack, host.accepts_replicas, 0, 0, {}};
   }
   for (const auto& partition : partitions_) {
     add(partition, 1);
@@ -32,7 +32,7 @@ void ReplicaPlan::add(const PlacedPartition& partition, int sign) {
   const auto change = [&](std::size_t& count) { count += static_cast<std::size_t>(sign); };
   for (std::size_t i = 0; i < partition.replicas.size(); ++i) {
     const auto found = hosts_.find(partition.replicas[i]);
-    if (found == hosts_.end()) continue;  // it is registered no more
+    if (found == hosts_.end()) continue;  // the broker is no longer registered
     change(found->second.replicas);
     change(found->second.of_topic[partition.topic]);
     if (i > 0) continue;
@@ -67,7 +67,7 @@ std::optional<NodeId> ReplicaPlan::best_for(const PlacedPartition& partition,
   };
   std::optional<NodeId> best;
   for (const auto& [id, host] : hosts_) {
-    if (!host.may_get || has(partition.replicas, id)) continue;
+    if (!host.accepts_replicas || has(partition.replicas, id)) continue;
     if (!best || rank(id, host) < rank(*best, hosts_.at(*best))) best = id;
   }
   return best;
@@ -76,7 +76,7 @@ std::optional<NodeId> ReplicaPlan::best_for(const PlacedPartition& partition,
 std::size_t ReplicaPlan::least_needed(const PlacedPartition& partition) const {
   const auto rank = [&](std::size_t place) {
     const auto found = hosts_.find(partition.replicas[place]);
-    const bool serves = found != hosts_.end() && found->second.may_get;
+    const bool serves = found != hosts_.end() && found->second.accepts_replicas;
     if (!serves) return std::tuple(2, std::size_t{0}, std::size_t{0}, place);
     const auto& host = found->second;
     return std::tuple(place == 0 ? 0 : 1, in_rack(partition, host.rack, place), host.replicas,
@@ -109,9 +109,10 @@ bool ReplicaPlan::set_factor(const std::string& topic, std::size_t factor) {
   return is_enough;
 }
 
-std::vector<PlacedPartition> ReplicaPlan::empty(NodeId node) {
+std::vector<PlacedPartition> ReplicaPlan::drain(NodeId node) {
   std::vector<PlacedPartition> stuck;
-  if (const auto found = hosts_.find(node); found != hosts_.end()) found->second.may_get = false;
+  if (const auto found = hosts_.find(node); found != hosts_.end())
+    found->second.accepts_replicas = false;
   for (std::size_t i = 0; i < partitions_.size(); ++i) {
     auto replicas = partitions_[i].replicas;
     const auto at = std::find(replicas.begin(), replicas.end(), node);
@@ -127,15 +128,15 @@ std::vector<PlacedPartition> ReplicaPlan::empty(NodeId node) {
   return stuck;
 }
 
-void ReplicaPlan::level() {
-  part_racks();
-  while (level_replicas()) {
+void ReplicaPlan::balance() {
+  spread_over_racks();
+  while (balance_replicas()) {
   }
-  while (level_leaders()) {
+  while (balance_leaders()) {
   }
 }
 
-void ReplicaPlan::part_racks() {
+void ReplicaPlan::spread_over_racks() {
   for (std::size_t i = 0; i < partitions_.size(); ++i) {
     for (std::size_t place = partitions_[i].replicas.size(); place-- > 0;) {
       const auto& partition = partitions_[i];
@@ -150,9 +151,9 @@ void ReplicaPlan::part_racks() {
   }
 }
 
-/// One replica goes from a node that has many to one that has at least two fewer. False when no
-/// such move is left.
-bool ReplicaPlan::level_replicas() {
+/// Moves one replica from a node to another that has at least two fewer. Returns false if no such
+/// move is left.
+bool ReplicaPlan::balance_replicas() {
   std::vector<NodeId> by_load;
   by_load.reserve(hosts_.size());
   for (const auto& [id, host] : hosts_) by_load.push_back(id);
@@ -164,14 +165,15 @@ bool ReplicaPlan::level_replicas() {
   for (const auto from : by_load) {
     for (auto to = by_load.rbegin(); to != by_load.rend(); ++to) {
       if (hosts_.at(*to).replicas + 2 > hosts_.at(from).replicas) break;
-      if (hosts_.at(*to).may_get && move_one(from, *to)) return true;
+      if (hosts_.at(*to).accepts_replicas && move_one(from, *to)) return true;
     }
   }
   return false;
 }
 
-/// Of the topic that is spread worst between the two, as a share of all its replicas: each topic's
-/// load is to go to all nodes, not that of one with many partitions alone.
+/// Moves a replica of the topic that is most unevenly spread between the two nodes, relative to its
+/// number of replicas. That spreads every topic's load over all nodes, not only the largest
+/// topic's.
 bool ReplicaPlan::move_one(NodeId from, NodeId to) {
   std::map<std::string_view, double> gains;
   const auto gain_of = [&](const std::string& topic) {
@@ -189,7 +191,7 @@ bool ReplicaPlan::move_one(NodeId from, NodeId to) {
     const auto& partition = partitions_[i];
     const auto at = std::find(partition.replicas.begin(), partition.replicas.end(), from);
     if (at == partition.replicas.end() || has(partition.replicas, to)) continue;
-    // Never at the cost of a topic that is spread well.
+    // Never unbalance a topic that is spread evenly.
     const auto least = best ? gain_of(partitions_[best->first].topic) : 0;
     if (gain_of(partition.topic) <= least) continue;
     const auto place = static_cast<std::size_t>(at - partition.replicas.begin());
@@ -206,9 +208,9 @@ bool ReplicaPlan::move_one(NodeId from, NodeId to) {
   return true;
 }
 
-/// Another order of the replicas moves no data. Those of each topic first, then all together as far
-/// as that makes no topic worse.
-bool ReplicaPlan::level_leaders() {
+/// Changes one preferred leader by reordering replicas, which moves no data. Balances the leaders
+/// of each topic, and the total per node as far as that unbalances no topic.
+bool ReplicaPlan::balance_leaders() {
   const auto led = [](const Host& host, const std::string& topic) {
     const auto found = host.led_of_topic.find(topic);
     return found == host.led_of_topic.end() ? std::size_t{0} : found->second;
@@ -219,7 +221,7 @@ bool ReplicaPlan::level_leaders() {
     if (first == hosts_.end()) continue;
     for (std::size_t place = 1; place < partitions_[i].replicas.size(); ++place) {
       const auto other = hosts_.find(partitions_[i].replicas[place]);
-      if (other == hosts_.end() || !other->second.may_get) continue;
+      if (other == hosts_.end() || !other->second.accepts_replicas) continue;
       const auto here = led(first->second, topic);
       const auto there = led(other->second, topic);
       const bool levels_all = there < here && other->second.leaders + 2 <= first->second.leaders;

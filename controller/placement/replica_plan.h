@@ -8,15 +8,15 @@
 
 #include "base/ids.h"
 
-/// Where replicas of existing partitions should go: for new numbers of replicas, for nodes that
-/// leave, and after nodes joined. Used by the controller and, with what any cluster tells, by the
-/// command.
+/// Plans reassignments of existing partitions: for a new replication factor, for nodes that leave,
+/// and after nodes have joined. Used by the controller, and by the `millrace` command with the
+/// metadata that any Kafka cluster returns.
 namespace millrace::controller {
 
 struct ReplicaHost {
   NodeId id;
-  std::string rack;     // empty: unknown, which counts as a rack of its own
-  bool may_get = true;  // false: it is fenced or leaves, and gets nothing
+  std::string rack;              // empty: unknown, which counts as a rack of its own
+  bool accepts_replicas = true;  // false: the node is fenced or is leaving
 };
 
 struct PlacedPartition {
@@ -26,32 +26,32 @@ struct PlacedPartition {
   friend bool operator==(const PlacedPartition&, const PlacedPartition&) = default;
 };
 
-/// A placement that is changed step by step; moves() is what differs in the end. The same calls
-/// give the same plan. Replicas that may stay are never moved without need.
+/// A placement that is changed step by step; moves() returns the difference in the end. The same
+/// calls give the same plan. A replica is moved only if that is necessary.
 ///
-/// Invariant: the replicas of a partition lie on different nodes, and no step puts more of them
-/// into one rack than there were while another rack has a node for them.
+/// Invariant: the replicas of a partition are on different nodes, and no step increases their
+/// number in one rack while another rack has a node for them.
 class ReplicaPlan {
  public:
   ReplicaPlan(const std::vector<ReplicaHost>& hosts, std::vector<PlacedPartition> partitions);
 
-  /// Gives the partitions of the topic so many replicas. False when there are too few nodes; then
-  /// they have as many as there can be.
+  /// Sets the topic's replication factor. Returns false if there are too few nodes; the partitions
+  /// then get as many replicas as possible.
   bool set_factor(const std::string& topic, std::size_t factor);
-  /// Puts others in the place of every replica on the node. The partitions for which there is no
-  /// other node stay as they are, and are returned.
-  std::vector<PlacedPartition> empty(NodeId node);
-  /// Replicas of one partition leave a rack that they share for one without any; then nodes get the
-  /// same number of replicas, and lead the same number of partitions, as far as racks allow.
-  void level();
+  /// Moves every replica off the node. Returns the partitions for which there is no other node;
+  /// they stay unchanged.
+  std::vector<PlacedPartition> drain(NodeId node);
+  /// Moves replicas that share a rack with another replica of their partition to an unused rack.
+  /// Then balances the numbers of replicas and of leaders per node, as far as racks allow.
+  void balance();
 
-  /// What has changed, with the replicas to have.
+  /// Returns the partitions that have changed, with their target replicas.
   [[nodiscard]] std::vector<PlacedPartition> moves() const;
 
  private:
   struct Host {
     std::string rack;
-    bool may_get = true;
+    bool accepts_replicas = true;
     std::size_t replicas = 0;
     std::size_t leaders = 0;
     std::map<std::string, std::size_t> of_topic;
@@ -60,22 +60,22 @@ class ReplicaPlan {
 
   void add(const PlacedPartition& partition, int sign);
   void replace(std::size_t index, std::vector<NodeId> replicas);
-  /// How many other replicas than the one at `but` lie in the rack.
+  /// Counts the partition's replicas in the rack, except the one at index `but`.
   [[nodiscard]] std::size_t in_rack(const PlacedPartition& partition, const std::string& rack,
                                     std::size_t but) const;
-  /// The best node for the replica at `place`, which may be one more than there are.
+  /// Returns the best node for the replica at index `place`, which may be one past the last.
   [[nodiscard]] std::optional<NodeId> best_for(const PlacedPartition& partition,
                                                std::size_t place) const;
-  /// The replica that a partition misses least: one that does not serve, else one in a rack with
-  /// others; the preferred leader last.
+  /// Returns the index of the replica to remove first: one on an unavailable node, else one that
+  /// shares its rack; the preferred leader last.
   [[nodiscard]] std::size_t least_needed(const PlacedPartition& partition) const;
-  void part_racks();
-  bool level_replicas();
+  void spread_over_racks();
+  bool balance_replicas();
   bool move_one(NodeId from, NodeId to);
-  bool level_leaders();
+  bool balance_leaders();
 
   std::map<NodeId, Host> hosts_;
-  std::map<std::string, std::size_t> of_topic_;  // replicas that it had
+  std::map<std::string, std::size_t> of_topic_;  // each topic's replicas before the plan
   std::vector<PlacedPartition> partitions_;
   const std::vector<PlacedPartition> before_;
 };

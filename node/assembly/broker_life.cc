@@ -132,7 +132,7 @@ void BrokerLife::begin_session(const controller::BrokerRecord& broker, BrokerEpo
               },
           .replaced =
               [this](const Error& error) {
-                log_error("this process is not the broker any more that it registered as: it ends",
+                log_error("this process has lost its broker registration and exits",
                           {{"reason", error.message}});
                 around_.stop.request_after_failure();
               },
@@ -200,7 +200,8 @@ void BrokerLife::leave() {
   around_.loop.post([this] {
     if (session_) session_->leave();
   });
-  if (!wait_to_leave()) log_warn("others have not taken over all that this node leads", {});
+  if (!wait_to_leave())
+    log_warn("other nodes have not taken over all partitions that this node leads", {});
   const auto deadline = around_.clock.now() + kHandOverTime;
   while (around_.clock.now() < deadline) {
     std::promise<bool> leads;

@@ -13,7 +13,7 @@
 namespace millrace::node {
 namespace {
 
-/// Nothing before the directory is formatted, or where this user may not read it.
+/// Returns nothing if the directory is not formatted, or if this user may not read it.
 std::optional<Uuid> recorded_cluster_id(const NodeConfig& config) {
   const auto files = storage::make_posix_file_system();
   const auto directory = storage::configured_directory(*files, config.data_directory);
@@ -23,7 +23,7 @@ std::optional<Uuid> recorded_cluster_id(const NodeConfig& config) {
   return id ? std::optional(id->uuid) : std::nullopt;
 }
 
-/// The certificates that clients are shown.
+/// Checks the certificates of the client listeners.
 Status check_listeners(const ListenerMap& listeners) {
   for (const auto& each : listeners.clients) {
     if (!each.tls) continue;
@@ -33,7 +33,7 @@ Status check_listeners(const ListenerMap& listeners) {
       return fail(
           ErrorCode::kInvalidConfig,
           each.tls->key_store.setting +
-              ": the certificate has expired, or one that vouches for it; clients will refuse it");
+              ": the certificate has expired, or one in its chain has; clients will refuse it");
     }
   }
   return {};

@@ -5,9 +5,9 @@
 
 namespace millrace::node {
 
-/// Looks at the files that the settings name and a start needs: those of the certificates for
-/// clients and other nodes. Changes nothing. Errors: kInvalidConfig, one sentence that names the
-/// file and says what to do.
+/// Validates the files that the settings name and that a start needs: the certificates for clients
+/// and for other nodes. Changes nothing. Errors: kInvalidConfig, one sentence that names the file
+/// and says what to do.
 Status check_files(NodeConfig config);
 
 }  // namespace millrace::node

@@ -69,7 +69,7 @@ broker::NodeCertificate worst_certificate(
   };
   if (const auto peers = member.peer_sample(); peers && peers->certificate)
     compare(*peers->certificate);
-  for (const auto& each : listeners) compare(judge_certificate(each->expiry(), now));
+  for (const auto& each : listeners) compare(evaluate_certificate(each->expiry(), now));
   return worst;
 }
 
@@ -112,7 +112,7 @@ ClientService::ClientService(Surroundings surroundings, Options options, Cluster
   // Readers are served on, so the node stays ready.
   around_.readiness.set_warning(kDisk, [this]() -> std::optional<std::string> {
     if (!is_disk_full()) return std::nullopt;
-    return "no space left: records are refused until some returns, reads go on";
+    return "no space left: records are refused until space is freed, reads continue";
   });
 }
 
@@ -162,7 +162,7 @@ void ClientService::connect_shards() {
                       broker::RequestId request,
                       broker::Reply reply) { listener_->reply(i, request, std::move(reply)); },
          .write = [this](std::vector<storage::WriteOp> ops) { directory_.write(std::move(ops)); },
-         .let_go = [this](TopicPartitionId id) { directory_.let_go(id); },
+         .release_partition = [this](TopicPartitionId id) { directory_.release_partition(id); },
          .submit =
              [this](broker::ShardIndex shard, std::uint64_t token, controller::Request request) {
                member_.submit(shard, token, std::move(request));
@@ -354,7 +354,7 @@ bool ClientService::is_disk_full() const {
 void ClientService::report_fenced(const Error& error) {
   is_directory_offline_ = true;
   around_.readiness.set_waiting(kDirectory, error.message);
-  log_error("the log directory is out of use: nothing is written any more",
+  log_error("the log directory is offline: nothing is written any more",
             {{"reason", error.message}});
   member_.on_directory_failed();
 }

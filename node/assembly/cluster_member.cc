@@ -137,7 +137,7 @@ Status ClusterMember::start_peers() {
   options.random_seed = options_.seed;
   options.tls = options_.quorum.tls;
   if (!options.tls) {
-    log_warn("nodes talk in plaintext: whoever reaches the port is taken for a node",
+    log_warn("nodes talk in plaintext: any process that reaches the port is trusted as a node",
              {{"listener", to_string(listener.bind)}});
   }
   auto peers = Peers::start(loop_, std::move(options), peer_handlers());
@@ -204,7 +204,7 @@ QuorumStanding ClusterMember::standing() const {
 
 void ClusterMember::on_failed(const Error& error) {
   readiness_.set_waiting("metadata log", error.message);
-  log_error("this node cannot go on: its metadata log is out of use", {{"reason", error.message}});
+  log_error("this node cannot continue: its metadata log has failed", {{"reason", error.message}});
   stop_.request_after_failure();
 }
 
@@ -216,8 +216,8 @@ void ClusterMember::on_directory_failed() {
         if (replicas.size() < 2 ||
             std::count(replicas.begin(), replicas.end(), options_.node_id) == 0)
           continue;
-        log_error("this process ends, so that other nodes lead the partitions that they have too",
-                  {});
+        log_error(
+            "this process exits, so that replicas on other nodes can take over its partitions", {});
         return stop_.request_after_failure();
       }
     }
@@ -283,7 +283,7 @@ void ClusterMember::maybe_ask_for_vote() {
 }
 
 void ClusterMember::update_readiness() {
-  MembershipReadiness::Standing now;
+  MembershipReadiness::MembershipState now;
   const auto* const broker = metadata_.image()->broker(options_.node_id);
   const bool is_registered = broker != nullptr && broker->incarnation == options_.incarnation;
   if (is_registered) now.is_fenced = broker->fenced;

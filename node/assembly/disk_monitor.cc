@@ -59,7 +59,7 @@ void DiskMonitor::log_hang() const {
   }
 }
 
-/// A node that no other can replace stays ready: it still serves what is in its page cache.
+/// A node that no other node can replace stays ready: it still serves records from its page cache.
 void DiskMonitor::publish() const {
   Readiness& readiness = context_.readiness;
   readiness.set_warning(kHungDiskSubject, nullptr);

@@ -18,9 +18,8 @@ controller::Endpoint advertised_address(const ListenerSpec& spec, const Endpoint
   if (endpoint.port == 0) endpoint.port = local.port;
   if (endpoint.host.empty()) {
     endpoint.host = default_advertised_host();
-    log_info(
-        "a listener on all addresses advertises a guess; advertised.listeners would say better",
-        {{"listener", spec.name}, {"host", endpoint.host}, {"port", endpoint.port}});
+    log_info("a listener on all addresses advertises a guessed host name; set advertised.listeners",
+             {{"listener", spec.name}, {"host", endpoint.host}, {"port", endpoint.port}});
   }
   return endpoint;
 }

@@ -18,7 +18,7 @@ MembershipReadiness::~MembershipReadiness() {
   readiness_.set_warning(kCertificateSubject, nullptr);
 }
 
-void MembershipReadiness::update(MonotonicTime now, const Standing& standing) {
+void MembershipReadiness::update(MonotonicTime now, const MembershipState& standing) {
   if (standing.is_fenced == false) has_served_ = true;
   const auto leaderless = missing_leader(now, standing);
   warn(kQuorumSubject, quorum_, has_served_ ? leaderless : "");
@@ -31,21 +31,22 @@ void MembershipReadiness::update(MonotonicTime now, const Standing& standing) {
   readiness_.set_waiting(kFencedSubject, excluded);
 }
 
-/// Empty while somebody leads, or did a moment ago.
-std::string MembershipReadiness::missing_leader(MonotonicTime now, const Standing& standing) {
+/// Returns an empty text until the quorum has had no leader for kLeaderlessNotice.
+std::string MembershipReadiness::missing_leader(MonotonicTime now,
+                                                const MembershipState& standing) {
   if (!standing.leaderless) {
     leaderless_since_.reset();
     return "";
   }
   if (!leaderless_since_) leaderless_since_ = now;
   if (now - *leaderless_since_ < kLeaderlessNotice) return "";
-  return "the metadata quorum has no leader that this node hears: " + *standing.leaderless;
+  return "the metadata quorum has no leader that this node can reach: " + *standing.leaderless;
 }
 
-/// Why others have taken the place of this node. Without a leader it cannot learn that it is
-/// fenced: the others may be down as well, and then it serves on. With a certificate that expired
-/// it is the one that is cut off.
-std::string MembershipReadiness::exclusion(const Standing& standing,
+/// Returns why the cluster has excluded this node, or an empty text. Without a quorum leader the
+/// node cannot learn that it is fenced. The other nodes may be down as well, so it keeps serving,
+/// unless its certificate has expired: then this node is the one that is cut off.
+std::string MembershipReadiness::exclusion(const MembershipState& standing,
                                            const std::string& leaderless) {
   const bool is_fenced = standing.is_fenced.value_or(false);
   const bool is_cut_off = !leaderless.empty() && has_expired(standing.certificate);

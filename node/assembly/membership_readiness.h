@@ -9,20 +9,22 @@
 
 namespace millrace::node {
 
-/// So long nobody leads the quorum before /readyz tells: elections are over by then.
+/// /readyz reports a quorum without a leader only after this time, which is longer than an election
+/// takes.
 inline constexpr Duration kLeaderlessNotice = std::chrono::seconds(10);
 
-/// Keeps /readyz true to the node's place in the cluster after its start: a broker that is fenced
-/// leads nothing and is not ready; what threatens its place is a warning.
+/// Updates /readyz with the node's membership in the cluster after startup. A fenced broker leads
+/// no partition and is not ready. A quorum without a leader and a certificate problem are warnings.
 ///
 /// Owner: ClusterMember. On the metadata loop.
 class MembershipReadiness {
  public:
   /// What the node knows now.
-  struct Standing {
-    /// Whether this process is fenced, by the newest metadata here; nothing: it is not registered.
+  struct MembershipState {
+    /// Whether this process is fenced in the newest local metadata; nothing if it is not
+    /// registered.
     std::optional<bool> is_fenced = std::nullopt;
-    /// Of a quorum without a leader, as far as is known here: see describe(QuorumStanding).
+    /// Set while this node knows of no quorum leader: the text of describe(QuorumStanding).
     std::optional<std::string> leaderless = std::nullopt;
     std::optional<CertificateSample> certificate = std::nullopt;
   };
@@ -32,18 +34,19 @@ class MembershipReadiness {
   MembershipReadiness(const MembershipReadiness&) = delete;
   MembershipReadiness& operator=(const MembershipReadiness&) = delete;
 
-  /// At every tick.
-  void update(MonotonicTime now, const Standing& standing);
+  /// To be called at every tick.
+  void update(MonotonicTime now, const MembershipState& standing);
 
  private:
-  [[nodiscard]] std::string missing_leader(MonotonicTime now, const Standing& standing);
-  [[nodiscard]] std::string exclusion(const Standing& standing, const std::string& leaderless);
+  [[nodiscard]] std::string missing_leader(MonotonicTime now, const MembershipState& standing);
+  [[nodiscard]] std::string exclusion(const MembershipState& standing,
+                                      const std::string& leaderless);
   void warn(const char* subject, std::string& told, const std::string& text);
 
   Readiness& readiness_;
-  bool has_served_ = false;  // it was not fenced once: before that the start has reasons of its own
+  bool has_served_ = false;  // was unfenced once; until then, startup reports its own reasons
   std::optional<MonotonicTime> leaderless_since_;
-  // What /readyz says; empty: nothing.
+  // The texts that /readyz shows now; empty if there is nothing to report.
   std::string exclusion_;
   std::string quorum_;
   std::string certificate_;

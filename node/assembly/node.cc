@@ -34,7 +34,7 @@ auto with_reserve(storage::FileSystem& files, const std::string& directory, Step
   auto done = step();
   if (done || done.error().code != ErrorCode::kNoSpace) return done;
   if (!storage::release_space(files, directory)) return done;
-  log_warn("no space left on the disk: the start goes on with what was kept for it",
+  log_warn("no space left on the disk: startup continues with the space reserved for it",
            {{"directory", directory}});
   return step();
 }
@@ -175,7 +175,7 @@ Status Node::Impl::join() {
   if (pages) pages->show(*member, metadata_loop);
   service_manager.status(
       "waiting for the metadata quorum" +
-      (pages ? fmt::format("; http://{}/readyz tells more", pages->address()) : ""));
+      (pages ? fmt::format("; http://{}/readyz has details", pages->address()) : ""));
   ASSIGN_OR_RETURN(first_image, member->join());
   return {};
 }

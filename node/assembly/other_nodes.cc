@@ -10,7 +10,7 @@ Status OtherNodes::admit(const PeerIdentity& peer) {
   if (peer.node == self_) {
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("node {} is this node: two nodes have the same node.id, give one "
-                            "another and format its directory anew",
+                            "another and format its directory again",
                             peer.node.value()));
   }
   const auto level = around_.metadata.image()->version_level();

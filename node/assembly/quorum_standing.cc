@@ -32,8 +32,8 @@ std::string describe(const QuorumStanding& standing) {
   const auto known = fmt::format("node {}, at epoch {} of voters {},", node, standing.epoch,
                                  list_of(standing.voters));
   if (missing.empty()) return known + " reaches all of them, which are to elect a leader";
-  return fmt::format("{} does not reach {}: start what is down, or see why not", known,
-                     list_of(missing));
+  return fmt::format("{} does not reach {}: start the nodes that are down, or check the network",
+                     known, list_of(missing));
 }
 
 }  // namespace millrace::node

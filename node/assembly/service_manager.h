@@ -4,20 +4,21 @@
 
 namespace millrace::node {
 
-/// The service manager that started the process, if one did that wants to hear how it is doing:
-/// systemd, by the protocol of sd_notify(3).
+/// Reports the state of the process to the service manager that started it (systemd), by the
+/// protocol of sd_notify(3).
 ///
-/// Any thread. What cannot be told is dropped: the node does not depend on who watches it.
+/// Any thread. A notification that cannot be sent is dropped: the node does not depend on the
+/// service manager.
 class ServiceManager {
  public:
-  /// `address` is the value of NOTIFY_SOCKET, a path or, after '@', an abstract name; empty: nobody
-  /// listens, and nothing is sent.
+  /// `address` is the value of NOTIFY_SOCKET: a path or, after '@', an abstract name. If it is
+  /// empty, nothing is sent.
   explicit ServiceManager(std::string address) : address_(std::move(address)) {}
 
-  /// The service does what it is for; units that wait for it go on.
+  /// Reports that the node serves clients, so that units that wait for it can start.
   void ready() const;
   void stopping() const;
-  /// One line for `systemctl status`, in place of the last one.
+  /// Replaces the line that `systemctl status` shows.
   void status(const std::string& text) const;
 
  private:
@@ -26,7 +27,7 @@ class ServiceManager {
   const std::string address_;
 };
 
-/// The one of this process.
+/// Returns the service manager that this process's NOTIFY_SOCKET names.
 ServiceManager service_manager_of_process();
 
 }  // namespace millrace::node

@@ -29,11 +29,11 @@ std::optional<LogField> AuditLog::Limits::try_take(const std::string& key, Monot
   return left_out.key.empty() ? of_all_.take_suppressed() : std::move(left_out);
 }
 
-bool AuditLog::write(const broker::LoginReport& report, MonotonicTime now) {
+bool AuditLog::write(const broker::AuthenticationReport& report, MonotonicTime now) {
   const bool is_refused = !report.refusal.empty();
-  // A client that is refused can call itself anything.
+  // A client that fails authentication can claim any name, so it is limited by its host.
   const auto left_out = is_refused ? refused_logins_.try_take(report.client_host, now)
-                                   : logins_.try_take(report.principal, now);
+                                   : authentications_.try_take(report.principal, now);
   if (!left_out) return false;
   log(is_refused ? LogLevel::kWarn : LogLevel::kInfo,
       is_refused ? "a client could not log in" : "a client logged in",

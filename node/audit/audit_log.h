@@ -10,33 +10,34 @@
 
 namespace millrace::node {
 
-/// Writes the log lines about logins, denials and changes. Each kind is limited by itself, for each
-/// principal (refused logins: for each host) and for all together, so that one client neither fills
-/// the disk nor hides what others do.
+/// Writes the log lines about authentications, denials and changes. Each kind has its own rate
+/// limits, one per principal (per host for failed authentications) and one in total, so that one
+/// client can neither fill the disk nor hide what other clients do.
 ///
 /// Owner: a ShardHost, on its loop.
 class AuditLog {
  public:
   static constexpr Duration kInterval = std::chrono::seconds(10);
-  /// Lines of one principal or host in an interval.
+  /// The most lines for one principal or host in an interval.
   static constexpr int kLoginsMax = 3;
   static constexpr int kDenialsMax = 10;
   static constexpr int kChangesMax = 1'000;
-  /// All together get the lines of so many.
-  static constexpr int kSharesOfAll = 30;
-  /// Principals or hosts that are told apart; above it all counts begin anew.
+  /// The total limit is this multiple of the limit for one principal or host.
+  static constexpr int kTotalLimitFactor = 30;
+  /// The most principals or hosts that are tracked; above it, all their counts are reset.
   static constexpr std::size_t kKeysMax = 1'000;
 
-  /// False: the line is over a limit, and is counted in a later one.
-  bool write(const broker::LoginReport& report, MonotonicTime now);
+  /// Returns false if the line is over a limit. A later line then counts it as suppressed.
+  bool write(const broker::AuthenticationReport& report, MonotonicTime now);
   bool write(const broker::AuditReport& report, MonotonicTime now);
 
  private:
   class Limits {
    public:
     explicit Limits(int lines_max)
-        : lines_max_(lines_max), of_all_(lines_max * kSharesOfAll, kInterval) {}
-    /// Nothing if the line is not to be written; else its field that counts those left out.
+        : lines_max_(lines_max), of_all_(lines_max * kTotalLimitFactor, kInterval) {}
+    /// Returns the field that counts the suppressed lines, or nothing if this line is suppressed
+    /// too.
     std::optional<LogField> try_take(const std::string& key, MonotonicTime now);
 
    private:
@@ -45,7 +46,7 @@ class AuditLog {
     LineLimit of_all_;
   };
 
-  Limits logins_{kLoginsMax};
+  Limits authentications_{kLoginsMax};
   Limits refused_logins_{kLoginsMax};
   Limits denials_{kDenialsMax};
   Limits changes_{kChangesMax};

@@ -6,7 +6,7 @@
 
 namespace millrace::node {
 
-/// Spreads work evenly over time: so many bytes a second, and no catching up after a pause.
+/// Throttles work to a number of bytes per second. An idle period earns no credit.
 class ByteRate {
  public:
   explicit ByteRate(double bytes_per_second) : bytes_per_second_(bytes_per_second) {}

@@ -8,7 +8,7 @@
 namespace millrace::node {
 namespace {
 
-/// How soon the thread notices that a pass is over whose shard has dropped it.
+/// How often the thread checks whether a shard has abandoned the current pass.
 constexpr std::chrono::milliseconds kTurnPoll{100};
 
 }  // namespace
@@ -73,7 +73,7 @@ std::optional<CompactionThread::Job> CompactionThread::wait_for_job() {
   }
 }
 
-/// The next step of the pass that has its turn, or a new pass when there is none.
+/// Returns the next step of the current pass, or the first step of a new pass if none is running.
 std::optional<CompactionThread::Job> CompactionThread::take_job() {
   const bool is_free = turn_.expired();
   const auto found = std::find_if(jobs_.begin(), jobs_.end(), [&](const Job& job) {

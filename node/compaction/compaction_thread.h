@@ -15,13 +15,13 @@
 
 namespace millrace::node {
 
-/// The thread that compacts the logs of a node, one partition after the other, so that the memory
-/// for keys is there once. Its priority is low, and so is its rate if the operator says so.
+/// The thread that compacts the logs of a node, one partition at a time, so that only one key map
+/// is in memory. It runs at low priority, and is throttled if the operator has set a rate.
 ///
 /// Owner: the ClientService. Any thread may call submit().
 class CompactionThread final : private storage::Pace {
  public:
-  /// Takes a finished step back to the shard that asked for it; called on the thread.
+  /// Returns a finished step to the shard that submitted it; called on the compaction thread.
   using Deliver = absl::AnyInvocable<void(broker::ShardIndex, broker::CompactionDone)>;
 
   CompactionThread(storage::FileSystem& files, const Clock& clock, Deliver deliver);
@@ -31,7 +31,7 @@ class CompactionThread final : private storage::Pace {
 
   void start();
   void submit(broker::ShardIndex from, broker::CompactionJob job);
-  /// Breaks off what is under way, drops what waits and ends the thread. Blocks. Idempotent.
+  /// Aborts the running job, drops the queued jobs and ends the thread. Blocks. Idempotent.
   void stop();
 
  private:

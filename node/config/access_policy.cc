@@ -10,7 +10,7 @@ constexpr const char* kSuperUsersSetting = "super.users";
 constexpr const char* kOpenSetting = "allow.everyone.if.no.acl.found";
 constexpr std::string_view kStandardAuthorizer =
     "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
-/// Of Kafka with ZooKeeper; it has the same rules.
+/// The authorizer of Kafka with ZooKeeper; it evaluates ACLs in the same way.
 constexpr std::string_view kAclAuthorizer = "kafka.security.authorizer.AclAuthorizer";
 
 }  // namespace

@@ -9,11 +9,11 @@
 
 namespace millrace::node {
 
-/// Nothing where the node has no authorizer. Errors: kInvalidConfig; the message begins with the
-/// setting's name and a colon.
+/// Returns nothing if the node has no authorizer. Errors: kInvalidConfig; the message begins with
+/// the setting's name and a colon.
 Result<std::optional<controller::AccessPolicy>> access_policy_of(const Settings& settings);
 
-/// About settings of access control that are valid, but hardly what was meant.
+/// Returns warnings about access control settings that are valid, but probably a mistake.
 std::vector<std::string> access_warnings(const Settings& settings);
 
 }  // namespace millrace::node

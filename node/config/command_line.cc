@@ -49,10 +49,10 @@ CommandLine parse_command_line(int argc, const char* const* argv) {
   app.add_option("--set", sets, "One setting; may be repeated")
       ->type_name("key=value")
       ->allow_extra_args(false);
-  app.add_flag("--check", check, "Look whether the configuration holds, touch nothing, and end");
+  app.add_flag("--check", check, "Validate the configuration and exit without changing anything");
   app.add_flag("--format-standalone", format_standalone,
                "Format an empty directory if the quorum settings name no node but this one");
-  app.add_flag("--version", version, "Print the version and end");
+  app.add_flag("--version", version, "Print the version and exit");
   app.footer(kFooter);
   try {
     app.parse(argc, argv);
@@ -61,7 +61,7 @@ CommandLine parse_command_line(int argc, const char* const* argv) {
   } catch (const CLI::ExtrasError& error) {
     return ends_with(
         std::string("millraced: ") + error.what() +
-            "; a file of settings goes behind --config, a setting behind --set; try --help",
+            "; pass a configuration file with --config, a setting with --set; try --help",
         kExitUsage);
   } catch (const CLI::ParseError& error) {
     return ends_with(std::string("millraced: ") + error.what() + "; try --help", kExitUsage);

@@ -76,8 +76,8 @@ Status check_roles(const Settings& settings, const Sources& sources) {
   if (roles.empty() || roles == std::vector<std::string>{"broker", "controller"}) return {};
   return fail(ErrorCode::kInvalidConfig,
               at(sources, "process.roles") +
-                  "process.roles: every node is broker and controller at once, and who votes is "
-                  "said by millrace storage format; leave it empty or set broker,controller");
+                  "process.roles: every node is broker and controller at once, and millrace "
+                  "storage format sets the voters; leave it empty or set broker,controller");
 }
 
 /// Adds where it was set to an error that begins with the name of a setting.
@@ -129,7 +129,7 @@ void check_security(const std::vector<Property>& properties,
         fmt::format("listener.name.{}.ssl.client.auth", absl::AsciiStrToLower(each.name));
     if (each.has_tls() && each.has_sasl() && !config.settings.is_set(own))
       config.warnings.push_back(
-          fmt::format("ssl.client.auth does not hold for listener {}, which has SASL; {} does",
+          fmt::format("ssl.client.auth does not apply to listener {}, which has SASL; {} does",
                       each.name, own));
   }
 }

@@ -8,7 +8,7 @@ Status Problems::status() const {
   if (problems_.empty()) return {};
   if (problems_.size() == 1) return fail(ErrorCode::kInvalidConfig, problems_.front());
   return fail(ErrorCode::kInvalidConfig,
-              fmt::format("{} settings cannot stay as they are:\n  {}", problems_.size(),
+              fmt::format("{} settings are invalid:\n  {}", problems_.size(),
                           fmt::join(problems_, "\n  ")));
 }
 

@@ -8,12 +8,12 @@
 
 namespace millrace::node {
 
-/// What is wrong with a configuration, gathered so that the operator learns of all of it at once.
+/// Collects the errors of a configuration, so that the operator sees all of them at once.
 class Problems {
  public:
   void add(const std::string& problem) { problems_.push_back(problem); }
 
-  /// Whether there is a value, which goes to `to`.
+  /// Moves the value to `to` and returns true, or records the error and returns false.
   template <class T>
   bool take(Result<T> result, T& to) {
     if (!result) {

@@ -25,7 +25,7 @@ Result<Endpoint> parse_address(const char* setting, std::string_view text) {
   auto endpoint = parse_host_port(text);
   if (!endpoint) return fail_in(setting, endpoint.error());
   if (is_wildcard(endpoint->host) || endpoint->port == 0)
-    return refuse(fmt::format("{}: '{}' is no HOST:PORT that can be reached", setting, text));
+    return refuse(fmt::format("{}: '{}' is not a HOST:PORT that can be reached", setting, text));
   return endpoint;
 }
 
@@ -82,8 +82,7 @@ Result<std::optional<PeerTls>> tls_of(const Settings& settings, const ListenerSp
   if (!any && plaintext) return std::optional<PeerTls>();
   if (plaintext) {
     return refuse(
-        "millrace.peer.plaintext: allow contradicts millrace.peer.tls.*; take one of "
-        "them away");
+        "millrace.peer.plaintext: allow contradicts millrace.peer.tls.*; remove one of them");
   }
   return refuse(
       fmt::format("listeners: {} is for other nodes, which talk over TLS: set {}, {} and "

@@ -32,13 +32,15 @@ Result<std::vector<broker::SaslMechanism>> mechanisms_of(const Settings& setting
       mechanisms.push_back(*mechanism);
   }
   if (!mechanisms.empty()) return mechanisms;
-  return fail(ErrorCode::kInvalidConfig,
-              fmt::format("{}: nobody could log in at {}; name SCRAM-SHA-256, SCRAM-SHA-512 or "
-                          "PLAIN",
-                          setting, listener.name));
+  return fail(
+      ErrorCode::kInvalidConfig,
+      fmt::format(
+          "{}: no client could authenticate at {}; name SCRAM-SHA-256, SCRAM-SHA-512 or PLAIN",
+          setting, listener.name));
 }
 
-/// The name that holds for a mechanism: Kafka's with the mechanism in it, or else the listener's.
+/// Returns the name of the setting that applies to a mechanism: Kafka's per-mechanism name, or else
+/// the listener's.
 std::string mechanism_setting_name(const Settings& settings, const ListenerSpec& listener,
                                    broker::SaslMechanism mechanism, std::string_view key) {
   auto own = absl::AsciiStrToLower(
@@ -63,7 +65,8 @@ Result<broker::SaslListener> sasl_listener_of(const Settings& settings,
   for (const auto mechanism : sasl.mechanisms) {
     const auto ms = settings.get_long(
         mechanism_setting_name(settings, listener, mechanism, "connections.max.reauth.ms"));
-    if (ms > 0 && ms < kLongestMs) sasl.login_times[mechanism] = std::chrono::milliseconds(ms);
+    if (ms > 0 && ms < kLongestMs)
+      sasl.session_lifetimes[mechanism] = std::chrono::milliseconds(ms);
   }
   return sasl;
 }
@@ -96,7 +99,7 @@ Result<broker::SaslConfig> sasl_config_of(const Settings& settings,
     ASSIGN_OR_RETURN(auto sasl, sasl_listener_of(settings, listener));
     config.listeners.emplace(listener.name, std::move(sasl));
   }
-  config.refusal_delay =
+  config.failed_authentication_delay =
       std::chrono::milliseconds(settings.get_long("connection.failed.authentication.delay.ms"));
   return config;
 }
@@ -110,8 +113,8 @@ std::vector<std::string> sasl_warnings(const broker::SaslConfig& config,
     const bool has_plain = std::find(mechanisms.begin(), mechanisms.end(),
                                      broker::SaslMechanism::kPlain) != mechanisms.end();
     warnings.push_back(
-        fmt::format("listener {} has SASL without TLS: whoever can read the network reads the "
-                    "records{}; SASL_SSL protects them",
+        fmt::format("listener {} has SASL without TLS: anyone who can read the network traffic can "
+                    "read the records{}; SASL_SSL protects them",
                     listener.name, has_plain ? " and the passwords of PLAIN" : ""));
   }
   return warnings;

@@ -11,17 +11,17 @@
 
 namespace millrace::node {
 
-/// How clients log in at those of the listeners that have SASL; without the process's secret, which
-/// is no setting. Errors: kInvalidConfig with a sentence that begins with the setting.
+/// Returns the SASL configuration of the listeners that use SASL, without the process's secret,
+/// which is not a setting. Errors: kInvalidConfig with a sentence that begins with the setting.
 Result<broker::SaslConfig> sasl_config_of(const Settings& settings,
                                           const std::vector<ListenerSpec>& listeners);
 
-/// A sentence for each listener where whoever can read the network reads what SASL protects.
+/// Returns a warning for each listener that uses SASL without TLS.
 std::vector<std::string> sasl_warnings(const broker::SaslConfig& config,
                                        const std::vector<ListenerSpec>& listeners);
 
-/// The users in a line of JAAS, user_NAME="PASSWORD" each, if it is for PLAIN; other login modules
-/// have none. Errors: kInvalidConfig; messages have nothing of the text, which is secret.
+/// Returns the user_NAME="PASSWORD" entries of a JAAS line for PLAIN; other login modules have no
+/// users. Errors: kInvalidConfig; messages never quote the text, which is secret.
 Result<std::map<std::string, std::string, std::less<>>> parse_plain_users(std::string_view jaas);
 
 }  // namespace millrace::node

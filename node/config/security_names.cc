@@ -15,7 +15,7 @@ namespace {
 constexpr std::string_view kListenerPrefix = "listener.name.";
 constexpr std::string_view kPrincipalBuilder = "principal.builder.class";
 
-/// The name without "listener.name.NAME." and a mechanism behind that.
+/// Returns the name without "listener.name.NAME." and without a mechanism that follows it.
 Result<std::string_view> without_listener(std::string_view name, const ListenerMap& listeners) {
   if (!name.starts_with(kListenerPrefix)) return name;
   std::vector<std::string> prefixes;
@@ -28,7 +28,7 @@ Result<std::string_view> without_listener(std::string_view name, const ListenerM
   }
   if (longest == 0) {
     return fail(ErrorCode::kInvalidConfig,
-                fmt::format("{} is for no listener of this node; their settings begin with {}",
+                fmt::format("{} matches no listener of this node; their settings begin with {}",
                             name, fmt::join(prefixes, " or ")));
   }
   name.remove_prefix(longest);
@@ -39,7 +39,7 @@ Result<std::string_view> without_listener(std::string_view name, const ListenerM
   return name;
 }
 
-/// Whether Kafka has it, whatever it does here.
+/// Whether Kafka has this setting, even if it has no effect here.
 bool is_kafka_setting(std::string_view name) {
   constexpr std::array kUnusedBeginnings{"sasl.kerberos.", "sasl.login.", "sasl.oauthbearer.",
                                          "sasl.client.", "sasl.server.max."};

@@ -12,11 +12,12 @@ namespace millrace::node {
 /// Whether the setting matters only to listeners with TLS or SASL.
 bool is_security_setting(std::string_view name);
 
-/// Refuses a setting that would leave a listener more open than it was meant to be if it were
-/// ignored: a typing error in its name or its listener's, or Java code. Errors: kInvalidConfig.
+/// Rejects a setting that, if it were ignored, would leave a listener less secure than intended:
+/// one with a typo in its name or its listener's name, or one that names Java code. Errors:
+/// kInvalidConfig.
 Status check_security_name(const Property& property, const ListenerMap& listeners);
 
-/// A warning for a setting of one listener that the node takes and that this listener never reads.
+/// Returns a warning if a per-listener setting is valid, but its listener never reads it.
 std::optional<std::string> why_never_read(const Property& property, const ListenerMap& listeners);
 
 }  // namespace millrace::node

@@ -11,7 +11,7 @@
 namespace millrace::node {
 namespace {
 
-/// The settings of one listener. A message names the one that holds.
+/// The settings of one listener. An error names the setting that is in effect.
 class Lookup {
  public:
   Lookup(const Settings& settings, const ListenerSpec& listener)
@@ -53,7 +53,7 @@ Result<TlsStoreOptions> key_store_of(const Lookup& lookup) {
   if (!store.file.empty() && !(chain.empty() && key.empty())) {
     return lookup.refuse(kKeyStoreFile,
                          "the certificates come from a file or from ssl.keystore.certificate.chain "
-                         "and ssl.keystore.key, not from both; take one of them away");
+                         "and ssl.keystore.key, not from both; remove one of them");
   }
   if (!store.file.empty()) return store;
   if (chain.empty() && key.empty()) {
@@ -80,18 +80,19 @@ Result<TlsStoreOptions> trust_store_of(const Lookup& lookup) {
   store.setting = lookup.name(store.file.empty() ? kTrustStorePem : kTrustStoreFile);
   if (!store.file.empty() && !store.pem.empty()) {
     return lookup.refuse(kTrustStoreFile,
-                         "the authorities come from a file or from ssl.truststore.certificates, "
-                         "not from both; take one of them away");
+                         "the CA certificates come from a file or from "
+                         "ssl.truststore.certificates, not from both; remove one of them");
   }
   if (store.is_set()) return store;
-  // Java would trust whatever any public authority has issued to anybody.
-  return lookup.refuse(kTrustStoreFile,
-                       fmt::format("listener {} asks clients for a certificate: name "
-                                   "the authorities that issue them",
-                                   lookup.listener().name));
+  // Without a trust store, Java would trust every certificate of every public CA.
+  return lookup.refuse(
+      kTrustStoreFile,
+      fmt::format("listener {} asks clients for a certificate: name the CAs that issue them",
+                  lookup.listener().name));
 }
 
-/// With SASL the certificate is a second proof, which only this listener's own setting asks for.
+/// With SASL a client certificate is a second proof, which only the listener's own setting can
+/// request.
 ClientAuth client_auth_of(const Lookup& lookup) {
   if (lookup.listener().has_sasl() && lookup.name(kClientAuth) == kClientAuth)
     return ClientAuth::kNone;
@@ -100,7 +101,7 @@ ClientAuth client_auth_of(const Lookup& lookup) {
   return text == "requested" ? ClientAuth::kRequested : ClientAuth::kNone;
 }
 
-/// Old versions may be named beside those that are spoken, as in files that were made long ago.
+/// Obsolete TLS versions may be listed beside supported ones, as they are in old configurations.
 Status take_versions(const Lookup& lookup, TlsOptions& options) {
   constexpr std::string_view kProtocols = "ssl.enabled.protocols";
   static const std::set<std::string> kKnown = {"SSLv2Hello", "SSLv3",   "TLSv1",
@@ -108,7 +109,7 @@ Status take_versions(const Lookup& lookup, TlsOptions& options) {
   const auto names = lookup.list(kProtocols);
   for (const auto& name : names) {
     if (!kKnown.contains(name))
-      return lookup.refuse(kProtocols, fmt::format("'{}' is no version of TLS", name));
+      return lookup.refuse(kProtocols, fmt::format("'{}' is not a TLS version", name));
   }
   const auto has = [&](const char* name) {
     return std::find(names.begin(), names.end(), name) != names.end();
@@ -116,7 +117,7 @@ Status take_versions(const Lookup& lookup, TlsOptions& options) {
   options.allows_tls12 = has("TLSv1.2");
   options.allows_tls13 = has("TLSv1.3");
   if (options.allows_tls12 || options.allows_tls13) return {};
-  return lookup.refuse(kProtocols, "only TLSv1.2 and TLSv1.3 are spoken; name one of them");
+  return lookup.refuse(kProtocols, "only TLSv1.2 and TLSv1.3 are supported; name one of them");
 }
 
 }  // namespace

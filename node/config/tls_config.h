@@ -6,9 +6,9 @@
 
 namespace millrace::node {
 
-/// How a listener speaks TLS: its own settings, else the general ones. Requires: it has TLS.
-/// Errors: kInvalidConfig with a sentence that begins with the name of the setting. Looks at no
-/// file.
+/// Returns a listener's TLS options from its own settings, else from the general ones. Reads no
+/// file. Requires: the listener uses TLS. Errors: kInvalidConfig with a sentence that begins with
+/// the name of the setting.
 Result<TlsOptions> make_tls_options(const Settings& settings, const ListenerSpec& listener);
 
 }  // namespace millrace::node

@@ -35,7 +35,7 @@ std::chrono::microseconds DiskProbe::tick(std::uint64_t rounds) {
 void DiskProbe::start(MonotonicTime now) {
   running_ = std::make_shared<Running>(now);
   pool_.post([&clock = clock_, &files = files_, path = path_, running = running_] {
-    // A disk that fails or is full has answered. The writer deals with such errors.
+    // A disk that returns an error is not hung. The writer handles such errors.
     static_cast<void>(write_and_sync_one_byte(files, path));
     running->duration = (clock.now() - running->began_at).count();
   });

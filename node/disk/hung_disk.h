@@ -29,7 +29,7 @@ class HungDisk {
   /// The age of the overdue operation that observe() saw last; 0 if it saw none.
   [[nodiscard]] std::chrono::microseconds overdue_age() const { return overdue_age_; }
   [[nodiscard]] bool is_hung() const { return !reason_.empty(); }
-  /// For people; empty while the disk is not hung.
+  /// A text for the operator; empty while the disk is not hung.
   [[nodiscard]] const std::string& reason() const { return reason_; }
 
  private:

@@ -23,7 +23,7 @@ class WatchedFile final : public storage::File {
     const DiskScope scope(operations_, "read", SyncMeter::allowance_for(into.size()));
     return file_->read_at(position, into);
   }
-  /// It can block, too: the file may have to be opened again.
+  /// A cached read can block, too: the file may have to be opened again.
   Result<std::size_t> read_cached_at(std::uint64_t position, MutableByteView into) override {
     const DiskScope scope(operations_, "read");
     return file_->read_cached_at(position, into);

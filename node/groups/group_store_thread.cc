@@ -9,11 +9,11 @@ namespace {
 
 /// After a crash a start applies at most this much of the logs again.
 constexpr std::chrono::seconds kFlushInterval{30};
-/// How often a store is tried that cannot be opened or written.
+/// The time between attempts to open a store that could not be opened or written.
 constexpr std::chrono::seconds kOpenInterval{60};
 /// What a healthy disk may need to open or flush the store, or to read a whole partition of it.
 constexpr std::chrono::seconds kBulkOperationAllowance{20};
-constexpr const char* kGroupStoreOperation = "access to the store of groups";
+constexpr const char* kGroupStoreOperation = "access to the group store";
 
 }  // namespace
 
@@ -76,7 +76,7 @@ broker::GroupStoreDone GroupStoreThread::carry_out(const broker::GroupStoreJob& 
   if (store() == nullptr) {
     broker::GroupStoreDone done;
     done.token = job.token;
-    done.error = Error{ErrorCode::kIo, "there is no store of groups"};
+    done.error = Error{ErrorCode::kIo, "the group store is not available"};
     return done;
   }
   const bool is_load = std::holds_alternative<broker::GroupStoreJob::Load>(job.work);
@@ -84,8 +84,8 @@ broker::GroupStoreDone GroupStoreThread::carry_out(const broker::GroupStoreJob& 
                                     is_load ? kBulkOperationAllowance : Duration(0));
   auto done = broker::run_store_job(*store_, job);
   if (done.is_store_broken()) {
-    throw_away(*done.error);
-  } else if (is_flushed_ && !std::holds_alternative<broker::GroupStoreJob::Look>(job.work)) {
+    discard_store(*done.error);
+  } else if (is_flushed_ && !std::holds_alternative<broker::GroupStoreJob::ReadEnd>(job.work)) {
     is_flushed_ = false;
     next_flush_ = std::chrono::steady_clock::now() + kFlushInterval;
   }
@@ -102,29 +102,28 @@ storage::RocksStore* GroupStoreThread::store() {
   } else {
     next_open_ = now + kOpenInterval;
     warn_once("group store " + directory_,
-              "the store of groups cannot be opened: coordinators read their whole logs",
+              "the group store cannot be opened: coordinators read their whole logs",
               {{"reason", opened.error().message}});
   }
   return store_.get();
 }
 
-/// RocksDB tells of missing files as of any other failure.
+/// RocksDB reports missing files like any other failure.
 Result<std::unique_ptr<storage::RocksStore>> GroupStoreThread::open() {
   auto opened = storage::RocksStore::open(directory_);
   if (opened || opened.error().code == ErrorCode::kNoSpace) return opened;
-  throw_away(opened.error());
+  discard_store(opened.error());
   return storage::RocksStore::open(directory_);
 }
 
-/// What a failed write has left is not known, and whoever asks next must not find a part of it.
-void GroupStoreThread::throw_away(const Error& why) {
-  log_warn("the store of groups is made anew from the logs", {{"reason", why.message}});
+/// A failed write leaves the store in an unknown state, and no later read may see a partial write.
+void GroupStoreThread::discard_store(const Error& why) {
+  log_warn("the group store is rebuilt from the logs", {{"reason", why.message}});
   store_.reset();
   is_flushed_ = true;
   const auto gone = storage::RocksStore::destroy(directory_);
-  if (!gone)
-    log_warn("the old store of groups cannot be removed", {{"reason", gone.error().message}});
-  // A disk that is full or fails does so again at once.
+  if (!gone) log_warn("the old group store cannot be removed", {{"reason", gone.error().message}});
+  // A full or failing disk would fail again at once, so the next attempt waits.
   if (!gone || why.code != ErrorCode::kCorrupt)
     next_open_ = std::chrono::steady_clock::now() + kOpenInterval;
 }
@@ -133,7 +132,7 @@ void GroupStoreThread::flush() {
   if (std::exchange(is_flushed_, true) || !store_) return;
   const DiskOperations::Scope scope(disk_operations_, kGroupStoreOperation,
                                     kBulkOperationAllowance);
-  if (const auto flushed = store_->flush(); !flushed) throw_away(flushed.error());
+  if (const auto flushed = store_->flush(); !flushed) discard_store(flushed.error());
 }
 
 }  // namespace millrace::node

@@ -20,15 +20,15 @@ class RocksStore;
 
 namespace millrace::node {
 
-/// The thread that has the store of groups. The store is a copy of what logs say: after damage or a
-/// failed write it is thrown away and made anew, and without one coordinators read their logs.
+/// The thread that owns the group store, a RocksDB copy of the groups' logs. After corruption or a
+/// failed write the store is deleted and rebuilt. Without a store, coordinators read their logs.
 ///
 /// Owner: the ClientService. Any thread may call submit(); jobs are done in the order of its calls.
 class GroupStoreThread {
  public:
   using Deliver = absl::AnyInvocable<void(broker::ShardIndex, broker::GroupStoreDone)>;
 
-  /// `directory` is made when it is not there.
+  /// `directory` is created if it does not exist.
   GroupStoreThread(std::string directory, DiskOperations& disk_operations, Deliver deliver);
   ~GroupStoreThread();
   GroupStoreThread(const GroupStoreThread&) = delete;
@@ -36,7 +36,7 @@ class GroupStoreThread {
 
   void start();
   void submit(broker::ShardIndex from, broker::GroupStoreJob job);
-  /// Does what was submitted, flushes and ends the thread. Idempotent.
+  /// Finishes the submitted jobs, flushes the store and ends the thread. Idempotent.
   void stop();
 
  private:
@@ -45,10 +45,10 @@ class GroupStoreThread {
   void run();
   std::vector<Job> wait_for_jobs(bool& is_stopping);
   broker::GroupStoreDone carry_out(const broker::GroupStoreJob& job);
-  /// Null when there is no way to have one now.
+  /// Returns null if the store cannot be opened now.
   storage::RocksStore* store();
   Result<std::unique_ptr<storage::RocksStore>> open();
-  void throw_away(const Error& why);
+  void discard_store(const Error& why);
   void flush();
 
   const std::string directory_;

@@ -234,7 +234,7 @@ void Connection::sweep(MonotonicTime now) {
     close(CloseKind::kError, fmt::format("the client sends a request too slowly: {} of {} bytes",
                                          reader_.received_bytes(), reader_.frame_bytes()));
   } else if (sending_.has_stalled(now, limits)) {
-    close(CloseKind::kError, fmt::format("the client does not read its replies: {} bytes wait",
+    close(CloseKind::kError, fmt::format("the client does not read its responses: {} bytes wait",
                                          replies_.unwritten_bytes()));
   } else if (replies_.in_flight() == 0 && !reader_.is_inside_frame() && waiting_.empty() &&
              now - last_activity_ >= limits.idle_timeout) {

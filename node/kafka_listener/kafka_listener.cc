@@ -29,7 +29,7 @@ struct KafkaListener::LoopPart {
   Loop& loop;
   boost::asio::steady_timer sweep_timer;
   boost::asio::steady_timer resume_timer;
-  Handshakes handshakes;
+  HandshakeLimiter handshakes;
   ConnectionSet connections;
   std::atomic<std::size_t> assigned = 0;  // connections here or on their way
 };

@@ -7,14 +7,15 @@
 
 namespace millrace::node {
 
-/// A connected, non-blocking socket that tells when it is ready; the bytes move by the system's own
-/// calls. The part that streams have in common, and used as they are.
+/// A connected, non-blocking socket that reports when it is readable or writable; its user does the
+/// I/O with system calls. Shared by the TCP and TLS streams, and used on the same thread as they
+/// are.
 class ReadySocket {
  public:
   using Events = ByteStream::Events;
   using Event = void (Events::*)();
 
-  /// Takes the socket over.
+  /// Takes ownership of the socket.
   ReadySocket(Loop& loop, int descriptor);
   ~ReadySocket();
   ReadySocket(const ReadySocket&) = delete;
@@ -28,7 +29,7 @@ class ReadySocket {
   void wait_readable(Event event);
   void wait_writable(Event event);
   void call_soon(Event event);
-  /// Nothing is called from now on. Idempotent.
+  /// No event is called after this. Idempotent.
   void close();
 
  private:
@@ -36,7 +37,7 @@ class ReadySocket {
 
   const int number_;
   std::unique_ptr<Descriptor> descriptor_;  // null: closed
-  // A notification that is on its way when the stream is destroyed finds null here.
+  // A notification that is pending when the stream is destroyed finds null here.
   const std::shared_ptr<Events*> events_ = std::make_shared<Events*>(nullptr);
 };
 

@@ -23,13 +23,14 @@ struct RequestPhases {
 };
 using RequestTimes = std::map<std::int16_t, RequestPhases>;  // by the key of a known API
 
-/// What the connections of one loop hand out for a scrape.
+/// The connection metrics of one loop, for a scrape.
 struct ConnectionSample {
   RequestTimes times;
   std::map<std::string, std::size_t> by_listener;
 };
 
-/// Times the requests in flight on one connection, which end in their order. Owned by it.
+/// Times the requests in flight on one connection, which complete in order. Owned by the
+/// connection.
 class RequestTimer {
  public:
   /// The next request goes to the handler; sequences count from 0, as those of ReplyQueue.
@@ -41,9 +42,9 @@ class RequestTimer {
   struct Write {
     MonotonicTime began;
     MonotonicTime ended;
-    std::size_t in_flight = 0;  // requests afterwards
+    std::size_t in_flight = 0;  // requests still in flight after the write
   };
-  /// Enters the requests that are over into `times`.
+  /// Records the completed requests in `times`.
   void on_write(const Write& write, RequestTimes& times);
 
  private:

@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "node/kafka_listener/pieces.h"
+#include "node/kafka_listener/iovec_cursor.h"
 #include "node/kafka_listener/ready_socket.h"
 #include "node/tls/handshake_problem.h"
 #include "node/tls/subject_name.h"
@@ -21,20 +21,21 @@
 namespace millrace::node {
 namespace {
 
-/// What one record of TLS carries.
+/// The payload of one TLS record.
 constexpr std::size_t kRecordBytes = 16 << 10;
-/// Records that are received at a time where a client sends much.
+/// The size of one read from the socket, which may hold several TLS records.
 constexpr std::size_t kReceiveBytes = 64 << 10;
-/// What a client that was turned down may still send: it had begun before it knew.
-constexpr std::size_t kFarewellBytesMax = 1 << 20;
+/// How much is read and discarded from a rejected client, which may have sent it before it saw the
+/// alert.
+constexpr std::size_t kDrainBytesMax = 1 << 20;
 constexpr char kHandshakeRecord = 0x16;
 
 using Ssl = std::unique_ptr<SSL, FreedBy<SSL_free>>;
 
-class TlsStream final : public ByteStream, private Handshakes::Stream {
+class TlsStream final : public ByteStream, private HandshakeLimiter::Stream {
  public:
   TlsStream(Loop& loop, int descriptor, std::shared_ptr<const TlsServer> server,
-            Handshakes& handshakes)
+            HandshakeLimiter& handshakes)
       : socket_(loop, descriptor), server_(std::move(server)), handshakes_(handshakes) {}
   ~TlsStream() override { TlsStream::close(); }
 
@@ -58,11 +59,11 @@ class TlsStream final : public ByteStream, private Handshakes::Stream {
 
  private:
   enum class Phase {
-    kSilent,  // nothing has come
+    kSilent,  // the client has sent nothing yet
     kHandshake,
     kOpen,
-    kRefused,  // `problem_` says why; the client gets the time to learn of it
-    kOver,     // the same, and it has had that time
+    kRefused,  // `problem_` says why; the client gets time to read the alert
+    kOver,     // refused, and that time has passed
   };
   using Kind = IoOutcome::Kind;
 
@@ -85,16 +86,16 @@ class TlsStream final : public ByteStream, private Handshakes::Stream {
 
   ReadySocket socket_;
   const std::shared_ptr<const TlsServer> server_;
-  Handshakes& handshakes_;
-  std::optional<Handshakes::Place> place_;
+  HandshakeLimiter& handshakes_;
+  std::optional<HandshakeLimiter::Place> place_;
   Ssl ssl_;
   Phase phase_ = Phase::kSilent;
   std::optional<std::string> principal_;
   std::string problem_;
-  std::size_t farewell_bytes_ = 0;
-  bool awaits_room_ = false;  // what was to be read needs to write first
-  bool has_more_ = false;     // bytes or news wait here, of which the socket says nothing
-  bool is_broken_ = false;    // OpenSSL must not be asked again
+  std::size_t drained_bytes_ = 0;
+  bool read_needs_write_ = false;  // OpenSSL must write before it can read on
+  bool has_more_ = false;          // bytes or an error are pending that polling would not show
+  bool is_broken_ = false;         // OpenSSL must not be called again
 };
 
 IoOutcome TlsStream::read(std::span<iovec> into) {
@@ -110,7 +111,7 @@ IoOutcome TlsStream::read(std::span<iovec> into) {
   return phase_ == Phase::kOver ? report_refusal() : read_records(into);
 }
 
-/// Looks at what the client begins with, and leaves it there.
+/// Inspects the client's first byte without consuming it.
 IoOutcome TlsStream::peek_first_byte() {
   char first = 0;
   const auto count = recv(socket_.descriptor(), &first, 1, MSG_PEEK | MSG_DONTWAIT);
@@ -137,13 +138,13 @@ void TlsStream::start_handshake() {
 }
 
 IoOutcome TlsStream::continue_handshake() {
-  awaits_room_ = false;
+  read_needs_write_ = false;
   ERR_clear_error();
   const int result = SSL_do_handshake(ssl_.get());
   if (result == 1) return finish_handshake();
   const int error = SSL_get_error(ssl_.get(), result);
-  awaits_room_ = error == SSL_ERROR_WANT_WRITE;
-  if (error == SSL_ERROR_WANT_READ || awaits_room_) return {Kind::kWouldBlock};
+  read_needs_write_ = error == SSL_ERROR_WANT_WRITE;
+  if (error == SSL_ERROR_WANT_READ || read_needs_write_) return {Kind::kWouldBlock};
   is_broken_ = true;
   if (error == SSL_ERROR_SSL) return refuse(handshake_problem());
   return {Kind::kEnd};
@@ -160,7 +161,7 @@ IoOutcome TlsStream::finish_handshake() {
     const auto name = server_->principal_rules->name_of(subject);
     if (!name) {
       return refuse(fmt::format(
-          "no rule in ssl.principal.mapping.rules fits the client's certificate '{}'", subject));
+          "no rule in ssl.principal.mapping.rules matches the client's certificate '{}'", subject));
     }
     principal_ = "User:" + *name;
   }
@@ -172,8 +173,8 @@ IoOutcome TlsStream::finish_handshake() {
   return {Kind::kWouldBlock};
 }
 
-/// Closing while there is something to read would take back the alert that is on its way: the
-/// client has to be heard out.
+/// Closing a socket with unread input resets the connection and discards the pending alert, so the
+/// client's input is drained first.
 IoOutcome TlsStream::refuse(std::string problem) {
   problem_ = std::move(problem);
   phase_ = Phase::kRefused;
@@ -184,12 +185,12 @@ IoOutcome TlsStream::refuse(std::string problem) {
 
 IoOutcome TlsStream::drain_refused() {
   std::array<char, kRecordBytes> ignored;
-  while (farewell_bytes_ < kFarewellBytesMax) {
+  while (drained_bytes_ < kDrainBytesMax) {
     const auto count = recv(socket_.descriptor(), ignored.data(), ignored.size(), MSG_DONTWAIT);
     if (count < 0 && errno == EINTR) continue;
     if (count < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) return {Kind::kWouldBlock};
     if (count <= 0) break;
-    farewell_bytes_ += static_cast<std::size_t>(count);
+    drained_bytes_ += static_cast<std::size_t>(count);
   }
   return report_refusal();
 }
@@ -200,7 +201,8 @@ IoOutcome TlsStream::report_refusal() {
   return {.kind = Kind::kFailed, .reason = problem_};
 }
 
-/// Until the buffers are full or the socket is empty: a record is less than a reader may ask for.
+/// Reads until the buffers are full or the socket is empty: the caller may ask for more than one
+/// TLS record.
 IoOutcome TlsStream::read_records(std::span<iovec> into) {
   has_more_ = false;
   std::size_t total = 0;
@@ -219,12 +221,12 @@ IoOutcome TlsStream::read_records(std::span<iovec> into) {
   return {Kind::kBytes, total};
 }
 
-/// What `moved` bytes and then an error of a read or write come to.
+/// Returns the outcome of a read or write that transferred `moved` bytes and then failed.
 IoOutcome TlsStream::after_error(int result, std::size_t moved) {
   const int error = SSL_get_error(ssl_.get(), result);
   const bool would_block = error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE;
   if (moved > 0) {
-    has_more_ = has_more_ || !would_block;  // the next read tells the rest
+    has_more_ = has_more_ || !would_block;  // the next read reports the error
     return {Kind::kBytes, moved};
   }
   if (would_block) return {Kind::kWouldBlock};
@@ -247,10 +249,11 @@ IoOutcome TlsStream::write(std::span<const iovec> from) {
   return outcome;
 }
 
-/// Small pieces travel together. What did not fit into the socket is asked for again by the caller,
-/// with the same bytes from another place: OpenSSL has them already and only counts.
+/// Small iovecs are joined into one TLS record. The caller retries what did not fit into the
+/// socket, with the same bytes at another address: OpenSSL has already encrypted them and only
+/// counts them.
 IoOutcome TlsStream::write_records(std::span<const iovec> from) {
-  Pieces pieces(from);
+  IovecCursor pieces(from);
   std::array<std::uint8_t, kRecordBytes> joined;
   std::size_t total = 0;
   while (!pieces.empty()) {
@@ -272,7 +275,7 @@ IoOutcome TlsStream::write_records(std::span<const iovec> from) {
 void TlsStream::wait_readable() {
   if (std::exchange(has_more_, false)) {
     socket_.call_soon(&Events::on_readable);
-  } else if (awaits_room_) {
+  } else if (read_needs_write_) {
     socket_.wait_writable(&Events::on_readable);
   } else {
     socket_.wait_readable(&Events::on_readable);
@@ -302,7 +305,7 @@ void TlsStream::close() {
   leave_handshakes();
   if (ssl_ && phase_ == Phase::kOpen && !std::exchange(is_broken_, true)) {
     ERR_clear_error();
-    SSL_shutdown(ssl_.get());  // tells the client that nothing is missing, if there is room
+    SSL_shutdown(ssl_.get());  // sends close_notify if the socket has room
     ERR_clear_error();
   }
   ssl_.reset();
@@ -313,7 +316,7 @@ void TlsStream::close() {
 
 std::unique_ptr<ByteStream> make_tls_stream(Loop& loop, int descriptor,
                                             std::shared_ptr<const TlsServer> server,
-                                            Handshakes& handshakes) {
+                                            HandshakeLimiter& handshakes) {
   return std::make_unique<TlsStream>(loop, descriptor, std::move(server), handshakes);
 }
 

@@ -8,7 +8,7 @@
 
 namespace millrace::node {
 
-/// A part of the node whose level can be set by itself, in the order of the names.
+/// A part of the node that can have its own log level. Sorted by name.
 enum class LogArea { kAudit, kClients, kGroups, kNode, kPeers, kQuorum, kStorage };
 
 inline constexpr std::array kLogAreas{LogArea::kAudit,  LogArea::kClients, LogArea::kGroups,
@@ -20,9 +20,9 @@ std::string_view name_of(LogArea area);
 /// The area that a source file belongs to, by its folder in node/.
 LogArea area_of(std::string_view source_file);
 
-/// Lines of `area` below this are dropped; nothing: the level of the whole node holds. Any thread.
+/// Drops the lines of `area` below `level`; without a level, the node's level applies. Any thread.
 void set_log_level(LogArea area, std::optional<LogLevel> level);
-/// What set_log_level() said last.
+/// Returns the level that set_log_level() last set for `area`.
 std::optional<LogLevel> own_log_level(LogArea area);
 
 }  // namespace millrace::node

@@ -12,7 +12,7 @@ constexpr int kArenaBlockBytesMax = 8 << 20;
 }  // namespace
 
 void keep_freed_memory() {
-  // An allocator that ignores them is only slower.
+  // An allocator that ignores these options is only slower.
   static_cast<void>(mallopt(M_TRIM_THRESHOLD, kKeptBytesPerArena));
   static_cast<void>(mallopt(M_MMAP_THRESHOLD, kArenaBlockBytesMax));
 }

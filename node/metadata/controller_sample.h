@@ -12,8 +12,8 @@ struct ControllerSample {
   bool is_active = true;
   controller::ImagePtr image = controller::MetadataImage::empty();
   std::vector<NodeId> voters;
-  std::uint64_t timed_out_heartbeats = 0;  // brokers that this controller fenced for their silence
-  std::uint64_t unclean_elections = 0;     // that an operator asked this controller for
+  std::uint64_t timed_out_heartbeats = 0;  // brokers that this controller fenced on a timeout
+  std::uint64_t unclean_elections = 0;     // requested from this controller by an operator
 };
 
 }  // namespace millrace::node

@@ -31,8 +31,10 @@ void log_unclean(const std::vector<controller::PartitionName>& partitions,
                  const CommandResult& result) {
   for (std::size_t i = 0; i < result.items.size(); ++i) {
     if (result.items[i].error) continue;
-    log_warn("an operator let a replica lead that may lack records: what only others have is lost",
-             {{"topic", partitions[i].topic}, {"partition", partitions[i].partition.value()}});
+    log_warn(
+        "an operator forced an unclean leader election: records that only other replicas have are "
+        "lost",
+        {{"topic", partitions[i].topic}, {"partition", partitions[i].partition.value()}});
   }
 }
 

@@ -16,7 +16,7 @@ bool SlowDisk::observe(std::chrono::microseconds own, MonotonicTime now) {
   const bool looks_slow =
       threshold_ > Duration(0) && own >= threshold_ && peers_.count() > 0 && own >= kRatio * peers_;
   looks_slow_since_ = looks_slow ? std::optional(looks_slow_since_.value_or(now)) : std::nullopt;
-  // Times from before say nothing of a stall that all disks share.
+  // Peer times from before the slowness began cannot rule out a stall that all disks share.
   const bool is_confirmed =
       looks_slow && now - *looks_slow_since_ >= kConfirmTime && peers_as_of_ >= *looks_slow_since_;
   if (is_slow()) {
@@ -26,12 +26,12 @@ bool SlowDisk::observe(std::chrono::microseconds own, MonotonicTime now) {
     return true;
   }
   if (!is_confirmed) return false;
-  if (now - back_at_ >= kForgottenAfter) pause_ = Duration(0);
+  if (now - back_at_ >= kPauseResetAfter) pause_ = Duration(0);
   pause_ = std::clamp(2 * pause_, kPauseMin, kPauseMax);
   back_at_ = now + pause_;
   reason_ = fmt::format(
-      "syncs took at least {} ms, against {} ms on other nodes; it comes back when it has been "
-      "fast for {} s",
+      "syncs took at least {} ms, against {} ms on other nodes; the node rejoins when its disk has "
+      "been fast for {} s",
       std::chrono::ceil<std::chrono::milliseconds>(own).count(),
       std::chrono::ceil<std::chrono::milliseconds>(peers_).count(),
       pause_ / std::chrono::seconds(1));

@@ -12,35 +12,37 @@ namespace millrace::node {
 /// A value without a clock, on the metadata loop.
 class SlowDisk {
  public:
-  /// Its syncs take so many times as long as those of the others, ...
+  /// A disk is slow if its syncs take this many times as long as those of the other nodes, ...
   static constexpr int kRatio = 5;
-  /// ... for so long.
+  /// ... for this long.
   static constexpr Duration kConfirmTime = std::chrono::seconds(1);
-  /// How long it has to be fast to come back: doubles each time, ...
+  /// How long a demoted disk must be fast before the node rejoins. The pause doubles each time, ...
   static constexpr Duration kPauseMin = std::chrono::seconds(10);
   static constexpr Duration kPauseMax = std::chrono::minutes(10);
-  /// ... until it was back for so long.
-  static constexpr Duration kForgottenAfter = std::chrono::minutes(30);
+  /// ... and is reset when the node has been back for this long.
+  static constexpr Duration kPauseResetAfter = std::chrono::minutes(30);
 
-  /// `threshold`: shorter syncs are never slow; 0: none is.
+  /// Syncs shorter than `threshold` are never slow; 0 turns the detection off.
   SlowDisk(Duration threshold, Duration heartbeat_interval)
       : threshold_(threshold), heartbeat_interval_(heartbeat_interval) {}
 
-  /// The answer to a heartbeat that was sent at `asked_at`; 0: the others do not know.
+  /// Takes the other nodes' sync time from the response to the heartbeat that was sent at
+  /// `asked_at`. 0 means unknown.
   void on_peer_time(std::chrono::microseconds peers, MonotonicTime asked_at);
 
-  /// With every tick; a time of 0 is not known. Returns whether is_slow() has changed.
+  /// To be called with every tick; an `own` time of 0 means unknown. Returns whether is_slow() has
+  /// changed.
   bool observe(std::chrono::microseconds own, MonotonicTime now);
 
   [[nodiscard]] bool is_slow() const { return !reason_.empty(); }
-  /// For people; empty when it is not slow.
+  /// A text for the operator; empty while the disk is not slow.
   [[nodiscard]] const std::string& reason() const { return reason_; }
 
  private:
   Duration threshold_;
   Duration heartbeat_interval_;
   std::chrono::microseconds peers_{0};
-  MonotonicTime peers_as_of_;  // they have measured it no earlier
+  MonotonicTime peers_as_of_;  // `peers_` was measured no earlier than this
   std::optional<MonotonicTime> looks_slow_since_;
   std::string reason_;
   Duration pause_{0};

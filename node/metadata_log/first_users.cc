@@ -14,7 +14,7 @@ using controller::AlterScramCredentials;
 
 constexpr std::size_t kChecksumBytes = 4;
 
-/// Nothing when the bytes are not what write() made.
+/// Returns nothing if the bytes are not a valid output of write().
 std::optional<std::vector<controller::ScramChange>> decode_users(ByteView bytes) {
   if (bytes.size() < kChecksumBytes) return std::nullopt;
   const auto content = bytes.subspan(kChecksumBytes);
@@ -47,7 +47,7 @@ Result<std::vector<controller::ScramChange>> FirstUsers::read() const {
   if (!bytes) return std::vector<controller::ScramChange>();
   if (auto users = decode_users(*bytes)) return std::move(*users);
   return fail(ErrorCode::kCorrupt,
-              fmt::format("{} is damaged, which has the first users of a new cluster; if the "
+              fmt::format("{} is damaged; it holds the first users of a new cluster: if the "
                           "cluster has users, remove it, otherwise format the directory again",
                           path_));
 }

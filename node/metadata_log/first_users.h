@@ -9,10 +9,10 @@
 
 namespace millrace::node {
 
-/// The users that a new cluster begins with, on the disk of a node that was formatted with them
-/// (docs/formats/metadata.md). Nodes make salts of their own, so that the users cannot be in the
-/// snapshot that each of them begins with: the node brings them as a command, and the file goes
-/// when that is committed. They are secret as the metadata log is, which then has the same.
+/// The initial users of a new cluster, on the disk of a node that was formatted with them
+/// (docs/formats/metadata.md). Each node generates its own salts, so the users cannot be in the
+/// initial snapshot. Instead the node submits them as a command, and removes the file when that is
+/// committed. The file is as secret as the metadata log, which then holds the same credentials.
 ///
 /// One thread; every call blocks. Survives a crash: the file, whole or not at all.
 class FirstUsers {
@@ -24,7 +24,7 @@ class FirstUsers {
 
   /// Requires: the directory of the metadata log. Errors: kIo, kNoSpace.
   [[nodiscard]] Status write(const std::vector<controller::ScramChange>& users) const;
-  /// Empty when there are none, or none any more. Errors: kCorrupt, kIo.
+  /// Returns an empty list if the file does not exist. Errors: kCorrupt, kIo.
   [[nodiscard]] Result<std::vector<controller::ScramChange>> read() const;
   [[nodiscard]] Status remove() const;
 

@@ -94,8 +94,8 @@ Status check_recoverable(const std::string& log_dir, const QuorumInspection& see
   if (!seen.state || seen.state->hard.fresh) {
     return fail(ErrorCode::kInvalidArgument,
                 log_dir +
-                    " was formatted and has taken part in nothing yet, so it remembers "
-                    "nothing; recover a disk that did");
+                    " was formatted and has taken part in nothing yet, so it has no metadata to "
+                    "recover; recover a disk that did");
   }
   if (seen.voters == raft::VoterSet({self})) {
     return fail(

@@ -73,7 +73,7 @@ Result<Snapshot> parse(const SnapshotId& id, SharedBytes bytes) {
   ASSIGN_OR_RETURN(auto voters, reader.voters());
   ASSIGN_OR_RETURN(const auto first, reader.next());
   if (first != SnapshotPart(controller::SnapshotHeader{id.end, id.epoch})) {
-    return fail(ErrorCode::kCorrupt, "its header does not say what its name says");
+    return fail(ErrorCode::kCorrupt, "its header does not match its file name");
   }
   std::vector<controller::MetadataTransaction> entries;
   for (;;) {

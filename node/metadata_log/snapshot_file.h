@@ -16,7 +16,7 @@ namespace millrace::node {
 /// Of a log without any that can be used: even one that begins at the first entry does not say by
 /// itself who votes.
 inline constexpr const char* kNoWholeSnapshot =
-    "all snapshots are damaged, and with them who votes";
+    "all snapshots are damaged, so the voters are unknown";
 
 /// What the name of a snapshot says: the image ends at `end`, its last entry is of `epoch`.
 /// End 0 is reserved for the snapshot that a formation writes (the voters).

@@ -7,7 +7,7 @@ namespace millrace::node {
 namespace {
 
 void add_disk(MetricsText& text, const NodeSample& sample) {
-  text.gauge("kafka_log_logmanager_offlinelogdirectorycount", "Log directories out of use.",
+  text.gauge("kafka_log_logmanager_offlinelogdirectorycount", "Offline log directories.",
              number(sample.is_log_directory_offline));
   text.gauge("millrace_disk_total_bytes", "Size of the log directory's file system.",
              number(sample.disk.total_bytes));
@@ -21,7 +21,8 @@ void add_disk(MetricsText& text, const NodeSample& sample) {
                number(sample.disk_traffic.written_bytes));
   text.counter("millrace_commit_rounds_total", "Rounds that made appends durable.",
                number(sample.writer.rounds));
-  text.counter("millrace_commit_rounds_journal_total", "Of them, through the journal.",
+  text.counter("millrace_commit_rounds_journal_total",
+               "Commit rounds that went through the journal.",
                number(sample.writer.journal_rounds));
   text.counter("millrace_journal_bytes_total", "Bytes written to the journal.",
                number(sample.writer.journal_bytes));
@@ -87,12 +88,13 @@ void add_retention(MetricsText& text, const NodeSample& sample) {
     bytes += topic.bytes;
     text.gauge("millrace_topic_log_bytes", "Bytes of the topic on this node.", number(topic.bytes),
                labels);
-    text.gauge(prefix + "actual_bytes", "Bytes of its largest partition here.",
+    text.gauge(prefix + "actual_bytes", "Bytes of the topic's largest partition on this node.",
                number(topic.largest_bytes), labels);
     if (topic.shortest_seconds < std::numeric_limits<double>::max()) {
-      text.gauge(prefix + "actual_seconds",
-                 "Age of the oldest record, in the partition here that reaches back least.",
-                 topic.shortest_seconds, labels);
+      text.gauge(
+          prefix + "actual_seconds",
+          "Age of the oldest record, in the partition on this node with the shortest history.",
+          topic.shortest_seconds, labels);
     }
     if (const auto ms = topic.limits->limit_ms; ms >= 0)
       text.gauge(prefix + "limit_seconds", "retention.ms.", number(ms) / 1000, labels);
@@ -100,10 +102,10 @@ void add_retention(MetricsText& text, const NodeSample& sample) {
       text.gauge(prefix + "limit_bytes", "retention.bytes.", number(most), labels);
   }
   text.gauge("millrace_disk_log_bytes", "Bytes of all partitions on this node.", number(bytes));
-  text.gauge(
-      "millrace_disk_time_to_full_seconds",
-      "Until the logs fill the disk at their present rates; +Inf where retention stops them first.",
-      seconds_until_full(sample));
+  text.gauge("millrace_disk_time_to_full_seconds",
+             "Seconds until the logs fill the disk at their present rates; +Inf where retention "
+             "stops them first.",
+             seconds_until_full(sample));
 }
 
 void add_load(MetricsText& text, const NodeSample& sample) {

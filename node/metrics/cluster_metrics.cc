@@ -19,11 +19,12 @@ std::string of_controller(const char* name) {
 void add_controller(MetricsText& text, const ControllerSample& controller) {
   text.gauge(of_controller("activecontrollercount"), "1 on the active controller.",
              number(controller.is_active));
-  text.counter(of_controller("timedoutbrokerheartbeatcount"),
-               "Brokers that this node fenced for their silence while it led.",
-               number(controller.timed_out_heartbeats));
+  text.counter(
+      of_controller("timedoutbrokerheartbeatcount"),
+      "Brokers that this node fenced for missed heartbeats while it was the active controller.",
+      number(controller.timed_out_heartbeats));
   text.counter("kafka_controller_controllerstats_uncleanleaderelections_total",
-               "Leaders that may lack records, elected by an operator through this node.",
+               "Unclean leader elections that an operator requested from this controller.",
                number(controller.unclean_elections));
   const double applied = number(controller.image->end_offset()) - 1;
   text.gauge(of_controller("lastappliedrecordoffset"), "Metadata offset of the image.", applied);
@@ -46,7 +47,8 @@ void add_brokers(MetricsText& text, const NodeSample& sample) {
   const auto* const self = sample.controller.image->broker(sample.node_id);
   if (self == nullptr || self->endpoints.empty()) return;
   const auto& endpoint = self->endpoints.front();
-  text.gauge("kafka_broker_info", "Always 1; this node as clients are told of it.", 1,
+  text.gauge("kafka_broker_info",
+             "Always 1; the labels show how this node is advertised to clients.", 1,
              {{"id", to_string(self->id)},
               {"address", fmt::format("{}:{}", endpoint.host, endpoint.port)},
               {"rack", self->rack}});
@@ -58,7 +60,7 @@ void add_partition_counts(MetricsText& text, const ControllerSample& controller,
   std::size_t not_preferred = 0;
   for (const auto* topic : controller.image->topics()) {
     for (const auto& state : topic->partitions) {
-      moving += controller::is_moving(state) ? 1 : 0;
+      moving += controller::is_reassigning(state) ? 1 : 0;
       not_preferred += state.leader != state.replicas.front() ? 1 : 0;
     }
     if (!controller.is_active) continue;
@@ -72,10 +74,9 @@ void add_partition_counts(MetricsText& text, const ControllerSample& controller,
              number(offline.all));
   text.gauge("millrace_replicated_partitions_offline",
              "Partitions with several replicas and no leader.", number(offline.replicated));
-  text.gauge("millrace_partitions_moving", "Partitions on their way to other replicas.",
-             number(moving));
+  text.gauge("millrace_partitions_moving", "Partitions that are being reassigned.", number(moving));
   text.gauge(of_controller("preferredreplicaimbalancecount"),
-             "Partitions that their first replica does not lead.",
+             "Partitions that their preferred replica does not lead.",
              controller.is_active ? number(not_preferred) : 0);
 }
 
@@ -83,7 +84,7 @@ void add_isr_margin(MetricsText& text, const health::TopicState& topic, NodeId s
   const auto margin = health::isr_margin(topic, self);
   if (!margin) return;
   text.gauge("millrace_topic_isr_margin",
-             "In-sync replicas above min.insync.replicas, where a partition led here has fewest.",
+             "Fewest in-sync replicas above min.insync.replicas among the partitions led here.",
              number(*margin), {{"topic", topic.name}});
 }
 

@@ -18,9 +18,10 @@ constexpr std::array<Phase, 6> kPhases{{
     {"localtimems", &RequestPhases::local, "Milliseconds in the handler."},
     {"remotetimems", &RequestPhases::remote,
      "Milliseconds of waiting for disks, replicas or records."},
-    {"responsequeuetimems", &RequestPhases::response_queue, "Milliseconds behind earlier answers."},
-    {"responsesendtimems", &RequestPhases::response_send, "Milliseconds to send the answer."},
-    {"totaltimems", &RequestPhases::total, "Milliseconds from request to answer."},
+    {"responsequeuetimems", &RequestPhases::response_queue,
+     "Milliseconds behind earlier responses."},
+    {"responsesendtimems", &RequestPhases::response_send, "Milliseconds to send the response."},
+    {"totaltimems", &RequestPhases::total, "Milliseconds from request to response."},
 }};
 
 std::map<std::string, RequestPhases> times_by_request(const NodeSample& sample) {
@@ -31,7 +32,7 @@ std::map<std::string, RequestPhases> times_by_request(const NodeSample& sample) 
       for (const Phase& phase : kPhases) (sum.*phase.durations).merge(phases.*phase.durations);
     }
   }
-  // Only consumers fetch. In the place of a follower's fetch stands the wait for its ack.
+  // Only consumers fetch. The wait for a follower's ack is reported in place of a follower's fetch.
   if (const auto fetch = all.find("Fetch"); fetch != all.end())
     all["FetchConsumer"] = fetch->second;
   if (sample.replication) {

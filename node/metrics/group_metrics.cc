@@ -26,7 +26,8 @@ Ends ends_of(const NodeSample& sample) {
   return ends;
 }
 
-/// By the replica on this node, which is up to date; else by what the leader last said.
+/// Returns the lag from the local replica, which is up to date, or else the lag that the leader
+/// last reported.
 std::optional<std::int64_t> lag_of(const GroupStats::Committed& committed, const Ends& ends) {
   if (committed.offset < Offset(0)) return std::nullopt;
   if (const auto end = ends.find({committed.topic, committed.partition}); end != ends.end())
@@ -42,7 +43,8 @@ struct TopicSum {
   std::vector<broker::GroupLag> told;
 };
 
-/// Of the partition that has it worst, among those whose leaders answer.
+/// Reports the worst partition, and the sum of the lost records, among the partitions whose leaders
+/// have responded.
 void add_unread(MetricsText& text, const std::string& group, const std::string& topic,
                 const std::vector<broker::GroupLag>& told) {
   std::int64_t age_ms = 0;
@@ -63,7 +65,7 @@ void add_unread(MetricsText& text, const std::string& group, const std::string& 
   for (const auto& [limit, ms] : {std::pair("time", by_time), std::pair("size", by_size)}) {
     if (ms == storage::kNeverMs) continue;
     text.gauge("millrace_group_unread_time_to_deletion_seconds",
-               "Until retention deletes the first unread record.", number(ms) / 1000,
+               "Seconds until retention deletes the first unread record.", number(ms) / 1000,
                {{"consumergroup", group}, {"topic", topic}, {"limit", limit}});
   }
 }
@@ -100,15 +102,16 @@ void add_offsets(MetricsText& text, const GroupStats& group, const Ends& ends) {
   }
   for (const auto& [topic, sum] : topics) {
     const MetricsText::Labels labels = {{"consumergroup", group.id}, {"topic", topic}};
-    text.gauge("kafka_consumergroup_current_offset_sum", "The same over the topic.", sum.offset,
-               labels);
+    text.gauge("kafka_consumergroup_current_offset_sum",
+               "Sum of the committed offsets over the topic.", sum.offset, labels);
     if (sum.is_lag_known)
-      text.gauge("kafka_consumergroup_lag_sum", "The same over the topic.", sum.lag, labels);
+      text.gauge("kafka_consumergroup_lag_sum", "Sum of the lag over the topic.", sum.lag, labels);
     if (!sum.told.empty()) add_unread(text, group.id, topic, sum.told);
   }
 }
 
-/// An offset stays while something is left to read, or no replica here can tell.
+/// Skips offsets that cannot expire because records are left to read, and those of partitions
+/// without a local replica.
 void add_offset_expiry(MetricsText& text, const GroupStats& group, const Ends& ends) {
   Duration least = Duration::max();
   for (const auto& committed : group.offsets) {
@@ -118,7 +121,7 @@ void add_offset_expiry(MetricsText& text, const GroupStats& group, const Ends& e
   }
   if (least == Duration::max()) return;
   text.gauge("millrace_group_time_to_expiry_seconds",
-             "Until the first committed offset may be forgotten.",
+             "Seconds until the first committed offset may expire.",
              std::chrono::duration<double>(least).count(), {{"consumergroup", group.id}});
 }
 

@@ -6,8 +6,8 @@
 
 namespace millrace::node {
 
-/// The page /metrics/groups: of the groups that this node coordinates, under the names of
-/// kafka_exporter. A lag that is not known is left out.
+/// Renders /metrics/groups: the groups that this node coordinates, under the metric names of
+/// kafka_exporter. An unknown lag is left out.
 std::string render_group_metrics(const NodeSample& sample);
 
 }  // namespace millrace::node

@@ -5,7 +5,7 @@
 
 namespace millrace::node {
 
-/// Zero where the kernel does not count.
+/// Returns zeros if the kernel does not count the I/O of a process.
 DiskTraffic read_disk_traffic();
 
 /// Turns the counters of one scrape after another into rates, for the metrics that dashboards read

@@ -96,16 +96,17 @@ void add_requests(MetricsText& text, const NodeSample& sample) {
 }
 
 void add_logins(MetricsText& text, const NodeSample& sample) {
-  using broker::LoginCounters;
-  const auto logins = sum_over_shards(sample, &broker::ShardCounters::logins,
-                                      [](LoginCounters& sum, const LoginCounters& one) {
-                                        sum.accepted += one.accepted;
-                                        sum.refused += one.refused;
-                                      });
-  for (const auto& [mechanism, counters] : logins) {
-    text.counter("millrace_logins_total", "Logins of clients that succeeded.",
+  using broker::AuthenticationCounters;
+  const auto authentications =
+      sum_over_shards(sample, &broker::ShardCounters::authentications,
+                      [](AuthenticationCounters& sum, const AuthenticationCounters& one) {
+                        sum.accepted += one.accepted;
+                        sum.refused += one.refused;
+                      });
+  for (const auto& [mechanism, counters] : authentications) {
+    text.counter("millrace_logins_total", "Successful client authentications.",
                  number(counters.accepted), {{"mechanism", mechanism}});
-    text.counter("millrace_refused_logins_total", "Logins of clients that were refused.",
+    text.counter("millrace_refused_logins_total", "Failed client authentications.",
                  number(counters.refused), {{"mechanism", mechanism}});
   }
 }
@@ -134,7 +135,7 @@ void add_listener(MetricsText& text, const KafkaListener::Stats& listener) {
   text.counter("millrace_connections_closed_for_error_total",
                "Client connections that broke a rule or a limit.",
                number(listener.closed_for_error));
-  text.gauge("millrace_request_memory_bytes", "Bytes of requests and replies in memory.",
+  text.gauge("millrace_request_memory_bytes", "Bytes of requests and responses in memory.",
              number(listener.memory_used));
 }
 
@@ -142,8 +143,7 @@ void add_certificates(MetricsText& text, const std::vector<CertificateExpiry>& c
   for (const auto& each : certificates) {
     text.gauge(
         "millrace_tls_certificate_expiry_seconds",
-        "When the certificate that clients are shown runs out, or one that vouches for it, in "
-        "seconds since 1970.",
+        "When the listener's certificate or one in its chain expires, in seconds since 1970.",
         static_cast<double>(each.expires_at.value()) / 1000, {{"listener", each.listener}});
   }
 }

@@ -18,11 +18,11 @@
 
 namespace millrace::node {
 
-/// What a shard hands out for one scrape.
+/// The metrics of one shard, for one scrape.
 struct ShardSample {
   broker::ShardCounters counters;
   std::vector<broker::PartitionStats> partitions;
-  std::vector<broker::GroupStats> groups;  // where the page shows them
+  std::vector<broker::GroupStats> groups;  // only for pages that show groups
   ConnectionSample connections;
   double cpu_seconds = 0;  // of its loop
 };
@@ -39,7 +39,7 @@ struct DiskTraffic {
   std::uint64_t written_bytes = 0;
 };
 
-/// What a node has done in a second, over the last minute or so.
+/// A node's rates per second, averaged over about the last minute.
 struct NodeRates {
   double loop_cpu_seconds = 0;  // the mean of the loops
   double disk_bytes = 0;
@@ -56,7 +56,7 @@ struct NodeSample {
   std::vector<ShardSample> shards;
   ControllerSample controller;
   QuorumSample quorum;
-  std::optional<PeerSample> peers;  // without: no listener for other nodes
+  std::optional<PeerSample> peers;  // unset without a listener for other nodes
   std::optional<ReplicationCounters> replication;
   KafkaListener::Stats listener{};
   std::vector<CertificateExpiry> certificates;  // of listeners with TLS

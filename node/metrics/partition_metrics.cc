@@ -67,16 +67,17 @@ void add_transactional_ids(MetricsText& text, const NodeSample& sample) {
   text.gauge("millrace_transactional_ids_used_ratio",
              "Share of the limit on transactional ids, in the fullest partition led here.", used);
   text.counter("millrace_transactional_ids_evicted_total",
-               "Idle transactional ids that were forgotten early to make room.", number(evicted));
+               "Idle transactional ids that were evicted early to make room.", number(evicted));
 }
 
 void add_late_transactions(MetricsText& text, const NodeSample& sample) {
   const auto is_late = [](const broker::PartitionStats& each) {
     return each.is_leader && each.has_late_transaction;
   };
-  text.gauge("kafka_server_replicamanager_partitionswithlatetransactionscount",
-             "Partitions led here with a transaction that is open for longer than any may be.",
-             count_if(sample, is_late));
+  text.gauge(
+      "kafka_server_replicamanager_partitionswithlatetransactionscount",
+      "Partitions led here with a transaction that is open for longer than the maximum timeout.",
+      count_if(sample, is_late));
   for (const auto& shard : sample.shards) {
     for (const auto& each : shard.partitions) {
       if (!is_late(each)) continue;
@@ -106,7 +107,7 @@ void add_compaction(MetricsText& text, const NodeSample& sample) {
   text.counter("millrace_compaction_written_bytes_total", "Bytes that compaction has written.",
                number(written));
   text.gauge("kafka_log_logcleanermanager_max_dirty_percent",
-             "Of the partition with most to compact, the part that never was.", 100 * most);
+             "Highest percentage of a partition's log that was never compacted.", 100 * most);
   text.gauge("kafka_log_logcleanermanager_uncleanable_partitions_count",
              "Partitions that could not be compacted: /metrics/partitions says which.",
              count_if(sample, [](const PartitionStats& each) {
@@ -132,16 +133,17 @@ void add_damage_and_slowness(MetricsText& text, const NodeSample& sample) {
              number(index_bytes));
   text.counter("millrace_scrub_read_bytes_total", "Bytes that the scrubber has read.",
                number(read));
-  text.counter("millrace_damage_found_total", "Times that a read found damage in a replica here.",
-               number(found));
+  text.counter("millrace_damage_found_total",
+               "Times that a read found corruption in a replica here.", number(found));
   text.gauge(
-      "millrace_damaged_replicas", "Replicas here with damage that is not repaired yet.",
+      "millrace_damaged_replicas", "Replicas here with corruption that is not repaired yet.",
       count_if(sample, [](const PartitionStats& each) { return !each.scrub.damage.empty(); }));
   text.gauge(
       "millrace_damaged_replicas_waiting",
-      "Those of them that the other replicas cannot do without.",
+      "Corrupt replicas here whose repair waits because the partition still needs them.",
       count_if(sample, [](const PartitionStats& each) { return each.scrub.waits_for_repair; }));
-  text.gauge("millrace_disk_slow", "1 while the disk counts as slow beside those of other nodes.",
+  text.gauge("millrace_disk_slow",
+             "1 while the disk counts as slow compared with those of other nodes.",
              number(is_slow));
   text.gauge("millrace_disk_hung", "1 while a disk operation has not returned for 3 s or more.",
              number(is_hung));
@@ -164,21 +166,22 @@ void add_log(const PartitionGauges& add, const broker::PartitionStats& each) {
   add("kafka_log_log_logstartoffset", "First offset.", each.log_start);
   add("kafka_log_log_logendoffset", "Next offset.", each.log_end);
   add("kafka_log_log_numlogsegments", "Segments.", each.segments);
-  add("millrace_replica_damaged", "1 when damage is known and not repaired yet.",
+  add("millrace_replica_damaged", "1 when corruption is known and not repaired yet.",
       !each.scrub.damage.empty());
   if (each.scrub.completed != kNoTimestamp) {
     add("millrace_scrub_timestamp_seconds", "When the replica was last read whole.",
         each.scrub.completed.value() / 1000);
   }
   if (!each.compaction) return;
-  add("millrace_compaction_end_offset", "Below it no key has two records.", each.compaction->end);
+  add("millrace_compaction_end_offset", "Below this offset no key has two records.",
+      each.compaction->end);
   add("millrace_compaction_dirty_ratio", "Share of the log that waits for compaction.",
       each.compaction->dirty_ratio);
   add("millrace_compaction_failed", "1 when the partition could not be compacted.",
       !each.compaction->error.empty());
 }
 
-/// On followers Kafka's own are 0, and those of kafka_exporter are left out.
+/// On followers, Kafka's metrics are 0 and those of kafka_exporter are left out.
 void add_leadership(const PartitionGauges& add, const broker::PartitionStats& each) {
   const bool leads = each.is_leader;
   add("kafka_cluster_partition_replicascount", "Replicas.", leads ? each.replica_count : 0);
@@ -194,8 +197,7 @@ void add_leadership(const PartitionGauges& add, const broker::PartitionStats& ea
       "Records that open transactions hide from read_committed.",
       leads ? each.high_watermark - each.last_stable_offset : 0);
   if (!leads) return;
-  add("kafka_topic_partition_current_offset", "End of what consumers may read.",
-      each.high_watermark);
+  add("kafka_topic_partition_current_offset", "High watermark.", each.high_watermark);
   add("kafka_topic_partition_oldest_offset", "First offset.", each.log_start);
 }
 
@@ -203,7 +205,7 @@ void add_assignment(const PartitionGauges& add, const controller::Partition& sta
   add("kafka_topic_partition_leader", "Node that leads; -1: none.", state.leader.value());
   add("kafka_topic_partition_replicas", "Replicas.", state.replicas.size());
   add("kafka_topic_partition_in_sync_replica", "Replicas in sync.", state.isr.size());
-  add("kafka_topic_partition_leader_is_preferred", "1 when the first replica leads.",
+  add("kafka_topic_partition_leader_is_preferred", "1 when the preferred replica leads.",
       state.leader == state.replicas.front());
   add("kafka_topic_partition_under_replicated_partition", "1 when a replica is out of ISR.",
       state.isr.size() < state.replicas.size());

@@ -27,10 +27,10 @@ void add_node(MetricsText& text, NodeId id, const PeerTraffic& traffic) {
       {"messages_received", &PeerTraffic::messages_in, "Quorum messages from the node."},
       {"messages_dropped", &PeerTraffic::messages_dropped,
        "Quorum messages to the node that were not sent: not connected, or too many waited."},
-      {"questions_sent", &PeerTraffic::asks_out, "Questions to the node."},
-      {"questions_received", &PeerTraffic::asks_in, "Questions of the node."},
+      {"questions_sent", &PeerTraffic::asks_out, "Requests sent to the node."},
+      {"questions_received", &PeerTraffic::asks_in, "Requests received from the node."},
       {"connections_made", &PeerTraffic::connections_out, "Connections made to the node."},
-      {"connections_accepted", &PeerTraffic::connections_in, "Connections taken from the node."},
+      {"connections_accepted", &PeerTraffic::connections_in, "Connections accepted from the node."},
   };
   for (const auto& column : kColumns) {
     text.counter(std::string("millrace_peer_") + column.name + "_total", column.help,
@@ -48,7 +48,8 @@ void add_quorum_metrics(MetricsText& text, const QuorumSample& quorum) {
   text.gauge(kRaft + "current_vote", "Node that this one voted for in the epoch; -1: none.",
              number(quorum.vote.value()));
   text.gauge(kRaft + "current_epoch", "Epoch of the quorum.", number(quorum.epoch));
-  text.gauge(kRaft + "high_watermark", "End of what is committed.", number(quorum.high_watermark));
+  text.gauge(kRaft + "high_watermark", "High watermark of the metadata log.",
+             number(quorum.high_watermark));
   text.gauge(kRaft + "log_end_offset", "End of the metadata log here.", number(quorum.log_end));
   text.gauge(kRaft + "number_of_voters", "Voters of the quorum.", number(quorum.voters));
   if (quorum.state == "leader") {
@@ -90,20 +91,20 @@ void add_peer_metrics(MetricsText& text, const PeerSample& peers) {
                number(bytes_in));
   text.counter(kChannel + "outgoing_byte_total", "Bytes to other nodes, before TLS.",
                number(bytes_out));
-  text.counter("millrace_peer_refused_total", "Nodes that were turned down here.",
+  text.counter("millrace_peer_refused_total", "Nodes that this node rejected.",
                number(peers.counters.refused_here));
   text.counter("millrace_peer_connections_failed_total",
-               "Attempts to reach a node that failed or were turned down.",
+               "Attempts to reach a node that failed or were rejected.",
                number(peers.counters.failed_out));
   text.counter("millrace_peer_frames_malformed_total",
-               "Frames of other nodes that could not be read or were not theirs to send.",
+               "Malformed or unexpected frames from other nodes.",
                number(peers.counters.malformed));
   if (!peers.certificate) return;
   text.gauge("millrace_peer_certificate_expires_at_timestamp_seconds",
-             "When this node's certificate for other nodes runs out.",
+             "When this node's certificate for other nodes expires.",
              number(peers.certificate->expires_at.value()) / 1000);
   text.gauge("millrace_peer_certificate_files_bad",
-             "1 while its files are not in order and the last good ones are used.",
+             "1 while the certificate files are invalid and the last good ones are used.",
              peers.certificate->files_are_good ? 0 : 1);
 }
 

@@ -30,7 +30,7 @@ void add_bytes_by_rack(MetricsText& text, const std::string& name, const char* h
 
 void add_replication_metrics(MetricsText& text, const ReplicationCounters& counters) {
   constexpr const char* kStreams = "millrace_replication_streams";
-  constexpr const char* kStreamsHelp = "Streams now, by what the other node is on them.";
+  constexpr const char* kStreamsHelp = "Open replication streams, by the role of the other node.";
   text.gauge(kStreams, kStreamsHelp, number(counters.from_leaders), {{"other", "leader"}});
   text.gauge(kStreams, kStreamsHelp, number(counters.to_followers), {{"other", "follower"}});
   add_bytes(text, "replicationbytesin", "bytes_received", "Bytes of replication from other nodes.",
@@ -41,16 +41,15 @@ void add_replication_metrics(MetricsText& text, const ReplicationCounters& count
                     "Bytes of replication from other nodes, by their rack.", counters.racks_in);
   add_bytes_by_rack(text, "millrace_replication_sent_by_az_bytes_total",
                     "Bytes of replication to other nodes, by their rack.", counters.racks_out);
-  text.counter("millrace_replication_frames_received_total", "Frames of replication taken.",
+  text.counter("millrace_replication_frames_received_total", "Replication frames received.",
                number(counters.frames_in));
-  text.counter("millrace_replication_frames_sent_total", "Frames of replication sent.",
+  text.counter("millrace_replication_frames_sent_total", "Replication frames sent.",
                number(counters.frames_out));
   text.counter("millrace_replication_messages_dropped_total",
                "Messages for a replica whose node had no stream.",
                number(counters.messages_dropped));
   text.counter("millrace_replication_frames_malformed_total",
-               "Frames that could not be read or were not the other node's to send.",
-               number(counters.malformed));
+               "Malformed or unexpected replication frames.", number(counters.malformed));
 }
 
 }  // namespace millrace::node

@@ -7,7 +7,7 @@
 
 namespace millrace::node {
 
-/// One sample for each place that the bytes went to or came from.
+/// Adds one sample for each rack category that the bytes went to or came from.
 void add_bytes_by_rack(MetricsText& text, const std::string& name, const char* help,
                        const broker::BytesByRack& bytes);
 

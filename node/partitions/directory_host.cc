@@ -24,16 +24,16 @@ void DirectoryHost::pass_on(std::vector<storage::WriterEvent> events) {
 void DirectoryHost::tell(SpaceNotice::News news) const {
   if (news != SpaceNotice::News::kNone) on_space_(news == SpaceNotice::News::kFull);
   if (news == SpaceNotice::News::kFull) {
-    log_error("no space left on the disk: produce is refused until some returns, reads go on",
+    log_error("no space left on the disk: produce is refused until space is freed, reads continue",
               {{"directory", path_}});
   } else if (news == SpaceNotice::News::kFree) {
-    log_info("the disk has space again: produce goes on", {{"directory", path_}});
+    log_info("the disk has space again: produce resumes", {{"directory", path_}});
   }
 }
 
-void DirectoryHost::let_go(const TopicPartitionId& id) {
+void DirectoryHost::release_partition(const TopicPartitionId& id) {
   thread_.post_quiet([this, id](storage::DirectoryWriter& writer) {
-    if (!store_->let_go(id, writer)) return let_go(id);
+    if (!store_->release_partition(id, writer)) return release_partition(id);
     tell(space_.forget(id));
     if (auto waiting = std::exchange(waiting_creation_, std::nullopt)) {
       try_create(std::move(*waiting), writer);
@@ -63,7 +63,7 @@ void DirectoryHost::try_create(Creation creation, storage::DirectoryWriter& writ
 
 Status DirectoryHost::finish() {
   if (!thread_.finish()) {
-    return fail(ErrorCode::kIo, "the log directory " + path_ + " is out of use");
+    return fail(ErrorCode::kIo, "the log directory " + path_ + " is offline");
   }
   return store_->mark_clean();
 }

@@ -27,7 +27,7 @@ class DirectoryHost {
   void start() { thread_.start(); }
   void write(std::vector<storage::WriteOp> ops) { thread_.submit(std::move(ops)); }
   /// The shard has destroyed this log and writes nothing more to it.
-  void let_go(const TopicPartitionId& id);
+  void release_partition(const TopicPartitionId& id);
   /// See PartitionStore::allow_rebuild.
   void allow_rebuild();
   /// See PartitionStore::create_new. One call at a time.

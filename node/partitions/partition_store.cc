@@ -19,7 +19,8 @@ constexpr const char* kNewDiskFile = "/.new-disk";
 void report_lost(const AssignedPartitions& lost) {
   for (const auto& each : lost) {
     log_error(
-        "the directory of a partition has vanished or does not say whose it is: it is offline",
+        "the directory of a partition has vanished or does not name its topic: the partition is "
+        "offline",
         {{"topic", each.topic}, {"partition", each.id.partition.value()}});
   }
 }
@@ -65,11 +66,11 @@ Result<PartitionStore::Opened> PartitionStore::open_all(
   for (const auto& path : materialised.strays) {
     log_warn(
         "the metadata does not assign this partition here: its data is kept aside; remove it with "
-        "millrace storage remove-strays when nobody misses it",
+        "millrace storage remove-strays when it is no longer needed",
         {{"directory", path}});
   }
   if (const auto& fault = directory_->high_watermark_fault()) {
-    log_warn("the high watermarks of the last life are not known: replicas learn them again",
+    log_warn("the high watermarks of the previous run are not known: replicas learn them again",
              {{"reason", *fault}});
   }
   ASSIGN_OR_RETURN(const bool is_new_disk, files_.exists(directory_->path() + kNewDiskFile));
@@ -252,14 +253,15 @@ bool PartitionStore::note_failure(const Error& error, std::size_t count, Offset 
     return false;
   }
   if (!no_space_since_) {
-    log_error("no space left on the disk: new partitions are offline until some returns",
+    log_error("no space left on the disk: new partitions are offline until space is freed",
               {{"count", count}, {"reason", error.message}});
   }
   no_space_since_ = from;
   return true;
 }
 
-bool PartitionStore::let_go(const TopicPartitionId& id, storage::DirectoryWriter& writer) {
+bool PartitionStore::release_partition(const TopicPartitionId& id,
+                                       storage::DirectoryWriter& writer) {
   writer.remove_log(id);
   if (!writer.note_removed(id)) return false;
   // Also after a failure: a name that stays taken would keep every later topic from being

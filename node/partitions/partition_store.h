@@ -68,7 +68,7 @@ class PartitionStore {
   /// earlier calls had no space for. The shards have seen `published`. What fails is logged and
   /// left out: such a partition is offline, without space until a later call finds some, else until
   /// the next start. Nothing while a directory is still to go, of a deleted topic with this name or
-  /// of a replica that left and is to come back: try again after let_go().
+  /// of a replica that left and is to come back: try again after release_partition().
   std::optional<NewLogs> create_new(const controller::MetadataImage& image,
                                     const controller::MetadataImage& published, Offset from,
                                     storage::DirectoryWriter& writer);
@@ -81,7 +81,7 @@ class PartitionStore {
   /// The owner has destroyed its log: the directory goes, its space in the background. False when
   /// the journal has no room to say so: try again after its next checkpoint. Requires: the writer
   /// is quiet().
-  bool let_go(const TopicPartitionId& id, storage::DirectoryWriter& writer);
+  bool release_partition(const TopicPartitionId& id, storage::DirectoryWriter& writer);
 
   /// After the last operation: the next start need not doubt the logs.
   Status mark_clean() { return directory_->mark_clean(); }

@@ -8,12 +8,13 @@ namespace {
 
 void report_damage(const storage::Log& log, const std::string& topic) {
   if (!log.damage()) return;
-  log_error("a partition is damaged: it refuses writes and serves what lies below",
-            {{"topic", topic},
-             {"partition", log.id().partition.value()},
-             {"file", log.damage()->file},
-             {"position", log.damage()->position},
-             {"what", log.damage()->what}});
+  log_error(
+      "a partition is damaged: it refuses writes and serves the records before the corruption",
+      {{"topic", topic},
+       {"partition", log.id().partition.value()},
+       {"file", log.damage()->file},
+       {"position", log.damage()->position},
+       {"what", log.damage()->what}});
 }
 
 Result<RecoveredLog> recover_one(storage::FileSystem& files, const LogToRecover& each) {

@@ -24,19 +24,19 @@ void PeerAcceptor::on_admitted(OpenStream stream) {
 }
 
 void PeerAcceptor::on_frame(const IncomingPtr& from, Result<Frame> frame, std::size_t bytes) {
-  if (!frame) return hang_up_(*from->stream, from->remote.node, frame.error().message);
+  if (!frame) return close_stream_(*from->stream, from->remote.node, frame.error().message);
   if (auto* message = std::get_if<raft::Message>(&*frame)) {
     return on_message(from, std::move(*message), bytes);
   }
-  hang_up_(*from->stream, from->remote.node, "a frame out of turn");
+  close_stream_(*from->stream, from->remote.node, "an unexpected frame");
 }
 
 void PeerAcceptor::on_message(const IncomingPtr& from, raft::Message message, std::size_t bytes) {
   const NodeId node = from->remote.node;
   if (message.from.id != node || message.to.id != context_.rules.self.node) {
-    return hang_up_(*from->stream, node,
-                    fmt::format("node {} sent a message from node {} to node {}", node.value(),
-                                message.from.id.value(), message.to.id.value()));
+    return close_stream_(*from->stream, node,
+                         fmt::format("node {} sent a message from node {} to node {}", node.value(),
+                                     message.from.id.value(), message.to.id.value()));
   }
   context_.counters->add(node, &PeerTraffic::messages_in);
   context_.counters->add(node, &PeerTraffic::bytes_in, bytes);
@@ -57,7 +57,7 @@ void PeerAcceptor::on_closed(const IncomingPtr& from) {
 }
 
 void PeerAcceptor::close() {
-  greeter_.close();
+  handshake_.close();
   for (const auto& [node, each] : admitted_) {
     each->stream->detach();
     each->stream->close();

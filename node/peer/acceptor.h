@@ -4,7 +4,7 @@
 
 #include <map>
 
-#include "node/peer/greeter.h"
+#include "node/peer/peer_handshake.h"
 #include "node/peer/peers.h"
 
 namespace millrace::node {
@@ -22,14 +22,14 @@ class PeerAcceptor {
       : context_(context),
         handlers_(handlers),
         admitted_exit_(std::move(admitted)),
-        hang_up_(context),
-        greeter_(context, hang_up_,
-                 {[this](const PeerIdentity& who) { return handlers_.admit(who); },
-                  [this](OpenStream stream) { on_admitted(std::move(stream)); }}) {}
+        close_stream_(context),
+        handshake_(context, close_stream_,
+                   {[this](const PeerIdentity& who) { return handlers_.admit(who); },
+                    [this](OpenStream stream) { on_admitted(std::move(stream)); }}) {}
   ~PeerAcceptor() { close(); }
 
   void on_stream(std::shared_ptr<FrameStream> stream) {
-    greeter_.on_stream(std::move(stream), admitted_.size());
+    handshake_.on_stream(std::move(stream), admitted_.size());
   }
   /// Ends every stream; lost() is not called.
   void close();
@@ -49,8 +49,8 @@ class PeerAcceptor {
   PeerContext& context_;
   Peers::Handlers& handlers_;
   OnAdmitted admitted_exit_;
-  HangUp hang_up_;
-  Greeter greeter_;
+  StreamCloser close_stream_;
+  PeerHandshake handshake_;
   std::map<NodeId, IncomingPtr> admitted_;
 };
 

@@ -42,9 +42,8 @@ Result<SharedBytes> outcome_of(NodeId to, const grpc::Status& status,
   }
   auto reply = decode_reply(to_bytes(response).view());
   if (reply) return std::move(reply->outcome);
-  return fail(ErrorCode::kReplicaNotAvailable,
-              fmt::format("node {} gave an answer that cannot be read: {}", to.value(),
-                          reply.error().message));
+  return fail(ErrorCode::kReplicaNotAvailable, fmt::format("node {} sent a malformed response: {}",
+                                                           to.value(), reply.error().message));
 }
 
 }  // namespace
@@ -75,7 +74,7 @@ void Asks::ask(NodeId to, SharedBytes request, Duration timeout, Peers::Answer d
   if (line.calls.size() >= kAsksPerNodeMax) {
     return answer_later(std::move(done),
                         fail(ErrorCode::kLimitReached,
-                             fmt::format("{} questions wait for node {} already; ask again later",
+                             fmt::format("{} requests wait for node {} already; try again later",
                                          kAsksPerNodeMax, to.value())));
   }
   const auto& rules = context_.rules;
@@ -84,7 +83,7 @@ void Asks::ask(NodeId to, SharedBytes request, Duration timeout, Peers::Answer d
   if (bytes.size() > kFrameBytesMax) {
     return answer_later(std::move(done),
                         fail(ErrorCode::kMessageTooLarge,
-                             fmt::format("a question of {} bytes is beyond the limit of {}",
+                             fmt::format("a request of {} bytes is beyond the limit of {}",
                                          bytes.size(), kFrameBytesMax)));
   }
   context_.counters->add(to, &PeerTraffic::asks_out);

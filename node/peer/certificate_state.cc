@@ -15,8 +15,8 @@ constexpr const char* kRenew =
     "restart";
 
 constexpr const char* kRenewAll =
-    "it is the CA that ends: make a new one with 'millrace tls init-ca', give every node both, and "
-    "issue every certificate anew";
+    "it is the CA that expires: make a new one with 'millrace tls init-ca', give every node both, "
+    "and issue every certificate again";
 
 std::string utc_text(TimestampMs moment) {
   const std::time_t seconds = moment.value() / 1000;
@@ -26,7 +26,8 @@ std::string utc_text(TimestampMs moment) {
                      parts.tm_mday, parts.tm_hour, parts.tm_min);
 }
 
-/// Certificates of a day are renewed within the day.
+/// Returns how long before its expiry a certificate is reported; less for a short-lived one, which
+/// is renewed shortly before it expires.
 template <class Validity>
 std::int64_t notice_ms(const Validity& in_use) {
   const auto lifetime = in_use.expires_at - in_use.begins_at;
@@ -35,9 +36,9 @@ std::int64_t notice_ms(const Validity& in_use) {
 
 }  // namespace
 
-CertificateSample judge_certificate(const TlsTexts& in_use, const std::string& complaint,
-                                    TimestampMs now) {
-  CertificateSample sample{in_use.expires_at, complaint.empty()};
+CertificateSample evaluate_certificate(const TlsTexts& in_use, const std::string& file_error,
+                                       TimestampMs now) {
+  CertificateSample sample{in_use.expires_at, file_error.empty()};
   const auto end = utc_text(in_use.expires_at);
   const auto left = in_use.expires_at - now;
   const auto* const advice = in_use.ca_ends_first ? kRenewAll : kRenew;
@@ -46,13 +47,13 @@ CertificateSample judge_certificate(const TlsTexts& in_use, const std::string& c
     sample.problem = fmt::format(
         "the certificate for other nodes expired on {}: they accept no new connection, and this "
         "node cannot start again; {}",
-        end, complaint.empty() ? advice : complaint);
-  } else if (!complaint.empty()) {
+        end, file_error.empty() ? advice : file_error);
+  } else if (!file_error.empty()) {
     sample.state = CertificateState::kFilesBad;
     sample.problem = fmt::format(
-        "the files of the certificate for other nodes are not in order, so that this node cannot "
-        "start again; the last good ones are used until {}: {}",
-        end, complaint);
+        "the files of the certificate for other nodes are invalid, so that this node cannot start "
+        "again; the last good ones are used until {}: {}",
+        end, file_error);
   } else if (left <= notice_ms(in_use)) {
     sample.state = CertificateState::kExpiresSoon;
     sample.problem = fmt::format("the certificate for other nodes expires on {}; {}", end, advice);
@@ -60,25 +61,25 @@ CertificateSample judge_certificate(const TlsTexts& in_use, const std::string& c
   return sample;
 }
 
-CertificateSample judge_certificate(const CertificateExpiry& in_use, TimestampMs now) {
-  CertificateSample sample{in_use.expires_at, in_use.complaint.empty()};
+CertificateSample evaluate_certificate(const CertificateExpiry& in_use, TimestampMs now) {
+  CertificateSample sample{in_use.expires_at, in_use.file_error.empty()};
   const auto left = in_use.expires_at - now;
-  if (!in_use.complaint.empty()) {
+  if (!in_use.file_error.empty()) {
     sample.state = CertificateState::kFilesBad;
     sample.problem = fmt::format(
-        "the certificate files of listener {} are not in order, so that this node must not be "
+        "the certificate files of listener {} are invalid, so that this node must not be "
         "restarted: {}",
-        in_use.listener, in_use.complaint);
+        in_use.listener, in_use.file_error);
   } else if (left <= notice_ms(in_use)) {
     sample.state = left <= 0 ? CertificateState::kExpired : CertificateState::kExpiresSoon;
     sample.problem = fmt::format(
         "the certificate of listener {} {} on {}; replace the file of its ssl.keystore.location, "
         "which needs no restart",
         in_use.listener, left <= 0 ? "expired" : "expires", utc_text(in_use.expires_at));
-  } else if (!in_use.doubt.empty()) {
+  } else if (!in_use.client_warning.empty()) {
     sample.state = CertificateState::kExpiresSoon;  // the state that health shows as a warning
     sample.problem = fmt::format("clients may refuse the certificate of listener {}: {}",
-                                 in_use.listener, in_use.doubt);
+                                 in_use.listener, in_use.client_warning);
   }
   return sample;
 }

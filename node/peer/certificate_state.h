@@ -6,11 +6,11 @@
 
 namespace millrace::node {
 
-/// What an operator has to know at `now` of the certificate `in_use`. `complaint` is what
-/// read_tls_files says of its files; empty when they are in order. Pure.
-CertificateSample judge_certificate(const TlsTexts& in_use, const std::string& complaint,
-                                    TimestampMs now);
+/// Returns the state of the certificate `in_use` at `now`, for the operator. `file_error` is the
+/// error of read_tls_files; empty if the files are valid. Pure.
+CertificateSample evaluate_certificate(const TlsTexts& in_use, const std::string& file_error,
+                                       TimestampMs now);
 /// The same for the certificate that a listener shows to clients.
-CertificateSample judge_certificate(const CertificateExpiry& in_use, TimestampMs now);
+CertificateSample evaluate_certificate(const CertificateExpiry& in_use, TimestampMs now);
 
 }  // namespace millrace::node

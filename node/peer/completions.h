@@ -21,14 +21,15 @@ using Completion = absl::AnyInvocable<void(bool ok) &&>;
 /// Frees a tag that gRPC will never return.
 void discard_tag(void* tag);
 
-/// By the number of cores.
+/// Returns a thread count that depends on the number of cores.
 [[nodiscard]] std::size_t default_grpc_threads();
 
 /// The threads that poll gRPC's sockets, decrypt what arrives and run the completions of one queue.
 /// gRPC's callback API has at least two such threads, which wake each other for every event:
 /// docs/decisions/0022-few-thread-switches.md.
 ///
-/// Owner: PeerServer. No operation may start once the destructor has; it waits for those under way.
+/// Owner: PeerServer. No operation may start once the destructor has begun; the destructor waits
+/// for the pending ones.
 class CompletionThreads {
  public:
   CompletionThreads(std::unique_ptr<grpc::CompletionQueue> queue, std::size_t count);
@@ -43,7 +44,7 @@ class CompletionThreads {
   std::vector<std::thread> threads_;
 };
 
-/// Counts the operations of one call that are under way, to tell when the last has ended.
+/// Counts the pending operations of one call, to detect when the last one has ended.
 ///
 /// Any thread.
 class PendingOperations {
@@ -52,7 +53,8 @@ class PendingOperations {
   /// call alive until then, and may destroy this object. Requires: before the first operation.
   void on_none_left(absl::AnyInvocable<void() &&> done) { done_ = std::move(done); }
 
-  /// The tag for a further operation. Requires: the first one, or another or a hold is left.
+  /// Returns the tag for a new operation. Requires: it is the first operation, or another operation
+  /// or a hold is pending.
   [[nodiscard]] void* tag(Completion completion);
   /// Counts like an operation until release().
   void hold() { ++count_; }

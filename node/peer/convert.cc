@@ -187,7 +187,7 @@ Result<Question> decode_question(ByteView bytes) {
   ASSIGN_OR_RETURN(question.cluster_id, uuid_of(from.cluster_id()));
   ASSIGN_OR_RETURN(const auto incarnation, uuid_of(from.incarnation()));
   question.incarnation = IncarnationId(incarnation);
-  if (from.from() < 0 || from.to() < 0) return malformed("a question without a node id");
+  if (from.from() < 0 || from.to() < 0) return malformed("a request without a node id");
   question.from = NodeId(from.from());
   question.to = NodeId(from.to());
   question.request = take(from.mutable_request());

@@ -7,8 +7,9 @@
 
 namespace millrace::node {
 
-/// Gives at least so many bytes, uninitialised, to any thread: fresh pages for every large frame
-/// cost more than the copy into them. Empty: gRPC's own memory is used.
+/// Allocates at least the given number of uninitialised bytes, on any thread. It exists because
+/// fresh pages for every large frame cost more than the copy into them. If empty, gRPC's own memory
+/// is used.
 using FrameMemory = std::function<std::shared_ptr<std::uint8_t[]>(std::size_t)>;
 
 }  // namespace millrace::node

@@ -75,7 +75,7 @@ Status check_question(const HandshakeRules& rules, const Question& question,
   RETURN_IF_ERROR(check_cluster(rules, question.cluster_id, question.from));
   RETURN_IF_ERROR(check_certificate(rules, question.from, uris));
   if (question.to == rules.self.node) return {};
-  return refuse(fmt::format("a question for node {} reached node {}; correct the address",
+  return refuse(fmt::format("a request for node {} reached node {}; correct the address",
                             question.to.value(), rules.self.node.value()));
 }
 

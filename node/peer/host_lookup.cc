@@ -60,7 +60,7 @@ Result<HostAddresses> look_up_host(const std::string& host) {
   return addresses;
 }
 
-/// The way back for threads that may end after their owner.
+/// Lets a lookup thread, which may outlive the HostLookup, deliver its result safely.
 struct HostLookup::Return {
   explicit Return(HostLookup* owner) : to(owner) {}
 

@@ -16,18 +16,17 @@ namespace millrace::node {
 /// The numeric addresses of a host, in the order in which they are to be tried.
 using HostAddresses = std::vector<std::string>;
 
-/// What the system says, as every other program hears it: /etc/hosts first, then the name servers.
-/// Blocks for as long as those may take, which is many seconds when they do not answer. Errors:
-/// kNotFound (there is no such name), kTimedOut (no name server answers), kIo.
+/// Resolves a host with the system's resolver: /etc/hosts first, then the name servers. Blocks, for
+/// many seconds if the name servers do not respond. Errors: kNotFound (there is no such name),
+/// kTimedOut (no name server responds), kIo.
 Result<HostAddresses> look_up_host(const std::string& host);
 
 /// Looks up the host names of other nodes. gRPC's own resolver is not used: it waits for the name
 /// servers even where /etc/hosts has the name, and a channel asks it again after 30 s at the
 /// earliest.
 ///
-/// Owner: PeerContext, whose gate is closed first. On the loop, but for close(). Each host gets a
-/// thread, so that a name server that does not answer for one holds up no other, nor the end of the
-/// process.
+/// Owner: PeerContext, whose gate is closed first. Used on the loop, except for close(). Each host
+/// gets a thread, so that a stuck lookup delays neither other lookups nor the exit of the process.
 class HostLookup {
  public:
   using Function = std::function<Result<HostAddresses>(const std::string& host)>;

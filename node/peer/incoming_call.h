@@ -17,7 +17,7 @@ class Status;
 
 namespace millrace::node {
 
-/// A call that another node began, of any method.
+/// A gRPC call that another node has started, of any method.
 ///
 /// Any thread. Shared with gRPC until the call is over.
 /// 1. One read and one write are outstanding at most.
@@ -25,11 +25,11 @@ namespace millrace::node {
 ///    dropped then.
 class IncomingCall {
  public:
-  /// Null: the server has stopped.
+  /// Receives null if the server has stopped.
   using OnCall = absl::AnyInvocable<void(std::shared_ptr<IncomingCall>) &&>;
 
-  /// Waits for one call. `arrived` runs on a thread of the queue, and `released` when gRPC is done
-  /// with the call, also where none came.
+  /// Waits for one call. `arrived` runs on a thread of the queue. `released` runs when gRPC is done
+  /// with the call, even if no call arrived.
   static void request(grpc::AsyncGenericService& service, grpc::ServerCompletionQueue& queue,
                       OnCall arrived, Task released);
 
@@ -39,12 +39,12 @@ class IncomingCall {
   [[nodiscard]] const std::string& method() const;
   /// Empty without TLS.
   [[nodiscard]] std::vector<std::string> certificate_uris() const;
-  /// `ended` runs after the last completion. Requires: in `arrived`.
+  /// `ended` runs after the last completion. Requires: called from `arrived`.
   void on_end(Task ended) { ended_ = std::move(ended); }
 
   void read(grpc::ByteBuffer* into, Completion completion);
   void write(const grpc::ByteBuffer& message, Completion completion);
-  /// Ends the call with success behind the message.
+  /// Writes the message and then ends the call with success.
   void write_last(const grpc::ByteBuffer& message);
   void finish(const grpc::Status& status);
 

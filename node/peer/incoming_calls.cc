@@ -64,7 +64,7 @@ class Ticket {
   ~Ticket() {
     if (call_) {
       answer(
-          fail(ErrorCode::kReplicaNotAvailable, "the node stopped before it answered; ask again"));
+          fail(ErrorCode::kReplicaNotAvailable, "the node stopped before it answered; try again"));
     }
   }
   void answer(Result<SharedBytes> outcome) {

@@ -56,7 +56,7 @@ struct Intake::Impl : std::enable_shared_from_this<Impl> {
         return pause();
       }  // else it concerns this one connection, which ended before it was accepted
     }
-    tell("too many connections that have not proven who they are");
+    tell("too many connections that have not authenticated");
     pause();
   }
 

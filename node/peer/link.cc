@@ -29,13 +29,13 @@ std::string explain(const std::string& why, bool tls) {
   const bool has_hung_up = says("Socket closed") || says("reset by peer");
   if (tls && has_hung_up) {
     return fmt::format(
-        "the other side hung up at once, as one does that refuses this node's certificate; then "
-        "its log says why ({})",
+        "the other side hung up at once, perhaps because it rejects this node's certificate; if "
+        "so, its log says why ({})",
         why);
   }
   if (has_hung_up) {
     return fmt::format(
-        "the other side hung up at once, as one with TLS does to one without; give "
+        "the other side hung up at once, perhaps because it uses TLS and this node does not; give "
         "this node a certificate, from 'millrace tls issue' ({})",
         why);
   }
@@ -177,7 +177,7 @@ void Link::on_frame(Result<Frame> frame) {
   const auto* hello = std::get_if<PeerHello>(&*frame);
   if (hello == nullptr || state_ != State::kDialling) {
     context_.counters->add(&PeerCounters::malformed);
-    return give_up({ErrorCode::kMalformed, "the other side sent a frame out of turn"});
+    return give_up({ErrorCode::kMalformed, "the other side sent an unexpected frame"});
   }
   on_hello(*hello);
 }

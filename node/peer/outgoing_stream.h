@@ -7,7 +7,7 @@
 
 namespace millrace::node {
 
-/// On a channel of its own. The other side hears of it with the first write.
+/// Opens a stream on a channel of its own. The other node sees the stream with the first write.
 std::shared_ptr<FrameStream> open_stream(StreamKind kind, const Route& route,
                                          const PeerContext& context);
 

@@ -90,7 +90,7 @@ struct Peers::Impl {
     const auto* identity = acceptor.identity_of(question.from);
     if (identity == nullptr || identity->incarnation != question.incarnation) {
       return std::move(answer)(fail(ErrorCode::kWouldBlock,
-                                    fmt::format("node {} has no stream to node {} now; ask again",
+                                    fmt::format("node {} has no stream to node {} now; try again",
                                                 question.from.value(), question.to.value())));
     }
     context.counters->add(question.from, &PeerTraffic::asks_in);

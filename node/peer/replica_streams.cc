@@ -11,19 +11,19 @@ ReplicaStreams::ReplicaStreams(PeerContext context, PeerServer& server,
     : context_(std::move(context)),
       server_(server),
       handlers_(std::move(handlers)),
-      hang_up_(context_),
-      greeter_(context_, hang_up_,
-               {[this](const PeerIdentity& who) { return judge(who); },
-                [this](OpenStream stream) {
-                  const auto node = stream.remote.node;
-                  begin({node, false}, std::move(stream));
-                  // It is there, and need not be waited for.
-                  if (const auto link = links_.find(node); link != links_.end())
-                    link->second->hurry();
-                }}) {
+      close_stream_(context_),
+      handshake_(context_, close_stream_,
+                 {[this](const PeerIdentity& who) { return judge(who); },
+                  [this](OpenStream stream) {
+                    const auto node = stream.remote.node;
+                    begin({node, false}, std::move(stream));
+                    // The other node is up, so this node dials it without further delay.
+                    if (const auto link = links_.find(node); link != links_.end())
+                      link->second->hurry();
+                  }}) {
   server_.set_replication(std::make_shared<StreamSink>(
       StreamSink{context_.gate, [this](std::shared_ptr<FrameStream> stream) {
-                   greeter_.on_stream(std::move(stream), lines_.size());
+                   handshake_.on_stream(std::move(stream), lines_.size());
                  }}));
 }
 
@@ -32,7 +32,7 @@ void ReplicaStreams::stop() {
   server_.set_replication(nullptr);
   context_.gate->close();
   context_.hosts->close();
-  greeter_.close();
+  handshake_.close();
   for (const auto& [node, link] : links_) link->close();
   for (const auto& [id, line] : lines_) {
     line->stream->detach();
@@ -43,7 +43,7 @@ void ReplicaStreams::stop() {
   context_.calls->wait_for_none();
 }
 
-/// The metadata may reach the two ends at different times: whoever dials does it again.
+/// The metadata may reach the two nodes at different times; a rejected node dials again.
 Status ReplicaStreams::judge(const PeerIdentity& who) const {
   const auto known = nodes_.find(who.node);
   if (known != nodes_.end() && known->second.incarnation == who.incarnation) return {};
@@ -99,7 +99,7 @@ void ReplicaStreams::begin(ReplicaStreamId id, OpenStream stream) {
 
 FrameStream::Events ReplicaStreams::events_of(ReplicaStreamId id, const LinePtr& line) {
   const std::weak_ptr<OpenStream> weak = line;
-  return {[](const Result<Frame>&, std::size_t) {},  // the Hello was the last
+  return {[](const Result<Frame>&, std::size_t) {},  // no such frame follows the Hello
           [this, id, weak] {
             if (const auto self = weak.lock()) {
               self->is_writing = false;
@@ -115,7 +115,7 @@ FrameStream::Events ReplicaStreams::events_of(ReplicaStreamId id, const LinePtr&
           }};
 }
 
-/// If there is one.
+/// Does nothing if there is no such stream.
 void ReplicaStreams::end(ReplicaStreamId id) {
   const auto found = lines_.find(id);
   if (found == lines_.end()) return;
@@ -147,11 +147,11 @@ void ReplicaStreams::write(ReplicaStreamId id, BytesChain frame) {
   line->stream->write(std::move(frame));
 }
 
-void ReplicaStreams::hang_up(ReplicaStreamId id, std::string_view why) {
+void ReplicaStreams::close_stream(ReplicaStreamId id, std::string_view why) {
   if (const auto line = lines_.find(id); line != lines_.end()) {
     const auto stream = line->second->stream;
     lose(id);
-    hang_up_(*stream, id.node, why);
+    close_stream_(*stream, id.node, why);
   }
 }
 

@@ -6,30 +6,30 @@
 #include <map>
 #include <memory>
 
-#include "node/peer/greeter.h"
 #include "node/peer/link.h"
+#include "node/peer/peer_handshake.h"
 #include "node/peer/server.h"
 
 namespace millrace::node {
 
-/// Two nodes have two streams: on each, one of them is the follower, which opened it, and the other
-/// leads.
+/// Each pair of nodes has two streams. On each, the node that opened it is the follower and the
+/// other node is the leader.
 struct ReplicaStreamId {
-  NodeId node;             // the other one
-  bool is_leader = false;  // whether it leads on this stream
+  NodeId node;             // the other node
+  bool is_leader = false;  // whether that node is the leader on this stream
 
   friend auto operator<=>(const ReplicaStreamId&, const ReplicaStreamId&) = default;
 };
 
-/// None may wait.
+/// No handler may block.
 struct ReplicaStreamHandlers {
-  /// Both Hellos are said. Nothing is read before ReplicaStreams::read().
+  /// The handshake is complete. No frame is read before ReplicaStreams::read().
   absl::AnyInvocable<void(ReplicaStreamId)> connected;
-  /// In order. The next one is read when this returns.
+  /// Receives the frames in order. The next frame is read when this returns.
   absl::AnyInvocable<void(ReplicaStreamId, SharedBytes)> frame;
-  /// The frame given to write() has left: there may be another.
+  /// The frame given to write() has been sent; write() may be called again.
   absl::AnyInvocable<void(ReplicaStreamId)> written;
-  /// For every connected().
+  /// The stream has ended. Called once for every connected().
   absl::AnyInvocable<void(ReplicaStreamId)> lost;
 };
 
@@ -41,15 +41,16 @@ struct RegisteredNode {
   friend bool operator==(const RegisteredNode&, const RegisteredNode&) = default;
 };
 
-/// The streams that replicate partitions, between this node and every other. Moves bytes and knows
-/// who is at the other end. The streams: docs/formats/replication.md.
+/// The replication streams between this node and every other node. Transfers bytes and verifies
+/// which process is at the other end. See docs/formats/replication.md.
 ///
-/// Owner: node/replication. Used in tasks of gate(), but for stop(); so are the handlers run. Those
-/// run one at a time: on the loop given to Peers::open_replica_streams(), or where they are
-/// dispatched.
+/// Owner: node/replication. All methods except stop() are called in tasks of gate(), and the
+/// handlers run there too. These tasks run one at a time: on the loop given to
+/// Peers::open_replica_streams(), or on the thread that dispatches them.
 /// 1. One stream in use for each ReplicaStreamId: the newest.
-/// 2. Both ends are processes that the metadata names: one that was replaced is not heard any more.
-/// 3. Nothing is dropped while a stream lives, and what was under way on a lost one is lost.
+/// 2. Both ends are processes that the metadata names: the streams of a replaced process are
+///    closed.
+/// 3. No frame is dropped while a stream lives; the frames in flight on a lost stream are lost.
 class ReplicaStreams {
  public:
   ReplicaStreams(PeerContext context, PeerServer& server, ReplicaStreamHandlers handlers);
@@ -57,22 +58,23 @@ class ReplicaStreams {
   ReplicaStreams(const ReplicaStreams&) = delete;
   ReplicaStreams& operator=(const ReplicaStreams&) = delete;
 
-  /// Idempotent, on any thread but not in a handler; no other call may be under way on another one.
-  /// Afterwards no handler runs, and others are turned away.
+  /// Idempotent. Any thread, but not from a handler, and not concurrently with another method.
+  /// Afterwards no handler runs, and other nodes are rejected.
   void stop();
 
   /// Any thread.
   [[nodiscard]] LoopGate& gate() const { return *context_.gate; }
 
-  /// All the others: they are dialled, and may dial. Ends the streams of every other process.
+  /// Sets all other nodes: this node dials them and accepts their streams. Closes the streams of
+  /// every process that is not among them.
   void set_nodes(std::map<NodeId, RegisteredNode> nodes);
   /// Begins to read. Requires: connected() was called for the stream, and nothing since.
   void read(ReplicaStreamId id);
-  /// Whether write() may be called: the stream is there, and nothing is on its way out.
+  /// Whether write() may be called: the stream exists and no write is pending.
   [[nodiscard]] bool can_write(ReplicaStreamId id) const;
   void write(ReplicaStreamId id, BytesChain frame);
-  /// Ends a stream whose other side broke a rule, with one line in the log.
-  void hang_up(ReplicaStreamId id, std::string_view why);
+  /// Closes a stream whose other side violated the protocol, and logs one line.
+  void close_stream(ReplicaStreamId id, std::string_view why);
 
  private:
   using LinePtr = std::shared_ptr<OpenStream>;
@@ -87,8 +89,8 @@ class ReplicaStreams {
   PeerContext context_;
   PeerServer& server_;
   ReplicaStreamHandlers handlers_;
-  HangUp hang_up_;
-  Greeter greeter_;
+  StreamCloser close_stream_;
+  PeerHandshake handshake_;
   std::map<NodeId, RegisteredNode> nodes_;
   std::map<NodeId, std::shared_ptr<Link>> links_;
   std::map<ReplicaStreamId, LinePtr> lines_;

@@ -20,10 +20,9 @@ std::string owner_of(const X509& certificate) {
 std::string sentence_about(const ChainVerdict& verdict, const X509& certificate) {
   const auto owner = owner_of(certificate);
   const bool is_own = X509_cmp(verdict.at.get(), &certificate) == 0;
-  const auto subject = is_own
-                           ? "the certificate of " + owner
-                           : fmt::format("the certificate of '{}', which vouches for that of {},",
-                                         common_name(*verdict.at), owner);
+  const auto subject = is_own ? "the certificate of " + owner
+                              : fmt::format("the certificate of '{}', which is in the chain of {},",
+                                            common_name(*verdict.at), owner);
   if (verdict.error == X509_V_ERR_CERT_HAS_EXPIRED) {
     return fmt::format(
         "{} expired on {}; make {} a new one with 'millrace tls issue --force' and replace its "
@@ -31,7 +30,7 @@ std::string sentence_about(const ChainVerdict& verdict, const X509& certificate)
         subject, date_text(X509_get0_notAfter(verdict.at.get())), owner);
   }
   if (verdict.error == X509_V_ERR_CERT_NOT_YET_VALID) {
-    return fmt::format("{} holds from {} on; compare the clocks of both machines", subject,
+    return fmt::format("{} is not valid before {}; compare the clocks of both machines", subject,
                        date_text(X509_get0_notBefore(verdict.at.get())));
   }
   return fmt::format(
@@ -50,7 +49,7 @@ Status check_shown_certificate(const ShownCertificate& shown, std::string_view c
   auto between = certificates_in(shown.chain);
   std::move(between.begin(), between.end(), std::back_inserter(chain));
   const auto& certificate = *chain.front();
-  const auto verdict = judge_chain(chain, certificates_in(ca), role, now);
+  const auto verdict = verify_chain(chain, certificates_in(ca), role, now);
   if (!verdict.holds())
     return fail(ErrorCode::kInvalidConfig, sentence_about(verdict, certificate));
   const auto name = find_name(subject_alt_uris(certificate), cluster_id);

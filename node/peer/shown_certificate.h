@@ -7,15 +7,15 @@
 
 namespace millrace::node {
 
-/// What another node shows in a handshake, as PEM.
+/// The certificates that another node presents in a TLS handshake, as PEM.
 struct ShownCertificate {
   std::string_view certificate;
-  std::string_view chain;  // those between it and the CA; it may be among them
+  std::string_view chain;  // the intermediates; may include `certificate` itself
 };
 
-/// Whether `shown` is the certificate of a node of `cluster_id`, comes from one of the certificates
-/// in `ca`, and may be used in `role`, which is that of the other node. This is all that is
-/// verified of a certificate: gRPC alone would say that the handshake failed, and not why. Errors:
+/// Checks that `shown` is the certificate of a node of `cluster_id`, chains to a certificate in
+/// `ca`, and may be used in `role`, the role of the other node. This is the only verification of a
+/// certificate: gRPC's own would report that the handshake failed, but not why. Errors:
 /// kInvalidConfig, one sentence that names the node and says what to do.
 Status check_shown_certificate(const ShownCertificate& shown, std::string_view ca,
                                const Uuid& cluster_id, TlsRole role, TimestampMs now);

@@ -99,8 +99,8 @@ Status TlsCopies::take(TlsTexts texts) {
   return {};
 }
 
-void TlsCopies::judge(const std::string& complaint) {
-  auto sample = judge_certificate(in_use_, complaint, SystemClock().wall_now());
+void TlsCopies::judge(const std::string& file_error) {
+  auto sample = evaluate_certificate(in_use_, file_error, SystemClock().wall_now());
   const MutexLock lock(mutex_);
   if (sample.state == CertificateState::kExpiresSoon && sample_.state != sample.state)
     log_warn("a certificate expires soon", {{"reason", sample.problem}});
@@ -111,17 +111,17 @@ void TlsCopies::look() {
   auto texts = read_tls_files(files_, self_, SystemClock().wall_now());
   const bool is_new = texts && *texts != in_use_;
   const auto taken = !texts ? Status(fail(texts.error())) : is_new ? take(*texts) : Status();
-  const auto complaint = taken ? std::string() : taken.error().message;
-  if (!taken && complaint != last_complaint_) {
+  const auto file_error = taken ? std::string() : taken.error().message;
+  if (!taken && file_error != last_file_error_) {
     log_error(
-        "the files of the certificate for other nodes are not in order: the last good ones "
-        "are used on, until they run out",
-        {{"reason", complaint}});
-  } else if (taken && (is_new || !last_complaint_.empty())) {
+        "the files of the certificate for other nodes are invalid: the last good ones stay in use "
+        "until they expire",
+        {{"reason", file_error}});
+  } else if (taken && (is_new || !last_file_error_.empty())) {
     log_info("the certificate for other nodes is the one in its file", {});
   }
-  last_complaint_ = complaint;
-  judge(complaint);
+  last_file_error_ = file_error;
+  judge(file_error);
 }
 
 void TlsCopies::look_later() {

@@ -37,7 +37,7 @@ class TlsCopies {
   struct Timer;
   TlsCopies(PeerTls files, const CertifiedName& self);
   Status take(TlsTexts texts);
-  void judge(const std::string& complaint);
+  void judge(const std::string& file_error);
   void look();
   void look_later();
 
@@ -45,7 +45,7 @@ class TlsCopies {
   const CertifiedName self_;
   std::unique_ptr<Memory> memory_;
   TlsTexts in_use_;
-  std::string last_complaint_;
+  std::string last_file_error_;
   mutable Mutex mutex_;
   CertificateSample sample_ ABSL_GUARDED_BY(mutex_);
   Loop loop_{"tls-files"};

@@ -117,8 +117,9 @@ Status check_dates(const X509& certificate, const std::string& path, const Certi
                            how_to_issue(self)));
   }
   if (X509_cmp_time(begin, &at) > 0) {
-    return bad(fmt::format("the certificate '{}' holds from {} on; check this machine's clock",
-                           path, date_text(begin)));
+    return bad(
+        fmt::format("the certificate '{}' is not valid before {}; check this machine's clock", path,
+                    date_text(begin)));
   }
   return {};
 }
@@ -137,7 +138,7 @@ Status check_name(const X509& certificate, const std::string& path, const Certif
 /// Without a look at dates, of which check_dates and check_issuers say more.
 Status check_chain(const std::vector<Certificate>& chain, const std::vector<Certificate>& ca,
                    const PeerTls& files, const CertifiedName& self) {
-  const auto verdict = judge_chain(chain, ca, std::nullopt, std::nullopt);
+  const auto verdict = verify_chain(chain, ca, std::nullopt, std::nullopt);
   if (verdict.holds()) return {};
   return bad(fmt::format(
       "the certificate '{}' does not come from the CA '{}' ({}); give the CA that issued it, or {}",
@@ -150,7 +151,7 @@ Status check_chain(const std::vector<Certificate>& chain, const std::vector<Cert
 Status check_roles(const std::vector<Certificate>& chain, const std::vector<Certificate>& ca,
                    const PeerTls& files, const CertifiedName& self) {
   for (const auto role : {TlsRole::kServer, TlsRole::kClient}) {
-    const auto verdict = judge_chain(chain, ca, role, std::nullopt);
+    const auto verdict = verify_chain(chain, ca, role, std::nullopt);
     if (verdict.holds()) continue;
     const auto* const reason = X509_verify_cert_error_string(verdict.error);
     if (verdict.error != X509_V_ERR_INVALID_PURPOSE) {
@@ -171,18 +172,17 @@ Status check_roles(const std::vector<Certificate>& chain, const std::vector<Cert
 Result<TimestampMs> check_issuers(const std::vector<Certificate>& chain,
                                   const std::vector<Certificate>& ca, const PeerTls& files,
                                   TimestampMs now) {
-  const auto verdict = judge_chain(chain, ca, std::nullopt, now);
+  const auto verdict = verify_chain(chain, ca, std::nullopt, now);
   if (verdict.holds()) return verdict.expires_at;
   const auto name = common_name(*verdict.at);
   if (verdict.error == X509_V_ERR_CERT_NOT_YET_VALID) {
-    return bad(
-        fmt::format("'{}' holds a certificate of '{}' that holds from {} on; check this "
-                    "machine's clock",
-                    files.ca_file, name, date_text(X509_get0_notBefore(verdict.at.get()))));
+    return bad(fmt::format(
+        "'{}' holds a certificate of '{}' that is not valid before {}; check this machine's clock",
+        files.ca_file, name, date_text(X509_get0_notBefore(verdict.at.get()))));
   }
   return bad(
       fmt::format("'{}' holds a certificate of '{}' that expired on {}; make a new CA with "
-                  "'millrace tls init-ca' and issue every certificate anew",
+                  "'millrace tls init-ca' and issue every certificate again",
                   files.ca_file, name, date_text(X509_get0_notAfter(verdict.at.get()))));
 }
 
@@ -215,8 +215,8 @@ Status judge(TlsTexts& texts, const PeerTls& files, const CertifiedName& self, T
   ASSIGN_OR_RETURN(texts.expires_at, check_issuers(chain, ca, files, now));
   RETURN_IF_ERROR(check_roles(chain, ca, files, self));
   RETURN_IF_ERROR(check_name(certificate, files.certificate_file, self));
-  texts.ca_ends_first = texts.expires_at < moment_of(X509_get0_notAfter(&certificate));
-  texts.begins_at = moment_of(X509_get0_notBefore(&certificate)).value_or(now);
+  texts.ca_ends_first = texts.expires_at < timestamp_from_asn1(X509_get0_notAfter(&certificate));
+  texts.begins_at = timestamp_from_asn1(X509_get0_notBefore(&certificate)).value_or(now);
   return {};
 }
 
@@ -228,7 +228,7 @@ Result<TlsTexts> read_tls_files(const PeerTls& files, const CertifiedName& self,
   ASSIGN_OR_RETURN(texts.certificate, read_file(files.certificate_file, "certificate", issue));
   ASSIGN_OR_RETURN(texts.key, read_file(files.key_file, "key", issue));
   // gRPC wants it to begin with its first line, and some editors put a byte order mark there.
-  texts.key = tidy_pem(texts.key);
+  texts.key = normalize_pem(texts.key);
   ASSIGN_OR_RETURN(texts.ca, read_file(files.ca_file, "CA", kCopyCa));
   RETURN_IF_ERROR(judge(texts, files, self, now));
   return texts;

@@ -218,8 +218,8 @@ void QuorumHost::tell_contradictions(const raft::Output& output) {
   for (const auto& each : output.contradictions) {
     if (!contradiction_lines_.allow(clock_.now())) continue;
     log_error(
-        "another node says what cannot be so, and is not believed: voters' disks were formatted "
-        "again, its disk is damaged, or there is a bug; keep this node's disk, and see "
+        "rejected an inconsistent Raft message: voters' disks were formatted again, the sender's "
+        "disk is corrupt, or there is a bug; keep this node's disk, and see "
         "docs/operations/recovery.md",
         {{"node", each.from.id.value()},
          {"says", each.what},

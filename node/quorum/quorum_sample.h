@@ -19,8 +19,8 @@ struct QuorumSample {
   std::int64_t log_end = 0;
   std::size_t voters = 0;
   std::size_t observers = 0;                               // known to a leader
-  std::uint64_t elections = 0;                             // this node came to lead
-  std::uint64_t leaderships = 0;                           // anybody's that this node has learnt of
+  std::uint64_t elections = 0;                             // elections that this node won
+  std::uint64_t leaderships = 0;                           // seen by this node, of any leader
   std::uint64_t unplanned_elections = 0;                   // see QuorumMeter
   std::uint64_t appended = 0;                              // entries
   std::optional<RecentDurations::Summary> commit_latency;  // of a leader

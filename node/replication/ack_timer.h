@@ -7,15 +7,16 @@
 
 namespace millrace::node {
 
-/// Times how long one in-sync follower takes to acknowledge records, one sample at a time: network
-/// and its disk together. A value of the stream to that follower.
+/// Measures how long one in-sync follower takes to acknowledge records, network and disk together,
+/// one sample at a time. Each stream to a follower has one.
 class AckTimer {
  public:
-  /// Records that are not acknowledged within this are given up: their partition may be gone.
+  /// A sample is abandoned if its records are not acknowledged in this time: their partition may be
+  /// gone.
   static constexpr Duration kWaitMax = std::chrono::seconds(30);
 
   void on_sent(const ReplicaFrame& frame, MonotonicTime now);
-  /// A sample, if this frame completes one.
+  /// Returns the measured time if this frame acknowledges the sampled records.
   std::optional<Duration> on_received(const ReplicaFrame& frame, MonotonicTime now);
 
  private:

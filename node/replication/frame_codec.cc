@@ -67,7 +67,7 @@ struct PutBody {
     into->set_in_sync_bytes(from.window.in_sync_bytes);
     into->set_catch_up_bytes(from.window.catch_up_bytes);
     into->set_purged_end(from.purged_end.value());
-    into->set_tells_log_start(from.tells_log_start);
+    into->set_tells_log_start(from.reports_log_start);
     into->set_is_slow(from.is_slow);
   }
   void operator()(const broker::ReplicaAck& from) const {
@@ -157,7 +157,7 @@ SharedBytes prefix_and(const wire::Header& header) {
 
 // --- Reading ---
 
-/// What all numbers of a part are checked with: one that is out of range spoils the part.
+/// Checks the range of each number in a part; one that is out of range makes the part invalid.
 class Reader {
  public:
   Offset offset(std::int64_t value) {
@@ -202,7 +202,7 @@ broker::AttachRequest body_of(const wire::Attach& from, Reader& read) {
   attach.has_room = from.has_room();
   attach.window = {from.in_sync_bytes(), from.catch_up_bytes()};
   attach.purged_end = read.offset(from.purged_end());
-  attach.tells_log_start = from.tells_log_start();
+  attach.reports_log_start = from.tells_log_start();
   attach.is_slow = from.is_slow();
   return attach;
 }

@@ -10,8 +10,8 @@
 namespace millrace::node {
 namespace {
 
-/// Up to here a shard encrypts and sends its messages itself, which takes about as long as waking
-/// the replication thread. More would delay the shard's other partitions.
+/// Up to this size a shard encrypts and sends its messages itself, which takes about as long as
+/// waking the replication thread. More would delay the shard's other partitions.
 constexpr std::size_t kDispatchedBytesMax = 64 << 10;
 
 std::size_t record_bytes(const std::vector<ReplicationHost::Addressed>& messages) {
@@ -84,17 +84,18 @@ std::uint64_t& ReplicationHost::bytes_for(NodeId node, broker::BytesByRack& byte
 // --- Streams ---
 
 void ReplicationHost::on_connected(ReplicaStreamId id) {
-  auto& line = lines_[id];
+  auto& line = stream_states_[id];
   line.number = ++last_number_;
   line.shards_missing = shards_.size();
-  ask_shards(id, line.number);
+  post_shard_barrier(id, line.number);
 }
 
-/// Whatever a shard said before it answers is here before the answer is.
-void ReplicationHost::ask_shards(ReplicaStreamId id, std::uint64_t number) {
+/// Posts a barrier through every shard: all messages that a shard sent earlier arrive before its
+/// on_shard_ready().
+void ReplicationHost::post_shard_barrier(ReplicaStreamId id, std::uint64_t number) {
   for (const auto& shard : shards_) {
     shard.loop->post([this, id, number, loop = shard.loop] {
-      // Behind the end of the shard's turn, at which its messages leave.
+      // Posted again to run after the end of the shard's turn, when the shard sends its messages.
       boost::asio::post(loop->context(), [this, id, number] {
         streams_->gate().post([this, id, number] { on_shard_ready(id, number); });
       });
@@ -103,19 +104,19 @@ void ReplicationHost::ask_shards(ReplicaStreamId id, std::uint64_t number) {
 }
 
 void ReplicationHost::on_shard_ready(ReplicaStreamId id, std::uint64_t number) {
-  const auto found = lines_.find(id);
-  if (found == lines_.end() || found->second.number != number) return;
+  const auto found = stream_states_.find(id);
+  if (found == stream_states_.end() || found->second.number != number) return;
   if (--found->second.shards_missing > 0) return;
-  tell_shards(id, true);
+  notify_shards(id, true);
   streams_->read(id);
 }
 
 void ReplicationHost::on_lost(ReplicaStreamId id) {
-  const auto line = lines_.extract(id);
-  if (line.mapped().is_open()) tell_shards(id, false);
+  const auto line = stream_states_.extract(id);
+  if (line.mapped().is_open()) notify_shards(id, false);
 }
 
-void ReplicationHost::tell_shards(ReplicaStreamId id, bool is_connected) {
+void ReplicationHost::notify_shards(ReplicaStreamId id, bool is_connected) {
   for (auto& shard : shards_) {
     std::vector<broker::ShardMessage> messages;
     messages.push_back({broker::ReplicaStreamChanged{id.node, id.is_leader, is_connected}});
@@ -134,17 +135,17 @@ void ReplicationHost::on_frame(ReplicaStreamId id, const SharedBytes& bytes) {
   if (frame) {
     for (const auto& message : frame->messages) {
       if (is_for_leader(message) != id.is_leader) continue;
-      frame = fail(ErrorCode::kMalformed, id.is_leader ? "a leader sent what followers do"
-                                                       : "a follower sent what leaders do");
+      frame = fail(ErrorCode::kMalformed, id.is_leader ? "a leader sent a follower's message"
+                                                       : "a follower sent a leader's message");
       break;
     }
   }
   if (!frame) {
     count([](ReplicationCounters& counters) { ++counters.malformed; });
-    return streams_->hang_up(id, frame.error().message);
+    return streams_->close_stream(id, frame.error().message);
   }
   const auto now = clock_.now();
-  const auto ack_time = lines_.at(id).ack_timer.on_received(*frame, now);
+  const auto ack_time = stream_states_.at(id).ack_timer.on_received(*frame, now);
   count([&](ReplicationCounters& counters) {
     if (ack_time) counters.ack_times.add(*ack_time, now);
     ++counters.frames_in;
@@ -181,21 +182,21 @@ void ReplicationHost::send(std::vector<Addressed> messages) {
 void ReplicationHost::queue(std::vector<Addressed> messages) {
   for (auto& [to, message] : messages) {
     const ReplicaStreamId id{to, is_for_leader(message)};
-    const auto line = lines_.find(id);
-    if (line == lines_.end() || !line->second.is_open()) {
+    const auto line = stream_states_.find(id);
+    if (line == stream_states_.end() || !line->second.is_open()) {
       count([](ReplicationCounters& counters) { ++counters.messages_dropped; });
     } else if (!line->second.queue.push(std::move(message))) {
-      streams_->hang_up(id,
-                        fmt::format("{} bytes wait for it, which is the limit: it does not keep "
-                                    "to its credit",
-                                    kWaitingBytesMax));
+      streams_->close_stream(id,
+                             fmt::format("{} bytes are queued for the node, which is the limit: it "
+                                         "does not keep to its credit",
+                                         kWaitingBytesMax));
     }
   }
-  for (const auto& [id, line] : lines_) send_next(id);
+  for (const auto& [id, line] : stream_states_) send_next(id);
 }
 
 void ReplicationHost::send_next(ReplicaStreamId id) {
-  auto& line = lines_.at(id);
+  auto& line = stream_states_.at(id);
   if (!line.is_open() || line.queue.empty() || !streams_->can_write(id)) return;
   const auto frame = line.queue.pop();
   line.ack_timer.on_sent(frame, clock_.now());

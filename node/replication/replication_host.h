@@ -20,52 +20,54 @@
 
 namespace millrace::node {
 
-/// Nodes replicate when all of them know how: from this level of millrace.version on.
+/// The first level of millrace.version at which all nodes support replication.
 inline constexpr std::int16_t kReplicationLevel = 2;
 
-/// Whom this node replicates with, by what the metadata says: every registered node that others can
-/// reach. None below kReplicationLevel.
+/// Returns the nodes to replicate with: every registered node that other nodes can reach. Returns
+/// none below kReplicationLevel.
 std::map<NodeId, RegisteredNode> nodes_that_replicate(const controller::MetadataImage& image);
 
-/// Joins the shards of this node to those of the others: takes what they tell other replicas, and
-/// gives each shard what others tell its partitions.
+/// Connects the shards of this node to those of other nodes: sends their messages to other
+/// replicas, and delivers each received message to the shard that owns its partition.
 ///
 /// Owner: the assembly, whose thread starts and stops it. Has a loop of its own.
-/// 1. A shard hears that a stream is there, then what came on it, then that it is gone.
-/// 2. What a shard said before it heard that a stream was lost is lost too, and does not leave on
-///    the next one.
+/// 1. A shard learns that a stream is connected, then gets its messages, then learns that it is
+///    lost.
+/// 2. Messages that a shard sent before it learned that a stream was lost are dropped; they are
+///    never sent on the next stream.
 class ReplicationHost {
  public:
   struct Shard {
     Loop* loop = nullptr;
-    /// To the shard, in order. Any thread.
+    /// Posts messages to the shard, in order. Any thread.
     absl::AnyInvocable<void(std::vector<broker::ShardMessage>)> post;
   };
   using Addressed = std::pair<NodeId, broker::ReplicaMessage>;
 
-  /// `shards` by index, of the node `self`. Their loops end before this does. Data from others lies
-  /// in `memory`.
+  /// `shards` are the shards of the node `self`, by index. Their loops stop before this object is
+  /// destroyed. Data received from other nodes is stored in `memory`.
   ReplicationHost(NodeId self, std::vector<Shard> shards,
                   std::shared_ptr<storage::ReadMemory> memory);
   ~ReplicationHost() { stop(); }
 
-  /// Requires: each shard has an image; and the host outlives `peers` being stopped.
+  /// Requires: each shard has an image, and `peers` is stopped before the host is destroyed.
   void start(Peers& peers);
-  /// No stream is left when it returns, and the shards hear nothing more. Idempotent.
+  /// Closes all streams; afterwards the shards receive nothing more. Idempotent.
   void stop();
 
-  /// By one thread at a time.
+  /// Called by one thread at a time.
   void on_image(const controller::MetadataImage& image);
-  /// What one turn of a shard has for others, on its loop. Lost where there is no stream.
+  /// Sends the messages of one turn of a shard; called on its loop. Messages for a node without a
+  /// stream are dropped.
   void send(std::vector<Addressed> messages);
 
   /// Any thread.
   [[nodiscard]] ReplicationCounters counters() const;
 
  private:
-  struct Line {
-    std::uint64_t number = 0;        // of all streams that there have been
-    std::size_t shards_missing = 0;  // that may still have messages for the stream before
+  struct StreamState {
+    std::uint64_t number = 0;        // unique among all streams so far
+    std::size_t shards_missing = 0;  // shards that may still send for the previous stream
     AckTimer ack_timer;
     SendQueue queue;
 
@@ -73,11 +75,11 @@ class ReplicationHost {
   };
 
   void on_connected(ReplicaStreamId id);
-  void ask_shards(ReplicaStreamId id, std::uint64_t number);
+  void post_shard_barrier(ReplicaStreamId id, std::uint64_t number);
   void on_shard_ready(ReplicaStreamId id, std::uint64_t number);
   void on_lost(ReplicaStreamId id);
   void on_frame(ReplicaStreamId id, const SharedBytes& bytes);
-  void tell_shards(ReplicaStreamId id, bool is_connected);
+  void notify_shards(ReplicaStreamId id, bool is_connected);
   void deliver(NodeId from, std::vector<broker::ReplicaMessage> messages);
   void queue(std::vector<Addressed> messages);
   void send_next(ReplicaStreamId id);
@@ -90,11 +92,11 @@ class ReplicationHost {
   const NodeId self_;
   std::vector<Shard> shards_;
   const std::shared_ptr<storage::ReadMemory> memory_;
-  std::map<NodeId, RegisteredNode> nodes_;  // as told last
+  std::map<NodeId, RegisteredNode> nodes_;  // as last passed to `streams_`
   std::atomic<bool> is_running_ = false;
   Loop loop_{"replication"};
-  std::unique_ptr<ReplicaStreams> streams_;  // the next two in tasks of its gate
-  std::map<ReplicaStreamId, Line> lines_;
+  std::unique_ptr<ReplicaStreams> streams_;  // tasks of its gate own the next two members
+  std::map<ReplicaStreamId, StreamState> stream_states_;
   std::uint64_t last_number_ = 0;
   mutable Mutex mutex_;
   ReplicationCounters counters_ ABSL_GUARDED_BY(mutex_);

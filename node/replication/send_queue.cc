@@ -12,7 +12,8 @@ DataClass class_of(const broker::ReplicaMessage& message) {
   return data == nullptr ? DataClass::kInSync : data->data_class;
 }
 
-/// In memory and in a frame, about; no less than in a frame's header.
+/// Returns the approximate size of a message in memory and in a frame; never less than it takes in
+/// the frame's header.
 std::size_t cost_of(const broker::ReplicaMessage& message) {
   if (const auto* progress = std::get_if<broker::GroupProgress>(&message))
     return sizeof message + progress->group.size();

@@ -9,19 +9,20 @@
 
 namespace millrace::node {
 
-/// What waits to leave on one stream of replication. While a frame is on its way the next one
-/// grows: an idle stream sends at once, a busy one large frames, which cost far less a byte.
+/// The messages that wait to be sent on one replication stream. While one frame is in flight the
+/// next one grows: an idle stream sends at once, and a busy one sends large frames, which cost far
+/// less per byte.
 ///
 /// Owner: ReplicationHost. A value.
-/// 1. Messages about one partition leave in the order given.
-/// 2. Messages of the in-sync class, and all that are not data, leave before those of the catch-up
-///    class, but for 1.
+/// 1. Messages about one partition are sent in the order in which they were pushed.
+/// 2. In-sync data and all messages without data are sent before catch-up data, unless that would
+///    violate 1.
 class SendQueue {
  public:
-  /// False when there is no room (kWaitingBytesMax): credit bounds what a leader sends, so a queue
-  /// that is full belongs to a follower that does not keep to the rules, or to a bug.
+  /// Returns false if the queue is full (kWaitingBytesMax). Credit bounds what a leader sends, so a
+  /// full queue means that the follower violates the protocol, or that there is a bug.
   [[nodiscard]] bool push(broker::ReplicaMessage message);
-  /// About kFrameBytesTarget, or whatever there is. Requires: !empty().
+  /// Returns a frame of about kFrameBytesTarget, or less if less is queued. Requires: !empty().
   ReplicaFrame pop();
   [[nodiscard]] bool empty() const { return lanes_[0].empty() && lanes_[1].empty(); }
 

@@ -17,7 +17,7 @@ std::string kafka_name(LogLevel level) {
   return absl::AsciiStrToUpper({name.data(), name.size()});
 }
 
-/// Kafka's outermost levels are the nearest that there is here.
+/// Kafka's TRACE and FATAL map to the nearest level that exists here.
 std::optional<LogLevel> parse_kafka_level(const std::string& text) {
   const auto lower = absl::AsciiStrToLower(text);
   if (lower == "trace") return LogLevel::kDebug;
@@ -57,9 +57,10 @@ Status NodeLoggers::set(const std::string& name, const std::optional<std::string
   }
   const auto parsed = level ? parse_kafka_level(*level) : std::nullopt;
   if (level && !parsed) {
-    return fail(ErrorCode::kInvalidConfig,
-                fmt::format("'{}' is no level: there are TRACE, DEBUG, INFO, WARN, ERROR and FATAL",
-                            *level));
+    return fail(
+        ErrorCode::kInvalidConfig,
+        fmt::format("'{}' is not a log level: use one of TRACE, DEBUG, INFO, WARN, ERROR and FATAL",
+                    *level));
   }
   if (only_check) return {};
   if (area) {

@@ -5,7 +5,7 @@
 
 namespace millrace::node {
 
-/// The levels of node/log for clients that manage them. Owner: the ClientService.
+/// Lets admin clients read and set the log levels of node/log. Owner: the ClientService.
 class NodeLoggers final : public broker::Loggers {
  public:
   [[nodiscard]] std::vector<broker::LoggerLevel> levels() const override;

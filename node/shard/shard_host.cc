@@ -109,8 +109,8 @@ void ShardHost::write(storage::WriteOp op) {
   end_turn_later();
 }
 
-void ShardHost::let_go(TopicPartitionId id) {
-  let_go_.push_back(id);
+void ShardHost::release_partition(TopicPartitionId id) {
+  released_partitions_.push_back(id);
   end_turn_later();
 }
 
@@ -144,10 +144,10 @@ void ShardHost::on_unreadable(const Error& why) {
             {{"reason", why.message}});
 }
 
-void ShardHost::on_damaged_replica(const broker::DamagedReplica& replica) {
+void ShardHost::on_corrupt_replica(const broker::CorruptReplica& replica) {
   warn_once("damaged " + replica.topic + " " + replica.reason,
-            "a replica has damaged records: another one is to lead, and this one copies them again "
-            "as soon as enough others are in sync",
+            "a replica has damaged records: another replica will lead, and this one copies the "
+            "records again as soon as enough others are in sync",
             {{"topic", replica.topic},
              {"partition", replica.id.partition.value()},
              {"reason", replica.reason}});
@@ -162,9 +162,9 @@ void ShardHost::replicate(NodeId to, broker::ReplicaMessage message) {
   end_turn_later();
 }
 
-void ShardHost::on_refused_replica(const Error& why) {
+void ShardHost::on_inconsistent_message(const Error& why) {
   warn_once("refused " + why.message.substr(0, why.message.find(" of topic ")),
-            "another node says of a replica what cannot be; nothing was changed here",
+            "rejected an inconsistent replication message; the replica is unchanged",
             {{"reason", why.message}});
 }
 
@@ -188,7 +188,7 @@ void ShardHost::check_records(broker::RecordCheckJob job) {
   });
 }
 
-void ShardHost::on_login(const broker::LoginReport& report) {
+void ShardHost::on_authentication(const broker::AuthenticationReport& report) {
   audit_log_.write(report, clock_.now());
 }
 
@@ -221,7 +221,7 @@ void ShardHost::end_turn_later() {
 void ShardHost::end_turn() {
   end_turn_scheduled_ = false;
   if (!writes_.empty()) exits_.write(std::exchange(writes_, {}));
-  for (const auto& id : std::exchange(let_go_, {})) exits_.let_go(id);
+  for (const auto& id : std::exchange(released_partitions_, {})) exits_.release_partition(id);
   if (!replica_messages_.empty() && exits_.replicate)
     exits_.replicate(std::exchange(replica_messages_, {}));
   for (std::size_t to = 0; to < outboxes_.size(); ++to) {

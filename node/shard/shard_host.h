@@ -25,8 +25,8 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   struct Exits {
     absl::AnyInvocable<void(broker::RequestId, broker::Reply)> reply;
     absl::AnyInvocable<void(std::vector<storage::WriteOp>)> write;
-    /// See ShardPorts::let_go; after the writes that came before.
-    absl::AnyInvocable<void(TopicPartitionId)> let_go;
+    /// See ShardPorts::release_partition; after the writes that came before.
+    absl::AnyInvocable<void(TopicPartitionId)> release_partition;
     /// A request for the node that leads the quorum, from the shard, to be answered by CommandDone
     /// with the token.
     absl::AnyInvocable<void(broker::ShardIndex, std::uint64_t token, controller::Request)> submit;
@@ -68,16 +68,16 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   void run_cold(broker::ColdJob job) override;
   void run_compaction(broker::CompactionJob job) override;
   void on_failed_compaction(const broker::FailedCompaction& failed) override;
-  void let_go(TopicPartitionId id) override;
+  void release_partition(TopicPartitionId id) override;
   void on_unreadable(const Error& why) override;
-  void on_damaged_replica(const broker::DamagedReplica& replica) override;
+  void on_corrupt_replica(const broker::CorruptReplica& replica) override;
   void submit(std::uint64_t token, controller::Request request) override;
   void replicate(NodeId to, broker::ReplicaMessage message) override;
-  void on_refused_replica(const Error& why) override;
+  void on_inconsistent_message(const Error& why) override;
   void run_store(broker::GroupStoreJob job) override;
   void check_password(broker::PasswordJob job) override;
   void check_records(broker::RecordCheckJob job) override;
-  void on_login(const broker::LoginReport& report) override;
+  void on_authentication(const broker::AuthenticationReport& report) override;
   void on_audit(const broker::AuditReport& report) override;
   void on_rebalance(const broker::GroupRebalance& rebalance) override;
   void return_memory() override;
@@ -105,7 +105,7 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   std::vector<std::pair<broker::RequestId, broker::Reply>> replies_;
   std::vector<std::vector<broker::ShardMessage>> outboxes_;  // by shard
   std::vector<storage::WriteOp> writes_;
-  std::vector<TopicPartitionId> let_go_;
+  std::vector<TopicPartitionId> released_partitions_;
   std::vector<std::pair<NodeId, broker::ReplicaMessage>> replica_messages_;
   bool end_turn_scheduled_ = false;
   AuditLog audit_log_;

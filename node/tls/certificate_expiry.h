@@ -6,13 +6,13 @@
 
 namespace millrace::node {
 
-/// When clients will no longer accept what a listener shows them.
+/// The validity period and the problems of a listener's certificate.
 struct CertificateExpiry {
   std::string listener;
   TimestampMs expires_at;
   TimestampMs begins_at;
-  std::string complaint;  // why its files were not taken at the last look; empty: they were
-  std::string doubt{};    // why some clients may refuse the certificate in use
+  std::string file_error;        // why the last reload failed; empty if it succeeded
+  std::string client_warning{};  // why some clients may refuse the certificate in use
 };
 
 }  // namespace millrace::node

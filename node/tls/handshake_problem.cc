@@ -10,7 +10,7 @@
 namespace millrace::node {
 namespace {
 
-/// A certificate says what it likes of its owner.
+/// The client chooses its certificate's subject, so the logged length is limited.
 constexpr std::size_t kSubjectBytesMax = 200;
 
 bool is_about_our_certificate(int alert) {
@@ -24,9 +24,9 @@ std::string sentence_for(int reason) {
   const int alert = reason - SSL_AD_REASON_OFFSET;
   if (is_about_our_certificate(alert)) {
     return fmt::format(
-        "the client does not accept the certificate of this listener ({}): it needs the authority "
-        "that issued it, in ssl.ca.location or ssl.truststore.location, and has to connect by a "
-        "name that the certificate has",
+        "the client does not accept the certificate of this listener ({}): it needs the CA that "
+        "issued it, in ssl.ca.location or ssl.truststore.location, and has to connect by a name "
+        "that the certificate has",
         SSL_alert_desc_string_long(alert));
   }
   if (alert > 0)

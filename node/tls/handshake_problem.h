@@ -13,8 +13,8 @@ inline constexpr const char* kWeakCertificateAdvice =
 /// For SSL_CTX_set_verify: keeps what is wrong with a client's certificate for handshake_problem().
 int note_refused_certificate(int is_good, X509_STORE_CTX* context);
 
-/// Why the handshake of a client has just failed on this thread, as a sentence for the log that
-/// says what to do. Requires: SSL_get_error() said SSL_ERROR_SSL.
+/// Returns why a client's handshake has just failed on this thread, as a sentence for the log that
+/// says what to do. Requires: SSL_get_error() returned SSL_ERROR_SSL.
 std::string handshake_problem();
 
 }  // namespace millrace::node

@@ -17,11 +17,13 @@ bool has_expired(const TlsServer& server, TimestampMs now) {
 }
 
 TimestampMs valid_from(const TlsServer& server) {
-  return moment_of(X509_get0_notBefore(server.certificate.get())).value_or(TimestampMs(0));
+  return timestamp_from_asn1(X509_get0_notBefore(server.certificate.get()))
+      .value_or(TimestampMs(0));
 }
 
-/// Where clients are sent a valid intermediate now, an expired issuer is no cross-certificate of a
-/// root: the renewal has joined a new certificate with an old copy of the intermediate.
+/// If the current chain has a valid intermediate, an expired issuer in the renewed chain is not a
+/// cross-certificate of a root: the renewal has joined a new certificate with an old copy of the
+/// intermediate.
 bool has_stale_issuer(const TlsServer& renewed, const TlsServer& current, TimestampMs now) {
   return renewed.ends_in_outdated_certificate && renewed.intermediates == 1 &&
          current.intermediates > 0 && !current.ends_in_outdated_certificate &&
@@ -41,7 +43,7 @@ Result<std::shared_ptr<ListenerTls>> ListenerTls::open(TlsOptions options,
   ASSIGN_OR_RETURN(auto server, make_tls_server(tls->options_, tls->seen_));
   if (has_expired(*server, SystemClock().wall_now())) {
     log_error(
-        "the certificate of a listener has expired, or one that vouches for it: clients will not "
+        "the certificate of a listener has expired, or one in its chain has: clients will not "
         "accept it; put a new one in its place, no restart is needed",
         {{"listener", tls->options_.listener}, {"expired", date_of(*server)}});
   }
@@ -56,12 +58,12 @@ std::shared_ptr<const TlsServer> ListenerTls::current() const {
 
 CertificateExpiry ListenerTls::expiry() const {
   const MutexLock lock(mutex_);
-  std::string doubt;
+  std::string client_warning;
   if (current_->ends_in_outdated_certificate)
-    doubt = "the last certificate of its chain has expired; remove it or replace it";
-  if (!has_host(*current_)) doubt = "it lacks the advertised host " + advertised_host_;
-  return {options_.listener, current_->expires_at, valid_from(*current_), complaint_,
-          std::move(doubt)};
+    client_warning = "the last certificate of its chain has expired; remove it or replace it";
+  if (!has_host(*current_)) client_warning = "it lacks the advertised host " + advertised_host_;
+  return {options_.listener, current_->expires_at, valid_from(*current_), file_error_,
+          std::move(client_warning)};
 }
 
 bool ListenerTls::has_host(const TlsServer& server) const {
@@ -71,37 +73,37 @@ bool ListenerTls::has_host(const TlsServer& server) const {
 void ListenerTls::take(std::shared_ptr<const TlsServer> server) {
   if (!has_host(*server)) {
     log_warn(
-        "the certificate of a listener lacks the host that clients are told, and they will refuse "
-        "it: issue one with this name, or tell another in advertised.listeners",
+        "the certificate of a listener lacks the advertised host, so clients will refuse it: issue "
+        "one with this name, or set another in advertised.listeners",
         {{"listener", options_.listener}, {"host", advertised_host_}});
   }
   if (server->ends_in_outdated_certificate) {
     log_warn(
         "the last certificate in the chain of a listener has expired: that is harmless for a "
-        "cross-certificate of the root; otherwise clients refuse the chain, and it needs the "
-        "authority's current certificate",
+        "cross-certificate of the root; otherwise clients refuse the chain, and it needs the CA's "
+        "current certificate",
         {{"listener", options_.listener}});
   }
   const MutexLock lock(mutex_);
   current_ = std::move(server);
-  complaint_.clear();
+  file_error_.clear();
 }
 
-void ListenerTls::complain(const Error& error) {
+void ListenerTls::report_file_error(const Error& error) {
   {
     const MutexLock lock(mutex_);
-    if (error.message == complaint_) return;
-    complaint_ = error.message;
+    if (error.message == file_error_) return;
+    file_error_ = error.message;
   }
-  log_error("the new certificates of a listener are not in order: the last good ones are used on",
+  log_error("the new certificates of a listener are invalid: the last good ones stay in use",
             {{"listener", options_.listener}, {"reason", error.message}});
 }
 
-void ListenerTls::look(TimestampMs now) {
+void ListenerTls::reload(TimestampMs now) {
   auto bytes = read_tls_bytes(options_);
   if (!bytes) {
     seen_ = {};
-    complain(bytes.error());
+    report_file_error(bytes.error());
     return;
   }
   if (*bytes == seen_ && (!retry_at_ || now < *retry_at_)) return;
@@ -109,19 +111,20 @@ void ListenerTls::look(TimestampMs now) {
   seen_ = std::move(*bytes);
   auto server = make_tls_server(options_, seen_);
   if (!server) {
-    complain(server.error());
+    report_file_error(server.error());
   } else if ((has_expired(**server, now) && !has_expired(*current(), now)) ||
              has_stale_issuer(**server, *current(), now)) {
-    complain({ErrorCode::kInvalidConfig,
-              "the new certificate, or one that vouches for it, has expired"});
+    report_file_error(
+        {ErrorCode::kInvalidConfig, "the new certificate, or one in its chain, has expired"});
   } else if (has_host(*current()) && !has_host(**server)) {
-    complain({ErrorCode::kInvalidConfig, "the new certificate lacks the advertised host " +
-                                             advertised_host_ + ", so clients would refuse it"});
+    report_file_error({ErrorCode::kInvalidConfig, "the new certificate lacks the advertised host " +
+                                                      advertised_host_ +
+                                                      ", so clients would refuse it"});
   } else if (now < valid_from(**server) && !has_expired(*current(), now)) {
     retry_at_ = std::min(valid_from(**server), current()->expires_at);
-    complain({ErrorCode::kInvalidConfig,
-              "the new certificate is not valid before " +
-                  date_text(X509_get0_notBefore((*server)->certificate.get()))});
+    report_file_error({ErrorCode::kInvalidConfig,
+                       "the new certificate is not valid before " +
+                           date_text(X509_get0_notBefore((*server)->certificate.get()))});
   } else {
     log_info("a listener has new certificates",
              {{"listener", options_.listener}, {"expires", date_of(**server)}});
@@ -136,7 +139,7 @@ struct TlsRefresh::Timer {
 
 TlsRefresh::TlsRefresh(std::vector<std::shared_ptr<ListenerTls>> listeners)
     : listeners_(std::move(listeners)), timer_(std::make_unique<Timer>(loop_.context())) {
-  look_later();
+  schedule_reload();
   loop_.start();
 }
 
@@ -144,12 +147,12 @@ TlsRefresh::~TlsRefresh() {
   loop_.stop();
 }
 
-void TlsRefresh::look_later() {
+void TlsRefresh::schedule_reload() {
   timer_->timer.expires_after(kLookInterval);
   timer_->timer.async_wait([this](const boost::system::error_code& error) {
     if (error) return;
-    for (const auto& each : listeners_) each->look(SystemClock().wall_now());
-    look_later();
+    for (const auto& each : listeners_) each->reload(SystemClock().wall_now());
+    schedule_reload();
   });
 }
 

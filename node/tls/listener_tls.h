@@ -12,10 +12,10 @@
 
 namespace millrace::node {
 
-/// TLS of one listener: what its files held when they were last in order. Connections keep what
-/// they began with.
+/// The TLS state of one listener, from the last valid contents of its files. A connection keeps the
+/// state that it began with.
 ///
-/// Shared by the listener, which asks for current(), and TlsRefresh, which calls look().
+/// Shared by the listener, which calls current(), and TlsRefresh, which calls reload().
 class ListenerTls {
  public:
   /// `advertised_host` is what clients connect to: a certificate that lacks it gives a warning, and
@@ -27,29 +27,29 @@ class ListenerTls {
   [[nodiscard]] std::shared_ptr<const TlsServer> current() const;
   [[nodiscard]] CertificateExpiry expiry() const;
 
-  /// Takes what is in the files if it is new and in order; else what there was stays, with one line
-  /// in the log. A certificate that is not valid yet is taken when its date has come, or when the
-  /// current one has expired. One thread at a time.
-  void look(TimestampMs now);
+  /// Loads the files if they have changed and are valid; otherwise keeps the current state, and
+  /// logs an error once. A certificate that is not valid yet is loaded when it becomes valid, or
+  /// when the current one has expired. One thread at a time.
+  void reload(TimestampMs now);
 
  private:
   ListenerTls(TlsOptions options, std::string advertised_host)
       : options_(std::move(options)), advertised_host_(std::move(advertised_host)) {}
   [[nodiscard]] bool has_host(const TlsServer& server) const;
   void take(std::shared_ptr<const TlsServer> server);
-  void complain(const Error& error);
+  void report_file_error(const Error& error);
 
   const TlsOptions options_;
   const std::string advertised_host_;
-  TlsBytes seen_;                        // by the last look, good or bad
+  TlsBytes seen_;                        // read by the last reload, valid or not
   std::optional<TimestampMs> retry_at_;  // set while the certificate in seen_ is not valid yet
   mutable Mutex mutex_;
-  std::string complaint_ ABSL_GUARDED_BY(mutex_);  // of the last look
+  std::string file_error_ ABSL_GUARDED_BY(mutex_);  // of the last reload
   std::shared_ptr<const TlsServer> current_ ABSL_GUARDED_BY(mutex_);
 };
 
-/// Looks at the files of all listeners every second, on a thread of its own: a file may lie on a
-/// disk that hangs.
+/// Reloads the files of all listeners every second, on a thread of its own: a file may be on a disk
+/// that hangs.
 ///
 /// Owner: the assembly.
 class TlsRefresh {
@@ -61,7 +61,7 @@ class TlsRefresh {
 
  private:
   struct Timer;
-  void look_later();
+  void schedule_reload();
 
   const std::vector<std::shared_ptr<ListenerTls>> listeners_;
   Loop loop_{"client-tls"};

@@ -14,7 +14,7 @@ tl::unexpected<Error> refuse(std::string message) {
   return fail(ErrorCode::kInvalidConfig, std::move(message));
 }
 
-/// Takes what stands before the next '/' that has no backslash in front, and that '/'.
+/// Removes the text up to and including the next unescaped '/', and returns it without the '/'.
 std::optional<std::string> take_part(std::string_view& text) {
   for (std::size_t at = 0; at < text.size(); ++at) {
     if (text[at] == '\\') {
@@ -37,8 +37,8 @@ void append_literal(std::string& rewrite, char c) {
   rewrite += c;
 }
 
-/// Java's way to write a replacement ($1, \x for a plain x) in RE2's (\1, \\). A number above
-/// `groups` is plain text.
+/// Converts a replacement from Java's syntax ($1, \x for a plain x) to RE2's (\1, \\). A number
+/// above `groups` is plain text.
 std::string rewrite_of(std::string_view replacement, int groups) {
   std::string rewrite;
   for (std::size_t at = 0; at < replacement.size(); ++at) {

@@ -14,16 +14,16 @@ class RE2;
 
 namespace millrace::node {
 
-/// ssl.principal.mapping.rules: how the subject of a client's certificate becomes the name of a
-/// user. Rules as Kafka has them, RULE:PATTERN/REPLACEMENT/[LU] or DEFAULT with commas between. A
-/// pattern has to fit the whole subject. Immutable; any thread.
+/// ssl.principal.mapping.rules: maps the subject of a client's certificate to a user name. The
+/// syntax is Kafka's: RULE:PATTERN/REPLACEMENT/[LU] or DEFAULT, separated by commas. A pattern has
+/// to match the whole subject. Immutable; any thread.
 class PrincipalRules {
  public:
-  /// Errors: kInvalidConfig, one sentence. Look-around and references back to a group inside a
-  /// pattern do not exist: their time has no bound.
+  /// Errors: kInvalidConfig, one sentence. Patterns support neither look-around nor backreferences,
+  /// whose matching time is unbounded.
   static Result<PrincipalRules> parse(std::string_view text);
 
-  /// By the first rule that fits; nothing where none does.
+  /// Returns the name from the first rule that matches, or nothing if no rule matches.
   [[nodiscard]] std::optional<std::string> name_of(const std::string& subject) const;
 
  private:

@@ -12,11 +12,11 @@
 /// content.
 namespace millrace::node {
 
-/// What is in the file, or the text in place of it.
+/// Returns the contents of the store's file, or the PEM text that is configured instead.
 Result<std::string> read_store(const TlsStoreOptions& options);
 
 Result<KeyPair> load_key_store(std::string_view bytes, const TlsStoreOptions& options);
-/// At least one certificate.
+/// Returns at least one certificate.
 Result<std::vector<Certificate>> load_trust_store(std::string_view bytes,
                                                   const TlsStoreOptions& options);
 

@@ -64,7 +64,7 @@ std::string hex_of(const ASN1_STRING& value) {
   return text;
 }
 
-/// Java takes every text for UTF-8, whatever its type, and puts a mark in place of what is none.
+/// Java decodes every string as UTF-8, whatever its type, and replaces invalid bytes with U+FFFD.
 std::string as_utf8(std::string_view bytes) {
   constexpr std::string_view kMark = "\xef\xbf\xbd";
   constexpr std::size_t kCharacterBytesMax = 4;

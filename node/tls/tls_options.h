@@ -7,14 +7,13 @@
 
 namespace millrace::node {
 
-/// Whether clients show a certificate.
+/// Whether clients must present a certificate (ssl.client.auth).
 enum class ClientAuth { kNone, kRequested, kRequired };
 
-/// Where certificates come from: a file or a text of PEM. The `..._setting` say in messages where
-/// it was named.
+/// The source of certificates: a file or PEM text. `setting` is the name that messages use for it.
 struct TlsStoreOptions {
   std::string file;
-  std::string pem;  // in place of a file; of a key store the chain and the key
+  std::string pem;  // instead of a file; for a key store, the chain and the key
   std::string password;
   std::string key_password;
   std::string setting;
@@ -31,7 +30,7 @@ struct TlsOptions {
   bool allows_tls12 = true;
   bool allows_tls13 = true;
   std::vector<std::string> cipher_suites;  // empty: OpenSSL's choice
-  /// Nothing where SASL tells who the client is.
+  /// Unset if SASL authenticates the client.
   std::optional<PrincipalRules> principal_rules;
 };
 

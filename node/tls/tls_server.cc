@@ -19,7 +19,8 @@ auto refuse(const std::string& setting, std::string_view problem) {
   return fail(ErrorCode::kInvalidConfig, fmt::format("{}: {}", setting, problem));
 }
 
-/// The suites by version of TLS, which OpenSSL keeps apart, in its own names.
+/// The cipher suites in OpenSSL's names, by TLS version, because OpenSSL configures them
+/// separately.
 struct Suites {
   std::string tls12;
   std::string tls13;
@@ -88,8 +89,8 @@ void set_behaviour(SSL_CTX* context) {
                                    SSL_OP_IGNORE_UNEXPECTED_EOF);
   SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
                                 SSL_MODE_RELEASE_BUFFERS);
-  // Clients keep their sessions; a client with a certificate could not resume one without an id of
-  // whom it is with.
+  // Clients store their own sessions. Without a session id context, a client with a certificate
+  // could not resume its session.
   constexpr std::string_view kSessionsOf = "millrace";
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_session_id_context(context,
@@ -98,9 +99,8 @@ void set_behaviour(SSL_CTX* context) {
   SSL_CTX_set_num_tickets(context, 1);
 }
 
-/// Public authorities end their chains with a cross-certificate of their root, also after it has
-/// expired. An authority that issues after its certificate's end has another one, which clients
-/// know.
+/// Public CAs end their chains with a cross-certificate of their root, even after it has expired. A
+/// CA that issues certificates after its own has expired has another one, which clients know.
 bool ends_in_outdated_certificate(const std::vector<Certificate>& chain) {
   return chain.size() > 1 && ASN1_TIME_compare(X509_get0_notAfter(chain.back().get()),
                                                X509_get0_notBefore(chain.front().get())) < 0;
@@ -109,7 +109,7 @@ bool ends_in_outdated_certificate(const std::vector<Certificate>& chain) {
 TimestampMs first_end(std::span<const Certificate> chain) {
   auto first = TimestampMs(std::numeric_limits<std::int64_t>::max());
   for (const auto& each : chain)
-    first = std::min(first, moment_of(X509_get0_notAfter(each.get())).value_or(first));
+    first = std::min(first, timestamp_from_asn1(X509_get0_notAfter(each.get())).value_or(first));
   return first;
 }
 

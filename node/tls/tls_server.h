@@ -12,14 +12,14 @@
 
 namespace millrace::node {
 
-/// What new connections of a listener are made with, out of one state of its files. Immutable; any
-/// thread.
+/// The TLS context for new connections of a listener, built from one version of its files.
+/// Immutable; any thread.
 struct TlsServer {
   std::shared_ptr<SSL_CTX> context;
-  std::optional<PrincipalRules> principal_rules;  // nothing: SASL tells who the client is
+  std::optional<PrincipalRules> principal_rules;  // unset if SASL authenticates the client
   Certificate certificate;
-  TimestampMs expires_at;  // the first end in the chain that clients are shown
-  /// The last of the chain had expired before the first was issued; `expires_at` leaves it out.
+  TimestampMs expires_at;  // the earliest expiry in the chain that is sent to clients
+  /// The chain's last certificate expired before the first was issued; `expires_at` ignores it.
   bool ends_in_outdated_certificate = false;
   std::size_t intermediates = 0;  // certificates of the chain between the first and a root
 };

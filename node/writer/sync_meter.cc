@@ -20,7 +20,7 @@ std::chrono::microseconds SyncMeter::sync_time(MonotonicTime now) const {
   Duration time = due_at_ ? now - *due_at_ : Duration(0);
   if (time < kStall) {
     if (!ended_at_ || now - *ended_at_ > kAgeMax) return microseconds(0);
-    // The round that is out takes the place of the oldest as soon as it is slower.
+    // The running round replaces the oldest one as soon as it is slower.
     time = std::min({last_[0], last_[1], std::max(last_[2], time)});
   }
   return std::max(std::chrono::duration_cast<microseconds>(time), microseconds(1));

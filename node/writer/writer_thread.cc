@@ -162,7 +162,7 @@ void WriterThread::run_round(std::unique_ptr<storage::CommitRound> round) {
 void WriterThread::on_round_done(std::unique_ptr<storage::CommitRound> round) {
   if (round->lacks_space()) {
     warn_once("journal space " + name_,
-              "no space left for the journal: nothing is acknowledged until some returns");
+              "no space left for the journal: nothing is acknowledged until space is freed");
     round_without_space_ = std::move(round);
     retry_round_at_ = std::chrono::steady_clock::now() + kRoundRetry;
     return;

@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::size_t kReadBytes = 1 << 20;
 
-/// What is wrong with the records of a batch says neither file nor byte.
+/// Adds the file and the position to an error about a batch's records, which has neither.
 Error located(const Error& error, const CompactionPlan::Source& source, std::uint64_t position) {
   const bool is_of_records = error.code != ErrorCode::kShuttingDown &&
                              error.code != ErrorCode::kNoSpace && error.code != ErrorCode::kIo;
@@ -38,14 +38,14 @@ Compaction::Compaction(CompactionPlan plan, std::size_t key_map_bytes)
 
 Result<std::optional<Replacement>> Compaction::run(FileSystem& files, Pace& pace) {
   if (!has_keys_) RETURN_IF_ERROR(read_keys(files, pace));
-  // The files that were replaced give their space back when nobody has them any more.
+  // Replaced files free their space only when the last reference to them is dropped.
   for (std::size_t i = 0; i < next_; ++i) plan_.segments[i].files.reset();
   refill_reserve(files, directory_of(plan_.directory));
   while (next_ < plan_.segments.size() && plan_.segments[next_].files->base_offset < end_) {
     ASSIGN_OR_RETURN(auto replacement, rewrite_next(files, pace));
     if (replacement) return replacement;
   }
-  if (passed_over_) return fail(*passed_over_);
+  if (skip_error_) return fail(*skip_error_);
   return std::optional<Replacement>();
 }
 
@@ -54,10 +54,10 @@ Result<std::optional<Replacement>> Compaction::rewrite_next(FileSystem& files, P
   auto replacement = rewrite_group(files, pace);
   if (replacement || replacement.error().code != ErrorCode::kNoSpace) return replacement;
   refill_reserve(files, directory_of(plan_.directory));
-  if (is_short_of_space_) passed_over_ = replacement.error();
+  if (is_short_of_space_) skip_error_ = replacement.error();
   next_ = is_short_of_space_ ? first + 1 : first;
   is_short_of_space_ = true;
-  // A segment that is passed over may keep the records that a deletion or marker is for.
+  // A skipped segment may keep the records that a tombstone or marker applies to.
   plan_.purge_end = Offset(0);
   last_epoch_ = kNoLeaderEpoch;
   return std::optional<Replacement>();
@@ -68,7 +68,7 @@ Status Compaction::spend(Pace& pace, std::uint64_t bytes) {
   return fail(ErrorCode::kShuttingDown, "the node stops");
 }
 
-/// Every batch passes the checks of any other read.
+/// Every batch is verified as in any other read.
 Status Compaction::for_each_batch(FileSystem& files, const Source& source,
                                   const std::shared_ptr<const SegmentIndex>& index, Offset from,
                                   Pace& pace, const OnBatch& on_batch) {
@@ -89,7 +89,7 @@ Status Compaction::for_each_batch(FileSystem& files, const Source& source,
     }
     if (read->bytes.empty()) break;
     work_.bytes_read += read->bytes.size();
-    // What was just read for its keys costs the disk nothing.
+    // Bytes that were just read for their keys are in the page cache, and cost no disk I/O.
     RETURN_IF_ERROR(spend(pace, is_cached ? 0 : read->bytes.size()));
     std::uint64_t position = read->next_position - read->bytes.size();
     for (const SharedBytes& piece : read->bytes.pieces()) {
@@ -108,7 +108,7 @@ Status Compaction::for_each_batch(FileSystem& files, const Source& source,
   return {};
 }
 
-/// Of what was never compacted, as far as there is memory: the next pass goes on there.
+/// Reads the keys of the dirty part until the key map is full; the next pass continues from there.
 Status Compaction::read_keys(FileSystem& files, Pace& pace) {
   const auto first_dirty =
       std::find_if(plan_.segments.begin(), plan_.segments.end(),
@@ -133,7 +133,7 @@ Status Compaction::read_keys(FileSystem& files, Pace& pace) {
         if (!more) return true;
         if (record.offset < from || !record.key) continue;
         if (keys_->put(*record.key, record.offset)) continue;
-        // Keys of this batch that are in the map already tell the truth: their records stand there.
+        // This batch's keys that are already in the map stay valid: their records exist.
         end_ = std::max(record.offset, from);
         is_full = true;
         return false;
@@ -145,7 +145,7 @@ Status Compaction::read_keys(FileSystem& files, Pace& pace) {
   return {};
 }
 
-/// As many segments as fit into one. Nothing when there was a single one and it stays as it is.
+/// Merges as many segments as fit into one. Returns nothing for a single segment that is unchanged.
 Result<std::optional<Replacement>> Compaction::rewrite_group(FileSystem& files, Pace& pace) {
   const std::size_t first = next_;
   const Offset base = plan_.segments[first].files->base_offset;
@@ -182,7 +182,7 @@ Result<std::optional<Replacement>> Compaction::rewrite_group(FileSystem& files, 
   }
   auto segment = into.finish(end);
   if (!segment) return give_up(segment.error());
-  // Who still reads the old files goes on with them when their names are gone.
+  // Reads in progress continue on the old files after those are unlinked.
   for (const auto& old : replacement.replaced) {
     if (const auto kept = old->log->keep_open(); !kept) return give_up(kept.error());
   }
@@ -220,8 +220,8 @@ Status Compaction::add(const kafka::BatchHeader& header, ByteView batch, Segment
     return {};
   }
   if (header.record_count == 0) {
-    if (tells_something(header)) return write(header, batch);
-    // It may stand where the segment ends, and comes back then.
+    if (is_needed_when_empty(header)) return write(header, batch);
+    // If this batch is the last of the segment, rewrite_group() writes it after all.
     has_changed_ = has_changed_ || last_dropped_;
     last_dropped_ = header;
     return {};
@@ -231,13 +231,13 @@ Status Compaction::add(const kafka::BatchHeader& header, ByteView batch, Segment
     ASSIGN_OR_RETURN(
         left, keep_records(header, batch, [&](const auto& record) { return stays(record); }));
   }
-  // Also when they go now: a replica may have copied them during this pass.
+  // Even if this pass removes the records: a replica may have copied them during the pass.
   if (header.is_transactional() && !planted(Bug::kMarkerPurgedEarly))
     awaiting_marker_.insert(header.producer_id);
   if (left.count == header.record_count) return write(header, batch);
   has_changed_ = true;
   if (left.count > 0) return write(kafka::read_batch_header(left.batch), left.batch);
-  if (!tells_something(header)) {
+  if (!is_needed_when_empty(header)) {
     last_dropped_ = header;
     return {};
   }
@@ -258,13 +258,14 @@ bool Compaction::marker_stays(const kafka::BatchHeader& header) {
   const bool ends_records = awaiting_marker_.erase(header.producer_id) > 0;
   const auto last = plan_.last_markers.find(header.producer_id);
   return ends_records || !header.is_transactional() || header.base_offset >= plan_.purge_end ||
-         plan_.purged_end_after_marker == kNoOffset || tells_something(header) ||
+         plan_.purged_end_after_marker == kNoOffset || is_needed_when_empty(header) ||
          (last != plan_.last_markers.end() && header.base_offset >= last->second);
 }
 
-bool Compaction::tells_something(const kafka::BatchHeader& header) const {
+bool Compaction::is_needed_when_empty(const kafka::BatchHeader& header) const {
   return header.leader_epoch != last_epoch_ ||
-         std::binary_search(plan_.remembered.begin(), plan_.remembered.end(), header.last_offset());
+         std::binary_search(plan_.producer_batch_ends.begin(), plan_.producer_batch_ends.end(),
+                            header.last_offset());
 }
 
 }  // namespace millrace::storage

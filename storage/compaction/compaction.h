@@ -21,16 +21,16 @@
 #include "storage/log_config.h"
 #include "storage/log_segment.h"
 
-/// Compaction of a log: of the records with one key only the last stays. In three steps, like
-/// truncation: Log::plan_compaction on its loop; Compaction::run anywhere, because it reads and
-/// writes for long; Log::replace on the loop again, once for each segment that is ready.
+/// Log compaction keeps only the last record of each key. It has three steps, like truncation:
+/// Log::plan_compaction on the log's loop; Compaction::run on any thread, because its I/O takes
+/// long; Log::replace on the loop again, once for each finished segment.
 ///
-/// What never changes: offsets, and the end of a segment. A batch without a record stays where it
-/// tells something that its neighbours do not: where a segment ends, where a leader epoch begins,
-/// or what a producer has sent.
+/// Offsets and the end offset of a segment never change. An empty batch is kept if it holds
+/// information that its neighbours do not: the end of a segment, the start of a leader epoch, or a
+/// producer's state.
 ///
-/// Records of aborted transactions go, and are never the last of their key. A marker goes like a
-/// deletion, once no record of its transaction is left.
+/// Records of aborted transactions are removed, and never count as the last of their key. A marker
+/// is removed like a tombstone, once no record of its transaction is left.
 namespace millrace::storage {
 
 struct CompactionPlan {
@@ -44,38 +44,40 @@ struct CompactionPlan {
   std::string directory;
   std::vector<Source> segments;  // from the log's first one on; their files are complete and synced
   Offset log_start;
-  Offset compacted_end;            // below it no key has two records
-  Offset purge_end;                // deletions below go too
-  std::vector<Offset> remembered;  // last offsets of batches that producers may send again; sorted
+  Offset compacted_end;  // below it no key has two records
+  Offset purge_end;      // tombstones below it are removed too
+  std::vector<Offset>
+      producer_batch_ends;  // last offsets of batches that producers may retry; sorted
   LogConfig config;
   std::uint64_t first_number;  // see compacted_suffix
   std::vector<AbortedTransaction> aborted{};
-  /// Of each known producer: its markers from here on stay, because they tell its epochs.
+  /// For each known producer: its markers from this offset on are kept, as they hold its epochs.
   std::map<ProducerId, Offset> last_markers{};
-  /// CompactionMarks::purged_end once a marker is removed; kNoOffset: all stay. Markers do not go
-  /// in the order of their offsets, so this is above the log's mark, or a copy would not notice.
+  /// The value of CompactionMarks::purged_end once a marker is removed; kNoOffset keeps all
+  /// markers. Markers are not removed in offset order, so this is above the log's current value:
+  /// otherwise a follower would not notice the removal.
   Offset purged_end_after_marker = kNoOffset;
 };
 
-/// A segment that may take the place of others.
+/// A compacted segment that may replace one or more old segments.
 struct Replacement {
   std::uint64_t pass;                                            // CompactionPlan::first_number
   std::uint64_t number;                                          // of its files
-  std::vector<std::shared_ptr<SegmentFiles>> replaced;           // adjoin each other
-  std::vector<std::shared_ptr<const SegmentIndex>> old_indexes;  // theirs
+  std::vector<std::shared_ptr<SegmentFiles>> replaced;           // consecutive
+  std::vector<std::shared_ptr<const SegmentIndex>> old_indexes;  // of `replaced`
   LogSegment segment;
   CompactionMarks marks;
 };
 
-/// Slows down work that nobody waits for.
+/// Throttles background I/O.
 class Pace {
  public:
   virtual ~Pace() = default;
-  /// So many bytes were read or written. May block. False: end now.
+  /// Accounts for bytes that were read or written. May block. Returns false if the work must stop.
   virtual bool spend(std::uint64_t bytes) = 0;
 };
 
-/// One pass over one log. Has one owner at a time, which may be handed on between calls.
+/// One compaction pass over one log. Has one owner at a time, which may change between calls.
 class Compaction {
  public:
   /// `key_map_bytes`: memory for the keys; a pass covers as many as fit. Requires: the plan has
@@ -85,18 +87,18 @@ class Compaction {
   [[nodiscard]] const TopicPartitionId& id() const { return plan_.id; }
   [[nodiscard]] std::uint64_t number() const { return plan_.first_number; }
 
-  /// The next segment that is ready; nothing after the last. Blocks. Errors: kCorruptMessage (a
-  /// damaged batch, with file and byte), kNoSpace, kIo, kShuttingDown (the pace says so). After an
-  /// error nothing more comes; what was replaced before is as good as before.
+  /// Returns the next finished segment; nothing after the last. Blocks. Errors: kCorruptMessage (a
+  /// corrupt batch, with file and position), kNoSpace, kIo, kShuttingDown (`pace` has stopped the
+  /// pass). An error ends the pass; the segments that were returned before stay valid.
   ///
-  /// Once the disk is found full, segments are rewritten one by one into space from the reserve,
-  /// and deletions stay. Those that do not fit are passed over, and kNoSpace comes at the end.
+  /// Once the disk is full, segments are rewritten one by one into space from the reserve, and
+  /// tombstones are kept. Segments that do not fit are skipped, and the pass ends with kNoSpace.
   Result<std::optional<Replacement>> run(FileSystem& files, Pace& pace);
 
-  /// Up to here no key has two records once everything is replaced. Requires: run() has returned
-  /// nothing.
+  /// Below this offset no key has two records once all replacements are installed. Requires: run()
+  /// has returned nothing.
   [[nodiscard]] Offset end() const { return end_; }
-  /// After an error: the segment whose records could not be read, if that was it.
+  /// After an error: the base offset of the segment that could not be read, if that was the cause.
   [[nodiscard]] const std::optional<Offset>& unreadable() const { return unreadable_; }
   /// What was read and written since the last call.
   struct Work {
@@ -121,14 +123,14 @@ class Compaction {
   Status add(const kafka::BatchHeader& header, ByteView batch, SegmentRewrite& into, Pace& pace);
   [[nodiscard]] bool stays(const kafka::RecordView& record);
   [[nodiscard]] bool marker_stays(const kafka::BatchHeader& header);
-  [[nodiscard]] bool tells_something(const kafka::BatchHeader& header) const;
+  [[nodiscard]] bool is_needed_when_empty(const kafka::BatchHeader& header) const;
 
   CompactionPlan plan_;
   const AbortedBatches aborted_;
   std::set<ProducerId> awaiting_marker_;  // the pass has met records of their transactions
   const std::size_t key_map_bytes_;
   std::optional<KeyMap> keys_;
-  bool has_keys_ = false;  // all that the pass covers
+  bool has_keys_ = false;  // keys_ is complete for this pass
   Offset end_;
   std::size_t next_ = 0;  // segment to be rewritten
   std::uint64_t number_;
@@ -137,8 +139,8 @@ class Compaction {
   bool has_changed_ = false;                        // the segment that is being written
   Offset purged_end_{0};
   bool is_short_of_space_ = false;
-  std::optional<Error> passed_over_;  // why a segment stays as it was
-  std::optional<Offset> unreadable_;  // first offset of that segment
+  std::optional<Error> skip_error_;   // why a segment was skipped
+  std::optional<Offset> unreadable_;  // see unreadable()
   Work work_;
 };
 

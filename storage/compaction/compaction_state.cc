@@ -10,7 +10,7 @@ namespace millrace::storage {
 
 namespace {
 
-/// Passes are told apart by this part of delete.retention.ms: it bounds how many are kept.
+/// Passes within this fraction of delete.retention.ms are merged, which bounds how many are kept.
 constexpr std::int64_t kTimesKept = 64;
 
 }  // namespace
@@ -23,7 +23,7 @@ Offset CompactionState::purge_end(TimestampMs now, std::int64_t retention_ms) co
 
 void CompactionState::add_pass(Offset end, TimestampMs now, std::int64_t retention_ms) {
   if (end <= compacted_end()) return;
-  // A clock that was set back must not make a deletion look older than it is.
+  // A clock that was set back must not make a tombstone look older than it is.
   std::erase_if(passes, [&](const Pass& pass) { return pass.at > now; });
   const auto is_old = [&](const Pass& pass) { return now - pass.at >= retention_ms; };
   while (passes.size() > 1 && is_old(passes[1])) passes.erase(passes.begin());
@@ -33,7 +33,7 @@ void CompactionState::add_pass(Offset end, TimestampMs now, std::int64_t retenti
   passes.push_back({end, now});
 }
 
-bool CompactionState::cut_end(Offset end) {
+bool CompactionState::truncate_from_end(Offset end) {
   return std::erase_if(passes, [&](const Pass& pass) { return pass.end > end; }) > 0;
 }
 
@@ -51,7 +51,7 @@ Result<CompactionState> parse_compaction_state(std::string_view text) {
   for (std::size_t i = 1; i < pairs.size(); ++i) {
     const CompactionState::Pass pass{Offset(pairs[i].first), TimestampMs(pairs[i].second)};
     if (pass.end <= state.compacted_end())
-      return fail(ErrorCode::kCorrupt, fmt::format("line {}: offsets have to grow", i + 3));
+      return fail(ErrorCode::kCorrupt, fmt::format("line {}: offsets must increase", i + 3));
     state.passes.push_back(pass);
   }
   return state;

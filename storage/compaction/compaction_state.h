@@ -12,9 +12,10 @@
 namespace millrace::storage {
 
 /// How far a log is compacted. Kept in the partition's file `compaction` (docs/formats/segment.md).
-/// Losing it costs only work, but for the marks, which the journal has too until the file is there.
+/// Losing it only costs work, except for the marks, which the journal also keeps until the file is
+/// written.
 struct CompactionState {
-  /// At `at` everything below `end` had its last value alone, deletions included.
+  /// At time `at`, each key below `end` had only its last record, which may be a tombstone.
   struct Pass {
     Offset end;
     TimestampMs at;
@@ -27,13 +28,14 @@ struct CompactionState {
   [[nodiscard]] Offset compacted_end() const {
     return passes.empty() ? Offset(0) : passes.back().end;
   }
-  /// Deletions below have been there for `retention_ms` since their keys had no older value.
+  /// Tombstones below the returned offset have been the only record of their key for
+  /// `retention_ms`.
   [[nodiscard]] Offset purge_end(TimestampMs now, std::int64_t retention_ms) const;
-  /// Notes a pass, and forgets what purge_end() needs no more.
+  /// Records a pass, and drops the passes that purge_end() no longer needs.
   void add_pass(Offset end, TimestampMs now, std::int64_t retention_ms);
 
-  /// The log ends here now. True when that changes anything.
-  bool cut_end(Offset end);
+  /// Drops the passes that end after `end`, the log's new end. Returns whether there were any.
+  bool truncate_from_end(Offset end);
 
   friend bool operator==(const CompactionState&, const CompactionState&) = default;
 };

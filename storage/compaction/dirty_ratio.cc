@@ -16,7 +16,7 @@ Compactable find_compactable(std::span<const LogSegment> segments, Offset compac
     if (segment.end_offset > high_watermark || is_young) break;
     ++found.segments;
     (is_dirty ? dirty_bytes : clean_bytes) += segment.bytes;
-    // A segment's first record has waited longest. When it came is not known after a restart.
+    // A segment's first record has waited longest. Its append time is unknown after a restart.
     const bool has_begin = segment.first_append != kNoTimestamp;
     const std::int64_t waited = has_begin ? now - segment.first_append : has_time ? age : 0;
     if (is_dirty && waited >= config.max_compaction_lag_ms) found.is_overdue = true;

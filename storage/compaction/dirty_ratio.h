@@ -10,21 +10,22 @@
 /// Which log is due for compaction. Pure functions.
 namespace millrace::storage {
 
-/// What a log could have compacted now.
+/// The part of a log that can be compacted now.
 struct Compactable {
   std::size_t segments = 0;  // from the first on, the clean ones included
   double dirty_ratio = 0;    // share of their bytes that was never compacted
   /// A record has waited for longer than max.compaction.lag.ms.
   bool is_overdue = false;
 
-  /// Whether it is worth the work.
+  /// Whether the log needs a compaction pass.
   [[nodiscard]] bool is_due(const LogConfig& config) const {
     return is_overdue || (dirty_ratio > 0 && dirty_ratio >= config.min_dirty_ratio);
   }
 };
 
-/// `segments` are the log's from the first one on. The last of them is left out, because the active
-/// one is never compacted, and so is what is not committed or younger than min.compaction.lag.ms.
+/// `segments` start at the log's first segment. The last one is excluded, because the active
+/// segment is never compacted. So are segments that are not committed or are younger than
+/// min.compaction.lag.ms.
 Compactable find_compactable(std::span<const LogSegment> segments, Offset compacted_end,
                              Offset high_watermark, const LogConfig& config, TimestampMs now);
 

@@ -11,7 +11,7 @@ namespace millrace::storage {
 
 namespace {
 
-/// Of the slots that may be in use: beyond it a key is looked for in too many of them.
+/// The highest share of slots in use: above it, a look-up probes too many slots.
 constexpr double kLoadMax = 0.9;
 
 }  // namespace
@@ -30,8 +30,8 @@ std::size_t KeyMap::find(ByteView key, Slot& wanted) const {
   const XXH128_hash_t hash = XXH3_128bits(key.data(), key.size());
   wanted.hash = hash.high64;
   wanted.more_hash = static_cast<std::uint32_t>(hash.low64);
-  // The upper bits of the half that is not kept whole spread the keys evenly over any number of
-  // slots.
+  // The upper bits of the hash's low half, which are not stored, spread the keys evenly over any
+  // number of slots.
   const auto spread = static_cast<unsigned __int128>(hash.low64) * slots_.size();
   auto at = static_cast<std::size_t>(spread >> 64);
   while (slots_[at].number != 0 &&

@@ -10,8 +10,9 @@
 namespace millrace::storage {
 
 /// The last offset of each key in one part of a log, in bounded memory: 16 bytes a key, of which 12
-/// are a hash that stands for the key. Two of ten million keys share one with a probability below
-/// 1e-14; whoever could make two of their keys collide on purpose may as well delete one of them.
+/// are a hash that replaces the key. Among ten million keys, a collision has a probability below
+/// 1e-14. A producer that forces a collision gains nothing: it could as well delete one of the
+/// keys.
 class KeyMap {
  public:
   static constexpr std::size_t kSlotBytes = 16;
@@ -21,8 +22,8 @@ class KeyMap {
   KeyMap(Offset base, std::uint64_t keys_wanted, std::size_t bytes_max);
   static constexpr std::size_t kBytesMin = 1024;
 
-  /// Notes that `key` has a record at `offset`. False, and nothing changes, when there is no room
-  /// for another key, or `offset` is too far from the base. Requires: offsets grow.
+  /// Stores that `key` has a record at `offset`. Returns false, and changes nothing, if the map is
+  /// full or `offset` is too far from the base. Requires: offsets increase from call to call.
   [[nodiscard]] bool put(ByteView key, Offset offset);
 
   /// The last offset of `key`; kNoOffset when it is not there.
@@ -38,7 +39,7 @@ class KeyMap {
   };
   static_assert(sizeof(Slot) == kSlotBytes);
 
-  /// Where the key is, or would be put.
+  /// Returns the index of the key's slot, or of the free slot that it would get.
   [[nodiscard]] std::size_t find(ByteView key, Slot& wanted) const;
 
   Offset base_;

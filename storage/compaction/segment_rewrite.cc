@@ -56,7 +56,7 @@ Status SegmentRewrite::add(const kafka::BatchHeader& header, ByteView batch) {
   return buffer_.size() < kBufferBytes ? Status() : write_buffer();
 }
 
-/// Only just before the write that needs it: producers would take the space otherwise.
+/// Borrows from the reserve only just before the write: otherwise producers would take the space.
 template <class Write>
 Status SegmentRewrite::with_space(std::uint64_t bytes, Write write) const {
   constexpr std::uint64_t kFileOverheadBytes = 64 << 10;
@@ -79,7 +79,7 @@ Status SegmentRewrite::try_write_buffer() {
   }
   const std::array<ByteView, 1> pieces{buffer_};
   RETURN_IF_ERROR(log_->write_at(written_, pieces));
-  // Little by little: a sync of a gigabyte would hold up those of producers.
+  // Start write-back in small steps: a sync of a gigabyte would delay the syncs for producers.
   log_->start_write_back(written_, buffer_.size());
   written_ += buffer_.size();
   buffer_.clear();

@@ -13,18 +13,18 @@
 
 namespace millrace::storage {
 
-/// The files of a segment, by the ends of their names; `.log` is the one that is renamed last.
+/// The suffixes of a segment's files, in the order in which they are renamed: `.log` is last.
 inline constexpr const char* kSegmentSuffixes[] = {".sum", ".index", ".timeindex", ".log"};
-/// In the order in which files are removed: a crash must not leave records without their checksums,
-/// which would be damage.
+/// The order in which files are removed: a crash must not leave records without their checksums,
+/// which would count as corruption.
 inline constexpr const char* kRemovalOrder[] = {".log", ".index", ".timeindex", ".sum"};
 
-/// `.log` and so on of compaction `number` of a log, until they take the place of what they are
-/// made of.
+/// Returns the temporary suffix that a file written by compaction `number` of a log has instead of
+/// `suffix`, until it replaces the old segments.
 std::string compacted_suffix(std::string_view suffix, std::uint64_t number);
 inline constexpr std::string_view kCompactedMark = ".compacted-";
 
-/// Writes a segment anew under another name, batch by batch. Used once, by one thread.
+/// Writes a new segment under a temporary name, batch by batch. Used once, by one thread.
 class SegmentRewrite {
  public:
   /// With `may_borrow` a write that finds the disk full takes its space from the reserve.
@@ -33,15 +33,15 @@ class SegmentRewrite {
 
   /// Requires: offsets grow.
   Status add(const kafka::BatchHeader& header, ByteView batch);
-  /// Writes what is left and makes all files and their names durable. `end` is that of the last
-  /// segment that this one stands for.
+  /// Writes the buffered batches and makes all files and their names durable. `end` is the end
+  /// offset of the last segment that this one replaces.
   Result<LogSegment> finish(Offset end);
-  /// Takes its files away.
+  /// Removes the files that were written.
   void discard();
 
-  /// Whether a whole segment of so many bytes may follow, which ends at `end` and has this index:
-  /// positions, offsets and indexes have limits. Where retention deletes by time, segments that are
-  /// further apart than segment.ms stay apart: the newest record would keep the oldest.
+  /// Whether a whole segment with this size, index and end offset can still be added: positions,
+  /// offsets and indexes have limits. With time-based retention, segments more than segment.ms
+  /// apart are not merged: the newest record would delay the deletion of the oldest.
   [[nodiscard]] bool has_room_for(std::uint64_t bytes, const SegmentIndex& index, Offset end) const;
 
  private:

@@ -17,8 +17,9 @@ Status swap_segments(FileSystem& files, const std::string& directory,
     if (!moved && moved.error().code != ErrorCode::kNotFound) return moved;
   }
   RETURN_IF_ERROR(files.sync_directory(directory));
-  // Until here the old segments had everything. Their unlink is quick without DeletedFiles, because
-  // compaction keeps their `.log` files open, and the last close frees the space in the background.
+  // The old segments were needed up to this point. Their unlink is quick without DeletedFiles,
+  // because compaction keeps their `.log` files open, and the last close frees the space in the
+  // background.
   ASSIGN_OR_RETURN(const auto names, files.list(directory));
   for (const std::string& name : names) {
     for (const char* suffix : kSegmentSuffixes) {

@@ -8,9 +8,9 @@
 
 namespace millrace::storage {
 
-/// Gives the files of a compacted segment their names, then removes the segments that it stands
-/// for; all durable. The journal knows of it before: it may be interrupted anywhere and run again,
-/// and does nothing when it was finished. Errors: kIo, kNoSpace.
+/// Renames the files of a compacted segment to their final names, then removes the segments that it
+/// replaces, all durably. The journal has recorded the swap before, so it may be interrupted
+/// anywhere and run again; a finished swap does nothing. Errors: kIo, kNoSpace.
 Status swap_segments(FileSystem& files, const std::string& directory,
                      const JournalCompaction& compaction);
 

@@ -30,7 +30,7 @@ Result<SurvivingRecords> keep_records(const kafka::BatchHeader& header, ByteView
     const ByteView bytes = reader.last_record();
     const bool was_whole = left.count + 1 == reader.index();
     if (!stays(record)) {
-      // Most batches stay whole: nothing is copied before the first record that goes.
+      // Most batches are unchanged: nothing is copied before the first record that is removed.
       if (was_whole) left_body.assign(body.data(), bytes.data());
       continue;
     }
@@ -40,7 +40,7 @@ Result<SurvivingRecords> keep_records(const kafka::BatchHeader& header, ByteView
   }
   if (left.count == 0 || left.count == header.record_count) return left;
   left_header.record_count = left.count;
-  // Read before: the codec is known.
+  // batch_body() has succeeded, so the codec is valid.
   const auto codec = *kafka::compression_from_id(header.compression_id());
   left.batch = kafka::assemble_batch(left_header, codec == kafka::Compression::kNone
                                                       ? left_body

@@ -9,20 +9,20 @@
 
 namespace millrace::storage {
 
-/// What is left of one batch.
+/// The records of one batch that survive compaction.
 struct SurvivingRecords {
   std::int32_t count = 0;
-  /// The batch with them alone, at the same offsets; empty when all stay, or none.
+  /// The batch with only these records, at the same offsets; empty if all or none survive.
   std::vector<std::uint8_t> batch;
 };
 
-/// Asks for each record of a whole batch whether it stays. Offsets, epochs, sequence numbers and
-/// timestamps keep their values: the batch covers the same offsets as before.
-/// Errors: kCorruptMessage, kInvalidRecord and others of the records' structure.
+/// Keeps the records of a whole batch for which `stays` returns true. Offsets, epochs, sequence
+/// numbers and timestamps keep their values: the batch covers the same offsets as before. Errors:
+/// kCorruptMessage, kInvalidRecord and other errors for malformed records.
 Result<SurvivingRecords> keep_records(const kafka::BatchHeader& header, ByteView batch,
                                       const std::function<bool(const kafka::RecordView&)>& stays);
 
-/// The batch without a record. It still tells of its offsets, its epoch and its producer.
+/// Returns the batch without its records. It keeps its offsets, leader epoch and producer.
 std::vector<std::uint8_t> empty_batch(kafka::BatchHeader header);
 
 }  // namespace millrace::storage

@@ -20,15 +20,15 @@ constexpr int kOpenFilesMax = 64;
 /// One flush has to fit.
 constexpr std::uint64_t kFreeBytesMin = kWriteBufferBytes;
 
-/// In place of RocksDB's file `LOG`. Debian 12 builds RocksDB with assertions, and one of them ends
-/// the process when a full disk does not take that file. Each call's status says what went wrong.
+/// Replaces RocksDB's file `LOG`. Debian 12 builds RocksDB with assertions, and one of them ends
+/// the process if that file cannot be written on a full disk. Each call's status reports errors.
 class NoLog final : public rocksdb::Logger {
  public:
   using rocksdb::Logger::Logv;
   void Logv(const char* /*format*/, va_list /*arguments*/) override {}
 };
 
-/// After a failed write RocksDB does not try again by itself, and refuses what comes later.
+/// Makes a failed write fatal: RocksDB does not retry by itself, and rejects all later writes.
 class StopAtFailedWrite final : public rocksdb::EventListener {
  public:
   void OnBackgroundError(rocksdb::BackgroundErrorReason /*reason*/,
@@ -79,8 +79,9 @@ Status check_space(const std::filesystem::path& directory) {
   std::error_code unknown;
   const auto space = std::filesystem::space(directory.parent_path(), unknown);
   if (unknown || space.available >= kFreeBytesMin) return {};
-  return fail(ErrorCode::kNoSpace, fmt::format("{} bytes are free where {} is, and it may need {}",
-                                               space.available, directory.string(), kFreeBytesMin));
+  return fail(ErrorCode::kNoSpace,
+              fmt::format("{} bytes are free on the disk of {}, and the store may need {}",
+                          space.available, directory.string(), kFreeBytesMin));
 }
 
 /// The first key that does not begin with `prefix`. Requires: a byte of it is not 0xFF.

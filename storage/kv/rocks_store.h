@@ -11,15 +11,15 @@ class DB;
 
 namespace millrace::storage {
 
-/// RocksDB without a log of its own: what was not flushed is lost by a crash and by the destructor,
-/// and is applied again from the log that it was made from. After a failed write or flush it takes
-/// no others: destroy it. Blocks on the disk.
+/// RocksDB without its write-ahead log: a crash and the destructor lose what was not flushed, and
+/// the owner replays that from the source log. After a failed write or flush the store rejects all
+/// further ones, and has to be destroyed. Blocks on the disk.
 class RocksStore final : public KeyValueStore {
  public:
   /// Opens the directory, or makes it. Errors: kCorrupt, kIo; kNoSpace, also when a flush may not
   /// fit.
   static Result<std::unique_ptr<RocksStore>> open(const std::string& directory);
-  /// Removes it with all that is in it.
+  /// Removes the store in `directory` with all its data.
   static Status destroy(const std::string& directory);
   ~RocksStore() override;
 

@@ -35,8 +35,9 @@ ErrorCode code_of(int error_number) {
 
 std::string advice_for(int error_number) {
   if (error_number != EACCES) return {};
-  return fmt::format("; this runs as user {}: make that the owner (chown -R), or run it as who is",
-                     ::geteuid());
+  return fmt::format(
+      "; this runs as user {}: make that user the owner (chown -R), or run it as the owner",
+      ::geteuid());
 }
 
 }  // namespace

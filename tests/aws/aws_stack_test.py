@@ -156,7 +156,7 @@ class StackTest(unittest.TestCase):
     def test_create_leaves_a_failed_stack_of_something_else_alone(self):
         self.cloud.fails = lambda node, data: True
         stack = self.deploy(self.in_new_vpc.replace("Description: Millrace in", "Description: A shop in"), "--disable-rollback", PackageUrl=PACKAGE_URL, check=False)
-        self.assertIn("is not one of Millrace", self.create(check=False).stderr)
+        self.assertIn("is not a Millrace stack", self.create(check=False).stderr)
         self.assertEqual(stack.parameters["PackageUrl"], PACKAGE_URL)
 
     def test_a_stack_is_deleted_although_its_zone_is_gone(self):
@@ -175,7 +175,7 @@ class StackTest(unittest.TestCase):
         self.assertEqual(code, 1)
         self.assertRegex(shown, r"(?s)volume vol-\w+: 500 GiB of node 12 in test-1c, created 2026-12-01T10:00.*\(12 volumes with all records\)\? \[y/N\]")
         self.workstation.denied = {"delete-volume"}
-        self.assertIn("lists the rights", self.shell("millrace aws purge events --yes", check=False).stderr)
+        self.assertIn("lists the permissions", self.shell("millrace aws purge events --yes", check=False).stderr)
         self.assertEqual(len(self.cloud.read("secrets")), 1)  # the volumes that remain need the password
         self.workstation.denied = set()
         self.assertCountEqual(self.purged(), expected)

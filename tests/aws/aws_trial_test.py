@@ -54,7 +54,7 @@ class TrialTest(unittest.TestCase):
         [trial], [removal] = documented("A trial"), documented("Remove the trial")
         create, shell, *on_the_node = trial.splitlines(keepends=True)
         self.assertLessEqual(len(trial.splitlines()), 5)
-        self.assertIn("nodes 1 to 3 serve", self.shell(create).stderr)
+        self.assertIn("nodes 1 to 3 are ready", self.shell(create).stderr)
         self.assertEqual(self.shell(shell, stdin="".join(on_the_node)).stdout.splitlines()[-1], "hello")
 
         code, shown = self.workstation.run_at_terminal(removal, "y\n")

@@ -112,7 +112,7 @@ class CommandTest(harness.NodeTest if not CLUSTER else unittest.TestCase):
         command = [str(harness.BIN / "millrace"), "-b", self.node.address, "produce", self.topic]
         keyless = harness.run(command, stdin="x\n", check=False)
         self.assertEqual(keyless.returncode, 1, keyless.stderr)
-        self.assertIn("a compacted topic takes none without", " ".join(keyless.stderr.split()))
+        self.assertIn("a compacted topic requires one", " ".join(keyless.stderr.split()))
         misspelled = harness.run([*command, "--format", "json"], stdin='{"key":"42","Value":"Anna"}\n', check=False)
         self.assertEqual(misspelled.returncode, 1, misspelled.stderr)
         self.assertIn('there is no "value"', misspelled.stderr)

@@ -139,11 +139,11 @@ class ConsumerGroupsTest(unittest.TestCase):
                     member.owned = None if member.epoch else member.owned  # it never says that it has given anything up
                     member.begin_heartbeat()
                     member.end_heartbeat()
-                return "holder (bench): epoch 1; has to give up offsets-of-1" in describe()
+                return "holder (bench): epoch 1; has to revoke offsets-of-1" in describe()
             harness.wait_until(holder_is_told, "a partition to be revoked")
             holder_is_told()
             self.assertRegex(describe("-o", "wide"), r"offsets-of +1 .* holder +waiter\n")
-            self.assertRegex(describe(), r"(?s)Reconciling, 2 members, group epoch 2, .*waiter \(bench\): epoch 2; is to get offsets-of-1")
+            self.assertRegex(describe(), r"(?s)Reconciling, 2 members, group epoch 2, .*waiter \(bench\): epoch 2; will be assigned offsets-of-1")
 
     def test_commands_describe_reset_and_delete(self):
         load = Load(self, self.cluster, "operated", 4)

@@ -138,7 +138,7 @@ class DamagedDiskTest(unittest.TestCase):
         self.fill("events", "1")
         self.fill("mirrored", "1,2")
         self.one.kill()
-        self.assertIn("did not stop in order", self.offline(self.one, "rebuild-sums", "events", "0", check=False).stderr)
+        self.assertIn("did not shut down cleanly", self.offline(self.one, "rebuild-sums", "events", "0", check=False).stderr)
         self.one.start()
         self.one.stop()
         sums = segments(self.one, "events")[1].with_suffix(".sum")

@@ -154,7 +154,7 @@ class DiskFullTest(DiskTest):
         writers = AckedWriters(self, self.node, "full", PARTITIONS, [librdkafka], PADDING, paced=False)
         writers.wait_for_progress()
         self.node.fill(LEFT_BYTES)
-        harness.wait_until(lambda: self.says("produce is refused until some returns"), "the node to say that the disk is full")
+        harness.wait_until(lambda: self.says("produce is refused until space is freed"), "the node to say that the disk is full")
         return writers
 
     def check_reads_go_on(self, writers):
@@ -250,7 +250,7 @@ class GroupsTest(DiskTest):
         for group in ("a", "b"):
             self.assertTrue(self.seek(group), self.node.log_tail())
         self.node.fill(0)
-        harness.wait_until(lambda: self.node.is_ready() and self.says("the store of groups is made anew from the logs"),
+        harness.wait_until(lambda: self.node.is_ready() and self.says("the group store is rebuilt from the logs"),
                            "the store of groups to lack space", seconds=60)
         self.assertEqual(self.groups(), ["a", "b"])
         self.node.free()
@@ -269,7 +269,7 @@ class OldValuesTest(DiskTest):
         reserved = os.path.getsize(self.node.inside(".reserve"))
         lines = [f"{number % 500}:{number}{'x' * PADDING}\n" for number in range(25_000)]
         harness.run(["kcat", "-P", "-b", self.node.address, "-t", "values", "-K", ":", "-X", "enable.idempotence=true"], stdin="".join(lines))
-        self.assertTrue(self.says("produce is refused until some returns"))
+        self.assertTrue(self.says("produce is refused until space is freed"))
         harness.wait_until(lambda: os.path.getsize(self.node.inside(".reserve")) == reserved, "the reserve to be whole again")
         read = harness.run(["kcat", "-C", "-b", self.node.address, "-t", "values", "-e", "-q", "-f", "%k:%s\n"]).stdout
         self.assertEqual(read.splitlines(keepends=True)[-500:], lines[-500:])
@@ -281,7 +281,7 @@ class NoRoomForPartitionsTest(DiskTest):
     def test_partitions_are_made_when_there_is_room(self):
         self.node.fill()
         self.node.create_topic("late", partitions=4)
-        self.assertTrue(self.says("new partitions are offline until some returns"), self.node.log_tail())
+        self.assertTrue(self.says("new partitions are offline until space is freed"), self.node.log_tail())
         health = self.node.millrace("cluster", "health", check=False)
         self.assertEqual(health.returncode, 1, health.stderr)
         self.assertIn("partitions 0, 1, 2, 3 of late cannot be written", " ".join(health.stdout.split()))

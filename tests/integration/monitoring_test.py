@@ -64,7 +64,7 @@ class MonitoringTest(unittest.TestCase):
         self.millrace("topic", "delete-records", "single", "--before", "10", "--yes")
         self.prometheus.wait_for('millrace_group_unread_time_to_deletion_seconds{topic="single", limit="size"} > 0')
         self.prometheus.wait_for("sum(millrace_group_unread_deleted_records) == 35 and sum(millrace_group_records_lost_total) == 35")
-        self.assertIn("billing: 35 unread records are deleted", self.millrace("group", "lag", "billing").stdout)
+        self.assertIn("billing: 35 unread records were deleted", self.millrace("group", "lag", "billing").stdout)
         harness.run(["kcat", "-C", "-b", self.cluster.address, "-t", "single", "-p", "0", "-o", "3", "-e"])
         self.prometheus.wait_for('sum(millrace_fetches_out_of_range_total{topic="single"}) > 0')
 

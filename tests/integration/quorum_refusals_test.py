@@ -132,7 +132,7 @@ class QuorumRefusalsTest(unittest.TestCase):
     def test_a_node_without_tls(self):
         node = self.newcomer(4, "--no-initial-controllers")
         node.settings["millrace.peer.plaintext"] = "allow"
-        self.never_ready(node, "as one with TLS does to one without", "millrace tls issue")
+        self.never_ready(node, "it uses TLS and this node does not", "millrace tls issue")
 
     def test_certificates_of_others(self):
         node = self.newcomer(4, "--no-initial-controllers")

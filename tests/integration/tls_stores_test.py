@@ -72,7 +72,7 @@ class TlsStoresTest(unittest.TestCase):
         self.join("node.pem", "node.key", "node.crt", "issuing.crt")
         self.start()
         self.join("node.pem", "node.key", "node.crt", "stale.crt")
-        self.wait_for_log("one that vouches for it, has expired")
+        self.wait_for_log("one in its chain, has expired")
         self.over_tls("topic", "list")
 
     def test_a_store_whose_key_has_a_password_of_its_own(self):

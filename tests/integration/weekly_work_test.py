@@ -106,7 +106,7 @@ class WeeklyWorkTest(unittest.TestCase):
         self.shows("topic describe --regex .*", "configs", [({},), ({"retention.ms": "86400000"},), ({"retention.ms": "86400000"},)])
         self.refused("topic delete logs-.* --yes", 1, "logs-.*")
         self.refused("topic delete --regex logs --yes", 1, "no topic matches")
-        self.refused("topic list --regex *", 2, "no regular expression")
+        self.refused("topic list --regex *", 2, "not a regular expression")
         self.items("topic delete --regex logs-.* --yes")
         self.shows("topic list", "name", [("catalogs-a",)])
 

@@ -16,7 +16,7 @@ struct TopicPool {
   std::vector<std::size_t> members;  // sorted
 };
 
-/// Those with the fewest subscribers first, because they leave the least choice.
+/// Returns the pools with the fewest subscribers first, because they leave the least choice.
 std::vector<TopicPool> pools_of(const AssignorInput& input) {
   std::vector<std::vector<std::size_t>> members_by_subscription(input.subscriptions.size());
   for (std::size_t i = 0; i < input.members.size(); ++i)
@@ -105,7 +105,7 @@ class UniformAssignor {
       const std::size_t giver = subscribers.extract(std::prev(subscribers.end())).value().second;
       const auto held = held_[pool].find(giver);
       if (held == held_[pool].end() || held->second.empty())
-        continue;  // its load is of other pools
+        continue;  // the member's load comes from other pools
       const TopicPartitionId id = held->second.back();
       held->second.pop_back();
       give_to_least_loaded(pool, subscribers, id);

@@ -7,7 +7,7 @@
 
 #include "broker/groups/consumer/consumer_member.h"
 
-/// Which member should read which partition. Pure: the same input gives the same assignment.
+/// The server-side assignors. Pure: the same input gives the same assignment.
 namespace millrace::broker {
 
 struct AssignorInput {
@@ -24,9 +24,9 @@ struct AssignorInput {
 /// The target of each member, in the order of the input.
 using TargetAssignment = std::vector<PartitionSet>;
 
-/// Members with one subscription get the same number of partitions, give or take one, and as few
-/// partitions move as that allows. Different subscriptions are balanced as far as moves between two
-/// subscribers of a topic can.
+/// Members with the same subscription get the same number of partitions, give or take one, and as
+/// few partitions move as that allows. Members with different subscriptions are balanced as far as
+/// is possible by moving partitions between two subscribers of a topic.
 TargetAssignment assign_uniform(const AssignorInput& input);
 /// Each topic's subscribers get consecutive partitions of it; the first ones get one more.
 TargetAssignment assign_range(const AssignorInput& input);

@@ -21,7 +21,7 @@ GroupResponse with_error(KafkaError error) {
   return response;
 }
 
-bool knows_protocol(const ClassicProfile& classic, const std::string& protocol) {
+bool supports_protocol(const ClassicProfile& classic, const std::string& protocol) {
   return std::ranges::any_of(classic.protocols,
                              [&](const auto& each) { return each.first == protocol; });
 }
@@ -30,19 +30,20 @@ bool knows_protocol(const ClassicProfile& classic, const std::string& protocol) 
 
 // --- Joining ---
 
-bool ClassicMembers::all_know(const std::string& protocol) const {
+bool ClassicMembers::all_members_support(const std::string& protocol) const {
   return std::ranges::all_of(consumers_.members(), [&](const auto& each) {
     const auto& classic = each.second.profile.classic;
-    return !classic || knows_protocol(*classic, protocol);
+    return !classic || supports_protocol(*classic, protocol);
   });
 }
 
 KafkaError ClassicMembers::check_join(const kafka::JoinGroupRequest& request) const {
   const GroupConfig& config = context_.actions.config;
-  // They need a protocol in common for when the group is a classic one again.
-  const bool fits =
-      is_well_formed(request) && request.protocol_type == kConsumerProtocolType &&
-      std::ranges::any_of(request.protocols, [&](const auto& each) { return all_know(each.name); });
+  // The classic members need a common protocol in case the group converts back to classic.
+  const bool fits = is_well_formed(request) && request.protocol_type == kConsumerProtocolType &&
+                    std::ranges::any_of(request.protocols, [&](const auto& each) {
+                      return all_members_support(each.name);
+                    });
   if (!fits) return KafkaError::kInconsistentGroupProtocol;
   const ConsumerMember* const member = consumers_.member(request.member_id);
   if (member == nullptr && !config.may_upgrade && !config.may_downgrade)
@@ -50,11 +51,12 @@ KafkaError ClassicMembers::check_join(const kafka::JoinGroupRequest& request) co
   if (request.member_id.empty()) return KafkaError::kNone;
   if (member != nullptr && !member->profile.classic) return KafkaError::kUnknownMemberId;
   if (!request.group_instance_id) {
-    // An unknown id with partitions is that of a removed member, which would commit for them once
-    // more. It has to take a new id; some clients name their old partitions under that one, too.
+    // An unknown id that owns partitions belongs to a removed member, which would commit offsets
+    // for them again. The member has to get a new id; some clients report their old partitions
+    // under the new id, too.
     const auto subscription = kafka::decode_subscription(request.protocols.front().metadata);
     const bool was_removed =
-        member == nullptr && !group_.expected.contains(request.member_id) && subscription &&
+        member == nullptr && !group_.pending_members.contains(request.member_id) && subscription &&
         std::ranges::any_of(subscription->owned,
                             [](const auto& topic) { return !topic.partitions.empty(); });
     return was_removed ? KafkaError::kUnknownMemberId : KafkaError::kNone;
@@ -68,26 +70,26 @@ void ClassicMembers::join(const GroupReplyAddress& from, const GroupClient& clie
                           std::int16_t version, const kafka::JoinGroupRequest& request) {
   GroupActions& actions = context_.actions;
   if (const KafkaError error = check_join(request); error != KafkaError::kNone)
-    return actions.answer(from, refusal(request, error));
+    return actions.reply(from, error_response(request, error));
   GroupMember joining;
   joining.instance_id = request.group_instance_id;
   update_member(joining, client, request);
   auto profile = profile_of(joining);
   if (!profile)
-    return actions.answer(from, refusal(request, KafkaError::kInconsistentGroupProtocol));
+    return actions.reply(from, error_response(request, KafkaError::kInconsistentGroupProtocol));
   kafka::JoinGroupResponse response;
   response.member_id = request.member_id.empty()
                            ? actions.new_member_id(member_id_prefix(client, request))
                            : request.member_id;
   if (const auto full = check_limits(consumers_, actions.config, response.member_id, *profile))
-    return actions.answer(from, refusal(request, full->error));
+    return actions.reply(from, error_response(request, full->error));
   if (needs_member_id(request, version)) {
-    if (group_.expected.size() < actions.config.consumers_max)
-      group_.expected[response.member_id] = actions.now.mono + joining.session_timeout;
+    if (group_.pending_members.size() < actions.config.consumers_max)
+      group_.pending_members[response.member_id] = actions.now.mono + joining.session_timeout;
     response.error_code = KafkaError::kMemberIdRequired;
-    return actions.answer(from, std::move(response));
+    return actions.reply(from, std::move(response));
   }
-  group_.expected.erase(response.member_id);
+  group_.pending_members.erase(response.member_id);
   const ConsumerMember& member = rebalance_.update(response.member_id, std::move(*profile));
   const auto& [protocol, subscription] = joining.protocols.front();
   rebalance_.renew_session(member);
@@ -99,8 +101,8 @@ void ClassicMembers::join(const GroupReplyAddress& from, const GroupClient& clie
   response.generation_id = member.assignment.epoch.value();
   response.protocol_type = kConsumerProtocolType;
   response.protocol_name = protocol;
-  writer_.answer_when_stored(member.id, from, std::move(response),
-                             with_error<kafka::JoinGroupResponse>);
+  writer_.reply_when_stored(member.id, from, std::move(response),
+                            with_error<kafka::JoinGroupResponse>);
 }
 
 void ClassicMembers::sync(const GroupReplyAddress& from, const kafka::SyncGroupRequest& request) {
@@ -110,20 +112,21 @@ void ClassicMembers::sync(const GroupReplyAddress& from, const kafka::SyncGroupR
   if (error == KafkaError::kNone &&
       (request.protocol_type.value_or(kConsumerProtocolType) != kConsumerProtocolType ||
        (request.protocol_name &&
-        !knows_protocol(*member->profile.classic, *request.protocol_name))))
+        !supports_protocol(*member->profile.classic, *request.protocol_name))))
     error = KafkaError::kInconsistentGroupProtocol;
-  if (error != KafkaError::kNone) return context_.actions.answer(from, refusal(request, error));
+  if (error != KafkaError::kNone)
+    return context_.actions.reply(from, error_response(request, error));
   rebalance_.renew_session(*member);
   consumers_.session(member->id).rejoin_end.reset();
   kafka::SyncGroupResponse response;
   response.protocol_type = request.protocol_type;
   response.protocol_name = request.protocol_name;
   response.assignment = classic_assignment(*member, context_.topics.image());
-  writer_.answer_when_stored(member->id, from, std::move(response),
-                             with_error<kafka::SyncGroupResponse>);
+  writer_.reply_when_stored(member->id, from, std::move(response),
+                            with_error<kafka::SyncGroupResponse>);
 }
 
-// --- Living and leaving ---
+// --- Heartbeats and leaving ---
 
 KafkaError ClassicMembers::check_member(const std::string& member_id,
                                         const std::optional<std::string>& instance_id,
@@ -140,8 +143,8 @@ MonotonicTime ClassicMembers::rebalance_end(const ConsumerMember& member) const 
   return context_.actions.now.mono + std::chrono::milliseconds(member.profile.rebalance_timeout_ms);
 }
 
-/// A rejoin may cost the member all its partitions for a moment, so it waits until all that it
-/// lacks are free.
+/// A rejoin may revoke all of the member's partitions for a moment, so the member rejoins only when
+/// all partitions that it lacks are free.
 bool ClassicMembers::must_rejoin(const ConsumerMember& member) const {
   const MemberAssignment& current = member.assignment;
   if (current.epoch != consumers_.epochs().target ||

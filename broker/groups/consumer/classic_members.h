@@ -9,15 +9,16 @@
 
 namespace millrace::broker {
 
-/// JoinGroup, SyncGroup, Heartbeat and LeaveGroup in a consumer group, while its members change
-/// their protocol. A value for one event on one group, with the functions of ClassicRebalance.
+/// Handles JoinGroup, SyncGroup, Heartbeat and LeaveGroup in a consumer group, while its members
+/// migrate between the protocols. An object handles one event of one group, and has the same
+/// interface as ClassicRebalance.
 ///
-/// A member's generation is its member epoch. Heartbeat makes it rejoin when it has a step to take;
-/// JoinGroup takes that step and is answered without waiting for others; SyncGroup tells the
-/// partitions. No member is the leader.
+/// A member's generation is its member epoch. The Heartbeat response makes a member rejoin when it
+/// has to reconcile its assignment; JoinGroup takes one reconciliation step and returns without
+/// waiting for other members; SyncGroup returns the partitions. No member is the leader.
 class ClassicMembers {
  public:
-  /// Both outlive it. Requires: group.consumer.
+  /// Both arguments outlive this object. Requires: group.consumer.
   ClassicMembers(Group& group, const GroupContext& context)
       : group_(group),
         consumers_(*group.consumer),
@@ -36,7 +37,7 @@ class ClassicMembers {
 
  private:
   [[nodiscard]] kafka::KafkaError check_join(const kafka::JoinGroupRequest& request) const;
-  [[nodiscard]] bool all_know(const std::string& protocol) const;
+  [[nodiscard]] bool all_members_support(const std::string& protocol) const;
   [[nodiscard]] kafka::KafkaError check_member(const std::string& member_id,
                                                const std::optional<std::string>& instance_id,
                                                std::int32_t generation) const;

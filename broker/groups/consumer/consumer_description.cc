@@ -10,7 +10,7 @@ namespace {
 
 using kafka::ConsumerGroupDescribeResponse;
 
-/// Without topics that were deleted.
+/// Omits topics that were deleted.
 std::vector<ConsumerGroupDescribeResponse::TopicPartitions> named_rows(
     const PartitionSet& partitions, const controller::MetadataImage& image) {
   auto rows = rows_by_topic<ConsumerGroupDescribeResponse::TopicPartitions>(partitions);

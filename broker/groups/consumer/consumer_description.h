@@ -7,14 +7,14 @@
 #include "proto/kafka/messages/consumer_group_describe.h"
 #include "proto/kafka/messages/describe_groups.h"
 
-/// A consumer group as operators see it. Pure.
+/// Describes a consumer group to admin clients. Pure.
 namespace millrace::broker {
 
 kafka::ConsumerGroupDescribeResponse::DescribedGroup describe_consumer_group(
     const ConsumerGroup& group, const GroupConfig& config, const controller::MetadataImage& image);
 
-/// For tools that know DescribeGroups only, with the classic state that comes closest. Kafka tells
-/// them that the group is dead. Topics that `client` may not describe are left out.
+/// Describes the group to tools that only support DescribeGroups, with the closest classic state;
+/// Kafka reports such a group as Dead. Omits topics that `client` may not describe.
 kafka::DescribeGroupsResponse::DescribedGroup describe_as_classic(const ConsumerGroup& group,
                                                                   const GroupConfig& config,
                                                                   const TopicCatalog& topics,

@@ -10,11 +10,11 @@ namespace millrace::broker {
 
 namespace {
 
-/// Of a record, besides its names.
+/// The size of a record without the names in it.
 constexpr std::size_t kRecordOverheadBytes = 40;
 constexpr std::size_t kRecordsOfMember = 3;
 constexpr std::size_t kLengthBytes = 4;
-constexpr GroupChanges::OfMember kWholeMember{true, true, true};
+constexpr GroupChanges::MemberChanges kWholeMember{true, true, true};
 
 std::size_t bytes_of_names(const std::vector<std::string>& names) {
   std::size_t bytes = 0;
@@ -39,7 +39,7 @@ ConsumerGroup::ConsumerGroup(std::string id, const StoredConsumerGroup& stored)
   changes() = {};
 }
 
-// --- Questions ---
+// --- Queries ---
 
 const ConsumerMember* ConsumerGroup::member(const std::string& member_id) const {
   const auto found = members_.find(member_id);
@@ -77,7 +77,7 @@ std::set<std::string> ConsumerGroup::subscribed_topics() const {
   return topics;
 }
 
-bool ConsumerGroup::has_unmatched_pattern() const {
+bool ConsumerGroup::has_unresolved_pattern() const {
   return std::ranges::any_of(patterns_, [](const auto& each) { return !each.second.matches; });
 }
 
@@ -167,7 +167,7 @@ void ConsumerGroup::remove_from_indexes(const std::string& member_id,
     changes().patterns.insert(pattern);
     changes().deleted_bytes += key_bytes(pattern);
   }
-  // A successor may have its instance id already.
+  // A member that replaces this one may already have its instance id.
   if (static_member(profile.instance_id) == member(member_id))
     instances_.erase(*profile.instance_id);
   if (profile.classic) --classic_members_;
@@ -180,7 +180,7 @@ const ConsumerMember& ConsumerGroup::set_profile(const std::string& member_id,
   ConsumerMember& member = at->second;
   if (!is_new && member.profile == profile) return member;
   member.id = member_id;
-  // In this order a pattern that stays keeps its matches.
+  // Add before removing, so that an unchanged pattern keeps its matches.
   add_to_indexes(member_id, profile);
   if (!is_new) remove_from_indexes(member_id, member.profile);
   if (profile.instance_id) instances_[*profile.instance_id] = member_id;
@@ -239,7 +239,7 @@ void ConsumerGroup::set_epochs(const GroupEpochs& epochs) {
   changes().epochs = true;
 }
 
-void ConsumerGroup::change_everything() {
+void ConsumerGroup::mark_all_changed() {
   changes().replaces_classic = true;
   if (planted(Bug::kConversionTorn)) return changes().members.clear();
   for (const auto& [member_id, member] : members_) changes().members[member_id] = kWholeMember;

@@ -18,17 +18,17 @@ namespace millrace::broker {
 /// A pattern that members have subscribed to.
 struct SubscribedPattern {
   std::size_t members = 0;
-  std::optional<PatternMatches> matches;  // until the first search is complete it matches nothing
+  std::optional<PatternMatches> matches;  // not set until the first search is complete
   // Not stored:
   std::optional<PatternSearch> search;
   std::uint64_t searched_version = 0;  // of the TopicCatalog
   std::optional<MonotonicTime> searched_at;
-  bool matches_too_much = false;  // its last result would exceed kConsumerGroupBytesMax
+  bool exceeds_size_limit = false;  // its last result would exceed kConsumerGroupBytesMax
 };
 
-/// Members, epochs and assignments of a group of KIP-848, with all changes so far, stored or not.
-/// Every change of what is stored goes through a function that notes it in `queue`. The rules are
-/// in ConsumerRebalance. Owned by its Group.
+/// The members, epochs and assignments of a KIP-848 group, including changes that are not stored
+/// yet. Every function that changes persistent state records the change in `queue`. The protocol's
+/// rules are in ConsumerRebalance. Owned by its Group.
 ///
 /// Invariants:
 ///  1. No member's epoch exceeds the target epoch, and that does not exceed the group epoch.
@@ -46,11 +46,11 @@ class ConsumerGroup {
   [[nodiscard]] const std::map<std::string, SubscribedPattern>& patterns() const {
     return patterns_;
   }
-  /// Its names, and the topics that its pattern has matched; sorted.
+  /// Returns the subscription's topic names and the topics that its pattern has matched, sorted.
   [[nodiscard]] std::vector<std::string> topics_of(const Subscription& subscription) const;
   [[nodiscard]] bool subscribes(const Subscription& subscription, const std::string& topic) const;
   [[nodiscard]] std::set<std::string> subscribed_topics() const;
-  [[nodiscard]] bool has_unmatched_pattern() const;
+  [[nodiscard]] bool has_unresolved_pattern() const;
   /// The different subscriptions that have a pattern, with the number of their members.
   [[nodiscard]] const std::map<Subscription, std::size_t>& pattern_subscriptions() const {
     return pattern_subscriptions_;
@@ -62,12 +62,13 @@ class ConsumerGroup {
     return classic_members_ == members_.size();
   }
   [[nodiscard]] bool is_assigning() const { return epochs_.target < epochs_.group; }
-  /// Every member has its whole target, of the group epoch.
+  /// Returns whether the target assignment is current and every member has all of its target.
   [[nodiscard]] bool is_stable() const;
-  /// Kafka's name.
+  /// Returns Kafka's name for the group's state.
   [[nodiscard]] const char* state_name() const;
 
-  /// Whether its records, partitions aside, stay within kConsumerGroupBytesMax after the change.
+  /// Returns whether the group's records, not counting their partition lists, stay within
+  /// kConsumerGroupBytesMax after the change.
   [[nodiscard]] bool has_room_for(const std::string& member_id, const MemberProfile& profile) const;
   [[nodiscard]] bool has_room_for(const std::string& pattern, const PatternMatches& matches) const;
 
@@ -78,18 +79,18 @@ class ConsumerGroup {
   void remove(const std::string& member_id);
   void set_matches(const std::string& pattern, PatternMatches matches);
   void set_epochs(const GroupEpochs& epochs);
-  /// For a log that has the group as a classic one.
-  void change_everything();
+  /// Marks all members and patterns as changed. Used when the log has the group as a classic group.
+  void mark_all_changed();
 
   [[nodiscard]] MemberSession& session(const std::string& member_id) {
     return members_.at(member_id).session;
   }
-  /// For its search; set_matches() changes its matches.
+  /// Gives access to the pattern's search state. Use set_matches() to change its matches.
   [[nodiscard]] SubscribedPattern& pattern(const std::string& pattern) {
     return patterns_.at(pattern);
   }
 
-  /// What the coordinator has looked at and when it looks again; not stored.
+  /// What the coordinator has last checked, and when its next checks are due. Not stored.
   struct Schedule {
     Offset metadata_end = kNoOffset;  // of the image whose topics were compared with the target
     MonotonicTime next_target;

@@ -23,12 +23,13 @@ bool is_full(const ConsumerGroupHeartbeatRequest& request) {
 }
 
 GroupResponse unstored_heartbeat(KafkaError error) {
-  return heartbeat_refusal({error, "the group's change is not stored yet"});
+  return heartbeat_error_response(
+      {error, "the change of the group is not committed to the log yet"});
 }
 
 }  // namespace
 
-GroupResponse heartbeat_refusal(const GroupRefusal& refusal) {
+GroupResponse heartbeat_error_response(const GroupError& refusal) {
   ConsumerGroupHeartbeatResponse response;
   response.error_code = refusal.error;
   response.error_message = refusal.message;
@@ -40,7 +41,7 @@ ConsumerHeartbeat::ConsumerHeartbeat(const GroupContext& context, const GroupCli
     : context_(context),
       client_(client),
       request_(request),
-      // In version 0 the coordinator makes the id.
+      // In version 0 the coordinator generates the member id.
       member_id_(request.member_id.empty() ? context.actions.new_member_id("member")
                                            : request.member_id),
       report_{MemberEpoch(request.member_epoch), std::nullopt} {
@@ -49,52 +50,52 @@ ConsumerHeartbeat::ConsumerHeartbeat(const GroupContext& context, const GroupCli
 
 // --- Checks ---
 
-std::optional<GroupRefusal> ConsumerHeartbeat::check(const ConsumerGroup& group) const {
+std::optional<GroupError> ConsumerHeartbeat::check(const ConsumerGroup& group) const {
   if (auto refusal = report_.epoch == kJoinEpoch ? check_join(group) : check_member(group))
     return refusal;
   if (report_.epoch < kJoinEpoch) return std::nullopt;
   const GroupConfig& config = context_.actions.config;
   if (request_.server_assignor &&
       std::ranges::count(config.assignors, *request_.server_assignor) == 0) {
-    return GroupRefusal{KafkaError::kUnsupportedAssignor,
-                        fmt::format("group.remote.assignor is none of this cluster's: {}",
-                                    fmt::join(config.assignors, ", "))};
+    return GroupError{
+        KafkaError::kUnsupportedAssignor,
+        fmt::format("group.remote.assignor is not one of this cluster's assignors: {}",
+                    fmt::join(config.assignors, ", "))};
   }
   const auto profile = new_profile(group);
   const auto pattern = group.patterns().find(
       (profile ? *profile : group.member(member_id_)->profile).subscription.pattern);
-  // Members that read its earlier matches go on.
-  if (pattern != group.patterns().end() && pattern->second.matches_too_much &&
+  // Existing members continue with the pattern's earlier matches.
+  if (pattern != group.patterns().end() && pattern->second.exceeds_size_limit &&
       (report_.epoch == kJoinEpoch || !pattern->second.matches)) {
-    return GroupRefusal{
-        KafkaError::kGroupMaxSizeReached,
-        fmt::format("with the topics of this pattern the group would exceed {} bytes",
-                    kConsumerGroupBytesMax)};
+    return GroupError{KafkaError::kGroupMaxSizeReached,
+                      fmt::format("with the topics of this pattern the group would exceed {} bytes",
+                                  kConsumerGroupBytesMax)};
   }
   return profile ? check_limits(group, config, member_id_, *profile) : std::nullopt;
 }
 
-std::optional<GroupRefusal> ConsumerHeartbeat::check_join(const ConsumerGroup& group) const {
+std::optional<GroupError> ConsumerHeartbeat::check_join(const ConsumerGroup& group) const {
   const ConsumerMember* const instance = group.static_member(request_.instance_id);
-  // Classic members do not say that they restart.
+  // Classic members do not announce a restart.
   if (instance == nullptr || instance->id == member_id_ || instance->profile.classic ||
       instance->assignment.epoch == kRestartEpoch)
     return std::nullopt;
-  return GroupRefusal{
+  return GroupError{
       KafkaError::kUnreleasedInstanceId,
       "another member has this group.instance.id; stop it, or wait until its session has ended"};
 }
 
-std::optional<GroupRefusal> ConsumerHeartbeat::check_member(const ConsumerGroup& group) const {
+std::optional<GroupError> ConsumerHeartbeat::check_member(const ConsumerGroup& group) const {
   const ConsumerMember* const member =
       request_.instance_id ? group.static_member(request_.instance_id) : group.member(member_id_);
   if (member != nullptr && member->id != member_id_)
-    return GroupRefusal{KafkaError::kFencedInstanceId,
-                        "another member has taken this group.instance.id"};
+    return GroupError{KafkaError::kFencedInstanceId,
+                      "another member has taken this group.instance.id"};
   if (member == nullptr || member->profile.classic)
-    return GroupRefusal{KafkaError::kUnknownMemberId, "the group has no such member; join again"};
+    return GroupError{KafkaError::kUnknownMemberId, "the group has no such member; join again"};
   if (report_.epoch < kJoinEpoch || has_valid_epoch(*member)) return std::nullopt;
-  return GroupRefusal{
+  return GroupError{
       KafkaError::kFencedMemberEpoch,
       fmt::format("the member's epoch is {}, not {}; give up all partitions and join again",
                   member->assignment.epoch.value(), report_.epoch.value())};
@@ -103,7 +104,7 @@ std::optional<GroupRefusal> ConsumerHeartbeat::check_member(const ConsumerGroup&
 bool ConsumerHeartbeat::has_valid_epoch(const ConsumerMember& member) const {
   const MemberAssignment& current = member.assignment;
   if (report_.epoch == current.epoch) return true;
-  // The answer with its new epoch was lost.
+  // Accept the previous epoch if the response with the new epoch was lost.
   return report_.epoch == current.previous_epoch &&
          report_.epoch >= member.session.confirmed_epoch && report_.owned &&
          std::ranges::all_of(*report_.owned, [&](const auto& id) { return current.holds(id); });
@@ -142,7 +143,7 @@ void ConsumerHeartbeat::apply(Group& group, const GroupReplyAddress& from) const
     stay(*group.consumer, response);
   }
   ConsumerWriter(group, context_)
-      .answer_when_stored(member_id_, from, std::move(response), unstored_heartbeat);
+      .reply_when_stored(member_id_, from, std::move(response), unstored_heartbeat);
 }
 
 void ConsumerHeartbeat::leave(ConsumerGroup& group) const {

@@ -9,23 +9,23 @@
 
 namespace millrace::broker {
 
-/// One ConsumerGroupHeartbeat whose fields the handler has found well-formed.
+/// Handles one ConsumerGroupHeartbeat request, whose fields the handler has already validated.
 class ConsumerHeartbeat {
  public:
-  /// All outlive it.
+  /// All arguments outlive this object.
   ConsumerHeartbeat(const GroupContext& context, const GroupClient& client,
                     const kafka::ConsumerGroupHeartbeatRequest& request);
 
-  /// Why the group does not take it. Changes nothing.
-  [[nodiscard]] std::optional<GroupRefusal> check(const ConsumerGroup& group) const;
-  /// Requires: check() has found nothing.
+  /// Returns the error if the group has to reject the heartbeat. Changes nothing.
+  [[nodiscard]] std::optional<GroupError> check(const ConsumerGroup& group) const;
+  /// Requires: check() has returned no error.
   void apply(Group& group, const GroupReplyAddress& from) const;
 
  private:
-  [[nodiscard]] std::optional<GroupRefusal> check_join(const ConsumerGroup& group) const;
-  [[nodiscard]] std::optional<GroupRefusal> check_member(const ConsumerGroup& group) const;
+  [[nodiscard]] std::optional<GroupError> check_join(const ConsumerGroup& group) const;
+  [[nodiscard]] std::optional<GroupError> check_member(const ConsumerGroup& group) const;
   [[nodiscard]] bool has_valid_epoch(const ConsumerMember& member) const;
-  /// Nothing when the request leaves the profile as it is.
+  /// Returns nullopt if the request leaves the member's profile unchanged.
   [[nodiscard]] std::optional<MemberProfile> new_profile(const ConsumerGroup& group) const;
   void leave(ConsumerGroup& group) const;
   void stay(ConsumerGroup& group, kafka::ConsumerGroupHeartbeatResponse& response) const;
@@ -37,6 +37,6 @@ class ConsumerHeartbeat {
   MemberReport report_;
 };
 
-GroupResponse heartbeat_refusal(const GroupRefusal& refusal);
+GroupResponse heartbeat_error_response(const GroupError& refusal);
 
 }  // namespace millrace::broker

@@ -27,9 +27,9 @@ inline constexpr MemberEpoch kLeaveEpoch{-1};
 /// A static member leaves for a restart, and keeps its partitions for its session.
 inline constexpr MemberEpoch kRestartEpoch{-2};
 
-/// Sorted, and none twice.
+/// Sorted, without duplicates.
 using PartitionSet = std::vector<TopicPartitionId>;
-/// Each with the member epoch in which the member got it.
+/// Maps each partition to the member epoch in which the member received it.
 using HeldPartitions = std::map<TopicPartitionId, MemberEpoch>;
 
 template <class T>
@@ -47,22 +47,23 @@ inline PartitionSet partitions_in(const HeldPartitions& held) {
 }
 
 struct Subscription {
-  std::vector<std::string> topics;  // sorted, and none twice
+  std::vector<std::string> topics;  // sorted, without duplicates
   std::string pattern;              // empty: none
 
   friend auto operator<=>(const Subscription&, const Subscription&) = default;
 };
 
-/// Of a member that uses JoinGroup and SyncGroup.
+/// The additional profile of a member that uses JoinGroup and SyncGroup.
 struct ClassicProfile {
   std::int32_t session_timeout_ms = 0;
-  /// Name and subscription of every protocol that it knows, the preferred one first; never empty.
+  /// The name and subscription of each protocol that the member supports, the preferred one first.
+  /// Never empty.
   std::vector<std::pair<std::string, SharedBytes>> protocols;
 
   friend bool operator==(const ClassicProfile&, const ClassicProfile&) = default;
 };
 
-/// What a member has said about itself.
+/// The metadata that a member has sent about itself.
 struct MemberProfile {
   std::optional<std::string> instance_id;
   std::optional<std::string> rack;
@@ -76,16 +77,17 @@ struct MemberProfile {
   friend bool operator==(const MemberProfile&, const MemberProfile&) = default;
 };
 
-/// How far a member is on its way to the target assignment.
+/// A member's current assignment, and how far it is reconciled with the target assignment.
 struct MemberAssignment {
   enum class State : std::int8_t {
     kStable = 0,
-    kUnrevoked = 1,   // it has to give up `revoking`
-    kUnreleased = 2,  // others still hold partitions of its target
+    kUnrevoked = 1,   // the member has to revoke `revoking`
+    kUnreleased = 2,  // other members still hold partitions of its target
   };
 
   MemberEpoch epoch = kJoinEpoch;
-  MemberEpoch previous_epoch = kJoinEpoch;  // that it still has if the last answer was lost
+  /// The member still uses this epoch if the last response was lost.
+  MemberEpoch previous_epoch = kJoinEpoch;
   State state = State::kStable;
   HeldPartitions assigned;
   HeldPartitions revoking;
@@ -99,9 +101,10 @@ struct MemberAssignment {
 /// What a coordinator knows of a member and does not store.
 struct MemberSession {
   MonotonicTime end;
-  std::optional<MonotonicTime> revoke_end;  // while it is kUnrevoked
-  std::optional<MonotonicTime> rejoin_end;  // a classic member owes a JoinGroup or SyncGroup
-  /// The highest epoch in its heartbeats. A lower one is of a request that was held up.
+  std::optional<MonotonicTime> revoke_end;  // the revocation deadline, in state kUnrevoked
+  /// Deadline for a classic member's JoinGroup or SyncGroup.
+  std::optional<MonotonicTime> rejoin_end;
+  /// The highest epoch in the member's heartbeats. A request with a lower epoch was delayed.
   MemberEpoch confirmed_epoch = kJoinEpoch;
 };
 

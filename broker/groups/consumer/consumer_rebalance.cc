@@ -21,12 +21,12 @@ using MemberState = MemberAssignment::State;
 
 constexpr std::chrono::seconds kSessionCheckInterval{1};
 
-/// Why a member has to be removed; null when it does not.
-const char* lateness_of(const MemberSession& session, MonotonicTime now) {
+/// Returns why the member has to be removed, or null if it has missed no deadline.
+const char* removal_reason(const MemberSession& session, MonotonicTime now) {
   if (session.end <= now && !planted(Bug::kSilentMembersKept))
-    return "was silent for its session timeout";
+    return "sent no heartbeat within its session timeout";
   if (session.revoke_end && *session.revoke_end <= now)
-    return "did not give up partitions within its rebalance timeout";
+    return "did not revoke partitions within its rebalance timeout";
   if (session.rejoin_end && *session.rejoin_end <= now)
     return "did not rejoin within its rebalance timeout";
   return nullptr;
@@ -34,11 +34,10 @@ const char* lateness_of(const MemberSession& session, MonotonicTime now) {
 
 }  // namespace
 
-std::optional<GroupRefusal> check_limits(const ConsumerGroup& group, const GroupConfig& config,
-                                         const std::string& member_id,
-                                         const MemberProfile& profile) {
+std::optional<GroupError> check_limits(const ConsumerGroup& group, const GroupConfig& config,
+                                       const std::string& member_id, const MemberProfile& profile) {
   const auto full = [](std::string message) {
-    return GroupRefusal{KafkaError::kGroupMaxSizeReached, std::move(message)};
+    return GroupError{KafkaError::kGroupMaxSizeReached, std::move(message)};
   };
   const bool is_new =
       group.member(member_id) == nullptr && group.static_member(profile.instance_id) == nullptr;
@@ -48,13 +47,13 @@ std::optional<GroupRefusal> check_limits(const ConsumerGroup& group, const Group
   const auto& with_pattern = group.pattern_subscriptions();
   if (!profile.subscription.pattern.empty() && !with_pattern.contains(profile.subscription) &&
       with_pattern.size() >= kPatternSubscriptionsMax)
-    return full(fmt::format("a group may have {} different subscriptions with a pattern",
+    return full(fmt::format("a group may have at most {} different subscriptions with a pattern",
                             kPatternSubscriptionsMax));
   if (!group.has_room_for(member_id, profile)) {
-    return full(
-        fmt::format("ids and subscriptions of a group's members may have {} bytes together; "
-                    "subscribe to a pattern, or split the group",
-                    kConsumerGroupBytesMax));
+    return full(fmt::format(
+        "ids and subscriptions of a group's members may have at most {} bytes in total; "
+        "subscribe to a pattern, or split the group",
+        kConsumerGroupBytesMax));
   }
   return std::nullopt;
 }
@@ -67,7 +66,7 @@ ConsumerTimes ConsumerRebalance::times() const {
 
 void ConsumerRebalance::raise_epoch(const std::string& reason) {
   GroupEpochs epochs = group_.epochs();
-  actions_.tell({group_.id(), epochs.group.value(), reason});
+  actions_.report_rebalance({group_.id(), epochs.group.value(), reason});
   ++epochs.group;
   group_.set_epochs(epochs);
 }
@@ -83,7 +82,7 @@ const ConsumerMember& ConsumerRebalance::update(const std::string& member_id,
     raise_epoch(fmt::format("member {} of client {} joins", member_id, profile.client_id));
   } else if (before->profile.subscription != profile.subscription ||
              before->profile.assignor != profile.assignor) {
-    raise_epoch(fmt::format("member {} has another subscription or assignor", member_id));
+    raise_epoch(fmt::format("member {} changed its subscription or assignor", member_id));
   }
   const ConsumerMember& member = group_.set_profile(member_id, std::move(profile));
   if (replaces) take_over(member, *instance);
@@ -103,7 +102,7 @@ void ConsumerRebalance::remove(const std::string& member_id, const std::string& 
                           group_.member(member_id)->profile.client_id, reason));
   group_.remove(member_id);
   if (!group_.members().empty()) return;
-  assign();  // its time is when the group became empty, for the retention of offsets
+  assign();  // target_at records when the group became empty, for offset retention
   group_.schedule = {};
 }
 
@@ -134,10 +133,11 @@ void ConsumerRebalance::advance_search(const std::string& text) {
   PatternMatches matches{std::move(pattern.search->matches), pattern.search->image->end_offset(),
                          actions_.now.wall};
   pattern.search.reset();
-  pattern.matches_too_much = !group_.has_room_for(text, matches);
-  if (pattern.matches_too_much || (pattern.matches && pattern.matches->topics == matches.topics))
+  pattern.exceeds_size_limit = !group_.has_room_for(text, matches);
+  if (pattern.exceeds_size_limit || (pattern.matches && pattern.matches->topics == matches.topics))
     return;
-  raise_epoch(fmt::format("topics that a pattern matches: {}", matches.topics.size()));
+  raise_epoch(fmt::format("the number of topics that match a subscribed pattern is now {}",
+                          matches.topics.size()));
   group_.set_matches(text, std::move(matches));
 }
 
@@ -214,7 +214,7 @@ void ConsumerRebalance::start_sessions() {
 Duration ConsumerRebalance::heartbeat_interval(const ConsumerMember& member,
                                                const GroupClient& client) const {
   const Duration usual = times().heartbeat;
-  if (!client.takes_short_intervals) return usual;
+  if (!client.accepts_short_intervals) return usual;
   const Duration soon = std::max<Duration>(
       kEarlyHeartbeatInterval,
       kEarlyHeartbeatSpacing * static_cast<std::int64_t>(group_.members().size()));
@@ -224,7 +224,7 @@ Duration ConsumerRebalance::heartbeat_interval(const ConsumerMember& member,
        (group_.patterns().at(pattern).search || !group_.patterns().at(pattern).matches)))
     return std::min(usual, soon);
   if (!group_.schedule.expected_expiry) return usual;
-  // Just after a silent member is removed, and not all members at the same moment.
+  // Heartbeat just after the unresponsive member is removed, but not all members at once.
   const Duration spread(static_cast<std::uint32_t>(java_hash(member.id)) % soon.count());
   const Duration left = std::max(Duration(0), *group_.schedule.expected_expiry - actions_.now.mono);
   return std::min(usual, left + kEarlyHeartbeatInterval + spread);
@@ -233,7 +233,7 @@ Duration ConsumerRebalance::heartbeat_interval(const ConsumerMember& member,
 void ConsumerRebalance::remove_late_members() {
   const MonotonicTime now = actions_.now.mono;
   const ConsumerTimes usual = times();
-  // Who has less than this left has missed a heartbeat.
+  // A member with less than this left of its session has missed a heartbeat.
   const Duration overdue = (usual.session - usual.heartbeat) / 2;
   auto& schedule = group_.schedule;
   schedule.expected_expiry.reset();
@@ -241,7 +241,7 @@ void ConsumerRebalance::remove_late_members() {
   std::map<std::string, const char*> late;
   for (const auto& [member_id, member] : group_.members()) {
     const MonotonicTime end = member.session.end;
-    if (const char* const reason = lateness_of(member.session, now)) {
+    if (const char* const reason = removal_reason(member.session, now)) {
       late[member_id] = reason;
       continue;
     }

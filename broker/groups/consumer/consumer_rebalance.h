@@ -10,44 +10,44 @@
 
 namespace millrace::broker {
 
-/// Why a request is refused.
-struct GroupRefusal {
+/// The error code and message with which a request is rejected.
+struct GroupError {
   kafka::KafkaError error;
   std::string message;
 };
 
-/// Whether the group may have this member, new or changed.
-std::optional<GroupRefusal> check_limits(const ConsumerGroup& group, const GroupConfig& config,
-                                         const std::string& member_id,
-                                         const MemberProfile& profile);
+/// Returns an error if the new or changed member would exceed one of the group's limits.
+std::optional<GroupError> check_limits(const ConsumerGroup& group, const GroupConfig& config,
+                                       const std::string& member_id, const MemberProfile& profile);
 
-/// The rules of a consumer group, for members of either protocol. A value for one event on one
-/// group; all state is in the ConsumerGroup, and ConsumerWriter stores it.
+/// The rules of a consumer group, for members of either protocol. An object handles one event of
+/// one group; all state is in the ConsumerGroup, and ConsumerWriter stores it.
 ///
-/// Story of a rebalance: a member or a subscribed topic changes, and the group epoch grows. The
-/// next request computes a target assignment for that epoch. Each member then takes one step
-/// towards its target with each of its own requests; nobody waits for the whole group.
+/// A rebalance starts when a member or a subscribed topic changes, which raises the group epoch.
+/// The next request computes a target assignment for that epoch. Each member then takes one step
+/// towards its target with each of its own requests; no member waits for the whole group.
 class ConsumerRebalance {
  public:
-  /// All outlive it.
+  /// All arguments outlive this object.
   ConsumerRebalance(ConsumerGroup& group, GroupActions& actions, TopicCatalog& topics)
       : group_(group), actions_(actions), topics_(topics) {}
 
-  /// Adds or changes a member. It takes the place of another member that has its instance id.
+  /// Adds or changes a member. The member replaces any other member with the same instance id.
   const ConsumerMember& update(const std::string& member_id, MemberProfile profile);
   void remove(const std::string& member_id, const std::string& reason);
-  /// Looks for other topics of the member's pattern if it is time to.
+  /// Matches the member's pattern against the topics again if a refresh is due.
   void maybe_search(const ConsumerMember& member, const GroupClient& client);
-  /// Notices changed topics, and computes a new target if it is time to.
+  /// Detects changes of subscribed topics, and computes a new target assignment if one is due.
   void maybe_assign();
-  /// Takes the member one step towards its target. Returns whether it has other partitions.
+  /// Takes the member one step towards its target. Returns whether its assigned partitions changed.
   bool advance(const ConsumerMember& member, const MemberReport& report);
   void renew_session(const ConsumerMember& member);
-  /// When the member should send its next heartbeat: sooner than usual if it will have news then.
+  /// Returns the time until the member's next heartbeat, which is shorter than usual if its
+  /// assignment is likely to change soon.
   [[nodiscard]] Duration heartbeat_interval(const ConsumerMember& member,
                                             const GroupClient& client) const;
 
-  /// After loading or converting: every member gets its full timeouts.
+  /// Gives every member its full timeouts, after the group was loaded or converted.
   void start_sessions();
   void on_tick();
 

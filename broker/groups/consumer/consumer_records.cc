@@ -17,7 +17,7 @@ using kafka::Writer;
 
 constexpr auto kCompact = kafka::Lengths::kCompact;
 
-/// The version of a key names its kind.
+/// The version of a key identifies the kind of record.
 enum class ConsumerKey : std::int16_t {
   kGroupEpoch = 3,
   kProfile = 5,
@@ -74,7 +74,7 @@ void write_names(Writer& writer, const std::vector<std::string>& names) {
   for (const std::string& name : names) writer.string(kCompact, name, "topic");
 }
 
-/// With `held`, each partition has its epoch.
+/// If `held` is set, writes the epoch of each partition too.
 void write_topics(Writer& writer, const PartitionSet& partitions, const HeldPartitions* held) {
   auto topics = rows_by_topic<StoredTopic>(partitions);
   writer.array_count(kCompact, topics.size(), "topics");

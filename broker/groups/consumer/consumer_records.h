@@ -35,14 +35,14 @@ struct PatternMatches {
 struct StoredConsumerGroup {
   bool exists = false;
   GroupEpochs epochs;
-  std::map<std::string, MemberProfile> profiles;  // by member, as the next two
+  std::map<std::string, MemberProfile> profiles;  // by member id, like the next two
   std::map<std::string, PartitionSet> targets;
   std::map<std::string, MemberAssignment> assignments;
   std::map<std::string, PatternMatches> patterns;
 };
 using StoredConsumerGroups = std::map<std::string, StoredConsumerGroup>;
 
-/// Collects records of one group. Null deletes the key.
+/// Collects records of one group. A null value adds a tombstone.
 class ConsumerRecords {
  public:
   explicit ConsumerRecords(std::string group_id) : group_id_(std::move(group_id)) {}
@@ -59,7 +59,8 @@ class ConsumerRecords {
   const std::string group_id_;
 };
 
-/// Records of other kinds change nothing. Errors: kMalformed, and nothing has changed.
+/// Applies a record to `groups`, and ignores records of other kinds. Errors: kMalformed, which
+/// leaves `groups` unchanged.
 Status replay_consumer_record(ByteView key, std::optional<ByteView> value,
                               StoredConsumerGroups& groups);
 

@@ -14,14 +14,14 @@ namespace {
 using kafka::KafkaError;
 
 constexpr std::chrono::milliseconds kStoreRetry{100};
-/// The classic record may have been refused for its size, which other batches do not have.
+/// The classic record may have been rejected for its size; the group's other batches are smaller.
 constexpr std::chrono::seconds kDowngradeRetry{10};
 
-void tell_all(std::deque<StoreWaiter> waiters, KafkaError error) {
+void complete_waiters(std::deque<StoreWaiter> waiters, KafkaError error) {
   for (StoreWaiter& waiter : waiters) std::move(waiter.completion)(error);
 }
 
-void tell_late(std::deque<StoreWaiter>& waiters, MonotonicTime now) {
+void expire_waiters(std::deque<StoreWaiter>& waiters, MonotonicTime now) {
   for (; !waiters.empty() && waiters.front().end <= now; waiters.pop_front())
     std::move(waiters.front().completion)(KafkaError::kCoordinatorNotAvailable);
 }
@@ -40,26 +40,27 @@ void ConsumerWriter::wait(std::deque<StoreWaiter>& waiters, GroupActions::Comple
   waiters.push_back({context_.actions.now.mono + kCoordinatorStoreTimeMax, std::move(completion)});
 }
 
-void ConsumerWriter::answer_when_stored(const std::string& member_id, const GroupReplyAddress& to,
-                                        GroupResponse response,
-                                        GroupResponse (*refused)(KafkaError)) {
+void ConsumerWriter::reply_when_stored(const std::string& member_id, const GroupReplyAddress& to,
+                                       GroupResponse response,
+                                       GroupResponse (*refused)(KafkaError)) {
   WriteQueue::Batch* batch = nullptr;
-  if (queue_.under_way && queue_.under_way->changes.concern(member_id)) batch = &*queue_.under_way;
-  if (queue_.next.changes.concern(member_id)) batch = &queue_.next;
+  if (queue_.in_flight && queue_.in_flight->changes.affects_member(member_id))
+    batch = &*queue_.in_flight;
+  if (queue_.next.changes.affects_member(member_id)) batch = &queue_.next;
   if (batch == nullptr || planted(Bug::kEpochFromMemory)) {
-    context_.actions.answer(to, std::move(response));
+    context_.actions.reply(to, std::move(response));
   } else {
     wait(batch->waiters, [&actions = context_.actions, to, response = std::move(response),
                           refused](KafkaError error) mutable {
-      actions.answer(to, error == KafkaError::kNone ? std::move(response) : refused(error));
+      actions.reply(to, error == KafkaError::kNone ? std::move(response) : refused(error));
     });
   }
   maybe_store();
 }
 
-void ConsumerWriter::when_classic(GroupActions::Completion completion) {
-  if (queue_.under_way && queue_.under_way->is_classic && queue_.next.changes.empty())
-    return wait(queue_.under_way->waiters, std::move(completion));
+void ConsumerWriter::convert_to_classic(GroupActions::Completion completion) {
+  if (queue_.in_flight && queue_.in_flight->is_classic && queue_.next.changes.empty())
+    return wait(queue_.in_flight->waiters, std::move(completion));
   queue_.next.is_classic = true;
   queue_.next.changes.epochs = true;
   wait(queue_.next.waiters, std::move(completion));
@@ -67,18 +68,18 @@ void ConsumerWriter::when_classic(GroupActions::Completion completion) {
 }
 
 void ConsumerWriter::on_tick() {
-  if (queue_.under_way) tell_late(queue_.under_way->waiters, context_.actions.now.mono);
-  tell_late(queue_.next.waiters, context_.actions.now.mono);
+  if (queue_.in_flight) expire_waiters(queue_.in_flight->waiters, context_.actions.now.mono);
+  expire_waiters(queue_.next.waiters, context_.actions.now.mono);
   maybe_store();
 }
 
 void ConsumerWriter::resign() {
-  tell_all(std::exchange(queue_.next.waiters, {}), KafkaError::kNotCoordinator);
+  complete_waiters(std::exchange(queue_.next.waiters, {}), KafkaError::kNotCoordinator);
 }
 
 // --- Storing ---
 
-/// Only a stable group: its members keep their generation and their partitions.
+/// A group with members converts only when stable, so that they keep generation and partitions.
 bool ConsumerWriter::should_become_classic() const {
   if (consumers_.members().empty()) return queue_.next.is_classic;
   return context_.actions.config.may_downgrade && consumers_.has_only_classic_members() &&
@@ -124,10 +125,10 @@ std::vector<KeyedRecord> ConsumerWriter::records_as_classic(const GroupChanges& 
 }
 
 void ConsumerWriter::maybe_store() {
-  if (queue_.under_way || context_.actions.now.mono < queue_.next_attempt) return;
+  if (queue_.in_flight || context_.actions.now.mono < queue_.next_attempt) return;
   const bool is_classic = should_become_classic();
   if (!is_classic && queue_.next.changes.empty()) return;
-  WriteQueue::Batch& batch = queue_.under_way.emplace(std::exchange(queue_.next, {}));
+  WriteQueue::Batch& batch = queue_.in_flight.emplace(std::exchange(queue_.next, {}));
   batch.is_classic = is_classic;
   context_.actions.store(
       is_classic ? records_as_classic(batch.changes) : records_of(batch.changes), [](KafkaError) {},
@@ -138,23 +139,23 @@ void ConsumerWriter::maybe_store() {
 }
 
 void ConsumerWriter::on_outcome(bool is_committed) {
-  WriteQueue::Batch batch = *std::exchange(queue_.under_way, std::nullopt);
+  WriteQueue::Batch batch = *std::exchange(queue_.in_flight, std::nullopt);
   const MonotonicTime now = context_.actions.now.mono;
   if (!is_committed) {
     queue_.next.changes.add(batch.changes);
     queue_.next_attempt = now + kStoreRetry;
     if (batch.is_classic) queue_.next_downgrade = now + kDowngradeRetry;
-    return tell_all(std::move(batch.waiters), KafkaError::kCoordinatorNotAvailable);
+    return complete_waiters(std::move(batch.waiters), KafkaError::kCoordinatorNotAvailable);
   }
   if (batch.is_classic && queue_.next.changes.empty()) {
     const std::unique_ptr<ConsumerGroup> former = std::move(group_.consumer);
     copy_as_classic(*former, context_.topics.image(), now, group_);
     ClassicRebalance(group_, context_).elect_missing_leader();
   } else {
-    if (batch.is_classic) consumers_.change_everything();
+    if (batch.is_classic) consumers_.mark_all_changed();
     maybe_store();
   }
-  tell_all(std::move(batch.waiters), KafkaError::kNone);
+  complete_waiters(std::move(batch.waiters), KafkaError::kNone);
 }
 
 }  // namespace millrace::broker

@@ -11,8 +11,8 @@ namespace millrace::broker {
 
 namespace {
 
-/// With these, librdkafka copies a member's earlier partitions into its assignment's user data.
-/// Nothing is lost without it.
+/// With these assignors, librdkafka copies a member's earlier partitions into the user data of its
+/// assignment. That data can be dropped safely.
 bool is_sticky_assignor(const std::string& protocol) {
   return protocol == "sticky" || protocol == "cooperative-sticky";
 }
@@ -24,16 +24,17 @@ Status add_classic_member(ConsumerGroup& group, const GroupMember& member,
   const auto assignment = kafka::decode_assignment(member.assignment);
   if (!profile || !assignment)
     return fail(ErrorCode::kInvalidRequest,
-                "a member's subscription or assignment is not in the format of consumers");
+                "a member's subscription or assignment is not in the format of Kafka consumers");
   if (assignment->has_user_data && !is_sticky_assignor(protocol))
-    return fail(ErrorCode::kInvalidRequest, "its assignor sends data of its own to the members");
+    return fail(ErrorCode::kInvalidRequest,
+                "the group's assignor sends data of its own (user data) to the members");
   if (const auto refusal = check_limits(group, config, member.id, *profile))
     return fail(ErrorCode::kInvalidRequest, refusal->message);
   const MemberEpoch epoch = group.epochs().group;
   PartitionSet partitions = partitions_by_id(assignment->topics, image);
   MemberAssignment current{epoch, epoch, MemberAssignment::State::kStable, {}, {}};
   for (const TopicPartitionId& id : partitions) current.assigned.emplace(id, epoch);
-  // In a cooperative rebalance it may still read partitions that its assignment no longer has.
+  // In a cooperative rebalance the member may still own partitions that are no longer assigned.
   const auto subscription = kafka::decode_subscription(member.protocols.front().second);
   for (const TopicPartitionId& id : partitions_by_id(subscription->owned, image)) {
     if (!current.assigned.contains(id)) current.revoking.emplace(id, epoch);
@@ -110,7 +111,7 @@ Result<std::unique_ptr<ConsumerGroup>> to_consumer_group(const Group& classic,
   group->set_epochs({epoch, epoch, 0, classic.changed_at});
   for (const auto& [member_id, member] : classic.members)
     RETURN_IF_ERROR(add_classic_member(*group, member, classic.protocol, config, image));
-  group->change_everything();
+  group->mark_all_changed();
   return group;
 }
 

@@ -12,23 +12,25 @@
 #include "controller/metadata/image.h"
 #include "proto/kafka/codec/consumer_protocol.h"
 
-/// A group in the terms of the other protocol. Members keep their ids and partitions, and the
-/// generation is the epoch. Pure.
+/// Converts groups between the classic and the consumer protocol. Members keep their ids and
+/// partitions, and the generation corresponds to the epoch. Pure.
 namespace millrace::broker {
 
-/// Without topics that do not exist.
+/// Omits topics and partitions that do not exist.
 PartitionSet partitions_by_id(const std::vector<kafka::PartitionsOfTopic>& topics,
                               const controller::MetadataImage& image);
 std::vector<kafka::PartitionsOfTopic> partitions_by_name(const PartitionSet& partitions,
                                                          const controller::MetadataImage& image);
 
-/// Of a classic member. Nothing when its subscription is not a consumer's.
+/// Returns a classic member's profile, or nullopt if its subscription is not in the consumer
+/// format.
 std::optional<MemberProfile> profile_of(const GroupMember& member);
-/// What SyncGroup tells a classic member of a consumer group.
+/// Returns the assignment that SyncGroup sends to a classic member of a consumer group.
 SharedBytes classic_assignment(const ConsumerMember& member,
                                const controller::MetadataImage& image);
 
-/// All of it is still to be stored. Errors: kInvalidRequest, with why the group cannot convert.
+/// Returns the converted group, with all its records marked as not stored yet. Errors:
+/// kInvalidRequest, with the reason why the group cannot convert.
 Result<std::unique_ptr<ConsumerGroup>> to_consumer_group(const Group& classic,
                                                          const GroupConfig& config,
                                                          const controller::MetadataImage& image);

@@ -5,11 +5,11 @@
 #include "broker/groups/consumer/consumer_group.h"
 #include "broker/groups/group_requests.h"
 
-/// Who may commit and fetch the offsets of a consumer group. Pure.
+/// Checks whether a client may commit or fetch the offsets of a consumer group. Pure.
 namespace millrace::broker {
 
-/// A commit with an older member epoch is taken if the member has held each of its partitions since
-/// that epoch: it could not know yet that the epoch has grown.
+/// A commit with an older member epoch is accepted if the member has held each of its partitions
+/// since that epoch: the member may not know yet that its epoch was raised.
 kafka::KafkaError check_member_commit(const ConsumerGroup& group, const CommitOffsets& request,
                                       std::int16_t version);
 kafka::KafkaError check_member_fetch(const ConsumerGroup& group, const FetchOffsets& request);

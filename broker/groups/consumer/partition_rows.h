@@ -4,7 +4,7 @@
 
 #include "broker/groups/consumer/consumer_member.h"
 
-/// Sets of partitions as messages and records have them: one row for each topic.
+/// Converts partition sets to and from their form in messages and records: one row for each topic.
 namespace millrace::broker {
 
 /// `Row` has `topic_id` and `partitions`.

@@ -24,7 +24,7 @@ MemberAssignment reconcile(const MemberAssignment& current, const MemberReport& 
     (std::ranges::binary_search(target, each.first) ? next.assigned : next.revoking).insert(each);
   if (may_own_any(report, next.revoking)) {
     next.state = State::kUnrevoked;
-    // A new epoch fences commits for the partitions that it has just given up.
+    // A new epoch fences commits for the partitions that the member has just revoked.
     next.epoch =
         current.revoking.empty() ? current.epoch : std::min(current.epoch + 1, target_epoch);
   } else {

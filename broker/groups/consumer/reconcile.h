@@ -9,14 +9,15 @@
 /// One step of a member towards its target assignment. Pure.
 namespace millrace::broker {
 
-/// What a request says about its sender.
+/// The epoch and the owned partitions that a member reports in a request.
 struct MemberReport {
   MemberEpoch epoch;
-  std::optional<PartitionSet> owned;  // not set: it did not say
+  std::optional<PartitionSet> owned;  // not set: the request omits them
 };
 
-/// A member first gives up what the target takes from it, and keeps its epoch meanwhile. Then it
-/// moves to the target epoch and gets those partitions of the target that nobody else holds.
+/// A member first revokes the partitions that are not in its target, and keeps its epoch meanwhile.
+/// Then it moves to the target epoch and gets those partitions of the target that no other member
+/// holds.
 MemberAssignment reconcile(const MemberAssignment& current, const MemberReport& report,
                            GroupEpoch target_epoch, const PartitionSet& target,
                            absl::FunctionRef<bool(const TopicPartitionId&)> is_held_by_another);

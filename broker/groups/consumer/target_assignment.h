@@ -10,11 +10,12 @@
 /// The target assignment of a consumer group, from its subscriptions and the cluster's topics.
 namespace millrace::broker {
 
-/// The one of `offered` that most members name; the first at a tie, or when none is named.
+/// Returns the assignor in `offered` that most members request; the first one in a tie, or if no
+/// member requests any.
 const std::string& chosen_assignor(const ConsumerGroup& group,
                                    const std::vector<std::string>& offered);
 
-/// Changes when a subscribed topic is created, deleted or gets more partitions.
+/// Returns a hash that changes when a subscribed topic is created, deleted or gets more partitions.
 std::int64_t subscribed_topics_hash(const ConsumerGroup& group,
                                     const controller::MetadataImage& image);
 

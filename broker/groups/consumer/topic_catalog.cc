@@ -10,7 +10,7 @@ namespace millrace::broker {
 
 namespace {
 
-/// Parsing one takes up to half a millisecond, whatever the limit on memory.
+/// Parsing a Unicode class takes up to half a millisecond, regardless of the memory limit.
 constexpr std::size_t kUnicodeClassesMax = 4;
 
 std::size_t unicode_classes_in(const std::string& pattern) {
@@ -29,7 +29,7 @@ std::shared_ptr<const RE2> compile_pattern(const std::string& pattern) {
 
 }  // namespace
 
-std::optional<std::string> pattern_problem(const std::string& pattern) {
+std::optional<std::string> validate_pattern(const std::string& pattern) {
   if (pattern.size() > kPatternBytesMax)
     return fmt::format("the subscription's pattern has {} bytes, more than {}", pattern.size(),
                        kPatternBytesMax);

@@ -17,13 +17,13 @@ class RE2;
 
 namespace millrace::broker {
 
-/// Why this is no pattern that a member can subscribe to; nothing when it is one.
-std::optional<std::string> pattern_problem(const std::string& pattern);
+/// Returns the error message if a member cannot subscribe to the pattern, and otherwise nullopt.
+std::optional<std::string> validate_pattern(const std::string& pattern);
 
-/// One pattern on its way through the topics of one image.
+/// The progress of matching one pattern against the topics of one image.
 struct PatternSearch {
   std::shared_ptr<const re2::RE2> pattern;
-  RequestContext member;  // topics that it may not describe are left out
+  RequestContext member;  // topics that the member may not describe are omitted
   controller::ImagePtr image;
   std::vector<const controller::Topic*> topics;
   std::size_t next = 0;
@@ -31,11 +31,11 @@ struct PatternSearch {
 };
 
 /// The cluster's topics as the consumer groups of one shard see them. Patterns are matched on the
-/// shard's loop, kPatternWorkPerTick at a time, so that many topics do not hold it up. Owned by the
+/// shard's loop, kPatternWorkPerTick at a time, so that many topics do not block it. Owned by the
 /// GroupHost.
 class TopicCatalog {
  public:
-  /// `authorizer` outlives it; null allows everything.
+  /// `authorizer` outlives the catalog; null allows everything.
   explicit TopicCatalog(const Authorizer* authorizer) : authorizer_(authorizer) {}
 
   void on_image(controller::ImagePtr image, bool has_deleted_topics);
@@ -49,7 +49,7 @@ class TopicCatalog {
   [[nodiscard]] bool may_describe(const RequestContext& client, std::string_view topic) const;
   [[nodiscard]] bool has_work_left() const { return work_left_ > 0; }
   [[nodiscard]] PatternSearch begin_search(const std::string& pattern, RequestContext member);
-  /// Goes on as far as this tick allows. Returns whether the search is complete.
+  /// Continues the search within this tick's budget. Returns whether the search is complete.
   bool advance(PatternSearch& search);
 
  private:

@@ -2,14 +2,14 @@
 
 namespace millrace::broker {
 
-bool GroupChanges::concern(const std::string& member_id) const {
+bool GroupChanges::affects_member(const std::string& member_id) const {
   const auto found = members.find(member_id);
   return found != members.end() && (found->second.profile || found->second.assignment);
 }
 
 void GroupChanges::add(const GroupChanges& other) {
   for (const auto& [member_id, parts] : other.members) {
-    OfMember& own = members[member_id];
+    MemberChanges& own = members[member_id];
     own = {own.profile || parts.profile, own.target || parts.target,
            own.assignment || parts.assignment};
   }

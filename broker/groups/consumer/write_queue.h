@@ -16,13 +16,13 @@ namespace millrace::broker {
 
 /// The keys of a consumer group whose records have to be written.
 struct GroupChanges {
-  struct OfMember {
+  struct MemberChanges {
     bool profile = false;
     bool target = false;
     bool assignment = false;
   };
 
-  std::map<std::string, OfMember> members;
+  std::map<std::string, MemberChanges> members;
   std::set<std::string> patterns;
   bool epochs = false;
   bool replaces_classic = false;  // the group's classic record has to be deleted
@@ -31,8 +31,9 @@ struct GroupChanges {
   [[nodiscard]] bool empty() const {
     return members.empty() && patterns.empty() && !epochs && !replaces_classic;
   }
-  /// Whether what the member is told depends on them. Members are not told their targets.
-  [[nodiscard]] bool concern(const std::string& member_id) const;
+  /// Returns whether a response to the member depends on these changes. Responses do not contain
+  /// the member's target.
+  [[nodiscard]] bool affects_member(const std::string& member_id) const;
   void add(const GroupChanges& other);
 };
 
@@ -41,18 +42,19 @@ struct StoreWaiter {
   absl::AnyInvocable<void(kafka::KafkaError) &&> completion;
 };
 
-/// What a consumer group has not stored yet, and who waits for it; see ConsumerWriter.
+/// The changes that a consumer group has not stored yet, and the requests that wait for them; see
+/// ConsumerWriter.
 struct WriteQueue {
   struct Batch {
     GroupChanges changes;
     std::deque<StoreWaiter> waiters;  // oldest first
-    bool is_classic = false;          // it makes the group a classic one; of `next`: it should
+    bool is_classic = false;  // the batch converts the group to classic; in `next`: it should
   };
 
-  std::optional<Batch> under_way;
+  std::optional<Batch> in_flight;
   Batch next;
-  MonotonicTime next_attempt;    // after a refused batch
-  MonotonicTime next_downgrade;  // after a refused batch that was classic
+  MonotonicTime next_attempt;    // after a rejected batch
+  MonotonicTime next_downgrade;  // after a rejected conversion to classic
 };
 
 }  // namespace millrace::broker

@@ -7,11 +7,11 @@
 namespace millrace::controller::commands {
 namespace {
 
-/// One of the numbers of an enumeration without gaps.
+/// Converts a number to a value of an enum whose values from `first` to `last` have no gaps.
 template <class Enum>
 Result<Enum> choice_of(std::uint32_t number, Enum first, Enum last) {
   if (number < static_cast<std::uint32_t>(first) || number > static_cast<std::uint32_t>(last))
-    return malformed(fmt::format("a number {} without meaning", number));
+    return malformed(fmt::format("unknown enum value {}", number));
   return static_cast<Enum>(number);
 }
 
@@ -65,7 +65,7 @@ Result<ScramChange> read_scram_change(const pb::ScramChange& from) {
                    choice_of(from.mechanism(), ScramMechanism::kSha256, ScramMechanism::kSha512));
   if (from.iterations() == 0) return change;
   if (from.iterations() > number_of(kScramIterationsMax))
-    return malformed("a credential of too many iterations");
+    return malformed("a credential with too many iterations");
   change.credential = ScramCredential{from.salt(), from.stored_key(), from.server_key(),
                                       static_cast<std::int32_t>(from.iterations())};
   return change;

@@ -31,14 +31,14 @@ struct ConsumerAssignment {
   bool has_user_data = false;  // for an assignor in the client, as Kafka Streams has one
 };
 
-/// Nothing when the bytes are no subscription.
+/// Returns nothing if the bytes are not a valid subscription.
 std::optional<ConsumerSubscription> decode_subscription(const SharedBytes& bytes);
 /// Version 0.
 SharedBytes encode_subscription(const std::vector<std::string>& topics);
 
-/// No bytes are an assignment of nothing. Nothing when the bytes are no assignment.
+/// Empty input is an empty assignment. Returns nothing if the bytes are not a valid assignment.
 std::optional<ConsumerAssignment> decode_assignment(const SharedBytes& bytes);
-/// For a member whose subscription has this version.
+/// Encodes the assignment for a member whose subscription has this version.
 SharedBytes encode_assignment(const std::vector<PartitionsOfTopic>& topics, std::int16_t version);
 
 }  // namespace millrace::kafka

@@ -17,7 +17,7 @@ constexpr std::size_t kFirstStepBytes = 16 * 1024;
 
 tl::unexpected<Error> too_large(std::size_t limit_bytes) {
   return fail(ErrorCode::kRecordListTooLarge,
-              fmt::format("compressed records unpack to more than {} bytes", limit_bytes));
+              fmt::format("compressed records decompress to more than {} bytes", limit_bytes));
 }
 
 tl::unexpected<Error> damaged(const char* codec) {

@@ -42,7 +42,7 @@ class RecordScanner {
     kEnd,  // of the record, once the last field is skipped
   };
 
-  /// False if the record cannot have that value in the field that is next.
+  /// Handles the value of the next field. Returns false if the value is invalid there.
   bool take(std::int64_t value);
   bool skip_field(std::int64_t length, std::int64_t length_min, Field next);
   [[nodiscard]] tl::unexpected<Error> invalid(const char* what) const;
@@ -51,7 +51,7 @@ class RecordScanner {
   const std::function<void(const Record&)> on_record_;
   Record record_;
   Field next_ = Field::kLength;
-  std::int64_t record_bytes_left_ = 0;  // behind those to skip
+  std::int64_t record_bytes_left_ = 0;  // not counting bytes_to_skip_
   std::int64_t bytes_to_skip_ = 0;
   std::int64_t headers_left_ = 0;
   std::int64_t last_offset_delta_ = -1;

@@ -28,8 +28,8 @@ inline constexpr std::size_t kMarkerBytes = 78;
 
 SharedBytes build_marker(const TransactionMarker& marker, TimestampMs now);
 
-/// Nothing for any other batch, and for a marker whose record compaction has removed. `batch` is
-/// the whole batch.
+/// Returns nothing if the batch is not a marker, or if compaction has removed the marker's record.
+/// `batch` is the whole batch.
 std::optional<TransactionMarker> read_marker(const BatchHeader& header, ByteView batch);
 
 }  // namespace millrace::kafka

@@ -42,7 +42,7 @@ Status check_sizes(const BatchHeader& header, const ValidateOptions& options) {
   }
   if (header.total_bytes() > options.segment_bytes) {
     return fail(ErrorCode::kRecordListTooLarge,
-                fmt::format("a record batch of {} bytes, and a segment takes {}",
+                fmt::format("a record batch of {} bytes, and a segment holds at most {}",
                             header.total_bytes(), options.segment_bytes));
   }
   return {};
@@ -51,7 +51,7 @@ Status check_sizes(const BatchHeader& header, const ValidateOptions& options) {
 Status check_codec(const BatchHeader& header, const ValidateOptions& options) {
   ASSIGN_OR_RETURN(const Compression codec, compression_from_id(header.compression_id()));
   if (codec == Compression::kZstd && options.produce_version < kFirstProduceVersionWithZstd) {
-    return fail(ErrorCode::kUnsupportedCompression, "zstd takes Produce version 7 or later");
+    return fail(ErrorCode::kUnsupportedCompression, "zstd needs Produce version 7 or later");
   }
   return {};
 }

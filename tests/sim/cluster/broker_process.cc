@@ -112,16 +112,16 @@ class BrokerProcess::Ports final : public broker::ShardPorts {
                                                 ShardMessage{broker::check_records(job)});
     });
   }
-  void let_go(TopicPartitionId id) override {
+  void release_partition(TopicPartitionId id) override {
     auto& order = process_.lines_[shard_].to_writer;
     process_.post(order.arrival(now(), process_.hop()),
-                  [this, id] { process_.directory_.let_go(id); });
+                  [this, id] { process_.directory_.release_partition(id); });
   }
   void on_unreadable(const Error& why) override { on_damage(why.message); }
-  void on_damaged_replica(const broker::DamagedReplica& replica) override {
+  void on_corrupt_replica(const broker::CorruptReplica& replica) override {
     on_damage(replica.reason);
   }
-  void on_refused_replica(const Error& why) override {
+  void on_inconsistent_message(const Error& why) override {
     process_.around_.oracle.violate(
         fmt::format("node {}: {}", process_.machine_.id.value(), why.message));
   }

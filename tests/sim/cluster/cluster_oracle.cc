@@ -170,7 +170,8 @@ void ClusterOracle::check_partition(const TopicPartitionId& id, const controller
   if (after.leader_epoch == before.leader_epoch) says("I2: two leaders in one epoch");
   // Who joins the ISR with the record that ends a move has every committed record too: the leader
   // waits for it since it asked for that.
-  const bool has_joined = controller::is_moving(before) && !controller::is_moving(after) &&
+  const bool has_joined = controller::is_reassigning(before) &&
+                          !controller::is_reassigning(after) &&
                           contains(before.replicas, after.leader);
   if (!contains(before.isr, after.leader) && !contains(before.elr, after.leader) && !has_joined)
     says("I6: the leader was neither in the ISR nor eligible");
@@ -185,7 +186,7 @@ void ClusterOracle::check_move(const controller::Partition& before,
   const bool leaves = std::any_of(before.replicas.begin(), before.replicas.end(),
                                   [&](NodeId id) { return !contains(after.replicas, id); });
   const std::vector<NodeId> now = after.replicas;
-  if (!leaves || now == controller::origin_of(before)) return;
+  if (!leaves || now == controller::original_replicas(before)) return;
   if (!std::all_of(now.begin(), now.end(), [&](NodeId id) { return contains(after.isr, id); }))
     says("I11: replicas left before all others were in sync");
 }

@@ -390,7 +390,7 @@ void ClusterWorld::move_partition() {
   const auto place = random_.below(topic.partitions.size());
   controller::MovePartition move{topic.name, PartitionIndex(static_cast<std::int32_t>(place)),
                                  std::nullopt};
-  if (!controller::is_moving(topic.partitions[place]) || random_.chance(2, 3)) {
+  if (!controller::is_reassigning(topic.partitions[place]) || random_.chance(2, 3)) {
     auto& replicas = move.replicas.emplace();
     for (const auto& [id, broker] : brokers_) replicas.push_back(id);
     for (std::size_t i = replicas.size() - 1; i > 0; --i)
@@ -457,7 +457,7 @@ void ClusterWorld::maybe_leave_one_down() {
   const auto states = all_states();
   const bool are_enough =
       oracle_.min_isr() == 2 && std::all_of(states.begin(), states.end(), [](const auto& each) {
-        return each.min_isr == 2 && each.replicas.size() >= 3 && !controller::is_moving(each);
+        return each.min_isr == 2 && each.replicas.size() >= 3 && !controller::is_reassigning(each);
       });
   const bool is_whole = std::none_of(brokers_.begin(), brokers_.end(), [](const auto& each) {
     return each.second.lacks_since.has_value();

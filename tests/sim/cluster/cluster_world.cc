@@ -390,7 +390,7 @@ std::string ClusterWorld::describe_partitions() const {
                           each->name, state.leader.value(), state.leader_epoch.value(),
                           state.partition_epoch.value(), ids(state.replicas), ids(state.isr),
                           ids(state.elr), state.min_isr,
-                          controller::is_moving(state) ? ", moving" : "");
+                          controller::is_reassigning(state) ? ", moving" : "");
     }
   }
   return text;

@@ -116,13 +116,13 @@ bool DirectoryActor::is_leaving(const controller::MetadataImage& image,
   });
 }
 
-void DirectoryActor::let_go(const TopicPartitionId& id) {
+void DirectoryActor::release_partition(const TopicPartitionId& id) {
   if (!held_.empty() || !writer_->quiet())
-    return exits_.post(Duration(1'000'000), [this, id] { let_go(id); });
+    return exits_.post(Duration(1'000'000), [this, id] { release_partition(id); });
   writer_->remove_log(id);
   if (!writer_->note_removed(id)) {
     work();
-    return exits_.post(Duration(1'000'000), [this, id] { let_go(id); });
+    return exits_.post(Duration(1'000'000), [this, id] { release_partition(id); });
   }
   // On a disk that fails the directory stays: who comes back finds an old replica, no worse.
   (void)directory_->delete_partition(id);

@@ -62,7 +62,7 @@ class DirectoryActor {
   [[nodiscard]] bool is_leaving(const controller::MetadataImage& image,
                                 const controller::MetadataImage& published) const;
   /// The shard has destroyed this log.
-  void let_go(const TopicPartitionId& id);
+  void release_partition(const TopicPartitionId& id);
 
   void write(storage::WriteOp op);
   /// The writer blocks in its next write until that time has passed, before any commit round

@@ -51,20 +51,22 @@ class BrokerHarness::Ports final : public broker::ShardPorts {
   void check_password(broker::PasswordJob job) override {
     harness_.passwords_.emplace_back(shard_, std::move(job));
   }
-  void on_login(const broker::LoginReport& report) override { harness_.logins.push_back(report); }
+  void on_authentication(const broker::AuthenticationReport& report) override {
+    harness_.authentications.push_back(report);
+  }
   void on_warning(const broker::PartitionWarning& warning) override {
     harness_.warnings.push_back(warning);
   }
   void on_audit(const broker::AuditReport& report) override { harness_.audit.push_back(report); }
-  void let_go(TopicPartitionId id) override {
+  void release_partition(TopicPartitionId id) override {
     harness_.writer_->remove_log(id);
     CHECK(harness_.directory_->delete_partition(id) || harness_.lost.contains(id));
     harness_.opened_.erase(id);
-    harness_.let_go_.insert(id);
+    harness_.released_partitions_.insert(id);
   }
   void on_unreadable(const Error& why) override { harness_.unreadable.push_back(why); }
   void replicate(NodeId /*to*/, broker::ReplicaMessage /*message*/) override {}
-  void on_refused_replica(const Error& /*why*/) override {}
+  void on_inconsistent_message(const Error& /*why*/) override {}
   void submit(std::uint64_t token, controller::Request request) override {
     ++harness_.commands_seen_;
     harness_.commands_.push_back({shard_, token, std::move(request)});

@@ -131,7 +131,7 @@ class BrokerHarness {
   std::vector<Error> unreadable;
   std::vector<broker::PartitionWarning> warnings;
   /// ... and of logins.
-  std::vector<broker::LoginReport> logins;
+  std::vector<broker::AuthenticationReport> authentications;
   std::vector<broker::AuditReport> audit;
   /// Partitions whose log is not opened at the next start or publication.
   std::set<TopicPartitionId> lost;
@@ -140,7 +140,9 @@ class BrokerHarness {
   broker::Shard& shard(std::size_t index) { return *shards_[index]; }
   [[nodiscard]] broker::Now now() const { return now_; }
   [[nodiscard]] std::size_t commands_seen() const { return commands_seen_; }
-  [[nodiscard]] const std::set<TopicPartitionId>& let_go() const { return let_go_; }
+  [[nodiscard]] const std::set<TopicPartitionId>& released_partitions() const {
+    return released_partitions_;
+  }
   [[nodiscard]] std::string describe() const;
 
  private:
@@ -179,7 +181,7 @@ class BrokerHarness {
   std::vector<std::unique_ptr<Ports>> ports_;
   std::vector<std::unique_ptr<broker::Shard>> shards_;
   std::set<TopicPartitionId> opened_;
-  std::set<TopicPartitionId> let_go_;
+  std::set<TopicPartitionId> released_partitions_;
   std::deque<std::pair<std::size_t, broker::ShardMessage>> mail_;
   std::deque<storage::WriteOp> writes_;
   std::deque<std::pair<std::size_t, broker::ColdJob>> cold_;

@@ -45,7 +45,7 @@ TEST_CASE("addresses: every spelling of one address is equal") {
   }
 }
 
-TEST_CASE("addresses: what is none is refused") {
+TEST_CASE("addresses: invalid ones are refused") {
   for (const char* const text : {"",
                                  "*",
                                  "host",

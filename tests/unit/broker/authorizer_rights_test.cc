@@ -65,7 +65,7 @@ struct WithoutOneRight : AclNode {
 };
 using Offsets = std::map<std::string, std::int64_t>;
 
-TEST_CASE("rights: OffsetCommit without Read on the group tells nothing about topics") {
+TEST_CASE("rights: OffsetCommit without Read on the group reveals nothing about topics") {
   WithoutOneRight node(Operation::kRead, ResourceType::kGroup, "g");
   REQUIRE(node.commit({"t", "absent"}, 9) == Errors{kNoGroup, kNoGroup});
   REQUIRE(node.visible_offsets() == Offsets{{"t", 7}, {"u", 7}});

@@ -35,14 +35,14 @@ TEST_CASE("authorizer: creating needs the right for the topic, or for the cluste
   const auto result = node.broker.ask<kafka::CreateTopicsResponse>(7, request).topics.at(0);
   REQUIRE(result.error_code == KafkaError::kNone);
   REQUIRE(result.topic_id == node.broker.topic("new").id);
-  // What it looks like is another right.
+  // Describing the topic needs another permission.
   REQUIRE(result.topic_config_error_code == kNoTopic);
   REQUIRE(result.num_partitions == -1);
   REQUIRE(result.configs.value_or(std::vector<kafka::CreateTopicsResponse::CreatableTopicConfigs>())
               .empty());
 }
 
-TEST_CASE("authorizer: who may look but not create does not create by looking") {
+TEST_CASE("authorizer: a client with Describe but not Create does not auto-create a topic") {
   GuardedNode node;
   node.rules.rule = [](Operation operation, ResourceType, std::string_view) {
     return operation == Operation::kDescribe;
@@ -72,7 +72,7 @@ TEST_CASE("authorizer: lists hold what the client may see, and only that") {
   REQUIRE(described.topics[0].name == "seen");
 }
 
-TEST_CASE("authorizer: a topic to delete by id is named to those who may see it") {
+TEST_CASE("authorizer: a topic to delete by id is named only to clients that may describe it") {
   GuardedNode node;
   node.rules.rule = [](Operation operation, ResourceType, std::string_view) {
     return operation == Operation::kDescribe;
@@ -84,7 +84,7 @@ TEST_CASE("authorizer: a topic to delete by id is named to those who may see it"
   REQUIRE(seen.name == "t");
 }
 
-TEST_CASE("authorizer: who may write to any topic may be idempotent (KIP-679)") {
+TEST_CASE("authorizer: a client that may write to any topic may be idempotent (KIP-679)") {
   GuardedNode node;
   node.rules.rule = [](Operation operation, ResourceType type, std::string_view name) {
     return operation == Operation::kWrite && type == ResourceType::kTopic && name == "t";

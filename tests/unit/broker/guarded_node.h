@@ -20,7 +20,7 @@ inline constexpr KafkaError kNoGroup = KafkaError::kGroupAuthorizationFailed;
 inline constexpr KafkaError kNoCluster = KafkaError::kClusterAuthorizationFailed;
 inline constexpr KafkaError kNoTransactionalId = KafkaError::kTransactionalIdAuthorizationFailed;
 
-/// Allows what the test says, and remembers who was asked about.
+/// Allows what the test specifies, and records the principal and the resources of the checks.
 class ClientRules final : public Authorizer {
  public:
   using Rule = std::function<bool(Operation, ResourceType, std::string_view)>;
@@ -57,7 +57,7 @@ struct GuardedNode {
     rules.asked.clear();
   }
 
-  /// Asks in every version that is served.
+  /// Sends the request in every supported version.
   template <class Response, class Request>
   void ask_all(const Request& request, const std::function<void(const Response&)>& check) {
     ask_from<Response>(Request::kMinVersion, [&](std::int16_t) { return request; }, check);

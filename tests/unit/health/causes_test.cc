@@ -16,7 +16,7 @@ HealthReason of_topic(const std::string& topic, const std::string& kind, std::si
 
 }  // namespace
 
-TEST_CASE("health: a node that is down is one line, with the partitions that suffer from it") {
+TEST_CASE("health: a node that is down is one line, with the affected partitions") {
   const HealthReasons reasons{
       of_node(3, "voter_missing"),
       of_node(3, "broker_fenced"),
@@ -31,11 +31,11 @@ TEST_CASE("health: a node that is down is one line, with the partitions that suf
   REQUIRE(causes[0].subject == "node 3");
   REQUIRE(causes[0].message ==
           "node 3: its vote is missing, it is fenced; 1 partition refusing records with acks=all, "
-          "23 without a replica to lose, 2 with a replica out of sync; start it, or see its log "
+          "23 at min.insync.replicas, 2 with a replica out of sync; start it, or see its log "
           "and /readyz");
 }
 
-TEST_CASE("health: what no node explains stays, and topics with the same fault are counted") {
+TEST_CASE("health: other reasons are kept, and topics with the same fault are counted") {
   const HealthReasons reasons{
       {"no_quorum_leader", "quorum", "start voters"},
       of_node(2, "disk_full"),
@@ -52,7 +52,7 @@ TEST_CASE("health: what no node explains stays, and topics with the same fault a
   REQUIRE(causes[3].message == "2 topics: 7 partitions with a replica out of sync");
 }
 
-TEST_CASE("health: a single reason is told as it is") {
+TEST_CASE("health: a single reason is reported unchanged") {
   const HealthReasons reasons{of_node(3, "broker_fenced")};
   REQUIRE(merge_by_cause(reasons) == reasons);
   REQUIRE(merge_by_cause({}).empty());

@@ -41,7 +41,7 @@ TEST_CASE("the lag of a group is that of the partitions where it is known") {
   REQUIRE(sum.unknown() == 2);
 }
 
-TEST_CASE("a lag that is known nowhere is not 0, and that of nothing is") {
+TEST_CASE("a group's lag is unknown if no partition's is known, and 0 without partitions") {
   const auto unknown = sum_of({kNeverCommitted});
   REQUIRE_FALSE(unknown.records.has_value());
   REQUIRE_FALSE(unknown.seconds.has_value());

@@ -27,7 +27,7 @@ TEST_CASE("a rack may be lost while enough replicas and voters are left") {
   REQUIRE_FALSE(loss.racks().at("c").is_safe_to_lose());
 }
 
-TEST_CASE("a rack may not be lost with the majority of the voters that are heard of") {
+TEST_CASE("a rack may not be lost with the majority of the available voters") {
   const RackLoss whole(kThree, nodes({1, 2, 3}), {});
   REQUIRE_FALSE(whole.racks().at("a").decides);
   const RackLoss without_one(kThree, nodes({1, 2, 3}), nodes({3}));

@@ -43,7 +43,7 @@ using Subjects = std::vector<std::string>;
 
 }  // namespace
 
-TEST_CASE("health: a voter is missing after 10 s, or when it was never heard of") {
+TEST_CASE("health: a voter is missing after 10 s, or if it never responded") {
   QuorumState quorum;
   quorum.leader = NodeId(1);
   quorum.voters = {voter(1, std::nullopt), voter(2, kVoterSilentMs), voter(3, kVoterSilentMs + 1),
@@ -54,7 +54,7 @@ TEST_CASE("health: a voter is missing after 10 s, or when it was never heard of"
   REQUIRE(missing_voters(quorum).empty());
 }
 
-TEST_CASE("health: one node without the authorizer that the others have opens the cluster") {
+TEST_CASE("health: one node without the authorizer that the others have is a reason") {
   NodeCondition guarded;
   guarded.has_authorizer = true;
   REQUIRE(missing_authorizers({}).empty());
@@ -111,7 +111,7 @@ TEST_CASE("health: fewer than three voters, where more nodes could vote") {
   }
 }
 
-TEST_CASE("health: a rack decides alone only where it need not") {
+TEST_CASE("health: a rack with a majority of voters is a reason only if avoidable") {
   struct Case {
     std::vector<std::string> racks;  // of nodes 1, 2, ...
     int voters;                      // the first so many
@@ -136,13 +136,13 @@ TEST_CASE("health: a rack decides alone only where it need not") {
       node.id = NodeId(id);
       if (!racks[i].empty()) node.rack = racks[i];
     }
-    const auto reasons = deciding_rack(quorum, nodes);
+    const auto reasons = rack_with_voter_majority(quorum, nodes);
     REQUIRE(subjects(reasons, "rack_decides") ==
             (*rack == '\0' ? Subjects{} : Subjects{std::string("rack ") + rack}));
   }
 }
 
-TEST_CASE("health: fenced brokers, where the cluster tells") {
+TEST_CASE("health: fenced brokers, if the cluster reports them") {
   std::vector<BrokerState> nodes(3);
   for (int i = 0; i < 3; ++i) nodes[static_cast<std::size_t>(i)].id = NodeId(i);
   nodes[1].is_fenced = true;
@@ -186,13 +186,13 @@ TEST_CASE("health: a margin is a replica in sync more than min.insync.replicas")
   }
 }
 
-TEST_CASE("health: no margin without a leader or without known settings is not told twice") {
+TEST_CASE("health: no margin without a leader or without known settings is not reported twice") {
   REQUIRE(topics_without_margin({topic("t", {{1, 2}})}).empty());
   REQUIRE(topics_without_margin({topic("t", {{-1, 2}}, 2)}).empty());
   REQUIRE(topics_without_margin({topic("t", {{1, 2}}, 2)}).size() == 1);
 }
 
-TEST_CASE("health: a partition with replicas out of sync is told once, as the worst that holds") {
+TEST_CASE("health: a partition with replicas out of sync is reported once, with its worst fault") {
   struct Case {
     int min_isr;
     int in_sync;
@@ -214,7 +214,7 @@ TEST_CASE("health: a partition with replicas out of sync is told once, as the wo
   }
 }
 
-TEST_CASE("a damaged replica is told with what its repair waits for") {
+TEST_CASE("a damaged replica is reported with what its repair waits for") {
   const auto replica = [](int node, bool waits, std::size_t replicas, std::size_t in_sync) {
     return ReplicaDamage{"orders", PartitionIndex(0), NodeId(node), "f at byte 7",
                          waits,    replicas,          in_sync};

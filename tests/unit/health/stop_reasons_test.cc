@@ -25,22 +25,22 @@ TEST_CASE("a stop is refused for the node's own certificate, and for others that
   REQUIRE(certificates_to_renew(NodeId(4), {}).empty());
 }
 
-TEST_CASE("a voter whose broker is fenced does not count, though it was heard of just now") {
+TEST_CASE("a voter whose broker is fenced does not count, though it has just responded") {
   auto cluster = three_zones();
-  REQUIRE(reasons_to_stay(NodeId(2), cluster).empty());
+  REQUIRE(reasons_not_to_stop(NodeId(2), cluster).empty());
   cluster.brokers[2].is_fenced = true;
-  REQUIRE(reasons_to_stay(NodeId(2), cluster).at(0).kind == "no_majority");
+  REQUIRE(reasons_not_to_stop(NodeId(2), cluster).at(0).kind == "no_majority");
 }
 
 TEST_CASE("a stop is refused if a partition would lose its leader or refuse writes") {
   auto cluster = three_zones();
   cluster.topics = {topic_on("alone", 1, 1, 1), topic_on("safe", 3, 3, 2),
                     topic_on("tight", 3, 2, 2)};
-  const auto reasons = reasons_to_stay(NodeId(1), cluster);
+  const auto reasons = reasons_not_to_stop(NodeId(1), cluster);
   REQUIRE(reasons.size() == 2);
   REQUIRE(reasons[0].kind == "no_leader");
   REQUIRE(reasons[1].kind == "writes_refused");
-  REQUIRE(reasons_to_stay(NodeId(3), cluster).empty());
+  REQUIRE(reasons_not_to_stop(NodeId(3), cluster).empty());
 }
 
 }  // namespace millrace::health

@@ -4,7 +4,7 @@
 
 namespace millrace {
 
-TEST_CASE("base64 goes there and back") {
+TEST_CASE("base64 survives a round trip") {
   const std::string bytes("\x00\xff\x10", 3);
   REQUIRE(to_base64(bytes) == "AP8Q");
   REQUIRE(from_base64("AP8Q") == bytes);

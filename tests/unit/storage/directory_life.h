@@ -53,7 +53,7 @@ class DirectoryLife {
   storage::DirectoryWriter& writer() { return *writer_; }
   storage::LogDirectory& directory() { return *directory_; }
 
-  /// Lets the writer write what the logs ask for, and tells them.
+  /// Has the writer execute the logs' operations, and passes its events to the logs.
   void write() {
     for (auto& log : logs_) {
       for (storage::WriteOp& op : log->take_ops()) writer_->submit(std::move(op));

@@ -59,7 +59,7 @@ TEST_CASE("high watermark: the next life knows it, once a checkpoint has written
   REQUIRE(noted(files) == Offset(11));
 }
 
-TEST_CASE("high watermark: comes down before what was cut can be written again") {
+TEST_CASE("high watermark: is lowered before truncated offsets can be written again") {
   const bool by_restart = GENERATE(false, true);
   CAPTURE(by_restart);
   sim::SimFileSystem files(1, {0, 0, 0});

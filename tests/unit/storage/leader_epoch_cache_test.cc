@@ -67,17 +67,17 @@ TEST_CASE("leader epochs: end_of answers as OffsetForLeaderEpoch does") {
 TEST_CASE("leader epochs: cutting both ends") {
   LeaderEpochCache cache = cache_of({{1, 0}, {3, 10}, {4, 20}});
   SECTION("end: what begins at or after it goes") {
-    cache.cut_end(Offset(20));
+    cache.truncate_from_end(Offset(20));
     REQUIRE(entries_of(cache) == Entries{{1, 0}, {3, 10}});
-    cache.cut_end(Offset(0));
+    cache.truncate_from_end(Offset(0));
     REQUIRE(cache.entries().empty());
   }
   SECTION("start: the epoch that holds it begins there") {
-    cache.cut_start(Offset(12));
+    cache.truncate_from_start(Offset(12));
     REQUIRE(entries_of(cache) == Entries{{3, 12}, {4, 20}});
-    cache.cut_start(Offset(20));
+    cache.truncate_from_start(Offset(20));
     REQUIRE(entries_of(cache) == Entries{{4, 20}});
-    cache.cut_start(Offset(99));
+    cache.truncate_from_start(Offset(99));
     REQUIRE(entries_of(cache) == Entries{{4, 99}});
   }
 }
@@ -92,7 +92,7 @@ TEST_CASE("leader epochs: the cache tells what a list of every record's epoch te
       if (random.chance(1, 4) && !epochs.empty()) {
         const auto end = random.below(epochs.size());
         epochs.resize(end);
-        cache.cut_end(Offset(static_cast<std::int64_t>(end)));
+        cache.truncate_from_end(Offset(static_cast<std::int64_t>(end)));
       }
       epoch += static_cast<int>(random.below(3));
       const auto records = random.below(5);

@@ -43,8 +43,8 @@ std::vector<LeaderEpoch> epochs_in(sim::SimFileSystem& files, Log& log) {
   return epochs;
 }
 
-/// Power goes, and what the journal still holds goes with the next start: it would mend what a test
-/// breaks.
+/// Cuts the power and empties the journal with another start: otherwise the journal would repair
+/// what a test corrupts.
 void empty_journal(sim::SimFileSystem& files) {
   files.power_cut();
   const DirectoryLife life = open(files);
@@ -95,7 +95,7 @@ TEST_CASE("restart: the log is empty at its new start, wherever that is") {
   }
 }
 
-TEST_CASE("restart: power that goes at any call leaves the old log or the new one") {
+TEST_CASE("restart: a power cut at any call leaves the old log or the new one") {
   int old_logs = 0;
   int new_logs = 0;
   for (const std::int64_t offset : {3, 12, 500}) {
@@ -228,7 +228,7 @@ TEST_CASE("restart: a full disk delays it, and fences nothing") {
   REQUIRE(life.log().durable_end() == Offset(102));
 }
 
-TEST_CASE("restart: a number that cannot be read takes nothing away") {
+TEST_CASE("restart: an unreadable restart number removes no files") {
   sim::SimFileSystem files(1, {0, 0, 0});
   REQUIRE_OK(files.create_directory("/t-0"));
   REQUIRE(*restarts_done(files, "/t-0") == 0);

@@ -1,7 +1,7 @@
 #include "tests/unit/storage/directory_life.h"
 #include "tests/unit/storage/runs.h"
 
-/// What a follower relies on when it cuts its log.
+/// What a follower relies on when it truncates its log.
 namespace millrace::storage {
 namespace {
 
@@ -91,7 +91,7 @@ TEST_CASE("log truncation: an epoch that begins meanwhile is not forgotten by th
           std::vector<EpochEntry>{{LeaderEpoch(1), Offset(0)}, {LeaderEpoch(9), Offset(3)}});
 }
 
-TEST_CASE("log truncation: a run in the journal does not come back beyond its cut") {
+TEST_CASE("log truncation: a run in the journal does not come back beyond the truncation") {
   for (const bool in_one_round : {false, true}) {
     CAPTURE(in_one_round);
     sim::SimFileSystem files(1, {0, 0, 0});
@@ -114,7 +114,7 @@ TEST_CASE("log truncation: a run in the journal does not come back beyond its cu
   }
 }
 
-TEST_CASE("log truncation: at the damage the log is well again") {
+TEST_CASE("log truncation: truncating at the corruption makes the log usable again") {
   sim::SimFileSystem files(1, {0, 0, 0});
   DirectoryLife::form(files);
   {

@@ -8,7 +8,7 @@ namespace millrace::storage {
 using sim::make_run;
 using sim::RunBatch;
 
-TEST_CASE("replicated run: tells where each batch is") {
+TEST_CASE("replicated run: returns the position of each batch") {
   const auto run = make_run({{.base = 5, .records = 2}, {.base = 7}, {.base = 20, .epoch = 3}});
   const auto batches = check_replicated_run(run.view(), Offset(5), LeaderEpoch(1));
   REQUIRE_OK(batches);

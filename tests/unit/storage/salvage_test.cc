@@ -45,7 +45,7 @@ struct SalvagedLog : sim::LogDriver {
   std::uint64_t batch_bytes = 0;
 };
 
-TEST_CASE("a whole log has nothing to salvage") {
+TEST_CASE("an intact log has nothing to salvage") {
   REQUIRE(SalvagedLog().survey().empty());
 }
 
@@ -70,7 +70,7 @@ TEST_CASE("a flipped bit anywhere in a batch costs that batch alone") {
   }
 }
 
-TEST_CASE("a lost sum file is made again as it was") {
+TEST_CASE("a lost checksum file is rebuilt as it was") {
   SalvagedLog f;
   const std::string path = f.files[0].path(".sum");
   const auto before = *read_whole_file(f.disk(), path);
@@ -79,22 +79,22 @@ TEST_CASE("a lost sum file is made again as it was") {
   REQUIRE(surveys.size() == 1);
   REQUIRE(surveys[0].unproven == 3);
   REQUIRE(surveys[0].lost.empty());
-  REQUIRE_OK(rebuild_sums(f.disk(), surveys[0]));
+  REQUIRE_OK(rebuild_checksums(f.disk(), surveys[0]));
   REQUIRE(*read_whole_file(f.disk(), path) == before);
   REQUIRE(f.readable().size() == 6);
 }
 
-TEST_CASE("new sums do not vouch for a batch with a wrong offset, epoch or CRC") {
+TEST_CASE("rebuilt checksums do not cover a batch with a wrong offset, epoch or CRC") {
   SalvagedLog f;
   REQUIRE_OK(f.disk().remove_file(f.files[0].path(".sum")));
   REQUIRE(f.disk().flip_bit(f.files[0].path(".log"), f.batch_bytes + GENERATE(7U, 15U, 70U), 0));
   REQUIRE(f.survey().at(0).unproven == 2);
-  REQUIRE_OK(rebuild_sums(f.disk(), f.survey().at(0)));
+  REQUIRE_OK(rebuild_checksums(f.disk(), f.survey().at(0)));
   REQUIRE_OK(drop_lost_ranges(f.disk(), SalvagedLog::id(), f.survey().at(0)));
   REQUIRE(f.readable() == std::vector<std::int64_t>{0, 4, 6, 8, 10});
 }
 
-TEST_CASE("a start that finds a lost sum file forgets no later leader epoch") {
+TEST_CASE("a start that finds a lost checksum file forgets no later leader epoch") {
   sim::LogDriver f;
   for (int i = 0; i < 8; ++i) {
     if (i % 2 == 0) f.log().roll();
@@ -112,13 +112,13 @@ TEST_CASE("a start that finds a lost sum file forgets no later leader epoch") {
   const auto surveys = survey_log(f.disk(), {sim::LogDriver::id(), "t", sim::LogDriver::kDirectory,
                                              Offset(8), Offset(8), Offset(0)});
   REQUIRE(surveys->at(0).lost.empty());
-  REQUIRE_OK(rebuild_sums(f.disk(), surveys->at(0)));
+  REQUIRE_OK(rebuild_checksums(f.disk(), surveys->at(0)));
   REQUIRE_OK(f.recover(closed));
   REQUIRE(f.log().epochs().entries() == epochs);
   REQUIRE(f.read(Offset(0))->size() == 8);
 }
 
-TEST_CASE("a misplaced batch does not displace those that their sums prove") {
+TEST_CASE("a misplaced batch does not displace those that match their checksums") {
   SalvagedLog f;
   const std::string path = f.files[0].path(".log");
   const auto bytes = **read_whole_file(f.disk(), path);

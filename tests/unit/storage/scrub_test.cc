@@ -36,7 +36,7 @@ struct ScrubbedLog : sim::LogDriver {
   }
 };
 
-TEST_CASE("a scrub finds every wrong byte of records and sums that the page cache hides") {
+TEST_CASE("a scrub finds every wrong byte of records and checksums that the page cache hides") {
   ScrubbedLog f;
   REQUIRE(f.first_damage() == kNoOffset);
   REQUIRE_OK(f.read(Offset(0)));  // loads the sums
@@ -59,7 +59,7 @@ TEST_CASE("a scrub finds a file that is lost") {
   REQUIRE(f.first_damage() == Offset(16));
 }
 
-TEST_CASE("a scrub finds a sum too many") {
+TEST_CASE("a scrub finds an extra checksum") {
   ScrubbedLog f;
   const std::string path = f.path(1, ".sum");
   auto sums = decode_sums(**read_whole_file(f.disk(), path));
@@ -68,7 +68,7 @@ TEST_CASE("a scrub finds a sum too many") {
   REQUIRE(f.first_damage() == Offset(8));
 }
 
-TEST_CASE("a scrub passes over damage in deleted records") {
+TEST_CASE("a scrub ignores corruption in deleted records") {
   ScrubbedLog f;
   REQUIRE(f.disk().flip_bit(f.path(0, ".log"), 70, 0));
   REQUIRE(f.first_damage() == Offset(0));
@@ -76,7 +76,7 @@ TEST_CASE("a scrub passes over damage in deleted records") {
   REQUIRE(f.first_damage() == kNoOffset);
 }
 
-TEST_CASE("a read passes over damaged headers before its offset, and over no others") {
+TEST_CASE("a read skips corrupt headers before its offset, and no others") {
   ScrubbedLog f;
   const auto sums = decode_sums(**read_whole_file(f.disk(), f.path(0, ".sum")));
   for (const std::size_t batch : {0U, 1U})
@@ -88,7 +88,7 @@ TEST_CASE("a read passes over damaged headers before its offset, and over no oth
   REQUIRE(read->size() == 12);
 }
 
-TEST_CASE("a step of a scrub is outdated when its segment is deleted or cut") {
+TEST_CASE("a step of a scrub is outdated when its segment is deleted or truncated") {
   ScrubbedLog f;
   const auto plan = ScrubPass(Offset(8), f.log().log_end()).plan(f.log());
   REQUIRE(plan);

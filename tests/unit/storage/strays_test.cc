@@ -6,7 +6,7 @@
 namespace millrace::storage {
 namespace {
 
-TEST_CASE("a partition that strays twice leaves two directories") {
+TEST_CASE("a partition that is set aside twice leaves two directories") {
   sim::SimFileSystem files(1, {});
   REQUIRE_OK(LogDirectory::format(files, "/d", {"c", NodeId(1), DirectoryId(Uuid({1}))}));
   const auto directory = LogDirectory::open(files, "/d", "c", NodeId(1));

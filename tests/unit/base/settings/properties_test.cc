@@ -89,7 +89,7 @@ TEST_CASE("backslashes in properties mean what they mean in Java") {
   REQUIRE(parse_properties("a\\=b=c", "f")->at(0).key == "a=b");
   for (const char* bad : {"C:\\users", "\\ud83d", "\\u12", "\\u0000", "\\u00e9\\u1"}) {
     const auto properties = parse_properties(std::string("a=") + bad, "f");
-    REQUIRE(properties->at(0).problem.find("is no valid \\uXXXX escape") != std::string::npos);
+    REQUIRE(properties->at(0).problem.find("is not a valid \\uXXXX escape") != std::string::npos);
   }
 }
 

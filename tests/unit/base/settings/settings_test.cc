@@ -55,9 +55,9 @@ TEST_CASE("values are checked") {
     REQUIRE_ERROR(settings.set("log.segment.bytes", bad), ErrorCode::kInvalidConfig);
   }
   REQUIRE(settings.set("delete.topic.enable", "yes").error().message ==
-          "'yes' is no value for delete.topic.enable: it takes true or false");
+          "'yes' is not a valid value for delete.topic.enable: it takes true or false");
   REQUIRE(settings.set("log.cleanup.policy", "delete, compactt").error().message ==
-          "'compactt' is no value for log.cleanup.policy: it takes delete, compact");
+          "'compactt' is not a valid value for log.cleanup.policy: it takes delete, compact");
   REQUIRE_OK(settings.set("log.cleanup.policy", "delete, compact"));
   REQUIRE(settings.get_list("log.cleanup.policy") == std::vector<std::string>{"delete", "compact"});
 }
@@ -77,7 +77,7 @@ TEST_CASE("unknown, idle and unsafe settings") {
   REQUIRE(settings.set("ssl.protocol", "TLS")->has_value());
   REQUIRE(settings.set("port", "9092")
               .error()
-              .message.ends_with("what takes its place: listeners=PLAINTEXT://HOST:PORT"));
+              .message.ends_with("use instead: listeners=PLAINTEXT://HOST:PORT"));
   REQUIRE_ERROR(check_topic_setting("remote.storage.enable", "true"), ErrorCode::kInvalidConfig);
   REQUIRE(check_topic_setting("unclean.leader.election.enable", "true") == "true");
   REQUIRE(check_topic_setting("retention", "1").error().message.find("unknown topic setting") == 0);

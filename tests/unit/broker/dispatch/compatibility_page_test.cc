@@ -8,7 +8,7 @@
 
 namespace millrace::broker {
 
-TEST_CASE("compatibility: the list of APIs is what the table makes") {
+TEST_CASE("compatibility: the list of APIs matches the API table") {
   const std::string path = source_path("docs/reference/compatibility.md");
   std::ifstream file(path);
   const std::string page{std::istreambuf_iterator<char>(file), {}};
@@ -22,7 +22,7 @@ TEST_CASE("compatibility: the list of APIs is what the table makes") {
   REQUIRE((page.substr(0, by_hand) == compatibility_page()));
 }
 
-TEST_CASE("compatibility: keys rise, and every API says what it asks the authorizer") {
+TEST_CASE("compatibility: keys are sorted, and every API declares how it is authorized") {
   std::int16_t last = -1;
   for (const ApiEntry& api : api_table()) {
     const auto key = static_cast<std::int16_t>(api.key);

@@ -25,13 +25,13 @@ TEST_CASE("dispatcher: a request beyond the limit of pending requests closes its
   REQUIRE(refused);
   REQUIRE(refused->kind == Reply::Kind::kClose);
   REQUIRE(refused->reason.find("200000 requests") != std::string::npos);
-  // With the client its requests go, and there is room again.
+  // Closing the connection removes its pending requests, which makes room again.
   broker.disconnect(last.connection);
   broker.controller_runs = true;
   REQUIRE(broker.ask<InitProducerIdResponse>(5, request).error_code == kafka::KafkaError::kNone);
 }
 
-TEST_CASE("dispatcher: what cannot be understood costs the connection") {
+TEST_CASE("dispatcher: a request that cannot be decoded closes the connection") {
   BrokerHarness broker;
   const auto reason = [&](std::vector<std::uint8_t> bytes) {
     const auto reply =

@@ -15,7 +15,7 @@
 #include "tests/support/broker_harness/requests.h"
 #include "tests/support/catch.h"
 
-/// A cluster of one node whose groups are asked as clients ask them.
+/// A cluster of one node that receives group requests as clients send them.
 namespace millrace::broker {
 
 inline constexpr std::int16_t kJoinVersion = 9;
@@ -34,7 +34,7 @@ inline SharedBytes subscription_to(std::string_view topic) {
   return bytes(text + "\xFF\xFF\xFF\xFF");
 }
 
-/// A cluster of one node with a topic, whose groups can be asked for.
+/// A cluster of one node with a topic, and helpers for group requests.
 struct Fixture {
   explicit Fixture(std::size_t shards = 2, std::map<std::string, std::string> settings = {})
       : broker({.shards = shards, .settings = std::move(settings)}) {
@@ -66,7 +66,7 @@ struct Fixture {
     return response.topics.at(0).partitions.at(0).error_code;
   }
 
-  /// As commit() does, but does not wait for the answer.
+  /// As commit() does, but does not wait for the response.
   RequestId send_commit(std::int64_t offset) {
     kafka::OffsetCommitRequest request;
     request.group_id = kGroup;
@@ -118,7 +118,7 @@ struct Fixture {
   sim::BrokerHarness broker;
 };
 
-/// A consumer as its client library plays it.
+/// Simulates the client library of a classic consumer.
 class Member {
  public:
   explicit Member(sim::BrokerHarness& broker, std::optional<std::string> instance = std::nullopt)
@@ -136,7 +136,8 @@ class Member {
     waiting_ = broker_.send(connection_, kJoinVersion, request);
     broker_.settle();
   }
-  /// Also the second request, of who has no id yet. False while the group waits for others.
+  /// Sends a second JoinGroup if the member has no id yet. Returns false while the group waits for
+  /// other members.
   bool end_join() {
     auto reply = broker_.take_reply(waiting_);
     if (!reply) return false;
@@ -179,7 +180,7 @@ class Member {
 
   std::string id;
   std::string protocol_type = "consumer";
-  SharedBytes subscription = bytes("subscription");  // of a format that nobody else knows
+  SharedBytes subscription = bytes("subscription");  // not in the consumer format
   kafka::JoinGroupResponse joined;
 
  private:

@@ -44,7 +44,7 @@ TEST_CASE("an offset with a retention time of its own is written as Kafka's tool
   REQUIRE_FALSE(std::get<OffsetRecord>(*decoded).committed->retention);
 }
 
-TEST_CASE("a group comes back with its members") {
+TEST_CASE("a group record is decoded with its members") {
   const GroupStateRecord record{
       "g", GroupState{"consumer",
                       4,
@@ -59,7 +59,7 @@ TEST_CASE("a group comes back with its members") {
   REQUIRE(std::get<GroupStateRecord>(*decoded) == record);
 }
 
-TEST_CASE("the topic's id stands behind what Kafka's readers look at") {
+TEST_CASE("the topic id follows the last field that Kafka's readers decode") {
   const OffsetRecord plain{"g", {"t", PartitionIndex(1)}, CommittedOffset{Offset(7)}};
   OffsetRecord known = plain;
   known.committed->topic_id = TopicId(Uuid({1, 2, 3}));
@@ -70,7 +70,7 @@ TEST_CASE("the topic's id stands behind what Kafka's readers look at") {
               decode_group_record(with_id.key.view(), with_id.value->view()).value()) == known);
 }
 
-TEST_CASE("records of other kinds are passed over, broken ones are refused") {
+TEST_CASE("records of other kinds are skipped, malformed ones are rejected") {
   const auto other = decode_group_record(as_bytes(std::string_view("\0\5xyz", 5)), std::nullopt);
   REQUIRE_OK(other);
   REQUIRE(std::holds_alternative<std::monostate>(*other));

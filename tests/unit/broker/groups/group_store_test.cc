@@ -54,7 +54,7 @@ TEST_CASE("the store of groups has the last value of each key, by partition") {
       REQUIRE(loaded(store, one, end).size() == 2);
       REQUIRE(end == stored);
     }
-    // The store was made anew: what the caller knows of it does not hold any more.
+    // The store was recreated, so the end that the caller knows is outdated.
     store = {};
     REQUIRE(apply(one, stored, later) == StoredEnd());
     REQUIRE(loaded(store, one, end).empty());
@@ -62,13 +62,13 @@ TEST_CASE("the store of groups has the last value of each key, by partition") {
     REQUIRE(apply(one, {Offset(9), kNoLeaderEpoch}, later) ==
             StoredEnd{Offset(10), LeaderEpoch(5)});
   }
-  SECTION("one partition is forgotten alone") {
-    REQUIRE_FALSE(run_store_job(store, {2, one, GroupStoreJob::Forget()}).error);
+  SECTION("erasing one partition leaves the others") {
+    REQUIRE_FALSE(run_store_job(store, {2, one, GroupStoreJob::Erase()}).error);
     REQUIRE(loaded(store, one, end).empty());
     REQUIRE(end == StoredEnd());
     REQUIRE(loaded(store, other, end) == Records{{"a", "of the other"}});
   }
-  SECTION("what is no batch changes nothing, and says nothing against the store") {
+  SECTION("a malformed batch changes nothing, and does not mark the store as broken") {
     const BytesChain text(SharedBytes::copy_of(as_bytes("this is not a batch of records")));
     const auto bad = run_store_job(store, {3, one, GroupStoreJob::Apply{stored, text}});
     REQUIRE(bad.error);
@@ -85,13 +85,13 @@ std::string key_of_end(const TopicPartitionId& id) {
   return key;
 }
 
-TEST_CASE("a store of a release that could leave out records is not believed") {
+TEST_CASE("a store of a release that could leave out records is not trusted") {
   const TopicPartitionId id{TopicId(Uuid({1, 2})), PartitionIndex(3)};
   const std::string end_and_epoch("\0\0\0\0\0\0\0\x05\0\0\0\x02", 12);
   sim::MemoryStore store;
   REQUIRE_OK(store.write({{key_of_end(id), end_and_epoch}, {key_of_end(id) + "a", "1"}}));
   const decltype(GroupStoreJob::work) works[] = {
-      GroupStoreJob::Look(), GroupStoreJob::Load(),
+      GroupStoreJob::ReadEnd(), GroupStoreJob::Load(),
       GroupStoreJob::Apply{{Offset(5), LeaderEpoch(2)}, batch_of({{"b", "1"}}, 5, 2)}};
   for (const auto& work : works) {
     const auto done = run_store_job(store, {1, id, work});

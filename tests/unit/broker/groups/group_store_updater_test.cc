@@ -20,7 +20,7 @@ using Records = std::map<std::string, std::string>;
 const TopicPartitionId kId{TopicId(Uuid({7})), PartitionIndex(0)};
 
 /// A partition of __consumer_offsets with one record in each batch. It is compacted, and a new
-/// leader may cut its end.
+/// leader may truncate it.
 class CompactedLog {
  public:
   explicit CompactedLog(std::int64_t start) : start_(start), end_(start) {}
@@ -115,7 +115,7 @@ class CompactedLog {
   std::map<std::int32_t, std::int64_t> epoch_starts_{{0, start_}};
 };
 
-/// An archive with its store and its partition.
+/// A GroupStoreUpdater with its store and its partition.
 class Node {
  public:
   explicit Node(std::int64_t log_start = 0) : log(log_start) { start(); }
@@ -129,8 +129,8 @@ class Node {
     store.crash();
     start();
   }
-  /// As after damage or a failed write: whoever has the store throws it away, and says so to the
-  /// one who asked.
+  /// As after corruption or a failed write: the store's owner discards the store, and reports that
+  /// only in the result of the job that failed.
   void break_store() { is_store_broken_ = true; }
 
   void pass(Duration time) {
@@ -179,20 +179,20 @@ class Node {
 
 }  // namespace
 
-TEST_CASE("a store of groups that is made anew gets the whole log again") {
+TEST_CASE("a store of groups that is recreated gets the whole log again") {
   Node node;
   for (int i = 0; i < 20; ++i) node.log.append("old-" + std::to_string(i), "1");
   node.pass(seconds(5));
   REQUIRE(node.load().records.size() == 20);
-  SECTION("the archive learns it by its own job") {
+  SECTION("the updater learns it from its own job") {
     node.break_store();
     node.log.append("new", "1");
   }
-  SECTION("another partition's job has met the damage, and records follow") {
+  SECTION("another partition's job has found the corruption, and records follow") {
     node.store = {};
     node.log.append("new", "1");
   }
-  SECTION("another partition's job has met the damage, and nothing is written") {
+  SECTION("another partition's job has found the corruption, and nothing is written") {
     node.store = {};
   }
   node.pass(seconds(30));

@@ -19,7 +19,7 @@ using sim::BrokerHarness;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-TEST_CASE("the first who asks for a group makes the topic of offsets, which clients cannot write") {
+TEST_CASE("the first FindCoordinator creates the offsets topic, which clients cannot write") {
   Fixture f;
   const auto& topic = f.broker.topic(kOffsetsTopic);
   REQUIRE(topic.partitions.size() == 50);
@@ -36,7 +36,7 @@ TEST_CASE("the first who asks for a group makes the topic of offsets, which clie
           KafkaError::kInvalidTopicException);
 }
 
-TEST_CASE("a coordinator that does not answer yet never says that there is no offset") {
+TEST_CASE("a coordinator that is not ready never reports that there is no offset") {
   BrokerHarness broker;
   broker.create_topic("orders", 2);
   kafka::OffsetFetchRequest request;
@@ -63,7 +63,7 @@ TEST_CASE("offsets of a consumer that assigns partitions itself survive a power 
   REQUIRE(f.commit(12, -1, "", std::string(4'096 + 1, 'x')) == KafkaError::kOffsetMetadataTooLarge);
 }
 
-TEST_CASE("nobody is told of an offset that is not committed in the log") {
+TEST_CASE("no client receives an offset that is not committed in the log") {
   Fixture f;
   REQUIRE(f.commit(5) == KafkaError::kNone);
   f.broker.rounds_run = false;
@@ -103,7 +103,7 @@ TEST_CASE("a member joins, reads on after a restart of the node, and leaves") {
   REQUIRE(f.describe().group_state == "Empty");
 }
 
-TEST_CASE("a second member shares the partitions, and the first gets them back when it is silent") {
+TEST_CASE("a second member shares the partitions, and the first gets them back when it times out") {
   Fixture f;
   Member first(f.broker);
   Member second(f.broker);
@@ -131,7 +131,7 @@ TEST_CASE("a second member shares the partitions, and the first gets them back w
   REQUIRE(second.heartbeat() == KafkaError::kUnknownMemberId);
 }
 
-TEST_CASE("a static member that restarts keeps its partitions, and its old self is fenced") {
+TEST_CASE("a static member that restarts keeps its partitions, and its old member id is fenced") {
   Fixture f;
   Member old(f.broker, "machine-1");
   enter(f, old);
@@ -146,7 +146,7 @@ TEST_CASE("a static member that restarts keeps its partitions, and its old self 
   REQUIRE(restarted.heartbeat() == KafkaError::kNone);
 }
 
-TEST_CASE("groups are listed, and deleted with their offsets when nobody is in them") {
+TEST_CASE("groups are listed, and deleted with their offsets when they have no members") {
   Fixture f;
   Member member(f.broker);
   enter(f, member);
@@ -169,7 +169,7 @@ TEST_CASE("groups are listed, and deleted with their offsets when nobody is in t
   REQUIRE(f.describe().error_code == KafkaError::kGroupIdNotFound);
 }
 
-TEST_CASE("a group whose only member was given an id and never came is forgotten") {
+TEST_CASE("a group whose only member got an id and never joined is deleted") {
   Fixture f(2, {{"offsets.retention.check.interval.ms", "60000"}});
   kafka::JoinGroupRequest request;
   request.group_id = kGroup;
@@ -184,7 +184,7 @@ TEST_CASE("a group whose only member was given an id and never came is forgotten
   REQUIRE(f.describe().error_code == KafkaError::kGroupIdNotFound);
 }
 
-TEST_CASE("a member that never asks for its assignment loses its partitions") {
+TEST_CASE("a member that never sends SyncGroup loses its partitions") {
   Fixture f;
   Member reads(f.broker, GENERATE(std::optional<std::string>(), std::optional<std::string>("a")));
   Member idle(f.broker, GENERATE(std::optional<std::string>(), std::optional<std::string>("b")));
@@ -264,7 +264,7 @@ TEST_CASE("metadata of an offset is limited by its characters, not by its bytes"
   REQUIRE(f.committed() == Offset(1));
 }
 
-TEST_CASE("members hear that their coordinator has moved, also those that wait") {
+TEST_CASE("members learn that their coordinator has moved, including those that wait") {
   Fixture f;
   Member first(f.broker);
   Member second(f.broker);
@@ -284,7 +284,7 @@ TEST_CASE("members hear that their coordinator has moved, also those that wait")
   REQUIRE(first.heartbeat() == KafkaError::kNotCoordinator);
 }
 
-TEST_CASE("a group takes so many members, and assignments of so many bytes") {
+TEST_CASE("the number of members and the size of assignments are limited") {
   constexpr int kMembersMax = 20;
   Fixture f(2, {{"group.max.size", std::to_string(kMembersMax)}});
   kafka::JoinGroupRequest request;
@@ -306,7 +306,7 @@ TEST_CASE("a group takes so many members, and assignments of so many bytes") {
   REQUIRE(member.heartbeat() == KafkaError::kRebalanceInProgress);
 }
 
-TEST_CASE("committed offsets are forgotten when nobody needs them") {
+TEST_CASE("committed offsets expire when they are no longer used") {
   Fixture f(
       2, {{"offsets.retention.minutes", "10"}, {"offsets.retention.check.interval.ms", "60000"}});
   const auto pass_minutes = [&](int minutes) {
@@ -343,7 +343,7 @@ TEST_CASE("committed offsets are forgotten when nobody needs them") {
   }
 }
 
-TEST_CASE("what nobody can mean is refused by the protocol's errors") {
+TEST_CASE("invalid group requests are rejected with the protocol's errors") {
   Fixture f;
   kafka::JoinGroupRequest request;
   request.group_id = kGroup;

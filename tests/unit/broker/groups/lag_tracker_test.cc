@@ -15,16 +15,16 @@ struct Rounds {
   };
   GroupLag ask(Round round) {
     now = {now.mono + kLagInterval, now.wall + 5'000};
-    tracker.note("g", {}, Offset(round.committed));
-    REQUIRE(tracker.take_questions().at(0).committed == std::vector{Offset(round.committed)});
+    tracker.track("g", {}, Offset(round.committed));
+    REQUIRE(tracker.take_requests().at(0).committed == std::vector{Offset(round.committed)});
     return answer(round);
   }
   GroupLag answer(Round round) {
     const storage::RecordForecast forecast{TimestampMs(round.written_by)};
-    tracker.on_answer({.log_start = Offset(round.log_start),
-                       .high_watermark = Offset(100),
-                       .unread = {{Offset(round.committed), forecast, round.markers}}},
-                      now);
+    tracker.on_response({.log_start = Offset(round.log_start),
+                         .high_watermark = Offset(100),
+                         .unread = {{Offset(round.committed), forecast, round.markers}}},
+                        now);
     return tracker.lag("g", {}, now.mono).value_or(GroupLag{.records = -1});
   }
   LagTracker tracker;
@@ -33,10 +33,10 @@ struct Rounds {
 
 }  // namespace
 
-TEST_CASE("an offset may expire when its leader has nothing behind it, or not the next record") {
+TEST_CASE("an offset may expire when it is at the log end or its next record is deleted") {
   Rounds rounds;
   const auto may_expire = [&](int committed) {
-    return rounds.tracker.cannot_read_on("g", {}, Offset(committed), rounds.now.mono);
+    return rounds.tracker.is_at_end_or_out_of_range("g", {}, Offset(committed), rounds.now.mono);
   };
   REQUIRE_FALSE(may_expire(100));
   rounds.ask({.committed = 100});
@@ -48,7 +48,7 @@ TEST_CASE("an offset may expire when its leader has nothing behind it, or not th
   REQUIRE(may_expire(30));
 }
 
-TEST_CASE("the first unread record ages while the group stands still") {
+TEST_CASE("the first unread record ages while the group is stuck") {
   Rounds rounds;
   REQUIRE(rounds.ask({.committed = 30}).records == 70);
   REQUIRE(rounds.ask({.committed = 30, .written_by = 9'000}).age_ms == 9'000);
@@ -83,17 +83,17 @@ TEST_CASE("a lag is unknown when the leader is silent or the offset is gone") {
   rounds.ask({});
   REQUIRE(rounds.tracker.lag("g", {}, rounds.now.mono + kLagAgeMax));
   REQUIRE_FALSE(rounds.tracker.lag("g", {}, rounds.now.mono + kLagAgeMax + Duration(1)));
-  REQUIRE(rounds.tracker.take_questions().empty());
+  REQUIRE(rounds.tracker.take_requests().empty());
   REQUIRE_FALSE(rounds.tracker.lag("g", {}, rounds.now.mono));
 }
 
-TEST_CASE("questions name each offset once, and at most kLagOffsetsMax") {
+TEST_CASE("lag requests name each offset once, and at most kLagOffsetsMax") {
   LagTracker tracker;
-  tracker.note("none", {}, kNoOffset);
-  tracker.note("twin", {}, Offset(0));
+  tracker.track("none", {}, kNoOffset);
+  tracker.track("twin", {}, Offset(0));
   for (std::size_t i = 0; i <= kLagOffsetsMax; ++i)
-    tracker.note(std::to_string(i), {}, Offset(static_cast<std::int64_t>(i)));
-  const auto questions = tracker.take_questions();
+    tracker.track(std::to_string(i), {}, Offset(static_cast<std::int64_t>(i)));
+  const auto questions = tracker.take_requests();
   REQUIRE(questions.size() == 2);
   REQUIRE(questions[0].committed.size() == kLagOffsetsMax);
   REQUIRE(questions[1].committed.size() == 1);

@@ -4,7 +4,7 @@
 #include "proto/kafka/messages/delete_topics.h"
 #include "tests/unit/broker/groups/group_fixture.h"
 
-/// Offsets that nobody needs go, and no others, whatever happens meanwhile.
+/// Unused offsets expire, and no others, whatever happens meanwhile.
 namespace millrace::broker {
 namespace {
 
@@ -27,7 +27,7 @@ struct Expiring : Fixture {
   }
 };
 
-/// Seconds from a commit until it is forgotten.
+/// Seconds from a commit until the offset expires.
 int seconds_until_forgotten() {
   Expiring f;
   REQUIRE(f.commit(5) == KafkaError::kNone);
@@ -72,7 +72,7 @@ TEST_CASE(
   REQUIRE(f.committed() == (is_exempt ? Offset(2) : kNoOffset));
 }
 
-TEST_CASE("an offset stays while its group can read on from there") {
+TEST_CASE("an offset stays while its group can still read records from there") {
   Expiring f;
   REQUIRE(f.commit(2) == KafkaError::kNone);
   f.pass_minutes(5);
@@ -87,14 +87,15 @@ TEST_CASE("an offset stays while its group can read on from there") {
   delete_records(2);
   f.pass_minutes(5);
   REQUIRE(f.committed() == Offset(2));
-  // Record 2 is gone, and the group would begin by auto.offset.reset: others behind it or none.
+  // Record 2 is deleted, so the group would start from auto.offset.reset, whether or not other
+  // records follow.
   delete_records(GENERATE(3, 5));
   f.pass_minutes(5);
   REQUIRE(f.committed() == kNoOffset);
   REQUIRE(f.describe().error_code == KafkaError::kGroupIdNotFound);
 }
 
-TEST_CASE("offsets of topics that a living group has left expire") {
+TEST_CASE("offsets of topics that an active group has unsubscribed from expire") {
   struct Case {
     const char* protocol_type;
     SharedBytes subscription;
@@ -174,7 +175,7 @@ TEST_CASE("a group outlives its last offset until the next check") {
   REQUIRE(f.describe().error_code == KafkaError::kGroupIdNotFound);
 }
 
-TEST_CASE("groups go when they have neither members nor offsets") {
+TEST_CASE("groups are deleted when they have neither members nor offsets") {
   Expiring f;
   Member member(f.broker);
   enter(f, member);
@@ -199,7 +200,7 @@ TEST_CASE("groups go when they have neither members nor offsets") {
   REQUIRE(f.describe().error_code == KafkaError::kGroupIdNotFound);
 }
 
-TEST_CASE("offsets that have to stay do not keep others from being forgotten") {
+TEST_CASE("offsets that have to stay do not keep others from expiring") {
   auto settings = kQuickly;
   settings["offsets.topic.num.partitions"] = "1";
   Expiring f(settings, 1);
@@ -214,7 +215,7 @@ TEST_CASE("offsets that have to stay do not keep others from being forgotten") {
   REQUIRE(f.committed() == kNoOffset);
 }
 
-TEST_CASE("offsets of a deleted topic go, also when that could not be stored at first") {
+TEST_CASE("offsets of a deleted topic are deleted, even if that could not be stored at first") {
   Expiring f;
   REQUIRE(f.commit(5) == KafkaError::kNone);
   f.broker.rounds_run = false;
@@ -255,7 +256,7 @@ TEST_CASE("a commit that was being stored when its topic was deleted is not that
   REQUIRE(f.committed() == Offset(3));
 }
 
-TEST_CASE("a deleted group stays deleted, also with a commit under way") {
+TEST_CASE("a deleted group stays deleted, also with a commit in flight") {
   Fixture f;
   REQUIRE(f.commit(4) == KafkaError::kNone);
   f.broker.rounds_run = false;
@@ -279,7 +280,7 @@ TEST_CASE("a deleted group stays deleted, also with a commit under way") {
   REQUIRE(f.describe().error_code == KafkaError::kGroupIdNotFound);
 }
 
-TEST_CASE("a store of groups that has more than the log is not believed") {
+TEST_CASE("a store of groups that has more than the log is not trusted") {
   Fixture f(1, {{"millrace.durability", "memory"}});
   for (int i = 10; i < 13; ++i) REQUIRE(f.commit(i) == KafkaError::kNone);
   f.broker.pass(seconds(3));

@@ -1,8 +1,8 @@
 #include "broker/limits.h"
 #include "tests/unit/broker/groups/group_fixture.h"
 
-/// Changes of offsets whose replicas are silent for a while: clients are told that nobody knows,
-/// and everybody is told the outcome once it is known.
+/// Offset changes while the replicas do not respond: clients get a retriable error, and all clients
+/// see the outcome once it is known.
 namespace millrace::broker {
 namespace {
 
@@ -43,7 +43,7 @@ TEST_CASE("a coordinator whose partition is corrupt returns no outdated offset, 
   REQUIRE(f.broker.warnings[0].reason.starts_with(segment));
 }
 
-TEST_CASE("a commit that failed for its silent replicas counts once it is committed") {
+TEST_CASE("a commit that timed out on its replicas takes effect once it is committed") {
   Fixture f;
   REQUIRE(f.commit(100) == KafkaError::kNone);
   silence_replicas(f);
@@ -59,7 +59,7 @@ TEST_CASE("a commit that failed for its silent replicas counts once it is commit
   require_committed(f, Offset(offset));
 }
 
-TEST_CASE("a deletion that failed for its silent replicas counts once it is committed") {
+TEST_CASE("a deletion that timed out on its replicas takes effect once it is committed") {
   Fixture f;
   REQUIRE(f.commit(100) == KafkaError::kNone);
   silence_replicas(f);
@@ -102,7 +102,7 @@ TEST_CASE("a deletion also removes an offset whose commit is not decided yet") {
   require_committed(f, kNoOffset);
 }
 
-TEST_CASE("a coordinator that is replaced says so to those who wait for a commit") {
+TEST_CASE("a coordinator that is replaced fails the requests that wait for a commit") {
   Fixture f;
   REQUIRE(f.commit(100) == KafkaError::kNone);
   silence_replicas(f);
@@ -125,7 +125,7 @@ TEST_CASE("a coordinator that is replaced says so to those who wait for a commit
   require_committed(f, Offset(200));  // which was in the log all the time
 }
 
-TEST_CASE("only so many bytes wait for silent replicas") {
+TEST_CASE("the bytes that wait for unresponsive replicas are limited") {
   Fixture f;
   silence_replicas(f);
   kafka::OffsetCommitRequest request;

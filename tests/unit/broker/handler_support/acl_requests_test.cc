@@ -44,7 +44,7 @@ auto erase(BrokerHarness& broker, std::vector<Filter> filters, std::int16_t vers
   return broker.ask<kafka::DeleteAclsResponse>(version, request).filter_results;
 }
 
-TEST_CASE("ACLs: a rule holds from its creation to its deletion") {
+TEST_CASE("ACLs: an ACL applies from its creation to its deletion") {
   const auto version = static_cast<std::int16_t>(GENERATE(1, 2, 3));
   AclNode node;
   const auto ann_fetches = [&] {
@@ -78,7 +78,7 @@ TEST_CASE("ACLs: they are listed by resource, and Match finds all that apply to 
   REQUIRE(list(node.broker, named("shop.a", 9)).error_code == KafkaError::kInvalidRequest);
 }
 
-TEST_CASE("ACLs: an invalid one is refused, and the next is created") {
+TEST_CASE("ACLs: an invalid ACL is rejected, and the next is created") {
   const std::vector<Creation> invalid{
       {kAny, "t", kLiteral, "User:ann", "*", 3, 3},
       {8, "t", kLiteral, "User:ann", "*", 3, 3},
@@ -122,7 +122,7 @@ TEST_CASE("ACLs: a node without an authorizer answers SECURITY_DISABLED") {
   REQUIRE(erase(broker, {named("t")}).at(0).error_code == KafkaError::kSecurityDisabled);
 }
 
-TEST_CASE("ACLs: a change is audited even if its client does not wait for the answer") {
+TEST_CASE("ACLs: a change is audited even if its client does not wait for the response") {
   AclNode node;
   const auto connection = node.broker.connection_of(0);
   node.broker.send(connection, 3, kafka::CreateAclsRequest{{ann_reads("t")}});

@@ -6,7 +6,7 @@
 namespace millrace::broker {
 namespace {
 
-TEST_CASE("join group: text that other members could not read is refused") {
+TEST_CASE("join group: strings that are not UTF-8 are rejected") {
   sim::BrokerHarness broker;
   const auto code = [&](const std::string& instance, const std::string& protocol) {
     kafka::JoinGroupRequest request;

@@ -57,7 +57,7 @@ TEST_CASE("delete topics: by name in every version; its partitions go with it") 
     REQUIRE_FALSE(answers[0].error_message);
     REQUIRE(broker.image().topic("t") == nullptr);
     for (std::int32_t index = 0; index < 3; ++index) {
-      REQUIRE(broker.let_go().contains({id, PartitionIndex(index)}));
+      REQUIRE(broker.released_partitions().contains({id, PartitionIndex(index)}));
     }
     REQUIRE(sim::produce(broker, {.id = id}).error_code == KafkaError::kUnknownTopicId);
   }

@@ -11,7 +11,7 @@ using kafka::AlterReplicaLogDirsRequest;
 using kafka::AlterReplicaLogDirsResponse;
 using kafka::KafkaError;
 
-TEST_CASE("alter replica log dirs: a replica is in the one directory that there is") {
+TEST_CASE("alter replica log dirs: only the node's single log directory is accepted") {
   sim::BrokerHarness broker;
   broker.create_topic("orders");
   kafka::DescribeLogDirsRequest described;

@@ -24,13 +24,13 @@ using sim::BrokerHarness;
 constexpr std::int16_t kTokensInRequests = 1;
 constexpr std::int16_t kBareTokens = 0;
 
-SaslConfig config_with(std::optional<Duration> login_time_max) {
+SaslConfig config_with(std::optional<Duration> session_lifetime_max) {
   SaslListener listener;
   listener.mechanisms = {SaslMechanism::kScramSha256, SaslMechanism::kScramSha512,
                          SaslMechanism::kPlain};
   listener.plain_users = {{"configured", "from the file"}};
   for (const auto mechanism : listener.mechanisms) {
-    if (login_time_max) listener.login_times[mechanism] = *login_time_max;
+    if (session_lifetime_max) listener.session_lifetimes[mechanism] = *session_lifetime_max;
   }
   SaslConfig config;
   config.listeners.emplace(BrokerHarness::kListener, std::move(listener));
@@ -41,8 +41,8 @@ SaslConfig config_with(std::optional<Duration> login_time_max) {
 /// A node whose listener has SASL, with user "ann", password "pencil", for both hashes, and "bob",
 /// password "rubber", for SHA-256.
 struct SaslNode {
-  explicit SaslNode(std::optional<Duration> login_time_max = std::nullopt)
-      : config(config_with(login_time_max)) {
+  explicit SaslNode(std::optional<Duration> session_lifetime_max = std::nullopt)
+      : config(config_with(session_lifetime_max)) {
     set_password("ann", ScramMechanism::kSha256, "pencil");
     set_password("ann", ScramMechanism::kSha512, "pencil");
     set_password("bob", ScramMechanism::kSha256, "rubber");
@@ -86,7 +86,7 @@ struct SaslNode {
                                                         version);
   }
 
-  /// The whole exchange; what the last token was answered with.
+  /// Runs the whole exchange, and returns the response to the last token.
   SaslAuthenticateResponse scram(ConnectionId client, ScramClient scram, std::int16_t version = 2) {
     REQUIRE(handshake(client, scram.hash == ScramHash::kSha256 ? "SCRAM-SHA-256" : "SCRAM-SHA-512")
                 .error_code == KafkaError::kNone);
@@ -101,7 +101,7 @@ struct SaslNode {
     return std::string(as_text(response.auth_bytes.view()));
   }
 
-  /// Why the connection is closed without an answer.
+  /// Returns why the connection is closed without a response.
   std::string reason_of_close(RequestId request) {
     const auto reply = broker.take_reply(request);
     REQUIRE(reply);
@@ -123,7 +123,7 @@ const ScramClient kBob{ScramHash::kSha256, "bob", "rubber"};
 
 }  // namespace
 
-TEST_CASE("login: SCRAM with both hashes, in every version, then requests have a principal") {
+TEST_CASE("SASL: SCRAM with both hashes, in every version, then requests have a principal") {
   SaslNode node;
   for (const auto hash : {ScramHash::kSha256, ScramHash::kSha512}) {
     for (std::int16_t version = 0; version <= 2; ++version) {
@@ -134,18 +134,18 @@ TEST_CASE("login: SCRAM with both hashes, in every version, then requests have a
       REQUIRE(node.is_served(client));
     }
   }
-  REQUIRE(node.broker.shard(0).counters().logins.at("SCRAM-SHA-512").accepted == 3);
-  REQUIRE(node.broker.logins.at(0).principal == "User:ann");
-  REQUIRE(node.broker.logins.at(0).refusal.empty());
+  REQUIRE(node.broker.shard(0).counters().authentications.at("SCRAM-SHA-512").accepted == 3);
+  REQUIRE(node.broker.authentications.at(0).principal == "User:ann");
+  REQUIRE(node.broker.authentications.at(0).refusal.empty());
 }
 
-TEST_CASE("login: PLAIN checks users of the metadata and of the configuration") {
+TEST_CASE("SASL: PLAIN checks users of the metadata and of the configuration") {
   SaslNode node;
-  const std::pair<std::string, std::string> logins[] = {
+  const std::pair<std::string, std::string> authentications[] = {
       {"\0ann\0pencil"s, "User:ann"},
       {"bob\0bob\0rubber"s, "User:bob"},
       {"\0configured\0from the file"s, "User:configured"}};
-  for (const auto& [token, principal] : logins) {
+  for (const auto& [token, principal] : authentications) {
     const auto client = node.connect();
     REQUIRE(node.handshake(client, "PLAIN").error_code == KafkaError::kNone);
     REQUIRE(node.token(client, token).error_code == KafkaError::kNone);
@@ -154,7 +154,7 @@ TEST_CASE("login: PLAIN checks users of the metadata and of the configuration") 
   }
 }
 
-TEST_CASE("login: after SaslHandshake 0 the tokens are bare, and success may be an empty frame") {
+TEST_CASE("SASL: after SaslHandshake 0 the tokens are bare, and success may be an empty frame") {
   SaslNode node;
   const auto send = [&](ConnectionId client, const std::string& token) {
     const auto id = node.broker.send_frame(client, SharedBytes::copy_of(as_bytes(token)));
@@ -187,7 +187,7 @@ TEST_CASE("login: after SaslHandshake 0 the tokens are bare, and success may be 
   REQUIRE(refusal.is_last);
 }
 
-TEST_CASE("login: a refusal comes late, ends the connection, and does not tell who exists") {
+TEST_CASE("SASL: a failure is delayed, closes the connection, and hides which users exist") {
   SaslNode node;
   const auto refused = [&](const std::string& mechanism, auto&& talk) {
     const auto client = node.connect();
@@ -219,7 +219,7 @@ TEST_CASE("login: a refusal comes late, ends the connection, and does not tell w
   REQUIRE(plain("bob\0ann\0pencil"s).find("another user") != std::string::npos);
 
   std::vector<std::string> reasons;
-  for (const auto& login : node.broker.logins) {
+  for (const auto& login : node.broker.authentications) {
     reasons.push_back(login.refusal);
     REQUIRE(login.refusal.find("pencil") == std::string::npos);
   }
@@ -228,10 +228,10 @@ TEST_CASE("login: a refusal comes late, ends the connection, and does not tell w
   REQUIRE(reasons.at(2) == "wrong password");
   REQUIRE(reasons.at(3) == "there is no such user");
   REQUIRE(reasons.at(4) == "wrong password");
-  REQUIRE(node.broker.shard(0).counters().logins.at("SCRAM-SHA-256").refused == 2);
+  REQUIRE(node.broker.shard(0).counters().authentications.at("SCRAM-SHA-256").refused == 2);
 }
 
-TEST_CASE("login: a mechanism that the listener does not have gets the list") {
+TEST_CASE("SASL: the response to an unsupported mechanism lists the supported ones") {
   SaslNode node;
   const auto client = node.connect();
   const auto id = node.broker.send(client, 1, SaslHandshakeRequest{.mechanism = "GSSAPI"});
@@ -242,11 +242,11 @@ TEST_CASE("login: a mechanism that the listener does not have gets the list") {
   REQUIRE(response.error_code == KafkaError::kUnsupportedSaslMechanism);
   REQUIRE(response.mechanisms ==
           std::vector<std::string>{"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"});
-  REQUIRE(node.broker.logins.back().refusal ==
+  REQUIRE(node.broker.authentications.back().refusal ==
           "the client asks for GSSAPI, the listener has SCRAM-SHA-256, SCRAM-SHA-512, PLAIN");
 }
 
-TEST_CASE("login: what comes out of turn costs the connection") {
+TEST_CASE("SASL: a request in the wrong SASL state closes the connection") {
   SaslNode node;
   const auto send = [&](ConnectionId client, const auto& request) {
     const auto id = node.broker.send(client, 1, request);
@@ -267,14 +267,14 @@ TEST_CASE("login: what comes out of turn costs the connection") {
   const auto impatient = node.connect();
   node.handshake(impatient, "PLAIN");
   REQUIRE(node.reason_of_close(send(impatient, kafka::ApiVersionsRequest()))
-              .find("middle of a login") != std::string::npos);
+              .find("middle of a SASL exchange") != std::string::npos);
   const auto again = node.broker.take_reply(send(impatient, SaslHandshakeRequest())).value();
   REQUIRE(again.is_last);
   REQUIRE(node.broker.decode<SaslHandshakeResponse>(again, 1).error_code ==
           KafkaError::kIllegalSaslState);
 }
 
-TEST_CASE("login: once logged in, SASL gets its error and the connection stays") {
+TEST_CASE("SASL: after authentication, SASL requests fail and the connection stays open") {
   SaslNode node;
   const auto client = node.connect();
   node.scram(client, kAnn);
@@ -283,21 +283,21 @@ TEST_CASE("login: once logged in, SASL gets its error and the connection stays")
   REQUIRE(node.is_served(client));
 }
 
-TEST_CASE("login: tokens while a password is checked, or after it was refused, are not looked at") {
+TEST_CASE("SASL: tokens during a password check or after a failure are not processed") {
   SaslNode node;
   node.broker.passwords_run = false;
   const auto client = node.connect();
   node.handshake(client, "PLAIN");
   node.send_token(client, "\0ann\0wrong"s);
-  REQUIRE(node.reason_of_close(node.send_token(client, "\0ann\0pencil"s)).find("decided") !=
-          std::string::npos);
+  REQUIRE(node.reason_of_close(node.send_token(client, "\0ann\0pencil"s))
+              .find("before authentication has completed") != std::string::npos);
   node.broker.passwords_run = true;
   node.broker.settle();
-  REQUIRE(node.reason_of_close(node.send_token(client, "\0ann\0pencil"s)).find("decided") !=
-          std::string::npos);
+  REQUIRE(node.reason_of_close(node.send_token(client, "\0ann\0pencil"s))
+              .find("before authentication has completed") != std::string::npos);
 }
 
-TEST_CASE("login: one password is checked at a time, and none for a client that has gone") {
+TEST_CASE("SASL: one password is checked at a time, and none for a client that has gone") {
   SaslNode node;
   node.broker.passwords_run = false;
   std::vector<ConnectionId> clients;
@@ -316,7 +316,7 @@ TEST_CASE("login: one password is checked at a time, and none for a client that 
   REQUIRE(node.broker.response_to<SaslAuthenticateResponse>(id, 2).error_code == KafkaError::kNone);
 }
 
-TEST_CASE("login: a changed password or a deleted user ends its sessions, and no others") {
+TEST_CASE("SASL: a changed password or a deleted user ends its sessions, and no others") {
   SaslNode node;
   const auto scram = node.connect();
   const auto other_hash = node.connect();
@@ -340,7 +340,7 @@ TEST_CASE("login: a changed password or a deleted user ends its sessions, and no
   REQUIRE_FALSE(end_of(other_hash));
 }
 
-TEST_CASE("login: a password that changes during the exchange is the old one") {
+TEST_CASE("SASL: authentication fails if the password changes during the exchange") {
   SaslNode node;
   const auto client = node.connect();
   auto scram = kAnn;
@@ -351,10 +351,11 @@ TEST_CASE("login: a password that changes during the exchange is the old one") {
   node.broker.pass(100ms);
   REQUIRE(node.broker.response_to<SaslAuthenticateResponse>(id, 2).error_code ==
           KafkaError::kSaslAuthenticationFailed);
-  REQUIRE(node.broker.logins.back().refusal == "the password was changed meanwhile");
+  REQUIRE(node.broker.authentications.back().refusal ==
+          "the password was changed during authentication");
 }
 
-TEST_CASE("login again: before the time is over, by the same user with the same mechanism") {
+TEST_CASE("SASL: re-authentication needs a live session, the same user and mechanism") {
   SaslNode node(10s);
   const auto client = node.connect();
   REQUIRE(node.scram(client, kAnn).session_lifetime_ms == 10'000);
@@ -380,7 +381,8 @@ TEST_CASE("login again: before the time is over, by the same user with the same 
     node.broker.pass(100ms);
     const auto reply = node.broker.take_reply(id).value();
     REQUIRE(reply.is_last);
-    REQUIRE(node.broker.logins.back().refusal == "the connection is logged in as another user");
+    REQUIRE(node.broker.authentications.back().refusal ==
+            "the connection is authenticated as another user");
     REQUIRE(node.broker.context(client).principal == "User:ann");
   }
   SECTION("another mechanism") {
@@ -389,7 +391,8 @@ TEST_CASE("login again: before the time is over, by the same user with the same 
     const auto id = node.send_token(client, "\0ann\0pencil"s);
     node.broker.pass(100ms);
     REQUIRE(node.broker.take_reply(id).value().is_last);
-    REQUIRE(node.broker.logins.back().refusal.find("cannot change to PLAIN") != std::string::npos);
+    REQUIRE(node.broker.authentications.back().refusal.find("cannot change to PLAIN") !=
+            std::string::npos);
   }
   SECTION("too late") {
     node.broker.pass(10s + 10ms);

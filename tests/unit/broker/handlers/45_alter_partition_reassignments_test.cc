@@ -16,7 +16,7 @@ using Replicas = std::optional<std::vector<NodeId>>;
 
 }  // namespace
 
-TEST_CASE("partition reassignments: each partition has its own answer") {
+TEST_CASE("partition reassignments: each partition has its own result") {
   BrokerHarness broker;
   broker.create_topic("t", 2);
   AlterPartitionReassignmentsRequest request;
@@ -38,7 +38,7 @@ TEST_CASE("partition reassignments: each partition has its own answer") {
           KafkaError::kUnknownTopicOrPartition);
 }
 
-TEST_CASE("partition reassignments: the list has those that move, and only them") {
+TEST_CASE("partition reassignments: only partitions that are being reassigned are listed") {
   BrokerHarness broker;
   broker.create_topic("t", 2);
   auto state = broker.topic("t").partitions[1];

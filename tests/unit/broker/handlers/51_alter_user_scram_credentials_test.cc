@@ -57,7 +57,7 @@ DescribeUserScramCredentialsResponse describe(BrokerHarness& broker,
 
 }  // namespace
 
-TEST_CASE("users: of a password the keys are kept, for each mechanism") {
+TEST_CASE("users: only the keys of a password are stored, for each mechanism") {
   BrokerHarness broker;
   for (const auto mechanism : {kSha256, kSha512}) {
     REQUIRE(alter(broker, {{}, {password("ann", mechanism, 8192)}, {}}) ==
@@ -79,7 +79,7 @@ TEST_CASE("users: of a password the keys are kept, for each mechanism") {
   REQUIRE(broker.image().scram_credentials()->size() == 1);
 }
 
-TEST_CASE("users: each has an answer of its own, with Kafka's errors") {
+TEST_CASE("users: each user has a separate result, with Kafka's errors") {
   BrokerHarness broker;
   auto short_password = password("short");
   short_password.salted_password = bytes_of("pencil");
@@ -119,7 +119,7 @@ TEST_CASE("users: each has an answer of its own, with Kafka's errors") {
   REQUIRE(told.results[2].error_code == KafkaError::kDuplicateResource);
 }
 
-TEST_CASE("users: what the controller refuses as a whole is each user's answer") {
+TEST_CASE("users: an error of the whole command is returned for each user") {
   BrokerHarness broker;
   broker.answer_command = [](const controller::Command&) {
     controller::CommandResult result;

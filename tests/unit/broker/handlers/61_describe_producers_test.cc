@@ -11,7 +11,7 @@ using kafka::DescribeProducersResponse;
 using kafka::KafkaError;
 using sim::BrokerHarness;
 
-TEST_CASE("describe producers: what the leader remembers of each") {
+TEST_CASE("describe producers: the leader returns the state of each producer") {
   BrokerHarness broker;
   const TopicId id = broker.create_topic("orders");
   sim::produce(broker, {.id = id}, {.records = 3, .producer = 7, .epoch = 2});

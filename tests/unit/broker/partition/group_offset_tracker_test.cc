@@ -6,7 +6,7 @@
 namespace millrace::broker {
 namespace {
 
-TEST_CASE("what all groups have read counts, and a silent coordinator's group has read nothing") {
+TEST_CASE("the lowest offset of all groups counts, and a group without a report is at 0") {
   const MonotonicTime begin{};
   GroupOffsetTracker readers;
   REQUIRE(readers.read_end({}, begin) == Offset(INT64_MAX));

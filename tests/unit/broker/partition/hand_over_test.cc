@@ -1,14 +1,14 @@
 #include "tests/support/catch.h"
 #include "tests/unit/broker/partition/replica_group.h"
 
-/// A planned change of leader: what the old leader has acknowledged with acks=1 alone is at the new
-/// one before that leads.
+/// A planned change of leader: the records that the old leader has acknowledged with acks=1 reach
+/// the new leader before its leadership begins.
 namespace millrace::broker {
 namespace {
 
 using std::chrono::milliseconds;
 
-/// Node 1 has acknowledged a record that is still on its way to the others.
+/// Node 1 has acknowledged a record that is still in flight to the followers.
 struct Unreplicated : ReplicaGroup {
   Unreplicated() {
     append("a");
@@ -32,7 +32,7 @@ struct Unreplicated : ReplicaGroup {
   }
 };
 
-TEST_CASE("a new leader has what acks=1 has acknowledged, and until then nobody takes appends") {
+TEST_CASE("a new leader has what acks=1 has acknowledged, and until then appends are rejected") {
   Unreplicated group;
   group.elect(kTwo);
   group.settle();
@@ -64,13 +64,13 @@ TEST_CASE("a new leader does not wait for an old one that is silent or out of re
   for (const NodeId node : {kOne, kTwo, kThree}) REQUIRE(group.values(node) == "ac");
 }
 
-TEST_CASE("a replica that is moved away hands over before it goes") {
+TEST_CASE("a replica that is reassigned hands over before it is removed") {
   Unreplicated group;
   group.role.replicas = group.role.isr = {kTwo, kThree};
   group.elect(kTwo);
   group.pass(milliseconds(100));
   REQUIRE(group.has_replica(kOne));
-  // It may come back empty before an answer does, and must not be taken for what it was.
+  // The replica may return empty before a response arrives, so its old log must not count.
   group.on_message = [](NodeId, NodeId to, const ReplicaMessage& message) {
     REQUIRE_FALSE((to == kOne && std::holds_alternative<AttachResponse>(message)));
     return true;
@@ -82,7 +82,7 @@ TEST_CASE("a replica that is moved away hands over before it goes") {
   for (const NodeId node : {kTwo, kThree}) REQUIRE(group.values(node) == "abc");
 }
 
-TEST_CASE("a replica that comes back while it is moved away gets a new directory") {
+TEST_CASE("a replica that is assigned again while it leaves gets a new directory") {
   Unreplicated group;
   const auto replicas = group.role.replicas;
   group.role.replicas = group.role.isr = {kTwo, kThree};
@@ -106,10 +106,10 @@ TEST_CASE("a leader that stops knows when its followers have everything") {
   group.append("c", 1);
   group.settle();
   group.set_connected(kOne, kTwo, false);
-  REQUIRE_FALSE(group.partition(kOne).awaits_followers());  // nobody is there to get it
+  REQUIRE_FALSE(group.partition(kOne).awaits_followers());  // no follower is attached
 }
 
-TEST_CASE("a second change of leader waits for one that is under way") {
+TEST_CASE("a second change of leader waits for one that is in progress") {
   Unreplicated group;
   group.elect(kTwo);
   group.elect(kThree);

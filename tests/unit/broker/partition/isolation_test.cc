@@ -1,8 +1,8 @@
 #include "tests/support/catch.h"
 #include "tests/unit/broker/partition/replica_group.h"
 
-/// A leader that the controller does not answer: another replica may lead by then, or this one may
-/// be the last that is left.
+/// A leader that cannot reach the controller: another replica may lead by then, or this one may be
+/// the last that is left.
 namespace millrace::broker {
 namespace {
 
@@ -30,7 +30,7 @@ TEST_CASE("an isolated leader takes no records, and serves those that are commit
     REQUIRE_SAME_CODE(answer_to(group, acks)->code, ErrorCode::kNotLeaderOrFollower);
   REQUIRE_FALSE(read_from(group, Offset(0)).error);
   REQUIRE_FALSE(group.fetched.at(0).records.empty());
-  // Whether there is more the next leader knows.
+  // Only the next leader knows whether more records follow.
   REQUIRE_SAME_CODE(read_from(group, Offset(1)).error->code, ErrorCode::kNotLeaderOrFollower);
 
   group.set_isolated(kOne, false);
@@ -54,7 +54,7 @@ TEST_CASE("a leader that may be replaced does not deny an epoch that a client ha
                     ErrorCode::kUnknownLeaderEpoch);
 }
 
-TEST_CASE("an isolated leader goes on with partitions that no other replica can lead") {
+TEST_CASE("an isolated leader keeps serving partitions that no other replica can lead") {
   ReplicaGroup group(3, 1);
   group.stop(kTwo, false);
   group.stop(kThree, false);

@@ -223,7 +223,7 @@ void ReplicaGroup::fetch(Offset from, NodeId node) {
   asked.host->on_message(std::move(ask));
 }
 
-void ReplicaGroup::relieve(NodeId id) {
+void ReplicaGroup::evict_corrupt_replica(NodeId id) {
   damaged.push_back(id);
   const NodeId other = role.isr.front() == id ? role.isr.at(1) : role.isr.front();
   if (static_cast<std::int32_t>(role.isr.size()) > std::max(2, role.min_insync_replicas))
@@ -290,7 +290,7 @@ bool ReplicaGroup::run(NodeId id) {
     const auto& command = std::get<controller::Command>(request).body;
     if (const auto* change = std::get_if<controller::AlterPartitions>(&command)) carry_out(*change);
   }
-  if (!outbox.damaged.empty()) relieve(id);
+  if (!outbox.damaged.empty()) evict_corrupt_replica(id);
   return run_disk(id) || has_worked || reads;
 }
 

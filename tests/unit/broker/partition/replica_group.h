@@ -23,8 +23,8 @@ inline constexpr NodeId kTwo{2};
 inline constexpr NodeId kThree{3};
 
 /// One partition on several nodes: real hosts, logs and writers over simulated disks, in one
-/// process and by hand. Metadata is what the test publishes; changes of the in-sync replicas are
-/// carried out as asked while `accepts_isr`.
+/// process and driven by the test. Metadata is what the test publishes; ISR changes are applied
+/// as requested while `accepts_isr` is set.
 class ReplicaGroup {
  public:
   explicit ReplicaGroup(std::int32_t nodes = 3, std::int32_t min_isr = 2,
@@ -35,9 +35,9 @@ class ReplicaGroup {
   // Metadata.
   LeaderAndIsr role;
   bool accepts_isr = true;
-  /// Who asked to be relieved because of damaged records, and was.
+  /// The replicas that have reported corrupt records, and were evicted for it.
   std::vector<NodeId> damaged;
-  /// Another leader, in a new epoch; the ISR stays but for those that do not run.
+  /// Elects another leader, in a new epoch. Only nodes that are down leave the ISR.
   void elect(NodeId leader);
   void publish();
   /// `is_made`: whether a replica that is new there has its directory.
@@ -46,7 +46,7 @@ class ReplicaGroup {
   // Clients.
   /// Asks the leader to append one batch of that value so many times; the answer is in `answers`.
   std::uint64_t append(const std::string& value, std::int16_t acks = -1, int records = 1);
-  /// The same of a node that may not lead.
+  /// The same for a node that may not be the leader.
   std::uint64_t append_at(NodeId node, const std::string& value, std::int16_t acks = -1,
                           int records = 1);
   std::map<std::uint64_t, AppendResponse> answers;
@@ -61,25 +61,25 @@ class ReplicaGroup {
   }
 
   // Time, disks and links.
-  /// Everything that happens without time passing.
+  /// Runs all pending work without advancing the clock.
   void settle();
   void pass(std::chrono::milliseconds time);
   /// The same without ticks, as in a process that is paused.
   void pause(std::chrono::milliseconds time) { now_.mono += time; }
   /// Ends the process; with `power_cut` what was not synced may be lost.
   void stop(NodeId node, bool power_cut);
-  /// The next incarnation, on what the disk has.
+  /// Starts the node's next incarnation on its existing disk.
   void start(NodeId node);
-  /// Its disk is exchanged for an empty one; to be called while it does not run.
+  /// Replaces the node's disk with an empty one. Requires: the node is down.
   void lose_disk(NodeId node);
   void set_connected(NodeId a, NodeId b, bool is_connected);
-  /// The controller answers it no more, or again.
+  /// Cuts the node off from the controller, or reconnects it.
   void set_isolated(NodeId node, bool is_isolated);
   /// The node finds its disk slow, or fast again.
   void set_disk_slow(NodeId node, bool is_slow, bool is_stepping_down);
-  std::set<NodeId> slow_disks;  // whose writes become durable no more
-  std::set<NodeId> hung_reads;  // whose reads from the disk do not return
-  std::set<NodeId> slow_links;  // what is sent to them stays under way
+  std::set<NodeId> slow_disks;  // nodes whose writes no longer become durable
+  std::set<NodeId> hung_reads;  // nodes whose disk reads do not return
+  std::set<NodeId> slow_links;  // messages to these nodes stay in flight
   sim::SimFileSystem& disk(NodeId node) { return *nodes_.at(node).disk; }
 
   [[nodiscard]] Partition& partition(NodeId node) const;
@@ -87,9 +87,9 @@ class ReplicaGroup {
   [[nodiscard]] bool has_replica(NodeId node) const;
   /// First bytes of the values of all records in order, as the node's log has them.
   std::string values(NodeId node);
-  /// What nodes said that cannot be.
+  /// The inconsistent messages that nodes have rejected.
   std::vector<Error> refused;
-  /// Lets a test change what is under way: false drops the message.
+  /// Lets a test change a message in flight. Returning false drops the message.
   std::function<bool(NodeId from, NodeId to, ReplicaMessage&)> on_message =
       [](NodeId, NodeId, ReplicaMessage&) { return true; };
 
@@ -98,7 +98,7 @@ class ReplicaGroup {
     std::unique_ptr<sim::SimFileSystem> disk;
     std::unique_ptr<storage::DirectoryWriter> writer;
     std::unique_ptr<ShardOutput> output;
-    std::unique_ptr<PartitionHost> host;  // null while it does not run
+    std::unique_ptr<PartitionHost> host;  // null while the node is down
     BrokerEpoch epoch{0};
     std::optional<Offset> recorded_end;
     std::optional<Offset> log_start;
@@ -114,7 +114,7 @@ class ReplicaGroup {
   bool run(NodeId id);
   bool run_disk(NodeId id);
   void carry_out(const controller::AlterPartitions& command);
-  void relieve(NodeId id);
+  void evict_corrupt_replica(NodeId id);
   void tell_streams(NodeId id);
   [[nodiscard]] bool is_connected(NodeId a, NodeId b) const;
 

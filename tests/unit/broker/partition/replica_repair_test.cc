@@ -3,7 +3,7 @@
 #include "tests/support/catch.h"
 #include "tests/unit/broker/partition/replica_group.h"
 
-/// What becomes of records that are on a disk and cannot be read.
+/// The repair of stored records that cannot be read.
 namespace millrace::broker {
 namespace {
 
@@ -57,12 +57,12 @@ TEST_CASE("a leader that cannot read a record copies it from the next leader") {
   }
 }
 
-TEST_CASE("while writes need a damaged leader in the ISR it stays there, and another one leads") {
+TEST_CASE("a corrupt leader stays in the ISR while writes need it, and another replica leads") {
   ReplicaGroup group(3, 2, kSmallSegments);
   damage(group, 2);
   group.stop(kThree, false);
   group.elect(kOne);
-  group.lose_disk(kThree);  // it needs the damaged record too
+  group.lose_disk(kThree);  // node 3 needs the corrupt record too
   group.fetch(Offset(2));
   group.settle();
   REQUIRE_SAME_CODE(group.fetched.at(0).error->code, ErrorCode::kStorageError);
@@ -73,7 +73,7 @@ TEST_CASE("while writes need a damaged leader in the ISR it stays there, and ano
   REQUIRE(group.damaged == std::vector{kOne, kOne});
 }
 
-TEST_CASE("a replica whose first segment is missing copies it, and has nobody delete it") {
+TEST_CASE("a replica whose first segment is missing copies it, and no other replica deletes it") {
   ReplicaGroup group(3, 2, kSmallSegments);
   damage(group, 2);
   group.stop(kOne, false);
@@ -83,7 +83,7 @@ TEST_CASE("a replica whose first segment is missing copies it, and has nobody de
     if (group.disk(kOne).size_of(file) > 0) REQUIRE_OK(group.disk(kOne).remove_file(file));
   }
   REQUIRE_OK(group.disk(kOne).sync_directory("/d/t-0"));
-  group.role.isr = {kTwo, kThree};  // as the node tells at its start
+  group.role.isr = {kTwo, kThree};  // as the node reports when it starts
   group.elect(kTwo);
   group.start(kOne);
   group.pass(seconds(15));
@@ -93,7 +93,7 @@ TEST_CASE("a replica whose first segment is missing copies it, and has nobody de
   require_repaired(group);
 }
 
-TEST_CASE("a follower that damage keeps from a cut drops it only when its leader is whole") {
+TEST_CASE("corruption that blocks a truncation is dropped only after the leader's clean scrub") {
   const bool is_leader_damaged = GENERATE(false, true);
   const std::string file = "/d/t-0/00000000000000000000.log";
   ReplicaGroup group(2, 1);
@@ -124,7 +124,7 @@ TEST_CASE("a follower that damage keeps from a cut drops it only when its leader
   }
 }
 
-TEST_CASE("the last in-sync replica goes on with damaged records") {
+TEST_CASE("the last in-sync replica keeps serving with corrupt records") {
   ReplicaGroup group(3, 1, kSmallSegments);
   damage(group, 2);
   for (const NodeId node : {kTwo, kThree}) group.stop(node, false);

@@ -38,7 +38,7 @@ TEST_CASE("acks=all waits for an in-sync replica whose disk is slow, acks=1 does
   REQUIRE(group.is_acked(all));
 }
 
-TEST_CASE("a replica that stalls is taken out, and joins again when it has caught up") {
+TEST_CASE("a replica that stalls leaves the ISR, and joins again when it has caught up") {
   ReplicaGroup group;
   group.slow_disks.insert(kThree);
   const auto token = group.append("a");
@@ -65,7 +65,7 @@ TEST_CASE("below min.insync.replicas nothing is stored for acks=all") {
   REQUIRE(group.values(kOne).empty());
 }
 
-TEST_CASE("acks=all waits until enough replicas are in sync again, or for its time to end") {
+TEST_CASE("acks=all waits until enough replicas are in sync again, or until its timeout") {
   ReplicaGroup group;
   group.slow_disks = {kTwo, kThree};
   const auto token = group.append("a");
@@ -149,7 +149,7 @@ TEST_CASE("a power cut of all nodes keeps what was acknowledged") {
   require_same(group, acked + "g");
 }
 
-TEST_CASE("a replica that comes back with an empty disk is not counted by what it had") {
+TEST_CASE("the old log end of a replica that returns with an empty disk does not count") {
   ReplicaGroup group;
   group.append("a");
   group.settle();
@@ -165,7 +165,7 @@ TEST_CASE("a replica that comes back with an empty disk is not counted by what i
   REQUIRE(group.role.isr.size() == 3);
 }
 
-TEST_CASE("a follower behind the leader's log start begins anew there") {
+TEST_CASE("a follower behind the leader's log start resets its log to that offset") {
   ReplicaGroup group;
   group.append("a");
   group.settle();
@@ -181,7 +181,7 @@ TEST_CASE("a follower behind the leader's log start begins anew there") {
   require_same(group, "d");
 }
 
-TEST_CASE("a follower begins anew with the whole batch that holds the leader's log start") {
+TEST_CASE("a follower resets its log to the whole batch that holds the leader's log start") {
   ReplicaGroup group;
   group.append("a", -1, 10);
   group.append("b", -1, 10);
@@ -220,27 +220,27 @@ TEST_CASE("records count as deleted when no replica that may lead has them") {
   group.settle();
   REQUIRE(group.replica(kTwo).log->log_start() == Offset(2));
   REQUIRE_FALSE(group.deletions.contains(token));
-  SECTION("it hears of it") {
+  SECTION("the follower receives the new log start") {
     group.slow_links.clear();
     group.settle();
     REQUIRE_FALSE(group.deletions.at(token).error);
     REQUIRE(group.deletions.at(token).log_start == Offset(2));
     REQUIRE(group.replica(kThree).log->log_start() == Offset(2));
   }
-  SECTION("it is down: it may not lead before it has caught up") {
+  SECTION("the follower is down, and may not lead before it has caught up") {
     group.stop(kThree, false);
     group.elect(kOne);
     group.settle();
     REQUIRE_FALSE(group.deletions.at(token).error);
   }
-  SECTION("it does not hear of it in time") {
+  SECTION("the follower does not receive the new log start in time") {
     group.pass(seconds(30));
     REQUIRE_SAME_CODE(group.deletions.at(token).error->code, ErrorCode::kTimedOut);
   }
-  SECTION("it is of a release that does not tell of its log start") {
+  SECTION("the follower runs a release that does not report its log start") {
     group.slow_links.clear();
     group.on_message = [](NodeId, NodeId, ReplicaMessage& message) {
-      if (auto* ask = std::get_if<AttachRequest>(&message)) ask->tells_log_start = false;
+      if (auto* ask = std::get_if<AttachRequest>(&message)) ask->reports_log_start = false;
       if (auto* ack = std::get_if<ReplicaAck>(&message)) ack->log_start = kNoOffset;
       return true;
     };
@@ -255,7 +255,7 @@ TEST_CASE("a follower deletes no record before it is durable") {
   ReplicaGroup group;
   group.slow_disks.insert(kThree);
   for (const char* value : {"a", "b", "c"}) group.append(value);
-  group.pass(milliseconds(2000));  // the others go on without it
+  group.pass(milliseconds(2000));  // the others continue without this follower
   group.delete_records(Offset(2));
   group.pass(milliseconds(100));
   REQUIRE(group.replica(kTwo).log->log_start() == Offset(2));
@@ -302,7 +302,7 @@ TEST_CASE("a leader that names a wrong end costs a follower nothing that is comm
   REQUIRE_FALSE(group.refused.empty());
 }
 
-TEST_CASE("data that was changed on its way is not appended") {
+TEST_CASE("data that was corrupted in transit is not appended") {
   ReplicaGroup group;
   group.on_message = [](NodeId, NodeId to, ReplicaMessage& message) {
     if (auto* data = std::get_if<ReplicaData>(&message);

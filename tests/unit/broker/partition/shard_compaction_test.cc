@@ -36,7 +36,7 @@ struct Compacting {
   std::vector<TopicId> topics;
 };
 
-TEST_CASE("compacted topics have their turn one after the other") {
+TEST_CASE("compacted topics are compacted one after the other") {
   Compacting f;
   f.write(0, "x");
   f.write(1, "y");
@@ -56,7 +56,7 @@ TEST_CASE("a few full segments do not wait for a checkpoint that is due for othe
   REQUIRE(f.stats(0).compaction->end.value() > 10);
 }
 
-TEST_CASE("a damaged segment is told of, and others are compacted") {
+TEST_CASE("a corrupt segment is reported, and others are compacted") {
   Compacting f;
   f.write(0, "x");
   const std::string file = "/a-0/00000000000000000000.log";
@@ -70,7 +70,7 @@ TEST_CASE("a damaged segment is told of, and others are compacted") {
   REQUIRE(f.stats(1).compaction->end.value() > 100);
 }
 
-TEST_CASE("compaction goes on soon after a full disk has space again") {
+TEST_CASE("compaction resumes soon after a full disk has space again") {
   Compacting f;
   f.write(0, "x");
   f.broker.disk().set_capacity(0);
@@ -90,7 +90,7 @@ TEST_CASE("a topic can be deleted while it is compacted") {
   kafka::DeleteTopicsRequest request;
   request.topic_names = {"a"};
   request.timeout_ms = 1'000;
-  f.broker.rounds_run = false;  // a segment waits to get into its place
+  f.broker.rounds_run = false;  // a rewritten segment waits to be installed
   f.broker.pass(seconds(2));
   f.broker.send(f.broker.connect(), 3, request);
   f.broker.settle();

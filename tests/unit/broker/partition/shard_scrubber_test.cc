@@ -46,7 +46,7 @@ TEST_CASE("the scrubber stays within its budget, and an interval of 0 stops it")
   REQUIRE(off.bytes_read() == 0);
 }
 
-TEST_CASE("the only replica names its damage, and the other partitions are scrubbed on") {
+TEST_CASE("the only replica reports its corruption, and other partitions are still scrubbed") {
   ScrubbingNode f("2000", "100000000");
   const std::string file = "/data/t-0/00000000000000000000.log";
   REQUIRE(f.broker.disk().flip_bit(file, 150'000, 3));

@@ -60,7 +60,7 @@ TEST_CASE("a leader compares a follower's log by epochs") {
   for (const Row& row : rows) {
     INFO(row.what);
     auto cache = epochs({{1, 0}, {3, 10}, {5, 20}});
-    cache.cut_start(Offset(row.log_start));
+    cache.truncate_from_start(Offset(row.log_start));
     const LogExtent follower{Offset(row.follower_start), Offset(row.follower_end),
                              LeaderEpoch(row.follower_epoch)};
     REQUIRE(compare_logs(cache, Offset(row.log_start), Offset(row.log_end), follower) ==
@@ -87,7 +87,7 @@ std::size_t common_prefix(const Epochs& a, const Epochs& b) {
 TEST_CASE("truncation ends at the common prefix, in a few rounds") {
   Random random(5);
   for (int run = 0; run < 20'000; ++run) {
-    // Both share a history, and went on in epochs of their own: no epoch has two leaders.
+    // Both share a history, and continued in epochs of their own: no epoch has two leaders.
     Epochs leader;
     int epoch = 0;
     const auto grow = [&](Epochs& log, int parity) {

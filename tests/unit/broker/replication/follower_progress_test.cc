@@ -26,7 +26,7 @@ ReplicaAck ack(std::uint64_t session, int acked_end) {
   return one;
 }
 
-TEST_CASE("an ack counts for its attachment, and only for what was sent") {
+TEST_CASE("an ack counts only in its session, and only for records that were sent") {
   FollowerProgress session(kBegin);
   session.attach(attachment(1, 10), Offset(30), kBegin);
   session.on_sent(Offset(20), Offset(0), Offset(0));
@@ -61,15 +61,15 @@ TEST_CASE("a follower that is always a little behind a busy leader does not lag"
   }
 }
 
-TEST_CASE("one without room is sent ends and no data") {
+TEST_CASE("a follower with a full disk is sent offsets and no records") {
   FollowerProgress session(kBegin);
   auto ask = attachment(1, 10);
   ask.has_room = false;
   session.attach(ask, Offset(30), kBegin);
-  REQUIRE_FALSE(session.wants_data(Offset(30)));
-  REQUIRE(session.wants_ends(Offset(5), Offset(0)));
+  REQUIRE_FALSE(session.needs_records(Offset(30)));
+  REQUIRE(session.needs_offsets(Offset(5), Offset(0)));
   session.on_sent(Offset(10), Offset(5), Offset(0));
-  REQUIRE_FALSE(session.wants_ends(Offset(5), Offset(0)));
+  REQUIRE_FALSE(session.needs_offsets(Offset(5), Offset(0)));
 }
 
 TEST_CASE("the wait before joining again doubles up to its limit, and ends with the incarnation") {
@@ -83,7 +83,7 @@ TEST_CASE("the wait before joining again doubles up to its limit, and ends with 
     REQUIRE_FALSE(session.is_held_off(now + expected));
     expected = std::min<Duration>(expected * 2, kRejoinDelayMax);
   }
-  now += 2 * kRejoinDelayMax + milliseconds(1);  // it has kept up since
+  now += 2 * kRejoinDelayMax + milliseconds(1);  // the follower has kept up since
   session.hold_off(now);
   REQUIRE_FALSE(session.is_held_off(now + kRejoinDelayMin));
   session.hold_off(now);

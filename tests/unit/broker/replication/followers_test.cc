@@ -33,7 +33,7 @@ struct Fixture {
     REQUIRE(followers.attach(node, ask, log_end, now));
   }
 
-  /// The members that the leader asks the controller for; none when it asks for nothing.
+  /// Returns the ISR that the leader proposes; empty if it proposes no change.
   std::vector<NodeId> wanted(MonotonicTime now) {
     const auto change = followers.propose({}, {log_end, Offset(50), Offset(0)}, brokers,
                                           {seconds(30), kReplicaStallMax}, now);
@@ -43,13 +43,13 @@ struct Fixture {
     return members;
   }
 
-  /// The controller has done what was asked.
+  /// The controller has applied the proposal.
   void commit(std::vector<NodeId> isr, MonotonicTime now = kBegin) {
     const PartitionEpoch proposed_in = role.partition_epoch;
     role.isr = std::move(isr);
     role.partition_epoch = PartitionEpoch(proposed_in.value() + 1);
     followers.on_role(role, now);
-    followers.on_answer({{}, proposed_in, ProposalOutcome::kDone});
+    followers.on_proposal_result({{}, proposed_in, ProposalOutcome::kDone});
   }
 
   LeaderAndIsr role;
@@ -85,7 +85,7 @@ TEST_CASE("a follower that attaches with less than it had acknowledged counts wi
   REQUIRE(f.followers.replicas().high_watermark(Offset(0)) == Offset(70));
 }
 
-TEST_CASE("what a follower acknowledged before it registered anew does not count") {
+TEST_CASE("what a follower acknowledged before it registered again does not count") {
   Fixture f({kLeader, kSecond}, 2);
   f.attach(kSecond, 80, kBegin);
   f.brokers[kSecond].epoch = BrokerEpoch(8);
@@ -96,14 +96,14 @@ TEST_CASE("what a follower acknowledged before it registered anew does not count
   REQUIRE(f.followers.replicas().high_watermark(Offset(0)) == Offset(100));
 }
 
-TEST_CASE("a late answer does not withdraw the proposal that came after it") {
+TEST_CASE("a late response does not withdraw the proposal that came after it") {
   Fixture f({kLeader, kSecond}, 2);
   f.attach(kSecond, 100, kBegin);
   f.attach(kThird, 60, kBegin);
   REQUIRE(f.wanted(kBegin) == std::vector{kLeader, kSecond, kThird});
-  f.followers.on_answer({{}, PartitionEpoch(8), ProposalOutcome::kRefused});
+  f.followers.on_proposal_result({{}, PartitionEpoch(8), ProposalOutcome::kRefused});
   REQUIRE(f.followers.replicas().high_watermark(Offset(0)) == Offset(60));
-  f.followers.on_answer({{}, PartitionEpoch(9), ProposalOutcome::kRefused});
+  f.followers.on_proposal_result({{}, PartitionEpoch(9), ProposalOutcome::kRefused});
   REQUIRE(f.followers.replicas().high_watermark(Offset(0)) == Offset(100));
 }
 

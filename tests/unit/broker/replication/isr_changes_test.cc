@@ -9,19 +9,19 @@ using std::chrono::milliseconds;
 
 constexpr IsrLimits kLimits{milliseconds(5000), milliseconds(1500)};
 
-TEST_CASE("the leader wants those in sync that have everything, or nearly") {
+TEST_CASE("the leader wants the followers in the ISR that have all or nearly all records") {
   struct Row {
     const char* what;
     std::vector<NodeId> isr;
     std::int32_t isr_min;
-    std::vector<FollowerStanding> followers;
+    std::vector<FollowerStatus> followers;
     std::optional<std::vector<NodeId>> expected;
   };
   const NodeId one(1);
   const NodeId two(2);
   const NodeId three(3);
   const auto follower = [](NodeId id, int acked_end, int behind_ms, bool may_join = true) {
-    return FollowerStanding{id, may_join, Offset(acked_end), milliseconds(behind_ms)};
+    return FollowerStatus{id, may_join, Offset(acked_end), milliseconds(behind_ms)};
   };
   const std::vector<Row> rows{
       {"all keep up", {one, two, three}, 2, {follower(two, 100, 0), follower(three, 90, 400)}, {}},
@@ -68,10 +68,10 @@ TEST_CASE("the leader wants those in sync that have everything, or nearly") {
   }
 }
 
-TEST_CASE("who lacks what earlier leaders left does not join") {
+TEST_CASE("a follower that lacks records of earlier leaders does not join") {
   const std::vector<NodeId> isr{NodeId(1)};
   const IsrMembership now{NodeId(1), isr, 1, Offset(50), Offset(80)};
-  std::vector<FollowerStanding> followers{{NodeId(2), true, Offset(60), milliseconds(0)}};
+  std::vector<FollowerStatus> followers{{NodeId(2), true, Offset(60), milliseconds(0)}};
   REQUIRE_FALSE(wanted_isr(now, followers, kLimits));
   followers[0].acked_end = Offset(80);
   REQUIRE(wanted_isr(now, followers, kLimits));
@@ -81,8 +81,8 @@ TEST_CASE("a follower with a slow disk is in the ISR only where it is needed") {
   const std::vector<NodeId> all{NodeId(1), NodeId(2), NodeId(3)};
   const std::vector<NodeId> fast{NodeId(1), NodeId(2)};
   const std::vector<NodeId> alone{NodeId(1)};
-  std::vector<FollowerStanding> followers{{NodeId(2), true, Offset(100), milliseconds(0)},
-                                          {NodeId(3), true, Offset(100), milliseconds(0), true}};
+  std::vector<FollowerStatus> followers{{NodeId(2), true, Offset(100), milliseconds(0)},
+                                        {NodeId(3), true, Offset(100), milliseconds(0), true}};
   const auto wanted = [&](const std::vector<NodeId>& isr, std::int32_t isr_min) {
     return wanted_isr({NodeId(1), isr, isr_min, Offset(95), Offset(80)}, followers, kLimits);
   };

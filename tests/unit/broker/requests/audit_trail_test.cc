@@ -6,7 +6,7 @@
 namespace millrace::broker {
 namespace {
 
-TEST_CASE("audit: a denial names principal, host, API, resource and rule") {
+TEST_CASE("audit: a denial names principal, host, API, resource and ACL") {
   AclNode node;
   auto denial = allow_ann(Operation::kRead, ResourceType::kTopic, "*");
   denial.permission = controller::Permission::kDeny;

@@ -8,8 +8,8 @@
 #include "tests/support/broker_harness/broker_harness.h"
 #include "tests/support/catch.h"
 
-/// Commands whose rows are partly refused at once, partly by the controller, partly carried out:
-/// each row gets its own answer.
+/// Commands of which the handler rejects some rows, the controller rejects others, and the rest
+/// succeed: each row gets its own result.
 namespace millrace::broker {
 namespace {
 
@@ -18,7 +18,7 @@ using sim::BrokerHarness;
 
 using Codes = std::vector<KafkaError>;
 
-/// Names that begin with "x" are nobody's business.
+/// Access to names that begin with "x" is denied.
 class NotX final : public Authorizer {
  public:
   AclDecision decide(const RequestContext& /*who*/, Operation /*operation*/, ResourceType type,
@@ -45,7 +45,7 @@ Codes expected(KafkaError of_bad) {
   return {kRefused, KafkaError::kNone, kRefused, of_bad, KafkaError::kNone, kRefused};
 }
 
-TEST_CASE("commanding: rows refused at once do not shift the others: creating topics") {
+TEST_CASE("controller request: rejected rows do not shift the others in CreateTopics") {
   NotX not_x;
   BrokerHarness broker({.authorizer = &not_x});
   kafka::CreateTopicsRequest request;
@@ -63,7 +63,7 @@ TEST_CASE("commanding: rows refused at once do not shift the others: creating to
   REQUIRE(broker.image().topics().size() == 2);
 }
 
-TEST_CASE("commanding: ... adding partitions") {
+TEST_CASE("controller request: rejected rows do not shift the others in CreatePartitions") {
   NotX not_x;
   BrokerHarness broker({.authorizer = &not_x});
   for (const auto& name : kNames) broker.create_topic(name);
@@ -84,7 +84,7 @@ TEST_CASE("commanding: ... adding partitions") {
   }
 }
 
-TEST_CASE("commanding: ... deleting topics") {
+TEST_CASE("controller request: rejected rows do not shift the others in DeleteTopics") {
   NotX not_x;
   BrokerHarness broker({.authorizer = &not_x});
   for (const auto& name : kNames) {
@@ -99,7 +99,7 @@ TEST_CASE("commanding: ... deleting topics") {
   REQUIRE(broker.image().topics().size() == 3);
 }
 
-TEST_CASE("commanding: ... altering settings") {
+TEST_CASE("controller request: rejected rows do not shift the others when altering configs") {
   NotX not_x;
   BrokerHarness broker({.authorizer = &not_x});
   for (const auto& name : kNames) broker.create_topic(name);
@@ -119,7 +119,7 @@ TEST_CASE("commanding: ... altering settings") {
   }
 }
 
-TEST_CASE("commanding: the answer comes when this shard has seen what was done") {
+TEST_CASE("controller request: the response waits until this shard's image has the change") {
   BrokerHarness broker({.shards = 2});
   for (const std::size_t shard : {0, 1}) {
     kafka::CreateTopicsRequest create;
@@ -136,7 +136,7 @@ TEST_CASE("commanding: the answer comes when this shard has seen what was done")
   }
 }
 
-TEST_CASE("commanding: an answer of the quorum waits for an image only when it names one") {
+TEST_CASE("controller request: a result of the quorum waits for an image only if it names one") {
   BrokerHarness broker;
   Offset end = kNoOffset;
   broker.answer_quorum = [&](const controller::QuorumCommand&) {
@@ -159,7 +159,7 @@ TEST_CASE("commanding: an answer of the quorum waits for an image only when it n
           KafkaError::kNone);
 }
 
-TEST_CASE("commanding: a client that goes away leaves nothing behind") {
+TEST_CASE("controller request: a client that goes away leaves nothing behind") {
   BrokerHarness broker;
   broker.controller_runs = false;
   kafka::CreateTopicsRequest create;

@@ -7,7 +7,7 @@ namespace {
 
 using controller::ScramMechanism;
 
-TEST_CASE("password check: one credential that fits is enough, a made up one never fits") {
+TEST_CASE("password check: one matching credential is enough, and a fake one never matches") {
   const auto credential = make_credential(ScramHash::kSha512, "pencil");
   PasswordJob job{7, "pencil", {}};
   job.credentials.push_back(
@@ -16,21 +16,21 @@ TEST_CASE("password check: one credential that fits is enough, a made up one nev
   const auto checked = check_password(job);
   REQUIRE(checked.token == 7);
   const UsedCredential used{{"ann", ScramMechanism::kSha512}, credential.stored_key};
-  REQUIRE(checked.fits == std::vector{used});
+  REQUIRE(checked.matched == std::vector{used});
   job.credentials[1].is_real = false;
-  REQUIRE(check_password(job).fits.empty());
+  REQUIRE(check_password(job).matched.empty());
   job.credentials[1].is_real = true;
   job.password = "pencil ";
-  REQUIRE(check_password(job).fits.empty());
+  REQUIRE(check_password(job).matched.empty());
 }
 
-TEST_CASE("password line: one at a time, in order, and none for whom nobody waits") {
+TEST_CASE("password queue: checks run one at a time, in order, and skip dropped jobs") {
   PasswordCheckQueue line;
   for (const std::uint64_t token : {1, 2, 3}) line.add({token, "p", {}});
   REQUIRE(line.take_next()->token == 1);
   REQUIRE_FALSE(line.take_next());
   line.drop(2);
-  line.drop(1);  // under way already
+  line.drop(1);  // already running
   line.on_checked();
   REQUIRE(line.take_next()->token == 3);
   line.on_checked();

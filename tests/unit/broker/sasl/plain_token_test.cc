@@ -7,7 +7,7 @@ namespace {
 
 using namespace std::string_literals;
 
-TEST_CASE("PLAIN token: a user acts as itself") {
+TEST_CASE("PLAIN token: the authorization id is empty or the user's name") {
   for (const auto& token : {"\0ann\0pen cil"s, "ann\0ann\0pen cil"s}) {
     const auto plain = parse_plain_token(token);
     REQUIRE_OK(plain);
@@ -16,7 +16,7 @@ TEST_CASE("PLAIN token: a user acts as itself") {
   }
 }
 
-TEST_CASE("PLAIN token: what is none is refused without a word of it") {
+TEST_CASE("PLAIN token: a malformed token is rejected, and the error does not quote it") {
   const std::pair<std::string, const char*> kCases[] = {
       {"", "three parts"},
       {"ann", "three parts"},

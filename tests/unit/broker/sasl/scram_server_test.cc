@@ -44,14 +44,14 @@ TEST_CASE("SCRAM server: names with escapes, both hashes, and a client that name
   }
 }
 
-TEST_CASE("SCRAM server: a repeated client nonce is forgiven, another one is not") {
+TEST_CASE("SCRAM server: a repeated client nonce is accepted, a different one is not") {
   ScramClient client{ScramHash::kSha256, "user", "pencil"};
   client.repeats_nonce = true;
   const auto server = server_for(client.first(), ScramHash::kSha256, "pencil");
   const auto last = client.last(server.first_message());
   REQUIRE(last.find(client.nonce + client.nonce) != std::string::npos);
   REQUIRE_OK(server.finish(last));
-  // What was overheard is of no use in the next exchange, though the client's nonce is the same.
+  // A recorded message cannot be replayed in the next exchange, even with the same client nonce.
   const auto next = server_for(client.first(), ScramHash::kSha256, "pencil", "another nonce");
   const auto replayed = next.finish(last);
   REQUIRE_FALSE(replayed);
@@ -72,7 +72,7 @@ TEST_CASE("SCRAM server: every change of the last message is refused") {
   }
 }
 
-TEST_CASE("SCRAM server: a wrong password is no permission, and nothing else is wrong") {
+TEST_CASE("SCRAM server: a wrong password fails with kPermission") {
   ScramClient client{ScramHash::kSha512, "user", "pen"};
   const auto server = server_for(client.first(), ScramHash::kSha512, "pencil");
   const auto verdict = server.finish(client.last(server.first_message()));
@@ -80,12 +80,12 @@ TEST_CASE("SCRAM server: a wrong password is no permission, and nothing else is 
   REQUIRE(verdict.error().code == ErrorCode::kPermission);
 }
 
-TEST_CASE("SCRAM server: first messages that are none") {
+TEST_CASE("SCRAM server: malformed first messages are rejected") {
   using namespace std::string_literals;
   const std::pair<std::string, const char*> kCases[] = {
-      {"", "does not begin"},
-      {"x,,n=user,r=abc", "does not begin"},
-      {"\0\0\0"s, "does not begin"},
+      {"", "no valid SCRAM header"},
+      {"x,,n=user,r=abc", "no valid SCRAM header"},
+      {"\0\0\0"s, "no valid SCRAM header"},
       {"p=tls-unique,,n=user,r=abc", "channel binding"},
       {"n,,", "user name"},
       {"n,,n=,r=abc", "user name"},

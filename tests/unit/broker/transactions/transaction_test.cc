@@ -139,7 +139,7 @@ TEST_CASE("partitions are added by the current producer, up to the limit") {
   REQUIRE(ongoing.started_at == kNow);
 }
 
-TEST_CASE("the record of a transaction keeps all of it, and one that is cut is refused") {
+TEST_CASE("a transaction record keeps every field, and a truncated one is rejected") {
   Transaction transaction = timed_out(in_state(kOngoing), kNow);
   transaction.next_producer_id = ProducerId(9);
   transaction.partitions[{TopicId(Uuid({2})), PartitionIndex(4)}] = "t";

@@ -160,7 +160,7 @@ TEST_CASE("a consumer gets no batch without records, except one that ends the lo
   }
 }
 
-TEST_CASE("read_committed stops at an open transaction, and is told of aborted ones") {
+TEST_CASE("read_committed stops at an open transaction, and lists aborted ones") {
   Fixture f;
   Transactor t(f, GENERATE(false, true));
   t.write();
@@ -239,7 +239,7 @@ TEST_CASE("a transaction is aborted at its timeout, also over a restart") {
   REQUIRE(t.end(true) == kOk);
 }
 
-TEST_CASE("a batch of no ongoing transaction is refused, in the code that its version knows") {
+TEST_CASE("a batch outside a transaction is rejected with the error code of its version") {
   Fixture f;
   Transactor t(f, false);
   REQUIRE(t.produce(10) == KafkaError::kInvalidTxnState);
@@ -303,7 +303,7 @@ TEST_CASE("a request waits for the change before it, and for a second at most") 
   REQUIRE(
       added.results_by_topic_v3_and_below.at(0).results_by_partition.at(0).partition_error_code ==
       (is_slow ? KafkaError::kConcurrentTransactions : kOk));
-  // The commit counts, whatever its client was told.
+  // The commit takes effect, whatever response its client got.
   REQUIRE(read_committed(f).last_stable_offset == Offset(2));
 }
 
@@ -369,7 +369,7 @@ TEST_CASE("an offset that waits for its marker is deleted with its topic") {
   REQUIRE(f.committed() == kNoOffset);
 }
 
-TEST_CASE("of two offsets the later one in the log holds, whichever commits first") {
+TEST_CASE("of two offsets the later one in the log wins, whichever commits first") {
   Fixture f;
   Transactor first(f, true, "first");
   Transactor second(f, true, "second");

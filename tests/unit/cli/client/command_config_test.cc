@@ -102,7 +102,7 @@ TEST_CASE("command config: mistakes are named, and passwords are not") {
       {"s3cret", "client.properties:1: not a line"},
       {"sasl.jaas.config=org.x.ScramLoginModule required password=\"s3cret\";", "lacks username"},
       {"sasl.jaas.config=org.x.ScramLoginModule required username=a password=\"s3cret;",
-       "has a quote that does not end"},
+       "has an unterminated quote"},
       {"sasl.jaas.config=com.x.Krb5LoginModule required password=s3cret;", "names a login module"},
       {"sasl.jaas.config=org.x.PlainLoginModule required s3cret;", "is not name=\"value\""},
       {"sasl.jaas.config=s3cret", "names no login module"},
@@ -185,7 +185,7 @@ TEST_CASE("command config: the command line wins over the file, and the file ove
   const auto refused =
       test::run_cli({"--command-config", file, "-X", "sasl.username=bob", "topic", "list"});
   REQUIRE(refused.exit_code == 1);
-  REQUIRE(refused.err.find("does not let bob in") != std::string::npos);
+  REQUIRE(refused.err.find("refused to authenticate bob") != std::string::npos);
   REQUIRE(
       test::run_cli({"--command-config", file, "-b", "127.0.0.1:1", "topic", "list"}).exit_code ==
       3);

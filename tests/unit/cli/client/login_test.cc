@@ -38,30 +38,31 @@ TEST_CASE("login: by each mechanism, before any other request") {
   }
 }
 
-TEST_CASE("login: a wrong password is told, and not shown") {
+TEST_CASE("login: a wrong password is reported, and not printed") {
   for (const char* mechanism : {"PLAIN", "SCRAM-SHA-256"}) {
     const FakeNode node(guarded_cluster());
     const auto result = list_topics(node, mechanism, "wr0ng");
     REQUIRE(result.exit_code == 1);
-    REQUIRE(result.err.find("does not let ann in: Authentication failed") != std::string::npos);
+    REQUIRE(result.err.find("refused to authenticate ann: Authentication failed") !=
+            std::string::npos);
     REQUIRE(result.err.find("wr0ng") == std::string::npos);
   }
 }
 
-TEST_CASE("login: mechanisms that the node has instead are named") {
+TEST_CASE("login: an unsupported mechanism is reported with the enabled ones") {
   const FakeNode node(guarded_cluster());
   const auto result = list_topics(node, "SCRAM-SHA-512");
   REQUIRE(result.exit_code == 1);
   REQUIRE(result.err.find("it has SCRAM-SHA-256, PLAIN") != std::string::npos);
 }
 
-TEST_CASE("login: a server that does not know the keys is not believed") {
+TEST_CASE("login: a server that does not know the keys is rejected") {
   auto cluster = guarded_cluster();
   cluster.login->is_impostor = true;
   const FakeNode node(cluster);
   const auto result = list_topics(node, "SCRAM-SHA-256");
   REQUIRE(result.exit_code == 1);
-  REQUIRE(result.err.find("not the cluster that it says") != std::string::npos);
+  REQUIRE(result.err.find("not the cluster that it claims to be") != std::string::npos);
 }
 
 }  // namespace millrace::cli::test

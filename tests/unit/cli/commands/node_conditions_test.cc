@@ -4,7 +4,7 @@
 
 namespace millrace::cli {
 
-TEST_CASE("a leader that lacks the listener is not taken for a missing one") {
+TEST_CASE("a leader that lacks the listener is not reported as a missing leader") {
   kafka::MetadataResponse metadata;
   auto& partition = metadata.topics.emplace_back().partitions.emplace_back();
   partition.leader_id = kNoNode;

@@ -279,8 +279,8 @@ TEST_CASE("a healthy cluster, and one of Kafka before 4.0") {
   const auto unknown = run_against(old, "cluster health -o json");
   REQUIRE(unknown.result.exit_code == 0);
   REQUIRE(contains(unknown.result.out, "\"healthy\": true"));
-  REQUIRE(contains(unknown.result.err, "does not tell which brokers are fenced"));
-  REQUIRE(contains(unknown.result.err, "does not tell when voters were heard of"));
+  REQUIRE(contains(unknown.result.err, "does not report which brokers are fenced"));
+  REQUIRE(contains(unknown.result.err, "does not report when voters last fetched"));
 }
 
 TEST_CASE("a full disk makes a cluster unhealthy") {

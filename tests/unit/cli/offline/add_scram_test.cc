@@ -25,7 +25,7 @@ bool accepts(const controller::ScramChange& change, const std::string& password)
 
 }  // namespace
 
-TEST_CASE("add-scram: passwords, however they are written") {
+TEST_CASE("add-scram: passwords are parsed with and without quotes") {
   const std::vector<std::pair<std::string, std::string>> cases = {
       {"SCRAM-SHA-256=[name=alice,password=alice-secret]", "alice-secret"},
       {"SCRAM-SHA-512=[password=\"a,b=c\",name=alice]", "a,b=c"},
@@ -58,12 +58,12 @@ TEST_CASE("add-scram: the keys of Kafka's own example") {
   REQUIRE(credential.server_key.substr(0, 4) == "\x4C\x61\x7C\x0E");
 }
 
-TEST_CASE("add-scram: each has a salt of its own") {
+TEST_CASE("add-scram: each credential gets its own salt") {
   const auto text = "SCRAM-SHA-256=[name=alice,password=x]";
   REQUIRE(parsed(text)->at(0).credential->salt != parsed(text)->at(0).credential->salt);
 }
 
-TEST_CASE("add-scram: mistakes are named, and the password is not") {
+TEST_CASE("add-scram: mistakes are reported without the password") {
   const std::vector<std::pair<std::string, std::string>> cases = {
       {"SCRAM-SHA-1=[name=a,password=s3cret]", "neither"},
       {"s3cret", "neither"},

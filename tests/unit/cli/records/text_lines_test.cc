@@ -36,7 +36,7 @@ TEST_CASE("a text has the same lines however it was saved") {
   REQUIRE(lines_of("\n") == Lines{""});
 }
 
-TEST_CASE("a carriage return within a line is the user's") {
+TEST_CASE("a carriage return within a line is kept") {
   REQUIRE(lines_of("a\rb\nc\rd") == Lines{"a\rb", "c\rd"});
   REQUIRE(lines_of("a\r\r\n") == Lines{"a\r"});
   const std::string binary("\0\n\0\0\n\0\x01\n\x02", 9);
@@ -44,7 +44,7 @@ TEST_CASE("a carriage return within a line is the user's") {
           Lines{std::string(1, '\0'), std::string(2, '\0'), std::string("\0\x01", 2), "\x02"});
 }
 
-TEST_CASE("UTF-16 is refused with the way out, other bytes are not") {
+TEST_CASE("UTF-16 is refused with a hint, other bytes are not") {
   const auto check = [](std::string_view text) {
     std::istringstream in{std::string(text)};
     return TextLines(in).check_encoding().has_value();

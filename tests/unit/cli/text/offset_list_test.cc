@@ -38,7 +38,7 @@ TEST_CASE("a list of offsets reads the same however it was saved") {
   }
 }
 
-TEST_CASE("a list of offsets that cannot be meant names its line") {
+TEST_CASE("the error for an invalid list of offsets names the line") {
   const auto message = [](const std::string& text) {
     return parse_offset_list(text, "f.csv").error().message;
   };

@@ -86,9 +86,9 @@ TEST_CASE("a command signs in place of ca.key, and nothing is written unless it 
   for (const auto& [flags, why] :
        {std::pair("--force", "give --sign-with"),
         {"--sign-with 'exit 3'", "ended with 3"},
-        {"--sign-with yes", "is no signature"},
+        {"--sign-with yes", "is not a signature"},
         {"--sign-with 'tail -f /dev/null' --timeout 50ms", "did not end within"},
-        {"--sign-with 'openssl pkeyutl -sign -inkey DIR/other/ca.key'", "is no signature"}}) {
+        {"--sign-with 'openssl pkeyutl -sign -inkey DIR/other/ca.key'", "is not a signature"}}) {
     CAPTURE(flags);
     REQUIRE(issue(flags).err.find(why) != std::string::npos);
     REQUIRE_FALSE(has_identity(world.directory.path() + "/ca", "node-2").value());

@@ -35,13 +35,13 @@ TEST_CASE("a broker is steady when it has served for ten seconds without a break
   fenced.run(*after(*serves, {BrokerFenceRecord{kOne, true}}), start + Duration(1));
   fenced.run(*serves, start + Duration(2));
   REQUIRE(!steady_at(fenced, start + kSteadyAfter));
-  // Another process, even if nobody looked while it was fenced.
+  // A new broker epoch starts the time again, even if no check saw the broker fenced.
   auto again = times;
   again.run(*after(*serves, {one(), BrokerFenceRecord{kOne, false}}), start + Duration(1));
   REQUIRE(!steady_at(again, start + kSteadyAfter));
 }
 
-TEST_CASE("there is time between two looks") {
+TEST_CASE("checks for steady brokers keep their interval") {
   ServingTimes times;
   const MonotonicTime start{std::chrono::seconds(50)};
   REQUIRE(times.take_steady(start).has_value());

@@ -19,8 +19,8 @@ struct AccessQuestion {
 /// All spellings of an address that random cases use, in one row each.
 const std::vector<std::vector<std::string>>& spellings_of_hosts();
 
-/// The slow twin of AclRules: reads one ACL after the other, as the rules for operators are
-/// written, and knows addresses by heart.
+/// A slow reference for AclRules: checks one ACL after the other, as the operator documentation
+/// describes it, and looks addresses up in a fixed table.
 bool reference_fits(const Acl& acl, const AccessQuestion& question);
 bool reference_allows(const Acls& acls, const AccessPolicy& policy, const AccessQuestion& question);
 /// Tries every name that could make a difference.

@@ -116,7 +116,7 @@ TEST_CASE("ACLs: everybody, types of principals and super users") {
   REQUIRE(may(rules, kDelete, "nowhere", "User:CN=a,O=b"));
   for (const char* const other : {"User:Root", "user:root", "User:CN=a", "root", "User:root "})
     REQUIRE_FALSE(may(rules, kWrite, "t", other));
-  // Who has this name would be everybody.
+  // A user with this name would be the wildcard.
   REQUIRE_FALSE(may(rules, kRead, "t", "User:*"));
   REQUIRE_FALSE(may(rules_of({}, {{"User:*"}, true}), kRead, "t", "User:*"));
   REQUIRE_ERROR(parse_super_users("User:a;root"), ErrorCode::kInvalidConfig);
@@ -140,7 +140,7 @@ TEST_CASE("ACLs: hosts are compared as addresses") {
 TEST_CASE("ACLs: without any for the resource, the policy decides") {
   const AclRules open = rules_of({begins(kAllow, kRead, "a")}, {.allow_without_acls = true});
   REQUIRE(may(open, kWrite, "b", "User:b"));
-  // One ACL is there, for whomever: no longer free for all.
+  // Once the resource has an ACL, for any principal, it is no longer open to all.
   REQUIRE_FALSE(may(open, kRead, "ab", "User:b"));
   REQUIRE(open.decide("User:b", "", kRead, ResourceType::kGroup, "ab").is_allowed);
   REQUIRE_FALSE(rules_of({}).decide("User:b", "", kRead, kTopic, "b").is_allowed);
@@ -160,7 +160,7 @@ TEST_CASE("ACLs: the decision names what decided") {
   REQUIRE(why(kDelete, "ab", "User:root") == "it is a super user");
   REQUIRE(why(kRead, "x", "User:*") == "no user can be called '*', which stands for everybody");
   REQUIRE(describe(rules_of({}).decide("User:a", "", kRead, kTopic, "t")) ==
-          "no ACL is for this resource, and allow.everyone.if.no.acl.found is false");
+          "no ACL applies to this resource, and allow.everyone.if.no.acl.found is false");
 }
 
 TEST_CASE("ACLs: a network matches its clients once the cluster's version allows it") {

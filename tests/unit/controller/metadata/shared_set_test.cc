@@ -7,7 +7,7 @@
 
 namespace millrace::controller {
 
-TEST_CASE("a shared set acts like a set, and a copy is told what has changed") {
+TEST_CASE("a shared set acts like a set, and reports its changes since a copy") {
   Random random(7);
   SharedSet<int> set;
   std::set<int> model;

@@ -31,7 +31,7 @@ TEST_CASE("an election brings back the preferred leader") {
   REQUIRE(elect(f, 9, false)->code == ErrorCode::kUnknownTopicOrPartition);
 }
 
-TEST_CASE("an unclean election is for a partition that has nobody else") {
+TEST_CASE("an unclean election is only for a partition without an eligible leader") {
   ThreeBrokers f({}, 3, 2);
   REQUIRE(elect(f, 0, true)->code == ErrorCode::kElectionNotNeeded);
   // 1 was left alone in sync, and dies.
@@ -53,7 +53,7 @@ TEST_CASE("an unclean election is for a partition that has nobody else") {
   REQUIRE(f.state(0).leader == NodeId(2));
   REQUIRE(f.state(0).isr == nodes({2}));
   REQUIRE(f.state(0).elr.empty());  // what 1 has counts no more
-  // Who leads now may have to begin with an empty log.
+  // The new leader may have to start with an empty log.
   REQUIRE(f.controller.committed()->topic("t")->partitions_created_at[0] > made_at);
   f.pass(kSession, {});
   REQUIRE(elect(f, 0, true)->code == ErrorCode::kEligibleLeadersNotAvailable);

@@ -17,7 +17,7 @@ AlterConfigs with_cleanup(ConfigOperation operation, std::optional<std::string> 
 
 }  // namespace
 
-TEST_CASE("the topic of committed offsets is compacted, whoever makes or alters it") {
+TEST_CASE("the topic of committed offsets stays compacted when it is created or altered") {
   ThreeBrokers f;
   const auto cleanup = [&] {
     return f.controller.committed()->topic(kOffsets)->configs.at("cleanup.policy");

@@ -10,7 +10,7 @@ BrokerEpoch epoch(const ThreeBrokers& f, std::int32_t number) {
   return known == nullptr ? BrokerEpoch(0) : known->epoch;
 }
 
-/// What the leader of the partition would say of these members, as it is now.
+/// The ISR change that the leader would request for these members, with the current epochs.
 IsrChange change(const ThreeBrokers& f, std::int32_t index,
                  const std::vector<std::int32_t>& members) {
   const auto& state = f.state(index);
@@ -42,7 +42,7 @@ TEST_CASE("a leader alters its ISRs, all in one transaction") {
   REQUIRE(f.state(3).elr.empty());
 }
 
-TEST_CASE("what a leader may not say of an ISR") {
+TEST_CASE("invalid ISR changes are rejected") {
   struct Row {
     const char* what;
     std::function<void(ThreeBrokers&, IsrChange&)> alter;
@@ -111,11 +111,11 @@ TEST_CASE("one bad change does not keep the others from being made") {
   REQUIRE(f.state(3).isr == nodes({1, 3}));
 }
 
-TEST_CASE("who has registered anew, or is unknown, alters nothing") {
+TEST_CASE("a stale or unknown broker cannot alter an ISR") {
   ThreeBrokers f;
   auto old = from(f, 1, {change(f, 0, {1})});
   f.restart(1, 1);
-  require_refused(f.run(old), ErrorCode::kStaleBrokerEpoch, "broker 1 has registered anew");
+  require_refused(f.run(old), ErrorCode::kStaleBrokerEpoch, "broker 1 has registered again");
   old.broker = NodeId(9);
   require_refused(f.run(old), ErrorCode::kStaleBrokerEpoch, "broker 9");
 }
@@ -125,7 +125,7 @@ TEST_CASE("an ISR is altered from version 2 on") {
   controller.become_active({});
   const auto output = controller.step(1, {AlterPartitions{}}, {});
   require_refused(*output.replies.at(0).result, ErrorCode::kUnsupportedVersion,
-                  "from millrace.version 2 on, the cluster is at 1");
+                  "need millrace.version 2, the cluster is at 1");
 }
 
 }  // namespace millrace::controller

@@ -9,7 +9,7 @@ namespace {
 
 constexpr const char* kMinIsr = "min.insync.replicas";
 
-/// Of the cluster where `topic` is empty. No value takes the setting back.
+/// Alters the cluster's setting if `topic` is empty. Without a value the setting is deleted.
 AlterConfig min_isr(std::string topic, std::optional<std::string> value) {
   const auto operation = value ? ConfigOperation::kSet : ConfigOperation::kDelete;
   const auto resource = topic.empty() ? ConfigResource::kBroker : ConfigResource::kTopic;
@@ -109,7 +109,7 @@ TEST_CASE("partitions follow what the nodes were started with, too") {
   REQUIRE(next.tick(now).append->size() == 2);
   REQUIRE(next.speculative()->partition(partition(1))->min_isr == 3);
 
-  // What was altered for the cluster goes before it, whoever leads.
+  // The cluster's dynamic setting takes precedence, whichever node is the active controller.
   Controller altered(ThreeBrokers::image(2, 1), settings, Random(1));
   altered.become_active(now);
   REQUIRE(!altered.tick(now).append);
@@ -130,20 +130,20 @@ TEST_CASE("replicas that a partition without a leader waits for stay eligible") 
   REQUIRE(f.state(0).min_isr == 1);
 }
 
-TEST_CASE("a change of more partitions than an entry may have goes on with the next") {
+TEST_CASE("a change of more partitions than fit into one entry continues in the next") {
   const auto many = static_cast<std::int32_t>(kMinIsrChangesMax) + 1;
   auto image = ThreeBrokers::image(many, 2);
   Settings settings;
   REQUIRE_OK(settings.set(kMinIsr, "1"));
   for (const std::size_t expected : {kMinIsrChangesMax, std::size_t{1}, std::size_t{0}}) {
-    const auto records = follow_min_isr(settings, *image);
+    const auto records = update_min_isr(settings, *image);
     REQUIRE(records.size() == expected);
     REQUIRE(encode(records).size() < (std::size_t{32} << 20));
     image = apply_records(*image, records).value();
   }
 }
 
-TEST_CASE("a new topic has it in its partitions, and so have those that are added") {
+TEST_CASE("new topics and added partitions get min.insync.replicas") {
   ThreeBrokers f({}, 3, 2);
   REQUIRE(create(f, "default", -1).replication_factor == 3);
   REQUIRE(in_force(f, "default") == 2);

@@ -18,7 +18,7 @@ struct FiveBrokers : ThreeBrokers {
     REQUIRE(!result.error);
     return result.items.at(0).error;
   }
-  /// The leader says who is in sync.
+  /// The leader requests this ISR.
   void set_isr(std::int32_t index, const std::vector<std::int32_t>& members) {
     const auto& now = state(index);
     IsrChange change{partition(index), now.leader_epoch, now.partition_epoch, {}};
@@ -34,7 +34,7 @@ struct FiveBrokers : ThreeBrokers {
 
 }  // namespace
 
-TEST_CASE("a partition moves: new replicas are added, and the old leave when all are in sync") {
+TEST_CASE("a reassignment adds replicas, and removes the old ones when all are in sync") {
   FiveBrokers f;
   const auto made_at = f.controller.committed()->topic("t")->partitions_created_at[0];
   REQUIRE(!f.move(0, nodes({4, 5, 3})));
@@ -51,7 +51,7 @@ TEST_CASE("a partition moves: new replicas are added, and the old leave when all
   f.set_isr(0, {1, 2, 3, 4, 5});
   REQUIRE(f.state(0).replicas == nodes({4, 5, 3}));
   REQUIRE(f.state(0).directories == std::vector{directory(4), directory(5), directory(3)});
-  REQUIRE(!is_moving(f.state(0)));
+  REQUIRE(!is_reassigning(f.state(0)));
   REQUIRE(f.state(0).isr.size() == 3);
   REQUIRE(f.state(0).leader == NodeId(4));
   REQUIRE(f.state(0).leader_epoch == LeaderEpoch(before.leader_epoch.value() + 1));
@@ -68,7 +68,8 @@ TEST_CASE("a leader that stays leads on, and min.insync.replicas follows the num
   f.set_isr(0, {1, 2, 4});
   REQUIRE(f.state(0).min_isr == 2);
   REQUIRE(f.state(0).leader == NodeId(1));
-  // A new one for each time that replicas left, or who comes back would be taken for who was there.
+  // Each removal of replicas raises the leader epoch, so a re-added replica is not taken for the
+  // old.
   REQUIRE(f.state(0).leader_epoch == LeaderEpoch(1));
   REQUIRE(!f.move(0, nodes({4})));
   REQUIRE(f.state(0).min_isr == 1);
@@ -76,31 +77,31 @@ TEST_CASE("a leader that stays leads on, and min.insync.replicas follows the num
   REQUIRE(f.state(0).leader == NodeId(4));
 }
 
-TEST_CASE("another order of the same replicas takes no time") {
+TEST_CASE("reordering the same replicas completes at once") {
   FiveBrokers f;
   REQUIRE(!f.move(0, nodes({2, 1, 3})));
   REQUIRE(f.state(0).replicas == nodes({2, 1, 3}));
-  REQUIRE(!is_moving(f.state(0)));
+  REQUIRE(!is_reassigning(f.state(0)));
   REQUIRE(f.state(0).leader == NodeId(1));  // until leaderships are given back
 }
 
-TEST_CASE("a move can be taken back, or go elsewhere instead") {
+TEST_CASE("a reassignment can be cancelled, or get another target") {
   FiveBrokers f;
   REQUIRE(!f.move(0, nodes({4, 5, 3})));
   f.set_isr(0, {1, 2, 3, 4});
   REQUIRE(!f.move(0, std::nullopt));
   REQUIRE(f.state(0).replicas == nodes({3, 1, 2}));
   REQUIRE(f.state(0).isr.size() == 3);
-  REQUIRE(!is_moving(f.state(0)));
+  REQUIRE(!is_reassigning(f.state(0)));
   REQUIRE(f.move(0, std::nullopt)->code == ErrorCode::kNoReassignmentInProgress);
 
   REQUIRE(!f.move(1, nodes({4, 5})));
   REQUIRE(!f.move(1, nodes({4, 1})));
-  REQUIRE(target_of(f.state(1)) == nodes({4, 1}));
-  REQUIRE(origin_of(f.state(1)) == nodes({1, 2, 3}));
+  REQUIRE(target_replicas(f.state(1)) == nodes({4, 1}));
+  REQUIRE(original_replicas(f.state(1)) == nodes({1, 2, 3}));
 }
 
-TEST_CASE("a move to a node that is down waits for the node") {
+TEST_CASE("a reassignment to a node that is down waits for the node") {
   FiveBrokers f;
   f.pass(kSession, {1, 2, 3, 4});
   REQUIRE(f.fenced(5));
@@ -112,7 +113,7 @@ TEST_CASE("a move to a node that is down waits for the node") {
   REQUIRE(f.state(0).replicas == nodes({1, 5}));
 }
 
-TEST_CASE("a partition that is added while the others move gets as many replicas as they will") {
+TEST_CASE("a partition that is added during a reassignment gets the target number of replicas") {
   FiveBrokers f;
   REQUIRE(!f.move(0, nodes({4, 5})));
   REQUIRE(f.state(0).replicas.size() == 5);
@@ -139,7 +140,7 @@ TEST_CASE("a topic that has fewer replicas than its min.insync.replicas is alter
   REQUIRE(f.state(0).min_isr == 3);
 }
 
-TEST_CASE("a move that is bad changes nothing") {
+TEST_CASE("an invalid reassignment changes nothing") {
   FiveBrokers f;
   const auto before = f.state(0);
   const auto refused = [&](std::vector<NodeId> replicas, std::string_view part) {

@@ -2,7 +2,7 @@
 
 #include "tests/unit/controller/ops/three_brokers.h"
 
-/// Ids of producers are unique, also where the cluster has forgotten whom it gave them to.
+/// Producer ids are unique, even if the cluster has lost its record of the ids that it gave out.
 namespace millrace::controller {
 namespace {
 

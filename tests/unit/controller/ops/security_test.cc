@@ -37,7 +37,7 @@ TEST_CASE("users and ACLs wait for the cluster's version") {
   REQUIRE(f.entries == 0);
 }
 
-TEST_CASE("an ACL is created once, whoever asks again succeeds") {
+TEST_CASE("an ACL is created once, and creating it again succeeds") {
   Secured f;
   const auto result = f.run(CreateAcls{{allow("t"), allow("t"), allow(""), allow("u", "a")}});
   REQUIRE(!result.items.at(0).error);
@@ -59,7 +59,7 @@ TEST_CASE("a network as the host of an ACL has to be well formed, and waits for 
           ErrorCode::kUnsupportedVersion);
 }
 
-TEST_CASE("ACLs are deleted by filters, which tell what they found") {
+TEST_CASE("ACLs are deleted by filters, and the result lists the matches") {
   Secured f;
   auto prefixed = allow("or");
   prefixed.pattern = PatternType::kPrefixed;

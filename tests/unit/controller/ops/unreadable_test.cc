@@ -32,7 +32,7 @@ TEST_CASE("a follower leaves in a new leader epoch, and the leader stays") {
   REQUIRE(f.state(0).leader_epoch > epoch);
 }
 
-TEST_CASE("where writes need it another member leads, and keeps that") {
+TEST_CASE("an unreadable replica that writes need stays in the ISR, and another member leads") {
   ThreeBrokers f({}, 1, 2);
   f.pass(2 * kSession, {1, 2});
   REQUIRE(f.state(0).isr == nodes({1, 2}));
@@ -81,7 +81,7 @@ TEST_CASE("a report of a fenced broker, or of an older incarnation, changes noth
   REQUIRE(f.state(0) == before);
   REQUIRE(f.fenced(1));
   require_refused(f.run(ReportUnreadable{NodeId(2), BrokerEpoch(99), {partition(0)}}),
-                  ErrorCode::kStaleBrokerEpoch, "has registered anew");
+                  ErrorCode::kStaleBrokerEpoch, "has registered again");
 }
 
 TEST_CASE("one of two replicas leaves only in the epoch in which its leader was scrubbed") {

@@ -57,7 +57,7 @@ TEST_CASE("a topic gets more replicas in other racks, and gives up those that sh
   REQUIRE(fewer.set_factor("t", 2));
   REQUIRE(fewer.moves() == std::vector{on(0, {1, 2})});
   auto with_dead = hosts(3, 3);
-  with_dead[0].may_get = false;
+  with_dead[0].accepts_replicas = false;
   ReplicaPlan without_dead(with_dead, {on(0, {1, 2, 3})});
   REQUIRE(without_dead.set_factor("t", 2));
   REQUIRE(without_dead.moves() == std::vector{on(0, {2, 3})});
@@ -67,23 +67,23 @@ TEST_CASE("a topic gets more replicas in other racks, and gives up those that sh
 
 TEST_CASE("a node that leaves is replaced in its place, by one in its rack where there is one") {
   ReplicaPlan plan(hosts(4, 3), {on(0, {1, 2, 3}), on(1, {2, 3, 4}), on(2, {2, 3, 1})});
-  REQUIRE(plan.empty(NodeId(1)).empty());
+  REQUIRE(plan.drain(NodeId(1)).empty());
   REQUIRE(plan.moves() == std::vector{on(0, {4, 2, 3}), on(2, {2, 3, 4})});
   ReplicaPlan stuck(hosts(3, 3), {on(0, {1, 2, 3}), on(1, {1})});
-  REQUIRE(stuck.empty(NodeId(1)) == std::vector{on(0, {1, 2, 3})});
+  REQUIRE(stuck.drain(NodeId(1)) == std::vector{on(0, {1, 2, 3})});
   REQUIRE(stuck.moves().size() == 1);
 }
 
 TEST_CASE(
-    "a level placement stays as it is, and one after nodes joined moves as little as it can") {
+    "a balanced placement stays as it is, and one after nodes joined moves as little as it can") {
   std::vector<PlacedPartition> all;
   for (int i = 0; i < 12; ++i) all.push_back(on(i, {i % 3 + 1, (i + 1) % 3 + 1, (i + 2) % 3 + 1}));
-  ReplicaPlan level(hosts(3, 3), all);
-  level.level();
-  REQUIRE(level.moves().empty());
+  ReplicaPlan balance(hosts(3, 3), all);
+  balance.balance();
+  REQUIRE(balance.moves().empty());
 
   ReplicaPlan joined(hosts(6, 3), all);
-  joined.level();
+  joined.balance();
   const auto now = after(all, joined.moves());
   std::size_t moved = 0;
   for (std::size_t i = 0; i < all.size(); ++i) {
@@ -104,7 +104,7 @@ TEST_CASE("a topic of few partitions is spread as well as one of many") {
     all.back().topic = "small";
   }
   ReplicaPlan plan(hosts(6, 3), all);
-  plan.level();
+  plan.balance();
   std::set<NodeId> nodes;
   for (const auto& each : after(all, plan.moves())) {
     if (each.topic == "small") nodes.insert(each.replicas.begin(), each.replicas.end());
@@ -124,7 +124,7 @@ TEST_CASE("a topic that is spread well stays so, and leaders are spread for each
   }
   for (int i = 0; i < 4; ++i) all.push_back(on(i, {i + 1}));
   ReplicaPlan plan(four, all);
-  plan.level();
+  plan.balance();
   std::set<NodeId> nodes;
   std::map<NodeId, int> leaders;
   for (const auto& each : after(all, plan.moves())) {
@@ -149,12 +149,12 @@ TEST_CASE("plans keep what they promise, whatever the cluster") {
       if (one.replicas.empty()) one.replicas.push_back(nodes[0].id);
       all.push_back(one);
     }
-    if (random.chance(1, 4)) nodes[0].may_get = false;
+    if (random.chance(1, 4)) nodes[0].accepts_replicas = false;
     ReplicaPlan plan(nodes, all);
     const bool leaves = random.chance(1, 2);
     std::vector<PlacedPartition> stuck;
-    if (leaves) stuck = plan.empty(nodes.back().id);
-    plan.level();
+    if (leaves) stuck = plan.drain(nodes.back().id);
+    plan.balance();
     const auto now = after(all, plan.moves());
     for (std::size_t i = 0; i < now.size(); ++i) {
       const auto& replicas = now[i].replicas;
@@ -163,7 +163,7 @@ TEST_CASE("plans keep what they promise, whatever the cluster") {
       for (const auto id : replicas) {
         const auto& old = all[i].replicas;
         const bool is_new = std::find(old.begin(), old.end(), id) == old.end();
-        REQUIRE_FALSE((is_new && id == nodes[0].id && !nodes[0].may_get));
+        REQUIRE_FALSE((is_new && id == nodes[0].id && !nodes[0].accepts_replicas));
         const bool is_stuck = std::any_of(stuck.begin(), stuck.end(), [&](const auto& each) {
           return each.partition == now[i].partition;
         });
@@ -172,7 +172,7 @@ TEST_CASE("plans keep what they promise, whatever the cluster") {
     }
     ReplicaPlan again(nodes, now);
     if (!leaves) {
-      again.level();
+      again.balance();
       REQUIRE(again.moves().empty());
     }
   }

@@ -5,7 +5,7 @@
 namespace millrace::node {
 namespace {
 
-using Standing = MembershipReadiness::Standing;
+using MembershipState = MembershipReadiness::MembershipState;
 
 bool contains(const Readiness& readiness, const std::string& part) {
   return readiness.to_json().find(part) != std::string::npos;
@@ -34,7 +34,7 @@ TEST_CASE("a broker that is fenced after it served is not ready until it is unfe
   REQUIRE(readiness.is_ready());
 }
 
-TEST_CASE("a certificate is a warning before and after its end") {
+TEST_CASE("a certificate gives a warning before and after it expires") {
   Readiness readiness;
   {
     MembershipReadiness membership(readiness);
@@ -56,7 +56,7 @@ TEST_CASE("without a leader a node serves on, unless it is the one that is cut o
   const MonotonicTime start;
   const auto later = start + kLeaderlessNotice;
   const auto expired = certificate(CertificateState::kExpired, "expired");
-  Standing standing{.is_fenced = false, .leaderless = "node 1 does not reach 2, 3"};
+  MembershipState standing{.is_fenced = false, .leaderless = "node 1 does not reach 2, 3"};
   membership.update(start, standing);
   REQUIRE(contains(readiness, "\"warnings\":[]"));
   membership.update(later, standing);

@@ -11,11 +11,11 @@ TEST_CASE("what a node knows of a quorum without a leader") {
     const char* text;
   } cases[] = {
       {{NodeId(2), 7, voters, {}},
-       "node 2, at epoch 7 of voters 1, 2, 3, does not reach 1, 3: start what is down, or see why "
-       "not"},
+       "node 2, at epoch 7 of voters 1, 2, 3, does not reach 1, 3: start the nodes that are down, "
+       "or check the network"},
       {{NodeId(2), 7, voters, {NodeId(3), NodeId(9)}},
-       "node 2, at epoch 7 of voters 1, 2, 3, does not reach 1: start what is down, or see why "
-       "not"},
+       "node 2, at epoch 7 of voters 1, 2, 3, does not reach 1: start the nodes that are down, or "
+       "check the network"},
       {{NodeId(2), 7, voters, {NodeId(1), NodeId(3)}},
        "node 2, at epoch 7 of voters 1, 2, 3, reaches all of them, which are to elect a leader"},
       {{NodeId(1), 1, {NodeId(1)}, {}},

@@ -44,7 +44,7 @@ class Listener {
 
 }  // namespace
 
-TEST_CASE("a service manager hears how the node is doing") {
+TEST_CASE("the service manager is notified of the node's state") {
   const TemporaryDirectory directory;
   for (const auto& address :
        {directory.path() + "/notify", "@millrace-unit-" + std::to_string(::getpid())}) {

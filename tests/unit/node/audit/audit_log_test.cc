@@ -9,7 +9,7 @@ using Kind = broker::AuditReport::Kind;
 
 constexpr MonotonicTime kStart{std::chrono::hours(1)};
 
-broker::LoginReport refused(const std::string& host) {
+broker::AuthenticationReport refused(const std::string& host) {
   return {"User:ann", "PLAIN", host, "SASL", "wrong password"};
 }
 broker::AuditReport report(Kind kind, const std::string& principal) {
@@ -29,7 +29,7 @@ TEST_CASE("audit log: many hosts together do not fill the disk either") {
   int written = 0;
   for (std::size_t i = 0; i < 3 * AuditLog::kKeysMax; ++i)
     written += log.write(refused("host " + std::to_string(i)), kStart) ? 1 : 0;
-  REQUIRE(written == AuditLog::kLoginsMax * AuditLog::kSharesOfAll);
+  REQUIRE(written == AuditLog::kLoginsMax * AuditLog::kTotalLimitFactor);
 }
 
 TEST_CASE("audit log: denials of one principal hide neither its changes nor other principals") {

@@ -7,7 +7,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-TEST_CASE("a byte rate waits for what was spent, and saves nothing up") {
+TEST_CASE("a byte rate throttles, and an idle period earns no credit") {
   const MonotonicTime begin = MonotonicTime() + std::chrono::hours(1);
   ByteRate rate(1'000);
   REQUIRE(rate.spend(100, begin) == milliseconds(100));

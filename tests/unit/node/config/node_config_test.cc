@@ -48,12 +48,12 @@ TEST_CASE("a mistake is named with its place and the nearest key") {
   REQUIRE(message_for("listeners", "9092").starts_with("f:3: listeners: '9092' is not"));
   REQUIRE(message_for("millrace.http.listener", "x").starts_with("f:3: millrace.http.listener: "));
   REQUIRE(message_for("process.roles", "broker").starts_with("f:3: process.roles: "));
-  REQUIRE(message_for("node.id", "-5").starts_with("f:3: '-5' is no value for node.id"));
+  REQUIRE(message_for("node.id", "-5").starts_with("f:3: '-5' is not a valid value for node.id"));
   REQUIRE(message_for("authorizer.class.name", "x").starts_with("f:3: authorizer.class.name"));
   REQUIRE(message_for("controller.quorum.voters", "1@h:1").starts_with("f:3: controller.quorum"));
   REQUIRE(message_for("broker.rack", std::string(256, 'x').c_str()) ==
           "f:3: broker.rack: 256 bytes are too many, at most 255 are allowed");
-  REQUIRE(message_for("listeners", "PLAINTEXT://a b:1").find("is no name of a host") !=
+  REQUIRE(message_for("listeners", "PLAINTEXT://a b:1").find("is not a valid host name") !=
           std::string::npos);
   // The port that is the default of the other.
   REQUIRE(message_for("listeners", "PLAINTEXT://:9644") ==

@@ -35,15 +35,15 @@ TEST_CASE("SASL settings: without any, listeners with SASL have every mechanism"
   REQUIRE(inside.mechanisms == std::vector{SaslMechanism::kScramSha256, SaslMechanism::kScramSha512,
                                            SaslMechanism::kPlain});
   REQUIRE(inside.plain_users.empty());
-  REQUIRE(inside.login_times.empty());
-  REQUIRE(config->refusal_delay == 100ms);
+  REQUIRE(inside.session_lifetimes.empty());
+  REQUIRE(config->failed_authentication_delay == 100ms);
   const auto warnings = sasl_warnings(*config, kListeners);
   REQUIRE(warnings.size() == 1);
   REQUIRE(warnings[0].find("INSIDE") != std::string::npos);
   REQUIRE(warnings[0].find("passwords of PLAIN") != std::string::npos);
 }
 
-TEST_CASE("SASL settings: a listener's own go first") {
+TEST_CASE("SASL settings: per-listener settings take precedence") {
   const auto config =
       sasl_config_of(with({{"sasl.enabled.mechanisms", "PLAIN"},
                            {"sasl.jaas.config", "x.PlainLoginModule required user_all=\"1\";"},
@@ -59,18 +59,18 @@ TEST_CASE("SASL settings: a listener's own go first") {
   const auto& outside = config->listeners.at("OUTSIDE");
   REQUIRE(inside.mechanisms == std::vector{SaslMechanism::kPlain});
   REQUIRE(inside.plain_users == Users{{"all", "1"}});
-  REQUIRE(inside.login_time_max(inside.mechanisms.front()) == 1s);
+  REQUIRE(inside.session_lifetime_max(inside.mechanisms.front()) == 1s);
   REQUIRE(outside.mechanisms == std::vector{SaslMechanism::kScramSha512});
   REQUIRE(outside.plain_users == Users{{"own", "2"}});
-  REQUIRE(outside.login_times.empty());
-  REQUIRE(config->refusal_delay == 5ms);
+  REQUIRE(outside.session_lifetimes.empty());
+  REQUIRE(config->failed_authentication_delay == 5ms);
 }
 
-TEST_CASE("SASL settings: what does not exist here keeps the node from starting") {
+TEST_CASE("SASL settings: unsupported values keep the node from starting") {
   const std::pair<std::string, const char*> kCases[] = {
       {"GSSAPI", "sasl.enabled.mechanisms: GSSAPI does not exist here"},
       {"PLAIN,OAUTHBEARER", "OAUTHBEARER does not exist here"},
-      {"", "nobody could log in at INSIDE"}};
+      {"", "no client could authenticate at INSIDE"}};
   for (const auto& [value, reason] : kCases) {
     const auto settings = with({{"sasl.enabled.mechanisms", value}});
     const auto config = sasl_config_of(settings, kListeners);

@@ -38,8 +38,8 @@ TEST_CASE("a mistake in a security setting stops a secured node, and no other") 
 
 /// Everything that the security settings decide.
 std::string security_of(const NodeConfig& config) {
-  std::string text =
-      fmt::format("{} {}", config.sasl.refusal_delay.count(), config.access.has_value());
+  std::string text = fmt::format("{} {}", config.sasl.failed_authentication_delay.count(),
+                                 config.access.has_value());
   if (config.access)
     text +=
         fmt::format("{} {}", config.access->super_users.size(), config.access->allow_without_acls);
@@ -53,7 +53,7 @@ std::string security_of(const NodeConfig& config) {
   }
   for (const auto& [name, sasl] : config.sasl.listeners)
     text += fmt::format("{} {} {}", sasl.mechanisms.size(), sasl.plain_users.size(),
-                        sasl.login_times.size());
+                        sasl.session_lifetimes.size());
   return text;
 }
 
@@ -109,7 +109,7 @@ TEST_CASE("security settings of Kafka's usual files are accepted") {
   for (const auto& each : config.listeners.clients)
     REQUIRE((each.tls->client_auth == ClientAuth::kRequired) == (each.name == "SSL"));
   REQUIRE(
-      config.warnings.back().starts_with("ssl.client.auth does not hold for listener SASL_SSL"));
+      config.warnings.back().starts_with("ssl.client.auth does not apply to listener SASL_SSL"));
 }
 
 }  // namespace

@@ -40,17 +40,17 @@ const std::map<std::string, Problems> kExpected = {
     {"zookeeper_2_8", {":18: zookeeper.connect cannot be used: there is no ZooKeeper here"}},
     {"zookeeper_old_names",
      {":3: port cannot be used", ":4: host.name cannot be used",
-      "what takes its place: advertised.listeners=PLAINTEXT://HOST:PORT", ":6: advertised.port",
+      "use instead: advertised.listeners=PLAINTEXT://HOST:PORT", ":6: advertised.port",
       ":9: zookeeper.connect"}},
     {"zookeeper_migration",
      {":5: zookeeper.connect", ":6: zookeeper.metadata.migration.enable",
-      "what takes its place: controller.listener.names",
+      "use instead: controller.listener.names",
       ":7: controller.quorum.bootstrap.servers: no listener is for other nodes"}},
     {"typing_errors",
      {"unknown setting 'proces.roles', did you mean 'process.roles'?",
-      ":2: 'one' is no value for node.id", "did you mean 'log.retention.hours'?",
-      ":6: 'num.partitions' is not key=value", ":7: 'yes' is no value",
-      ":8: 'Delete' is no value for log.cleanup.policy: it takes delete, compact"}},
+      ":2: 'one' is not a valid value for node.id", "did you mean 'log.retention.hours'?",
+      ":6: 'num.partitions' is not key=value", ":7: 'yes' is not a valid value",
+      ":8: 'Delete' is not a valid value for log.cleanup.policy: it takes delete, compact"}},
     {"tiered", {":7: remote.log.storage.system.enable", ":9: cordoned.log.dirs"}},
 };
 
@@ -62,7 +62,7 @@ Result<NodeConfig> config_of(const std::string& name) {
 
 }  // namespace
 
-TEST_CASE("files of Kafka's users hold, or tell all that has to change") {
+TEST_CASE("Kafka configuration files are accepted, or every needed change is reported") {
   for (const auto& [name, problems] : kExpected) {
     INFO(name);
     const auto config = config_of(name);

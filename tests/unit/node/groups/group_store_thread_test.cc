@@ -139,7 +139,7 @@ GroupStoreDone fill(Store& store, int count) {
   return done;
 }
 
-TEST_CASE("a store of groups that cannot be written is thrown away, not written again") {
+TEST_CASE("a group store that cannot be written is discarded, not written again") {
   const Directory directory;
   const bool fails_at_the_end = GENERATE(false, true);
   {
@@ -150,7 +150,7 @@ TEST_CASE("a store of groups that cannot be written is thrown away, not written 
     } else {
       const auto done = fill(store, 100);
       REQUIRE(done.is_store_broken());
-      REQUIRE(store.run(GroupStoreJob::Look()).error);  // it is not tried again at once
+      REQUIRE(store.run(GroupStoreJob::ReadEnd()).error);  // it is not tried again at once
     }
   }
   {
@@ -164,7 +164,7 @@ TEST_CASE("a store of groups that cannot be written is thrown away, not written 
   REQUIRE(done.records.size() == 3);
 }
 
-TEST_CASE("after damage to a store of groups no records are added behind a gap") {
+TEST_CASE("after corruption of a group store no records are added behind a gap") {
   const Directory directory;
   GroupStoreDone filled;
   {
@@ -178,14 +178,14 @@ TEST_CASE("after damage to a store of groups no records are added behind a gap")
     bytes.put('?').put('!');
   }
   Store store(directory.path);
-  REQUIRE(store.run(GroupStoreJob::Look()).stored == filled.stored);
+  REQUIRE(store.run(GroupStoreJob::ReadEnd()).stored == filled.stored);
   REQUIRE(store.run(GroupStoreJob::Load()).is_store_broken());
   const auto batch = broker::batch_of({{"later", "1"}}, 3, 3);
   REQUIRE(store.run(GroupStoreJob::Apply{filled.stored, batch}).stored == broker::StoredEnd());
   REQUIRE(store.run(GroupStoreJob::Load()).records.empty());
 }
 
-TEST_CASE("a damaged store of groups is made anew") {
+TEST_CASE("a corrupt group store is rebuilt") {
   const Directory directory;
   {
     auto store = std::move(storage::RocksStore::open(directory.path).value());
@@ -205,7 +205,7 @@ TEST_CASE("a damaged store of groups is made anew") {
     }
   }
   Store store(directory.path);
-  const auto done = store.run(GroupStoreJob::Look());
+  const auto done = store.run(GroupStoreJob::ReadEnd());
   REQUIRE_FALSE(done.error);
   REQUIRE(done.stored == broker::StoredEnd());
 }

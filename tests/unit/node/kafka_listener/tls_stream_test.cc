@@ -156,7 +156,7 @@ TEST_CASE("the certificate of a client names its user") {
   REQUIRE(resumed.has_resumed());
 }
 
-TEST_CASE("a client that is turned down is told why, each time") {
+TEST_CASE("a rejected client gets a TLS alert each time") {
   Bench bench(ClientAuth::kRequired);
   const TestCa foreign;  // of the same name, so that its signature is what does not fit
   const TestCa::Wish expired{.begins = std::chrono::hours(-9), .ends = std::chrono::hours(-1)};
@@ -176,7 +176,7 @@ TEST_CASE("a client that is turned down is told why, each time") {
   REQUIRE(user_of(good) == "User:CN=node");
 }
 
-TEST_CASE("a certificate that no rule fits, and plain text, end the connection") {
+TEST_CASE("a certificate that no rule matches, and plain text, end the connection") {
   Bench bench(ClientAuth::kRequested, "RULE:^CN=admin$/admin/");
   TlsClient client(bench.port, bench.with(bench.ca));
   REQUIRE(user_of(client).empty());

@@ -61,7 +61,7 @@ TEST_CASE("a stall is not compared with times that the others had before it") {
   REQUIRE(f.observe(2'000, 2) == Duration(0));
 }
 
-TEST_CASE("a slow disk comes back after pauses that grow to a limit, and are forgotten") {
+TEST_CASE("a slow disk rejoins after pauses that grow to a limit and are later reset") {
   WatchedDisk f;
   const auto next_pause = [&] {
     REQUIRE(f.observe(500, 2) == SlowDisk::kConfirmTime);
@@ -69,7 +69,7 @@ TEST_CASE("a slow disk comes back after pauses that grow to a limit, and are for
     return std::chrono::ceil<seconds>(f.observe(2, 2)).count();
   };
   for (const int expected : {10, 20, 40, 80, 160, 320, 600, 600}) REQUIRE(next_pause() == expected);
-  f.observe(2, 2, SlowDisk::kForgottenAfter);
+  f.observe(2, 2, SlowDisk::kPauseResetAfter);
   REQUIRE(next_pause() == 10);
 }
 

@@ -4,7 +4,7 @@
 
 namespace millrace::node {
 
-TEST_CASE("groups are told of under kafka_exporter's names, and an unknown lag is not 0") {
+TEST_CASE("groups are reported under kafka_exporter's names, and an unknown lag is not 0") {
   NodeSample sample;
   sample.shards.resize(2);
   broker::PartitionStats partition;

@@ -20,8 +20,8 @@ NodeSample two_shards() {
   sample.shards[0].connections.times[0].total.add(std::chrono::microseconds(1500), {});
   sample.shards[1].counters.requests["Produce"] = {3, 0};
   sample.shards[1].connections.times[0].total.add(std::chrono::microseconds(500), {});
-  sample.shards[0].counters.logins["PLAIN"] = {4, 1};
-  sample.shards[1].counters.logins["PLAIN"] = {1, 0};
+  sample.shards[0].counters.authentications["PLAIN"] = {4, 1};
+  sample.shards[1].counters.authentications["PLAIN"] = {1, 0};
   broker::PartitionStats partition;
   partition.topic = "a";
   partition.id.partition = PartitionIndex(4);
@@ -74,7 +74,7 @@ TEST_CASE("counters are summed over shards, per topic and in all") {
   REQUIRE(has_line(page, "millrace_refused_logins_total{mechanism=\"PLAIN\"} 1"));
 }
 
-TEST_CASE("each listener with TLS tells when its certificate runs out") {
+TEST_CASE("each listener with TLS reports when its certificate expires") {
   auto sample = two_shards();
   REQUIRE(render_metrics(sample).find("millrace_tls_certificate") == std::string::npos);
   sample.certificates = {{"IN", TimestampMs(2'000'500)}, {"OUT", TimestampMs(7'000)}};

@@ -4,7 +4,7 @@
 
 namespace millrace::node {
 
-TEST_CASE("the streams of replication are told by role and class") {
+TEST_CASE("replication streams are reported by role and class") {
   MetricsText text;
   add_replication_metrics(text, {.from_leaders = 2,
                                  .to_followers = 1,

@@ -160,10 +160,10 @@ TEST_CASE("new partitions are made, and let go of when deleted") {
     cluster.run(create_topic("a", 2));
     REQUIRE_FALSE(
         life.store->create_new(cluster.image(), cluster.image(), from, *life.opened.writer));
-    life.store->let_go({first, PartitionIndex(0)}, *life.opened.writer);
+    life.store->release_partition({first, PartitionIndex(0)}, *life.opened.writer);
     REQUIRE_FALSE(
         life.store->create_new(cluster.image(), cluster.image(), from, *life.opened.writer));
-    life.store->let_go({first, PartitionIndex(1)}, *life.opened.writer);
+    life.store->release_partition({first, PartitionIndex(1)}, *life.opened.writer);
     const auto again =
         life.store->create_new(cluster.image(), cluster.image(), from, *life.opened.writer);
     REQUIRE(again.has_value());
@@ -199,7 +199,7 @@ TEST_CASE("a replica that left and comes back gets an empty directory") {
 
   REQUIRE_FALSE(life.store->create_new(*back, *gone, from, writer));
   std::ofstream(path + "/a-0/old") << "of the replica that left";
-  REQUIRE(life.store->let_go(id, writer));
+  REQUIRE(life.store->release_partition(id, writer));
   const auto made = life.store->create_new(*back, *gone, from, writer);
   REQUIRE(made.has_value());
   REQUIRE(count(made->logs) == 1);
@@ -263,7 +263,7 @@ TEST_CASE("partitions without space are made by a later call, and are not lost m
     REQUIRE_FALSE(create(from).is_complete);
     const TopicPartitionId gone{cluster.image().topic("c")->id, PartitionIndex(0)};
     cluster.run(delete_topic("c"));
-    life.store->let_go(gone, writer);
+    life.store->release_partition(gone, writer);
     life.files.full = false;
     REQUIRE(create(cluster.image().end_offset()).is_complete);
 

@@ -9,11 +9,11 @@ constexpr std::int64_t kHour = 3'600'000;
 
 }  // namespace
 
-TEST_CASE("a certificate is told of before its end, and when it could not be read again") {
+TEST_CASE("a certificate is reported before it expires, and when it could not be read again") {
   struct Case {
     std::int64_t lifetime;  // in hours, as is `left`
     std::int64_t left;
-    std::string complaint;
+    std::string file_error;
     CertificateState state;
     std::string sentence;  // a part
   };
@@ -28,14 +28,14 @@ TEST_CASE("a certificate is told of before its end, and when it could not be rea
       {24, -1, "it expired", CertificateState::kExpired, "it expired"},
   };
   const TimestampMs end(1'798'005'600'000);  // 2026-12-23 06:00 UTC
-  for (const auto& [lifetime, left, complaint, state, sentence] : cases) {
-    CAPTURE(lifetime, left, complaint);
+  for (const auto& [lifetime, left, file_error, state, sentence] : cases) {
+    CAPTURE(lifetime, left, file_error);
     TlsTexts in_use;
     in_use.begins_at = end - lifetime * kHour;
     in_use.expires_at = end;
-    const auto sample = judge_certificate(in_use, complaint, end - left * kHour);
+    const auto sample = evaluate_certificate(in_use, file_error, end - left * kHour);
     REQUIRE(sample.state == state);
-    REQUIRE(sample.files_are_good == complaint.empty());
+    REQUIRE(sample.files_are_good == file_error.empty());
     REQUIRE(sample.expires_at == end);
     INFO(sample.problem);
     REQUIRE(sample.problem.empty() == sentence.empty());
@@ -43,13 +43,13 @@ TEST_CASE("a certificate is told of before its end, and when it could not be rea
   }
 }
 
-TEST_CASE("where the CA ends first, another certificate of it would not help") {
+TEST_CASE("if the CA expires first, a new certificate from it would not help") {
   TlsTexts in_use;
   in_use.begins_at = TimestampMs(0);
   in_use.expires_at = TimestampMs(1000 * kHour);
   in_use.ca_ends_first = true;
   for (const std::int64_t left : {1, -1}) {
-    const auto sample = judge_certificate(in_use, "", in_use.expires_at - left * kHour);
+    const auto sample = evaluate_certificate(in_use, "", in_use.expires_at - left * kHour);
     REQUIRE(sample.problem.find("tls init-ca") != std::string::npos);
     REQUIRE(sample.problem.find("--force") == std::string::npos);
   }

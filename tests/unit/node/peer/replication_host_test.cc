@@ -163,7 +163,7 @@ double cpu_seconds() {
 
 }  // namespace
 
-TEST_CASE("nodes replicate from the level on at which all know how") {
+TEST_CASE("nodes replicate only from the version level at which all support it") {
   const std::map<NodeId, RegisteredNode> nodes{
       {NodeId(1), {{"b1.example", 9093}, IncarnationId(Uuid({1}))}},
       {NodeId(2), {{"b2.example", 9093}, IncarnationId(Uuid({2}))}}};
@@ -171,7 +171,7 @@ TEST_CASE("nodes replicate from the level on at which all know how") {
   REQUIRE(nodes_that_replicate(*image_of(nodes)) == nodes);
 }
 
-TEST_CASE("each shard hears of a stream, of what came for its partitions, and of the end") {
+TEST_CASE("each shard sees a stream connect, the messages for its partitions, and the loss") {
   Host a(1);
   auto b = std::make_unique<Host>(2);
   introduce({&a, b.get()});
@@ -232,7 +232,7 @@ TEST_CASE("a node that sends what cannot be read loses its stream") {
   REQUIRE(a.data(1).empty());
 }
 
-TEST_CASE("what was said before a stream was lost does not leave on the next one") {
+TEST_CASE("messages for a lost stream are not sent on the next one") {
   Host a(1);
   auto b = std::make_unique<Host>(2);
   introduce({&a, b.get()});

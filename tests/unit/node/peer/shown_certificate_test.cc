@@ -20,7 +20,7 @@ std::string text_in(const std::string& path) {
 
 }  // namespace
 
-TEST_CASE("what another node shows is refused in a sentence that names it") {
+TEST_CASE("a bad certificate of another node is rejected with a message that names the node") {
   const TemporaryDirectory directory;
   const TestCa ca;
   const TestCa other_ca;
@@ -40,7 +40,7 @@ TEST_CASE("what another node shows is refused in a sentence that names it") {
        .sentence = "the certificate of node 3 expired on "},
       {.wish = {.uri = uri},
        .later = std::chrono::hours(24 * 10),
-       .sentence = "the certificate of 'test CA', which vouches for that of node 3, expired on "},
+       .sentence = "the certificate of 'test CA', which is in the chain of node 3, expired on "},
       {.wish = {.begins = std::chrono::hours(1), .uri = uri}, .sentence = "compare the clocks"},
       {.wish = {.uri = uri},
        .is_of_other_ca = true,

@@ -50,7 +50,7 @@ TEST_CASE("records are neither copied on the way out nor on the way in") {
   REQUIRE(first.data() == bytes.data() + out.pieces()[0].size());
 }
 
-TEST_CASE("what is no frame of replication is refused") {
+TEST_CASE("malformed replication frames are rejected") {
   const auto good = flat(encode({broker::DataClass::kInSync,
                                  {data_of(1, SharedBytes::own({1, 2, 3})),
                                   broker::ReplicaAck{{TopicId(Uuid({2})), {}}, {}, {}}}}));

@@ -32,7 +32,7 @@ std::vector<std::int64_t> numbers_of(const ReplicaFrame& frame) {
 
 }  // namespace
 
-TEST_CASE("what waits leaves together, in-sync data before data to catch up with") {
+TEST_CASE("queued messages are sent together, in-sync data before catch-up data") {
   SendQueue queue;
   REQUIRE(queue.push(data(1, DataClass::kCatchUp, 1)));
   REQUIRE(queue.push(data(2, DataClass::kInSync, 2)));
@@ -75,7 +75,7 @@ TEST_CASE("frames have a size to aim at and a number of parts") {
   REQUIRE_FALSE(queue.empty());
 }
 
-TEST_CASE("what waits has a limit") {
+TEST_CASE("the send queue has a size limit") {
   SendQueue queue;
   const auto large = data(1, DataClass::kInSync, 1, 64 << 20);  // its bytes are shared
   std::size_t count = 0;

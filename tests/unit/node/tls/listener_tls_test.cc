@@ -49,21 +49,21 @@ TEST_CASE("new files serve new connections, and bad ones change nothing") {
   auto& tls = **opened;
   const auto first = tls.current();
   REQUIRE(tls.expiry().expires_at.value() == files.ca.last_expiry_ms());
-  tls.look(hours_from_now(0));
+  tls.reload(hours_from_now(0));
   REQUIRE(tls.current() == first);
 
   files.put("half of a file");
-  tls.look(hours_from_now(0));
+  tls.reload(hours_from_now(0));
   REQUIRE(tls.current() == first);
   std::filesystem::remove(files.path);
-  tls.look(hours_from_now(0));
+  tls.reload(hours_from_now(0));
   REQUIRE(tls.current() == first);
   files.put(TestCa::Wish{.begins = std::chrono::hours(-5), .ends = std::chrono::hours(-1)});
-  tls.look(hours_from_now(0));
+  tls.reload(hours_from_now(0));
   REQUIRE(tls.current() == first);
 
   files.put(TestCa::Wish{.ends = std::chrono::hours(48)});
-  tls.look(hours_from_now(0));
+  tls.reload(hours_from_now(0));
   REQUIRE(tls.current() != first);
   REQUIRE(tls.expiry().expires_at.value() == files.ca.last_expiry_ms());
 }
@@ -77,12 +77,12 @@ TEST_CASE("a certificate that is not valid yet waits while the current one is va
   auto& tls = **opened;
   const auto first = tls.current();
   const auto keeps_first_after = [&](std::int64_t passed_hours) {
-    tls.look(hours_from_now(passed_hours));
+    tls.reload(hours_from_now(passed_hours));
     return tls.current() == first;
   };
   files.put(TestCa::Wish{.begins = hours(20), .ends = hours(48)});
   REQUIRE(keeps_first_after(0));
-  REQUIRE(tls.expiry().complaint.starts_with("the new certificate is not valid before "));
+  REQUIRE(tls.expiry().file_error.starts_with("the new certificate is not valid before "));
 
   SECTION("it is taken when the current one has expired") {
     REQUIRE(keeps_first_after(9));
@@ -98,9 +98,9 @@ TEST_CASE("a certificate that is not valid yet waits while the current one is va
     REQUIRE_FALSE(keeps_first_after(0));
   }
   const auto second = tls.current();
-  tls.look(hours_from_now(21));
+  tls.reload(hours_from_now(21));
   REQUIRE(tls.current() == second);
-  REQUIRE(tls.expiry().complaint.empty());
+  REQUIRE(tls.expiry().file_error.empty());
   REQUIRE(tls.expiry().expires_at.value() == files.ca.last_expiry_ms());
 }
 
@@ -110,7 +110,7 @@ TEST_CASE("an expired certificate does not keep a node from its other listeners"
   REQUIRE_OK(ListenerTls::open(files.options, ""));
 }
 
-TEST_CASE("cipher suites go by the names of either world") {
+TEST_CASE("cipher suites are accepted by their Java or OpenSSL names") {
   Files files;
   files.put(TestCa::Wish{});
   const auto opens = [&](std::vector<std::string> suites, bool tls12 = true, bool tls13 = true) {

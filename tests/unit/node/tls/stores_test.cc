@@ -35,7 +35,7 @@ Result<KeyPair> key_store(const TlsStoreOptions& options) {
 
 }  // namespace
 
-TEST_CASE("a store that does not do says why, and nothing of what it holds") {
+TEST_CASE("the error for an unusable store says why, and quotes none of its content") {
   auto wrong = golden("keytool_17.p12");
   wrong.password = "not this one";
   auto locked = golden("locked_key.pem");
@@ -43,8 +43,8 @@ TEST_CASE("a store that does not do says why, and nothing of what it holds") {
   for (const auto& [options, says] : std::vector<std::pair<TlsStoreOptions, std::string>>{
            {golden("java_format.jks"), "keytool -importkeystore"},
            {golden("none.p12"), "No such file"},
-           {wrong, "look at its password"},
-           {locked, "look at ssl.key.password"},
+           {wrong, "check its password"},
+           {locked, "check ssl.key.password"},
            {golden("trust_17.p12"), "no private key"},
            {golden("README.md"), "neither PEM nor PKCS12"}}) {
     const auto pair = key_store(options);
@@ -91,7 +91,7 @@ TEST_CASE("PEM comes in many shapes") {
     REQUIRE(subject_name(*pair->chain[0]) == "CN=node");
     REQUIRE(pair->chain.size() == (text == turned ? 2 : 1));
   }
-  REQUIRE(tidy_pem(one_line) == tidy_pem(windows));
+  REQUIRE(normalize_pem(one_line) == normalize_pem(windows));
 }
 
 TEST_CASE("a key has to belong to a certificate of its store") {

@@ -5,7 +5,7 @@
 namespace millrace::storage {
 namespace {
 
-TEST_CASE("deletions may go when they have been alone for delete.retention.ms") {
+TEST_CASE("a tombstone expires once it is its key's only record for delete.retention.ms") {
   constexpr std::int64_t kRetention = 1'000;
   CompactionState state;
   REQUIRE(state.purge_end(TimestampMs(0), kRetention) == Offset(0));

@@ -117,7 +117,8 @@ TEST_CASE("compaction leaves the last value of each key at its offset") {
       {Offset(13), {"once", std::nullopt}}, {Offset(60), {"a", "a29"}}, {Offset(61), {"b", "b29"}}};
   REQUIRE(read_all(files, life.log()) == expected);
 
-  // The deletion goes when it has been alone for delete.retention.ms, with the next pass.
+  // The next pass removes the tombstone once it has been its key's only record for
+  // delete.retention.ms.
   append(life, {{"a", "new"}});
   life.log().roll();
   life.checkpoint();
@@ -260,7 +261,7 @@ TEST_CASE("compaction without space leaves the old segments alone") {
   REQUIRE(read_all(files, life.log()).size() == 21);
 }
 
-TEST_CASE("on a full disk compaction passes over what does not fit, and keeps its deletions") {
+TEST_CASE("on a full disk compaction skips what does not fit, and keeps tombstones") {
   sim::SimFileSystem files(1, {});
   DirectoryLife::form(files);
   DirectoryLife life(files, {kPartition}, kConfig);
@@ -400,7 +401,7 @@ class Follower {
     const auto sent = sent_;
     const Model model = model_;
     compact();
-    // What was cut meanwhile may be there after all: the leader has it, too.
+    // Records that were truncated meanwhile may be there after all: the leader has them, too.
     sent_ = sent;
     model_ = model;
     life_.reset();
@@ -438,7 +439,7 @@ class Follower {
   Model model_;
 };
 
-TEST_CASE("crashes and cuts at any step of compaction lose nothing and bring nothing back",
+TEST_CASE("crashes and truncations at any step of compaction lose nothing and bring nothing back",
           "[exhaustive]") {
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
     INFO("seed " << seed);

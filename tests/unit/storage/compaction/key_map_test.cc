@@ -24,7 +24,7 @@ TEST_CASE("a key map knows the last offset of each key") {
   REQUIRE(keys.last({}) == kNoOffset);
 }
 
-TEST_CASE("a full key map takes known keys alone") {
+TEST_CASE("a full key map accepts only known keys") {
   KeyMap keys(Offset(0), 1'000'000, KeyMap::kBytesMin);
   std::int64_t offset = 0;
   while (keys.put(as_bytes(std::to_string(offset)), Offset(offset))) ++offset;

@@ -59,7 +59,7 @@ TEST_CASE("surviving records keep offsets and timestamps, and their batch its pl
   }
 }
 
-TEST_CASE("an empty batch still tells of its offsets, its epoch and its producer") {
+TEST_CASE("an empty batch keeps its offsets, its epoch and its producer") {
   const SharedBytes batch = ten_records(kafka::Compression::kLz4);
   const auto before = kafka::read_batch_header(batch.view());
   const auto empty = empty_batch(before);

@@ -10,8 +10,8 @@
 #include "storage/whole_file.h"
 #include "tests/support/catch.h"
 
-/// Checkpoint files of version 0 name topics. Only the real file system has the times that tell
-/// whose entry it is.
+/// Checkpoint files of version 0 name topics. Only the real file system has the file times that
+/// show to which partition an entry belongs.
 namespace millrace::storage {
 namespace {
 

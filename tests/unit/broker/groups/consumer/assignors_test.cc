@@ -22,7 +22,7 @@ struct Drawn {
       for (auto& topics : input.subscriptions) {
         if (subscriptions == 1 || random.chance(1, 2)) topics.push_back(topic);
       }
-      // One more than there are, and some of them nobody's.
+      // Includes one partition that does not exist, and leaves some unassigned.
       for (std::int32_t i = 0; i <= count; ++i) {
         if (random.chance(3, 4))
           previous[random.below(1 + random.below(previous.size()))].push_back(

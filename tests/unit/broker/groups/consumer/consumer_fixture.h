@@ -11,13 +11,13 @@ namespace millrace::broker {
 
 using Indexes = std::set<int>;
 
-/// A member by the protocol of KIP-848, as its client library plays it.
+/// Simulates the client library of a KIP-848 member.
 class Consumer {
  public:
   Consumer(sim::BrokerHarness& broker, std::string member_id)
       : id(std::move(member_id)), broker_(broker) {}
 
-  /// With all fields; it owns what it was told last.
+  /// Returns a full heartbeat, which reports the last assignment as owned.
   [[nodiscard]] kafka::ConsumerGroupHeartbeatRequest request() const {
     kafka::ConsumerGroupHeartbeatRequest request;
     request.group_id = kGroup;
@@ -33,7 +33,7 @@ class Consumer {
       request.topic_partitions->push_back({topic.topic_id, topic.partitions, {}});
     return request;
   }
-  /// Without taking notice of the answer.
+  /// Sends the request without applying the response to the member.
   kafka::ConsumerGroupHeartbeatResponse ask(const kafka::ConsumerGroupHeartbeatRequest& request) {
     return broker_.ask<kafka::ConsumerGroupHeartbeatResponse>(1, request);
   }
@@ -58,7 +58,7 @@ class Consumer {
   kafka::KafkaError take_answer(RequestId sent) {
     return take(broker_.response_to<kafka::ConsumerGroupHeartbeatResponse>(sent, 1));
   }
-  /// Of all its topics.
+  /// The assigned partitions of all topics.
   [[nodiscard]] Indexes partitions() const {
     Indexes indexes;
     for (const auto& topic : told) {

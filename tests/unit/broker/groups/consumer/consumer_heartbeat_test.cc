@@ -17,7 +17,7 @@ using kafka::KafkaError;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-TEST_CASE("consumer group: a partition moves only after its member has given it up") {
+TEST_CASE("consumer group: a partition moves only after its member has revoked it") {
   ConsumerFixture f;
   Consumer a(f.broker, "a");
   Consumer b(f.broker, "b");
@@ -47,7 +47,7 @@ TEST_CASE("consumer group: a partition moves only after its member has given it 
   REQUIRE(f.committed() == Offset(5));
 }
 
-TEST_CASE("consumer group: a commit of an older epoch is taken for a partition that has stayed") {
+TEST_CASE("consumer group: a commit with an older epoch is accepted for an unmoved partition") {
   ConsumerFixture f;
   Consumer a(f.broker, "a");
   Consumer other(f.broker, "other");
@@ -67,7 +67,7 @@ TEST_CASE("consumer group: a commit of an older epoch is taken for a partition t
   REQUIRE(f.committed() == Offset(1));
 }
 
-TEST_CASE("consumer group: lost answers do not fence a member, other epochs do") {
+TEST_CASE("consumer group: lost responses do not fence a member, other epochs do") {
   ConsumerFixture f;
   Consumer a(f.broker, "a");
   f.settle({&a});
@@ -104,7 +104,7 @@ TEST_CASE("consumer group: a heartbeat without changes is answered without an as
   REQUIRE_FALSE(response.assignment);
 }
 
-TEST_CASE("consumer group: a bad heartbeat gets its error and makes no group") {
+TEST_CASE("consumer group: a bad heartbeat gets its error and creates no group") {
   using Request = kafka::ConsumerGroupHeartbeatRequest;
   struct Row {
     KafkaError error;
@@ -177,7 +177,7 @@ TEST_CASE("consumer group: refused until group.version is raised") {
   REQUIRE(response.error_message->find("feature raise group.version") != std::string::npos);
 }
 
-TEST_CASE("consumer group: a member that never gives up a partition is removed") {
+TEST_CASE("consumer group: a member that never revokes a partition is removed") {
   ConsumerFixture f;
   Consumer a(f.broker, "a");
   Consumer b(f.broker, "b");
@@ -272,7 +272,7 @@ TEST_CASE("consumer group: a subscribed topic that is created later is assigned"
   REQUIRE(a.partitions() == Indexes{0, 1, 2});
 }
 
-TEST_CASE("consumer group: a group's own settings take the place of the node's") {
+TEST_CASE("consumer group: a group's own settings override the node's") {
   ConsumerFixture f;
   const auto alter = [&](const std::string& group, const char* name, const char* value) {
     kafka::IncrementalAlterConfigsRequest request;

@@ -58,7 +58,7 @@ TEST_CASE("consumer records: every kind is read as it was written, and deleted b
           0);
 }
 
-TEST_CASE("consumer records: a key or value that is cut short changes nothing") {
+TEST_CASE("consumer records: a truncated key or value changes nothing") {
   const Example example;
   StoredConsumerGroups groups;
   for (const auto& record : example.written.records) {

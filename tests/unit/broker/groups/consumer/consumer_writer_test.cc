@@ -26,7 +26,7 @@ TEST_CASE(
   REQUIRE(a.epoch == 3);
 }
 
-TEST_CASE("consumer group: members are told to retry while the replicas are silent") {
+TEST_CASE("consumer group: members get a retriable error while the replicas do not respond") {
   ConsumerFixture f;
   Consumer a(f.broker, "a");
   Consumer b(f.broker, "b");
@@ -45,7 +45,7 @@ TEST_CASE("consumer group: members are told to retry while the replicas are sile
   REQUIRE(a.epoch == 2);
 }
 
-TEST_CASE("consumer group: its epoch stays while it is empty, and goes when it is deleted") {
+TEST_CASE("consumer group: its epoch stays while it is empty, and is reset when it is deleted") {
   ConsumerFixture f;
   Consumer a(f.broker, "a");
   f.settle({&a});

@@ -115,7 +115,7 @@ TEST_CASE(
   REQUIRE(classic.heartbeat() == KafkaError::kRebalanceInProgress);
 }
 
-TEST_CASE("conversion: a partition that a cooperative member is giving up is not free yet") {
+TEST_CASE("conversion: a partition that a cooperative member is revoking is not free yet") {
   ConsumerFixture f;
   Member classic(f.broker);
   enter_classic(f, classic);
@@ -152,7 +152,7 @@ TEST_CASE("conversion: a removed classic member that rejoins with its partitions
   REQUIRE(f.describe_consumers().members.size() == 2);
 }
 
-TEST_CASE("conversion: a join that waits is told to join again") {
+TEST_CASE("conversion: a waiting JoinGroup fails so that the member rejoins") {
   ConsumerFixture f;
   Member first(f.broker);
   enter_classic(f, first);
@@ -190,7 +190,7 @@ TEST_CASE("conversion: a group that cannot convert stays as it is") {
   REQUIRE(classic.heartbeat() == KafkaError::kNone);
 }
 
-TEST_CASE("conversion: an empty group converts whatever the policy, and its epoch goes on") {
+TEST_CASE("conversion: an empty group converts whatever the policy, and keeps its epoch") {
   ConsumerFixture f(
       std::map<std::string, std::string>{{"group.consumer.migration.policy", "disabled"}});
   Consumer a(f.broker, "a");

@@ -42,7 +42,7 @@ TEST_CASE("patterns: a costly one is matched over several ticks") {
   REQUIRE(a.told.size() == 5);
 }
 
-TEST_CASE("patterns: matches that exceed the group's size stop joins, and not those who read") {
+TEST_CASE("patterns: matches that exceed the group's size stop joins, but not existing members") {
   ConsumerFixture f;
   Consumer reader(f.broker, "reader");
   reader.pattern = "orders|x.*";
@@ -64,7 +64,7 @@ TEST_CASE("patterns: matches that exceed the group's size stop joins, and not th
           std::string::npos);
 }
 
-TEST_CASE("patterns: a group has a limited number of subscriptions with one") {
+TEST_CASE("patterns: a group has a limited number of subscriptions with a pattern") {
   ConsumerFixture f(
       std::map<std::string, std::string>{{"group.consumer.assignment.interval.ms", "1000"}});
   for (std::size_t i = 0; i <= kPatternSubscriptionsMax; ++i) {

@@ -1,4 +1,4 @@
-#include "broker/replication/run_checksum.h"
+#include "broker/replication/batches_checksum.h"
 
 #include <array>
 
@@ -8,7 +8,7 @@
 
 namespace millrace::broker {
 
-std::uint32_t run_checksum(const TopicPartitionId& id, ByteView run) {
+std::uint32_t batches_checksum(const TopicPartitionId& id, ByteView run) {
   std::uint32_t checksum = 0;
   const auto add = [&](std::uint32_t value) {
     std::array<std::uint8_t, sizeof(value)> bytes;

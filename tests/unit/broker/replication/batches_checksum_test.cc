@@ -1,4 +1,4 @@
-#include "broker/replication/run_checksum.h"
+#include "broker/replication/batches_checksum.h"
 
 #include "tests/support/catch.h"
 #include "tests/support/log_driver.h"
@@ -6,28 +6,28 @@
 namespace millrace::broker {
 namespace {
 
-TEST_CASE("a run's checksum is that of its partition, and notices each byte of a header") {
+TEST_CASE("the checksum of batches depends on their partition and on each byte of a header") {
   const SharedBytes batch = sim::make_batch({}).bytes;
   const ByteView bytes = batch.view();
   std::vector<std::uint8_t> run(bytes.begin(), bytes.end());
   run.insert(run.end(), bytes.begin(), bytes.end());
   const TopicPartitionId id = sim::LogDriver::id();
-  const std::uint32_t checksum = run_checksum(id, run);
-  REQUIRE(run_checksum(id, run) == checksum);
-  REQUIRE(run_checksum({id.topic_id, PartitionIndex(1)}, run) != checksum);
-  REQUIRE(run_checksum(id, ByteView(run).first(bytes.size())) != checksum);
+  const std::uint32_t checksum = batches_checksum(id, run);
+  REQUIRE(batches_checksum(id, run) == checksum);
+  REQUIRE(batches_checksum({id.topic_id, PartitionIndex(1)}, run) != checksum);
+  REQUIRE(batches_checksum(id, ByteView(run).first(bytes.size())) != checksum);
   for (std::size_t at = 0; at < 61; ++at) {
     run[at] ^= 1;
     INFO("byte " << at);
-    REQUIRE(run_checksum(id, run) != checksum);
+    REQUIRE(batches_checksum(id, run) != checksum);
     run[at] ^= 1;
   }
 }
 
-TEST_CASE("bytes that are no batch have a checksum too") {
+TEST_CASE("bytes that are not a batch have a checksum too") {
   const std::vector<std::uint8_t> garbage(200, 0xff);
   for (std::size_t size = 0; size <= garbage.size(); ++size)
-    static_cast<void>(run_checksum(sim::LogDriver::id(), ByteView(garbage).first(size)));
+    static_cast<void>(batches_checksum(sim::LogDriver::id(), ByteView(garbage).first(size)));
   SUCCEED();
 }
 

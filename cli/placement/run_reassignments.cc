@@ -1,4 +1,4 @@
-#include "cli/placement/carry_out.h"
+#include "cli/placement/run_reassignments.h"
 
 #include <fmt/format.h>
 
@@ -22,9 +22,9 @@ using kafka::AlterPartitionReassignmentsResponse;
 using kafka::KafkaError;
 
 constexpr milliseconds kMoveCheckInterval{500};
-constexpr int kLooksWithout = 2;
+constexpr int kPollsUntilDone = 2;
 
-AlterPartitionReassignmentsRequest request_of(const std::vector<WantedMove>& moves,
+AlterPartitionReassignmentsRequest request_of(const std::vector<ReassignmentTarget>& moves,
                                               std::int32_t timeout_ms) {
   AlterPartitionReassignmentsRequest request;
   request.timeout_ms = timeout_ms;
@@ -46,26 +46,27 @@ bool has_move(const std::vector<PlacedPartition>& moves, const MovingPartition& 
   });
 }
 
-/// One after the other, as far as the wait goes.
-class Carrier {
+/// Starts reassignments and tracks them: all at once, or kMovesAtOnce at a time until a timeout.
+class ReassignmentRunner {
  public:
-  Carrier(Context& context, Client& client, const std::vector<PlacedPartition>& moves,
-          const std::vector<MovingPartition>& awaited)
+  ReassignmentRunner(Context& context, Client& client, const std::vector<PlacedPartition>& moves,
+                     const std::vector<MovingPartition>& awaited)
       : context_(context), client_(client) {
-    for (const auto& each : awaited) under_way_.emplace(Key(each.topic, each.partition), 0);
+    for (const auto& each : awaited) in_progress_.emplace(Key(each.topic, each.partition), 0);
     for (const auto& move : moves) waiting_.push_back({move.topic, move.partition, move.replicas});
   }
 
   void begin_all() { begin(waiting_.size()); }
 
-  /// False when the time is over.
-  bool run(milliseconds patience) {
-    const auto deadline = Clock::now() + patience;
-    const auto all = waiting_.size() + under_way_.size();
+  /// Returns false if the timeout expires, the user interrupts, or the reassignments cannot be
+  /// listed.
+  bool run(milliseconds timeout) {
+    const auto deadline = Clock::now() + timeout;
+    const auto all = waiting_.size() + in_progress_.size();
     while (true) {
-      if (!look()) return false;
-      if (under_way_.size() < kMovesAtOnce) begin(kMovesAtOnce - under_way_.size());
-      if (waiting_.empty() && under_way_.empty()) return true;
+      if (!poll_progress()) return false;
+      if (in_progress_.size() < kMovesAtOnce) begin(kMovesAtOnce - in_progress_.size());
+      if (waiting_.empty() && in_progress_.empty()) return true;
       if (context_.interrupted() || Clock::now() + kMoveCheckInterval > deadline) return false;
       if (context_.io().interactive)
         context_.io().err << fmt::format("{} of {} partitions are done\n", done_.size(), all)
@@ -77,13 +78,13 @@ class Carrier {
   [[nodiscard]] std::string result_of(const PlacedPartition& move) const {
     const std::pair key(move.topic, move.partition);
     if (done_.contains(key)) return "moved";
-    if (under_way_.contains(key)) return "moving";
+    if (in_progress_.contains(key)) return "moving";
     const bool waits = std::any_of(waiting_.begin(), waiting_.end(), [&](const auto& each) {
       return std::pair(each.topic, each.partition) == key;
     });
     return waits ? "not begun" : "refused";
   }
-  [[nodiscard]] std::size_t unfinished() const { return waiting_.size() + under_way_.size(); }
+  [[nodiscard]] std::size_t unfinished() const { return waiting_.size() + in_progress_.size(); }
 
   std::vector<Problem> errors;
 
@@ -94,47 +95,48 @@ class Carrier {
     const auto end =
         waiting_.begin() + static_cast<std::ptrdiff_t>(std::min(count, waiting_.size()));
     if (end == waiting_.begin()) return;
-    const std::vector<WantedMove> next(waiting_.begin(), end);
+    const std::vector<ReassignmentTarget> next(waiting_.begin(), end);
     waiting_.erase(waiting_.begin(), end);
-    for (const auto& move : begin_moves(client_, next, errors))
-      under_way_.emplace(Key(move.topic, move.partition), 0);
+    for (const auto& move : start_reassignments(client_, next, errors))
+      in_progress_.emplace(Key(move.topic, move.partition), 0);
   }
 
-  /// Those that the cluster does not move any more are done. A node that is asked right after the
-  /// beginning may not know of it yet.
-  bool look() {
-    if (under_way_.empty()) return true;
-    const auto moving = moves_under_way(client_);
+  /// Marks a reassignment as done once kPollsUntilDone polls in a row have not listed it: right
+  /// after the start, a node may not know of it yet. Returns false on an error that ends the wait.
+  bool poll_progress() {
+    if (in_progress_.empty()) return true;
+    const auto moving = list_reassignments(client_);
     if (!moving) {
-      // The node that was asked may have gone: others know as well, at the next look.
+      // The node may have gone down. The next poll can ask another node.
       if (moving.error().exit != ExitCode::kFailed) return true;
       errors.push_back(moving.error());
       return false;
     }
     std::set<Key> now;
     for (const auto& each : *moving) now.insert({each.topic, each.partition});
-    for (auto at = under_way_.begin(); at != under_way_.end();) {
+    for (auto at = in_progress_.begin(); at != in_progress_.end();) {
       at->second = now.contains(at->first) ? 0 : at->second + 1;
-      if (at->second < kLooksWithout) {
+      if (at->second < kPollsUntilDone) {
         ++at;
         continue;
       }
       done_.insert(at->first);
-      at = under_way_.erase(at);
+      at = in_progress_.erase(at);
     }
     return true;
   }
 
   Context& context_;
   Client& client_;
-  std::vector<WantedMove> waiting_;
-  std::map<Key, int> under_way_;  // looks in a row that did not show it
+  std::vector<ReassignmentTarget> waiting_;
+  std::map<Key, int> in_progress_;  // consecutive polls that did not list it
   std::set<Key> done_;
 };
 
-/// A node that has less free than it is to get would fill up, and refuse what it leads.
-Answer<void> check_room(Client& client, const ClusterPlacement& placement,
-                        const std::vector<PlacedPartition>& moves) {
+/// Fails if a node has less free space than its new replicas need: its disk would fill up, and it
+/// would reject writes to the partitions that it leads.
+Answer<void> check_disk_space(Client& client, const ClusterPlacement& placement,
+                              const std::vector<PlacedPartition>& moves) {
   std::map<NodeId, std::vector<const PlacedPartition*>> added;
   std::set<NodeId> nodes;
   for (const auto& move : moves) {
@@ -150,7 +152,7 @@ Answer<void> check_room(Client& client, const ClusterPlacement& placement,
       nodes.insert(partition->replicas.begin(), partition->replicas.end());
   }
   for (const auto& host : placement.hosts)
-    if (!host.may_get) nodes.erase(host.id);
+    if (!host.accepts_replicas) nodes.erase(host.id);
   const auto sizes = replica_sizes(client, placement.metadata, nodes);
   for (const auto& [id, partitions] : added) {
     std::int64_t needed = 0;
@@ -172,8 +174,9 @@ Answer<void> check_room(Client& client, const ClusterPlacement& placement,
 
 }  // namespace
 
-std::vector<WantedMove> begin_moves(Client& client, const std::vector<WantedMove>& moves,
-                                    std::vector<Problem>& errors) {
+std::vector<ReassignmentTarget> start_reassignments(Client& client,
+                                                    const std::vector<ReassignmentTarget>& moves,
+                                                    std::vector<Problem>& errors) {
   const auto response = client.change<AlterPartitionReassignmentsResponse>(
       [&](std::int16_t) { return request_of(moves, client.node_timeout_ms()); },
       [](const auto& answer) {
@@ -191,7 +194,7 @@ std::vector<WantedMove> begin_moves(Client& client, const std::vector<WantedMove
                                      "cannot move partitions"));
     return {};
   }
-  std::vector<WantedMove> begun = moves;
+  std::vector<ReassignmentTarget> begun = moves;
   for (const auto& topic : response->responses) {
     for (const auto& partition : topic.partitions) {
       if (partition.error_code == KafkaError::kNone) continue;
@@ -208,19 +211,20 @@ std::vector<WantedMove> begin_moves(Client& client, const std::vector<WantedMove
   return begun;
 }
 
-Outcome carry_out(Context& context, Client& client, const ClusterPlacement& placement,
-                  const std::vector<PlacedPartition>& moves, const Carrying& how) {
+Outcome run_reassignments(Context& context, Client& client, const ClusterPlacement& placement,
+                          const std::vector<PlacedPartition>& moves, const ReassignOptions& how) {
   Outcome outcome;
-  Carrier carrier(context, client, moves, how.awaited);
-  if (auto room = check_room(client, placement, moves); !room) return Outcome::failed(room.error());
-  if (!how.is_dry && how.patience && !carrier.run(*how.patience) && carrier.unfinished() > 0) {
-    carrier.errors.push_back(
-        {ExitCode::kTimedOut, "TIMED_OUT", "",
-         fmt::format("{} partition{} not moved yet", carrier.unfinished(),
-                     carrier.unfinished() == 1 ? " has" : "s have"),
-         "those that move go on: see millrace partition moves; run this again for the others"});
+  ReassignmentRunner runner(context, client, moves, how.awaited);
+  if (auto room = check_disk_space(client, placement, moves); !room)
+    return Outcome::failed(room.error());
+  if (!how.is_dry && how.timeout && !runner.run(*how.timeout) && runner.unfinished() > 0) {
+    runner.errors.push_back({ExitCode::kTimedOut, "TIMED_OUT", "",
+                             fmt::format("{} partition{} not moved yet", runner.unfinished(),
+                                         runner.unfinished() == 1 ? " has" : "s have"),
+                             "started reassignments continue: see millrace partition moves; run "
+                             "this again for the others"});
   }
-  if (!how.is_dry && !how.patience) carrier.begin_all();
+  if (!how.is_dry && !how.timeout) runner.begin_all();
   const auto add = [&](const PlacedPartition& move, const std::vector<NodeId>& before,
                        std::string result) {
     outcome.items.push_back({{"topic", move.topic},
@@ -234,14 +238,14 @@ Outcome carry_out(Context& context, Client& client, const ClusterPlacement& plac
     auto before = moving.replicas;
     std::erase_if(before, [&](NodeId id) { return has(moving.adding, id); });
     if (to != nullptr && !has_move(moves, moving))
-      add(*to, before, how.is_dry ? "moving" : carrier.result_of(*to));
+      add(*to, before, how.is_dry ? "moving" : runner.result_of(*to));
   }
   for (const auto& move : moves) {
     const auto* before = placement.find(move.topic, move.partition);
     add(move, before == nullptr ? std::vector<NodeId>() : before->replicas,
-        how.is_dry ? "would move" : carrier.result_of(move));
+        how.is_dry ? "would move" : runner.result_of(move));
   }
-  outcome.errors = std::move(carrier.errors);
+  outcome.errors = std::move(runner.errors);
   return outcome;
 }
 
@@ -255,9 +259,9 @@ Shape move_shape() {
   return {
       .fields = {{"topic", FieldType::kString, "topic"},
                  {"partition", FieldType::kInteger, "partition"},
-                 {"before", FieldType::kIntegers, "nodes that held it"},
+                 {"before", FieldType::kIntegers, "the original replicas"},
                  {"replicas", FieldType::kIntegers,
-                  "nodes that are to hold it, the preferred leader first"},
+                  "the target replicas, the preferred leader first"},
                  {"result", FieldType::kString, "moved, moving, not begun, refused or would move"}},
       .columns = {{"TOPIC", "topic"},
                   {"PARTITION", "partition"},
@@ -267,22 +271,23 @@ Shape move_shape() {
       .name = "partition"};
 }
 
-std::vector<Option> carrying_options() {
+std::vector<Option> reassign_flags() {
   return {{.names = "--wait",
            .value = "DURATION",
-           .text = "return when all have moved, or after so long; the moves go on without it",
+           .text = "return when all have moved, or after this timeout; started reassignments "
+                   "continue in either case",
            .kind = ValueKind::kDuration},
           {.names = "--dry-run",
            .text = "show what would move, change nothing",
            .kind = ValueKind::kFlag}};
 }
 
-Carrying carrying_of(const Invocation& invocation) {
-  Carrying how;
+ReassignOptions parse_reassign_options(const Invocation& invocation) {
+  ReassignOptions how;
   how.is_dry = invocation.has("--dry-run");
-  // Checked against the table already.
+  // The parser has already validated the duration.
   if (const auto text = invocation.text("--wait"))
-    how.patience = parse_duration(*text, "--wait").value_or(milliseconds(0));
+    how.timeout = parse_duration(*text, "--wait").value_or(milliseconds(0));
   return how;
 }
 

@@ -9,13 +9,13 @@
 
 namespace millrace::node {
 
-/// Ends streams of other nodes that broke a rule, and says so, but not without end.
+/// Closes the streams of nodes that violated the protocol, and logs that at a limited rate.
 ///
-/// In tasks of the gate. Their end is the same whoever began it: the stream tells that it is
-/// closed.
-class HangUp {
+/// Used in tasks of the gate. The stream then reports that it is closed, just as if the other node
+/// had closed it.
+class StreamCloser {
  public:
-  explicit HangUp(PeerContext& context) : context_(context) {}
+  explicit StreamCloser(PeerContext& context) : context_(context) {}
   void operator()(FrameStream& stream, std::optional<NodeId> node, std::string_view why);
 
  private:
@@ -23,23 +23,24 @@ class HangUp {
   LineLimit lines_{3, std::chrono::seconds(10)};
 };
 
-/// The streams that other nodes dialled, until both halves of the handshake are said.
+/// Holds the streams that other nodes have opened until both sides have sent their Hello.
 ///
-/// Owner: whoever the streams are for. In tasks of the gate.
-class Greeter {
+/// Owner: the object that receives the admitted streams. Used in tasks of the gate.
+class PeerHandshake {
  public:
   struct Events {
-    /// Of a node that passed every check of this layer; one sentence refuses it.
+    /// Called for a node that passed every check of this layer. An error rejects the node; its
+    /// message is one sentence, which the node receives.
     absl::AnyInvocable<Status(const PeerIdentity&)> admit;
-    /// Has to set the stream's events and to read on.
+    /// Receives the admitted stream. Must set the stream's events and continue reading.
     absl::AnyInvocable<void(OpenStream)> admitted;
   };
 
-  Greeter(PeerContext& context, HangUp& hang_up, Events events)
-      : context_(context), hang_up_(hang_up), events_(std::move(events)) {}
-  ~Greeter() { close(); }
+  PeerHandshake(PeerContext& context, StreamCloser& close_stream, Events events)
+      : context_(context), close_stream_(close_stream), events_(std::move(events)) {}
+  ~PeerHandshake() { close(); }
 
-  /// `others` are streams that the owner has already; see kIncomingStreamsMax.
+  /// `others` is the number of streams that the owner already has; see kIncomingStreamsMax.
   void on_stream(std::shared_ptr<FrameStream> stream, std::size_t others);
   void close();
 
@@ -54,7 +55,7 @@ class Greeter {
   void drop(const CallerPtr& from);
 
   PeerContext& context_;
-  HangUp& hang_up_;
+  StreamCloser& close_stream_;
   Events events_;
   std::vector<CallerPtr> callers_;
 };

@@ -1,4 +1,4 @@
-#include "node/kafka_listener/pieces.h"
+#include "node/kafka_listener/iovec_cursor.h"
 
 #include <array>
 #include <string>
@@ -12,7 +12,7 @@ TEST_CASE("small pieces are joined, large ones stay where they are") {
   const std::vector<std::string> texts = {"ab", "", "cde", "0123456789", "f"};
   std::vector<iovec> vectors;
   for (const auto& each : texts) vectors.push_back({const_cast<char*>(each.data()), each.size()});
-  Pieces pieces(vectors);
+  IovecCursor pieces(vectors);
   std::array<std::uint8_t, 8> room;
   const auto next = [&] { return std::string(as_text(pieces.next(room))); };
   REQUIRE(next() == "abcde012");
@@ -26,7 +26,7 @@ TEST_CASE("small pieces are joined, large ones stay where they are") {
   REQUIRE(next() == "89f");
   pieces.skip(3);
   REQUIRE(pieces.empty());
-  REQUIRE(Pieces({}).empty());
+  REQUIRE(IovecCursor({}).empty());
 }
 
 }  // namespace millrace::node

@@ -1,4 +1,4 @@
-#include "node/kafka_listener/handshakes.h"
+#include "node/kafka_listener/handshake_limiter.h"
 
 #include <deque>
 
@@ -13,8 +13,8 @@ struct HandClock final : Clock {
   MonotonicTime at{};
 };
 
-struct Client final : Handshakes::Stream {
-  explicit Client(Handshakes& all) : all(all), place(all.enter(*this)) {}
+struct Client final : HandshakeLimiter::Stream {
+  explicit Client(HandshakeLimiter& all) : all(all), place(all.enter(*this)) {}
   void on_timeout() override { leave(); }
   void begin() { all.begin(place); }
   void leave() {
@@ -22,8 +22,8 @@ struct Client final : Handshakes::Stream {
     is_gone = true;
   }
 
-  Handshakes& all;
-  Handshakes::Place place;
+  HandshakeLimiter& all;
+  HandshakeLimiter::Place place;
   bool is_gone = false;
 };
 
@@ -31,25 +31,25 @@ struct Client final : Handshakes::Stream {
 
 TEST_CASE("ten thousand half-finished handshakes cost no more than their number allows") {
   HandClock clock;
-  Handshakes all(clock);
+  HandshakeLimiter all(clock);
   std::deque<Client> clients;
   for (int i = 0; i < 10'000; ++i) clients.emplace_back(all).begin();
-  REQUIRE(all.count() == Handshakes::kAtOnceMax);
+  REQUIRE(all.count() == HandshakeLimiter::kConcurrentMax);
   // The oldest have made room.
   for (std::size_t i = 0; i < clients.size(); ++i)
-    REQUIRE(clients[i].is_gone == (i < clients.size() - Handshakes::kAtOnceMax));
-  clock.at += Handshakes::kTime;
+    REQUIRE(clients[i].is_gone == (i < clients.size() - HandshakeLimiter::kConcurrentMax));
+  clock.at += HandshakeLimiter::kTimeout;
   all.sweep();
   REQUIRE(all.count() == 0);
 }
 
 TEST_CASE("a client that is silent, or alone, has the whole time") {
   HandClock clock;
-  Handshakes all(clock);
+  HandshakeLimiter all(clock);
   Client silent(all);
   Client slow(all);
   slow.begin();
-  clock.at += Handshakes::kTime - std::chrono::milliseconds(1);
+  clock.at += HandshakeLimiter::kTimeout - std::chrono::milliseconds(1);
   all.sweep();
   REQUIRE_FALSE((silent.is_gone || slow.is_gone));
   clock.at += std::chrono::milliseconds(1);

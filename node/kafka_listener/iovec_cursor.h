@@ -9,15 +9,16 @@
 
 namespace millrace::node {
 
-/// Goes through pieces of memory in order. Pure.
-class Pieces {
+/// A cursor over the bytes of a list of iovecs. Pure.
+class IovecCursor {
  public:
-  explicit Pieces(std::span<const iovec> all) : all_(all) { drop_empty(); }
+  explicit IovecCursor(std::span<const iovec> all) : all_(all) { drop_empty(); }
 
   [[nodiscard]] bool empty() const { return all_.empty(); }
 
-  /// The rest of the first piece if that fills `room`, else as much as does, copied there. The same
-  /// bytes again until skip().
+  /// Returns the rest of the first iovec if that is at least as large as `room`. Otherwise copies
+  /// as many bytes as fit into `room`, and returns those. Returns the same bytes until skip() is
+  /// called.
   [[nodiscard]] ByteView next(MutableByteView room) const {
     const auto first = rest_of(0);
     if (first.size() >= room.size()) return first;
@@ -50,7 +51,7 @@ class Pieces {
   }
 
   std::span<const iovec> all_;
-  std::size_t done_ = 0;  // of the first piece
+  std::size_t done_ = 0;  // bytes consumed of the first iovec
 };
 
 }  // namespace millrace::node

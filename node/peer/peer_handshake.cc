@@ -1,11 +1,12 @@
-#include "node/peer/greeter.h"
+#include "node/peer/peer_handshake.h"
 
 #include "node/loops/system_clock.h"
 #include "node/peer/constants.h"
 
 namespace millrace::node {
 
-void HangUp::operator()(FrameStream& stream, std::optional<NodeId> node, std::string_view why) {
+void StreamCloser::operator()(FrameStream& stream, std::optional<NodeId> node,
+                              std::string_view why) {
   context_.counters->add(&PeerCounters::malformed);
   if (lines_.allow(SystemClock().now())) {
     log_warn("ended a connection of another node",
@@ -14,7 +15,7 @@ void HangUp::operator()(FrameStream& stream, std::optional<NodeId> node, std::st
   stream.close();
 }
 
-struct Greeter::Caller {
+struct PeerHandshake::Caller {
   Caller(std::shared_ptr<FrameStream> stream, PeerContext& context)
       : stream(std::move(stream)), handshake(context.loop, context.gate) {}
 
@@ -22,7 +23,7 @@ struct Greeter::Caller {
   LoopTimer handshake;
 };
 
-void Greeter::on_stream(std::shared_ptr<FrameStream> stream, std::size_t others) {
+void PeerHandshake::on_stream(std::shared_ptr<FrameStream> stream, std::size_t others) {
   if (callers_.size() + others >= kIncomingStreamsMax) {
     context_.counters->add(&PeerCounters::refused_here);
     stream->detach();
@@ -39,37 +40,39 @@ void Greeter::on_stream(std::shared_ptr<FrameStream> stream, std::size_t others)
                                 if (const auto from = weak.lock()) drop(from);
                               }});
   caller->handshake.start(kHandshakeTimeout, [this, weak] {
-    if (const auto late = weak.lock()) hang_up_(*late->stream, std::nullopt, "no Hello in time");
+    if (const auto late = weak.lock())
+      close_stream_(*late->stream, std::nullopt, "no Hello in time");
   });
   caller->stream->read_next();
 }
 
-void Greeter::on_frame(const CallerPtr& from, const Result<Frame>& frame) {
-  if (!frame) return hang_up_(*from->stream, std::nullopt, frame.error().message);
+void PeerHandshake::on_frame(const CallerPtr& from, const Result<Frame>& frame) {
+  if (!frame) return close_stream_(*from->stream, std::nullopt, frame.error().message);
   const auto* hello = std::get_if<PeerHello>(&*frame);
-  if (hello == nullptr) return hang_up_(*from->stream, std::nullopt, "a frame out of turn");
+  if (hello == nullptr) return close_stream_(*from->stream, std::nullopt, "an unexpected frame");
   on_hello(from, *hello);
 }
 
-Status Greeter::judge(const CallerPtr& from, const PeerHello& hello) {
+Status PeerHandshake::judge(const CallerPtr& from, const PeerHello& hello) {
   RETURN_IF_ERROR(
       check_hello(context_.rules, hello, from->stream->certificate_uris(), std::nullopt));
   if (hello.identity.node == context_.rules.self.node) return {};
   return events_.admit(hello.identity);
 }
 
-void Greeter::on_hello(const CallerPtr& from, const PeerHello& hello) {
+void PeerHandshake::on_hello(const CallerPtr& from, const PeerHello& hello) {
   from->handshake.cancel();
   const auto answer = encode(Frame(hello_of(context_.rules)));
   if (const auto ok = judge(from, hello); !ok) {
     if (ok.error().code != ErrorCode::kAlreadyExists) return refuse(from, ok.error().message);
-    // A second process with this node's id: our Hello tells it so, and it is the one to end.
+    // A second process has this node's id. It learns that from our Hello, and has to exit.
     context_.counters->add(&PeerCounters::refused_here);
     from->stream->write_last(answer);
     return drop(from);
   }
   if (hello.identity.node == context_.rules.self.node) {
-    // This node itself, at a seed's address: tell it, and that was all.
+    // This node has dialled itself at a bootstrap address. Our Hello reveals that and ends the
+    // stream.
     from->stream->write_last(answer);
     return drop(from);
   }
@@ -79,19 +82,19 @@ void Greeter::on_hello(const CallerPtr& from, const PeerHello& hello) {
   events_.admitted({hello.identity, from->stream, true});
 }
 
-void Greeter::refuse(const CallerPtr& from, std::string sentence) {
+void PeerHandshake::refuse(const CallerPtr& from, std::string sentence) {
   context_.counters->add(&PeerCounters::refused_here);
   from->stream->write_last(encode(Frame(Refusal{std::move(sentence)})));
   drop(from);
 }
 
-void Greeter::drop(const CallerPtr& from) {
+void PeerHandshake::drop(const CallerPtr& from) {
   from->handshake.cancel();
   from->stream->detach();
   std::erase(callers_, from);
 }
 
-void Greeter::close() {
+void PeerHandshake::close() {
   for (const auto& each : callers_) {
     each->handshake.cancel();
     each->stream->detach();
