@@ -1,5 +1,5 @@
-# What `cmake --install` copies, which is also what the Debian package holds. The prefix may be given as late as then,
-# so what depends on it is made by install_prefixed.cmake.
+# The files that `cmake --install` copies, which are also the contents of the Debian package. The prefix may be given at
+# install time, so install_prefixed.cmake generates the files that depend on it.
 include(GNUInstallDirs)
 
 install(TARGETS millraced millrace RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})

@@ -44,7 +44,7 @@ function(millrace_process_test name)
   endif()
 endfunction()
 
-# millrace_join_tests(out name sources...): groups of test files, as millrace_unity makes them of other files. Their
+# millrace_join_tests(out name sources...): groups test files for a unity build, like millrace_unity. Their
 # helpers have the same names everywhere, so what is compiled is a copy; see tests/support/join_tests.py.
 function(millrace_join_tests out name)
   set(all ${ARGN})
@@ -83,8 +83,8 @@ function(millrace_test name)
   millrace_precompiled_header(${name} test)
   set(environment)
   if(MILLRACE_SANITIZER MATCHES "thread")
-    # RocksDB and gRPC come from packages without TSan: how their own threads synchronise is invisible to it, so what
-    # such a library does inside is no finding. Races in our code are still reported.
+    # RocksDB and gRPC come from packages without TSan, which cannot see how their threads synchronise. Races inside
+    # these libraries are therefore ignored. Races in our code are still reported.
     set(environment TSAN_OPTIONS=ignore_noninstrumented_modules=1)
   endif()
   millrace_add_test(${name} TIMEOUT 1200 SECONDS ${arg_SECONDS} COMMAND ${name} LABELS ${arg_LABELS}
@@ -92,7 +92,7 @@ function(millrace_test name)
 endfunction()
 
 # millrace_fuzzer(name sources... RUNS n [DEPS ...]): a libFuzzer program, which only the presets with ASan can build.
-# Its test tries RUNS inputs from a fixed seed; ./dev fuzz runs it by the clock.
+# Its test tries RUNS inputs from a fixed seed; ./dev fuzz runs it for a given time.
 function(millrace_fuzzer name)
   cmake_parse_arguments(arg "" "RUNS" "DEPS" ${ARGN})
   millrace_add_test(${name} TIMEOUT 1200 LABELS fuzz core PROGRAMS ${name}

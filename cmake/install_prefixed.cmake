@@ -1,5 +1,5 @@
-# Run by `cmake --install`: the configuration, the systemd unit, and what the millrace command says of itself. Only
-# file(INSTALL) puts DESTDIR in front by itself.
+# Run by `cmake --install`: installs the configuration, the systemd unit, and the manual page and completions that the
+# millrace command generates. Only file(INSTALL) prepends DESTDIR automatically.
 
 set(staging "$ENV{DESTDIR}")
 set(bin ${CMAKE_INSTALL_PREFIX}/bin)
@@ -9,7 +9,7 @@ if(CMAKE_INSTALL_PREFIX STREQUAL "/usr")
   set(etc /etc)
 endif()
 
-# One that is there belongs to whoever runs the node.
+# An existing configuration file belongs to the operator, and is not overwritten.
 if(NOT EXISTS ${staging}${etc}/millrace/millrace.properties)
   file(INSTALL ${MILLRACE_SOURCE}/deploy/etc/millrace.properties DESTINATION ${etc}/millrace)
 endif()
@@ -18,7 +18,7 @@ configure_file(${MILLRACE_SOURCE}/deploy/systemd/millrace.service.in
   ${staging}${CMAKE_INSTALL_PREFIX}/lib/systemd/system/millrace.service @ONLY)
 configure_file(${MILLRACE_SOURCE}/deploy/man/millraced.8.in ${share}/man/man8/millraced.8 @ONLY)
 
-# millrace_says(file argument...): what the command prints becomes a file.
+# millrace_says(file argument...): writes the output of the millrace command to the file.
 function(millrace_says file)
   cmake_path(GET file PARENT_PATH folder)
   file(MAKE_DIRECTORY ${share}/${folder})

@@ -1,10 +1,11 @@
-# What stack.yaml gets for each node: parameters, conditions, resources, and for nodes 1 to 3 the end of the last
-# resource. Nothing here may depend on the number of nodes: a launch template that changes replaces its instance.
+# The parts that are inserted into stack.yaml for each node: parameters, conditions, resources, and for nodes 1 to 3 the
+# end of the last resource. Nothing here may depend on the number of nodes: a launch template that changes replaces its
+# instance.
 ---
   ExistingVolume@N@: {Type: String, Default: "", AllowedPattern: "(vol-[0-9a-f]+)?", Description: For node @N@ in place of the stack's own}
-  PackageUrl@N@: {Type: String, Default: "", AllowedPattern: "(s3://[A-Za-z0-9/_.+~-]+)?", Description: To mend node @N@ alone}
-  ImageId@N@: {Type: String, Default: "", AllowedPattern: "(ami-[0-9a-f]+)?", Description: To mend node @N@ alone}
-  InstanceType@N@: {Type: String, Default: "", Description: To mend node @N@ alone}
+  PackageUrl@N@: {Type: String, Default: "", AllowedPattern: "(s3://[A-Za-z0-9/_.+~-]+)?", Description: To fix node @N@ alone}
+  ImageId@N@: {Type: String, Default: "", AllowedPattern: "(ami-[0-9a-f]+)?", Description: To fix node @N@ alone}
+  InstanceType@N@: {Type: String, Default: "", Description: To fix node @N@ alone}
 ---
   CommonPackage@N@: !Equals [!Ref PackageUrl@N@, ""]
   CommonImage@N@: !Equals [!Ref ImageId@N@, ""]

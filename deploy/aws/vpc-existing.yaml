@@ -1,4 +1,4 @@
-# What stack.yaml gets for a VPC that exists: parameters, rules, conditions, resources, outputs.
+# The parts that are inserted into stack.yaml for an existing VPC: parameters, rules, conditions, resources, outputs.
 ---
   VpcId: {Type: "AWS::EC2::VPC::Id", Description: With DNS support and DNS host names}
   SubnetA: {Type: "AWS::EC2::Subnet::Id", Description: "A private subnet in ZoneA, with a way out (NAT) to Debian's packages and AWS"}

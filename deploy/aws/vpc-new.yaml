@@ -1,5 +1,6 @@
-# What stack.yaml gets with --create-vpc: parameters, rules, conditions, resources, outputs. The subnets and security
-# groups have the names of the parameters in vpc-existing.yaml, so that a Ref means the same with both files.
+# The parts that are inserted into stack.yaml with --create-vpc: parameters, rules, conditions, resources, outputs. The
+# subnets and security groups have the names of the parameters in vpc-existing.yaml, so that a Ref means the same with
+# both files.
 ---
   VpcCidr: {Type: String, Default: 10.90.0.0/16, AllowedPattern: "[0-9.]+/1[678]", Description: From /16 to /18; it cannot change later}
   ZoneA: {Type: String, Default: "", Description: "Empty: the first three zones that offer InstanceType. They cannot change later"}

@@ -1,7 +1,7 @@
 # Three nodes on one machine, for clients on it (localhost:19092, :29092, :39092) and in the same network
 # (millrace-1:9092, ...). docs/operations/installation.md says how the image is made; then, in this folder:
 #   docker compose up --detach
-# The ids are of this example. Make others with millrace storage random-uuid for a cluster that shall stay.
+# The ids are examples. For a permanent cluster, generate others with millrace storage random-uuid.
 name: millrace
 
 x-settings: &settings
@@ -16,7 +16,7 @@ x-settings: &settings
 x-node: &node
   image: ${MILLRACE_IMAGE:-millrace}
   restart: unless-stopped
-  # It hands over what it leads, and closes its logs.
+  # Time for the node to hand over its leaderships and close its logs.
   stop_grace_period: 1m
   ulimits:
     nofile: 1048576
@@ -25,7 +25,7 @@ x-node: &node
       condition: service_completed_successfully
 
 services:
-  # Once: the authority, and a certificate for each node, by which the nodes know each other.
+  # Creates the CA and a certificate for each node, once. The nodes authenticate each other with them.
   certificates:
     image: ${MILLRACE_IMAGE:-millrace}
     environment: *settings

@@ -1,4 +1,4 @@
-# Sourced by ./dev: makes a Debian package, for the release and processor that run, or in a root for others.
+# Sourced by ./dev: builds a Debian package for the host's release and architecture, or in a chroot for others.
 # shellcheck shell=bash
 
 packages=.local/package
@@ -31,7 +31,7 @@ package() {
   made "$release" "$version"
 }
 
-# try_package RELEASE VERSION: it and a newer one on a bare root.
+# try_package RELEASE VERSION: tests this package and a newer one in a minimal chroot.
 try_package() {
   local newer=$2+newer
   make_package "$1" "$newer"
@@ -41,10 +41,10 @@ try_package() {
   as_root rm -rf "$packages/$1/trial"
 }
 
-# made RELEASE VERSION: the file.
+# made RELEASE VERSION: prints the path of the built package.
 made() { ls "$PWD/$packages/$1/millrace_$2+deb"*"_$arch.deb"; }
 
-# Libraries of another processor would push out those of this machine, so a cross build gets a root, too.
+# Libraries of another architecture would replace the host's, so a cross build also uses a chroot.
 make_package() {
   local root=$1-$arch
   mkdir -p "$packages/$1"
@@ -70,7 +70,8 @@ codename() {
   (. /etc/os-release && echo "${VERSION_CODENAME:-}")
 }
 
-# The project's version; behind it the time of the commit, so that a later one is an upgrade, unless it is the release.
+# Prints the project's version. Unless HEAD is the tagged release, appends the commit time, so that a later commit is an
+# upgrade.
 source_version() {
   local version
   version=$(sed -n 's/^project(millrace VERSION \([0-9.]*\).*/\1/p' CMakeLists.txt)
@@ -80,7 +81,7 @@ source_version() {
   echo "$version"
 }
 
-# pack RELEASE VERSION: what build/release holds becomes a package. Different versions may be packed at the same time.
+# pack RELEASE VERSION: packages the contents of build/release. Different versions may be packed at the same time.
 pack() {
   local work=$packages/$1/packing-$2 log
   local staging=$work/staging
@@ -96,14 +97,14 @@ millrace ($2) $1; urgency=medium
  -- $(sed -n 's/^Maintainer: //p' deploy/debian/control)  $(date -R)
 TEXT
   say "packing millrace $2"
-  # debhelper packs what is built already, so what else a build takes is not asked for.
+  # debhelper packs programs that are already built, so the build dependencies are not checked.
   (cd "$staging" && MILLRACE_BUILD=${MILLRACE_BUILD:-$OLDPWD/build/release} dpkg-buildpackage -b --host-arch "$arch" --no-sign --no-check-builddeps) >"$log" 2>&1 ||
     { tail -20 "$log" >&2; rm -rf "$work"; fail "packing failed; see $log"; }
   mv "$work"/*.deb "$packages/$1/"
   rm -rf "$work" "$log"
 }
 
-# make_root RELEASE-ARCH: a bare root with nothing of this machine, in which the sources are at /millrace.
+# make_root RELEASE-ARCH: creates a minimal chroot, independent of the host, with the sources at /millrace.
 make_root() {
   local base=$packages/$1
   mkdir -p "$base/build" "$base/local" build
@@ -116,7 +117,8 @@ make_root() {
   as_root mkdir "$base/root/millrace"
 }
 
-# in_root RELEASE-ARCH COMMAND...: build/ and .local/ are the root's own there. The mounts end with the command.
+# in_root RELEASE-ARCH COMMAND...: runs the command in the chroot, which has its own build/ and .local/. The mounts end
+# with the command.
 in_root() {
   # shellcheck disable=SC2016
   as_root unshare --mount --pid --fork --kill-child bash -euc '

@@ -14,7 +14,7 @@ known_preset() {
   esac
 }
 
-# One compiler for each core, as far as the memory allows.
+# One compiler for each core, if the memory allows.
 build_jobs() {
   local jobs memory_kib=
   jobs=$(nproc)

@@ -1,4 +1,4 @@
-# Alerts for Millrace. docs/operations/alerts.md has a section for each: what it means, what to look at, how to mend it.
+# Alerts for Millrace. docs/operations/alerts.md has a section for each: what it means, what to look at, how to fix it.
 # They need a label "cluster" on every target, and a job for /metrics whose name ends in "millrace".
 groups:
   - name: millrace-availability

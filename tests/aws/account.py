@@ -73,7 +73,7 @@ class Instance(cloud.Instance):
         return pathlib.Path(f"/proc/{self.holder.pid}/root{name}")
 
     def boot(self, signals_again=True, **settings):
-        """What systemd runs at each boot, and again after a failure. `settings` replace those of the user data."""
+        """Runs the boot step, as systemd does at each boot and after a failure. `settings` override those of the user data."""
         with open(self.path("/etc/millrace-aws.conf"), "a") as file:
             file.writelines(f"{name}={value}\n" for name, value in {**QUICK, "VOLUME": self.volume, **settings}.items())
         with self.account.state() as state:
@@ -176,7 +176,7 @@ class Account(cloud.Cloud):
         volume = super().create_volume(node, **facts)
         harness.run(["truncate", "-s", "1G", self.directory / volume])
         loop = harness.run(["losetup", "--find", "--show", self.directory / volume]).stdout.strip()
-        # Detached while it is open, it goes with this process, however that ends.
+        # The loop device is detached while open, so the kernel frees it when this process ends, even in a crash.
         self.test.enterContext(open(loop, "rb"))
         harness.run(["losetup", "--detach", loop])
         for devices in self.directory.glob("i-*/dev"):

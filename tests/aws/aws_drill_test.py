@@ -16,7 +16,7 @@ from moves_test import Reader
 TOPIC = "orders"
 PARTITIONS = 6
 ADDED_NODES = (4, 5, 6) if harness.LONG else (4,)
-# A machine that is gone answers nothing, so only time-outs tell a client.
+# A client detects a lost machine only by timeouts.
 # The writers refresh their metadata only after a failure, not on a timer as the readers do. If librdkafka 2.0 learns of a
 # new leader while a request to the old one is still in flight, it may send the next batch before it repeats that
 # request, and then ends with a fatal sequence error.
@@ -67,7 +67,7 @@ class DrillTest(unittest.TestCase):
         self.clients_go_on()
 
     def lose_a_zone(self):
-        """That of the quorum's leader: first its network, then its power."""
+        """Cuts off the zone of the quorum's leader: first its network, then its power."""
         lost = self.nodes[self.account.items("quorum", "describe")[0]["leader_id"]]
         harness.run(["ip", "link", "set", lost.id, "down"])
         lost.power_off(signal.SIGKILL)

@@ -54,7 +54,7 @@ class MotoTest(unittest.TestCase):
         self.assertIsNone(server.poll(), self.server_log())
 
     def server_log(self):
-        """Without the line for each request."""
+        """Returns the server's log without the line for each request."""
         return re.sub(r".* HTTP/1\.1.*\n", "", pathlib.Path(self.log.name).read_text())
 
     def aws(self, *words):

@@ -162,7 +162,7 @@ class StackTest(unittest.TestCase):
     def test_a_stack_is_deleted_although_its_zone_is_gone(self):
         stack = self.deploy(self.in_new_vpc, PackageUrl=PACKAGE_URL)
         self.cloud.set(zones={})
-        stack.resources["Names"].id = ""  # CloudFormation takes a resource that is gone for deleted
+        stack.resources["Names"].id = ""  # CloudFormation treats a missing resource as deleted
         self.shell(DELETE)
 
     def test_purge_asks_first_and_then_leaves_nothing(self):

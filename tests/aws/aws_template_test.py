@@ -52,7 +52,7 @@ class TemplateTest(unittest.TestCase):
                 of_subnet = {"Ref": f"Zone{zone}"} if kind == "existing" else {"GetAtt": f"Subnet{zone}.AvailabilityZone"}
                 self.assertEqual((properties["VPCZoneIdentifier"], volume["Properties"]["AvailabilityZone"]), ([{"Ref": f"Subnet{zone}"}], of_subnet))
                 self.assertEqual((properties["MinSize"], properties["MaxSize"], properties["HealthCheckType"]), ("1", "1", "EC2"))
-                # CloudFormation refuses more than an hour, and as many instances in service as there may be.
+                # CloudFormation refuses a pause of over an hour, and a MinInstancesInService that equals the group's maximum size.
                 self.assertEqual((update["MinInstancesInService"], update["PauseTime"], update["WaitOnResourceSignals"]), (0, "PT1H", True))
 
     def test_ports_are_open_to_named_groups_only(self):
@@ -78,7 +78,8 @@ class TemplateTest(unittest.TestCase):
 
     def test_a_plan_above_the_default_quota_does_not_say_that_it_fits(self):
         plan = [harness.BIN / "millrace", "capacity", "plan", "--ingress", "1MB/s", "--nodes-per-az", "1", "--volume-gib"]
-        within, above = harness.run([*plan, "17050"]), harness.run([*plan, "17051"])  # with three root volumes, 50 TiB lie between
+        # With three root volumes, the quota of 50 TiB lies between these sizes.
+        within, above = harness.run([*plan, "17050"]), harness.run([*plan, "17051"])
         self.assertEqual(("MiB/s: fits" in within.stdout, "quota" in within.stdout + within.stderr), (True, False))
         self.assertIn("MiB/s: needs a higher quota", above.stdout)
         self.assertIn("the volumes take 51 TiB", above.stderr)

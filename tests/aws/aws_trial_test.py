@@ -61,7 +61,8 @@ class TrialTest(unittest.TestCase):
         self.assertEqual(code, 0, shown)
         self.assertIn("(3 volumes with all records)? [y/N]", shown)
         self.assertEqual([self.account.read(name) for name in ("volumes", "buckets")], [{}, {"my-bucket": "own"}])
-        self.assertEqual((list(self.account.read("zones")), list(self.account.read("secrets"))), (["Z1"], ["secret"]))  # of Account itself
+        # Account created these itself.
+        self.assertEqual((list(self.account.read("zones")), list(self.account.read("secrets"))), (["Z1"], ["secret"]))
         self.assertEqual([name for name in self.account.read("parameters") if name.startswith("/millrace")], [])
         self.assertEqual([name for name, each in self.account.read("instances").items() if each["runs"]], [])
 
@@ -83,7 +84,7 @@ class TrialTest(unittest.TestCase):
 
     @LONG_ONLY
     def test_a_new_stack_on_the_volumes_of_a_deleted_one(self):
-        """Of six nodes: nodes 4 to 6 are launched only after the signal of node 3, and the cluster is not healthy without them."""
+        """The stack has six nodes: 4 to 6 are launched only after the signal of node 3, and the cluster is not healthy without them."""
         self.template = stack_template.printed(2)
         stack = self.create()
         harness.wait_until(lambda: all(stack.instance(node).signal() for node in (4, 5, 6)), "nodes 4 to 6", 120, pause=0.5)

@@ -104,7 +104,7 @@ class Stack:
         return [(name, wanted[name]) for name in sorted(order, key=lambda name: bool(re.fullmatch(r"Node\d+", name)))]
 
     def take(self, template, given):
-        """Validates as AWS does before an operation begins."""
+        """Validates the input, as AWS does before an operation begins."""
         declared, before = template["Parameters"], (self.template, self.parameters)
         if unknown := set(given) - set(declared):
             raise invalid(f"Parameters: {sorted(unknown)} do not exist in the template")

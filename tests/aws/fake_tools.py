@@ -34,7 +34,7 @@ def account_state(directory):
 
 
 def write_hosts(directory, names):
-    """In place and always as long: every namespace has this file as its /etc/hosts."""
+    """Writes the file in place and at a fixed length, because every namespace has it as its /etc/hosts."""
     with open(directory / "hosts", "r+") as file:
         file.write("".join(f"{address} {name}\n" for name, address in {"localhost": "127.0.0.1", **names}.items()).ljust(HOSTS_BYTES, "\n"))
 
@@ -44,7 +44,7 @@ class AwsError(Exception):
 
 
 def has_tags(tags, filters):
-    """Whether the tags pass those of the filters, written Name=tag:KEY,Values=VALUE, that are about tags."""
+    """Whether the tags match all tag filters, which are written Name=tag:KEY,Values=VALUE."""
     wanted = [each.removeprefix("Name=tag:").split(",Values=") for each in as_list(filters) if each.startswith("Name=tag:")]
     return all({"Key": key, "Value": value} in tags for key, value in wanted)
 
@@ -184,7 +184,7 @@ def aws(directory, service, operation, *words):
 def curl(directory, *words):
     path = words[-1].removeprefix("http://169.254.169.254/latest/")
     if path.startswith("https://"):
-        return 22  # the agent of Session Manager is not to be had
+        return 22  # the Session Manager agent cannot be downloaded
     if path == words[-1]:
         os.execv("/usr/bin/curl", ["curl", *words])
     if path == "api/token" and "PUT" in words:
@@ -198,7 +198,7 @@ def curl(directory, *words):
 
 
 def systemctl(directory, *words):
-    """The real one edits the links of units. Only the node is started here: the tests run the boot step themselves."""
+    """The real systemctl edits the links of units. Only the node is started here: the tests run the boot step themselves."""
     if "start" not in words:
         return subprocess.call(["/bin/systemctl", "--root=/", "--quiet", *words])
     if "millrace.service" not in words or os.path.exists("/run/millraced.pid"):

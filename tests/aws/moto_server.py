@@ -116,7 +116,7 @@ def key_of_the_given_kind(original, name, definition, account, region, **details
 
 
 class Secret(CloudFormationModel):
-    __module__ = "moto.secretsmanager"  # moto files its models by this name
+    __module__ = "moto.secretsmanager"  # moto registers its models under this name
 
     def __init__(self, arn):
         self.physical_resource_id = arn

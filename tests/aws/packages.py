@@ -1,4 +1,4 @@
-"""The Debian package of this tree, and the same as a later release would be."""
+"""The Debian package of this tree, and a copy with the version of a later release."""
 
 import atexit
 import functools
@@ -14,7 +14,7 @@ NEWER_VERSION = "99.0.0"  # of millraced_newer: CMakeLists.txt
 
 @functools.cache
 def built():
-    """Paths by "current", "newer" and "foreign", which is for another processor. MILLRACE_PACKAGE names a package that is there already."""
+    """Returns package paths by "current", "newer" and "foreign" (another architecture). MILLRACE_PACKAGE names an existing package."""
     directory = pathlib.Path(tempfile.mkdtemp(prefix="millrace-packages-"))
     atexit.register(shutil.rmtree, directory)
     tree = directory / "tree"

@@ -40,7 +40,7 @@ def produce(addresses: str, topic: str, partitions: int, written_at: dict[int, f
     producer = confluent_kafka.Producer({"bootstrap.servers": addresses, "linger.ms": 100, "log_level": 0})
     begin = time.monotonic()
     for number in range(sys.maxsize):
-        time.sleep(max(0, begin + number / RECORDS_S - time.monotonic()))  # the load has a rate
+        time.sleep(max(0, begin + number / RECORDS_S - time.monotonic()))  # keeps the rate
         producer.produce(topic, str(number), partition=number % partitions,
                          on_delivery=lambda error, _, number=number: error or written_at.setdefault(number, time.monotonic()))
         producer.poll(0)
@@ -55,7 +55,7 @@ def wait_until(condition: Callable[[], bool], what: str) -> None:
 
 
 def measure(addresses: str, topic: str, partitions: int, count: int) -> dict[str, float]:
-    # It ends with its standard input, so with this process at the latest.
+    # The victim exits when its standard input closes, so with this process at the latest.
     victim = subprocess.Popen([sys.executable, __file__, addresses, topic], stdin=subprocess.PIPE)
     members = [Member(addresses, topic) for _ in range(count - 1)]
     wait_until(lambda: all(len(member.partitions) == partitions // count for member in members), "equal shares")

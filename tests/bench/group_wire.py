@@ -1,4 +1,4 @@
-"""What groups ask of a cluster, over connections of its own: what a client library does besides is not measured.
+"""Raw group requests over dedicated connections, so that the overhead of a client library is not measured.
 
 The last versions without tagged fields that both systems serve, where there are such; errors are Kafka's numbers.
 """
@@ -22,7 +22,7 @@ SUBSCRIPTION = struct.pack(">hi", 0, 1) + wire.text(TOPIC) + data(b"")
 
 
 class GroupError(OSError):
-    """The cluster said no."""
+    """The cluster responded with an error."""
 
 
 def require(error: int, what: str) -> None:
@@ -31,14 +31,14 @@ def require(error: int, what: str) -> None:
 
 
 def coordinator_of(connection: wire.Connection, group: str) -> str | None:
-    """Its address; None while there is none."""
+    """Returns the coordinator's address; None while there is none."""
     answer = connection.ask(FIND_COORDINATOR, wire.text(group), 0)
     error, _, host, port = answer.number("h"), answer.number("i"), answer.text(), answer.number("i")
     return None if error else f"{host}:{port}"
 
 
 def locate(addresses: list[str], groups: list[str]) -> dict[str, str]:
-    """The coordinator of each group, once it answers for it. The first request of a cluster makes the topic of offsets."""
+    """Returns the coordinator of each group, once it serves the group. The first request to a cluster creates the offsets topic."""
     deadline = time.monotonic() + COORDINATOR_SECONDS
     found: dict[str, str] = {}
     with contextlib.ExitStack() as opened:
@@ -64,7 +64,7 @@ def commit_body(group: str, offsets: dict[int, int]) -> bytes:
 
 
 def commit(connection: wire.Connection, group: str, offsets: dict[int, int]) -> None:
-    """By nobody who is a member."""
+    """Commits offsets without being a member of the group."""
     read_commit(connection.ask(OFFSET_COMMIT, commit_body(group, offsets), 2))
 
 
@@ -93,7 +93,7 @@ class Member:
         self.group = group
         self.id = ""
         self.generation = -1
-        self.others: list[str] = []  # all members, where this one leads
+        self.others: list[str] = []  # all members, if this one is the group's leader
 
     def begin_join(self) -> None:
         self.connection.send(JOIN_GROUP, wire.text(self.group) + struct.pack(">ii", SESSION_MS, REBALANCE_MS) + wire.text(self.id)
@@ -130,7 +130,7 @@ def short_text(value: str) -> bytes:
 
 
 class Consumer:
-    """One member by the protocol of KIP-848 that never reads: it gives up at once what it is told to."""
+    """A KIP-848 member that never fetches, and revokes partitions as soon as the coordinator asks."""
 
     def __init__(self, connection: wire.Connection, group: str, member_id: str) -> None:
         self.connection = connection
@@ -153,6 +153,6 @@ class Consumer:
             answer.at += max(0, length - 1)
         self.epoch = answer.number("i")
         answer.number("i")
-        # Request and response encode the list alike; behind it stand two empty lists of tags.
+        # Request and response encode the list alike; two empty lists of tagged fields follow it.
         has_assignment = answer.number("b") > 0
         self.owned = bytes(answer.data[answer.at:-2]) if has_assignment else None

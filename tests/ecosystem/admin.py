@@ -2,7 +2,7 @@
 
 from support import Run, java, require
 
-# What the calls answer that have something to say; the others answer `null`, which is their success.
+# The expected results of the calls that return a value; the others return `null` on success.
 ANSWERS = {
     "describeCluster": "[1, 1, 22, Optional[7]]",  # the controller, the number of nodes, the id's length, permitted operations
     "describeFeatures": "[millrace.version]",
@@ -23,7 +23,7 @@ ANSWERS = {
     "describeProducers": "1",
     "describeClientQuotas": "0",
 }
-# As by Apache Kafka without an authorizer; and quotas do not exist yet.
+# Apache Kafka without an authorizer refuses the ACL calls too; quotas are not implemented yet.
 REFUSED = {"describeAcls", "createAcls", "deleteAcls", "alterClientQuotas"}
 
 

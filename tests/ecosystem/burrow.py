@@ -42,14 +42,14 @@ def check(run: Run) -> None:
     url = f"http://127.0.0.1:{http}/v3/kafka/ours/consumer/{lag.GROUP}/lag"
 
     def shown() -> int:
-        """Nothing is known of a partition before both of its offsets are."""
+        """Returns the lag that Burrow shows. It knows a partition only once it has both the committed and the end offset."""
         return int(request(url)["status"]["totallag"])
     burrow.wait_until(lambda: shown() == lag.UNREAD, f"a lag of {lag.UNREAD}")
     run.say(f"Burrow shows that the stopped group is {lag.UNREAD} records behind")
 
 
 def start_zookeeper(run: Run, port: int) -> None:
-    """Burrow does not start without one; nothing of Millrace is in it."""
+    """Burrow does not start without ZooKeeper; Millrace stores nothing there."""
     config = properties(run.directory / "zoo.cfg", {"dataDir": run.directory / "zookeeper", "clientPort": port, "tickTime": 2000,
                                                     "clientPortAddress": "127.0.0.1", "admin.enableServer": "false",
                                                     "4lw.commands.whitelist": "srvr"})

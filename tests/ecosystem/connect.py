@@ -22,13 +22,13 @@ def worker_settings(run: Run, port: int) -> dict[str, object]:
         "listeners": f"http://127.0.0.1:{port}",
         "key.converter": CONVERTER, "value.converter": CONVERTER,
         "offset.flush.interval.ms": 1000,
-        "consumer.session.timeout.ms": 6000,  # so long the partitions of a killed sink wait
+        "consumer.session.timeout.ms": 6000,  # how long the partitions of a killed sink stay unassigned
         "plugin.discovery": "service_load",  # reads the jars' manifests only
     }
 
 
 def connectors(topic: str, read: pathlib.Path, written: pathlib.Path) -> dict[str, dict[str, str]]:
-    """Connect creates the topic: the node makes none that is not asked for (auto.create.topics.enable)."""
+    """Connect creates the topic, because the node does not auto-create topics (auto.create.topics.enable)."""
     return {
         f"{topic}-source": {"connector.class": SOURCE, "tasks.max": "1", "file": str(read), "topic": topic,
                             "topic.creation.default.partitions": "1", "topic.creation.default.replication.factor": "1"},
@@ -37,7 +37,7 @@ def connectors(topic: str, read: pathlib.Path, written: pathlib.Path) -> dict[st
 
 
 class Files:
-    """The file that is read, and the one that has to become the same."""
+    """The source file, and the sink file that must end up identical."""
 
     def __init__(self, run: Run, name: str) -> None:
         self.read = run.directory / f"{name}.read"
@@ -96,7 +96,7 @@ def distributed(run: Run) -> None:
         require(found["configs"].get("cleanup.policy") == "compact", f"connect-{topic} is not compacted: {found['configs']}")
         require(len(found["partitions"]) == partitions, f"connect-{topic} has {len(found['partitions'])} partitions")
 
-    # What the worker has stored when it is killed is where the next one goes on.
+    # The next worker resumes from the offsets that this one has stored when it is killed.
     def stored() -> bool:
         source, sink = ([each["offset"] for each in request(f"{rest}/{name}/offsets")["offsets"]] for name in made)
         return source == [{"position": files.read.stat().st_size}] and sink == [{"kafka_offset": files.count}]

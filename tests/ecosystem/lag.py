@@ -22,7 +22,7 @@ exporter.main()
 
 
 def leave_group_behind(run: Run) -> dict[int, dict[str, int]]:
-    """A consumer reads some records and stops; more follow. Its partitions as the millrace command shows them."""
+    """A consumer reads some records and stops, then more are produced. Returns the group's partitions as millrace shows them."""
     harness.fetch.fetch("java")  # Kafka's console consumer is among the test clients
     run.node.create_topic("orders", 2)
     produce(run, range(READ))
@@ -72,7 +72,7 @@ def exporter(run: Run, partitions: dict[int, dict[str, int]]) -> None:
 
 
 def exported(port: int, metric: str) -> dict[int, int]:
-    """Of the group, for each partition that is there."""
+    """Returns the exporter's value for each partition of the group that it reports."""
     with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=10) as answer:
         found = re.findall(METRIC.format(metric, GROUP), answer.read().decode(), re.MULTILINE)
     return {int(partition): int(float(value)) for partition, value in found}

@@ -1,4 +1,4 @@
-"""MirrorMaker 2 between Apache Kafka and Millrace, both ways: records, the settings of topics, and where groups go on."""
+"""MirrorMaker 2 between Apache Kafka and Millrace, both ways: records, topic settings, and group offsets."""
 
 import json
 import sys
@@ -36,7 +36,7 @@ def settings(addresses: dict[str, str], source: str, target: str, topic: str) ->
         "topics": topic, "groups": group_of(topic),
         "sync.group.offsets.enabled": "true", "sync.group.offsets.interval.seconds": 1, "emit.checkpoints.interval.seconds": 1,
         "refresh.groups.interval.seconds": 5, "refresh.topics.interval.seconds": 5,
-        "offset.lag.max": 0,  # a place is translated exactly where a group has read everything
+        "offset.lag.max": 0,  # an offset is translated exactly if the group has read everything
         **{f"{name}replication.factor": 1 for name in topics},
         "plugin.discovery": "service_load",
     }
@@ -66,7 +66,7 @@ def mirror(run: Run, addresses: dict[str, str], source: str, target: str, topic:
     require(found["configs"].get("retention.ms") == RETENTION_MS, f"the settings of {mirrored} are {found['configs']}")
     require(len(found["partitions"]) == PARTITIONS, f"{mirrored} has {len(found['partitions'])} partitions and not {PARTITIONS}")
 
-    # The group moves: at the target it reads what came after it had stopped, and nothing else.
+    # The group migrates: on the target it reads only the records produced after it stopped.
     produce(range(RECORDS, 2 * RECORDS))
     require(read(addresses[target], mirrored, group) == wanted(range(RECORDS, 2 * RECORDS)),
             f"at {target} the group did not get exactly the records that it had not read at {source}")

@@ -1,4 +1,4 @@
-"""Apicurio Registry with its kafkasql storage: all that it knows is in topics, and it reads them anew when it starts."""
+"""Apicurio Registry with its kafkasql storage: its state is in topics, which it reads from scratch at each start."""
 
 import json
 import shutil
@@ -29,7 +29,7 @@ def check(run: Run) -> None:
     versions = f"{api}/subjects/{SUBJECT}/versions"
 
     def start() -> None:
-        """Before it is ready it answers with what it has read so far."""
+        """Until the registry is ready, it responds from the part of the topics that it has read."""
         program.start()
         program.wait_until(lambda: request(f"http://127.0.0.1:{management}/health/ready")["status"] == "UP", "the registry to be ready")
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs well-known programs that stand on Kafka against a local Millrace node; ./dev ecosystem calls it.
+"""Runs well-known programs built on Kafka against a local Millrace node; ./dev ecosystem calls it.
 
 They come pinned from the package registries. Each one's result is checked, and the first thing that is wrong ends its run
 with the end of the logs, a sentence, and the exit code 1.
@@ -29,13 +29,13 @@ PROGRAMS = {
 
 
 def run(name: str, keep: bool) -> bool:
-    """Whether the program did all that was asked of it."""
+    """Returns whether the program passed all its checks."""
     import support  # late: it needs the node's binaries, which ./dev builds after it has checked the options
     begin = time.monotonic()
     try:
         with support.Run(name, keep) as run:
             importlib.import_module(name).check(run)
-    except Exception as error:  # whatever it is, the other programs have their turn
+    except Exception as error:  # after any error, the other programs still run
         kind = "" if isinstance(error, AssertionError) else f"{type(error).__name__}: "
         print(f"{name}: FAILED: {kind}{error}", flush=True)
         return False
@@ -56,7 +56,7 @@ def main() -> int:
     unknown = [name for name in options.name if name not in PROGRAMS]
     if unknown:
         parser.error(f"no program named '{unknown[0]}'; there are {', '.join(PROGRAMS)}")
-    if os.environ.get("MILLRACE_OPTIONS_ONLY"):  # ./dev asks so before it installs and builds
+    if os.environ.get("MILLRACE_OPTIONS_ONLY"):  # ./dev checks the options before it installs and builds
         return 0
     passed = [run(name, options.keep) for name in options.name or PROGRAMS]
     print(f"{sum(passed)} passed, {len(passed) - sum(passed)} failed")

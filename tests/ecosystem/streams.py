@@ -41,7 +41,7 @@ def check(run: Run) -> None:
 
 
 def counts(run: Run) -> dict[str, int]:
-    """The last count of each word. A word has one partition, so that its last one stands last."""
+    """Returns the last count of each word. Each word is in one partition, so its last record has its latest count."""
     printed = run.millrace("consume", "counts", "--exit-at-end", "--format", "%k %s\n")
     return {word: int(count) for word, count in (line.split() for line in printed.splitlines())}
 

@@ -23,7 +23,7 @@ START_SECONDS = 120
 STOP_SECONDS = 60
 LOG_LINES = 12
 LOG4J = HERE.parent / "bench" / "compare" / "log4j2.properties"
-# In front of a command: its process ends with this one, even if that is killed.
+# A command prefix that ends the command's process with this one, even if this one is killed.
 ENDS_WITH_US = ["setpriv", "--pdeathsig", "KILL", "--"]
 
 free_ports = harness.free_ports
@@ -36,13 +36,13 @@ def require(condition: object, what: str) -> None:
 
 
 def jars(pins: pathlib.Path = HERE) -> pathlib.Path:
-    """What the pom.xml in `pins` names, fetched if need be."""
+    """Returns the folder of the jars that the pom.xml in `pins` names, and downloads them if necessary."""
     harness.fetch.fetch("java", pins)
     return pathlib.Path(harness.fetch.directory("java", pins))
 
 
 def java_of(version: int) -> str:
-    """A java that is at least so new: JAVA_HOME's, the usual one, or another that the system has beside it."""
+    """Returns a java of at least this version: JAVA_HOME's, the default one, or another that is installed."""
     candidates = [pathlib.Path(os.environ.get("JAVA_HOME", "/nowhere")) / "bin" / "java", pathlib.Path(shutil.which("java") or "/nowhere"),
                   *sorted(pathlib.Path("/usr/lib/jvm").glob("*/bin/java"))]
     for java in filter(pathlib.Path.is_file, candidates):
@@ -65,7 +65,7 @@ def properties(path: pathlib.Path, settings: Mapping[str, object]) -> pathlib.Pa
 
 
 def request(url: str, body: object = None, method: str | None = None, content_type: str = "application/json") -> Any:
-    """The JSON that the server answers; anything but a success is an error that says what came back."""
+    """Returns the server's JSON response. Any status but success raises an error that includes the response."""
     data = None if body is None else json.dumps(body).encode()
     asked = urllib.request.Request(url, data, {"Content-Type": content_type}, method=method)
     try:
@@ -95,7 +95,7 @@ class Program:
         require(code is None, f"{self.name} ended with {code}")
 
     def wait_until(self, condition: Any, what: str, seconds: float = START_SECONDS) -> Any:
-        """Like harness.wait_until, for something that this program does; that nobody listens yet is no error."""
+        """Like harness.wait_until, for a condition of this program. It is not an error if the program does not listen yet."""
         def holds() -> Any:
             self.require_alive()
             with contextlib.suppress(urllib.error.URLError, ConnectionError, RuntimeError):
@@ -154,12 +154,12 @@ class Run:
         print(f"{self.name}: {what}", flush=True)
 
     def program(self, name: str, command: Sequence[str]) -> Program:
-        """One that is not started yet, and killed at the end."""
+        """Returns a program that is not started yet, and is killed when the run ends."""
         self.programs.append(Program(name, command, self.directory / f"{name}.log"))
         return self.programs[-1]
 
     def finish(self, name: str, command: Sequence[str], seconds: float = START_SECONDS) -> str:
-        """Runs a program to its end; what it printed."""
+        """Runs a program to its end; returns its output."""
         done = subprocess.run([*ENDS_WITH_US, *command], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=seconds)
         require(done.returncode == 0, f"{name} ended with {done.returncode}: {(done.stdout + done.stderr)[-3000:]}")
         return done.stdout

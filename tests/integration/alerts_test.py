@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""With a real Prometheus each alert that pages fires for its fault and clears when that is mended; ordinary life fires none.
+"""With a real Prometheus each alert that pages fires for its fault and clears when that is fixed; normal operation fires none.
 
 The rules' waits are shortened. With MILLRACE_ALERT_SPEED=1 they are not, and ordinary life lasts an hour. The data is
 on file systems of the test's own, so that a full disk of this machine is no alert.
@@ -52,7 +52,7 @@ class AlertsTest(unittest.TestCase):
 
     @contextlib.contextmanager
     def fault(self, *alerts):
-        """What the block does makes them fire."""
+        """The block injects a fault that must make the alerts fire."""
         self.assertEqual(self.prometheus.firing() & set(alerts), set())
         yield alerts
         self.prometheus.wait_until_firing(*alerts)

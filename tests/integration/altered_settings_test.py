@@ -16,10 +16,10 @@ class AlteredSettingsTest(harness.NodeTest):
 
     def setUp(self) -> None:
         harness.run([str(harness.BIN / "millrace"), "-b", self.node.address, "topic", "create", "old", "-c", "retention.ms=1"],
-                    check=False)  # the tests share it
+                    check=False)  # the tests share the topic, so it may exist
 
     def alter(self, settings: dict[str, str]) -> None:
-        """Replaces what was altered for this broker."""
+        """Replaces this broker's dynamic settings."""
         admin = AdminClient({"bootstrap.servers": self.node.address})
         for future in admin.alter_configs([ConfigResource(BROKER, "1", set_config=settings)]).values():
             future.result(harness.COMMAND_SECONDS)

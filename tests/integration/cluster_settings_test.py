@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""min.insync.replicas of the cluster holds for topics that are there, and Kafka's commands work while a node is down."""
+"""min.insync.replicas of the cluster applies to existing topics, and Kafka's commands work while a node is down."""
 
 import unittest
 
@@ -12,7 +12,7 @@ class ClusterSettingsTest(unittest.TestCase):
     def setUp(self) -> None:
         self.cluster = QuorumCluster(self, 3)
         self.cluster.start()
-        self.live = self.cluster.nodes[:2]  # what each command may ask, also when node 3 is down
+        self.live = self.cluster.nodes[:2]  # the nodes that commands may use, even when node 3 is down
 
     def addresses(self) -> str:
         return ",".join(node.address for node in self.live)
@@ -59,7 +59,7 @@ class ClusterSettingsTest(unittest.TestCase):
         self.set_min_isr(2)
         harness.wait_until(lambda: self.write("three") is None, "the leader to follow")
 
-        # The one that leaves an ISR of less than min.insync.replicas members has all committed records.
+        # A replica that leaves the ISR, taking it below min.insync.replicas members, has all committed records.
         self.cluster.node(3).start()
         self.cluster.wait_for_replicas("three")
         self.set_min_isr(3)

@@ -19,7 +19,7 @@ KEYS = 40
 
 
 class Writer:
-    """Writes random values and deletions of few keys, and knows what has to be there in the end."""
+    """Writes random values and tombstones for a few keys, and tracks the expected final contents."""
 
     def __init__(self, address, topic, seed):
         self.topic = topic

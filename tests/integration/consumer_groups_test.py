@@ -136,7 +136,7 @@ class ConsumerGroupsTest(unittest.TestCase):
 
             def holder_is_told():
                 for member in members:
-                    member.owned = None if member.epoch else member.owned  # it never says that it has given anything up
+                    member.owned = None if member.epoch else member.owned  # the member never reports that it has revoked partitions
                     member.begin_heartbeat()
                     member.end_heartbeat()
                 return "holder (bench): epoch 1; has to revoke offsets-of-1" in describe()

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What the entry script of the container makes of its environment; it runs here as it does there, without an engine."""
+"""How the container's entry script interprets its environment. The script runs directly, without a container engine."""
 
 import json
 import pathlib
@@ -22,7 +22,7 @@ def command_in(directory, variables, *arguments):
 
 
 class ContainerNode(harness.Node):
-    """A node whose settings are variables; those that name its places on this machine are in the file below them."""
+    """A node configured by environment variables. Its local paths and addresses are in the base properties file."""
 
     def __init__(self, directory, variables):
         super().__init__(directory)
@@ -47,7 +47,7 @@ class ContainerTest(unittest.TestCase):
         return node
 
     def refused(self, variables, *says, base="node.id=1\n"):
-        """It ends before anything is there, and says why."""
+        """Checks that the entry script exits before it creates anything, and reports why."""
         (self.path / "base.properties").write_text(base + f"log.dirs={self.path}/data\n")
         done = subprocess.run(command_in(self.path, variables), stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=30)
         self.assertEqual(done.returncode, 2, done.stderr)
@@ -107,7 +107,7 @@ class ContainerTest(unittest.TestCase):
         self.assertEqual(len(ids), 1, ids)
 
     def test_any_text_is_a_cluster_id(self):
-        """The first is in most compose files, and is not canonical base64. A producer's property only earns a warning."""
+        """The first id is common in compose files, and is not canonical base64. A producer property causes only a warning."""
         for number, cluster_id in enumerate(("MkU3OEVBNTcwNTJENDM2Qk", "my cluster/1")):
             [peer] = harness.free_ports(1)
             node = self.node({"KAFKA_NODE_ID": "1", "CLUSTER_ID": cluster_id, "KAFKA_CONTROLLER_QUORUM_VOTERS": f"1@localhost:{peer}",
@@ -166,7 +166,7 @@ class ComposeTest(unittest.TestCase):
             self.places.update({f"{name}:9092": inner, f"{name}:9093": peer, f"localhost:{published}": outer})
 
     def placed(self, text, name=None):
-        """`text` with places of this machine; an empty host is that of service `name`."""
+        """Returns `text` with local paths and addresses; an empty host means the service `name`."""
         places = dict(self.places)
         if name is not None:
             published = self.services[name]["ports"][0].rpartition(":")[2]

@@ -55,7 +55,7 @@ class Copiers:
         self.test.assertEqual(self.producer.flush(60), 0)
 
     def copied(self, client):
-        """By its committed offsets. A program that has ended is started again."""
+        """Returns a copier's progress by its committed offsets. Restarts a copier that has exited."""
         if self.processes[client].poll() is not None:
             self.failures[client] += 1
             self.processes[client] = self.start(client)

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Damage that nobody reads is found and repaired; what cannot be repaired is named, and commands get it out of the way."""
+"""Corruption in data that no client reads is found and repaired; what cannot be repaired is reported, and commands remove it."""
 
 import json
 import pathlib
@@ -29,7 +29,7 @@ def segments(node, topic):
 def stored(node, topic):
     try:
         return b"".join(segment.read_bytes() for segment in segments(node, topic))
-    except FileNotFoundError:  # it drops them just now
+    except FileNotFoundError:  # the node is deleting the segments right now
         return None
 
 
@@ -94,7 +94,7 @@ class DamagedDiskTest(unittest.TestCase):
 
     def test_one_of_two_replicas_copies_a_segment_whose_sum_file_is_lost(self):
         self.fill("events", "1,2")
-        self.one.stop()  # saves the sums
+        self.one.stop()  # saves the checksums
         self.one.start()
         self.cluster.wait_for_replicas("events")
         whole = stored(self.one, "events")
@@ -115,7 +115,7 @@ class DamagedDiskTest(unittest.TestCase):
         self.wait_for_repair("events", self.one, whole)
 
     def test_the_only_replica_is_moved_away_without_its_damaged_batch(self):
-        # The journal has the sums of large batches, and not their bytes.
+        # The journal has the checksums of large batches, but not their bytes.
         self.fill("events", "1", segment_bytes=10_000_000, batch_bytes=150_000)
         flip(segments(self.one, "events")[0])
         self.assertIn("drop-damaged", self.wait_for_reason("damaged_waiting"))

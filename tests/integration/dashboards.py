@@ -24,7 +24,7 @@ def options_of(variable, values, prometheus):
 
 
 def variables_of(dashboard, prometheus):
-    """As with "All" chosen. One without options leaves the panels empty, as in Grafana."""
+    """Returns the dashboard's variables as if "All" were chosen. A variable without options leaves the panels empty, as in Grafana."""
     values = {"__rate_interval": "2m", "__interval": "1m"}
     for variable in dashboard["templating"]["list"]:
         if variable["type"] == "textbox":

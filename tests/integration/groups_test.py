@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Unmodified consumers share a topic as members of groups while members and nodes come and go.
 
-Every record is read; again only those behind the last acknowledged commit. Kafka's own command lists, describes
+Every record is read; only those after the last acknowledged commit are read twice. Kafka's own command lists, describes
 and resets the groups.
 """
 
@@ -122,7 +122,7 @@ class GroupsTest(unittest.TestCase):
         self.check_read_again(workers)
 
     def check_read_again(self, workers):
-        """A record that was read twice was not committed by the first reader: each reads at most one batch so."""
+        """Checks that a record was read twice only if its first reader had not committed it: at most one batch for each reader."""
         readers = collections.defaultdict(list)
         for worker in workers:
             for partition, offset, _ in worker.read:
@@ -188,13 +188,13 @@ class GroupsTest(unittest.TestCase):
                 except confluent_kafka.KafkaException:
                     return None
             harness.wait_until(lambda: told() is not None, "the next coordinator", 20)
-            # One more may be stored whose answer was lost.
+            # One more commit may be stored whose response was lost.
             self.assertIn(told() - committed, (0, 1))
             killed.start()
         print(f"\ngroups: {committed} commits over {KILLED_COORDINATORS} killed coordinators")
 
     def test_every_client_shares_under_load(self):
-        """Members of each client, in a group of its own: one leaves in order, one is killed, a node is killed, and one joins late."""
+        """Members of each client, in a group of its own: one leaves cleanly, one is killed, a node is killed, and one joins late."""
         topic, addresses = "load", self.cluster.addresses()
         self.cluster.millrace(addresses, "topic", "create", topic, "-p", "4", "-r", "3")
         python = ["/usr/bin/python3", str(PEERS / "kafka_python_peer.py"), "work", addresses, topic, "python-load"]
@@ -262,7 +262,7 @@ class GroupsTest(unittest.TestCase):
         print(f"\ngroups: {len(sent)} records, read again: { {name: len(read(name)) - len(set(read(name))) for name in clients} }")
 
     def test_every_client_goes_on_where_it_was(self):
-        """Two lives of a member, each reading what is there: the second begins behind the first."""
+        """A member runs twice and reads all available records each time: the second run resumes where the first ended."""
         address = self.cluster.nodes[0].address
         self.cluster.millrace(self.cluster.addresses(), "topic", "create", "lives", "-p", "2", "-r", "3")
         python = ["/usr/bin/python3", str(PEERS / "kafka_python_peer.py"), "join", address, "lives", "COUNT", "python"]

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Answers to raw requests are those of Apache Kafka, except for listed differences: tests/golden/answers/README.md.
+"""Responses to raw requests are those of Apache Kafka, except for listed differences: tests/golden/answers/README.md.
 
 With MILLRACE_RECORD=1 Apache Kafka is asked instead, and its answers are written there.
 """
@@ -29,7 +29,7 @@ ANSWER_SECONDS = 150
 
 
 def parse(text):
-    """Answers by scenario and question."""
+    """Returns the responses by scenario and request."""
     answers, scenario = {}, None
     for line in text.splitlines():
         if line.startswith("== "):
@@ -41,7 +41,7 @@ def parse(text):
 
 
 def parse_differences(text):
-    """The same, and the reason of each: the comment above it."""
+    """Like parse(), and also returns the reason for each difference: the comment above it."""
     reasons, reason = {}, None
     for line in text.splitlines():
         if line.startswith("# "):
@@ -56,7 +56,7 @@ def parse_differences(text):
 
 
 def findings(kafka, listed, ours):
-    """What is wrong with our answers, or with the list of differences."""
+    """Returns what is wrong with our responses, or with the list of differences."""
     for key in kafka | listed | ours:
         scenario, question = key
         theirs, answer = kafka.get(key), ours.get(key)
@@ -69,7 +69,7 @@ def findings(kafka, listed, ours):
 
 
 def ask(part, node, classes):
-    """Starts the node; returns its answers."""
+    """Starts the node; returns its responses."""
     try:
         node.start()
         return harness.java("Answers", node.address, part, classes=classes, seconds=ANSWER_SECONDS).stdout
@@ -78,7 +78,7 @@ def ask(part, node, classes):
 
 
 def ask_all(make_node):
-    """The text of each part's answers. The parts run side by side, as most of their time is waiting."""
+    """Returns the text of each part's responses. The parts run concurrently, as they mostly wait."""
     directory = pathlib.Path(tempfile.mkdtemp(prefix="millrace-answers-"))
     try:
         harness.javac(sorted(GOLDEN.glob("*.java")), directory / "classes")

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Planned changes of leader lose no record, also none that acks=1 has acknowledged.
 
-Nodes stop in order, preferred leaders are elected and partitions move while a producer writes with acks=1: a
+Nodes shut down cleanly, preferred leaders are elected and partitions are reassigned while a producer writes with acks=1: a
 follower that leads next may lack the newest records, unless it gets them first.
 """
 
@@ -32,7 +32,7 @@ class Writer(threading.Thread):
         self.producer = confluent_kafka.Producer({
             "bootstrap.servers": addresses, "acks": 1, "linger.ms": 1, "delivery.timeout.ms": 60000, "retry.backoff.ms": 50,
             "reconnect.backoff.max.ms": 200, "log_level": 0})
-        self.acked = []  # where and what: an offset whose record was lost is acknowledged again
+        self.acked = []  # position and value: the offset of a lost record is acknowledged again
         self.errors = []
         self.ends = threading.Event()
         self.paced = not harness.LONG
@@ -108,7 +108,7 @@ class LeaderChangesTest(unittest.TestCase):
         self.check()
 
     def test_elections_and_moves(self):
-        """Each move takes the leader's replica away, so that another one leads."""
+        """Each reassignment removes the leader's replica, so that another replica leads."""
         orders = [[1, 2, 3], [2, 3, 1], [3, 1, 2]]
         for first, *others in orders if harness.LONG else orders[:1]:
             with self.writer.full_speed():

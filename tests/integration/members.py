@@ -45,7 +45,7 @@ class Load(threading.Thread):
             self.written += 1
 
     def finish(self) -> set[tuple[int, int]]:
-        """Partition and offset of every record."""
+        """Returns the partition and offset of every record."""
         self.stopped.set()
         self.join()
         assert self.producer.flush(60) == 0, "records are not acknowledged"
@@ -53,7 +53,7 @@ class Load(threading.Thread):
 
 
 class Members:
-    """All of them append to one file, so that its lines are in the order in which things happened."""
+    """The members all append to one file, so that its lines are in the order of events."""
 
     def __init__(self, test: unittest.TestCase, cluster: QuorumCluster, client: str, group: str, load: Load) -> None:
         self.test, self.cluster, self.client, self.group, self.load = test, cluster, client, group, load
@@ -66,7 +66,7 @@ class Members:
         self.committed: dict[int, int] = {}
         self.reads: collections.Counter[tuple[int, int]] = collections.Counter()
         self.lost = 0
-        self.fewest_owned = 0  # partitions at any moment since the test has set it
+        self.fewest_owned = 0  # the lowest number of owned partitions since the test last set this
 
     def start(self, protocol: str = "consumer", subscription: str | None = None) -> None:
         command = [*member_command(self.client), self.cluster.addresses(), self.group, subscription or self.load.topic, protocol]
@@ -127,7 +127,7 @@ class Members:
         self.wait_until(lambda: self.committed != before, "to commit")
 
     def check_all_are_read(self, written: set[tuple[int, int]]) -> int:
-        """How many were read again."""
+        """Returns how many records were read more than once."""
         self.wait_until(lambda: written <= self.reads.keys(), "to read every record")
         return self.reads.total() - len(self.reads)
 

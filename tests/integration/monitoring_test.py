@@ -55,7 +55,7 @@ class MonitoringTest(unittest.TestCase):
         self.assertEqual(self.prometheus.query('kafka_server_brokertopicmetrics_bytesin_total{topic=""}'), [])
 
     def check_unread_records(self):
-        """Of a topic that has most partitions on other nodes than the coordinator's."""
+        """Uses a topic that has most partitions on other nodes than the coordinator's."""
         self.prometheus.wait_for('kafka_consumergroup_lag_sum{topic="single"} == 485')
         self.prometheus.wait_for('millrace_group_lag_seconds{topic="single"} > 1 < 600')
         self.prometheus.wait_for('millrace_group_unread_time_to_deletion_seconds{topic="single", limit="time"} > 85800 < 86400')
@@ -69,7 +69,7 @@ class MonitoringTest(unittest.TestCase):
         self.prometheus.wait_for('sum(millrace_fetches_out_of_range_total{topic="single"}) > 0')
 
     def check_names(self):
-        """In the rules, the dashboard and the page about alerts."""
+        """Checks the metric names in the rules, the dashboard and the page about alerts."""
         text = prometheus.printed("rules") + prometheus.printed("dashboards") + (harness.ROOT / "docs/operations/alerts.md").read_text()
         used = set(re.findall(r"\b(?:kafka|millrace|process)_\w+", text))
         self.assertGreater(len(used), 30)

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Partitions move between real nodes while producers and members of groups go on.
+"""Partitions are reassigned between real nodes while producers and group members keep running.
 
 No acked record is lost, no producer sees an error, and Kafka's own commands for reassignments and elections do
 what they are for.
@@ -29,7 +29,7 @@ PARTITIONS = 6
 
 
 class Reader(threading.Thread):
-    """A member that reads and commits until it is told to leave; what is no error to retry ends it."""
+    """A group member that reads and commits until it is asked to leave, or gets a non-retriable error."""
 
     def __init__(self, addresses, topic, group, **settings):
         super().__init__(daemon=True)
@@ -65,7 +65,7 @@ class MovesTest(unittest.TestCase):
         return self.cluster.items(self.cluster.nodes[-1].address, *arguments)
 
     def held(self, topic=TOPIC):
-        """Nodes that hold anything of the topic."""
+        """Returns the nodes that have a replica of the topic."""
         return set(itertools.chain(*(row["replicas"] for row in self.cluster.partitions(topic, self.cluster.nodes[-1].address))))
 
     def test_three_nodes_grow_to_six_and_shrink_to_three(self):
@@ -116,7 +116,7 @@ class MovesTest(unittest.TestCase):
         print(f"\nmoves: {len(acked)} acked records, {stored} stored, none lost; {len(planned)} partitions moved and came back")
 
     def test_a_topic_of_one_node_gets_three_replicas_and_outlives_it(self):
-        """From the first release on: its directory, two new nodes, and no pause for who writes and reads."""
+        """Starts from a data directory of the first release and adds two nodes, without pausing producers or consumers."""
         with tempfile.TemporaryDirectory(prefix="millrace-release-") as directory:
             with tarfile.open(harness.ROOT / "tests" / "golden" / "release" / "c4d48fc.tar.xz") as files:
                 files.extractall(directory)
@@ -144,9 +144,9 @@ class MovesTest(unittest.TestCase):
         writers.check_all_are_there(writers.finish())
 
     def test_an_operator_lets_a_replica_lead_that_lacks_records(self):
-        """The others follow it when they come back, whatever they had acknowledged."""
+        """The other replicas follow that leader when they return, even if they had acknowledged more records."""
         self.start(3)
-        asked = self.cluster.node(1).address  # others may hear of the topic a moment later
+        asked = self.cluster.node(1).address  # other nodes may learn of the topic a moment later
         self.cluster.millrace(asked, "topic", "create", TOPIC, "-p", "1", "-r", "2")
         [row] = self.cluster.partitions(TOPIC, asked)
         leader, follower = (self.cluster.node(number) for number in row["replicas"])
@@ -170,7 +170,7 @@ class MovesTest(unittest.TestCase):
         self.assertEqual(values, [*map(str, range(100)), "after"])
 
     def fetched(self):
-        """Record bytes that consumers got, by where they are."""
+        """Returns the record bytes that consumers fetched, by their location."""
         sums = dict.fromkeys(("same", "other", "unknown"), 0)
         for node in self.cluster.nodes:
             with urllib.request.urlopen(f"http://{node.http}/metrics", timeout=5) as page:
@@ -179,7 +179,7 @@ class MovesTest(unittest.TestCase):
         return sums
 
     def test_consumers_read_in_their_own_rack(self):
-        """From another zone than the leaders'; when that node dies the others answer."""
+        """The consumers are in another zone than the leaders. When the node in their zone dies, the other nodes serve them."""
         self.cluster = QuorumCluster(self, 3)
         for node in self.cluster.nodes:
             node.settings["replica.selector.class"] = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
@@ -202,7 +202,7 @@ class MovesTest(unittest.TestCase):
                         stdin="".join(f"{number:01000}\n" for number in range(count - 3000, count)))
 
         def wait_for_java(count):
-            """What was not committed when its coordinator died comes again."""
+            """Records that were not committed when the coordinator died are read again."""
             harness.wait_until(lambda: len(set(output.read_bytes().split())) == count, f"{count} records", 60)
         for count in (3000, 6000):
             write_upto(count)
@@ -247,7 +247,7 @@ class MovesTest(unittest.TestCase):
         self.assertIn("Clearing broker-level throttles", verified)
         self.assertEqual([row["replicas"] for row in self.cluster.partitions(TOPIC)], [each["replicas"] for each in others])
 
-        # A move to a node that stands still does not end, and is taken back.
+        # A reassignment to a stuck node does not complete, and is cancelled.
         missing = next(n for n in (1, 2, 3) if n not in others[0]["replicas"])
         back = self.write("back.json", {"version": 1, "partitions": [{"topic": TOPIC, "partition": 0, "replicas": [1, 2, 3]}]})
         paused = self.cluster.node(missing)

@@ -21,14 +21,14 @@ WAIT_SECONDS = 60
 
 
 class Overwriter:
-    """Transaction N commits N as the value of one key. After it, another one writes ABORTED to all keys, and aborts."""
+    """Transaction N commits N as the value of one key. After it, another transaction writes ABORTED to all keys, and aborts."""
 
     def __init__(self, test: unittest.TestCase, cluster: QuorumCluster) -> None:
         self.test, self.cluster = test, cluster
         cluster.millrace(cluster.addresses(), "topic", "create", TOPIC, "-p", "3", "-r", "3", *(f"--config={each}" for each in CONFIGS))
         self.common = {"bootstrap.servers": cluster.addresses(), "reconnect.backoff.max.ms": 500, "log_level": 0}
         self.committed = 0  # the number of the last transaction whose commit was acknowledged
-        self.asked = 0  # and of the last one whose commit was sent
+        self.asked = 0  # the number of the last transaction whose commit was sent
         self.stopping = threading.Event()
         threads = concurrent.futures.ThreadPoolExecutor()
         test.addCleanup(threads.shutdown)
@@ -82,7 +82,7 @@ class Overwriter:
         consumer.close()
 
     def wait_for_readers(self) -> None:
-        """Both see a transaction that has not begun yet."""
+        """Waits until both readers see a transaction that begins after this call."""
         wanted = max(self.committed + 2, KEYS)
         harness.wait_until(lambda: min(self.seen.values()) >= wanted or any(each.done() for each in self.running),
                            f"both readers to see transaction {wanted}", WAIT_SECONDS)

@@ -59,7 +59,7 @@ class InstallTest(unittest.TestCase):
         config = self.root / "etc/millrace/millrace.properties"
         done = harness.run([str(harness.BIN / "millraced"), "--config", str(config), "--check"])
         self.assertEqual(done.stderr, "")
-        # What stands in comments is right as well. A later line wins.
+        # The commented-out settings must be valid too. A later line wins.
         cluster = self.other_root / "cluster.properties"
         self.other_root.mkdir(exist_ok=True)
         cluster.write_text(re.sub(r"^#(\S+=)", r"\1", config.read_text(), flags=re.MULTILINE).replace(

@@ -61,7 +61,7 @@ class Prometheus:
         return self.get("query", query=expression)["result"]
 
     def value(self, expression):
-        """Of its one series; None without any."""
+        """Returns the value of the expression's only series; None if there is no series."""
         result = self.query(expression)
         assert len(result) <= 1, result
         return float(result[0]["value"][1]) if result else None

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A certificate that does not do is told before it costs the cluster a node, and a renewal brings that node back."""
+"""An unusable certificate is reported before the cluster loses the node, and a renewal brings that node back."""
 
 import datetime
 import json
@@ -42,7 +42,7 @@ class QuorumCertificatesTest(unittest.TestCase):
         self.cluster = QuorumCluster(self, 3)
 
     def certify(self, node, usage="serverAuth,clientAuth", seconds=86400):
-        """As a company's CA would, for the key that the node has."""
+        """Issues a certificate for the node's existing key, as a company's CA would."""
         tls = self.cluster.tls
         name = f"{tls}/node-{node.number}"
         for file, text in (("config", AUTHORITY.format(tls=tls)), ("index", ""), ("extensions", "\n".join([

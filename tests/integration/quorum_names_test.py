@@ -13,7 +13,7 @@ import namespaces
 from quorum_cluster import QuorumCluster
 
 NODES = (1, 2, 3)
-# As soon as the nodes are there; a name server would be waited for longer.
+# Enough for the nodes to start, but shorter than the timeout for a name server.
 SOON_SECONDS = 15
 
 
@@ -28,7 +28,7 @@ class NamesTest(unittest.TestCase):
         harness.run(["ip", "link", "set", "lo", "up"])
         self.name_server = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         self.addCleanup(self.name_server.close)
-        self.name_server.bind(("127.0.0.1", 53))  # hears, and says nothing
+        self.name_server.bind(("127.0.0.1", 53))  # receives queries, and never responds
         self.cluster = NamedCluster(self, len(NODES))
         self.hosts = self.replace("hosts", "")
         self.replace("nsswitch.conf", "hosts: files dns\n")
@@ -56,7 +56,7 @@ class NamesTest(unittest.TestCase):
         self.assertEqual(node.stop(), 0)
         node.spawn()
         self.wait_for(node)
-        # It moves; the others have to look its name up again.
+        # The node changes its address, so the others have to resolve its name again.
         self.assertEqual(node.stop(), 0)
         self.place({1: "127.0.0.1", 2: "127.0.0.2", 3: "127.0.0.33"})
         node.spawn()

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A data directory that a released version wrote opens whole: tests/golden/release/README.md.
+"""A data directory that a released version wrote opens without loss: tests/golden/release/README.md.
 
 With MILLRACE_RECORD=NAME the programs in MILLRACE_BIN write such a directory instead.
 """
@@ -76,20 +76,20 @@ def items(node, *arguments):
 
 
 def topics(node):
-    """Partition count and settings of each."""
+    """Returns the partition count and settings of each topic."""
     names = [item["name"] for item in items(node, "topic", "list")]
     return {item["name"]: [item["partition_count"], item["configs"]] for item in items(node, "topic", "describe", *names)}
 
 
 def logs(node):
-    """Of each partition of a user's topic where its log starts and ends, and how many producers it knows."""
+    """Returns the log start offset, log end offset and number of known producers for each partition of the user topics."""
     with urllib.request.urlopen(f"http://{node.http}/debug/state", timeout=5) as answer:
         lines = re.findall(r"^  log .*/((?!__)[^/\s]+) start=(\d+) .* end=(\d+) .* producers=(\d+)", answer.read().decode(), re.MULTILINE)
     return {partition: [int(number) for number in numbers] for partition, *numbers in lines}
 
 
 def records(node, topic, partition):
-    """Offset, timestamp, key, value and headers of each."""
+    """Returns the offset, timestamp, key, value and headers of each record."""
     return harness.run(["kcat", "-C", "-b", node.address, "-t", topic, "-p", str(partition), "-o", "beginning", "-e", "-q",
                         "-f", "%o %T %k %s %h\n"]).stdout.splitlines()
 

@@ -11,7 +11,7 @@ BUILD_SECONDS = 3000
 
 
 def programs(commit: str) -> pathlib.Path:
-    """The folder MILLRACE_OLD_BIN; without it they are built from git's history into .local/upgrade, once."""
+    """Returns the folder MILLRACE_OLD_BIN. If that is unset, builds the programs from git's history into .local/upgrade, once."""
     if given := os.environ.get("MILLRACE_OLD_BIN"):
         return pathlib.Path(given).resolve()
     source = harness.ROOT / ".local" / "upgrade" / commit

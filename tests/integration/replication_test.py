@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Three real nodes and a topic with three replicas: no node's end is felt by more than a short silence.
+"""Three real nodes and a topic with three replicas: losing a node causes only a short pause for clients.
 
 librdkafka and Kafka's own client write with acks=all to all partitions while nodes are killed, all of them
 at once too, stopped in order, and paused. Each fault meets them at full speed. No producer ever sees an error,
@@ -18,8 +18,8 @@ from quorum_cluster import QuorumCluster
 
 TOPIC = "replicated"
 PARTITIONS = 6
-SILENCE_SECONDS = 15  # a bound for slow machines; the figures that are printed tell more
-PAUSE_SECONDS = 8  # a silent broker is taken out after three
+SILENCE_SECONDS = 15  # a bound for slow machines; the printed figures are more precise
+PAUSE_SECONDS = 8  # a silent broker is fenced after three seconds
 
 
 class ReplicationTest(unittest.TestCase):
@@ -43,12 +43,12 @@ class ReplicationTest(unittest.TestCase):
             yield
 
     def recover(self):
-        """Before the next fault every replica is there again, and everybody has written meanwhile."""
+        """Waits until every replica is back and every writer has made progress, before the next fault."""
         self.cluster.wait_for_replicas(TOPIC)
         self.writers.wait_for_progress()
 
     def led_by(self, number):
-        """As another node says."""
+        """Returns the partitions that the node leads, according to another node."""
         other = next(node for node in self.cluster.nodes if node.number != number)
         return [row["partition"] for row in self.cluster.partitions(TOPIC, other.address) if row["leader_id"] == number]
 

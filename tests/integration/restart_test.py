@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A node stops while a reader waits for records, or while it has nobody to hand over to."""
+"""A node stops while a consumer waits for records, or while no other node can take over its leaderships."""
 
 import re
 import signal
@@ -14,7 +14,7 @@ TIMEOUT_SECONDS = 10  # of the reader; a restart takes less
 
 class WaitingReaderTest(harness.NodeTest):
     def reader(self, topic):
-        """It has read the one record of the topic, and waits for more."""
+        """Returns a consumer that has read the topic's only record, and waits for more."""
         self.node.create_topic(topic)
         self.node.millrace("produce", topic, stdin="before\n")
         command = [str(harness.BIN / "millrace"), "-b", self.node.address, "--timeout", f"{TIMEOUT_SECONDS}s", "consume", topic]

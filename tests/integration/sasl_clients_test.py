@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Unmodified clients log in with each mechanism, and report why when they cannot."""
+"""Unmodified clients authenticate with each mechanism, and report why when they cannot."""
 
 import json
 import os
@@ -23,7 +23,7 @@ RELOGIN_SECONDS = 3
 
 
 class SaslNode(harness.Node):
-    """Beside the listener for everybody, one with SASL, and one where a login lasts RELOGIN_SECONDS."""
+    """A node with an open listener, a SASL listener, and a SASL listener whose sessions last RELOGIN_SECONDS."""
 
     def __init__(self, directory, settings=None):
         super().__init__(directory, settings)
@@ -64,7 +64,7 @@ def kcat_command(address, topic, mechanism, user, password):
 
 
 def kcat(*arguments):
-    """Like the others; kcat tries again and again, so it is watched for its first complaint."""
+    """Like the other clients, but kcat retries forever, so this watches for its first error."""
     command = [*kcat_command(*arguments), "-P"]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
         process.stdin.write(arguments[3])
@@ -117,7 +117,7 @@ class SaslClientsTest(harness.NodeTest):
             for mechanism, user in zip(MECHANISMS, ("ann", "nobody", "ann")):
                 with self.subTest(client=client.__name__, mechanism=mechanism, user=user):
                     outcome = client(self.node.sasl, TOPIC, mechanism, user, "wrong")
-                    if client is kafka_python:  # its tokens have no place for words
+                    if client is kafka_python:  # kafka-python's raw SASL tokens cannot carry an error message
                         self.assertIn("Error receiving reply from server", outcome["error"])
                     else:
                         self.assertIn("wrong user name or password", outcome["error"])
@@ -157,7 +157,7 @@ class SaslCluster(quorum_cluster.QuorumCluster):
 class EveryNodeTest(unittest.TestCase):
     @staticmethod
     def log_in(address, user, password):
-        """A connection that has logged in and asks for nothing."""
+        """Returns an authenticated connection that sends no requests."""
         host, port = address.rsplit(":", 1)
         connection = socket.create_connection((host, int(port)), timeout=10)
         token = f"\0{user}\0{password}".encode()

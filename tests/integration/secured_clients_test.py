@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Unmodified clients and tools on a node with TLS, logins and ACLs."""
+"""Unmodified clients and tools on a node with TLS, authentication and ACLs."""
 
 import json
 import os
@@ -25,7 +25,7 @@ while read -r line; do echo $line | millrace "$@" produce $0; millrace "$@" cons
 
 
 class SecuredClientsTest(harness.NodeTest):
-    """The user app may use topics and groups whose names begin with "app-". The open listener is the test's own way in."""
+    """The user app may use topics and groups whose names begin with "app-". The open listener is for the test itself."""
 
     node_class = TlsNode
     settings = {"authorizer.class.name": AUTHORIZER, "super.users": "User:admin;User:ANONYMOUS", "auto.create.topics.enable": "true",
@@ -43,7 +43,7 @@ class SecuredClientsTest(harness.NodeTest):
         return Security(self.node.ca, login=(mechanism, user, PASSWORD))
 
     def commands(self, address, security, way):
-        """By the name of its topic and group, the command of each client."""
+        """Returns the command of each client, by the name of its topic and group."""
         properties = security.properties(self.node.directory / f"{way}.properties")
         python = ["/usr/bin/python3", PEERS / "secured_peer.py"]
         with_login = {
@@ -111,7 +111,7 @@ class SecuredClientsTest(harness.NodeTest):
         return self.node.millrace("-b", self.node.sasl, *flags, *arguments, stdin=stdin, check=False)
 
     def create_operator(self, user):
-        """It may do everything with the cluster, and has no rule about topics."""
+        """Creates a user that may do everything on the cluster resource, and has no topic ACLs."""
         self.node.millrace("user", "create", user, "--iterations", "5000", "--password-file", "-", stdin=PASSWORD)
         self.node.millrace("acl", "create", "--allow-principal", user, "--cluster")
 

@@ -30,13 +30,13 @@ class SecuredCluster:
         return self.cluster.millrace(self.address, *self.admin.flags(), *arguments)
 
     def create_users(self):
-        """While every client may still do everything."""
+        """Creates the users while every client is still allowed everything."""
         self.cluster.millrace(self.cluster.address, "feature", "raise", "millrace.version")
         for _, user, password in (self.admin.login, self.app.login):
             self.cluster.nodes[0].millrace("user", "create", user, "--password-file", "-", stdin=password)
 
     def open_secured_listeners(self):
-        """SASL_SSL beside PLAINTEXT. Clients that do not log in are super users until they have moved."""
+        """Adds SASL_SSL beside PLAINTEXT. Unauthenticated clients are super users until they have migrated."""
         for done, node in enumerate(self.cluster.nodes, 1):
             store = node.directory / "listener.pem"
             store.write_text("".join(pathlib.Path(f"{self.cluster.tls}/node-{node.number}.{part}").read_text() for part in ("key", "crt")))

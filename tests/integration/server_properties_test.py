@@ -32,7 +32,7 @@ class ServerPropertiesTest(unittest.TestCase):
                      "--node-id", str(node_id), mode])
 
     def life_of(self, name: str) -> str:
-        """Starts the node and stops it when it is ready; what it logged."""
+        """Starts the node and stops it when it is ready; returns its log."""
         log = self.path / f"{name}.log"
         with open(log, "wb") as output:
             node = subprocess.Popen(self.command(name), stdin=subprocess.DEVNULL, stdout=output, stderr=output)

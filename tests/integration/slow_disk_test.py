@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""One of three disks becomes slow under load: its node steps aside, says so, and comes back. Nothing is lost."""
+"""One of three disks becomes slow under load: its node is demoted, reports that, and recovers. Nothing is lost."""
 
 import json
 import unittest
@@ -24,7 +24,7 @@ class SlowDiskTest(unittest.TestCase):
         self.cluster.wait_for_replicas(TOPIC)
 
     def in_sync(self, node):
-        """In how many partitions, as node 1 knows it."""
+        """Returns the number of partitions in which the node is in sync, according to node 1."""
         return sum(node.number in row["isr"] for row in self.cluster.partitions(TOPIC, self.cluster.node(1).address))
 
     def wait_until_aside(self, node, pause):

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Unmodified clients over TLS: they work while the node's certificate is exchanged, and say themselves what is wrong."""
+"""Unmodified clients over TLS: they work while the node's certificate is replaced, and report certificate errors themselves."""
 
 import contextlib
 import pathlib
@@ -95,7 +95,7 @@ class TlsClientsTest(harness.NodeTest):
 
         before = sockets()
         with self.connect(self.node.one_sided, ssl.create_default_context(cafile=self.node.ca)) as connection:
-            connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)  # the requests arrive with the end
+            connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)  # the requests arrive together with the close
             connection.sendall((struct.pack(">i", len(fetch)) + fetch) * 5)
             connection.shutdown(socket.SHUT_WR)
             connection.recv(1 << 16)

@@ -1,4 +1,4 @@
-"""Certificates for the tests of TLS, as a company's authority issues them, and how each client is told of them."""
+"""Certificates for the TLS tests, as a company's CA issues them, and the TLS settings of each client."""
 
 import datetime
 import json
@@ -33,7 +33,7 @@ class Authority:
                      "-subj", f"/CN={name or self.folder.name}", "-keyout", str(self.folder / "ca.key"), "-out", str(self.certificate)])
 
     def issue(self, name, seconds=86400):
-        """A file with a certificate for this machine and its key; it began an hour ago."""
+        """Returns a file with a certificate for this machine and its key. The certificate became valid an hour ago."""
         key, request, made = (self.folder / f"{name}.{kind}" for kind in ("key", "csr", "crt"))
         harness.run(["openssl", "req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
                      "-subj", f"/CN={name}", "-keyout", str(key), "-out", str(request)])
@@ -49,15 +49,15 @@ class Authority:
 
 
 def put(path, text):
-    """At once, as who exchanges certificates should."""
+    """Replaces the file atomically, as an operator should replace a certificate."""
     beside = path.with_suffix(".new")
     beside.write_text(text)
     beside.rename(path)
 
 
 class Security:
-    """What clients need to know: the certificate of the node's authority, and who they are. That is the store of their own
-    certificate, a `login` of (mechanism, user, password), or nothing."""
+    """A client's security settings: the certificate of the node's CA, and the client's identity. The identity is a key store with the
+    client's certificate, a `login` of (mechanism, user, password), or nothing."""
 
     def __init__(self, ca, store=None, login=None):
         self.ca, self.store, self.login = str(ca), store and str(store), login
@@ -117,7 +117,7 @@ class TlsNode(harness.Node):
         return {line.split()[-1] for line in self.metrics().splitlines() if line.startswith("millrace_tls_certificate_expiry_seconds{")}
 
     def exchange_certificate(self):
-        """Puts a new one in place, and waits until every listener has it."""
+        """Installs a new certificate, and waits until every listener uses it."""
         before = self.expiries()
         assert before, "no listener tells when its certificate expires"
         self.lifetime += 3600

@@ -107,7 +107,7 @@ class OperatorTest(harness.NodeTest):
         self.assertEqual(self.node.millrace("consume", "marked", "--offset", "-1", "-e").stdout, "b\n")
         self.assertEqual(self.node.millrace("consume", "marked", "--offset", "-2", "-e").stdout, "a\nb\n")
 
-        for offset, lag in (("1", 5), ("3", 0)):  # behind a, and behind b
+        for offset, lag in (("1", 5), ("3", 0)):  # after record a, and after record b
             self.node.millrace("group", "seek", "marked", "marked", "--to", offset)
             [group] = self.items("group", "lag", "marked")
             self.assertEqual((group["lag"], group["lag_seconds"] is None), (lag, False))

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A bit flips in the leader's files while three nodes run: consumers get every record, and the replica is mended."""
+"""A bit flips in the leader's files while three nodes run: consumers get every record, and the replica is repaired."""
 
 import pathlib
 import unittest

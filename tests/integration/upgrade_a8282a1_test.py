@@ -24,7 +24,7 @@ from topic_writer import TopicWriter
 TOPIC = "old"
 GROUP = "workers"
 PARTITIONS = groups_test.PARTITIONS
-RECORDS = 2000  # for the group, before each upgrade of a node
+RECORDS = 2000  # produced for the group before each upgrade of a node
 
 
 class UpgradeTest(unittest.TestCase):
@@ -42,7 +42,7 @@ class UpgradeTest(unittest.TestCase):
         return member
 
     def produce(self, first):
-        """Values `first` and the following, for the group."""
+        """Produces RECORDS values from `first` on, for the group."""
         producer = confluent_kafka.Producer({"bootstrap.servers": self.cluster.address, "enable.idempotence": True, "log_level": 0})
         for number in range(first, first + RECORDS):
             producer.produce(groups_test.TOPIC, str(number).encode(), partition=number % PARTITIONS)
@@ -83,7 +83,7 @@ class UpgradeTest(unittest.TestCase):
         print(f"secured afterwards: {secure_under_load(self, self.cluster)} acknowledged records, none lost")
 
     def check_transactions(self):
-        """They are refused until millrace.version is raised; transaction.version is raised while they run."""
+        """Transactions are refused until millrace.version is raised; transaction.version is raised while they run."""
         with self.assertRaisesRegex(confluent_kafka.KafkaException, "millrace.version 3"):
             confluent_kafka.Producer({"bootstrap.servers": self.cluster.address, "transactional.id": "early", "log_level": 0}).init_transactions(10)
         self.cluster.millrace(self.cluster.address, "feature", "raise", "millrace.version")
@@ -95,7 +95,7 @@ class UpgradeTest(unittest.TestCase):
         copiers.check()
 
     def check_consumer_protocol(self):
-        """A member is told what is missing until group.version is raised."""
+        """A member gets an error that names what is missing, until group.version is raised."""
         load = Load(self, self.cluster, "by-heartbeat", 2)
         members = Members(self, self.cluster, "java", load.topic, load)
         members.start()

@@ -40,7 +40,7 @@ class Follower:
         harness.wait_until(has_read, f"{count} records to be read", 60)
 
     def finish(self):
-        """What it saw, by partition and in its order."""
+        """Returns the records that the consumer read, by partition and in order."""
         self.process.communicate("stop\n", timeout=60)
         seen = [line.split(" ") for line in self.path.read_text().splitlines()]
         return {partition: [(int(offset), value) for where, offset, value in seen if int(where) == partition]

@@ -80,14 +80,14 @@ class FirstUserTest(unittest.TestCase):
 
         self.node.millrace("user", "delete", "admin", "ops", "--yes")
         self.node.stop()
-        self.first_users.write_bytes(old)  # as from a backup, or of a node that was away
+        self.first_users.write_bytes(old)  # as if restored from a backup, or on a node that was down
         self.node.start()
         self.assertEqual(users_of(self.node), {})
         self.assertFalse(self.first_users.exists())
 
 
 class TwoOfThreeBringAUser(quorum_cluster.QuorumCluster):
-    """Each of them with a salt of its own."""
+    """Two of the three nodes are formatted with the user, each with its own salt."""
 
     def make(self, number, peer, *how):
         users = ["--add-scram", "SCRAM-SHA-256=[name=admin,password=s3cret]"] if number > 1 else []

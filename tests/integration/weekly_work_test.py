@@ -22,7 +22,7 @@ class WeeklyWorkTest(unittest.TestCase):
         return [tuple(item[field] for field in fields) for item in items] if fields else items
 
     def shows(self, line, fields, rows):
-        """Other nodes hear of a change a moment after the one that was asked."""
+        """Waits until the command shows the rows: other nodes learn of a change a moment after the node that got the request."""
         harness.wait_until(lambda: self.items(line, *fields.split()) == rows, f"{line} to show {rows}")
 
     def refused(self, line, code, words):

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# ./dev package --try runs it, as root: a package's life on a bare Debian, first without systemd, then as a machine that
+# ./dev package --try runs it, as root: tests a package's life cycle on a bare Debian, first without systemd, then as a machine that
 # has booted. The machine is a folder with namespaces of its own, and has no network once everything is downloaded.
 #
 #   tests/package/trial.sh RELEASE ROOT PACKAGE NEWER_PACKAGE

@@ -34,7 +34,7 @@ def _lowest_priority() -> list[str]:
 
 
 def _interrupt(process: subprocess.Popen[str]) -> None:
-    """Ends the command with all that it has started. Tests in namespaces react only to SIGINT, and programs that a shell
+    """Ends the command and its child processes. Tests in namespaces react only to SIGINT, and programs that a shell
     has started in the background only to SIGTERM."""
     for signal_number in (signal.SIGINT, signal.SIGTERM):
         with contextlib.suppress(ProcessLookupError):

@@ -71,7 +71,7 @@ def record(report: Report, preset: str, junit: pathlib.Path) -> None:
 
 
 def run(report: Report, preset: str, tests: list[Test], slots: int, *, background: bool = False) -> bool:
-    """Runs tests whose programs are built, on so many of ctest's slots."""
+    """Runs tests whose programs are built, on this many of ctest's slots."""
     def show(line: str) -> None:
         if not UNWANTED_LINE.match(line):
             commands.say(line)

@@ -1,4 +1,4 @@
-"""./dev fuzz: the fuzzers run by the clock, in the optimised preset fuzz. What they find stays in .local/fuzz."""
+"""./dev fuzz: the fuzzers run for a given time, in the optimised preset fuzz. What they find stays in .local/fuzz."""
 
 import sys
 

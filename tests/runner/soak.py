@@ -31,7 +31,7 @@ class Soak:
         return all([self.labelled("unit"), self.labelled("unit", "scenario", preset="asan"), self.labelled("threads", preset="tsan")])
 
     def seeds(self) -> bool:
-        """Rounds of seeds that nobody has tried, and kill -9 at random moments, until the minutes are over."""
+        """Runs rounds of fresh seeds, and kill -9 at random moments, until the time is up."""
         kill9 = [test for test in self.tests if test.name == "kill9"]
         if not commands.build("release", {"powercut", "sim_quorum", "sim_cluster"} | ctest.programs_of(kill9)):
             return False

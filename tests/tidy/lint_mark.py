@@ -8,7 +8,7 @@ import re
 import subprocess
 
 MARK_FILE = "tests/tidy/lint_mark.txt"
-# Moves of the mark that are this close to the last one are taken for parts of the same change.
+# Moves of the mark that are this close to the last one count as parts of the same change.
 SAME_CHANGE_SECONDS = 6 * 3600
 
 

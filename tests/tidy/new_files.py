@@ -28,7 +28,7 @@ BUILD = ROOT / "build" / "lint"
 INCLUDE = re.compile(rb'^\s*#\s*include\s*"([^"]+)"', re.MULTILINE)
 CLANG_TIDY = "clang-tidy-19"
 GROUP_MAX = 8
-# Mistakes, not taste.
+# Rules that find mistakes, not style rules.
 RUFF = ["check", "--quiet", "--isolated", "--output-format=concise", "--select=E4,E7,E9,F,B,PLE", "--ignore=B905"]
 MYPY = ["--no-error-summary", "--ignore-missing-imports", "--follow-imports=silent", "--scripts-are-modules"]
 
@@ -63,7 +63,7 @@ def with_includes(source: str) -> set[pathlib.Path]:
 
 
 def digest_of(source, reported):
-    """Of the file and all of ours that it includes, with the checks and the files in which findings count."""
+    """Returns a digest of the file, our headers that it includes, the checks, and the files in which findings count."""
     digest = hashlib.sha256()
     for folder in (ROOT / source).parents:
         if folder.is_relative_to(ROOT) and (folder / ".clang-tidy").is_file():
@@ -80,7 +80,7 @@ def sources_to_check(files: list[str], all_sources: list[str]) -> list[str]:
     for header in (name for name in files if name.endswith(".h")):
         if ROOT / header in covered:
             continue
-        # Its own source, or else a neighbour, is likely to use most of the header.
+        # The header's own source, or else a neighbour, is likely to use most of the header.
         nearest_first = sorted(all_sources, key=lambda source, header=header: -len(os.path.commonprefix([source, header])))
         if includer := next((source for source in nearest_first if ROOT / header in with_includes(source)), None):
             chosen.append(includer)
@@ -100,12 +100,12 @@ def prepare_build():
 
 
 def flags_of(command, source):
-    """The command without what names this source."""
+    """Returns the compile command without the arguments that name this source."""
     return re.sub(r" -o \S+", "", command).replace(f" -c {ROOT / source}", "")
 
 
 def groups_of(sources, commands):
-    """Sources that one run looks at together: most of its time goes into the headers that they share."""
+    """Groups the sources for one clang-tidy run each: most of a run's time goes into the headers that they share."""
     alike = {}
     for source in sources:
         alike.setdefault((os.path.dirname(source), flags_of(commands[source], source)), []).append(source)
@@ -118,7 +118,7 @@ def text_in_group(source):
 
 
 def write_groups(groups, commands):
-    """A source that includes those of a group, below the same checks, and a list of commands that knows it."""
+    """Writes a source for each group that includes its members and gets the same checks, and the compile commands for them."""
     folder = BUILD / "once"
     folder.mkdir(parents=True, exist_ok=True)
     written, entries = {}, []
@@ -153,7 +153,7 @@ def clang_tidy(files, reported):
         return done.returncode == 0, done.stdout or done.stderr
 
     def passes(group):
-        """What a group is told may come of the company: each source has the last word on itself."""
+        """A finding may be caused by joining the sources, so each source of a failed group is checked alone."""
         together, said_together = is_clean(written[tuple(group)], "--checks=-bugprone-suspicious-include")
         for source in group:
             # An old source is alone in its group. Checked as the main file, it would report its own findings.

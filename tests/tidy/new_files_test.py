@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Which files ./dev lint takes for new and for changed, and what it does in a clone that cannot tell."""
+"""Which files ./dev lint treats as new and as changed, and what it does in a clone that lacks the history."""
 
 import os
 import pathlib

@@ -1,7 +1,7 @@
 # Part of aws-node: what this instance and its volume sustain, for the alert CapacityAbove80Percent.
 # shellcheck shell=bash
 
-# listed_baseline TYPE NAME: from the instance types that millrace capacity plan knows.
+# listed_baseline TYPE NAME: prints a baseline from the list of instance types that millrace capacity plan uses.
 listed_baseline() { millrace capacity prices | awk -F= -v key="instance.$1.$2" '$1 == key { print $2 }'; }
 
 # Prints the two settings. EC2 is asked first, but the aws command of Debian 12 does not show the network's baseline, and

@@ -1,4 +1,4 @@
-# Part of aws-node: certificates. The authority's key stays in KMS; each instance makes a key of its own.
+# Part of aws-node: certificates. The CA's key stays in KMS; each instance makes a key of its own.
 # shellcheck shell=bash
 
 readonly CERTIFICATE_DAYS=90 RENEWAL_DAYS=30
@@ -9,7 +9,7 @@ sign() {
     --query Signature --output text
 }
 
-# with_kms VERB ARGUMENT...: millrace tls. Where signing fails, its own sentence says why.
+# with_kms VERB ARGUMENT...: runs millrace tls with the CA key in KMS. If signing fails, reports the signer's error.
 with_kms() {
   local error
   error=$(millrace tls "$@" --force --dir "$SCRATCH" --timeout 2m --sign-with "$SELF sign" 2>&1 >/dev/null) && return
@@ -18,7 +18,7 @@ with_kms() {
   fail "${error#millrace: }"
 }
 
-# put_tls_file NAME MODE: standard input, whole or not at all; the node may read it at any moment.
+# put_tls_file NAME MODE: writes standard input to the file atomically, because the node may read it at any moment.
 put_tls_file() {
   install -o millrace -g millrace -m "$2" /dev/stdin "$TLS/$1.new"
   sync "$TLS/$1.new"

@@ -1,4 +1,4 @@
-# Part of aws-node: how it reports, and how it talks to AWS.
+# Part of aws-node: logging, and calls to AWS.
 # shellcheck shell=bash
 
 export AWS_PAGER='' AWS_RETRY_MODE=standard AWS_MAX_ATTEMPTS=8
@@ -27,7 +27,7 @@ instance_fact() {
   curl "${options[@]}" -H "X-aws-ec2-metadata-token: $token" "$url/meta-data/$1"
 }
 
-# try_aws ERRORS SERVICE OPERATION ARGUMENT...: prints the answer, or nothing after an error that the pattern ERRORS
+# try_aws ERRORS SERVICE OPERATION ARGUMENT...: prints the response, or nothing after an error that the pattern ERRORS
 # matches. Any other error ends the script, so that "no answer" is never taken for "not there".
 try_aws() {
   local error action
@@ -45,7 +45,7 @@ try_aws() {
 }
 call_aws() { try_aws '' "$@"; }
 
-# Nothing where it is not there.
+# Prints nothing if the parameter does not exist.
 parameter() { try_aws ParameterNotFound ssm get-parameter --name "/millrace/$STACK/$1" --query Parameter.Value --output text; }
 # The first writer wins.
 put_once() { try_aws ParameterAlreadyExists ssm put-parameter --name "/millrace/$STACK/$1" --type String --no-overwrite --value="$2" >/dev/null; }
@@ -58,7 +58,7 @@ publish_name() {
   call_aws route53 change-resource-record-sets --hosted-zone-id "$HOSTED_ZONE" --change-batch "$change" >/dev/null
 }
 
-# A sentence about the first name of nodes 1 to 3 that does not resolve; nothing when all do.
+# Prints a message about the first name of nodes 1 to 3 that does not resolve; nothing if all resolve.
 unresolved_name() {
   local number
   for number in 1 2 3; do
@@ -69,8 +69,8 @@ unresolved_name() {
   done
 }
 
-# Each status once, and nothing after SUCCESS: an instance that keeps refusing must not fail the update that replaces it.
-# When CloudFormation waits for no signal, it answers with a ValidationError.
+# Sends each status once, and nothing after SUCCESS: an instance that keeps refusing to start must not fail the update
+# that replaces it. CloudFormation returns a ValidationError if it is not waiting for a signal.
 send_signal() {
   [ ! -e "$STATE/signalled-$1" ] && [ ! -e "$STATE/signalled-SUCCESS" ] || return 0
   try_aws ValidationError cloudformation signal-resource --stack-name "$STACK_ID" --logical-resource-id "Node$NODE" \
@@ -78,7 +78,7 @@ send_signal() {
   touch "$STATE/signalled-$1"
 }
 
-# Debian's images lack it, and it is the only way to a shell. The node does not depend on it.
+# Debian's images lack the Session Manager agent, which is the only way to get a shell. The node does not depend on it.
 install_session_manager() {
   local url=https://s3.$AWS_DEFAULT_REGION.amazonaws.com/amazon-ssm-$AWS_DEFAULT_REGION/latest
   command -v amazon-ssm-agent >/dev/null && return 0

@@ -1,5 +1,5 @@
-# Part of aws-node: the node's place in the cluster. Nodes 1 to 3 form it; the parameter $FORMED says that they have,
-# and holds its id.
+# Part of aws-node: the node's membership in the cluster. Nodes 1 to 3 form the cluster; the parameter $FORMED records
+# that they have, and holds the cluster id.
 # shellcheck shell=bash
 
 id_of_hex() { tr -d - <<<"${1^^}" | basenc -d --base16 | basenc --base64url | tr -d =; }
@@ -8,7 +8,8 @@ first_nodes() { echo "b1.$DOMAIN:$1,b2.$DOMAIN:$1,b3.$DOMAIN:$1"; }
 # ask_cluster ADDRESSES ARGUMENT...
 ask_cluster() { millrace --command-config "$CLIENT_CONFIG" -b "$@" -o json 2>/dev/null || true; }
 
-# A new cluster takes three empty volumes: two of them would be a majority beside the data of an earlier stack.
+# A new cluster requires three empty volumes: two empty ones would form a majority against a third that has the data of
+# an earlier stack.
 wait_until_formed_or_all_empty() {
   local number empty
   note_if_cluster_is_new
@@ -47,7 +48,7 @@ choose_cluster_id() {
   fi
 }
 
-# Everything with which this instance can ask the cluster.
+# Prepares what this instance needs to query the cluster: the cluster id, certificates and a client configuration.
 prepare_identity() {
   choose_cluster_id
   fetch_authority
@@ -62,8 +63,9 @@ ssl.key.location=$TLS/node.pem
 END
 }
 
-# Before anything is formatted. A new cluster needs its first password. In one that exists, a voter that comes back empty
-# has forgotten its votes and its records: taking its vote away says that this is meant.
+# Runs before the volume is formatted. A new cluster needs its first password. In an existing cluster, a voter that
+# returns with an empty volume has lost its votes and its records: removing it from the voters confirms that this is
+# intended.
 prepare_empty_start() {
   local voters
   prepare_identity
@@ -148,6 +150,6 @@ start_node() {
   # Refuses, among other things, a program that is older than the data.
   error=$(runuser -u millrace -- millraced --config "$CONFIG" --check 2>&1) || refuse "${error#millraced: }"
   systemctl --quiet unmask millrace.service
-  systemctl --quiet disable millrace.service # at the next boot, too, it has to wait for its volume
+  systemctl --quiet disable millrace.service # the node has to wait for its volume at the next boot too
   systemctl start --no-block millrace.service
 }

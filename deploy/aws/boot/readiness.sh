@@ -1,8 +1,8 @@
 # Part of aws-node: when the node signals success. That signal lets CloudFormation launch or replace the next node.
 # shellcheck shell=bash
 
-# Notes for this instance that nodes 1 to 3 of the stack have never served together. A stack of an older release has only
-# the parameter $FORMED, and a stack on the volumes of an earlier one has that from the start.
+# Records on this instance that nodes 1 to 3 of the stack have never served together. A stack of an older release has
+# only the parameter $FORMED, and a stack on the volumes of an earlier one has that from the start.
 note_if_cluster_is_new() {
   local formed restored served
   [ "$NODE" -le 3 ] && [ ! -e "$STATE/signalled-SUCCESS" ] || return 0
@@ -20,7 +20,7 @@ signal_if_cluster_is_new() {
   [ "$NODE" -ge 3 ] || [ ! -e "$STATE/cluster-is-new" ] || send_signal SUCCESS
 }
 
-# Nothing when this node serves, and nodes 1 to 3 do.
+# Prints the reason; nothing if this node and nodes 1 to 3 all serve.
 why_not_serving() {
   local answer
   answer=$(unresolved_name)
@@ -28,7 +28,7 @@ why_not_serving() {
     echo "$answer"
   elif ! answer=$(curl --silent --show-error --fail-with-body --noproxy '*' --max-time 5 "http://$ADDRESS:9644/readyz" 2>&1); then
     echo "node $NODE is not ready: $answer"
-  # For its first seconds, a quorum counts a voter that never started as heard of.
+  # During its first seconds, a quorum reports a voter that never started as recently seen.
   elif [ "$(ask_cluster "$NAME:9094" node list | jq '[.items[] | select(.node_id <= 3 and .fenced == false)] | length')" != 3 ]; then
     echo "nodes 1 to 3 do not all serve"
   elif [ "$(ask_cluster "$NAME:9094" quorum describe | jq '[.items[].voters[]] | length >= 3')" != true ]; then
@@ -46,7 +46,7 @@ why_not_healthy() {
 }
 
 # Succeeds when every later node runs the newest version of its launch template. CloudFormation updates all launch
-# templates before it replaces the first node, so it will replace no further one. Fails when AWS does not tell.
+# templates before it replaces the first node, so it will replace no further one. Fails when AWS does not say.
 no_later_node_is_replaced() {
   local instances later ids templates
   instances=$(aws ec2 describe-instances --output json \

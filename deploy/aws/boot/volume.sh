@@ -1,5 +1,5 @@
 # Part of aws-node: the node's volume. Nothing is detached, and only a volume that never held data is formatted. The
-# parameter volumes/VOLUME says that it did, and for which node.
+# parameter volumes/VOLUME says that a volume has held data, and for which node.
 # shellcheck shell=bash
 
 readonly LOST_VOLUME='see "A volume is lost" in /usr/share/doc/millrace/operations/aws.md'
@@ -54,12 +54,12 @@ attach_volume() {
   done
 }
 
-# Its bytes cannot tell: a new encrypted volume need not read as zeros.
+# The volume's contents cannot show this: a new encrypted volume need not read as zeros.
 held_data() { [ -n "$VOLUME_NODE" ] || [ -n "$(volume_fact .SnapshotId)" ]; }
 
 ensure_file_system() {
   local found status=0
-  # blkid answers "nothing found" for a device that it cannot read, too.
+  # blkid also reports "nothing found" for a device that it cannot read.
   head -c 1M "$DEVICE" >/dev/null || fail "volume $VOLUME cannot be read"
   found=$(blkid --probe --output export "$DEVICE") || status=$?
   if [ "$status" -eq 2 ]; then
@@ -98,6 +98,6 @@ check_volume_content() {
     refuse "volume $VOLUME held data, and has no $DATA/meta.properties now; nothing was formatted; $LOST_VOLUME"
   fi
   grow_file_system
-  # Another image may give the user another number. chown comes to the top directory last.
+  # Another image may give the user another uid. chown changes the top directory last.
   [ "$(stat -c %U:%G "$MOUNT")" = millrace:millrace ] || chown -R millrace:millrace "$MOUNT"
 }

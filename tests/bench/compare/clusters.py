@@ -1,4 +1,4 @@
-"""Three nodes of a system with the face of one: what is measured does not see the difference."""
+"""A three-node cluster with the interface of a single node, so that workloads run on either."""
 
 import dataclasses
 import pathlib
@@ -40,7 +40,7 @@ def new_plan(directory: pathlib.Path) -> Plan:
 
 
 def shared_settings(plan: Plan, number: int, kafka_port: int) -> dict[str, str]:
-    """By which both systems know a node of three."""
+    """The settings of a cluster node that Kafka and Millrace have in common."""
     return {"node.id": str(number), "broker.rack": f"az-{RACKS[number - 1]}",
             "listeners": f"PLAINTEXT://127.0.0.1:{kafka_port},CONTROLLER://{plan.peers[number - 1]}",
             "controller.listener.names": "CONTROLLER", "controller.quorum.bootstrap.servers": plan.bootstrap}
@@ -92,7 +92,7 @@ def offline(*arguments: str) -> None:
 
 @dataclasses.dataclass(frozen=True)
 class Member:
-    """What systems.Node wants of a system, for one node of three."""
+    """The system interface that systems.Node needs, for one node of three."""
 
     system: KafkaOfThree | MillraceOfThree
     plan: Plan
@@ -124,7 +124,7 @@ class Cluster:
         return ",".join(member.address for member in self.members)
 
     def start(self) -> None:
-        """None is ready before a majority is there."""
+        """No node is ready before a majority runs."""
         for member in self.members:
             member.spawn()
         for member in self.members:
@@ -143,7 +143,7 @@ class Cluster:
         self.wait_until_in_sync(name)
 
     def wait_until_in_sync(self, topic: str) -> None:
-        """Every node knows of every replica that it is in sync."""
+        """Waits until every node reports every replica as in sync."""
         deadline = time.monotonic() + IN_SYNC_SECONDS
         for member in self.members:
             while not systems.metadata_is_served(member.ports[0], topic, NODES):
@@ -181,7 +181,7 @@ class Cluster:
         return sum(member.resident_peak_mb() for member in self.members)
 
     def stop(self) -> None:
-        """Nothing of it is needed any more, and the last of three has no majority to say goodbye to."""
+        """The data is no longer needed, and the last node would have no majority for a controlled shutdown."""
         if self.profiler:
             self.profiler.abandon()
         for member in self.running():

@@ -1,4 +1,4 @@
-"""Compaction of a topic whose keys were written again, and what a producer of another topic notices of it."""
+"""Compaction of a topic with overwritten keys, and its effect on a producer of another topic."""
 
 import dataclasses
 import re
@@ -12,8 +12,8 @@ KEYS = 10_000_000
 VALUE_BYTES = 84  # and 16 of the key
 LIVE_MB_S = 10
 COMPACTION_SECONDS = 600
-SETTLE_SECONDS = 61  # Millrace compacts what a checkpoint has made complete, and makes one a minute
-# Both look for work at once, and one segment after the other is full early.
+SETTLE_SECONDS = 61  # Millrace compacts only checkpointed segments, and makes one checkpoint a minute
+# Both systems look for work at once, and segments fill up early.
 SETTINGS = (("log.cleaner.backoff.ms", "100"),)
 TOPIC = {"segment.bytes": str(100 << 20), "min.cleanable.dirty.ratio": "0.01"}
 ENDS = {
@@ -31,7 +31,7 @@ def alter(node: systems.Node, **configs: str) -> None:
 
 
 def compacted_end(node: systems.Node) -> int:
-    """As the system itself tells it."""
+    """Returns the offset up to which the log is compacted, as the system reports it."""
     if isinstance(node.system, systems.Kafka):
         file = node.directory / "data" / "cleaner-offset-checkpoint"
         found = ENDS["kafka"].findall(file.read_text() if file.exists() else "")
@@ -42,7 +42,7 @@ def compacted_end(node: systems.Node) -> int:
 
 
 def last_segment(node: systems.Node) -> int:
-    """Its base offset: the one that is written to is never compacted."""
+    """Returns the base offset of the active segment, which is never compacted."""
     return max(int(file.stem) for file in (node.directory / "data" / "t-0").glob("*.log"))
 
 
@@ -54,7 +54,7 @@ def compact(current: run.Run, system: systems.Kafka | systems.Millrace) -> dict[
         total = current.sizes.produce_bytes
         clients.rdkafka(node, "produce", "t", seconds=600, bytes=total * VALUE_BYTES // (VALUE_BYTES + 16), partitions=1, keys=KEYS,
                         record_bytes=VALUE_BYTES, set=["linger.ms=20", "batch.size=100000"])
-        time.sleep(SETTLE_SECONDS)  # no metric tells that this checkpoint was made
+        time.sleep(SETTLE_SECONDS)  # no metric reports this checkpoint
         current.notes += machine.drain()
         live = {"topic": "live", "partitions": workloads.PARTITIONS, "rate": LIVE_MB_S * 1e6 / workloads.RECORD_BYTES,
                 "set": workloads.PROMPT}
@@ -69,7 +69,7 @@ def compact(current: run.Run, system: systems.Kafka | systems.Millrace) -> dict[
                 node.require_alive()
                 if time.monotonic() - begin > COMPACTION_SECONDS:
                     raise systems.NodeDied(f"{system.name} had not compacted the topic after {COMPACTION_SECONDS} s")
-                time.sleep(0.1)  # neither system tells when it is done
+                time.sleep(0.1)  # neither system signals that it is done
             seconds = time.monotonic() - begin
             beside = clients.counted(clients.output_of(producer, node))
         if seconds < current.sizes.seconds:

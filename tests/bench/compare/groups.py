@@ -18,7 +18,7 @@ import wire  # noqa: E402
 
 COMMITS_S, OFFSETS, GROUPS = 2000, 10, 1000
 MEMBERS, MEMBER_PARTITIONS = 100, 10
-ARRIVAL_SECONDS = 0.1  # after which a request has been taken: the answer comes only when all have joined
+ARRIVAL_SECONDS = 0.1  # time for a request to reach the coordinator, which responds only when all members have joined
 STORED_PARTITIONS = 100
 HEARTBEATING, HEARTBEAT_CONNECTIONS, HEARTBEAT_SECONDS = 10_000, 500, 5
 ASKED = 60  # groups, of all nodes, that are looked up again after a coordinator is lost
@@ -50,7 +50,7 @@ def commit_one_by_one(current: run.Run, system: systems.Kafka | systems.Millrace
 
 
 class SteadyCommits(threading.Thread):
-    """The commits for one coordinator: each is due at its time, whatever became of those before."""
+    """The commits for one coordinator. Each is sent on schedule, without waiting for earlier responses."""
 
     def __init__(self, address: str, due: list[tuple[float, str]]) -> None:
         super().__init__()
@@ -73,9 +73,9 @@ class SteadyCommits(threading.Thread):
         sender.join()
 
     def send(self) -> None:
-        with contextlib.suppress(OSError):  # the reader tells
+        with contextlib.suppress(OSError):  # the reader reports the error
             for number, (at, group) in enumerate(self.due):
-                time.sleep(max(0, at - time.monotonic()))  # the load has a rate
+                time.sleep(max(0, at - time.monotonic()))  # keeps the rate
                 self.connection.send(group_wire.OFFSET_COMMIT, group_wire.commit_body(group, dict.fromkeys(range(OFFSETS), number)), 2)
 
 
@@ -105,7 +105,7 @@ def commit_at_rate(current: run.Run, system: systems.Kafka | systems.Millrace) -
 def rebalance_once(members: list[group_wire.Member]) -> float:
     """The seconds from the last join until the last member has its assignment."""
     members.sort(key=lambda member: not member.leads)
-    members[0].begin_join()  # that of the leader begins the rebalance
+    members[0].begin_join()  # the leader's join begins the rebalance
     time.sleep(ARRIVAL_SECONDS)
     for member in members[1:-1]:
         member.begin_join()
@@ -177,7 +177,7 @@ def heartbeat_many(current: run.Run, system: systems.Kafka | systems.Millrace) -
         begin = time.monotonic()
         taken = []
         for number, member in enumerate(4 * members):
-            time.sleep(max(0, begin + number * HEARTBEAT_SECONDS / HEARTBEATING - time.monotonic()))  # the load has a rate
+            time.sleep(max(0, begin + number * HEARTBEAT_SECONDS / HEARTBEATING - time.monotonic()))  # keeps the rate
             sent = time.monotonic()
             member.begin_heartbeat()
             member.end_heartbeat()
@@ -188,7 +188,7 @@ def heartbeat_many(current: run.Run, system: systems.Kafka | systems.Millrace) -
 
 
 def store_offsets(cluster: clusters.Cluster, groups: list[str]) -> dict[str, str]:
-    """The coordinator of each group."""
+    """Stores offsets for the groups; returns the coordinator of each."""
     coordinators = group_wire.locate(addresses(cluster), groups)
     offsets = {partition: 1000 + partition for partition in range(STORED_PARTITIONS)}
     for address in set(coordinators.values()):
@@ -200,12 +200,12 @@ def store_offsets(cluster: clusters.Cluster, groups: list[str]) -> dict[str, str
 
 
 def lose_coordinator(current: run.Run, system: systems.Kafka | systems.Millrace) -> dict[str, float]:
-    """kill -9 of a coordinator, until each of a few of its groups is told again where it was."""
+    """Measures the time from kill -9 of a coordinator until a sample of its groups can fetch their offsets again."""
     with current.node(system) as cluster:
         cluster.create_topic(group_wire.TOPIC, STORED_PARTITIONS)
         groups = [f"group-{number}" for number in range(current.sizes.groups)]
         coordinators = store_offsets(cluster, groups)
-        time.sleep(2)  # the stores of groups follow the log within a second, and tell nobody when
+        time.sleep(2)  # the group stores catch up with the log within a second, and do not signal it
         lost = coordinators[groups[0]]
         killed = next(member for member in cluster.members if member.address == lost)
         asked = [group for group in groups[:ASKED] if coordinators[group] == lost]

@@ -11,11 +11,11 @@ sys.path.insert(0, str(systems.ROOT / "tests" / "bench"))
 import wire  # noqa: E402
 
 TOPIC = "steady"  # to which steady.py writes
-# A kill is measured when the cluster has been healthy for so long.
+# The cluster must be healthy for this long before the next kill.
 BETWEEN_KILLS_SECONDS = 11
-# So long after a kill an acknowledgement may still be from before it.
+# For this long after a kill, an acknowledgement may still be one that was in flight before it.
 ACKS_UNDER_WAY_SECONDS = 0.5
-# How many of the kills Kafka gets: each costs it many times as long, and its figure hardly moves.
+# Kafka gets only one in this many kills: each takes many times as long, and its result hardly varies.
 KAFKA_KILLS_SHARE = 4
 
 
@@ -49,7 +49,7 @@ def kill_once(cluster: clusters.Cluster, producers, partition: int) -> float:
 
 
 def all_workloads(sizes: workloads.Sizes) -> list[workloads.Workload]:
-    """The figures of the goals, each as with one node but for its size."""
+    """The workloads of the goals: the same as with one node, except for their size."""
     some = sizes.produce_bytes
     single = {workload.name: workload for workload in workloads.all_workloads(sizes)}
     single["produce"] = workloads.produce_workload("produce", "ProducerPerformance, as fast as it goes", some)

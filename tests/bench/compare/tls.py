@@ -1,4 +1,4 @@
-"""Clients under TLS: both systems show the same certificate (ECDSA P-256), and choose version and cipher by their defaults."""
+"""Clients over TLS: both systems present the same certificate (ECDSA P-256), and use their default version and cipher."""
 
 import contextlib
 import dataclasses

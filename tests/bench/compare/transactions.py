@@ -13,7 +13,7 @@ RECORD_BYTES = 100
 ECOSYSTEM = systems.ROOT / "tests" / "ecosystem"
 WORDS = 1000
 WORDS_IN_LINE = 10
-LINES_PER_SECOND = 20_000  # of the time that a load is given; about what the program counts
+LINES_PER_SECOND = 20_000  # input lines for each second of the load's duration; about the rate at which the program counts
 COUNT_SECONDS = 300
 
 

@@ -1,6 +1,6 @@
 """Copies the topic `in` to the topic NAME exactly once, and aborts every fifth transaction:  copy_peer.py ADDRESS NAME [TOPIC RECORDS]
 
-With TOPIC it copies that topic, in transactions of so many records at most. It ends at any error; whoever runs it starts it again.
+With TOPIC it copies that topic, in transactions of so many records at most. It exits at any error; the caller restarts it.
 """
 
 import itertools

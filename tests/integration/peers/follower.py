@@ -18,7 +18,7 @@ def main(address, topic, partitions, path):
     with open(path, "w", buffering=1) as seen:
         while not select.select([sys.stdin], [], [], 0)[0]:
             for message in consumer.consume(1000, 0.1):
-                if not message.error():  # what librdkafka goes on after; what it does not is missed in the file
+                if not message.error():  # librdkafka recovers from most errors; otherwise records are missing from the file
                     seen.write(f"{message.partition()} {message.offset()} {message.value().decode()}\n")
     consumer.close()
 

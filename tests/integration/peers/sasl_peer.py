@@ -1,4 +1,4 @@
-"""Python clients that log in: what they are told, and after how long.
+"""Python clients that authenticate with SASL: prints the error that they get, and after how long.
 
     sasl_peer.py LIBRARY ADDRESS TOPIC MECHANISM USER PASSWORD   > {"error": null or TEXT, "seconds": NUMBER}
 

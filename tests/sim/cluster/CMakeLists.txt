@@ -1,5 +1,5 @@
-# Whole clusters with replicated partitions; see docs/testing.md. Of the node itself what needs no thread is the real
-# thing.
+# Simulates whole clusters with replicated partitions; see docs/testing.md. The parts of node/ that need no thread are
+# the production code.
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
 list(APPEND sources
   ${CMAKE_SOURCE_DIR}/node/disk/hung_disk.cc
