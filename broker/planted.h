@@ -3,56 +3,56 @@
 #include <array>
 #include <string_view>
 
-/// Bugs that the simulator of clusters must find, as in raft/planted.h: one of them in one test
-/// build alone.
+/// Bugs that the cluster simulator must detect, as in raft/planted.h. Only one test build can
+/// enable them, one at a time.
 namespace millrace::broker {
 
 enum class Bug {
   kNone,
-  kAckedBeforeSync,          // what is written counts as durable
-  kAnsweredAtOnce,           // acks=all is answered when the leader has it
+  kAckedBeforeSync,          // written records count as durable
+  kAnsweredAtOnce,           // acks=all is answered when only the leader has the records
   kOwnEndNotAwaited,         // the leader does not wait for its own disk
-  kAttachedEndCounted,       // what a follower has written when it attaches counts as durable
-  kCutAtHighWatermark,       // a follower that starts cuts its log at its high watermark (KIP-101)
-  kDivergenceOverlooked,     // a log that is no longer than the leader's is taken for a part of it
-  kCutNotAwaited,            // a follower attaches before its cut is durable
+  kAttachedEndCounted,       // an attaching follower's written end counts as durable
+  kCutAtHighWatermark,       // a starting follower truncates to its high watermark (KIP-101)
+  kDivergenceOverlooked,     // a log no longer than the leader's is assumed to be its prefix
+  kCutNotAwaited,            // a follower attaches before its truncation is durable
   kMinIsrIgnored,            // the high watermark moves with fewer than min.insync.replicas
-  kAdditionNotCounted,       // who may be in the ISR already is not waited for
-  kRemovalNotCounted,        // who may be in the ISR still is not waited for
-  kJoinsTooEarly,            // a follower joins the ISR before it has all that is committed
-  kOldIncarnationCounted,    // what a broker told before it registered anew still counts
-  kProducersForgotten,       // a new leader does not know what producers have sent
-  kReadBeyondHighWatermark,  // clients see what is not committed
-  kEndToldTooEarly,          // a new leader tells an end that it does not know yet
-  kIdleEndsNotTold,          // who attaches when nothing is written any more learns no ends
+  kAdditionNotCounted,       // the leader does not wait for a replica being added to the ISR
+  kRemovalNotCounted,        // the leader does not wait for one being removed from the ISR
+  kJoinsTooEarly,            // a follower joins the ISR before it has all committed records
+  kOldIncarnationCounted,    // progress from a broker's previous registration still counts
+  kProducersForgotten,       // a new leader has no producer state
+  kReadBeyondHighWatermark,  // clients see uncommitted records
+  kEndToldTooEarly,          // a new leader returns a high watermark that may be stale
+  kIdleEndsNotTold,          // a follower that attaches to an idle partition gets no offsets
   kLogStartNotFollowed,      // a follower keeps what its leader has deleted
-  kDeletionNotAwaited,       // a deletion is answered when only the leader has carried it out
-  kHandOverNotAwaited,       // a new leader leads before it has all that the old one took
-  kDeletionsNotMissed,       // a follower goes on behind deletions that are gone
-  kOldGenerationCommits,     // commits of members that were replaced are taken
+  kDeletionNotAwaited,       // DeleteRecords is answered when only the leader has deleted
+  kHandOverNotAwaited,       // a new leader starts before it has all of the old one's records
+  kDeletionsNotMissed,       // a follower continues although it missed removed tombstones
+  kOldGenerationCommits,     // offset commits from an old generation are accepted
   kGroupsNotLoaded,          // a coordinator answers before it has read its partition
-  kCommitToldTooEarly,       // a commit is answered before it is stored
-  kLateCommitsForgotten,     // what is committed after a timeout has no effect here
-  kAssignmentToldTooEarly,   // members hear of an assignment before it is stored
+  kCommitToldTooEarly,       // an offset commit is answered before it is stored
+  kLateCommitsForgotten,     // the coordinator ignores records committed after their timeout
+  kAssignmentToldTooEarly,   // members receive an assignment before it is stored
   kSilentMembersKept,        // a member's session never ends
-  kGroupsKept,               // who leads a partition no more goes on coordinating its groups
-  kMarkersNotResumed,        // a new coordinator takes ending transactions for complete
+  kGroupsKept,               // a former leader keeps coordinating the partition's groups
+  kMarkersNotResumed,        // a new coordinator treats prepared transactions as complete
   kDecisionNotAwaited,       // EndTxn is answered before its decision is stored
   kLateEndTaken,             // a delayed EndTxn ends the next transaction
   kLateBatchUnverified,      // a batch opens a transaction that its coordinator does not know
-  kAbortedNotListed,         // a fetch does not tell of aborted transactions
+  kAbortedNotListed,         // a fetch response omits the aborted transactions
   kOpenRead,                 // read_committed reads up to the high watermark
   kPendingOverlooked,        // OffsetFetch ignores offsets that wait for their marker
   kFencedEpochVerified,      // a coordinator confirms a partition to a producer that it has fenced
-  kUnrevokedGivenAway,       // a partition is free as soon as its member is told to give it up
-  kStaleEpochCommits,        // a commit with an older member epoch is taken for any partition
+  kUnrevokedGivenAway,       // a partition is reassigned before its owner has revoked it
+  kStaleEpochCommits,        // a commit with an old member epoch is accepted for any partition
   kFreePartitionOverlooked,  // a member that lacks partitions gets them only with the next target
-  kEpochFromMemory,          // members are told epochs and partitions before they are stored
+  kEpochFromMemory,          // members receive epochs and partitions before they are stored
   kConversionTorn,           // the batch that converts a classic group lacks its members
   kActiveSegmentUnscrubbed,  // the scrubber leaves out the segment that is being written
-  kLeaderNotScrubbed,   // a leader vouches for its log to a damaged follower without reading it
-  kScrubAnswerIgnored,  // a damaged replica of two is never repaired
-  kOldEpochUnverified,  // harmless alone: only the log refuses a batch of an older epoch
+  kLeaderNotScrubbed,   // a leader vouches for its log to a corrupt follower without reading it
+  kScrubAnswerIgnored,  // with two replicas, a corrupt one is never repaired
+  kOldEpochUnverified,  // harmless alone: only the log rejects a batch of an older epoch
 };
 
 struct NamedBug {
@@ -106,7 +106,7 @@ inline constexpr std::array kBugs{
 };
 
 #ifdef MILLRACE_PLANTED_BUGS
-/// Set before the first partition is made, by the test program alone.
+/// Only the test program sets this, before the first partition is created.
 extern Bug the_planted_bug;
 inline bool planted(Bug bug) {
   return bug == the_planted_bug;

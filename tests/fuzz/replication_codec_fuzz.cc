@@ -1,5 +1,5 @@
-// What replicas send each other. Bytes are either refused as malformed or give something that
-// survives another trip unchanged.
+// Fuzzes the replication frames. An input is either rejected as malformed, or decodes to a message
+// that survives another round trip unchanged.
 
 #include <cstdint>
 #include <cstring>

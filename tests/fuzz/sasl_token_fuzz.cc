@@ -1,5 +1,5 @@
-// What clients send to log in. The first byte of an input selects a message. Bytes are refused as
-// malformed, or read as the message says; nobody gets in without a password.
+// Fuzzes the SASL tokens of clients. The first byte of an input selects the message type. The rest
+// is rejected as malformed or parsed as that type; no input authenticates without a password.
 
 #include <cstdint>
 
@@ -26,7 +26,7 @@ void check_first(std::string_view token) {
   CHECK(!first->user.empty() && !first->nonce.empty());
 }
 
-/// The keys are no hashes of anything, so there is no proof that fits.
+/// The stored keys are not derived from any password, so no client proof can match.
 void check_last(std::string_view token) {
   static const ScramServer server(
       ScramHash::kSha256, parse_scram_first_message("n,,n=user,r=abc").value(),

@@ -6,8 +6,8 @@
 #include "storage/truncation.h"
 #include "tests/powercut/world.h"
 
-/// What happens to the replicas of a partition: they get what their leader has, lose their end,
-/// begin anew, and hear how much is committed.
+/// The operations of a follower's log: appending the leader's batches, truncating, resetting the
+/// log, and learning the high watermark.
 namespace millrace::powercut {
 
 using namespace storage;  // the test is about this folder
@@ -81,7 +81,7 @@ void World::restart() {
 
 void World::on_truncated(Partition& partition, const LogTruncated& event) {
   partition.log->on_truncated(event);
-  if (partition.log->truncating()) return;  // of a change that another one has overtaken
+  if (partition.log->truncating()) return;  // a later truncation has superseded this one
   trace(&partition, fmt::format("truncated {}", event.end_offset.value()));
   Model& model = partition.model;
   const Offset end = event.end_offset;
@@ -107,7 +107,7 @@ void World::note_high_watermark() {
   partition->log->note_high_watermark(model.committed);
 }
 
-/// The old log, or the new one: nothing in between.
+/// After a reset, recovery finds either the old log or the new one, nothing in between.
 void World::check_restart(Partition& partition) const {
   Model& model = partition.model;
   const Log& log = *partition.log;
@@ -129,7 +129,7 @@ void World::check_high_watermark(Partition& partition) const {
   }
 }
 
-/// A damaged log is known as one until its end is cut or it begins anew; then it is as good as any.
+/// A corrupt log stays marked as corrupt until it is truncated or reset; then it is healthy again.
 void World::heal_and_check() {
   if (flipped_.empty()) return;
   stop();
@@ -154,7 +154,7 @@ void World::heal_and_check() {
     is_healed = true;
   }
   for (auto& partition : partitions_) pump_log(partition);
-  if (random_.chance(1, 2)) {  // or power goes in the middle of it
+  if (random_.chance(1, 2)) {  // otherwise the power fails in the middle of the repair
     settle();
     if (is_healed) flipped_.clear();
     for (int i = 0; i < 10; ++i) append();

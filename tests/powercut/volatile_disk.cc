@@ -1,14 +1,13 @@
 // The simulated disk as a FUSE file system, for real processes: `volatile_disk MOUNT_POINT SEED`.
-// Its content is in memory. It obeys lines on its standard input, answers each with "ok", and ends
-// with that input:
+// Its content is in memory. It reads commands from standard input, answers each with "ok", and
+// exits at the end of the input:
 //
 //   cut          the power is cut: what was not synced is lost or torn, and every call fails
 //   restore      the power is back
-//   delay MS     each sync takes so long
-//   rate BYTES   ... and syncs, one after the other, write so much a second; 0: no limit
+//   delay MS     each sync takes this long
+//   rate BYTES   syncs run one at a time and write this many bytes a second; 0: no limit
 //   hang CALL    each read, write, sync or unlink, or all four, blocks until the next `hang`;
-//   `none`
-//                ends that
+//                `hang none` releases them
 #define FUSE_USE_VERSION 31
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -33,10 +32,10 @@ using Clock = std::chrono::steady_clock;
 using storage::OpenMode;
 
 constexpr std::uint64_t kBlockBytes = 4096;
-/// What the disk says that it has, and has free.
+/// The capacity and the free space that the disk reports.
 constexpr std::uint64_t kBlocks = 256 << 10;
 
-/// Everything in it is used under `mutex`.
+/// All members are guarded by `mutex`.
 struct Device {
   struct Handle {
     std::shared_ptr<storage::File> file;
@@ -85,7 +84,7 @@ void wait_while_hung(std::string_view call) {
   each.hang_changed.wait(lock, [&] { return each.hung_call != call && each.hung_call != "all"; });
 }
 
-/// Bytes are durable only when this time has passed.
+/// Waits for the simulated duration of a sync. The bytes are durable only afterwards.
 void wait_for_sync(const fuse_file_info* file) {
   wait_while_hung("sync");
   std::unique_lock lock(device().mutex);
@@ -121,7 +120,7 @@ int open_file(const char* path, fuse_file_info* info, OpenMode mode) {
     if (!file) return code_of(file);
     if ((info->flags & O_TRUNC) != 0 && !(*file)->truncate(0)) return -EIO;
     info->fh = ++device().last_handle;
-    info->direct_io = 1;  // the kernel keeps nothing that a cut would miss
+    info->direct_io = 1;  // bypass the page cache, which would survive a power cut
     device().handles[info->fh] = {*file};
     return 0;
   });

@@ -11,19 +11,19 @@
 
 namespace millrace::sim {
 
-/// Knows who may be in ISR and ELR, and who may lead: M10 and M11 of docs/invariants.md. Told by
-/// the MetadataOracle, of each entry once.
+/// Checks which brokers may be in the ISR and the ELR, and which may lead: M10 and M11 of
+/// docs/invariants.md. The MetadataOracle calls it once for each entry.
 class IsrOracle {
  public:
   using OnViolation = std::function<void(const std::string&)>;
   explicit IsrOracle(OnViolation on_violation) : violated_(std::move(on_violation)) {}
 
-  /// Whatever leaders and new processes say may be acted upon from now on.
+  /// Records a request of a leader or a new process, which the controller may act on from now on.
   void on_asked(const controller::Command& command);
-  /// The entry that leads from `before` to `after` changes this partition, or makes it.
+  /// The entry that leads from `before` to `after` changes or creates this partition.
   void on_partition(const controller::MetadataImage& before, const controller::MetadataImage& after,
                     const TopicPartitionId& id);
-  /// It registers this process.
+  /// The entry registers this broker process.
   void on_registered(const controller::MetadataImage& before,
                      const controller::MetadataImage& after,
                      const controller::BrokerRecord& broker);

@@ -10,16 +10,16 @@
 
 namespace millrace::sim {
 
-/// What a simulated node says of the partitions that it leads, without their records: replicas
-/// catch up and fall behind by chance. It knows followers by the registration under which it has
-/// heard of them last, which may be over.
+/// Generates the ISR changes of a simulated node for the partitions that it leads. There are no
+/// records: replicas catch up and fall behind at random. The leader knows each follower by the last
+/// broker epoch that it saw, which may be stale.
 ///
 /// Owner: the node's BrokerActor.
 class PartitionLeader {
  public:
   PartitionLeader(NodeId self, Random random) : self_(self), random_(random) {}
 
-  /// What is due, for the node of that epoch, which knows `here`.
+  /// Returns the request that is due, if any. `epoch` is the node's broker epoch, `here` its image.
   std::optional<controller::AlterPartitions> next(BrokerEpoch epoch,
                                                   const controller::MetadataImage& here,
                                                   MonotonicTime now);

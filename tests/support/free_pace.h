@@ -4,7 +4,7 @@
 
 namespace millrace::sim {
 
-/// Lets compaction run on without a pause.
+/// A Pace that never throttles compaction.
 class FreePace final : public storage::Pace {
  public:
   bool spend(std::uint64_t /*bytes*/) override { return true; }

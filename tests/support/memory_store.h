@@ -9,8 +9,9 @@
 
 namespace millrace::sim {
 
-/// The KeyValueStore in memory. A crash takes what was not flushed. Now and then a write fails; the
-/// store is thrown away then, as its owner does with a real one, and is empty from there on.
+/// An in-memory KeyValueStore. crash() loses the changes that were not flushed. Every
+/// kFailsEvery-th write fails and empties the store, as the owner of a real store discards it after
+/// an error.
 class MemoryStore final : public storage::KeyValueStore {
  public:
   Status write(const std::vector<Change>& changes) override {

@@ -19,17 +19,17 @@ constexpr Duration kHeartbeatInterval = milliseconds(500);
 constexpr Duration kSessionTimeout = milliseconds(3'000);
 constexpr Duration kRegisterAgain = milliseconds(200);
 constexpr Duration kCreateAgain = std::chrono::seconds(1);
-/// After this the shards have what they were sent.
+/// The shards have received their first image after this time.
 constexpr Duration kFirstImageTime = milliseconds(1);
 /// Recovery reads what was written since the last checkpoint.
 constexpr Duration kRecoveryMax = milliseconds(300);
-/// A process whose log directory is out of use ends within this.
+/// A process whose log directory has failed exits within this time.
 constexpr Duration kGivesUpMax = milliseconds(200);
-/// Others may take so long to take over what a process leads that stops in order.
+/// How long a controlled shutdown waits for other brokers to take over the leaderships.
 constexpr Duration kLeaveMax = std::chrono::seconds(5);
-/// ... and the followers to get what they lack.
+/// How long it then waits for the followers to catch up.
 constexpr Duration kFollowersMax = std::chrono::seconds(2);
-/// Jobs of the store of groups between two that it keeps over a crash.
+/// The group store is flushed once in this many jobs. A crash loses the later writes.
 constexpr std::uint64_t kFlushEvery = 20;
 
 bool skips_leader_epoch(const controller::MetadataImage& before,
@@ -47,7 +47,7 @@ bool skips_leader_epoch(const controller::MetadataImage& before,
 
 }  // namespace
 
-/// The ways out of one shard.
+/// Carries out the output of one shard.
 class BrokerProcess::Ports final : public broker::ShardPorts {
  public:
   Ports(BrokerProcess& process, std::size_t shard) : process_(process), shard_(shard) {}
@@ -187,7 +187,7 @@ void BrokerProcess::post(MonotonicTime when, Scheduler::Task task) {
                        });
 }
 
-/// While the process stands still everything waits for it, in order.
+/// While the process is paused, tasks are queued in order.
 void BrokerProcess::run_or_hold(Scheduler::Task task) {
   if (around_.scheduler.now() >= machine_.paused_until && held_.empty()) return task();
   held_.push_back(std::move(task));
@@ -268,14 +268,14 @@ void BrokerProcess::recover() {
   post(kFirstImageTime, [this] { serve(); });
 }
 
-/// Every shard has an image.
+/// Called when every shard has an image.
 void BrokerProcess::serve() {
   is_serving_ = true;
   around_.network.join(machine_.id, *this);
   session_->serve({directory_.lost().begin(), directory_.lost().end()});
 }
 
-/// The cluster knows what is lost here: it may be built anew.
+/// The metadata now records this broker's lost replicas, so they may be rebuilt.
 void BrokerProcess::on_unfenced() {
   is_unfenced_ = true;
   directory_.allow_rebuild();
@@ -306,7 +306,7 @@ void BrokerProcess::begin_session(BrokerEpoch epoch) {
 
 // --- Metadata ---
 
-/// Answers come when the image here has what they speak of.
+/// `done` is delayed until this broker's image contains the result of the command.
 void BrokerProcess::submit(controller::Command command, MetadataQuorum::Done done) {
   const bool is_heartbeat = std::holds_alternative<controller::BrokerHeartbeat>(command.body);
   around_.quorum.submit(
@@ -336,7 +336,7 @@ void BrokerProcess::send_due() {
   }
 }
 
-/// The next image, or the newest: the real queue leaves out those that nobody has to see.
+/// Takes the next image or the newest: the real queue also skips images that no shard needs.
 void BrokerProcess::take_image() {
   const auto& images = around_.quorum.images();
   const auto known = static_cast<std::size_t>(machine_.image->end_offset().value());
@@ -350,7 +350,7 @@ void BrokerProcess::take_image() {
   if (machine_.image != images.back()) post(hop(), [this] { take_image(); });
 }
 
-/// Where there is no space the image goes out nevertheless, and the logs are made later.
+/// If the disk is full, the image is published anyway and the new logs are created later.
 void BrokerProcess::publish_with_new() {
   if (directory_.is_leaving(*machine_.image, *published_)) {
     if (!std::exchange(waits_to_publish_, true)) {
@@ -478,7 +478,7 @@ void BrokerProcess::deliver(const std::vector<storage::WriterEvent>& events) {
 
 broker::ConnectionId BrokerProcess::connect(std::weak_ptr<Client> client) {
   const broker::ConnectionId id(++last_connection_);
-  if (is_closing_) return id;  // and nothing is ever answered
+  if (is_closing_) return id;  // its requests get no response
   Connection connection{random_.below(lines_.size()), {}, std::move(client)};
   connection.context.listener = "PLAINTEXT";
   connection.context.client_host = "127.0.0.1";
@@ -515,7 +515,7 @@ void BrokerProcess::leave() {
   post(kLeaveMax, [this] { begin_to_close(); });
 }
 
-/// No request is taken any more.
+/// Stops accepting requests.
 void BrokerProcess::begin_to_close() {
   if (std::exchange(is_closing_, true)) return;
   reset_connections();

@@ -22,7 +22,7 @@
 
 namespace millrace::sim {
 
-/// What outlives the processes of one broker.
+/// The state of a broker that survives a restart of its process.
 struct Machine {
   NodeId id;
   DirectoryId directory;
@@ -30,16 +30,16 @@ struct Machine {
   MemoryStore groups;
   Duration sync_max = std::chrono::milliseconds(3);
   std::size_t shards = 1;
-  std::uint64_t life = 0;                                           // counts processes
-  controller::ImagePtr image = controller::MetadataImage::empty();  // that the last one knew
+  std::uint64_t life = 0;                                           // counts process starts
+  controller::ImagePtr image = controller::MetadataImage::empty();  // last seen
   MonotonicTime paused_until;
-  /// Something was done to the disk that may cost it what it had promised to keep.
+  /// A fault was injected into the disk, so it may have lost data that was durable.
   bool is_harmed = false;
 };
 
-/// One life of a simulated broker: the real shards, logs, writer and session. Between its loops,
-/// threads and disk things take time and keep their order, as in node. Nothing happens in a life
-/// that has ended.
+/// One process of a simulated broker, from start to exit (a "life"): the real shards, logs, writer
+/// and session. Messages between its loops, threads and disk are delayed and keep their order, as
+/// in node/. No task runs after the process has ended.
 ///
 /// Owner: the ClusterWorld.
 class BrokerProcess final : public ReplicaNetwork::Process {
@@ -51,9 +51,9 @@ class BrokerProcess final : public ReplicaNetwork::Process {
     ClusterOracle& oracle;
     const Settings& settings;
     std::string cluster_id;
-    /// No node is so far behind that it gets a snapshot or its ImageQueue is at its limit.
+    /// No node lags so far that it gets a snapshot or that its ImageQueue reaches its limit.
     bool sees_every_epoch;
-    /// This life is over: the process has ended by itself. Called later, from outside.
+    /// Called when the process has exited by itself; asynchronously, from outside the process.
     std::function<void(NodeId, std::uint64_t life, const std::string& why)> ended;
   };
   /// A client's side of a connection.
@@ -61,19 +61,19 @@ class BrokerProcess final : public ReplicaNetwork::Process {
    public:
     virtual ~Client() = default;
     virtual void on_reply(std::uint64_t sequence, broker::Reply reply) = 0;
-    /// The other side is gone, and says so.
+    /// The broker has reset the connection.
     virtual void on_reset() = 0;
   };
 
   BrokerProcess(Machine& machine, Random random, Surroundings around);
   ~BrokerProcess() override;
 
-  /// It would stop in order: SIGTERM.
+  /// Begins a controlled shutdown, as SIGTERM does.
   void leave();
   void hang_disk(Duration time) { directory_.hang(time); }
   [[nodiscard]] bool is_leaving() const { return is_leaving_; }
 
-  // For clients; nothing comes back when the process has not begun to serve.
+  // For clients. They get no response before the process has begun to serve.
   broker::ConnectionId connect(std::weak_ptr<Client> client);
   void on_request(broker::ConnectionId connection, std::uint64_t sequence, SharedBytes frame);
   void on_closed(broker::ConnectionId connection);
@@ -81,7 +81,7 @@ class BrokerProcess final : public ReplicaNetwork::Process {
   void reset_connections();
   [[nodiscard]] std::uint64_t life() const { return life_; }
   [[nodiscard]] bool is_serving() const { return is_serving_; }
-  /// The controller has let it take part.
+  /// Whether the controller has unfenced this broker.
   [[nodiscard]] bool is_unfenced() const { return is_unfenced_; }
 
   void post(MonotonicTime when, Scheduler::Task task) override;
@@ -94,7 +94,7 @@ class BrokerProcess final : public ReplicaNetwork::Process {
 
  private:
   class Ports;
-  /// Whoever tells a shard something keeps the order of what it says.
+  /// The senders of messages to a shard. The messages of each sender arrive in order.
   enum Source : std::size_t { kMetadata, kWriter, kNetwork, kFirstShard };
   struct Connection {
     std::size_t shard;
@@ -106,7 +106,7 @@ class BrokerProcess final : public ReplicaNetwork::Process {
     std::unique_ptr<broker::Shard> shard;
     std::map<std::size_t, InOrder> from;  // by source
     InOrder to_writer;
-    std::map<ReplicaNetwork::End, std::uint64_t> streams;  // that it has heard of
+    std::map<ReplicaNetwork::End, std::uint64_t> streams;  // those reported to the shard
   };
 
   void post(Duration delay, Scheduler::Task task) {
@@ -150,12 +150,12 @@ class BrokerProcess final : public ReplicaNetwork::Process {
   node::SlowDisk slow_disk_;
   node::HungDisk hung_disk_;
   std::vector<Line> lines_;  // by shard
-  InOrder store_line_;       // of the store of groups
+  InOrder store_line_;       // orders the jobs of the group store
   std::unique_ptr<node::BrokerSession> session_;
-  std::multimap<Offset, Scheduler::Task> until_known_;  // by the end of the image that it waits for
-  std::vector<Scheduler::Task> held_;                   // while it stands still
+  std::multimap<Offset, Scheduler::Task> until_known_;  // by the awaited end offset of the image
+  std::vector<Scheduler::Task> held_;                   // delayed while the process is paused
   std::map<broker::ConnectionId, Connection> connections_;
-  std::map<NodeId, MonotonicTime> next_attempt_;  // to follow
+  std::map<NodeId, MonotonicTime> next_attempt_;  // to connect to each leader
   std::uint64_t last_connection_ = 0;
   bool creates_again_ = false;
   bool waits_to_publish_ = false;

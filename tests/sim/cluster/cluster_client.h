@@ -21,29 +21,30 @@ namespace millrace::sim {
 /// request.timeout.ms of a client.
 inline constexpr Duration kRequestTimeout = std::chrono::milliseconds(3'000);
 
-/// What clients have of the cluster.
+/// What the simulated clients share, and their access to the cluster.
 struct ClientSurroundings {
   Scheduler& scheduler;
   ClusterOracle& oracle;
-  /// Null while it does not run.
+  /// Returns the broker's process, or null while the broker is down.
   std::function<BrokerProcess*(NodeId)> process;
-  /// For a trace.
+  /// Writes a line to the trace.
   std::function<void(const std::string&)> say;
-  std::vector<NodeId> brokers;  // that clients are told to begin with
+  std::vector<NodeId> brokers;  // the bootstrap servers
   std::string topic;
   TopicId topic_id;
-  bool is_compacted = false;  // the topic: records have keys
-  bool is_orderly = false;    // see ClusterPlan: what acks=1 has acknowledged stays
-  /// By the committed metadata, which no client can know: only for judging answers.
+  bool is_compacted = false;  // if so, records have keys
+  bool is_orderly = false;    // see ClusterPlan: records acknowledged with acks=1 are never lost
+  /// Returns the leader according to the committed metadata. A real client cannot know this, so it
+  /// is only for checking responses.
   std::function<NodeId(std::string_view topic, PartitionIndex)> leader_of;
 };
 
-/// One connection of a client to one broker: requests arrive in order, and answers too. When it
-/// breaks, all that wait for an answer get none.
+/// A client's connection to one broker. Requests and responses arrive in order. When the connection
+/// breaks, all requests in flight fail.
 class ClientConnection final : public BrokerProcess::Client,
                                public std::enable_shared_from_this<ClientConnection> {
  public:
-  /// Nothing: the connection broke, or the answer took too long.
+  /// Receives the response, or nullopt if the connection broke or the request timed out.
   using Done = absl::AnyInvocable<void(std::optional<SharedBytes>)>;
 
   ClientConnection(const ClientSurroundings& around, Random random, NodeId broker)
@@ -75,7 +76,7 @@ class ClientConnection final : public BrokerProcess::Client,
   InOrder from_broker_;
 };
 
-/// What every client does: finds leaders, and speaks Kafka's protocol with brokers.
+/// The part common to all simulated clients: finds leaders and sends Kafka requests to brokers.
 class ClusterClient {
  public:
   struct Leader {
@@ -99,7 +100,8 @@ class ClusterClient {
         },
         timeout);
   }
-  /// Asks somebody. Nothing when nobody leads, or it could not be learned.
+  /// Sends a Metadata request to some broker. `done` receives nullopt if the partition has no
+  /// leader or the lookup failed.
   void find_leader(PartitionIndex partition, absl::AnyInvocable<void(std::optional<Leader>)> done);
 
   [[nodiscard]] bool is_connected(NodeId to) const {
@@ -127,7 +129,8 @@ class ClusterClient {
   const ClientSurroundings& around_;
   Random random_;
   std::map<NodeId, std::shared_ptr<ClientConnection>> connections_;
-  /// Of each partition, the newest that it was told of: who says less has not heard yet (KIP-320).
+  /// The highest leader epoch seen for each partition. Metadata with a lower one is stale
+  /// (KIP-320).
   std::map<PartitionIndex, LeaderEpoch> epochs_;
 };
 

@@ -49,8 +49,9 @@ void ClusterOracle::on_acked_by_leader(BatchNumber number, Offset base_offset) {
   acked_records_ += static_cast<std::uint64_t>(batch.records);
 }
 
-/// It was deleted before its producer heard that it is stored: what is known of a producer ends
-/// with its records where a replica began anew, as in Kafka.
+/// Whether the batch may be stored twice, because it was deleted before its producer got the
+/// acknowledgement. As in Kafka, a replica that reset its log has no state of a producer whose
+/// records are gone.
 bool ClusterOracle::may_come_again(const Batch& batch) {
   const bool is_deleted = batch.seen < log_start_(batch.id);
   if (is_deleted) partitions_[batch.id].is_producer_forgotten = true;
@@ -165,11 +166,11 @@ void ClusterOracle::check_partition(const TopicPartitionId& id, const controller
   check_move(before, after, says);
   if (after.leader == before.leader || after.leader == kNoNode) return;
   ++leader_changes_;
-  // It was down, and may never have heard of a deletion.
+  // A leader from outside the ISR was down, and may have missed a DeleteRecords.
   if (!contains(before.isr, after.leader)) partitions_[id].deleted = Offset(0);
   if (after.leader_epoch == before.leader_epoch) says("I2: two leaders in one epoch");
-  // Who joins the ISR with the record that ends a move has every committed record too: the leader
-  // waits for it since it asked for that.
+  // A replica that joins the ISR with the record that completes a reassignment also has every
+  // committed record: the leader has waited for it since it proposed that change.
   const bool has_joined = controller::is_reassigning(before) &&
                           !controller::is_reassigning(after) &&
                           contains(before.replicas, after.leader);
@@ -177,7 +178,7 @@ void ClusterOracle::check_partition(const TopicPartitionId& id, const controller
     says("I6: the leader was neither in the ISR nor eligible");
 }
 
-/// A replica leaves when all that stay are in sync, or when the move is taken back.
+/// Replicas are removed only when all remaining ones are in sync, or the reassignment is cancelled.
 void ClusterOracle::check_move(const controller::Partition& before,
                                const controller::Partition& after,
                                const std::function<void(std::string_view)>& says) {

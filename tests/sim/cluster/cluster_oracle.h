@@ -12,19 +12,19 @@
 
 namespace millrace::sim {
 
-/// Names a batch that a client sent, in the whole run. It travels as the timestamp of its records.
+/// Identifies a produced batch within the whole run. It is encoded in the timestamp of the records.
 using BatchNumber = std::int64_t;
 
-/// What must hold in a cluster with replicated partitions, whatever happens. It knows what every
-/// client was told, every committed image and what every disk has made durable. The names I1 to I10
-/// are those of docs/invariants.md.
+/// Checks the invariants of replicated partitions. The oracle sees every response to a client,
+/// every committed image and the durable end of every replica. The names I1 to I10 are those of
+/// docs/invariants.md.
 ///
 /// Owner: the ClusterWorld.
 class ClusterOracle {
  public:
   using OnViolation = std::function<void(const std::string&)>;
 
-  /// Of the replica that has deleted most.
+  /// Returns the highest log start offset among the partition's replicas.
   using LogStart = std::function<Offset(const TopicPartitionId&)>;
 
   ClusterOracle(OnViolation on_violation, LogStart log_start)
@@ -32,42 +32,44 @@ class ClusterOracle {
 
   // Clients.
 
-  /// A batch is about to be sent by `producer`, which sends those of one partition in this order.
-  /// kNoOrder: nobody promises any.
+  /// Registers a batch that `producer` is about to send. A producer sends the batches of a
+  /// partition in the order of these calls; with kNoOrder, no order is guaranteed.
   BatchNumber new_batch(const TopicPartitionId& id, int producer, std::int32_t records);
-  /// With acks=all.
+  /// The batch was acknowledged with acks=all.
   void on_acked(BatchNumber number, Offset base_offset);
-  /// With acks=1, where nothing breaks.
+  /// The batch was acknowledged with acks=1, in a run without failures.
   void on_acked_by_leader(BatchNumber number, Offset base_offset);
-  /// The answer was an error on which a client sends the records again, though the leader is the
-  /// same: they must not be stored.
+  /// The response was an error after which a client resends the records to the same leader, so the
+  /// batch must not be stored.
   void on_refused(BatchNumber number);
-  /// Whoever reads from `from` was given this batch next.
+  /// A consumer that fetched at offset `from` received this batch next.
   void on_read(const TopicPartitionId& id, Offset from, const kafka::BatchHeader& batch);
-  /// Records below were deleted on demand, or may go by retention (INT64_MAX).
+  /// Allows the log start offset to advance to `offset`, by DeleteRecords or by retention
+  /// (INT64_MAX).
   void allow_start(const TopicPartitionId& id, Offset offset);
 
   /// DeleteRecords has succeeded.
   void on_deleted(const TopicPartitionId& id, Offset upto);
-  /// This leader told a client that the log begins at `start`.
+  /// This leader returned `start` to a client as the log start offset.
   void on_start_told(const TopicPartitionId& id, NodeId leader, LeaderEpoch epoch, Offset start);
-  /// This leader says that no record is as new as the one at `read`, which a client has read.
+  /// A lookup by timestamp on this leader found nothing, although a client has read a record with
+  /// that timestamp at offset `read`.
   void on_not_found(const TopicPartitionId& id, NodeId leader, LeaderEpoch epoch, Offset read);
 
-  /// Of the records with one key only the last has to stay.
+  /// From now on, only the last record of each key has to survive.
   void allow_compaction(const TopicPartitionId& id) { partitions_[id].is_compacted = true; }
 
   // The cluster.
 
   void on_image(const controller::MetadataImage& before, const controller::MetadataImage& after);
-  /// The broker's disk has everything below `end`, or it does not any more.
+  /// The replica is durable below `end`; after a truncation, only below `end`.
   void on_durable(NodeId node, const TopicPartitionId& id, Offset end);
   void on_truncated(NodeId node, const TopicPartitionId& id, Offset end);
-  /// This life of a broker sends records to followers as the leader of that epoch.
+  /// This process of a broker sends records to followers as the leader of `epoch`.
   void on_leads(const TopicPartitionId& id, LeaderEpoch epoch, NodeId node, std::uint64_t life);
 
-  /// `read` is everything from `start` to the end, by base offset, when nothing goes on any more:
-  /// all that was acknowledged and all that was ever read is in it, once.
+  /// Checks that every batch that was ever acknowledged or read is in `read` exactly once. `read`
+  /// is the final log from `start` to its end, by base offset.
   void check_all(const TopicPartitionId& id, Offset start,
                  const std::map<Offset, BatchNumber>& read);
 
@@ -78,18 +80,20 @@ class ClusterOracle {
   [[nodiscard]] std::uint64_t acked_records() const { return acked_records_; }
   [[nodiscard]] std::uint64_t leader_changes() const { return leader_changes_; }
   [[nodiscard]] bool is_acked(BatchNumber number) const { return batch(number).acked != kNoOffset; }
-  /// Whether the metadata has it lead in this epoch. Who was replaced may not know, and know less.
+  /// Whether `node` leads in `epoch` according to the committed metadata. A replaced leader may not
+  /// know that it was replaced, and may return stale offsets.
   [[nodiscard]] bool leads(const TopicPartitionId& id, NodeId node, LeaderEpoch epoch) const;
-  /// Whether every leader has to know what producers have sent.
+  /// Whether every leader must still have the state of the partition's producers.
   [[nodiscard]] bool knows_producers(const TopicPartitionId& id) const {
     return !partitions_.at(id).is_producer_forgotten;
   }
-  /// Up to where records may be deleted: a producer whose batch goes before it has heard of it
-  /// cannot go on where replicas have begun anew since.
+  /// Returns the offset up to which records may be deleted. If a batch is deleted before its
+  /// producer has the acknowledgement, that producer cannot continue on replicas that have reset
+  /// their logs.
   [[nodiscard]] Offset first_unanswered(const TopicPartitionId& id) const;
-  /// The least min.insync.replicas that any partition ever had.
+  /// The lowest min.insync.replicas that any partition ever had.
   [[nodiscard]] std::int32_t min_isr() const;
-  /// For who sees by itself that something is wrong.
+  /// Reports a violation that the caller has detected itself.
   void violate(const std::string& what) const { violated_(what); }
 
   static constexpr int kNoOrder = 0;
@@ -100,7 +104,7 @@ class ClusterOracle {
     TopicPartitionId id;
     int producer = 0;
     std::int32_t records = 0;
-    Offset acked = kNoOffset;  // where it is said to be
+    Offset acked = kNoOffset;  // the base offset in its acknowledgement
     Offset seen = kNoOffset;   // where it was read
     bool is_refused = false;
   };
@@ -116,10 +120,10 @@ class ClusterOracle {
     std::map<NodeId, Offset> durable;
     std::pair<NodeId, LeaderEpoch> leader;  // committed
     std::map<LeaderEpoch, std::pair<NodeId, std::uint64_t>> leaders;
-    std::int32_t min_isr = INT32_MAX;  // the least that it ever was
+    std::int32_t min_isr = INT32_MAX;  // the lowest value so far
     Offset start_max{0};
-    Offset deleted{0};                   // below there is nothing any more
-    bool is_producer_forgotten = false;  // with its deleted records
+    Offset deleted{0};                   // DeleteRecords has succeeded up to this offset
+    bool is_producer_forgotten = false;  // a producer's state was deleted with its records
     bool is_compacted = false;
   };
 

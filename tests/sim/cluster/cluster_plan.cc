@@ -38,15 +38,15 @@ ClusterPlan ClusterPlan::draw(Random& random) {
   plan.is_compacted = random.chance(1, 3);
   // There has to be something to compact.
   if (plan.is_compacted) plan.segment_bytes = std::min(plan.segment_bytes, 4'000);
-  // A replica gets its records back only where writes can do without it, which these may prevent
-  // for ever.
+  // A corrupt replica is repaired only if writes can continue without it. Reassignments and changes
+  // of min.insync.replicas may prevent that forever.
   if (!plan.has(ClusterTrouble::kMovePartition) && !plan.has(ClusterTrouble::kMinIsr))
     weigh(kRotten);
   weigh(static_cast<std::size_t>(ClusterTrouble::kElectPreferred));
   if (random.chance(1, 6)) {
     plan.keep_orderly();
   } else {
-    // The draw is taken back, so that recorded seeds without this trouble replay as they did.
+    // Restore the generator, so that recorded seeds without this fault replay unchanged.
     const Random before = random;
     weigh(static_cast<std::size_t>(ClusterTrouble::kIsolate));
     random = before;

@@ -12,8 +12,8 @@
 
 namespace millrace::sim {
 
-/// What goes wrong in a simulated cluster. Each is counted when it has happened, not when it was
-/// tried.
+/// The kinds of fault that the simulator injects. A fault is counted only if it took place, not if
+/// it was merely attempted.
 enum class ClusterTrouble : std::uint8_t {
   kKill,
   kPowerCut,
@@ -39,8 +39,8 @@ enum class ClusterTrouble : std::uint8_t {
 struct NamedTrouble {
   ClusterTrouble trouble;
   std::string_view name;
-  std::uint32_t percent;     // of the seeds have it ...
-  std::uint32_t weight_max;  // ... so often at most, against the others
+  std::uint32_t percent;     // the share of seeds that enable this fault
+  std::uint32_t weight_max;  // its highest frequency, relative to the other faults
 };
 inline constexpr std::array kClusterTroubles{
     NamedTrouble{ClusterTrouble::kKill, "process killed", 70, 8},
@@ -69,13 +69,13 @@ static_assert([] {
   return kClusterTroubles.back().trouble == ClusterTrouble::kIsolate;
 }());
 
-/// How often each happened, by its place in kClusterTroubles.
+/// How often each fault happened, by its index in kClusterTroubles.
 using TroubleCounts = std::array<std::uint64_t, kClusterTroubles.size()>;
 
-/// Of kClusterTroubles.
+/// Names from kClusterTroubles.
 using TroubleNames = std::vector<std::string>;
 
-/// What a seed allows to happen: not every run has every kind of trouble. A value.
+/// The cluster, workload and faults that a seed selects. Not every run has every kind of fault.
 struct ClusterPlan {
   int brokers = 3;
   std::size_t shards = 1;
@@ -88,28 +88,28 @@ struct ClusterPlan {
   Duration trouble_interval{};
   Duration producer_pause{};
   Duration delay_max{};          // of messages between replicas
-  std::uint32_t lost = 0;        // of 1,000 questions to the quorum
-  bool has_group = false;        // of consumers
-  bool has_mixed_group = false;  // beside that one, with members of KIP-848
+  std::uint32_t lost = 0;        // lost requests to the quorum, per 1,000
+  bool has_group = false;        // a classic consumer group
+  bool has_mixed_group = false;  // a second group, with members of KIP-848
   bool has_transactions = false;
-  /// After the trouble, records rot on the disks round after round.
+  /// After the fault phase, records on the disks are corrupted in several rounds.
   bool has_rot = false;
   bool has_two_replicas = false;  // only with has_rot
-  /// In the end only as many brokers come back as min.insync.replicas asks for.
+  /// At the end, only min.insync.replicas brokers come back.
   bool heals_few = false;
-  /// Nothing breaks. Brokers stop in order, one after the other, and leaders change, but only when
-  /// every replica is in sync: then what acks=1 has acknowledged stays too.
+  /// Nothing fails. Brokers shut down cleanly one at a time, and leaders change, but only while
+  /// every replica is in sync. Records acknowledged with acks=1 must then survive too.
   bool is_orderly = false;
   std::array<std::uint32_t, kClusterTroubles.size()> weights{};
 
   static ClusterPlan draw(Random& random);
-  /// The same plan, but for these kinds of trouble: to find out what a failure needs.
+  /// Returns this plan without the named faults, to find out which ones a failure needs.
   [[nodiscard]] ClusterPlan without(const TroubleNames& names) const;
-  /// Nothing when this run has no trouble at all.
+  /// Draws the next fault. Returns nullopt if this run has no faults.
   [[nodiscard]] std::optional<ClusterTrouble> next(Random& random) const;
-  /// Leaves only trouble that operators make.
+  /// Keeps only the actions of operators: shutdowns, reassignments and preferred elections.
   void keep_orderly();
-  /// Leaves only trouble after which every replica is whole and in sync soon.
+  /// Keeps only faults after which every replica is soon intact and in sync again.
   void prepare_rot(bool with_two_replicas);
   [[nodiscard]] bool has(ClusterTrouble trouble) const {
     return weights[static_cast<std::size_t>(trouble)] > 0;

@@ -20,13 +20,13 @@ using std::chrono::milliseconds;
 constexpr Duration kDownMax = milliseconds(5'000);
 constexpr Duration kHealthySync = milliseconds(3);
 constexpr Duration kSlowSyncMax = milliseconds(2'500);
-/// A disk that is drawn to be slower than this also hangs, for so long.
+/// A disk whose random sync time exceeds kSyncOfHungDisk also hangs, for kHangTime.
 constexpr Duration kSyncOfHungDisk = milliseconds(2'000);
 constexpr Duration kHangTime = milliseconds(6'000);
-/// What is cut or full is so for this long at most.
+/// The longest time for which a link is cut or a disk is full.
 constexpr Duration kCutMax = milliseconds(8'000);
 constexpr Duration kPauseMax = milliseconds(6'000);
-/// Others find the port of a process closed that was killed.
+/// Other brokers find the port of a killed process closed within this time.
 constexpr Duration kReportedMax = milliseconds(300);
 constexpr std::int64_t kFailsWithin = 20;  // calls
 
@@ -41,7 +41,7 @@ void ClusterWorld::on_trouble() {
   if (plan_.is_orderly && !is_whole()) return;
   auto broker = brokers_.begin();
   std::advance(broker, static_cast<std::ptrdiff_t>(random_.below(brokers_.size())));
-  // Trouble prefers leaders.
+  // Faults hit leaders more often than followers.
   const auto& states = topic()->partitions;
   if (const NodeId leader = states[random_.below(states.size())].leader;
       leader != kNoNode && random_.chance(1, 2))
@@ -121,7 +121,8 @@ void ClusterWorld::make(ClusterTrouble trouble, Broker& broker) {
   }
 }
 
-/// Whether an operator would go on with the next node: all serve, and every replica is in sync.
+/// Whether an operator would continue with the next node: all brokers serve, and every replica is
+/// in sync.
 bool ClusterWorld::is_whole() const {
   const auto states = all_states();
   return std::all_of(brokers_.begin(), brokers_.end(),
@@ -134,7 +135,7 @@ bool ClusterWorld::is_whole() const {
          });
 }
 
-/// Those that lead already are refused.
+/// The controller rejects the partitions whose preferred replica already leads.
 void ClusterWorld::elect_preferred() {
   note(ClusterTrouble::kElectPreferred);
   controller::ElectLeaders elect;
@@ -164,7 +165,7 @@ void ClusterWorld::crash(Broker& broker, Death death) {
   }
 }
 
-/// Some other broker finds out, and tells the controller.
+/// Usually another broker notices the death and reports it to the controller.
 void ClusterWorld::report_death(const Broker& broker) {
   if (!random_.chance(2, 3)) return;
   scheduler_.after(Duration(random_.between(1'000'000, kReportedMax.count())),
@@ -178,7 +179,7 @@ void ClusterWorld::restart_later(Broker& broker) {
                    [this, &broker] { start(broker); });
 }
 
-/// What it led is led by another as soon as it has registered anew.
+/// Forces a leader change: at the latest, another broker leads once this one has registered again.
 void ClusterWorld::end_a_leader(ClusterTrouble how) {
   const auto leader = brokers_.find(topic()->partitions.front().leader);
   if (leader != brokers_.end()) make(how, leader->second);
@@ -199,7 +200,8 @@ void ClusterWorld::fill_disk(Broker& broker) {
                    [&broker] { broker.machine.disk->set_capacity(std::nullopt); });
 }
 
-/// The machine is repaired: its cables may be plugged in last, and leaders die meanwhile as always.
+/// Replaces the broker's disk. Its network may come back later than its process, and a leader may
+/// be killed in the meantime.
 void ClusterWorld::exchange_disk(Broker& broker) {
   crash(broker, Death::kPowerCut);
   change_disk(broker);
@@ -221,7 +223,8 @@ void ClusterWorld::exchange_disk(Broker& broker) {
   }
 }
 
-/// Then nothing is committed, and the end that `but` had acknowledged stays the high watermark.
+/// Keeps a follower other than `but` down. Nothing is committed then, so the high watermark stays
+/// at the offset that `but` had acknowledged.
 void ClusterWorld::keep_a_follower_down(const Broker& but) {
   const NodeId leader = topic()->partitions.front().leader;
   for (auto& [id, broker] : brokers_) {
@@ -233,7 +236,7 @@ void ClusterWorld::keep_a_follower_down(const Broker& but) {
   }
 }
 
-/// An empty disk, formatted for this cluster under a name of its own.
+/// Installs an empty disk, formatted for this cluster with a new directory id.
 void ClusterWorld::change_disk(Broker& broker) {
   Machine& machine = broker.machine;
   machine.disk = std::make_unique<SimFileSystem>(random_.next(), DiskFaults{});
@@ -245,15 +248,15 @@ void ClusterWorld::change_disk(Broker& broker) {
   CHECK(machine.disk->sync_directory("/"));
 }
 
-/// Whether some disk may lack records that were acknowledged: nobody may lose others then, nor
-/// lower the number of replicas that commit.
+/// Whether some disk may lack acknowledged records. If so, no fault may destroy other copies or
+/// lower min.insync.replicas.
 bool ClusterWorld::has_lack() {
   const auto& image = *quorum_->committed();
   for (auto& [id, each] : brokers_) {
     if (each.is_rotten) return true;
     if (!each.lacks_since) continue;
     const auto* known = image.broker(id);
-    // Not by a registration that the process before the exchange had sent.
+    // A registration that was sent before the disk was replaced does not count.
     const bool is_back = known != nullptr && each.process &&
                          known->incarnation == each.process->incarnation() &&
                          known->epoch.value() >= each.lacks_since->value();
@@ -268,8 +271,8 @@ bool ClusterWorld::has_lack() {
   return false;
 }
 
-/// Whether this disk may lose what is on it: everything that was acknowledged is on another one,
-/// and no other broker lacks anything.
+/// Whether this broker's disk may lose its data: every acknowledged record is on another disk, and
+/// no other broker lacks records. If so, marks the broker as lacking records.
 bool ClusterWorld::may_lack(const Broker& broker) {
   if (has_lack()) return false;
   const NodeId self = broker.machine.id;
@@ -284,7 +287,8 @@ bool ClusterWorld::may_lack(const Broker& broker) {
   return true;
 }
 
-/// Flips a bit that the next start has to look at: one after an orderly stop does not.
+/// Flips a bit above the recovery point and crashes the broker, so that recovery reads the batch. A
+/// start after a clean shutdown would not.
 void ClusterWorld::damage_log(Broker& broker) {
   if (!broker.process) return;
   SimFileSystem& disk = *broker.machine.disk;
@@ -309,8 +313,8 @@ void ClusterWorld::damage_log(Broker& broker) {
   restart_later(broker);
 }
 
-/// A bit flips below a process that runs, in a segment that it looks at only when somebody reads
-/// it: a client does.
+/// Flips a bit in a closed segment of a running broker. The broker notices only when the segment is
+/// read, so a consumer reads the partition again.
 void ClusterWorld::rot(Broker& broker) {
   if (!broker.process) return;
   SimFileSystem& disk = *broker.machine.disk;
@@ -332,7 +336,7 @@ void ClusterWorld::rot(Broker& broker) {
   consumers_[i]->read_again();
 }
 
-/// It hears nobody, nobody hears it, or both; or the same for one other broker alone.
+/// Cuts the broker's incoming links, its outgoing links, or both; to all other brokers or to one.
 void ClusterWorld::cut_streams(Broker& broker) {
   note(ClusterTrouble::kCutStreams);
   const auto kind = random_.below(3);
@@ -353,8 +357,8 @@ void ClusterWorld::cut_from_quorum(Broker& broker) {
   scheduler_.after(Duration(random_.between(1, kCutMax.count())), [this] { quorum_->heal(); });
 }
 
-/// No other node reaches it, and it reaches none, but its clients do: others may lead its
-/// partitions and coordinate its groups by now.
+/// Cuts the broker off from all other nodes, but not from clients. Other brokers may then take over
+/// its partitions and groups.
 void ClusterWorld::isolate(Broker& broker) {
   note(ClusterTrouble::kIsolate);
   const NodeId self = broker.machine.id;
@@ -382,9 +386,10 @@ void ClusterWorld::alter_min_isr() {
   command({std::move(alter)});
 }
 
-/// Any partition, of the clients or of groups, to other brokers or to fewer or more; or back.
+/// Reassigns a random partition, also of an internal topic, to other, fewer or more brokers, or
+/// cancels its reassignment.
 void ClusterWorld::move_partition() {
-  if (has_lack()) return;  // fewer replicas commit on fewer
+  if (has_lack()) return;  // fewer replicas can lower the effective min.insync.replicas
   const auto topics = quorum_->committed()->topics();
   const auto& topic = *topics[random_.below(topics.size())];
   const auto place = random_.below(topic.partitions.size());
@@ -402,7 +407,7 @@ void ClusterWorld::move_partition() {
   submit_move(std::move(move));
 }
 
-/// It may be refused for good reasons: a broker is down, or the move is over already.
+/// The controller may rightly reject this: a broker is down, or the reassignment has finished.
 void ClusterWorld::submit_move(controller::MovePartition move) {
   submit_if_possible({controller::MovePartitions{{std::move(move)}}});
 }
@@ -413,7 +418,7 @@ void ClusterWorld::submit_if_possible(controller::Command command) {
                   [this](const controller::CommandResult&) { --commands_under_way_; });
 }
 
-/// A replica leaves, and comes back so soon that not everybody hears of the first.
+/// Removes a replica and adds it back so soon that some nodes never see the removal.
 void ClusterWorld::send_away_and_back(const controller::Topic& topic, PartitionIndex partition) {
   std::vector<NodeId> replicas =
       topic.partitions[static_cast<std::size_t>(partition.value())].replicas;
@@ -451,8 +456,8 @@ void ClusterWorld::heal() {
   for (auto& [id, broker] : brokers_) start(broker);
 }
 
-/// Two of three replicas are enough where two have to be in sync, whichever they are, as long as no
-/// disk lacks anything.
+/// With min.insync.replicas=2, any two of three replicas are enough, as long as no disk lacks
+/// records.
 void ClusterWorld::maybe_leave_one_down() {
   const auto states = all_states();
   const bool are_enough =
@@ -462,7 +467,7 @@ void ClusterWorld::maybe_leave_one_down() {
   const bool is_whole = std::none_of(brokers_.begin(), brokers_.end(), [](const auto& each) {
     return each.second.lacks_since.has_value();
   });
-  // One that is under way may lower min.insync.replicas, and then two are not enough.
+  // A command in flight may lower min.insync.replicas, and then two are not enough.
   if (!plan_.heals_few || !are_enough || !is_whole || commands_under_way_ > 0) return;
   auto one = brokers_.begin();
   std::advance(one, static_cast<std::ptrdiff_t>(random_.below(brokers_.size())));

@@ -20,20 +20,20 @@ constexpr const char* kTopic = "t";
 constexpr std::int16_t kReplicas = 3;
 constexpr int kMembers = 3;
 constexpr std::int32_t kGroupPartitions = 4;
-/// Members that are left alone share all partitions within this.
+/// Without faults, the members have all partitions assigned within this time.
 constexpr Duration kSettleTime = seconds(30);
 /// A cluster of healthy brokers forms within this.
 constexpr Duration kFormTime = seconds(30);
-/// After the last trouble each partition takes writes again within this.
+/// After the last fault, each partition accepts writes again within this time.
 constexpr Duration kWritesAgain = seconds(30);
 constexpr std::uint64_t kWritesWanted = 3;
-/// Clients that are left alone have sent and read everything within this.
+/// Without faults, the clients have sent and read everything within this time.
 constexpr Duration kCatchUpTime = seconds(60);
-/// Every run has so many records acknowledged, and another leader.
+/// Every run acknowledges at least this many records, and has a leader change.
 constexpr std::uint64_t kAckedRecordsMin = 1'000;
 constexpr Duration kEnoughTime = seconds(300);
 constexpr Duration kCompareInterval = seconds(2);
-/// How many events pass before somebody looks whether what it waits for is there.
+/// run_until() checks its condition once in this many events.
 constexpr int kEventsPerLook = 64;
 
 Settings broker_settings() {
@@ -126,7 +126,7 @@ void ClusterWorld::say(const std::string& what) const {
   fmt::print("{:10.6f} {}\n", now, what);
 }
 
-/// Whether `done` was so within `most`.
+/// Runs events until `done` returns true. Returns false if that takes longer than `most`.
 bool ClusterWorld::run_until(Duration most, const std::function<bool()>& done) {
   const auto end = scheduler_.now() + most;
   while (!done()) {
@@ -140,7 +140,7 @@ void ClusterWorld::command(controller::Command command) {
   ++commands_under_way_;
   quorum_->submit(kNoNode, std::move(command), [this](const controller::CommandResult& result) {
     --commands_under_way_;
-    // While the controller moves an operator is told that nothing was done, or that nobody knows.
+    // During a controller failover, a command may be rejected or have an unknown outcome.
     CHECK_MSG(!result.error || result.error->code == ErrorCode::kTimedOut ||
                   result.error->code == ErrorCode::kNotController,
               to_string(*result.error));
@@ -308,7 +308,7 @@ void ClusterWorld::check_writes(MonotonicTime healed) {
   if (!all) oracle_.violate("L1: all is healed, and a partition does not take writes again");
 }
 
-/// G5: however it ends, those who are left read everything.
+/// G5: however the other members ended, the remaining ones are assigned all partitions.
 void ClusterWorld::check_group() {
   if (members_.empty()) return;
   for (auto& each : members_) each->calm();
@@ -346,7 +346,7 @@ void ClusterWorld::read_from_start() {
   if (!read) oracle_.violate("L1: a consumer does not get to the end");
 }
 
-/// Everything once more, from the start on, when nobody writes any more.
+/// Stops the producers, and reads all records once more from the start.
 void ClusterWorld::check_reads() {
   for (auto& each : plain_producers_) each->finish();
   for (auto& each : producers_) each->finish();
@@ -355,14 +355,14 @@ void ClusterWorld::check_reads() {
                        [](const auto& each) { return each->is_done(); });
   });
   if (!sent) oracle_.violate("L1: a producer does not get rid of its records");
-  // What was sent once and by nobody again is stored by now, or never.
+  // After this wait, a batch that is not retried is either stored or never will be.
   run_until(seconds(4), [] { return false; });
   // A replica that comes back to an idle partition has to learn what is committed.
   if (random_.chance(1, 8)) restart_one();
   if (!run_until(kCatchUpTime, [&] { return has_converged(); }))
     oracle_.violate("L2: a replica does not get what its leader has");
-  // Each replica compacts by itself: a reader that changes over may get a value from the first and
-  // find its tombstone gone at the second.
+  // Each replica compacts independently. A consumer that switches leaders may read a value from the
+  // first and find its tombstone already removed on the second.
   for (bool must_read = true; must_read;) {
     const auto leader_changes = oracle_.leader_changes();
     read_from_start();

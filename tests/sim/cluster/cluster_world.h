@@ -28,26 +28,26 @@
 
 namespace millrace::sim {
 
-/// What a run was.
+/// The statistics of one run.
 struct ClusterRun {
   std::uint64_t events = 0;
   Duration simulated{};
   std::uint64_t acked_records = 0;
   std::uint64_t leader_changes = 0;
-  std::uint64_t commits = 0;       // of the group
+  std::uint64_t commits = 0;       // offset commits of the group
   std::uint64_t transactions = 0;  // that were committed
   TroubleCounts troubles{};
   std::array<std::uint64_t, kRotNames.size()> rots{};
   std::uint64_t hash = 0;
 };
 
-/// A whole cluster with one replicated topic in one thread: the real shards, logs, directories and
-/// controller on simulated disks, networks and clocks; clients that write and read; and trouble.
-/// One seed decides everything.
+/// Simulates a whole cluster with one replicated topic in one thread: the real shards, logs,
+/// directories and controller on simulated disks, networks and clocks, with clients and injected
+/// faults. The seed determines the whole run.
 ///
-/// First the cluster forms, then there is trouble for some time; then everything is healed, or only
-/// as many brokers as may be enough come back, and within a bound every partition has to take
-/// writes again. In the end everything is read once more.
+/// The cluster forms, and faults are injected for some time. Then all faults are healed, or just
+/// enough brokers come back, and every partition must accept writes again within a time limit.
+/// Finally, all records are read once more.
 class ClusterWorld {
  public:
   /// `on_violation` is called with what is wrong, and does not return.
@@ -56,9 +56,9 @@ class ClusterWorld {
   ~ClusterWorld();
 
   ClusterRun run();
-  /// Tells on standard output what happens.
+  /// Prints the events of the run to standard output.
   void trace();
-  /// Everybody's state, for a person.
+  /// Returns the state of the brokers and clients as readable text.
   [[nodiscard]] std::string describe() const;
 
  private:
@@ -66,9 +66,10 @@ class ClusterWorld {
     Machine machine;
     std::unique_ptr<BrokerProcess> process;
     bool stays_away = false;
-    /// Its disk may lack records that were acknowledged, until it is in sync with every partition.
-    std::optional<Offset> lacks_since;  // end of the metadata then
-    /// A full segment has a batch that cannot be read, and nobody may have noticed.
+    /// Set while the disk may lack acknowledged records: until all its replicas are in the ISR
+    /// again.
+    std::optional<Offset> lacks_since;  // the metadata end offset at the time of the loss
+    /// A closed segment has a corrupt batch, which may not have been detected yet.
     bool is_rotten = false;
   };
 
@@ -89,9 +90,9 @@ class ClusterWorld {
   [[nodiscard]] BrokerProcess* process(NodeId id) const;
   [[nodiscard]] std::vector<TopicPartitionId> partitions() const;
   [[nodiscard]] const controller::Topic* topic() const;
-  /// Also those of the topic of offsets.
+  /// Includes the partitions of __consumer_offsets.
   [[nodiscard]] std::vector<controller::Partition> all_states() const;
-  /// Of the replica that has deleted most.
+  /// The highest log start offset among the partition's replicas.
   [[nodiscard]] Offset log_start(const TopicPartitionId& id) const;
   void say(const std::string& what) const;
   [[nodiscard]] std::string describe_partitions() const;
@@ -150,7 +151,7 @@ class ClusterWorld {
 
   // replica_check.cc
   void compare_replicas();
-  /// Whether every replica on a broker that runs has what its leader has.
+  /// Whether every replica on a running broker has caught up with its leader.
   [[nodiscard]] bool has_converged() const;
 
   Random random_;
@@ -175,7 +176,7 @@ class ClusterWorld {
   TransactionOracle transaction_oracle_;
   std::vector<std::unique_ptr<TransactionalProducer>> transactors_;
   std::vector<std::unique_ptr<CommittedReader>> committed_readers_;
-  std::vector<std::unique_ptr<Consumer>> past_consumers_;  // answers may still come for them
+  std::vector<std::unique_ptr<Consumer>> past_consumers_;  // responses may still arrive
   ClusterRun run_;
   bool has_trouble_ = false;
   bool has_rot_ = false;  // the files of replicas may differ

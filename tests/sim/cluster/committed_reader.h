@@ -15,7 +15,7 @@ class CommittedReader {
   CommittedReader(const ClientSurroundings& around, Random random, TransactionOracle& oracle,
                   PartitionIndex partition);
 
-  /// Whether it has come to a high watermark, so that no transaction was open.
+  /// Whether the reader has reached a high watermark, which means that no transaction was open.
   [[nodiscard]] bool is_at_end() const { return is_at_end_; }
   [[nodiscard]] const CommittedView& view() const { return view_; }
   [[nodiscard]] std::string describe() const;

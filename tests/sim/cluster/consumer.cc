@@ -90,7 +90,7 @@ void Consumer::ask_for_end() {
   list_offset(kLatest, [this](Offset end) { note_end(end, "the end of the log"); });
 }
 
-/// Where the last batch is that it read.
+/// Looks up the last batch read by its timestamp.
 void Consumer::ask_by_time() {
   const auto& [offset, number] = *read_.rbegin();
   const TimestampMs when = ClusterOracle::kFirstTimestamp + number;
@@ -168,7 +168,7 @@ void Consumer::take(const kafka::FetchResponse::PartitionData& data) {
   if (bytes.empty() && data.high_watermark == position_) at_end_ = asked_;
   for (ByteView left(bytes); !left.empty();) {
     const auto header = kafka::parse_batch_header(left);
-    if (!header) break;  // the answer's limit cut it
+    if (!header) break;  // a partial batch at the response's size limit
     if (!kafka::batch_crc_holds(*header, left))
       client_.around().oracle.violate(
           fmt::format("D3: a client got a damaged batch at offset {}", position_.value()));

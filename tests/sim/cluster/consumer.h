@@ -10,27 +10,28 @@
 
 namespace millrace::sim {
 
-/// Reads one partition from its start on, for ever, and tells the oracle what it was given. What a
-/// leader says of the partition's ends may not go back.
+/// Reads one partition continuously from its start, and reports each batch to the oracle. Checks
+/// that the offsets which leaders return for the ends of the log never decrease.
 class Consumer {
  public:
   Consumer(const ClientSurroundings& around, Random random, PartitionIndex partition);
 
-  /// Reads no more.
+  /// Stops reading.
   void finish() { is_finishing_ = true; }
-  /// Asks the leader to delete what lies below.
+  /// Sends DeleteRecords to the leader, for the records below `upto`.
   void delete_records(Offset upto);
-  /// From where it began, after what is under way.
+  /// Reads again from the start, once the request in flight has finished.
   void read_again() { reads_again_ = true; }
 
-  /// Where it reads next.
+  /// The next offset to fetch.
   [[nodiscard]] Offset position() const { return position_; }
-  /// Whether it has everything, by what the leader said after it was asked at `since` or later.
+  /// Whether a fetch that was sent at `since` or later showed that the consumer has read
+  /// everything.
   [[nodiscard]] bool is_at_end(MonotonicTime since) const { return at_end_ && *at_end_ >= since; }
-  /// What it read, by base offset, and where that began.
+  /// The batches read, by base offset. start() is the offset at which reading began.
   [[nodiscard]] const std::map<Offset, BatchNumber>& read() const { return read_; }
   [[nodiscard]] Offset start() const { return start_; }
-  /// The last record that it read of each key, in a compacted topic.
+  /// The offset of the last record read for each key, in a compacted topic.
   [[nodiscard]] const std::map<std::int64_t, Offset>& last_of_keys() const { return last_of_keys_; }
   [[nodiscard]] std::string describe() const;
 
@@ -55,9 +56,9 @@ class Consumer {
   bool knows_start_ = false;
   Offset start_{0};
   Offset position_{0};
-  Offset end_told_{0};  // the largest
+  Offset end_told_{0};  // the highest end offset that a leader has returned
   MonotonicTime asked_;
-  std::optional<MonotonicTime> at_end_;  // when it asked for records that were not there
+  std::optional<MonotonicTime> at_end_;  // send time of the fetch that found the end
   std::map<Offset, BatchNumber> read_;
   std::map<std::int64_t, Offset> last_of_keys_;
   std::string last_error_;

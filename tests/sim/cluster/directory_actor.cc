@@ -13,9 +13,9 @@
 namespace millrace::sim {
 namespace {
 
-/// The real writer checkpoints by time and bytes; here every so many rounds.
+/// The real writer checkpoints by time and bytes; the simulation, once in this many rounds.
 constexpr std::uint64_t kRoundsPerCheckpoint = 64;
-/// When a round is tried again for which the journal had no space.
+/// The delay before a round is retried for which the journal had no space.
 constexpr Duration kRoundRetry = std::chrono::milliseconds(100);
 
 void run_all(std::vector<Task> tasks) {
@@ -26,7 +26,7 @@ void run_all(std::vector<Task> tasks) {
 
 Result<DirectoryActor::Logs> DirectoryActor::open(const controller::MetadataImage& image,
                                                   TimestampMs now) {
-  // A start has a reserve, which is not simulated.
+  // A real start has reserved disk space, which is not simulated.
   disk_.copies_on_write = false;
   ASSIGN_OR_RETURN(directory_,
                    storage::LogDirectory::open(disk_, kPath, options_.cluster_id, options_.node));
@@ -124,7 +124,7 @@ void DirectoryActor::release_partition(const TopicPartitionId& id) {
     work();
     return exits_.post(Duration(1'000'000), [this, id] { release_partition(id); });
   }
-  // On a disk that fails the directory stays: who comes back finds an old replica, no worse.
+  // If the disk fails, the directory stays. That is harmless: a returning replica finds an old log.
   (void)directory_->delete_partition(id);
   (void)directory_->remove_deleted();
   open_.erase(id);
@@ -177,7 +177,7 @@ void DirectoryActor::work() {
   run_round(sync_time(), std::make_shared<std::unique_ptr<storage::CommitRound>>(std::move(round)));
 }
 
-/// The disk has done it before the writer hears of it.
+/// The round completes on the disk some time before the writer is notified.
 void DirectoryActor::run_round(Duration delay,
                                std::shared_ptr<std::unique_ptr<storage::CommitRound>> round) {
   exits_.post(delay, [this, round] {

@@ -19,8 +19,8 @@
 
 namespace millrace::sim {
 
-/// The log directory of one life of a simulated broker: the real directory, recovery and writer, in
-/// the order in which node/partitions and node/writer use them, with syncs that take time.
+/// The log directory of one simulated broker process: the real directory, recovery and writer,
+/// called in the same order as by node/partitions and node/writer, with syncs that take time.
 ///
 /// Owner: the BrokerProcess.
 class DirectoryActor {
@@ -30,10 +30,10 @@ class DirectoryActor {
     std::string cluster_id;
     std::size_t shards = 1;
     const Settings* settings = nullptr;
-    const Duration* sync_max = nullptr;  // of the disk, now
+    const Duration* sync_max = nullptr;  // the disk's current longest sync time
   };
   struct Exits {
-    /// Happens later in this life, or never.
+    /// Runs the task after the delay, unless the process has ended by then.
     std::function<void(Duration, Scheduler::Task)> post;
     std::function<void(std::vector<storage::WriterEvent>)> deliver;
     std::function<MonotonicTime()> now;
@@ -46,27 +46,26 @@ class DirectoryActor {
   DirectoryActor(SimFileSystem& disk, Random random, Options options, Exits exits)
       : disk_(disk), random_(random), options_(std::move(options)), exits_(std::move(exits)) {}
 
-  /// Recovers what the image assigns to this broker. Errors: the process cannot go on.
+  /// Recovers the logs that the image assigns to this broker. An error is fatal to the process.
   Result<Logs> open(const controller::MetadataImage& image, TimestampMs now);
-  /// Of what open() found assigned: gone, or damaged where it was promised to be whole.
+  /// The assigned partitions that open() found missing, or corrupt in their durable part.
   [[nodiscard]] const std::set<TopicPartitionId>& lost() const { return lost_; }
-  /// What is wrong with the first of them, for a person.
+  /// Describes what is wrong with the first lost partition.
   [[nodiscard]] const std::string& loss() const { return loss_; }
-  /// The metadata says what is lost here: create_missing() may make it again.
+  /// The metadata now records the lost replicas, so create_missing() may recreate them.
   void allow_rebuild() { may_rebuild_ = true; }
-  /// Directories for all that the image assigns to this broker and that has none.
+  /// Creates the missing directories of the partitions that the image assigns to this broker.
   Result<Logs> create_missing(const controller::MetadataImage& image, TimestampMs now);
 
-  /// Whether a replica is to come back of which `published`, which the shards have, says that it
-  /// has left: its old directory has to go first.
+  /// Whether `image` assigns a replica to this broker again that `published`, the shards' image,
+  /// has removed. The replica's old directory must be deleted first.
   [[nodiscard]] bool is_leaving(const controller::MetadataImage& image,
                                 const controller::MetadataImage& published) const;
   /// The shard has destroyed this log.
   void release_partition(const TopicPartitionId& id);
 
   void write(storage::WriteOp op);
-  /// The writer blocks in its next write until that time has passed, before any commit round
-  /// begins.
+  /// Blocks the writer in its next write until `time` has passed, before any commit round begins.
   void hang(Duration time);
   [[nodiscard]] std::optional<node::PendingDiskOperation> pending_operation() const;
   /// Everything that was written is durable.
@@ -102,11 +101,11 @@ class DirectoryActor {
   std::uint64_t rounds_ = 0;
   node::SyncMeter sync_meter_;
   bool is_hung_ = false;
-  std::vector<storage::WriteOp> held_;  // by the hang, since held_since_
+  std::vector<storage::WriteOp> held_;  // delayed by the hang, since held_since_
   MonotonicTime held_since_;
   bool round_out_ = false;
   bool checkpoint_out_ = false;
-  std::unique_ptr<storage::Checkpoint> checkpoint_done_;  // waits until no round is out
+  std::unique_ptr<storage::Checkpoint> checkpoint_done_;  // waits until no round is running
 };
 
 }  // namespace millrace::sim

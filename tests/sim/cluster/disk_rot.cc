@@ -24,12 +24,12 @@ std::string beside(const std::string& log_file, std::string_view suffix) {
   return log_file.substr(0, log_file.rfind('.')) + std::string(suffix);
 }
 
-/// Whether the segment is full and its files are complete.
+/// Whether the segment is closed and its files are complete.
 bool is_saved(SimFileSystem& disk, const std::string& log_file, const std::string& last_log_file) {
   return log_file != last_log_file && disk.exists(beside(log_file, ".index")).value_or(false);
 }
 
-/// Whether that has changed anything.
+/// Overwrites bytes of the file. Returns whether its content on the device changed.
 bool replace(SimFileSystem& disk, const std::string& path, std::uint64_t position, ByteView bytes,
              bool is_cache_hit) {
   const FileBytes before = on_device(disk, path);
@@ -66,7 +66,7 @@ std::optional<Rot> rot_batch(SimFileSystem& disk, Random& random, std::span<cons
       has_changed = replace(disk, batch.file, position, FileBytes(count), is_cache_hit);
       break;
     case Rot::kMisplacedBlock: {
-      // At the beginning of a batch, another one is good by its own CRC.
+      // Another batch that is copied to the start of this one passes the CRC check.
       if (random.chance(2, 3)) position = batch.position;
       const StoredAt& other = batches[random.below(batches.size())];
       const FileBytes source = on_device(disk, other.file);
@@ -106,7 +106,7 @@ std::optional<std::string> find_rot(SimFileSystem& disk, const std::string& topi
       if (!header || !kafka::batch_crc_holds(*header, rest))
         return fmt::format("{} at byte {}", path, at);
       const storage::SumEntry sum{static_cast<std::uint32_t>(at), storage::sum_of(id, rest)};
-      // Sums reach their file with a checkpoint.
+      // Checksums reach the sum file only at a checkpoint.
       if (number < sums.size() ? sums[number] != sum : is_saved(disk, path, logs.back()))
         return fmt::format("the sum of {} at byte {}", path, at);
       at += header->total_bytes();

@@ -14,10 +14,10 @@ namespace {
 
 constexpr Duration kTellTime = std::chrono::seconds(30);
 constexpr int kMixedMembers = 3;
-/// Longer than any session and rebalance timeout: a group that is settled stays so.
+/// Longer than any session or rebalance timeout, to show that a stable group stays stable.
 constexpr Duration kStaysSettledTime = std::chrono::seconds(4);
 
-/// What the partition of __consumer_offsets on this disk says below `end`.
+/// Returns the committed offsets that this disk's partition of __consumer_offsets has below `end`.
 GroupOffsets stored_offsets(SimFileSystem& disk, Offset end) {
   GroupOffsets offsets;
   const auto take = [&](ByteView key, std::optional<ByteView> value) {
@@ -63,7 +63,7 @@ void ClusterWorld::start_mixed_group(std::int32_t partitions) {
         std::make_unique<MixedMember>(*clients_, random_.fork(), mixed_oracle_, number, plan));
 }
 
-/// G5: those who are left come to share all partitions in one epoch, and stay so.
+/// G5: the remaining members are assigned all partitions in one epoch, and the group stays stable.
 void ClusterWorld::check_mixed_group() {
   if (mixed_members_.empty()) return;
   for (auto& each : mixed_members_) each->calm();
@@ -93,8 +93,8 @@ void ClusterWorld::check_mixed_group() {
   for (auto& each : mixed_members_) each->vanish_for_good();
 }
 
-/// G7: when nobody changes anything any more, the coordinator says what its partition has, whatever
-/// clients were told of their requests.
+/// G7: once all changes have stopped, the coordinator returns the offsets that its partition
+/// stores, regardless of the responses that clients got earlier.
 void ClusterWorld::check_offsets() {
   if (!group_operator_) return;
   group_operator_->ask_offsets(plan_.has_mixed_group);

@@ -17,12 +17,12 @@ using std::chrono::milliseconds;
 constexpr Duration kMemberRetryPause = milliseconds(100);
 constexpr std::int32_t kSessionMs = 2'000;
 constexpr std::int32_t kRebalanceMs = 3'000;
-/// A join is answered when everybody has joined.
+/// The coordinator responds to JoinGroup only when all members have joined.
 constexpr Duration kJoinTimeout = milliseconds(kRebalanceMs + 5'000);
 constexpr Duration kAwayMax = milliseconds(5'000);
 constexpr std::uint64_t kOddEvery = 40;  // steps
 
-/// One byte a partition: to the cluster an assignment is opaque.
+/// One byte per partition. The format is free, because brokers treat an assignment as opaque.
 SharedBytes encode(const std::vector<PartitionIndex>& partitions) {
   std::vector<std::uint8_t> bytes;
   bytes.reserve(partitions.size());
@@ -248,11 +248,11 @@ void GroupMember::do_something_odd() {
   switch (client_.random().below(3)) {
     case 0:
       return leave();
-    case 1:  // vanishes, and another process takes its place
+    case 1:  // crashes, and a new process takes its place
       ++life_;
       forget_membership();
       return go_on(pause);
-    default:  // stands still, and does not know
+    default:  // pauses, and then continues unaware
       return go_on(pause);
   }
 }

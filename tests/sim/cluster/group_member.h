@@ -13,9 +13,9 @@
 
 namespace millrace::sim {
 
-/// A consumer in the one group of the run, as its client library plays the classic protocol: joins,
-/// gets partitions, commits growing offsets of them. While it is restless it leaves, vanishes and
-/// comes back, or stands still for longer than its session and goes on as if nothing had happened.
+/// A consumer that uses the classic group protocol as a client library does: it joins, receives
+/// partitions and commits increasing offsets for them. Until calm() is called, it also leaves,
+/// crashes and restarts, or pauses beyond its session timeout and then continues unaware.
 class GroupMember {
  public:
   static constexpr const char* kTopic = "shared";
@@ -24,16 +24,16 @@ class GroupMember {
   GroupMember(const ClientSurroundings& around, Random random, GroupOracle& oracle, int number,
               std::int32_t partitions);
 
-  /// It only does its work from now on.
+  /// The member stops leaving, crashing and pausing.
   void calm() { is_restless_ = false; }
-  /// It stops without a word.
+  /// The member stops permanently, without LeaveGroup.
   void vanish_for_good();
 
   struct Assignment {
     std::int32_t generation = 0;
     std::vector<PartitionIndex> partitions;
   };
-  /// Nothing while it is no member, or has not committed in this generation.
+  /// Returns nullopt while the consumer is not a member, or has not committed in this generation.
   [[nodiscard]] std::optional<Assignment> assignment() const;
   [[nodiscard]] std::string describe() const;
 
@@ -50,10 +50,10 @@ class GroupMember {
   void leave();
   void do_something_odd();
   void forget_membership();
-  /// What a client does about an error; true when there is none.
+  /// Handles the error as a client would. Returns true if there is no error.
   bool is_well(kafka::KafkaError error);
 
-  /// The answer only when the member has not vanished since.
+  /// Sends a request. Calls `done` only if the member has not crashed in the meantime.
   template <class Response, class Request, class Done>
   void ask(std::int16_t version, const Request& request, Done done);
 
@@ -68,7 +68,7 @@ class GroupMember {
   std::string id_;
   std::int32_t generation_ = -1;
   bool is_member_ = false;
-  std::optional<std::map<PartitionIndex, Offset>> positions_;  // once it knows them
+  std::optional<std::map<PartitionIndex, Offset>> positions_;  // set by OffsetFetch
   std::vector<PartitionIndex> held_;
   std::int32_t committed_in_ = -1;  // generation
   kafka::KafkaError last_error_ = kafka::KafkaError::kNone;

@@ -15,7 +15,7 @@ namespace {
 
 using kafka::KafkaError;
 
-/// So many that the last change of some is one that failed.
+/// Enough groups that, for some of them, the last change is one that failed.
 constexpr int kGroups = 10;
 constexpr std::int64_t kPauseMaxMs = 200;
 
@@ -45,7 +45,7 @@ void GroupOperator::next() {
 
 void GroupOperator::find_coordinator() {
   kafka::FindCoordinatorRequest request;
-  request.key = GroupMember::kGroup;  // the topic of offsets has one partition
+  request.key = GroupMember::kGroup;  // __consumer_offsets has one partition
   const auto& brokers = client_.around().brokers;
   client_.ask<kafka::FindCoordinatorResponse>(
       brokers[client_.random().below(brokers.size())], 3, request, [this](const auto& response) {

@@ -10,20 +10,21 @@
 
 namespace millrace::sim {
 
-/// The offsets of groups.
+/// Committed offsets, by group and partition.
 using GroupOffsets = std::map<std::string, std::map<broker::NamedPartition, Offset>>;
 
-/// An operator who commits, resets and deletes offsets of several groups without being a member,
-/// and never repeats a request that failed: whether it took effect is for others to find out.
+/// An admin client that commits, resets and deletes offsets of several groups without being a
+/// member. It never retries a failed request, so such a request may or may not have taken effect.
 class GroupOperator {
  public:
   GroupOperator(const ClientSurroundings& around, Random random, std::int32_t partitions);
 
-  /// Changes nothing any more.
+  /// Stops making changes.
   void finish() { is_finished_ = true; }
-  /// Asks for the offsets of its groups, and of the one that has members, until it is told all.
+  /// Fetches the offsets of the operator's groups and of those with members, retrying until it has
+  /// them all.
   void ask_offsets(bool has_mixed_group);
-  /// What it was told then; nothing before it has everything.
+  /// The result of ask_offsets(); nullopt until it is complete.
   [[nodiscard]] std::optional<GroupOffsets> offsets() const;
 
  private:

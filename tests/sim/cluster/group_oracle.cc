@@ -36,7 +36,7 @@ void GroupOracle::on_committed(std::int32_t generation, PartitionIndex partition
 
 void GroupOracle::on_fetched(std::int32_t generation, PartitionIndex partition, Offset offset,
                              const Moment& asked) {
-  // Who is out of the group already may read what was true.
+  // A member of an older generation may read stale offsets.
   if (generation != now_.generation) return;
   const auto committed = asked.committed.find(partition);
   if (committed == asked.committed.end() || offset >= committed->second) return;

@@ -11,13 +11,14 @@
 
 namespace millrace::sim {
 
-/// What must hold for a consumer group, whatever happens. It knows what every member was told. The
+/// Checks the invariants of a consumer group against the responses that its members received. The
 /// names G1 to G5 are those of docs/invariants.md; group_check.cc has G7.
 ///
 /// Owner: the ClusterWorld.
 class GroupOracle {
  public:
-  /// What members knew when a request left. Who is told something later may have been asked before.
+  /// What the members knew when a request was sent. Responses are checked against this, because a
+  /// later response may belong to an earlier request.
   struct Moment {
     std::int32_t generation = 0;  // the newest whose assignment a member had
     std::map<PartitionIndex, Offset> committed;
@@ -28,13 +29,13 @@ class GroupOracle {
 
   [[nodiscard]] const Moment& now() const { return now_; }
 
-  /// The member was told that it reads these.
+  /// The member received this assignment.
   void on_assigned(int member, std::int32_t generation,
                    const std::vector<PartitionIndex>& partitions, const Moment& asked);
-  /// The group was told that the member's commit is stored.
+  /// The coordinator acknowledged a member's offset commit.
   void on_committed(std::int32_t generation, PartitionIndex partition, Offset offset,
                     const Moment& asked);
-  /// The member was told where the group is.
+  /// OffsetFetch returned this committed offset to a member.
   void on_fetched(std::int32_t generation, PartitionIndex partition, Offset offset,
                   const Moment& asked);
 

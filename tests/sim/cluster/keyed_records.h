@@ -4,20 +4,20 @@
 
 #include "tests/sim/cluster/cluster_oracle.h"
 
-/// What the records of a compacted topic are in the simulation: functions of the batch's number and
-/// the record's place in it.
+/// The records of a compacted topic in the simulation, as functions of the batch number and the
+/// record's index in the batch.
 namespace millrace::sim {
 
-/// Some keys are written again and again for a while, and then left as they are: what a replica
-/// missed meanwhile shows in the end.
+/// Each set of keys is overwritten for a while and then never again, so records that a replica
+/// missed in that time still show at the end of the run.
 inline std::int64_t key_of(BatchNumber number, std::int32_t place) {
   constexpr std::int64_t kKeysAtATime = 16;
   constexpr std::int64_t kBatchesForKeys = 40;
   return number / kBatchesForKeys * kKeysAtATime + (number + place) % kKeysAtATime;
 }
 
-/// Only of producers that go on until they are answered: of others nobody knows in the end whether
-/// a key was deleted.
+/// Whether the record is a tombstone. Only producers that retry until they get a response write
+/// tombstones: with the others, the oracle could not know whether a key was deleted.
 inline bool is_deletion(int producer, BatchNumber number, std::int32_t place) {
   return producer != ClusterOracle::kNoOrder && (number + place) % 3 == 0;
 }

@@ -1,7 +1,7 @@
-// Whole clusters with replicated partitions, by seed: `--seed S` replays one, `--seeds N` and
-// `--minutes M` explore, `--list FILE` replays those in a file, `--mutants` (in the test build)
-// proves that planted bugs are found. Exit code 1 when something is wrong, with the one command
-// that replays it.
+// Simulates whole clusters with replicated partitions. `--seed S` replays one seed, `--seeds N` and
+// `--minutes M` explore, `--list FILE` replays the seeds in a file, and `--mutants` (in the test
+// build) proves that planted bugs are detected. On a failure, prints the command that replays it
+// and exits with code 1.
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -21,17 +21,18 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-/// Every so many seeds one is run again: it must go the same way.
+/// One in this many seeds is run twice, to check that runs are deterministic.
 constexpr std::uint64_t kReplayEvery = 50;
 
-/// Kinds of trouble that do not happen.
+/// The kinds of fault that are disabled.
 TroubleNames without;
 
 struct Violation {
   std::string what;
 };
 
-/// A check that fails ends the process: the last words say how to see it again.
+/// A failed CHECK aborts the process. The signal handler prints this text, which says how to replay
+/// the run.
 char last_words[160];
 extern "C" void say_last_words(int) {
   (void)!write(STDERR_FILENO, last_words, std::char_traits<char>::length(last_words));
@@ -50,7 +51,7 @@ ClusterRun run_seed(std::uint64_t seed, bool is_traced) {
   return world.run();
 }
 
-/// Prints what is wrong; nothing when all is well.
+/// Runs the seed. On a violation, prints it and returns nullopt.
 std::optional<ClusterRun> try_seed(std::uint64_t seed, bool is_traced = false) {
   try {
     return run_seed(seed, is_traced);
@@ -75,7 +76,7 @@ int replay(std::uint64_t seed, bool is_traced) {
   return 0;
 }
 
-/// Seeds that failed once, one a line, with a comment each.
+/// Replays the seeds that once failed: one per line, each with a comment.
 int replay_list(const std::string& path) {
   std::ifstream file(path);
   if (!file) {
@@ -98,12 +99,12 @@ struct Exploration {
   std::uint64_t from = 1;
   std::uint64_t seeds = 100;
   std::optional<double> minutes;
-  bool every_kind = false;  // of trouble has to happen
+  bool every_kind = false;  // every kind of fault must occur
   bool transactions_only = false;
   bool mixed_group_only = false;
   bool rot_only = false;
 
-  /// The first seed from this one on that is wanted.
+  /// Returns the first seed at or after `seed` that passes the filters.
   [[nodiscard]] std::uint64_t next(std::uint64_t seed) const {
     for (;; ++seed) {
       Random random(seed);
@@ -115,7 +116,7 @@ struct Exploration {
   }
 };
 
-/// False when a kind of trouble never happened that has to.
+/// Prints how often each kind of fault occurred. Returns false if one never did.
 bool tell_kinds(const ClusterRun& runs) {
   bool all = true;
   const auto tell = [&](std::string_view name, std::uint64_t count) {

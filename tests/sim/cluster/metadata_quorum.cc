@@ -7,13 +7,13 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// A question that was not answered for so long never is. The real one waits longer for a node that
-/// is there and silent; simulated runs are short.
+/// A request times out after this. The real quorum waits longer for a connected but silent node;
+/// simulated runs are short.
 constexpr Duration kPatience = milliseconds(2'000);
 constexpr Duration kQuorumTick = milliseconds(50);
-/// Nobody leads for this long at most, when the controller moves.
+/// The longest time without a controller during a failover.
 constexpr Duration kLeaderlessMax = milliseconds(1'500);
-/// How soon a question is asked again that found no leader.
+/// The delay before a request that found no controller is retried.
 constexpr Duration kAskAgain = milliseconds(100);
 
 controller::CommandResult failure(ErrorCode code, std::string message) {
@@ -105,7 +105,7 @@ void MetadataQuorum::answer(std::uint64_t token, controller::CommandResult resul
   if (!ask.empty()) ask.mapped().done(std::move(result));
 }
 
-/// A part of what was appended reached a majority; the next controller begins with that.
+/// Some of the uncommitted entries reached a majority; the next controller starts with those.
 void MetadataQuorum::move() {
   if (!controller_.is_active()) return;
   ++reign_;

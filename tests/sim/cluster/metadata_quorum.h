@@ -15,34 +15,34 @@
 
 namespace millrace::sim {
 
-/// The real controller on a metadata log that is simpler than the real one: entries are committed
-/// in order after a while, and when the controller moves, a part of those that are not goes on and
-/// the rest is forgotten. What brokers ask arrives late or never, and so do the answers. The real
-/// quorum is simulated by tests/sim/quorum_world.h.
+/// The real controller on a simplified metadata log. Entries are committed in order after a delay.
+/// When the controller fails over, some uncommitted entries survive and the rest are lost. Requests
+/// of brokers and their responses are delayed or lost. The real quorum is simulated by
+/// tests/sim/quorum_world.h.
 ///
 /// Owner: the ClusterWorld.
 class MetadataQuorum {
  public:
   using Done = absl::AnyInvocable<void(controller::CommandResult)>;
-  /// Told of every committed entry.
+  /// Called for every committed entry.
   using OnCommitted = std::function<void(const controller::MetadataImage& before,
                                          const controller::ImagePtr& after)>;
 
   MetadataQuorum(Scheduler& scheduler, Random random, Settings settings, OnCommitted on_committed);
 
-  /// `done` comes once, whatever happens: with kTimedOut where nobody knows what became of it.
+  /// `done` is called exactly once; with kTimedOut if the outcome of the command is unknown.
   void submit(NodeId from, controller::Command command, Done done);
-  /// Another node leads from some moment on; it has heard of nobody yet.
+  /// Fails over to a new controller, which has received no heartbeats yet.
   void move();
-  /// Between this broker and whoever leads nothing arrives, in one direction or both.
+  /// Drops the messages between this broker and the controller, in one direction or both.
   void cut(NodeId node, bool to_quorum, bool from_quorum);
   void heal() { cut_to_.clear(), cut_from_.clear(); }
-  /// Of 1,000 questions and answers so many are lost.
+  /// Sets how many of 1,000 requests and responses are lost.
   void set_lost(std::uint32_t permille) { lost_ = permille; }
 
   [[nodiscard]] bool reaches(NodeId node) const { return !cut_from_.contains(node); }
   [[nodiscard]] const controller::ImagePtr& committed() const { return images_.back(); }
-  /// Every image that there was, in order.
+  /// Every committed image so far, in order.
   [[nodiscard]] const std::vector<controller::ImagePtr>& images() const { return images_; }
   [[nodiscard]] std::string describe() const { return controller_.describe(); }
 
@@ -71,7 +71,7 @@ class MetadataQuorum {
   controller::Controller controller_;
   std::deque<controller::MetadataTransaction> uncommitted_;
   InOrder commits_;
-  std::uint64_t reign_ = 0;  // counts controllers: what an earlier one began is over
+  std::uint64_t reign_ = 0;  // counts controllers; tasks of an earlier one are dropped
   std::map<std::uint64_t, Ask> asks_;
   std::uint64_t last_token_ = 0;
   std::set<NodeId> cut_to_;

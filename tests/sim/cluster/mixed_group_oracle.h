@@ -11,8 +11,9 @@
 
 namespace millrace::sim {
 
-/// What must hold for a group whose members use either protocol, by what they were told. Epochs
-/// stand for generations, too. The names of the invariants are those of docs/invariants.md.
+/// Checks the invariants of a group with members of both protocols, against the responses that they
+/// received. "Epoch" also means a classic generation here. The invariants are named as in
+/// docs/invariants.md.
 ///
 /// Owner: the ClusterWorld.
 class MixedGroupOracle {
@@ -21,10 +22,10 @@ class MixedGroupOracle {
     int member = 0;
     std::int32_t epoch = 0;
   };
-  /// What members knew when a request left.
+  /// What the members knew when a request was sent.
   struct Moment {
     std::int32_t epoch = 0;                  // the highest that came with an assignment
-    std::map<PartitionIndex, Owner> owners;  // who got each partition in the highest epoch
+    std::map<PartitionIndex, Owner> owners;  // each partition's owner in the highest epoch
     std::map<PartitionIndex, Offset> committed;
   };
 

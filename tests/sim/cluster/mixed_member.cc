@@ -135,7 +135,7 @@ void MixedMember::find_coordinator() {
 
 void MixedMember::on_assigned(std::set<PartitionIndex> partitions) {
   oracle_.on_assigned(number_, process_.epoch, partitions, process_.joined);
-  if (partitions != process_.assigned) process_.must_send_all = true;  // it acknowledges
+  if (partitions != process_.assigned) process_.must_send_all = true;  // to acknowledge it
   process_.assigned = std::move(partitions);
 }
 
@@ -171,7 +171,7 @@ void MixedMember::fetch_offsets() {
         oracle_.on_fetched(process_.epoch, each.partition_index, each.committed_offset, asked);
         process_.positions.try_emplace(each.partition_index,
                                        std::max(Offset(0), each.committed_offset));
-        // An old commit would set it back.
+        // Resending the old commit would move the offset back.
         if (process_.old_commit && process_.old_commit->second.contains(each.partition_index))
           process_.old_commit.reset();
       }
@@ -260,10 +260,10 @@ void MixedMember::do_something_odd() {
   switch (client_.random().below(3)) {
     case 0:
       return leave();
-    case 1:  // vanishes, and another process takes its place
+    case 1:  // crashes, and a new process takes its place
       start_process();
       return go_on(pause(kAwayMaxMs));
-    default:  // stands still, and does not know
+    default:  // pauses, and then continues unaware
       return go_on(pause(kAwayMaxMs));
   }
 }

@@ -16,9 +16,9 @@
 
 namespace millrace::sim {
 
-/// A consumer that uses the protocol of KIP-848, and in some runs is restarted back and forth
-/// between that and the classic one. It commits growing offsets, also of partitions that it has
-/// given up. While it is restless it leaves, vanishes, or stands still for longer than its session.
+/// A consumer that uses the protocol of KIP-848. In some runs, restarts switch it between that and
+/// the classic protocol. It commits increasing offsets, also for revoked partitions. Until calm()
+/// is called, it also leaves, crashes, or pauses beyond its session timeout.
 class MixedMember {
  public:
   static constexpr const char* kGroup = "mixed";
@@ -29,28 +29,29 @@ class MixedMember {
   struct Plan {
     TopicId topic_id;  // of GroupMember::kTopic
     std::int32_t partitions = 0;
-    /// They are restarted into the other protocol this often; never without it.
+    /// How often members restart with the other protocol; never if unset.
     std::optional<Duration> protocol_period;
   };
 
   MixedMember(const ClientSurroundings& around, Random random, MixedGroupOracle& oracle, int number,
               Plan plan);
 
-  /// It only does its work from now on.
+  /// The member stops leaving, crashing and pausing.
   void calm() { is_restless_ = false; }
-  /// It stops without a word.
+  /// The member stops permanently, without leaving the group.
   void vanish_for_good();
 
   struct Assignment {
     std::int32_t epoch = 0;
     std::set<PartitionIndex> partitions;
   };
-  /// Nothing while it is no member, or has something to do for a rebalance.
+  /// Returns nullopt while the consumer is not a member, or has not finished its part of a
+  /// rebalance.
   [[nodiscard]] std::optional<Assignment> assignment() const;
   [[nodiscard]] std::string describe() const;
 
  private:
-  /// What one process knows.
+  /// The state of one consumer process, which a restart loses.
   struct Process {
     bool is_classic = false;
     std::string id;
@@ -59,14 +60,15 @@ class MixedMember {
     bool must_join = true;
     bool must_send_all = true;  // fields of its next heartbeat
     std::set<PartitionIndex> assigned;
-    /// What it reads: the assigned partitions whose offsets it knows, and those that it has yet to
-    /// give up.
+    /// The partitions being read: the assigned ones whose offsets are known, and those not yet
+    /// revoked.
     std::map<PartitionIndex, Offset> positions;
-    /// Its last commit before it gave up partitions, which it sends again some time.
+    /// The last commit before partitions were revoked. The member sends it again later.
     std::optional<std::pair<std::int32_t, std::map<PartitionIndex, Offset>>> old_commit;
-    /// When it sent the last classic Heartbeat that this coordinator took.
+    /// The send time of the last classic Heartbeat that this coordinator accepted.
     std::optional<MonotonicTime> heartbeat_at;
-    /// A commit has shown that it was the real coordinator: the session lasts until this at least.
+    /// The session lasts at least until this time: a commit has proved that the coordinator that
+    /// accepted the heartbeat was the current one.
     MonotonicTime known_until;
   };
 
@@ -85,7 +87,7 @@ class MixedMember {
   void do_something_odd();
   void lose_partitions();
   [[nodiscard]] bool wants_classic() const;
-  /// What a client does about an error; true when there is none.
+  /// Handles the error as a client would. Returns true if there is no error.
   bool is_well(kafka::KafkaError error);
   Duration pause(std::int64_t most_ms) {
     return Duration(client_.random().between(0, most_ms * 1'000'000));
@@ -98,10 +100,10 @@ class MixedMember {
   void classic_heartbeat();
   void classic_leave();
 
-  /// The answer only when the process has not ended since.
+  /// Sends a request. Calls `done` only if the consumer process has not ended in the meantime.
   template <class Response, class Request, class Done>
   void ask(std::int16_t version, const Request& request, Done done) {
-    // A classic join is answered when everybody has joined.
+    // The coordinator responds to JoinGroup only when all members have joined.
     const Duration timeout =
         kRequestTimeout + std::chrono::milliseconds(std::is_same_v<Request, kafka::JoinGroupRequest>
                                                         ? 2 * kRebalanceMs
@@ -123,7 +125,7 @@ class MixedMember {
   const std::optional<std::string> instance_;
   const bool uses_pattern_;
   const bool prefers_range_;
-  const bool is_eager_;  // as a classic member it gives up everything before it joins
+  const bool is_eager_;  // as a classic member, it revokes all partitions before it joins
   bool is_restless_ = true;
   std::uint64_t life_ = 0;
   std::optional<NodeId> coordinator_;

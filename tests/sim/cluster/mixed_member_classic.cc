@@ -9,7 +9,7 @@
 #include "tests/sim/cluster/group_member.h"
 #include "tests/sim/cluster/mixed_member.h"
 
-/// A MixedMember by the classic protocol, with a cooperative assignor.
+/// The classic protocol of a MixedMember, with a cooperative assignor.
 namespace millrace::sim {
 namespace {
 
@@ -31,7 +31,7 @@ SharedBytes subscription_with(const std::set<PartitionIndex>& owned) {
   return SharedBytes::own(writer.take().flatten());
 }
 
-/// In turns, but for partitions that another member owns: that one has to give them up first.
+/// Assigns round-robin, but leaves out partitions that another member owns and must revoke first.
 void assign_cooperatively(const kafka::JoinGroupResponse& joined, std::int32_t partitions,
                           kafka::SyncGroupRequest& request) {
   const std::size_t count = joined.members.size();
@@ -113,7 +113,7 @@ void MixedMember::classic_heartbeat() {
   });
 }
 
-/// Static members do not say that they leave.
+/// Static members send no LeaveGroup.
 void MixedMember::classic_leave() {
   const auto restart = [this](const auto&) {
     start_process();

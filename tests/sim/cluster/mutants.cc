@@ -20,7 +20,7 @@ namespace millrace::sim {
 #ifdef MILLRACE_PLANTED_BUGS
 namespace {
 
-/// Seeds that each planted bug gets.
+/// The most seeds that are tried for each planted bug.
 constexpr std::uint64_t kSeedsForMutant = 10'000;
 
 struct Mutant {
@@ -30,7 +30,7 @@ struct Mutant {
   storage::Bug storage = storage::Bug::kNone;
 };
 
-/// Those of the controller that decide about replicas; tests/sim/main.cc has the others.
+/// The controller's bugs that concern replicas; tests/sim/main.cc has the others.
 constexpr std::array kOfReplicas{controller::Bug::kRegistrationKeepsLeads,
                                  controller::Bug::kLeaderEpochKept,
                                  controller::Bug::kFencedElected,
@@ -44,7 +44,7 @@ constexpr std::array kOfReplicas{controller::Bug::kRegistrationKeepsLeads,
 std::vector<Mutant> all_mutants() {
   std::vector<Mutant> mutants;
   for (const auto& [bug, name] : broker::kBugs) {
-    // Leader and controller both look whether it is the broker that caught up.
+    // Both leader and controller check the broker epoch of a follower that has caught up.
     const bool has_second_look = bug == broker::Bug::kOldIncarnationCounted;
     mutants.push_back(
         {name, bug,
@@ -65,7 +65,8 @@ std::vector<Mutant> all_mutants() {
   return mutants;
 }
 
-/// In a process of its own: checks abort. Ends with 0 when the seed is well.
+/// Runs the seed in a child process, because failed checks abort. The child exits with 0 if the
+/// seed passes.
 pid_t begin_to_try(const Mutant& mutant, std::uint64_t seed,
                    const std::function<bool(std::uint64_t)>& is_well) {
   std::fflush(nullptr);
@@ -80,7 +81,7 @@ pid_t begin_to_try(const Mutant& mutant, std::uint64_t seed,
   _exit(is_well(seed) ? 0 : 1);
 }
 
-/// The first seed that finds the bug; one is tried on each core at a time.
+/// Returns the first seed that detects the bug. Runs one seed per core at a time.
 std::optional<std::uint64_t> seed_that_finds(const Mutant& mutant, std::uint64_t from,
                                              const std::function<bool(std::uint64_t)>& is_well) {
   const auto cores = std::max(1U, std::thread::hardware_concurrency());

@@ -6,8 +6,9 @@
 
 namespace millrace::sim {
 
-/// Which planted bugs ordinary seeds find, beginning with `from`: of all, or the one that is named.
-/// `is_well` runs a seed. The exit code; 2 in a build without planted bugs.
+/// Checks which planted bugs the seeds starting at `from` detect: all bugs, or only the one in
+/// `name`. `is_well` runs one seed. Returns the exit code, which is 2 in a build without planted
+/// bugs.
 int find_mutants(std::uint64_t from, const std::string& name,
                  const std::function<bool(std::uint64_t seed)>& is_well);
 

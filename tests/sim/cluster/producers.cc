@@ -19,7 +19,7 @@ constexpr Duration kProducerRetryPause = milliseconds(50);
 constexpr std::int16_t kVersion = 13;
 constexpr std::int32_t kTimeoutMs = 2'000;
 
-/// `producer`: kNoOrder for one without sequences.
+/// `producer` is kNoOrder for a non-idempotent producer.
 SharedBytes make_batch(BatchNumber number, std::int32_t records, int producer, Sequence sequence,
                        bool has_keys) {
   kafka::BatchOptions options;
@@ -53,7 +53,8 @@ kafka::ProduceRequest request_for(const TopicPartitionId& id, std::int16_t acks,
   return request;
 }
 
-/// kNetworkException, which no broker sends, where there was no answer.
+/// Returns the response's error, or kNetworkException, which no broker sends, if there is no
+/// response.
 KafkaError error_of(const std::optional<kafka::ProduceResponse>& response) {
   if (!response) return KafkaError::kNetworkException;
   return response->responses.at(0).partition_responses.at(0).error_code;
@@ -87,8 +88,8 @@ void IdempotentProducer::make_batches() {
                          [this] { make_batches(); });
 }
 
-/// What is sent again goes alone: a broker remembers the last five batches of a producer, and what
-/// is older would be a hole for it.
+/// Retries are sent one at a time: a broker remembers only a producer's last five batches, and
+/// would take an older one for a sequence gap.
 void IdempotentProducer::pump() {
   if (has_failed_) return;
   if (!leader_) return find_leader();
@@ -138,8 +139,8 @@ void IdempotentProducer::on_answer(BatchNumber number, std::uint64_t round,
   pump();
 }
 
-/// The first of a round follows on what was acknowledged: a broker that expects another sequence
-/// has lost something.
+/// The first batch of a round directly follows the acknowledged ones, so a broker that expects
+/// another sequence number has lost records.
 void IdempotentProducer::on_failed(BatchNumber number, std::uint64_t round, KafkaError error) {
   last_error_ = fmt::format("{}", static_cast<int>(error));
   const bool is_first = !std::exchange(has_failed_, true) && batches_.front().number == number;
@@ -155,7 +156,7 @@ void IdempotentProducer::on_failed(BatchNumber number, std::uint64_t round, Kafk
         leader_->node.value(), number_, last_error_, number));
 }
 
-/// After a failure nothing is sent until all answers are there; then all goes out again in order.
+/// After a failure, waits for all outstanding responses and then resends the batches in order.
 void IdempotentProducer::maybe_begin_again() {
   if (!has_failed_ || under_way_ > 0) return;
   client_.around().scheduler.after(kProducerRetryPause, [this] {

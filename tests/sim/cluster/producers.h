@@ -10,18 +10,18 @@
 
 namespace millrace::sim {
 
-/// An idempotent producer of one partition, as Kafka's clients are: acks=all, up to five requests
-/// under way, and what failed is sent again in its order, with its sequence, to whoever leads by
-/// then.
+/// An idempotent producer for one partition that behaves like Kafka's clients: acks=all and up to
+/// five requests in flight. It resends failed batches to the current leader, in order and with
+/// their original sequence numbers.
 class IdempotentProducer {
  public:
   IdempotentProducer(const ClientSurroundings& around, Random random, PartitionIndex partition,
                      int number, Duration pause);
 
-  /// Sends what it has, and makes nothing new.
+  /// Creates no more batches, but still sends the pending ones.
   void finish() { is_finishing_ = true; }
   [[nodiscard]] bool is_done() const { return is_finishing_ && batches_.empty(); }
-  /// Batches that were made later than this and are acknowledged.
+  /// The number of acknowledged batches that were created after `when`.
   [[nodiscard]] std::uint64_t acked_since(MonotonicTime when) const;
   [[nodiscard]] std::string describe() const;
 
@@ -30,7 +30,7 @@ class IdempotentProducer {
     BatchNumber number;
     SharedBytes bytes;
     bool is_sent = false;
-    bool is_again = false;  // it was sent before, and nobody knows what became of it
+    bool is_again = false;  // a retry of an attempt whose outcome is unknown
   };
 
   void make_batches();
@@ -48,7 +48,7 @@ class IdempotentProducer {
   const Duration pause_;
   std::optional<ClusterClient::Leader> leader_;
   bool is_finding_ = false;
-  bool has_failed_ = false;  // in this round: waits until all answers are there
+  bool has_failed_ = false;  // a request of this round failed: wait for the remaining responses
   std::uint64_t round_ = 1;
   std::size_t under_way_ = 0;
   std::int32_t next_sequence_ = 0;
@@ -58,8 +58,8 @@ class IdempotentProducer {
   bool is_finishing_ = false;
 };
 
-/// Sends batches without sequences, each once, and believes what it is told: an error that is
-/// definite means that nothing was stored.
+/// A non-idempotent producer that sends each batch once. It takes a definite error to mean that the
+/// batch was not stored.
 class PlainProducer {
  public:
   PlainProducer(const ClientSurroundings& around, Random random, PartitionIndex partition,

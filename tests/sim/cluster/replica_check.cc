@@ -8,17 +8,17 @@
 namespace millrace::sim {
 namespace {
 
-/// The part of a replica that is committed as far as it knows.
+/// The part of a replica's log that the replica knows to be committed.
 struct Committed {
   NodeId node;
   Offset start;
   Offset end;
   bool is_compacted;
-  std::vector<StoredAt> batches;  // in it, as a whole or in part
+  std::vector<StoredAt> batches;  // wholly or partly in that range
 };
 
-/// Each replica compacts its log by itself: they agree about the batches that both still have
-/// whole.
+/// Each replica compacts independently, so this compares only the batches that both still have in
+/// full.
 bool agree_where_whole(const std::vector<kafka::BatchHeader>& a,
                        const std::vector<kafka::BatchHeader>& b) {
   std::map<Offset, kafka::BatchHeader> known;
@@ -35,7 +35,7 @@ bool agree_where_whole(const std::vector<kafka::BatchHeader>& a,
   });
 }
 
-/// Whether both have the same in what both have.
+/// Whether two replicas have the same batches in the range that both cover.
 bool agree(const Committed& a, const Committed& b) {
   const Offset start = std::max(a.start, b.start);
   const Offset end = std::min(a.end, b.end);
@@ -62,7 +62,7 @@ void ClusterWorld::compare_replicas() {
       if (stats.is_offline || stats.high_watermark <= stats.log_start) continue;
       auto batches = stored_batches(*broker.machine.disk, stats.topic, stats.id.partition);
       if (batches.empty()) continue;
-      // A follower hears that records are committed before it has written them.
+      // A follower may receive a high watermark before it has written the records below it.
       const Offset end = std::min(stats.high_watermark, batches.back().header.end_offset());
       replicas[stats.id].push_back(
           {id, stats.log_start, end, is_compacted(stats.topic), std::move(batches)});
@@ -91,7 +91,7 @@ bool ClusterWorld::has_converged() const {
     const auto leader =
         std::find_if(all.begin(), all.end(), [](const auto& stats) { return stats.is_leader; });
     return leader != all.end() && std::all_of(all.begin(), all.end(), [&](const auto& stats) {
-             // Who led before may have deleted more, on demand.
+             // A former leader may have deleted more records, for DeleteRecords.
              return !stats.is_offline && stats.log_end == leader->log_end &&
                     stats.high_watermark == leader->high_watermark &&
                     stats.log_start >= leader->log_start;

@@ -9,9 +9,9 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// A process that ended is missed within this.
+/// Peers notice within this time that a process has ended.
 constexpr Duration kNoticedMax = milliseconds(30);
-/// A link that is cut, or a node without power, within this.
+/// Peers notice a cut link or a node without power within this time.
 constexpr Duration kSilenceMax = milliseconds(3'000);
 
 std::string describe(const broker::AttachRequest& ask) {
@@ -85,7 +85,7 @@ void ReplicaNetwork::connect(NodeId follower, NodeId leader) {
   if (!processes_.contains(leader) || !connects(follower, leader)) return;
   StreamPtr& stream = streams_[{follower, leader}];
   if (stream && (stream->follower.is_up || !stream->follower.is_doomed)) return;
-  // The leader's side may not have missed the one before yet.
+  // The leader may not yet have noticed that the previous stream is lost.
   if (stream && stream->leader.is_up) tell(stream, &Stream::leader, false, Duration(0));
   stream = std::make_shared<Stream>(Stream{++last_number_, {follower}, {leader}});
   tell(stream, &Stream::leader, true, delay());
@@ -103,7 +103,7 @@ void ReplicaNetwork::tell(const StreamPtr& stream, Side Stream::* side, bool is_
   }
   const Side& other = side == &Stream::leader ? stream->follower : stream->leader;
   const End end{other.node, side == &Stream::follower};
-  // A loss overtakes what is under way.
+  // The notice of a lost stream may overtake messages in flight.
   const auto now = scheduler_.now();
   process->second->post(
       is_up ? told.arrivals.arrival(now, delay) : now + delay,
@@ -120,7 +120,7 @@ void ReplicaNetwork::tell(const StreamPtr& stream, Side Stream::* side, bool is_
 
 void ReplicaNetwork::lose(const StreamPtr& stream, Duration most) {
   for (const auto side : {&Stream::follower, &Stream::leader}) {
-    // Nobody is there any more to be told.
+    // This side's process has ended and cannot be notified.
     if (!processes_.contains(((*stream).*side).node)) ((*stream).*side).is_up = false;
     if (!((*stream).*side).is_doomed)
       tell(stream, side, false, Duration(random_.between(0, most.count())));

@@ -15,9 +15,10 @@
 
 namespace millrace::sim {
 
-/// The streams between brokers, as broker/replication/messages.h asks for them. A follower opens
-/// one to each leader. What is sent on it arrives in the order sent, or the stream is lost and each
-/// end is told, in its own time. Links may be cut in one direction.
+/// Simulates the replication streams between brokers, with the guarantees that
+/// broker/replication/messages.h requires. A follower opens one stream to each leader. Messages
+/// arrive in order, or else the stream is lost and each end is notified after its own delay. Links
+/// can be cut in one direction.
 ///
 /// Owner: the ClusterWorld.
 class ReplicaNetwork {
@@ -28,13 +29,13 @@ class ReplicaNetwork {
     bool is_leader = false;  // whether the peer is the leader's side
     friend auto operator<=>(const End&, const End&) = default;
   };
-  /// A process that takes part.
+  /// A broker process on the network.
   class Process {
    public:
     virtual ~Process() = default;
-    /// `task` happens then, unless the process has ended; later while it stands still.
+    /// Runs `task` at `when`, or later if the process is paused. Drops it if the process has ended.
     virtual void post(MonotonicTime when, Scheduler::Task task) = 0;
-    /// `stream` is 0 when it is gone.
+    /// `stream` is 0 if the stream was lost.
     virtual void on_stream(const End& end, std::uint64_t stream) = 0;
     virtual void on_message(NodeId from, broker::ReplicaMessage message) = 0;
   };
@@ -42,12 +43,12 @@ class ReplicaNetwork {
   ReplicaNetwork(Scheduler& scheduler, Random random) : scheduler_(scheduler), random_(random) {}
 
   void join(NodeId node, Process& process) { processes_[node] = &process; }
-  /// The others notice at once, or when nothing comes any more.
+  /// Removes the node. Its peers notice at once if `is_noticed`, otherwise after a timeout.
   void leave(NodeId node, bool is_noticed);
 
-  /// The follower would like a stream to this leader, if it has none.
+  /// Tries to open a stream from the follower to the leader, unless one exists.
   void connect(NodeId follower, NodeId leader);
-  /// Lost when `stream` is not there any more.
+  /// Drops the message if `stream` no longer exists.
   void send(NodeId from, NodeId to, std::uint64_t stream, broker::ReplicaMessage message);
 
   void cut(NodeId from, NodeId to);
@@ -55,7 +56,7 @@ class ReplicaNetwork {
   [[nodiscard]] bool connects(NodeId a, NodeId b) const {
     return !cuts_.contains({a, b}) && !cuts_.contains({b, a});
   }
-  /// Is told of everything that is sent, lost or arrives.
+  /// Calls `tell` for every message that is sent, lost or delivered.
   void trace(std::function<void(const std::string&)> tell) { trace_ = std::move(tell); }
   /// The longest time that a message takes.
   void set_delay(Duration most) { delay_max_ = most; }
@@ -64,8 +65,8 @@ class ReplicaNetwork {
   struct Side {
     NodeId node;
     bool is_up = false;      // as this side knows
-    bool is_doomed = false;  // it will be told that the stream is lost
-    bool is_deaf = false;    // something for it was lost: nothing arrives any more
+    bool is_doomed = false;  // this side will be notified that the stream is lost
+    bool is_deaf = false;    // a message to this side was lost, so no later one arrives
     InOrder arrivals;
   };
   struct Stream {

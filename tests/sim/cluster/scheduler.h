@@ -12,14 +12,14 @@
 
 namespace millrace::sim {
 
-/// What happens in a simulated cluster, one thing after the other, and the time at which it does.
-/// Two things of one moment happen in the order in which they were asked for.
+/// The event queue and clock of a simulated cluster. Events run one at a time; those due at the
+/// same time run in the order in which they were scheduled.
 class Scheduler {
  public:
   using Task = absl::AnyInvocable<void()>;
 
   [[nodiscard]] MonotonicTime now() const { return now_; }
-  /// Both clocks. The wall clock of all brokers is the same one, and right.
+  /// The monotonic clock and the wall clock. All brokers share one wall clock, without skew.
   [[nodiscard]] broker::Now clocks() const {
     const auto since = std::chrono::duration_cast<std::chrono::milliseconds>(now_ - kBegin);
     return {now_, kWallBegin + since.count()};
@@ -31,7 +31,7 @@ class Scheduler {
   }
   void after(Duration delay, Task task) { at(now_ + delay, std::move(task)); }
 
-  /// Requires: something is left to happen.
+  /// Requires: an event is pending.
   void run_next() {
     std::pop_heap(events_.begin(), events_.end(), is_later);
     Event event = std::move(events_.back());
@@ -44,7 +44,7 @@ class Scheduler {
   }
 
   [[nodiscard]] std::uint64_t count() const { return count_; }
-  /// Over the moments of all events so far: the same for two runs that went the same way.
+  /// A hash of the times of all events so far. It is equal for two identical runs.
   [[nodiscard]] std::uint64_t hash() const { return hash_; }
 
   static constexpr MonotonicTime kBegin{std::chrono::seconds(1'000)};
@@ -67,7 +67,7 @@ class Scheduler {
   std::uint64_t hash_ = 0;
 };
 
-/// When things arrive that one tells another: later, and in the order in which they were told.
+/// Computes the arrival times of messages from one sender to one receiver: delayed, but in order.
 class InOrder {
  public:
   MonotonicTime arrival(MonotonicTime now, Duration delay) {

@@ -10,14 +10,14 @@ namespace {
 using std::chrono::seconds;
 
 constexpr int kRotRounds = 6;
-/// Damage is found and repaired within this, also that of two replicas one after the other.
+/// Corruption is found and repaired within this time, even on two replicas one after the other.
 constexpr Duration kRepairTime = seconds(150);
 /// Two scrub intervals and a few turns of the leaders.
 constexpr Duration kWaitingTime = seconds(45);
 
 }  // namespace
 
-/// Of a committed batch. False when nothing was damaged.
+/// Corrupts a committed batch of the node's replica. Returns false if nothing was corrupted.
 bool ClusterWorld::rot_replica(NodeId node, const broker::PartitionStats& leader,
                                bool is_cache_hit) {
   Machine& machine = brokers_.at(node).machine;
@@ -45,7 +45,7 @@ std::vector<std::pair<NodeId, broker::PartitionStats>> ClusterWorld::all_replica
   return all;
 }
 
-/// What keeps the cluster from being whole, on its devices too; nothing when it is.
+/// Describes why the cluster, including its files on disk, is not fully repaired; nullopt if it is.
 std::optional<std::string> ClusterWorld::find_unrepaired() {
   if (!is_whole()) return "a node is down, or a replica is not in sync";
   for (const auto& [node, stats] : all_replicas()) {
@@ -66,8 +66,8 @@ void ClusterWorld::wait_for_repair() {
   }
 }
 
-/// D4: damage in all replicas of a partition but one is found and repaired, read or not, while
-/// clients go on.
+/// D4: corruption in all but one replica of a partition is found and repaired while clients
+/// continue, whether or not they read those records.
 void ClusterWorld::check_scrubbing() {
   wait_for_repair();
   for (int round = 0; round < kRotRounds; ++round) {
@@ -94,7 +94,7 @@ void ClusterWorld::check_scrubbing() {
   }
 }
 
-/// D4: where both of two replicas are damaged, neither drops a record.
+/// D4: if both of two replicas are corrupt, neither drops a record.
 void ClusterWorld::check_both_damaged() {
   wait_for_repair();
   has_rot_ = true;

@@ -9,15 +9,15 @@
 
 namespace millrace::sim {
 
-/// A batch in a segment of a partition, as it lies on the disk.
+/// The location and header of a batch in a segment file.
 struct StoredAt {
   std::string file;
   std::uint64_t position = 0;
   kafka::BatchHeader header;
 };
 
-/// What processes see of the partition's log on this disk, in order, as far as it looks like
-/// batches.
+/// Returns the batches of the partition's log in order, as a process would read them from this
+/// disk, as far as they can be parsed.
 std::vector<StoredAt> stored_batches(SimFileSystem& disk, const std::string& topic,
                                      PartitionIndex partition);
 

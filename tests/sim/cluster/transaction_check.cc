@@ -10,9 +10,9 @@ namespace millrace::sim {
 namespace {
 
 constexpr int kTransactionalProducers = 2;
-/// After the last trouble transactions commit again within this.
+/// After the last fault, transactions commit again within this time.
 constexpr Duration kCommitsAgain = std::chrono::seconds(60);
-/// The producers' timeout, and the margin of a late transaction.
+/// The producers' transaction timeout, plus a margin for a late transaction.
 constexpr Duration kStableTime = std::chrono::seconds(13);
 constexpr Duration kReadCommittedTime = std::chrono::seconds(60);
 

@@ -12,17 +12,17 @@
 
 namespace millrace::sim {
 
-/// Counts the transactions of all producers in the order of their beginning.
+/// Numbers the transactions of all producers in the order in which they began.
 using TransactionNumber = std::int64_t;
 
 /// What a reader with read_committed has seen of one partition, from its start.
 struct CommittedView {
   std::set<TransactionNumber> transactions;
-  std::map<int, TransactionNumber> last_of_producer;  // by the key that each one writes again
+  std::map<int, TransactionNumber> last_of_producer;  // from the key that each producer overwrites
 };
 
-/// Knows what producers have asked for and were told, and judges what readers see: T2 to T10 of
-/// docs/invariants.md.
+/// Records the producers' requests and responses, and checks what consumers see against them: T2 to
+/// T10 of docs/invariants.md.
 class TransactionOracle {
  public:
   explicit TransactionOracle(std::function<void(const std::string&)> violate)
@@ -32,14 +32,14 @@ class TransactionOracle {
   void on_stored(TransactionNumber number, PartitionIndex partition);
   void on_commit_sent(TransactionNumber number) { at(number).fate = Fate::kUnknown; }
   void on_committed(TransactionNumber number);
-  /// Its producer will not ask to commit it any more.
+  /// The producer will never try to commit this transaction again.
   void on_given_up(TransactionNumber number);
 
-  /// A record of it, or its offset, was shown as committed.
+  /// A client saw a record or the offset of this transaction as committed.
   void on_seen(TransactionNumber number);
   /// The stable offset of the producer's group, which is the number of a transaction.
   void on_offset(int producer, Offset offset);
-  /// When no transaction is open any more; by partition.
+  /// The final check, when no transaction is open. `views` is indexed by partition.
   void check_all(const std::vector<CommittedView>& views);
 
   [[nodiscard]] std::uint64_t commits() const { return commits_; }

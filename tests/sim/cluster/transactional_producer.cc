@@ -18,7 +18,7 @@ using std::chrono::milliseconds;
 
 constexpr std::int32_t kTransactionTimeoutMs = 3'000;
 
-/// The producer has lost its transaction, and has to start anew.
+/// Whether the error means that the producer has lost its transaction and must initialize again.
 bool ends_producer(KafkaError error) {
   return error == KafkaError::kProducerFenced || error == KafkaError::kInvalidProducerEpoch ||
          error == KafkaError::kInvalidProducerIdMapping || error == KafkaError::kInvalidTxnState ||
@@ -70,7 +70,7 @@ void TransactionalProducer::plan_transaction() {
   const std::uint64_t ending = random_.below(20);
   will_commit_ = ending < 13;
   if (ending < 17) return steps_.push_back([this] { end(will_commit_); });
-  // It crashes with a batch on its way, and is back at once or after the timeout.
+  // The producer crashes with a batch in flight, and restarts at once or after the timeout.
   steps_.emplace_back([this, ending] {
     late_batch_ = batch_for(PartitionIndex(0));
     start_anew();
@@ -114,7 +114,7 @@ void TransactionalProducer::on_outcome(int role, KafkaError error) {
              error != KafkaError::kUnstableOffsetCommit) {
     nodes_.erase(role);
   }
-  // Often at once: the markers of the last transaction are then still on their way.
+  // Often without a pause, so that the markers of the last transaction are still in flight.
   const milliseconds pause(
       error == KafkaError::kNone && random_.chance(1, 2) ? 0 : random_.between(5, 60));
   around_.scheduler.after(pause, [this] { run_step(); });
@@ -150,7 +150,7 @@ void TransactionalProducer::fetch_offset() {
       kGroupCoordinator, 7, request, [this, asked](const auto& response) {
         if (response.error_code != KafkaError::kNone) return response.error_code;
         const auto& partition = response.topics.at(0).partitions.at(0);
-        // One that was replaced and does not know yet tells old offsets, with or without
+        // A replaced coordinator that does not know it yet returns stale offsets, with or without
         // transactions.
         if (partition.error_code == KafkaError::kNone && asked == committed_at_)
           oracle_.on_offset(number_, partition.committed_offset);
@@ -193,8 +193,8 @@ void TransactionalProducer::produce(PartitionIndex partition) {
       partition.value(), produce_version(), batch_for(partition),
       [this, partition](const auto& response) {
         const KafkaError error = response.responses.at(0).partition_responses.at(0).error_code;
-        // A leader that was replaced while it stood still lacks the
-        // batches since, and cannot know.
+        // A leader that was replaced while it was paused lacks the later batches, and cannot know
+        // that.
         if (error == KafkaError::kOutOfOrderSequenceNumber &&
             nodes_.at(partition.value()) != around_.leader_of(kTransactionalTopic, partition))
           return KafkaError::kNotLeaderOrFollower;
@@ -257,7 +257,7 @@ void TransactionalProducer::end(bool is_commit) {
 }
 
 void TransactionalProducer::send_late_requests() {
-  // Only on a connection that was there before: nothing else tells that it is late.
+  // Only on the old connection: the coordinator has no other way to see that the request is late.
   if (late_end_ && old_client_ && old_client_->is_connected(node_of(kCoordinator)))
     old_client_->ask<kafka::EndTxnResponse>(node_of(kCoordinator), late_end_->first,
                                             late_end_->second, [](const auto&) {});

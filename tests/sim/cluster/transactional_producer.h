@@ -18,33 +18,34 @@ namespace millrace::sim {
 inline constexpr const char* kTransactionalTopic = "x";
 inline constexpr std::int32_t kTransactionalPartitions = 2;
 
-/// Runs one transaction after the other, by either version of the protocol: writes to some
-/// partitions, commits the transaction's number as its group's offset, and commits, aborts or
-/// crashes. Requests of a transaction arrive late, in the middle of the next one.
+/// Runs transactions one after another, with either version of the protocol. In each, it writes to
+/// some partitions, commits the transaction's number as its group's offset, and then commits,
+/// aborts or crashes. Some requests of a transaction arrive late, in the middle of the next one.
 ///
-/// Each batch has two records with the transaction's number as their value: one with a key of its
-/// own, one with the producer's. One that will abort replaces its own key with that of the last
-/// committed one, which compaction has to keep. It tries nodes until one answers, so it also meets
-/// those that were replaced and do not know.
+/// Each batch has two records whose value is the transaction's number: one with the transaction's
+/// key, one with the producer's key. A transaction that will abort uses the key of the last
+/// committed one instead of its own; compaction must keep the committed record. The producer tries
+/// nodes until one responds, so it also reaches stale leaders and coordinators.
 class TransactionalProducer {
  public:
   TransactionalProducer(const ClientSurroundings& around, Random random, TransactionOracle& oracle,
                         int number);
 
-  /// Vanishes before its next request, whatever is open.
+  /// Stops before the next request, even if a transaction is open.
   void finish() { is_finished_ = true; }
   [[nodiscard]] std::string describe() const;
 
  private:
   using Step = std::function<void()>;
-  /// Beside the partitions of the topic.
+  /// Values of `role` for the coordinators. The other values are partitions of the topic.
   static constexpr int kCoordinator = -1;
   static constexpr int kGroupCoordinator = -2;
 
   void start_anew();
   void plan_transaction();
   void run_step();
-  /// Repeats the step, with another node where need be, unless `outcome_of` returns no error.
+  /// Sends a request. Retries the step, on another node if needed, while `outcome_of` returns an
+  /// error.
   template <class Response, class Request>
   void call(int role, std::int16_t version, const Request& request,
             std::function<kafka::KafkaError(const Response&)> outcome_of);
@@ -71,9 +72,9 @@ class TransactionalProducer {
   const std::string name_;  // its transactional id and its group
   bool has_new_epochs_ = false;
   std::unique_ptr<ClusterClient> client_;
-  std::unique_ptr<ClusterClient> old_client_;  // whose connections it has given up
+  std::unique_ptr<ClusterClient> old_client_;  // holds the abandoned connections
   std::map<int, NodeId> nodes_;
-  NodeId committed_at_ = kNoNode;  // the group coordinator that took its last offset
+  NodeId committed_at_ = kNoNode;  // the group coordinator that accepted the last offset
   std::deque<Step> steps_;
   kafka::ProducerIdAndEpoch producer_;
   std::map<PartitionIndex, std::int32_t> sequences_;

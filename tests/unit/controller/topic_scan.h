@@ -12,8 +12,8 @@
 
 namespace millrace::controller {
 
-/// The plain twin of MetadataImage::topics_created_from() and topics_changed_since(). It looks up
-/// every topic that the log has ever named, because topics() is itself one of the two.
+/// A simple reference for MetadataImage::topics_created_from() and topics_changed_since(). It looks
+/// up every topic that the log has ever named, because topics() itself uses one of the two.
 class TopicScan {
  public:
   void note(const MetadataTransaction& records) {

@@ -114,7 +114,7 @@ TEST_CASE("health: fewer than three voters, where more nodes could vote") {
 TEST_CASE("health: a rack with a majority of voters is a reason only if avoidable") {
   struct Case {
     std::vector<std::string> racks;  // of nodes 1, 2, ...
-    int voters;                      // the first so many
+    int voters;                      // the first N nodes are voters
     const char* rack;                // that decides; empty: none
   };
   for (const auto& [racks, voters, rack] : std::vector<Case>{{{"a", "b", "c"}, 3, ""},

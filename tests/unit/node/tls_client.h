@@ -12,11 +12,11 @@
 
 namespace millrace::node {
 
-/// A blocking client that speaks TLS. It trusts whoever answers.
+/// A blocking TLS client. It does not verify the server's certificate.
 class TlsClient {
  public:
   struct Options {
-    std::string certificate_file = {};  // empty: it shows none
+    std::string certificate_file = {};  // empty: no client certificate
     std::string key_file = {};
     int version_max = TLS1_3_VERSION;
     SSL_SESSION* session = nullptr;  // to resume
@@ -65,7 +65,7 @@ class TlsClient {
   [[nodiscard]] bool is_connected() const { return is_connected_; }
   [[nodiscard]] bool has_resumed() const { return SSL_session_reused(ssl_.get()) == 1; }
   [[nodiscard]] SSL_SESSION* session() const { return SSL_get1_session(ssl_.get()); }
-  /// What OpenSSL said of the first thing that went wrong.
+  /// OpenSSL's message for the first error.
   [[nodiscard]] const std::string& problem() const { return problem_; }
 
  private:

@@ -13,11 +13,11 @@ namespace millrace::sim {
 inline constexpr const char* kCluster = "cluster-1";
 inline constexpr NodeId kNode{1};
 
-/// One life of a node's log directory /d: its logs and its writer, from opening to the end of the
-/// process or of the power.
+/// A node's log directory /d with its logs and its writer, from opening until the process ends or
+/// the power fails.
 class DirectoryLife {
  public:
-  /// The directory, formatted and durable.
+  /// Creates and formats the directory durably.
   static void form(SimFileSystem& files) {
     REQUIRE_OK(files.create_directory("/d"));
     REQUIRE_OK(files.sync_directory("/"));
@@ -62,7 +62,7 @@ class DirectoryLife {
       for (auto& log : logs_) tell(*log, event);
     }
   }
-  /// ... and make it durable.
+  /// Like write(), and also makes the writes durable.
   void commit() {
     write();
     while (auto round = writer_->start_round()) {

@@ -44,7 +44,7 @@ TEST_CASE("high watermark: the next life knows it, once a checkpoint has written
     REQUIRE(life.log().checkpointed_high_watermark() == Offset(0));
     append(life, 10);
     life.log().note_high_watermark(Offset(8));
-    REQUIRE(life.log().take_ops().empty());  // alone it is not worth an operation
+    REQUIRE(life.log().take_ops().empty());  // a high watermark alone causes no write
     append(life, 1);
     REQUIRE_FALSE(noted(files).has_value());
     life.checkpoint();

@@ -84,7 +84,7 @@ TEST_CASE("log as a follower: a run is one write for each segment") {
   }
   REQUIRE(sums == 30);
   REQUIRE(appends.back().end_offset == Offset(30));
-  // An epoch is known to the disk before the records that it begins with.
+  // A leader epoch reaches the disk before its first records do.
   REQUIRE(std::holds_alternative<ReplaceFileOp>(ops.front()));
 }
 
@@ -144,7 +144,7 @@ TEST_CASE("log as a follower: an epoch without records gives way to what its lea
 }
 
 TEST_CASE("log as a follower: a run that finds no space is taken back to what was written") {
-  // As much room as leaves any number of the run's segments behind.
+  // Vary the free space, so that the write fails in each of the run's segments.
   for (std::uint64_t room = 0; room < 2'700; room += 150) {
     CAPTURE(room);
     LogDriver driver({.segment_bytes = 1'000, .index_interval_bytes = 1});

@@ -81,7 +81,7 @@ TEST_CASE("restart: the log is empty at its new start, wherever that is") {
       REQUIRE_ERROR(log.append_replicated(run, TimestampMs(1)), ErrorCode::kStorageError);
       life.commit();
       REQUIRE_FALSE(log.truncating());
-      append(life, 4, 1);  // an older epoch than before: that log is no more
+      append(life, 4, 1);  // an older epoch than before: the old log is gone
       REQUIRE(epochs_in(files, log) == std::vector<LeaderEpoch>(8, LeaderEpoch(1)));
       files.power_cut();
     }
@@ -198,7 +198,7 @@ TEST_CASE("restart: one overtakes another, and a truncation") {
     round->run(run_in_order);
     life.writer().finish_round(std::move(round));
     life.write();
-    REQUIRE(log.truncating());  // what is done is of no concern any more
+    REQUIRE(log.truncating());  // the operation that completed was superseded
     life.commit();
     REQUIRE_FALSE(log.truncating());
     append(life, 3, 1);

@@ -124,7 +124,7 @@ TEST_CASE("log truncation: truncating at the corruption makes the log usable aga
     files.power_cut();
   }
   {
-    const DirectoryLife life = open(files);  // which empties the journal: it would mend the damage
+    const DirectoryLife life = open(files);  // empties the journal, which would fix the corruption
     files.power_cut();
   }
   REQUIRE(files.flip_bit("/d/orders-0/00000000000000000000.log", 180, 1));

@@ -58,7 +58,7 @@ TEST_CASE("replicated run: one flipped bit or a lost byte at the end is noticed"
     const bool is_whole = i == 0 || i == good[1].position;
     REQUIRE(check_replicated_run(run.view().first(i), Offset(0), kNoLeaderEpoch).has_value() ==
             is_whole);
-    // Offset and epoch are covered by nothing in the batch: they are judged by what is around it.
+    // The batch's CRC covers neither offset nor epoch, so they are checked against the context.
     const std::size_t in_batch = i < good[1].position ? i : i - good[1].position;
     const bool unguarded = in_batch < 8 || (in_batch >= kafka::kBatchLengthPrefixBytes &&
                                             in_batch < kafka::kBatchLengthPrefixBytes + 4);

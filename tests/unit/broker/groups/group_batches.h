@@ -12,7 +12,7 @@ namespace millrace::broker {
 
 using KeysAndValues = std::vector<std::pair<std::string, std::optional<std::string>>>;
 
-/// One batch as the log of a partition has it, from `base` on in `epoch`.
+/// Returns one batch as a log stores it, with base offset `base` and leader epoch `epoch`.
 inline BytesChain batch_of(const KeysAndValues& records, std::int64_t base, std::int32_t epoch) {
   kafka::BatchBuilder builder;
   for (const auto& [key, value] : records)

@@ -26,7 +26,7 @@ inline SharedBytes bytes(std::string_view text) {
   return SharedBytes::copy_of(as_bytes(text));
 }
 
-/// As Kafka's consumers write it, version 0.
+/// Returns a subscription of version 0, as Kafka's consumers encode it.
 inline SharedBytes subscription_to(std::string_view topic) {
   std::string text("\0\0\0\0\0\1\0", 7);
   text += static_cast<char>(topic.size());
@@ -91,7 +91,7 @@ struct Fixture {
     return response.topics.at(0).partitions.at(0).error_code;
   }
 
-  /// Of partition 1, whose offsets commit() sets.
+  /// Returns the committed offset of partition 1, which commit() sets.
   Offset committed(std::int16_t version = 7) {
     kafka::OffsetFetchRequest request;
     if (version < 8) {

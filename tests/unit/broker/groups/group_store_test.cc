@@ -77,7 +77,8 @@ TEST_CASE("the store of groups has the last value of each key, by partition") {
   }
 }
 
-/// Of a key in the store that has the end of a partition: its topic id and number.
+/// The part of the store's key for a log end that names the partition: topic id and partition
+/// number.
 std::string key_of_end(const TopicPartitionId& id) {
   std::string key(as_text(id.topic_id.uuid().bytes()));
   for (int shift = 24; shift >= 0; shift -= 8)

@@ -69,7 +69,7 @@ class CompactedLog {
     return answer;
   }
 
-  /// What a coordinator has that loads the store and reads the log from there on.
+  /// The state of a coordinator that loads the store and then replays the rest of the log.
   [[nodiscard]] Records read_on(const GroupStoreDone& loaded) const {
     const bool is_usable = loaded.stored.end >= Offset(std::max(start_, purged_end_)) &&
                            loaded.stored.end <= Offset(end_) &&

@@ -224,7 +224,7 @@ TEST_CASE("offsets of a deleted topic are deleted, even if that could not be sto
   request.timeout_ms = 1'000;
   f.broker.send(f.broker.connect(), 3, request);
   f.broker.settle();
-  const bool is_made_before = GENERATE(false, true);  // ... the coordinator is back
+  const bool is_made_before = GENERATE(false, true);  // recreated before the coordinator is back
   if (is_made_before) f.broker.create_topic("orders", 2);
   f.broker.restart(true);
   f.broker.rounds_run = true;

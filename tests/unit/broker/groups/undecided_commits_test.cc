@@ -17,7 +17,7 @@ void wake_replicas(Fixture& f) {
   f.broker.rounds_run = true;
   f.broker.settle();
 }
-/// The same coordinator first, then the next one.
+/// Checks the committed offset on the current coordinator, and again after a restart.
 void require_committed(Fixture& f, Offset offset) {
   REQUIRE(f.committed() == offset);
   f.broker.restart(true);

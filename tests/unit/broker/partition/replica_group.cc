@@ -116,7 +116,7 @@ bool ReplicaGroup::is_connected(NodeId a, NodeId b) const {
   return nodes_.at(a).host && nodes_.at(b).host && !cut_.contains(std::minmax(a, b));
 }
 
-/// Both directions, as `id` and the others see them now.
+/// Reports the current state of the streams between `id` and the other nodes to both ends.
 void ReplicaGroup::tell_streams(NodeId id) {
   for (auto& [other, node] : nodes_) {
     if (other == id) continue;

@@ -40,11 +40,12 @@ class ReplicaGroup {
   /// Elects another leader, in a new epoch. Only nodes that are down leave the ISR.
   void elect(NodeId leader);
   void publish();
-  /// `is_made`: whether a replica that is new there has its directory.
+  /// `is_made`: whether the node has already created the directory of a new replica.
   void publish_to(NodeId id, std::vector<OpenedLog> opened, bool is_made = true);
 
   // Clients.
-  /// Asks the leader to append one batch of that value so many times; the answer is in `answers`.
+  /// Asks the leader to append one batch of `records` copies of `value`. The response goes to
+  /// `answers`.
   std::uint64_t append(const std::string& value, std::int16_t acks = -1, int records = 1);
   /// The same for a node that may not be the leader.
   std::uint64_t append_at(NodeId node, const std::string& value, std::int16_t acks = -1,
@@ -52,8 +53,7 @@ class ReplicaGroup {
   std::map<std::uint64_t, AppendResponse> answers;
   std::uint64_t delete_records(Offset offset);
   std::map<std::uint64_t, AdvanceLogStartResponse> deletions;
-  /// Asks the leader, or another replica, for the records from there on; the answer is in
-  /// `fetched`.
+  /// Fetches from the leader, or from `node`, at offset `from`. The response goes to `fetched`.
   void fetch(Offset from, NodeId node = kNoNode);
   std::vector<PartitionFetchResult> fetched;
   [[nodiscard]] bool is_acked(std::uint64_t token) const {

@@ -13,7 +13,7 @@ struct Coordinating {
     coordinator.on_request(id, std::move(request), std::nullopt,
                            [this](const TransactionOutcome& outcome) { ++answers[outcome.error]; });
   }
-  /// Returns how many records that were.
+  /// Completes the coordinator's pending appends, and returns their number.
   std::size_t store(bool is_committed = true) {
     const auto appends = coordinator.take_appends();
     for (const auto& append : appends) coordinator.on_outcome(append.number, is_committed);

@@ -18,7 +18,7 @@ kafka::ProducerIdAndEpoch producer(std::int16_t epoch, std::int64_t id = 7) {
   return {ProducerId(id), ProducerEpoch(epoch)};
 }
 
-/// Of producer 7 at epoch 3, which had epoch 2 before unless it is ongoing.
+/// A transaction of producer 7 at epoch 3. Its previous epoch is 2 unless it is ongoing.
 Transaction in_state(TransactionState state) {
   Transaction transaction;
   transaction.state = state;

@@ -22,7 +22,7 @@ using std::chrono::seconds;
 
 constexpr auto kOk = KafkaError::kNone;
 
-/// A producer of partition 0 of "orders". `is_new`: by transaction version 2.
+/// A producer for partition 0 of "orders". With `is_new`, it uses transaction version 2.
 struct Transactor {
   Transactor(Fixture& f, bool is_new_protocol, std::string name = "tx")
       : broker(f.broker), is_new(is_new_protocol), id(std::move(name)) {
@@ -70,7 +70,7 @@ struct Transactor {
     if (!is_new) REQUIRE(add() == kOk);
     REQUIRE(produce(is_new ? 12 : 11) == kOk);
   }
-  /// Of partition 1, as Fixture::commit().
+  /// Commits an offset of partition 1, as Fixture::commit() does.
   KafkaError commit_offset(std::int64_t offset, std::int32_t generation = -1,
                            const std::string& member = "") {
     const kafka::AddOffsetsToTxnRequest add{id, producer.id, producer.epoch, kGroup};

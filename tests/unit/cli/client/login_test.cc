@@ -1,4 +1,4 @@
-// Logging in at a node that knows one user.
+// SASL authentication against a node that has one user.
 #include "tests/support/catch.h"
 #include "tests/unit/cli/support/fake_node.h"
 #include "tests/unit/cli/support/run_cli.h"

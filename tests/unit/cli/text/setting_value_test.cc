@@ -7,7 +7,7 @@ namespace millrace::cli {
 TEST_CASE("settings take durations and sizes where their names have a unit") {
   REQUIRE(setting_value("retention.ms", "1h") == "3600000");
   REQUIRE(setting_value("retention.ms", "1d12h") == "129600000");
-  REQUIRE(setting_value("retention.ms", "730d") == "63072000000");  // no flag takes so much
+  REQUIRE(setting_value("retention.ms", "730d") == "63072000000");  // beyond any flag's limit
   REQUIRE(setting_value("segment.bytes", "64MiB") == "67108864");
   REQUIRE(setting_value("retention.bytes", "2TiB") == "2199023255552");
 }

@@ -7,7 +7,7 @@
 
 namespace millrace::controller {
 
-/// A question about access, with the host as a name that the reference knows.
+/// An authorization check. The host is a name from the reference's table.
 struct AccessQuestion {
   std::string principal;
   std::string host;

@@ -34,7 +34,7 @@ TEST_CASE("an election brings back the preferred leader") {
 TEST_CASE("an unclean election is only for a partition without an eligible leader") {
   ThreeBrokers f({}, 3, 2);
   REQUIRE(elect(f, 0, true)->code == ErrorCode::kElectionNotNeeded);
-  // 1 was left alone in sync, and dies.
+  // Broker 1 is the last member of the ISR, and dies.
   const auto epoch = f.controller.committed()->broker(NodeId(1))->epoch;
   const auto& state = f.state(0);
   const IsrChange alone{
@@ -52,7 +52,7 @@ TEST_CASE("an unclean election is only for a partition without an eligible leade
   REQUIRE(!elect(f, 0, true));
   REQUIRE(f.state(0).leader == NodeId(2));
   REQUIRE(f.state(0).isr == nodes({2}));
-  REQUIRE(f.state(0).elr.empty());  // what 1 has counts no more
+  REQUIRE(f.state(0).elr.empty());  // broker 1's log no longer counts
   // The new leader may have to start with an empty log.
   REQUIRE(f.controller.committed()->topic("t")->partitions_created_at[0] > made_at);
   f.pass(kSession, {});

@@ -54,7 +54,7 @@ TEST_CASE("a topic's own value is in force in all partitions at once") {
   REQUIRE(f.state(0).min_isr == 3);
   REQUIRE(f.state(0).elr.empty());
   alter(f, {min_isr("t", std::nullopt)});
-  REQUIRE(f.state(0).min_isr == 2);  // what three replicas have where nobody says
+  REQUIRE(f.state(0).min_isr == 2);  // the default for three replicas
 }
 
 TEST_CASE("topics without a value of their own follow the cluster's at once") {

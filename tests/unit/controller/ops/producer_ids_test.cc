@@ -6,7 +6,8 @@
 namespace millrace::controller {
 namespace {
 
-/// What each life of the cluster gave out, by the first id.
+/// The blocks of producer ids that were allocated, across losses of the metadata, by their first
+/// id.
 class Blocks {
  public:
   void add(const CommandResult& given) {

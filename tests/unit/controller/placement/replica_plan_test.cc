@@ -22,7 +22,7 @@ PlacedPartition on(int partition, std::initializer_list<int> nodes) {
   return placed;
 }
 
-/// `changed` in their places.
+/// Returns `all` with the assignments in `changed` applied.
 std::vector<PlacedPartition> after(std::vector<PlacedPartition> all,
                                    const std::vector<PlacedPartition>& changed) {
   for (auto& each : all) {
@@ -92,7 +92,7 @@ TEST_CASE(
       moved += std::find(old.begin(), old.end(), id) == old.end() ? 1 : 0;
     }
   }
-  REQUIRE(moved == 18);  // half of 36: what the three new ones are to have
+  REQUIRE(moved == 18);  // half of 36: the share of the three new nodes
   for (const auto& [id, count] : counts(now)) REQUIRE(count == 6);
 }
 
@@ -114,7 +114,8 @@ TEST_CASE("a topic of few partitions is spread as well as one of many") {
 }
 
 TEST_CASE("a topic that is spread well stays so, and leaders are spread for each topic") {
-  // Nodes 1 and 4 share a rack: 4 cannot take from 2 and 3 what has a replica there.
+  // Nodes 1 and 4 share a rack, so node 4 cannot take over a replica from node 2 or 3 if node 1 has
+  // that partition too.
   std::vector<ReplicaHost> four = hosts(3, 3);
   four.push_back({NodeId(4), "az-1", true});
   std::vector<PlacedPartition> all;

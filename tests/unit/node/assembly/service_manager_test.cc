@@ -13,7 +13,7 @@
 namespace millrace::node {
 namespace {
 
-/// Hears what a service manager would. `address` is as in NOTIFY_SOCKET.
+/// Receives notifications as a service manager would. `address` is as in NOTIFY_SOCKET.
 class Listener {
  public:
   explicit Listener(const std::string& address)

@@ -14,7 +14,7 @@ TEST_CASE("a byte rate throttles, and an idle period earns no credit") {
   REQUIRE(rate.spend(100, begin) == milliseconds(200));
   REQUIRE(rate.spend(100, begin + milliseconds(200)) == milliseconds(100));
   REQUIRE(rate.spend(500, begin + std::chrono::minutes(1)) == milliseconds(500));
-  ByteRate free(1.7976931348623157E308);  // as Kafka says that there is no limit
+  ByteRate free(1.7976931348623157E308);  // Kafka's value for "no limit"
   REQUIRE(free.spend(1 << 30, begin) == Duration(0));
 }
 

@@ -76,7 +76,7 @@ TEST_CASE("SASL settings: unsupported values keep the node from starting") {
     const auto config = sasl_config_of(settings, kListeners);
     REQUIRE_FALSE(config);
     REQUIRE(config.error().message.find(reason) != std::string::npos);
-    // Who has no listener with SASL is not bothered.
+    // Without a SASL listener, the same settings cause no error.
     REQUIRE_OK(sasl_config_of(settings, {kListeners[0]}));
   }
 }

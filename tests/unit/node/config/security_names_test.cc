@@ -80,7 +80,7 @@ TEST_CASE("every security setting that a node accepts has an effect, or a warnin
   for (const SettingSpec& spec : all_settings()) {
     const bool is_security = is_security_setting(spec.name) || values.contains(spec.name);
     if (!is_security || spec.name.ends_with("store.type"))
-      continue;  // a store's content tells its type
+      continue;  // a store's type is detected from its content
     for (const std::string prefix :
          {"", "listener.name.ssl.", "listener.name.ssl.plain.", "listener.name.sasl_ssl.plain.",
           "listener.name.sasl_ssl.scram-sha-512."}) {

@@ -1,4 +1,5 @@
-// Files of Kafka's users: those for one node hold as they are, of the others every problem is told.
+// The server.properties files of Kafka users. Those for one node are accepted unchanged; for the
+// others, every problem is reported.
 #include <absl/strings/str_split.h>
 
 #include <filesystem>
@@ -16,7 +17,7 @@ namespace {
 
 const std::filesystem::path kFolder = source_path("tests/golden/server_properties");
 
-/// What each problem says, in order; none: the file holds.
+/// The text of each expected problem, in order; empty if the file is accepted.
 using Problems = std::vector<std::string>;
 
 const std::map<std::string, Problems> kExpected = {

@@ -106,7 +106,7 @@ class Store {
   GroupStoreThread thread_;
 };
 
-/// While it lives no file can grow beyond `bytes`: writes fail as on a disk that has no more.
+/// While this object lives, no file can grow beyond `bytes`: writes fail as on a full disk.
 class FileSizeLimit {
  public:
   explicit FileSizeLimit(rlim_t bytes) : handler_(std::signal(SIGXFSZ, SIG_IGN)) {

@@ -35,7 +35,7 @@ TEST_CASE("ten thousand half-finished handshakes cost no more than their number 
   std::deque<Client> clients;
   for (int i = 0; i < 10'000; ++i) clients.emplace_back(all).begin();
   REQUIRE(all.count() == HandshakeLimiter::kConcurrentMax);
-  // The oldest have made room.
+  // The oldest handshakes were closed to make room.
   for (std::size_t i = 0; i < clients.size(); ++i)
     REQUIRE(clients[i].is_gone == (i < clients.size() - HandshakeLimiter::kConcurrentMax));
   clock.at += HandshakeLimiter::kTimeout;

@@ -46,7 +46,7 @@ std::string content(const std::string& path) {
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-/// What the listener calls the user; empty where the connection ends.
+/// Returns the user name that the listener sees; empty if the connection is closed.
 std::string user_of(TlsClient& client) {
   client.send(framed(std::string(kQuestion)));
   const auto length = client.receive(4);
@@ -158,7 +158,7 @@ TEST_CASE("the certificate of a client names its user") {
 
 TEST_CASE("a rejected client gets a TLS alert each time") {
   Bench bench(ClientAuth::kRequired);
-  const TestCa foreign;  // of the same name, so that its signature is what does not fit
+  const TestCa foreign;  // has the same name, so only the signature check fails
   const TestCa::Wish expired{.begins = std::chrono::hours(-9), .ends = std::chrono::hours(-1)};
   for (const std::string says : {"certificate required", "certificate expired", "unknown ca"}) {
     TlsClient::Options options;
@@ -166,7 +166,7 @@ TEST_CASE("a rejected client gets a TLS alert each time") {
     if (says == "unknown ca") options = bench.with(foreign);
     for (int round = 0; round < 30; ++round) {
       TlsClient client(bench.port, options);
-      client.send(framed(std::string(5000, 'x')));  // it has not heard yet
+      client.send(framed(std::string(5000, 'x')));  // before the client has read the alert
       REQUIRE(client.receive(1).empty());
       INFO(client.problem());
       REQUIRE(client.problem().find(says) != std::string::npos);

@@ -9,7 +9,7 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 struct WatchedDisk {
-  /// How long it took until the disk changed its state; `most` when it did not.
+  /// Returns how long it took until the disk changed its state, or `most` if it did not.
   Duration observe(int own_ms, int peers_ms, Duration most = std::chrono::hours(1)) {
     const MonotonicTime begin = now;
     for (; now - begin < most; now += milliseconds(250)) {

@@ -14,7 +14,7 @@
 namespace millrace::node {
 namespace {
 
-constexpr int kLookMs = 20;  // how soon a change of mind is noticed
+constexpr int kLookMs = 20;  // how soon a change of state is noticed
 
 ListeningSocket open_socket() {
   auto socket = ListeningSocket::open({"127.0.0.1", 0});
@@ -34,7 +34,7 @@ int connect_to(const Endpoint& to) {
   return -1;
 }
 
-/// Whether the connection goes on.
+/// Copies the available bytes. Returns whether the connection is still open.
 bool carry(int from, int to) {
   std::array<char, 64 << 10> bytes{};
   const auto got = ::recv(from, bytes.data(), bytes.size(), 0);
@@ -61,7 +61,7 @@ FrozenRelay::~FrozenRelay() {
 }
 
 void FrozenRelay::run() {
-  // The listening socket first, then the two ends of each connection. Negative ones are over.
+  // The listening socket first, then the two ends of each connection. Closed ones are negative.
   std::vector<pollfd> ends{{socket_.descriptor(), POLLIN, 0}};
   while (!is_over_) {
     if (is_frozen_) {

@@ -7,8 +7,8 @@
 
 namespace millrace::node {
 
-/// Carries the bytes of connections on 127.0.0.1 to another port of it, until it is frozen: then it
-/// reads and writes nothing more and hangs up on nobody, as a machine that is gone.
+/// Relays connections on 127.0.0.1 to another local port. Once frozen, it neither reads, writes nor
+/// closes any connection, like a machine that has vanished.
 class FrozenRelay {
  public:
   explicit FrozenRelay(Endpoint to);

@@ -76,7 +76,7 @@ TEST_CASE("a lookup that does not end holds up no stop") {
     REQUIRE_OK(lookups.start("::1").get());
     lookups.close();
   }
-  REQUIRE_THROWS_AS(silent.get(), std::future_error);  // nobody was told
+  REQUIRE_THROWS_AS(silent.get(), std::future_error);  // the callback was never called
 }
 
 TEST_CASE("names that are looked up at one time have a limit") {

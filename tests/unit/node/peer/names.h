@@ -9,16 +9,16 @@
 
 namespace millrace::node {
 
-/// The host names of a test, in place of the system's. Any thread.
+/// A fake resolver for the host names of a test. Thread-safe.
 class TestNames {
  public:
   TestNames() = default;
-  /// Threads that still wait end.
+  /// Releases the threads that still wait for a lookup.
   ~TestNames() { answer_again(); }
   TestNames(const TestNames&) = delete;
   TestNames& operator=(const TestNames&) = delete;
 
-  /// For HostLookup; it may be called when this is gone.
+  /// Returns a function for HostLookup, which may outlive this object.
   [[nodiscard]] HostLookup::Function function() const {
     return [state = state_](const std::string& host) { return state->look_up(host); };
   }
@@ -27,7 +27,7 @@ class TestNames {
     const MutexLock lock(state_->mutex);
     state_->known[host] = std::move(addresses);
   }
-  /// Whoever asks for `host` waits until answer_again().
+  /// Lookups of `host` block until answer_again().
   void stop_answering(const std::string& host) {
     const MutexLock lock(state_->mutex);
     state_->silent.insert(host);

@@ -4,7 +4,7 @@ namespace millrace::node {
 namespace {
 
 constexpr std::chrono::seconds kPatience{60};
-/// Longer frames are told by their size.
+/// Longer frames are recorded by their size instead of their text.
 constexpr std::size_t kTextBytesTold = 40;
 
 }  // namespace

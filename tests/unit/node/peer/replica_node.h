@@ -5,10 +5,10 @@
 
 namespace millrace::node {
 
-/// What came of one stream: "connected", "lost", or a frame's text.
+/// The events of one stream: "connected", "lost", or a frame's text.
 using StreamStory = std::vector<std::string>;
 
-/// A node that is nothing but its streams of replication, each on a loop of its own.
+/// A node that has only its replication streams. Each such node runs on a loop of its own.
 class ReplicaNode {
  public:
   explicit ReplicaNode(std::int32_t id) : ReplicaNode(id, TestNode::Wish()) {}
@@ -23,14 +23,14 @@ class ReplicaNode {
 
   void know(std::map<NodeId, RegisteredNode> nodes);
   void know(std::initializer_list<const ReplicaNode*> nodes);
-  /// Leaves when what was sent before on that stream has left.
+  /// Queues the frame behind those sent earlier on that stream.
   void send(ReplicaStreamId id, const std::string& text);
   void send(ReplicaStreamId id, SharedBytes frame);
 
   StreamStory story(ReplicaStreamId id);
   void wait_for(ReplicaStreamId id, const StreamStory& story);
   void wait_until(const std::string& what, const std::function<bool()>& holds);
-  /// Of all streams.
+  /// The bytes received on all streams.
   std::size_t bytes_in();
 
  private:
@@ -49,7 +49,7 @@ class ReplicaNode {
   std::unique_ptr<ReplicaStreams> streams_;
 };
 
-/// All know each other.
+/// Gives each node the addresses of the others.
 void introduce(std::initializer_list<ReplicaNode*> nodes);
 
 }  // namespace millrace::node

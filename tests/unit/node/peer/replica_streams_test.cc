@@ -100,7 +100,7 @@ TEST_CASE("a node that comes back as another process takes the place of the one 
   a.wait_for(follower(2), {"connected", "lost"});
   b = std::make_unique<ReplicaNode>(2, with(2, port));
   b->know({&a});
-  // The metadata here still names the process before.
+  // This node's metadata still names the peer's previous process.
   b->wait_until("it is refused", [&] { return b->counters().failed_out > 0; });
   REQUIRE(a.story(follower(2)).size() == 2);
   a.know({b.get()});

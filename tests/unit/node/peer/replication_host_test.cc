@@ -47,7 +47,7 @@ controller::ImagePtr image_of(std::map<NodeId, RegisteredNode> nodes,
   return *image;
 }
 
-/// A node with two shards that write down what they hear.
+/// A node with two shards that record the messages that they receive.
 class Host {
  public:
   explicit Host(std::int32_t id)
@@ -142,7 +142,7 @@ class Host {
 
  public:
   std::array<std::vector<broker::ShardMessage>, kShards> heard;  // guarded by wait_until()
-  /// Gets what came for partitions, in place of `heard`. Set before anything comes.
+  /// If set, receives the messages for partitions instead of `heard`. Set it before any arrive.
   std::function<void(std::size_t shard, const broker::ReplicaMessage&)> on_message;
   TestNode peers;
   ReplicationHost host;

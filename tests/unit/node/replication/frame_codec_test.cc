@@ -19,7 +19,7 @@ broker::ReplicaData data_of(std::uint8_t topic, SharedBytes records) {
   return data;
 }
 
-/// The bytes of a frame with some of them others.
+/// Returns a copy of the frame with the byte at `at` replaced.
 SharedBytes changed(const SharedBytes& bytes, std::size_t at, std::uint8_t to) {
   std::vector<std::uint8_t> copy(bytes.view().begin(), bytes.view().end());
   copy.at(at) = to;

@@ -13,7 +13,7 @@ inline SharedBytes random_records(Random& random) {
   return SharedBytes::own(std::move(bytes));
 }
 
-/// Of any kind, with contents that a replica may send.
+/// Returns a message of a random type, with contents that a replica may send.
 inline broker::ReplicaMessage random_replica_message(Random& random) {
   const auto offset = [&] {
     return Offset(random.between(-1, random.chance(1, 2) ? 99 : std::int64_t{1} << 62));

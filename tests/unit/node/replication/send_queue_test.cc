@@ -11,7 +11,7 @@ TopicPartitionId partition(std::int32_t number) {
   return {TopicId(Uuid({1})), PartitionIndex(number)};
 }
 
-/// `number` tells it from others.
+/// `number` identifies the message.
 broker::ReplicaData data(std::int32_t of, DataClass data_class, std::int64_t number,
                          std::size_t bytes = 10) {
   broker::ReplicaData data;

@@ -17,7 +17,7 @@ TimestampMs hours_from_now(std::int64_t hours) {
   return TimestampMs((std::time(nullptr) + hours * 3'600) * 1'000);
 }
 
-/// The files of a listener, which a test exchanges.
+/// The TLS files of a listener, which a test can replace.
 struct Files {
   Files() { options.key_store = {.file = path, .setting = "ssl.keystore.location"}; }
 

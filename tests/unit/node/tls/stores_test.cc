@@ -78,7 +78,7 @@ TEST_CASE("PEM comes in many shapes") {
   std::replace(one_line.begin(), one_line.end(), '\n', ' ');
   std::string windows;
   for (const char c : lines) windows += c == '\n' ? "\r\n" : std::string(1, c);
-  // The key in front, and who vouches before whom.
+  // The key comes first, and the CA's certificate before the one that it signed.
   const auto turned =
       content(files.key_file) + content(files.ca_file) + content(files.certificate_file);
   for (const auto& text : {lines, one_line, windows, "Bag Attributes\n  x: y\n" + lines, turned}) {

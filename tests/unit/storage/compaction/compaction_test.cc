@@ -66,7 +66,7 @@ std::map<Offset, KeyValue> read_all(sim::SimFileSystem& files, Log& log) {
   return records;
 }
 
-/// One pass, as a node does it. False when it could not end.
+/// Runs one compaction pass, as a node does. Returns false if it could not finish.
 bool compact(sim::SimFileSystem& files, DirectoryLife& life, TimestampMs now,
              std::size_t key_map_bytes = 1 << 20) {
   Log& log = life.log();
@@ -199,7 +199,7 @@ TEST_CASE("compaction keeps what producers may send again and where epochs begin
   REQUIRE(read_all(files, life->log()) == expected);
   const auto epochs = life->log().epochs().entries();
 
-  // All that a log says of itself without any file beside it.
+  // Check what the log recovers without its auxiliary files.
   life.reset();
   files.end_process();
   const std::string directory = "/d/settings-0/";
@@ -350,7 +350,7 @@ class Follower {
     follow();
   }
 
-  /// Everything that the leader has and this log has not.
+  /// Appends all batches that the leader has and this log lacks.
   void follow() {
     for (auto next = sent_.lower_bound(life_->log().log_end()); next != sent_.end(); ++next) {
       REQUIRE_OK(life_->log().append_replicated(next->second, now_));
@@ -358,7 +358,7 @@ class Follower {
     }
   }
 
-  /// Another leader, which an operator has chosen, lacks the records from somewhere on.
+  /// An unclean election: the new leader lacks the records from some offset on.
   void lose_end() {
     Log& log = life_->log();
     if (log.log_end() == Offset(0)) return;

@@ -32,7 +32,7 @@ TEST_CASE("a full key map accepts only known keys") {
   REQUIRE(keys.last(as_bytes(std::to_string(offset))) == kNoOffset);
   REQUIRE(keys.put(as_bytes("0"), Offset(offset)));
   REQUIRE(keys.last(as_bytes("0")) == Offset(offset));
-  REQUIRE_FALSE(keys.put(as_bytes("0"), Offset(INT64_C(1) << 32)));  // farther than a slot can tell
+  REQUIRE_FALSE(keys.put(as_bytes("0"), Offset(INT64_C(1) << 32)));  // too far for a slot to hold
 }
 
 }  // namespace

@@ -31,7 +31,7 @@ void enter_classic(Fixture& f, Member& member, const std::string& assignment = b
   REQUIRE(member.end_sync().error_code == KafkaError::kNone);
 }
 
-/// In a consumer group. Returns how many partitions it has then.
+/// Rejoins a classic member to a consumer group. Returns how many partitions it is assigned.
 std::size_t rejoin(Member& member) {
   member.begin_join();
   REQUIRE(member.end_join());

@@ -33,7 +33,7 @@ TEST_CASE("reconcile: one step from epoch 5 towards the target of epoch 8") {
   struct Row {
     const char* assigned;
     const char* revoking;
-    const char* owned;  // null: not said
+    const char* owned;  // null: not reported
     const char* target;
     const char* held_by_others;
     const char* next;
