@@ -24,8 +24,7 @@ std::vector<Certificate> certificates_in(std::string_view pem) {
   std::vector<Certificate> found;
   const Bio bio = reading_bio(pem);
   std::string no_password;
-  // The AUX form also reads blocks that are labelled TRUSTED CERTIFICATE.
-  while (auto* each = PEM_read_bio_X509_AUX(bio.get(), nullptr, &give_password, &no_password))
+  while (auto* each = PEM_read_bio_X509(bio.get(), nullptr, &give_password, &no_password))
     found.emplace_back(each);
   ERR_clear_error();  // OpenSSL reports the end of the text as an error
   return found;

@@ -2,8 +2,6 @@
 
 #include <absl/strings/ascii.h>
 
-#include <algorithm>
-
 namespace millrace {
 namespace {
 
@@ -42,21 +40,9 @@ std::string wrapped(std::string_view body) {
   return lines + '\n';
 }
 
-std::string without_comment_lines(std::string_view text) {
-  std::string kept;
-  while (!text.empty()) {
-    const auto line = text.substr(0, std::min(text.find('\n'), text.size() - 1) + 1);
-    if (!line.starts_with('#')) kept += line;
-    text.remove_prefix(line.size());
-  }
-  return kept;
-}
-
 }  // namespace
 
-std::string normalize_pem(std::string_view original) {
-  const std::string uncommented = without_comment_lines(original);
-  std::string_view text = uncommented;
+std::string normalize_pem(std::string_view text) {
   std::string tidy;
   for (auto at = text.find(kBegin); at != std::string_view::npos; at = text.find(kBegin)) {
     text.remove_prefix(at);

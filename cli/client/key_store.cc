@@ -39,11 +39,7 @@ std::string joined_pem(const std::vector<Certificate>& certificates) {
 Answer<std::string> trusted_certificates(const std::string& file, const std::string& password) {
   const auto bytes = read_store_file(file);
   if (!bytes) return problem(unusable_store(file, bytes.error()));
-  if (is_pem_store(*bytes)) {
-    const auto pem = normalize_pem(*bytes);
-    if (pem == *bytes) return file;
-    return make_memory_file(pem);
-  }
+  if (is_pem_store(*bytes)) return file;  // the TLS library reads it
   const auto certificates = parse_trust_store(*bytes, {password, ""});
   if (!certificates) return problem(unusable_store(file, certificates.error()));
   return make_memory_file(joined_pem(*certificates));

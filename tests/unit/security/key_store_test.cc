@@ -52,12 +52,13 @@ TEST_CASE("a wrong password and Java's own formats have their own error codes") 
   REQUIRE(store_format("\xce\xce\xce\xce") == StoreFormat::kJks);
 }
 
-TEST_CASE("a PEM trust store is read in every form that OpenSSL reads") {
+TEST_CASE("a PEM trust store trusts its CERTIFICATE blocks and nothing else") {
   const auto with_key = golden_store("locked_key.pem");
   const auto pem = to_pem(*certificates_in(with_key).at(0));
-  for (const auto& text : {with_key, "0 s:CN=broker\n" + pem,
-                           absl::StrReplaceAll(pem, {{"CERTIFICATE", "TRUSTED CERTIFICATE"}}),
-                           "#" + absl::StrReplaceAll(pem, {{"\n", "\n#"}}) + "\n" + pem}) {
+  const auto other_label = absl::StrReplaceAll(pem, {{"CERTIFICATE", "TRUSTED CERTIFICATE"}});
+  REQUIRE_FALSE(
+      parse_trust_store(other_label + pem + absl::StrReplaceAll(pem, {{"MII", "M!I"}}), {}));
+  for (const auto& text : {with_key, "0 s:CN=broker\n" + pem, other_label + pem}) {
     INFO(text);
     const auto trusted = parse_trust_store(text, {});
     REQUIRE_OK(trusted);

@@ -10,11 +10,10 @@ TEST_CASE("a truncated PEM block stays truncated") {
   REQUIRE(normalize_pem("-----BEGIN X-----abc") == "-----BEGIN X-----");
 }
 
-TEST_CASE("PEM on one line is broken into lines, and comments are dropped") {
+TEST_CASE("PEM on one line is broken into lines, and text outside the blocks is dropped") {
   const std::string block = "-----BEGIN X-----\nYWJj\n-----END X-----\n";
   REQUIRE(normalize_pem("-----BEGIN X----- YW Jj -----END X-----") == block);
-  REQUIRE(normalize_pem("#-----BEGIN Y-----\n#ZA==\n#-----END Y-----\n" + block + "# end") ==
-          block);
+  REQUIRE(normalize_pem("# Corp CA -----BEGIN X----- YWJj -----END X----- # end") == block);
 }
 
 }  // namespace millrace

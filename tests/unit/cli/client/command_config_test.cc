@@ -143,15 +143,14 @@ TEST_CASE("command config: certificates and keys come out of PEM and PKCS12 alik
   REQUIRE(content_of(in_line.at("ssl.ca.location")) == pem);
 }
 
-TEST_CASE("command config: a PEM store on one line is read, as a node reads it") {
+TEST_CASE("command config: a PEM key store on one line is read, as a node reads it") {
   const auto pem = content_of(source_path("tests/golden/certificates/locked_key.pem"));
   const test::TlsIdentity names;  // for a name of a temporary file
   const auto file = names.certificate_file() + ".line";
   std::ofstream(file) << test::replaced(pem, "\n", " ");
-  const auto config = translated("ssl.truststore.location=" + file +
-                                 "\nssl.keystore.location=" + file + "\nssl.key.password=changeit");
-  for (const char* name : {"ssl.ca.location", "ssl.certificate.location"})
-    REQUIRE(content_of(config.at(name)).find("-----BEGIN CERTIFICATE-----\n") != std::string::npos);
+  const auto config = translated("ssl.keystore.location=" + file + "\nssl.key.password=changeit");
+  REQUIRE(content_of(config.at("ssl.certificate.location"))
+              .starts_with("-----BEGIN CERTIFICATE-----\n"));
   REQUIRE(content_of(config.at("ssl.key.location")).starts_with("-----BEGIN PRIVATE KEY-----\n"));
 }
 
