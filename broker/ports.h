@@ -158,6 +158,14 @@ struct CorruptReplica {
   LeaderEpoch scrubbed_in = kNoLeaderEpoch;
 };
 
+/// A replica has rejected a replication message that contradicts its state.
+struct InconsistentMessage {
+  NodeId from;
+  std::string topic;
+  PartitionIndex partition;
+  std::string reason;
+};
+
 struct ColdDone;        // broker/partition/messages.h
 struct GroupStoreJob;   // broker/groups/group_store.h
 struct RecordCheckJob;  // broker/record_check.h
@@ -202,7 +210,7 @@ class ShardPorts {
   virtual void replicate(NodeId to, ReplicaMessage message) = 0;
   /// A replica has rejected an inconsistent message from another node, and has changed nothing. May
   /// be called repeatedly; the shell should log it only once.
-  virtual void on_inconsistent_message(const Error& why) = 0;
+  virtual void on_inconsistent_message(const InconsistentMessage& message) = 0;
   /// Answered by GroupStoreDone with the job's token, in order.
   virtual void run_store(GroupStoreJob job) = 0;
   /// For the I/O pool; answered by PasswordChecked. One at a time.

@@ -272,7 +272,8 @@ class Shard::Impl {
           [&](const auto& each) { ports_.on_failed_compaction(each); });
     drain(context_.output.unreadable, [&](const auto& each) { ports_.on_unreadable(each); });
     drain(context_.output.damaged, [&](const auto& each) { ports_.on_corrupt_replica(each); });
-    drain(context_.output.refused, [&](const auto& why) { ports_.on_inconsistent_message(why); });
+    drain(context_.output.inconsistent_messages,
+          [&](const auto& each) { ports_.on_inconsistent_message(each); });
     drain(context_.output.rebalances, [&](const auto& each) { ports_.on_rebalance(each); });
     drain(context_.output.warnings, [&](const auto& each) { ports_.on_warning(each); });
     drain(context_.output.authentications,

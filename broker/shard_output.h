@@ -52,7 +52,7 @@ struct ShardOutput {
   std::vector<FailedCompaction> failed_compactions;
   std::vector<Error> unreadable;  // see ShardPorts::on_unreadable
   std::vector<CorruptReplica> damaged;
-  std::vector<Error> refused;  // see ShardPorts::on_inconsistent_message
+  std::vector<InconsistentMessage> inconsistent_messages;
   std::vector<GroupRebalance> rebalances;
   std::vector<PartitionWarning> warnings;
   std::vector<AuthenticationReport> authentications;

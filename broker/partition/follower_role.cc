@@ -166,10 +166,8 @@ void FollowerRole::on_reset(const AttachResponse& response) {
 }
 
 void FollowerRole::reject(const std::string& why) {
-  context_.output.refused.push_back(
-      {ErrorCode::kCorrupt,
-       fmt::format("rejected a replication message of node {} for {}-{}: {}", leader_.node.value(),
-                   replica_.topic, replica_.id.partition.value(), why)});
+  context_.output.inconsistent_messages.push_back(
+      {leader_.node, replica_.topic, replica_.id.partition, why});
   wait(context_.now.mono + kAttachTimeout);
 }
 

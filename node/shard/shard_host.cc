@@ -1,5 +1,7 @@
 #include "node/shard/shard_host.h"
 
+#include <fmt/format.h>
+
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -162,10 +164,12 @@ void ShardHost::replicate(NodeId to, broker::ReplicaMessage message) {
   end_turn_later();
 }
 
-void ShardHost::on_inconsistent_message(const Error& why) {
-  warn_once("refused " + why.message.substr(0, why.message.find(" of topic ")),
+void ShardHost::on_inconsistent_message(const broker::InconsistentMessage& message) {
+  const auto source = fmt::format("node {} for {}-{}", message.from.value(), message.topic,
+                                  message.partition.value());
+  warn_once("inconsistent " + source,
             "rejected an inconsistent replication message; the replica is unchanged",
-            {{"reason", why.message}});
+            {{"reason", fmt::format("from {}: {}", source, message.reason)}});
 }
 
 void ShardHost::run_store(broker::GroupStoreJob job) {

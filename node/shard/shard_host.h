@@ -73,7 +73,7 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   void on_corrupt_replica(const broker::CorruptReplica& replica) override;
   void submit(std::uint64_t token, controller::Request request) override;
   void replicate(NodeId to, broker::ReplicaMessage message) override;
-  void on_inconsistent_message(const Error& why) override;
+  void on_inconsistent_message(const broker::InconsistentMessage& message) override;
   void run_store(broker::GroupStoreJob job) override;
   void check_password(broker::PasswordJob job) override;
   void check_records(broker::RecordCheckJob job) override;

@@ -121,9 +121,9 @@ class BrokerProcess::Ports final : public broker::ShardPorts {
   void on_corrupt_replica(const broker::CorruptReplica& replica) override {
     on_damage(replica.reason);
   }
-  void on_inconsistent_message(const Error& why) override {
+  void on_inconsistent_message(const broker::InconsistentMessage& message) override {
     process_.around_.oracle.violate(
-        fmt::format("node {}: {}", process_.machine_.id.value(), why.message));
+        fmt::format("node {}: {}", process_.machine_.id.value(), message.reason));
   }
   void submit(std::uint64_t token, controller::Request request) override {
     process_.submit(

@@ -66,7 +66,7 @@ class BrokerHarness::Ports final : public broker::ShardPorts {
   }
   void on_unreadable(const Error& why) override { harness_.unreadable.push_back(why); }
   void replicate(NodeId /*to*/, broker::ReplicaMessage /*message*/) override {}
-  void on_inconsistent_message(const Error& /*why*/) override {}
+  void on_inconsistent_message(const broker::InconsistentMessage& /*message*/) override {}
   void submit(std::uint64_t token, controller::Request request) override {
     ++harness_.commands_seen_;
     harness_.commands_.push_back({shard_, token, std::move(request)});

@@ -281,7 +281,7 @@ bool ReplicaGroup::run(NodeId id) {
     if (is_connected(id, to) && on_message(id, to, message))
       under_way_.push_back({id, to, std::move(message)});
   }
-  for (auto& why : outbox.refused) refused.push_back(std::move(why));
+  for (auto& why : outbox.inconsistent_messages) refused.push_back(std::move(why));
   for (auto& job : outbox.cold_jobs) node.cold_jobs.push_back(std::move(job));
   const bool reads = !node.cold_jobs.empty() && !hung_reads.contains(id);
   for (const auto& job : reads ? std::exchange(node.cold_jobs, {}) : std::vector<ColdJob>())

@@ -88,7 +88,7 @@ class ReplicaGroup {
   /// First bytes of the values of all records in order, as the node's log has them.
   std::string values(NodeId node);
   /// The inconsistent messages that nodes have rejected.
-  std::vector<Error> refused;
+  std::vector<InconsistentMessage> refused;
   /// Lets a test change a message in flight. Returning false drops the message.
   std::function<bool(NodeId from, NodeId to, ReplicaMessage&)> on_message =
       [](NodeId, NodeId, ReplicaMessage&) { return true; };
