@@ -66,7 +66,7 @@ void CoordinatorLog::reset_coordinator(Offset load_from) {
   replayed_ = {load_from, kNoLeaderEpoch};
   is_snapshot_unverified_ = false;
   in_flight_.cancel(id_);
-  coordinator_ = factory_(*this);
+  replaced_ = std::exchange(coordinator_, factory_(*this));
 }
 
 void CoordinatorLog::load_from(const StoredEnd& snapshot_end) {
@@ -119,7 +119,8 @@ void CoordinatorLog::retry_later(const Error& error) {
       error.message);
 }
 
-void CoordinatorLog::maybe_retry_loading() {
+void CoordinatorLog::on_tick() {
+  replaced_.reset();
   if (retry_at_ && *retry_at_ <= shard_.now.mono) request_high_watermark();
 }
 

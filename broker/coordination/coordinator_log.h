@@ -42,7 +42,7 @@ class CoordinatorLog {
   // For the coordinator.
 
   /// Replays the log from the end of the coordinator's snapshot on; StoredEnd() stands for no
-  /// snapshot. If the snapshot does not match the log, this call destroys the coordinator.
+  /// snapshot. If the snapshot does not match the log, this call replaces the coordinator.
   void load_from(const StoredEnd& snapshot_end);
   /// Requires: the coordinator is loaded.
   void append(const CoordinatorAppend& append);
@@ -61,7 +61,8 @@ class CoordinatorLog {
   [[nodiscard]] bool is_loaded() const { return is_loaded_; }
   /// Returns the error for requests to the coordinator, or kNone if it can serve them.
   [[nodiscard]] kafka::KafkaError check_available() const;
-  void maybe_retry_loading();
+  /// Starts to load again if an error has occurred long enough ago.
+  void on_tick();
 
  private:
   void request_high_watermark();
@@ -86,6 +87,8 @@ class CoordinatorLog {
   Offset purged_end_{0};  // see must_read_from_start()
   std::optional<MonotonicTime> retry_at_;
   std::unique_ptr<Coordinator> coordinator_;
+  /// Kept until the next tick, because its own call of load_from() may have replaced it.
+  std::unique_ptr<Coordinator> replaced_;
 };
 
 }  // namespace millrace::broker

@@ -47,7 +47,7 @@ class CoordinatorRuntime {
   }
 
   void on_tick() {
-    for (auto& [id, log] : logs_) log.maybe_retry_loading();
+    for (auto& [id, log] : logs_) log.on_tick();
     for_each_loaded([](Active& coordinator) { coordinator.on_tick(); });
   }
 
