@@ -8,20 +8,21 @@
 /// a retriable error or are queued; each limit has a test that reaches it.
 namespace millrace::broker {
 
-/// Bytes appended to the partitions of one shard and not written yet. Above it a produce is
-/// answered with REQUEST_TIMED_OUT and nothing is stored: every client retries that without asking
-/// for metadata again.
+/// The limit on bytes that are appended to one shard's partitions but not written yet. Above it, a
+/// Produce request gets REQUEST_TIMED_OUT and stores nothing. Every client retries that error
+/// without refreshing its metadata.
 inline constexpr std::uint64_t kUnwrittenBytesMax = 256ULL << 20;
-/// The record bytes that one shard puts into one fetch response, unless the client's min.bytes is
-/// more than one; the client fetches the rest with its next request. A response that fits the
-/// core's cache costs one pass through memory instead of three, and does not block the loop for
-/// long. See docs/benchmarks.md.
+/// The maximum record bytes that one shard adds to a Fetch response; the client fetches the rest
+/// with its next request. The limit does not apply if fetch.min.bytes is greater than 1. A response
+/// that fits the CPU cache costs one pass through memory instead of three, and does not block the
+/// loop for long. See docs/benchmarks.md.
 inline constexpr std::size_t kFetchResponseBytes = 1 << 20;
 /// Concurrent disk reads of one shard. Further reads are queued.
 inline constexpr std::size_t kColdReadsMax = 64;
 /// The index of a sealed segment is released when no read has used it for this long.
 inline constexpr std::chrono::seconds kIndexIdleTime{60};
-/// How often a shard asks the allocator at most to return the memory of released indexes.
+/// The minimum interval between a shard's requests to the allocator to return the memory of
+/// released indexes to the operating system.
 inline constexpr std::chrono::seconds kMemoryReturnInterval{10};
 /// Fetches of one shard that wait for data. A further fetch returns at once with the available
 /// data.
@@ -34,20 +35,23 @@ inline constexpr std::size_t kFetchSessionsMax = 1'000;
 inline constexpr std::size_t kFetchSessionPartitionsMax = 200'000;
 /// A fetch session that was not used for this long may be evicted for a new one.
 inline constexpr std::chrono::minutes kFetchSessionIdle{2};
-/// fetch.max.wait.ms that a client may ask for.
+/// The longest time that a Fetch request waits for data, even if its fetch.max.wait.ms is larger.
 inline constexpr std::chrono::minutes kFetchWaitMax{5};
 /// The longest time that one admin request may take, regardless of its timeout.
 inline constexpr std::chrono::minutes kCommandWaitMax{10};
-/// How often one request may ask for the description of the same group, partition or resource.
+/// The maximum number of times that one request may name the same group, partition or resource to
+/// be described.
 inline constexpr int kRepeatsInRequestMax = 4;
-/// Repeated descriptions in one response, over all groups, partitions and resources.
+/// The maximum number of duplicates that one response describes in total. A duplicate is a group,
+/// partition or resource that the request has already named. Further ones get INVALID_REQUEST.
 inline constexpr int kRepeatedDescriptionsMax = 1'000;
 /// The total size of the protocols that the members of a classic group offer.
 inline constexpr std::size_t kGroupProtocolBytesMax = 96 << 20;
 /// Groups whose settings one DescribeConfigs may request. Even an unknown group name has settings.
 inline constexpr std::size_t kDescribedGroupConfigsMax = 10'000;
-/// Compressed bytes of one Produce request whose records are checked on the loop, and how far a
-/// batch may expand there. The I/O pool checks the other batches.
+/// The event loop validates compressed batches up to this many compressed bytes per Produce
+/// request, and up to this ratio of uncompressed to compressed size. The I/O pool validates the
+/// others.
 inline constexpr std::size_t kCompressedBytesOnLoopMax = 1 << 20;
 inline constexpr std::size_t kExpansionRatioOnLoopMax = 20;
 /// ACLs that one request may create, and filters by which it may delete them.
@@ -60,11 +64,13 @@ inline constexpr std::uint32_t kInSyncWindowBytes = 32U << 20;
 inline constexpr std::uint32_t kCatchUpWindowBytes = 8U << 20;
 /// The size of one ReplicaData message, unless a single batch is larger.
 inline constexpr std::size_t kReplicaDataBytes = 1U << 20;
-/// A follower returns this much credit at once, without waiting for its next acknowledgement.
+/// A follower that owes its leader this much credit returns it immediately, without waiting for its
+/// next acknowledgement.
 inline constexpr std::uint64_t kUnreturnedCreditBytesMax = 1U << 20;
-/// How soon a follower attaches again if its leader was not ready, ...
+/// The delay before a follower attaches again if its leader was not ready.
 inline constexpr std::chrono::milliseconds kAttachRetry{50};
-/// ... or if the leader did not respond, or sent an inconsistent message.
+/// The delay before a follower attaches again if its leader did not respond, or sent an
+/// inconsistent message.
 inline constexpr std::chrono::milliseconds kAttachTimeout{1000};
 /// How often a leader checks whether the ISR has to change.
 inline constexpr std::chrono::milliseconds kIsrCheckInterval{100};
@@ -84,10 +90,11 @@ inline constexpr std::chrono::seconds kStepDownTime{10};
 
 /// How often a corrupt replica repeats its report to the controller.
 inline constexpr std::chrono::seconds kCorruptionReportInterval{10};
-/// How long a leader's clean scrub allows its only follower to truncate corrupt records.
+/// After a leader has scrubbed its log and found no corruption, its only follower may rely on that
+/// result for this long to truncate its own corrupt records.
 inline constexpr std::chrono::seconds kScrubResponseAgeMax{5};
 
-/// How long after a producer's first batch for a partition the next batches may still be in flight.
+/// How long a connection remembers a producer's batch with sequence 0. See RecentFirstBatch.
 inline constexpr std::chrono::seconds kFirstBatchMemory{5};
 
 /// The delay before compaction is retried after a corrupt batch or a disk error. It doubles each
@@ -96,27 +103,29 @@ inline constexpr std::chrono::minutes kCompactionRetry{10};
 /// The delay before compaction is retried after the disk was full.
 inline constexpr std::chrono::seconds kCompactionSpaceRetry{30};
 
-/// Ids of groups and static members, names of protocols: what fits a record's string.
+/// The maximum length of a group id, group instance id or protocol name. Each has to fit into a
+/// string field of a __consumer_offsets record.
 inline constexpr std::size_t kGroupNameBytesMax = 32'000;
 /// The bytes that one request may store for a group: its members, subscriptions and assignments.
 inline constexpr std::size_t kCoordinatorBatchBytesMax = 32 << 20;
-/// The ids and subscriptions of the members of a consumer group, with the topics that its patterns
-/// match. One batch may have to hold all of these, and the members' partitions too.
+/// The maximum total size of a consumer group's member ids, subscriptions and the topic names that
+/// its regular expressions match. One batch may have to hold all of these and the assignments.
 inline constexpr std::size_t kConsumerGroupBytesMax = kCoordinatorBatchBytesMax / 2;
-/// Different subscriptions with a pattern in one consumer group: an assignment lists the topics of
-/// each.
+/// The maximum number of distinct subscriptions with a regular expression in one consumer group.
+/// Computing an assignment lists the matching topics of each.
 inline constexpr std::size_t kPatternSubscriptionsMax = 100;
-/// The size of one pattern as text, which a shard parses on its loop, and when compiled.
+/// The maximum length of a subscription's regular expression, which the shard parses on its loop,
+/// and the maximum memory of its compiled form.
 inline constexpr std::size_t kPatternBytesMax = 2'000;
 inline constexpr std::int64_t kPatternMemoryMax = 256 << 10;
-/// What one shard spends on patterns in a tick, in RE2 instructions times bytes of topic names: the
-/// bound of RE2's slowest engine.
+/// The work that one shard may spend per tick on matching regular expressions. The unit is RE2
+/// instructions times bytes of topic names, which bounds the time of RE2's slowest engine.
 inline constexpr std::int64_t kPatternWorkPerTick = 1'000'000;
-/// Topic names in one ConsumerGroupHeartbeat, and partitions that it says the member owns.
+/// The maximum numbers of subscribed topics and of owned partitions in one ConsumerGroupHeartbeat.
 inline constexpr std::size_t kSubscribedTopicsMax = 100'000;
 inline constexpr std::size_t kOwnedPartitionsMax = 1'000'000;
-/// The heartbeat interval of a member that waits for partitions; longer in a large group, so that
-/// all its members together send one in kEarlyHeartbeatSpacing at most.
+/// The heartbeat interval of a member that waits for partitions. In a large group the interval is
+/// kEarlyHeartbeatSpacing times the number of members, if that is longer.
 inline constexpr std::chrono::milliseconds kEarlyHeartbeatInterval{100};
 inline constexpr std::chrono::microseconds kEarlyHeartbeatSpacing{500};
 /// A shard that has not run for longer than this was paused; the sessions of members are extended.
@@ -147,10 +156,12 @@ inline constexpr std::chrono::seconds kLagAgeMax{30};
 inline constexpr std::size_t kLagOffsetsMax = 1'000;
 /// The time window over which a partition's write rate is measured, for forecasts.
 inline constexpr std::chrono::minutes kWriteRateMemory{10};
-/// Committed offsets of one partition of __consumer_offsets that are removed at a time.
+/// The approximate maximum number of expired offsets that the coordinator of one __consumer_offsets
+/// partition removes at a time.
 inline constexpr std::size_t kOldOffsetsMax = 10'000;
 
-/// A transactional id: what fits a record's string.
+/// The maximum length of a transactional id. It has to fit into a string field of a
+/// __transaction_state record.
 inline constexpr std::size_t kTransactionalIdBytesMax = 32'000;
 /// The number of transactional ids in one partition of __transaction_state, and their total length.
 /// At the limit, a new id evicts the one that has been idle longest.
@@ -158,7 +169,7 @@ inline constexpr std::size_t kTransactionalIdsMax = 100'000;
 inline constexpr std::size_t kTransactionalIdsBytesMax = 16 << 20;
 /// The share of those limits at which the node warns.
 inline constexpr double kTransactionalIdsWarningRatio = 0.8;
-/// Partitions of one transaction.
+/// The maximum number of partitions in one transaction.
 inline constexpr std::size_t kTransactionPartitionsMax = 50'000;
 /// Requests that wait for the previous change of their transactional id, and for how long. The
 /// others get CONCURRENT_TRANSACTIONS.
@@ -172,7 +183,8 @@ inline constexpr std::chrono::milliseconds kTransactionCompletionDelay{500};
 /// The timeout after which an unacknowledged marker is sent again. It doubles each time.
 inline constexpr std::chrono::seconds kMarkerTimeoutMin{1};
 inline constexpr std::chrono::seconds kMarkerTimeoutMax{8};
-/// Batches of one partition that wait for their coordinators' confirmation, and for how long.
+/// The maximum bytes of one partition's transactional batches that wait for verification by their
+/// transaction coordinators, and the longest time that a batch waits.
 inline constexpr std::size_t kUnverifiedBytesMax = 64 << 20;
 inline constexpr std::chrono::seconds kVerificationTimeMax{2};
 /// How long a partition remembers the sequence of a new producer's rejected first batch.

@@ -17,9 +17,9 @@
 
 namespace millrace::broker {
 
-/// One metadata image as a shard uses it: settings of the cluster laid over those of the node,
-/// topics with resolved traits, endpoints by listener, and which of this node's partitions cannot
-/// be served. Owned by the Shard.
+/// A shard's view of the current metadata image. It provides the effective settings (the cluster's
+/// dynamic settings override the node's), the traits of each topic, the brokers' endpoints by
+/// listener, and this node's offline partitions. Owned by the Shard.
 class MetadataView {
  public:
   /// `settings` outlives the view.
@@ -29,35 +29,36 @@ class MetadataView {
   bool take(controller::ImagePtr image);
   void take_offline(const OfflineChanged& changed);
 
-  /// False until the first image came.
+  /// Returns false until take() has received the first image.
   [[nodiscard]] bool is_there() const { return image_ != nullptr; }
   [[nodiscard]] const controller::MetadataImage& image() const { return *image_; }
   [[nodiscard]] const controller::ImagePtr& shared_image() const { return image_; }
   /// The node's settings with the cluster's dynamic ones.
   [[nodiscard]] const Settings& settings() const { return effective_; }
-  /// What the last take() has changed.
+  /// The topics that the last take() created, changed or deleted.
   [[nodiscard]] const std::vector<controller::TopicChange>& topic_changes() const {
     return topic_changes_;
   }
   /// Valid until the next take().
   const TopicTraits& traits(const controller::Topic& topic);
 
-  /// What the last take() may have changed among the partitions that `shard` of this node owns, and
-  /// those of `opened`. To be called after each take(), always for the same shard. See
-  /// HostedPartition::is_made for `made_end`.
+  /// Returns the partitions of `shard` that the last take() may have changed, that have a log in
+  /// `opened`, or that were waiting for their directories. Call it after each take(), always for
+  /// the same shard. For `made_end`, see MetadataPublished::made_end.
   HostedPartitions hosted_by(ShardIndex shard, std::size_t shard_count, Offset made_end,
                              const std::vector<OpenedLog>& opened);
 
-  /// Registered brokers, as replicas have to know them.
+  /// Returns the broker epoch of each registered broker, and whether the broker is fenced.
   [[nodiscard]] BrokerStates broker_states() const;
 
-  /// Nothing when the broker is unknown, fenced, or has no such listener.
+  /// Returns null if the broker is unknown, is fenced, or has no such listener.
   [[nodiscard]] const controller::Endpoint* endpoint(NodeId node, std::string_view listener) const;
-  /// Whom a client that came by `listener` shall send changes to: any live broker takes them, this
-  /// one first. A fenced one is not told to clients, so it may not be named either. kNoNode when
-  /// none is alive.
+  /// Returns the broker to report as the controller to a client on `listener`. Every broker accepts
+  /// admin requests, so this is any unfenced broker with that listener, preferably this node.
+  /// Fenced brokers are hidden from clients. Returns kNoNode if no broker qualifies.
   [[nodiscard]] NodeId controller_for(std::string_view listener) const;
-  /// Replicas that cannot serve: fenced or unknown brokers, and this node where its disk cannot.
+  /// Returns the partition's offline replicas: those on fenced or unknown brokers, and this node's
+  /// replica if a shard has reported it offline.
   [[nodiscard]] std::vector<NodeId> offline_replicas(const TopicPartitionId& id,
                                                      const controller::Partition& state) const;
   [[nodiscard]] bool is_offline_here(const TopicPartitionId& id) const;
@@ -69,7 +70,8 @@ class MetadataView {
   [[nodiscard]] bool is_isolated() const { return is_isolated_; }
   /// See kStepDownTime.
   void set_stepping_down(bool is_stepping_down) { is_stepping_down_ = is_stepping_down; }
-  /// Whether this node leads the partition as far as it knows, and another one may do so by now.
+  /// Whether the image names this node as the partition's leader, but another leader may have been
+  /// elected since, because this node is isolated or is stepping down.
   [[nodiscard]] bool may_be_replaced(const controller::Partition& state) const {
     if (state.leader != self_) return false;
     return (is_isolated_ && has_other_candidate(state.isr, state.elr, self_)) ||

@@ -131,8 +131,8 @@ struct ColdJob {
   std::uint64_t id;
   std::variant<storage::ReadPlan, FindByTime, storage::TruncationPlan, storage::ScrubPlan> work;
 };
-/// A pass of compaction over one log, for one step: until a segment is ready, or the pass is over.
-/// Answered by CompactionDone.
+/// One step of a compaction pass over one log. The step ends when a rewritten segment is ready or
+/// the pass is over. The shard then receives CompactionDone.
 struct CompactionJob {
   std::unique_ptr<storage::Compaction> pass;
   /// Only one shard of a node compacts at a time. The shell sets this token when the pass begins,
@@ -170,7 +170,7 @@ struct ColdDone;        // broker/partition/messages.h
 struct GroupStoreJob;   // broker/groups/group_store.h
 struct RecordCheckJob;  // broker/record_check.h
 struct PasswordJob;     // broker/sasl/password_check.h
-/// Any thread; blocks.
+/// Performs the disk reads of a ColdJob. Blocks; may be called from any thread.
 ColdDone run_cold(storage::FileSystem& files, const ColdJob& job, storage::ReadMemory& memory);
 
 /// A warning about a partition for the operator. Logged once per process.

@@ -12,10 +12,10 @@
 
 namespace millrace::broker {
 
-/// The part of a broker that lives on one loop: the partitions it owns, the fetch sessions and
-/// requests of its connections. A core: it acts only through ShardPorts and knows the time only
-/// from Now. All calls come from its loop. Any shard takes any request; what belongs to partitions
-/// of other shards it asks for by message.
+/// The part of a broker that one event loop owns: some partitions, and the fetch sessions and
+/// requests of some connections. A shard is a core: it acts only through ShardPorts and gets the
+/// time only from Now. All calls come from its loop. Any shard accepts any request, and sends
+/// messages to the shards that own the request's partitions.
 class Shard {
  public:
   Shard(ShardIndex index, ShardConfig config, ShardPorts& ports);
@@ -23,7 +23,7 @@ class Shard {
 
   /// One request frame, without its length. Answered through ports.reply, perhaps much later.
   void on_request(Now now, RequestId id, const RequestContext& context, SharedBytes frame);
-  /// Forgets what waits for this connection.
+  /// Drops the pending requests of the closed connection.
   void on_connection_closed(Now now, ConnectionId connection);
   void on_message(Now now, ShardMessage message);
   /// Timeouts, retention, expiry. Call it at least every kShardTickMax.
@@ -31,8 +31,9 @@ class Shard {
   /// When the next request times out; calling on_tick then makes long polls end on time.
   [[nodiscard]] std::optional<MonotonicTime> next_deadline() const;
 
-  /// Whether replicas on other nodes lack records that this shard has taken as their leader: with
-  /// acks=1 they may be acknowledged, so who stops in order waits for them.
+  /// Whether followers still lack records that this shard has appended as their leader, or has to
+  /// pass on as their next leader. With acks=1 those records may already be acknowledged, so a
+  /// controlled shutdown waits until this returns false.
   [[nodiscard]] bool awaits_followers() const;
   /// Writes checkpoints of all logs and asks for a last sync; later appends are refused. Done when
   /// the writer is idle again.
@@ -41,7 +42,8 @@ class Shard {
   [[nodiscard]] const ShardCounters& counters() const;
   /// Per partition, for /metrics; sorted by topic and partition.
   [[nodiscard]] std::vector<PartitionStats> partition_stats() const;
-  /// Of the groups that are coordinated here; sorted by partition and name.
+  /// Returns the statistics of the groups that this shard coordinates, sorted by partition and
+  /// name.
   [[nodiscard]] std::vector<GroupStats> group_stats() const;
   [[nodiscard]] std::string describe() const;
 

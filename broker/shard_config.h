@@ -28,7 +28,7 @@ struct SaslConfig;
 /// A shard looks at its timeouts at least this often.
 inline constexpr std::chrono::milliseconds kShardTickMax{50};
 
-/// Of the certificate with which the node meets the others, for DescribeLogDirs.
+/// The status of the certificate that this node presents to other nodes, for DescribeLogDirs.
 struct NodeCertificate {
   std::int8_t state = 0;  // as in the answer; 0 where nothing is wrong
   std::string problem;
@@ -44,12 +44,13 @@ struct ShardConfig {
   std::string log_directory;                   // for DescribeLogDirs
   std::uint64_t seed = 0;                      // fetch session ids
   storage::ReadMemory* read_memory = nullptr;  // outlives the shard
-  /// Of the log directory's disk, now; nothing when it does not say. Returns at once.
+  /// Returns the current disk space of the log directory, or nullopt if it is unknown. Does not
+  /// block.
   std::function<std::optional<storage::Space>()> disk_space = nullptr;
   /// Whether records are refused for lack of space, now. Returns at once.
   std::function<bool()> is_disk_full = nullptr;
   Loggers* loggers = nullptr;  // outlives the shard; null: the node has none
-  /// Now; returns at once.
+  /// Returns the current status of the node's certificate. Does not block.
   std::function<NodeCertificate()> certificate = nullptr;
   const SaslConfig* sasl = nullptr;  // outlives the shard; null: no listener has SASL
 };
@@ -82,7 +83,8 @@ struct RequestCounters {
   std::uint64_t requests = 0;
   std::uint64_t errors = 0;  // refused or closed before a handler saw them
 };
-/// Bytes between a node and who gets them, by whether they cross racks, which costs money.
+/// Bytes sent to or received from clients or nodes, by whether they are in the same rack as this
+/// node. Traffic between racks costs money.
 struct BytesByRack {
   std::uint64_t same = 0;
   std::uint64_t other = 0;
@@ -116,7 +118,7 @@ struct ShardCounters {
   bool is_disk_slow = false;
   bool is_disk_hung = false;
 };
-/// What a group had not read of one partition when its leader was last asked.
+/// A group's lag on one partition, as last reported by the partition's leader.
 struct GroupLag {
   std::int64_t records = 0;
   std::int64_t lost_records = 0;        // of them, below the log start
@@ -130,8 +132,8 @@ struct GroupStats {
     std::string topic;
     PartitionIndex partition;
     Offset offset;
-    /// Until it may be forgotten, should nothing be left to read; nothing while a member may read
-    /// the topic.
+    /// The time until the committed offset expires, provided that the group has no records left to
+    /// read. Not set while a member may be consuming the topic.
     std::optional<Duration> until_expiry;
     std::optional<GroupLag> lag = std::nullopt;  // nothing while the leader does not answer
   };

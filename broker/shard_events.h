@@ -63,7 +63,7 @@ struct DiskSlowness {
   std::string hang{};
 };
 
-/// The Shard itself passes these to the parts that they concern.
+/// An event that concerns the whole shard. The Shard passes it to the parts that need it.
 struct ShardEvent
     : std::variant<OfflineChanged, CommandDone, PasswordChecked, RecordsChecked, MetadataPublished,
                    ControllerSilence, DiskSlowness, ReplicaMessages, ReplicaStreamChanged> {

@@ -35,7 +35,7 @@ ChainVerdict verify_chain(const std::vector<Certificate>& chain, const std::vect
 /// The URIs among the subject alternative names.
 std::vector<std::string> subject_alt_uris(const X509& certificate);
 std::string common_name(const X509& certificate);
-/// "Dec 23 06:00:00 2026 GMT".
+/// Formats a certificate's date, for example as "Dec 23 06:00:00 2026 GMT".
 std::string date_text(const ASN1_TIME* time);
 /// Converts a date in a certificate. Returns nothing if the date is invalid.
 std::optional<TimestampMs> timestamp_from_asn1(const ASN1_TIME* time);

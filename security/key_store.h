@@ -9,7 +9,7 @@
 
 namespace millrace {
 
-/// Java's list of all public CAs has 200 KB.
+/// The maximum size of a key store or trust store. Java's store of all public CAs has 200 KB.
 inline constexpr std::size_t kStoreBytesMax = std::size_t{16} << 20;
 
 /// The format of a key store or trust store. The content decides, not the name of the file.

@@ -31,7 +31,9 @@ struct GroupClient {
   std::string id;
   std::string host;
   std::string principal{};
-  /// False where the client may use its heartbeat interval as the timeout of its heartbeats.
+  /// Whether the coordinator may give this client a shorter heartbeat interval than the configured
+  /// one. False for clients such as librdkafka, which may use the interval as the heartbeat's
+  /// timeout.
   bool accepts_short_intervals = true;
 };
 

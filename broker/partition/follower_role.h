@@ -78,7 +78,8 @@ class FollowerRole {
   /// Whether corruption prevents the truncation that the leader requires, so that the follower
   /// cannot attach in this leader epoch.
   [[nodiscard]] bool is_truncation_blocked() const { return is_truncation_blocked_; }
-  /// Whether the follower waits neither for the leader nor for the disk.
+  /// Whether the follower is between sessions (state `waiting`): it is not attaching to the leader,
+  /// following it, or truncating or resetting its log.
   [[nodiscard]] bool is_idle() const { return state_ == State::kWaiting; }
   /// Whether a timeout is running.
   [[nodiscard]] bool needs_ticks() const {

@@ -15,8 +15,8 @@ struct AckProgress {
   Offset high_watermark;
 };
 
-/// Appends of one partition that are stored and wait for their acks. Owned by the LeaderRole.
-/// Each is answered exactly once.
+/// The appends that are in one partition's log, but do not satisfy their `acks` setting yet. Each
+/// gets exactly one response. Owned by the LeaderRole.
 class ProduceWaiters {
  public:
   using Answer = std::function<void(ShardIndex, AppendResponse)>;
@@ -41,8 +41,9 @@ class ProduceWaiters {
   void fail_all(const Error& error, const Answer& answer) { fail_from(kNoOffset, error, answer); }
   /// Fails the idempotent appends with acks=all.
   void fail_idempotent(const Error& error, const Answer& answer);
-  /// Times out only appends with acks=all. The others wait only for the leader's own disk, which
-  /// ends without a timeout, and a client that gets a timeout would write its records again.
+  /// Fails the appends with acks=all whose deadline has passed. Appends with acks=0 or acks=1 never
+  /// time out: they wait only for the leader's own write to succeed or fail, and a timeout would
+  /// make the producer send the records again.
   void expire(MonotonicTime now, const Answer& answer);
 
  private:

@@ -16,12 +16,13 @@
 
 namespace millrace::broker {
 
-/// Sends the records of one shard's partitions to the followers on other nodes, as far as their
-/// windows allow. Data for in-sync replicas goes first, so that a replica that catches up does not
-/// delay acknowledgements. Owned by the PartitionHost.
+/// Sends the records of one shard's partitions to the followers on other nodes. Each node announces
+/// a window, a limit on the bytes in flight to it, for each DataClass (in-sync and catch-up). Data
+/// for in-sync replicas goes first, so that a replica that catches up does not delay
+/// acknowledgements. Owned by the PartitionHost.
 ///
 /// Invariants:
-///  1. The bytes in flight to a node in one class exceed its window by at most one batch.
+///  1. The bytes of one DataClass in flight to a node exceed that window by at most one batch.
 ///  2. A partition that has records to send while a node's window is full is queued once for that
 ///     node.
 ///  3. At most one read is in flight for each partition and follower.

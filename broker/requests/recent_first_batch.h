@@ -13,8 +13,10 @@ namespace millrace::broker {
 /// the producer gave up.
 class RecentFirstBatch {
  public:
-  /// To be called for every batch, rejected or not. Returns whether the batch comes shortly after a
-  /// first batch of the same producer.
+  /// Returns whether this batch closely follows its producer's first batch (base sequence 0): its
+  /// own base sequence is not 0, and the remembered first batch has the same producer id and
+  /// arrived less than kFirstBatchMemory ago. A batch with base sequence 0 replaces the remembered
+  /// one. The Produce handler must call this for every batch, even a rejected one.
   bool on_batch(const kafka::BatchHeader& header, MonotonicTime now) {
     if (header.producer_id == kNoProducerId || header.base_sequence == kNoSequence) return false;
     if (header.base_sequence != Sequence(0)) return header.producer_id == producer_ && now < until_;
