@@ -26,15 +26,18 @@ class Coordinator {
  public:
   virtual ~Coordinator() = default;
 
-  /// The coordinator has to call CoordinatorLog::load_from(), now or after it has read a snapshot.
+  /// Starts loading. The implementation has to call CoordinatorLog::load_from(), at once or after
+  /// reading its snapshot.
   virtual void begin_loading() = 0;
   /// Applies the records of the log's next batch from offset `from` on. After an error, loading
   /// starts again.
   virtual Status replay(const kafka::BatchHeader& header, ByteView batch, Offset from) = 0;
-  /// The coordinator has all committed records, and serves requests from now on.
+  /// Called when all committed records have been replayed. The coordinator serves requests from now
+  /// on.
   virtual void on_loaded() = 0;
-  /// Without an error, the records are committed. With an error they are not, and they will not be
-  /// committed while this node is the coordinator.
+  /// Reports the outcome of the CoordinatorAppend with this `number`. Without an error, its records
+  /// are committed. With an error, the records are not committed, and will not be while this node
+  /// is the coordinator.
   virtual void on_append_done(std::uint64_t number, const std::optional<Error>& error) = 0;
   /// Called only after on_loaded().
   virtual void on_tick() = 0;

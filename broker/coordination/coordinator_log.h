@@ -15,12 +15,12 @@
 
 namespace millrace::broker {
 
-/// One partition of an internal topic in one leader epoch of this node, together with its
-/// Coordinator. It loads the coordinator from the log and appends the coordinator's records, with
-/// the same messages that the Fetch and Produce handlers use. Owned by the CoordinatorRuntime.
+/// Connects a Coordinator to its partition of an internal topic, for one leader epoch of this node.
+/// This class loads the coordinator from the log and appends the coordinator's records, with the
+/// same messages that the Fetch and Produce handlers use. Owned by the CoordinatorRuntime.
 ///
-/// To load, it requests the high watermark, which a new leader returns once all records of earlier
-/// leaders are committed, and reads the log up to that offset.
+/// To load the coordinator, this class requests the high watermark, which a new leader returns once
+/// all records of earlier leaders are committed, and reads the log up to that offset.
 ///
 /// Invariants:
 ///  1. A coordinator receives no response to a request of an earlier coordinator.
@@ -46,8 +46,8 @@ class CoordinatorLog {
   void load_from(const StoredEnd& snapshot_end);
   /// Requires: the coordinator is loaded.
   void append(const CoordinatorAppend& append);
-  /// Returns the address for an internal request. `callback` receives the response, unless the
-  /// coordinator has been destroyed by then.
+  /// Returns the reply address to put into a request that the coordinator sends to a shard.
+  /// `callback` receives the response, unless the coordinator has been destroyed by then.
   template <class Response, class Callback>
   ReplyAddress expect(Callback callback) {
     return {shard_.index, in_flight_.add<Response>(id_, std::move(callback))};
@@ -61,7 +61,7 @@ class CoordinatorLog {
   [[nodiscard]] bool is_loaded() const { return is_loaded_; }
   /// Returns the error for requests to the coordinator, or kNone if it can serve them.
   [[nodiscard]] kafka::KafkaError check_available() const;
-  /// Starts to load again if an error has occurred long enough ago.
+  /// Restarts loading if the last attempt failed and the retry backoff has passed.
   void on_tick();
 
  private:
@@ -81,13 +81,14 @@ class CoordinatorLog {
   bool is_loaded_ = false;
   bool is_unreadable_ = false;  // the last attempt to load met corruption or a disk error
   Offset load_end_;             // the high watermark when loading began
-  StoredEnd replayed_;          // the coordinator has all records below this end
+  StoredEnd replayed_;          // the coordinator has replayed the log up to here
   bool is_snapshot_unverified_ =
       false;              // no fetch has confirmed yet that the snapshot matches the log
   Offset purged_end_{0};  // see must_read_from_start()
   std::optional<MonotonicTime> retry_at_;
   std::unique_ptr<Coordinator> coordinator_;
-  /// Kept until the next tick, because its own call of load_from() may have replaced it.
+  /// The previous coordinator. Kept alive until the next tick, because load_from() may replace the
+  /// very coordinator that is calling it.
   std::unique_ptr<Coordinator> replaced_;
 };
 

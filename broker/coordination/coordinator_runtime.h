@@ -15,9 +15,10 @@ std::set<TopicPartitionId> hosted_partitions(const ShardContext& shard, std::str
 /// Returns the partition's leader epoch if this node leads it.
 std::optional<LeaderEpoch> own_leader_epoch(const ShardContext& shard, const TopicPartitionId& id);
 
-/// Runs the coordinators of one internal topic on one shard. It creates and loads an `Active`, a
-/// subclass of Coordinator, for each partition that this node leads, delivers the responses to its
-/// requests, and has it resign when the leader epoch ends. Owned by the host of those coordinators.
+/// Runs the coordinators of one internal topic on one shard. For each partition that this node
+/// leads, the runtime creates and loads an `Active` (a subclass of Coordinator), delivers responses
+/// to that coordinator, and calls resign() when the leader epoch ends. Owned by the host of the
+/// coordinators, such as the TransactionHost.
 template <class Active>
 class CoordinatorRuntime {
  public:

@@ -19,10 +19,11 @@ inline ShardFetchRequest fetch_after(const ReplyAddress& reply_to, const TopicPa
   return ask;
 }
 
-/// Returns whether the reader has to drop what it has read below `read_end` and start again: the
-/// log has diverged or no longer contains that offset, or compaction has removed tombstones that
-/// the reader has not seen, whose keys would stay forever. This function sets `purged_end` to the
-/// log's value while the reader is at the log start; the caller keeps it between calls.
+/// Returns whether the reader has to discard what it has read (the records below `read_end`) and
+/// read the log from the start. That is necessary if the log has diverged or no longer contains
+/// `read_end`, or if compaction has removed tombstones that the reader has not seen: the reader
+/// would keep the deleted keys forever. The caller keeps `purged_end` between calls; this function
+/// copies the log's value into it while the reader is at the log start.
 inline bool must_read_from_start(const PartitionFetchResult& part, Offset read_end,
                                  Offset& purged_end) {
   if (read_end <= part.log_start) purged_end = part.compaction.purged_end;

@@ -8,7 +8,8 @@
 
 namespace millrace::broker {
 
-/// The disk reads of one shard: so many at a time, the others in line. Owned by the PartitionHost.
+/// Limits the concurrent disk reads of one shard to `running_max`, and queues the rest. A read is
+/// "cold" if its data is not in the page cache. Owned by the PartitionHost.
 class ColdReads {
  public:
   explicit ColdReads(std::size_t running_max = kColdReadsMax) : running_max_(running_max) {}
@@ -22,7 +23,7 @@ class ColdReads {
     output.cold_jobs.push_back(std::move(job));
   }
 
-  /// One has come back.
+  /// Records that a read has completed, and starts the next queued read, if any.
   void finish(ShardOutput& output) {
     CHECK(running_ > 0);
     --running_;

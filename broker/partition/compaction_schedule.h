@@ -19,10 +19,12 @@ class CompactionSchedule {
   [[nodiscard]] storage::Compactable find_due(Now now) const;
   /// See storage::Log::save_for_compaction().
   bool save_segments(Now now);
-  /// `error` is null unless the pass has failed. `is_complete` says whether it has reached its end.
+  /// Records the outcome of a compaction pass. `error` is null unless the pass has failed.
+  /// `is_complete` is true if the pass ran to its end.
   void on_pass_ended(const storage::Compaction& pass, const Error* error, bool is_complete,
                      Now now);
-  /// The records that made the last pass fail may be gone.
+  /// Clears the last error and the retry backoff, because the truncation may have removed the
+  /// records that made the last pass fail.
   void on_truncated();
 
   /// Returns nothing for a topic that is not compacted.

@@ -8,8 +8,8 @@
 
 namespace millrace::broker {
 
-/// DeleteRecords requests for one partition that wait for its other replicas to have the new log
-/// start. Owned by the LeaderRole. Each is answered exactly once.
+/// The DeleteRecords requests for one partition that wait until the followers have the new log
+/// start offset. Each request gets exactly one response. Owned by the LeaderRole.
 class DeletionWaiters {
  public:
   struct Waiter {
@@ -22,8 +22,8 @@ class DeletionWaiters {
   void add(Waiter waiter) { waiters_.push_back(std::move(waiter)); }
   [[nodiscard]] bool empty() const { return waiters_.empty(); }
 
-  /// Completes the requests up to `log_start`. Requires: no replica that may become the leader has
-  /// a record below it.
+  /// Responds with success to the requests that delete up to `log_start` or less. Requires: no
+  /// replica that may become the leader has a record below `log_start`.
   void complete(Offset log_start, ShardOutput& output);
   void expire(MonotonicTime now, ShardOutput& output);
   void fail_all(const Error& error, ShardOutput& output);

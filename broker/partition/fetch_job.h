@@ -11,9 +11,9 @@
 
 namespace millrace::broker {
 
-/// Builds the response to one ShardFetchRequest, one partition after the other, so that each knows
-/// how much room is left. The job pauses at a read that has to wait for the disk, and resumes when
-/// that read is done: a fetch has at most one disk read in flight.
+/// Builds the response to one ShardFetchRequest, one partition after the other, because all
+/// partitions share the request's max_bytes. The job pauses at a read that has to wait for the
+/// disk, and resumes when that read is done: a fetch has at most one disk read in flight.
 class FetchJob {
  public:
   /// Returns null if the partition is not on this shard.
@@ -25,7 +25,7 @@ class FetchJob {
   /// Continues as far as the page cache allows. Returns the plan of the disk read to wait for, or
   /// nothing if the response is complete.
   std::optional<storage::ReadPlan> run(const Find& find, storage::ReadMemory& memory);
-  /// The read that run() returned is done. The caller then calls run() again.
+  /// Accepts the result of the disk read that run() returned. The caller then calls run() again.
   void on_read(const Find& find, Result<storage::ReadResult> read);
 
   [[nodiscard]] ShardIndex reply_shard() const { return request_.reply_to.shard; }

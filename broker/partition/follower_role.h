@@ -11,24 +11,26 @@
 
 namespace millrace::broker {
 
-/// Returns the acknowledgement that gives the leader its credit back for data that is dropped.
+/// Returns the ack for `data` that the follower drops without appending. The ack only returns the
+/// flow-control credit, so that the leader stops counting these bytes as in flight.
 inline ReplicaAck credit_for_dropped(const ReplicaData& data) {
   return {data.id,   data.leader_epoch, data.session,
           kNoOffset, data.data_class,   data.batches.size()};
 }
 
-/// The state of a follower that has to survive a time as the leader. Owned by the Partition.
+/// The follower state that is kept while the replica is the leader and has no FollowerRole. Owned
+/// by the Partition.
 struct FollowerHistory {
   SessionNumber session{0};        // of the last AttachRequest
   bool has_room = true;            // false after the disk was found full
   std::optional<Offset> locating;  // the offset of the truncation that the I/O pool is locating
   std::uint64_t received_bytes =
-      0;  // since the high watermark last advanced; estimates its next advance
+      0;  // since the high watermark last advanced; used as the size of the next advance
 };
 
 /// The state that a replica has only while it is not the leader: its session with the leader. The
-/// follower attaches, truncates what the leader does not have, appends what arrives, and
-/// acknowledges what is durable. Owned by the Partition.
+/// follower attaches (opens a session with an AttachRequest), truncates what the leader does not
+/// have, appends what arrives, and acknowledges what is durable. Owned by the Partition.
 ///
 ///   waiting -> attaching -> following
 ///      ^           |-> truncating -> waiting      (the log diverges from the leader's)
@@ -38,9 +40,10 @@ struct FollowerHistory {
 /// Invariants:
 ///  1. While the replica is in the ISR or the ELR, it never truncates below its high watermark,
 ///     whatever the leader says.
-///  2. It appends only data of the current session that begins at its log end offset.
-///  3. It attaches only when all its records are written and its last truncation is durable.
-///  4. It returns the credit for every byte that arrives exactly once.
+///  2. The follower appends only data of the current session that begins at its log end offset.
+///  3. The follower attaches only when all its records are written and its last truncation is
+///     durable.
+///  4. The follower returns the flow-control credit for each received byte exactly once.
 class FollowerRole {
  public:
   struct Leader {
@@ -64,7 +67,8 @@ class FollowerRole {
   // These three require a usable log.
   void on_attach_response(const AttachResponse& response);
   void on_data(const ReplicaData& data);
-  /// The I/O pool has located the truncation at offset `located` that advance() requested.
+  /// Called when the I/O pool has found the file position for the truncation at offset `located`,
+  /// which advance() requested.
   void on_truncation_located(std::optional<Offset> located, Result<storage::Cut> cut);
 
   /// A truncation or a reset of the log is durable.
@@ -81,7 +85,7 @@ class FollowerRole {
   /// Whether the follower is between sessions (state `waiting`): it is not attaching to the leader,
   /// following it, or truncating or resetting its log.
   [[nodiscard]] bool is_idle() const { return state_ == State::kWaiting; }
-  /// Whether a timeout is running.
+  /// Whether the follower needs ticks, to retry its AttachRequest after a backoff or a timeout.
   [[nodiscard]] bool needs_ticks() const {
     return leader_.is_connected && (state_ == State::kWaiting || state_ == State::kAttaching);
   }
@@ -89,7 +93,8 @@ class FollowerRole {
 
  private:
   enum class State { kWaiting, kAttaching, kFollowing, kTruncating, kRestarting };
-  /// Data that is appended but not yet written. Its credit is returned when it is written.
+  /// Batches that are appended to the log but not yet written to disk. The follower returns their
+  /// flow-control credit after the write.
   struct UnwrittenData {
     Offset end_offset;
     DataClass data_class;

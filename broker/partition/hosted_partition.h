@@ -16,15 +16,15 @@ struct HostedPartition {
   std::string topic;
   LeaderAndIsr role;
   storage::LogConfig config;
-  /// Whether a replica that is new on this node has its directory yet. Until then the shard does
-  /// not create the partition, but keeps one that it already has.
+  /// False while the directory of a newly assigned replica does not exist yet. The shard then does
+  /// not create the Partition, but keeps an existing one.
   bool is_made = true;
 };
 
-/// What a metadata image means for the partitions of one shard.
+/// The partitions that a new metadata image assigns to one shard.
 struct HostedPartitions {
   std::vector<HostedPartition> assigned;  // the partitions in `scope` that the shard now owns
-  /// The partitions that may have changed; all if it is not set.
+  /// The partitions whose metadata may have changed. Unset means all partitions.
   std::optional<std::set<TopicPartitionId>> scope{};
 };
 

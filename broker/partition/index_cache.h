@@ -9,22 +9,23 @@
 
 namespace millrace::broker {
 
-/// Bounds the memory of the indexes of sealed segments in one shard's logs: it releases an index
-/// that no read has used for kIndexIdleTime, and the least recently used ones above the budget. The
-/// logs own the indexes, and a read loads a released one again. Owned by the PartitionHost.
+/// Limits the memory that the indexes of sealed segments use on one shard. The cache releases each
+/// index that no read has used for kIndexIdleTime, and the least recently used indexes while over
+/// budget. The logs own the indexes, and a read reloads a released index. Owned by the
+/// PartitionHost.
 class IndexCache {
  public:
   using Partitions = std::map<TopicPartitionId, std::unique_ptr<Partition>>;
 
-  /// This shard's part of millrace.index.cache.bytes.
+  /// Sets this shard's share of millrace.index.cache.bytes.
   void set_budget(std::uint64_t bytes) { budget_ = bytes; }
 
   /// To be called once a second.
   void on_second(const Partitions& partitions);
-  /// A log has kept an index of this size that a read has loaded.
+  /// Accounts for an index of `bytes` that a read has loaded into memory.
   void on_loaded(std::uint64_t bytes, const Partitions& partitions);
 
-  /// As of the last call.
+  /// Returns the size of the loaded indexes, as of the last on_second() or on_loaded().
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
   /// Whether so much was released that the allocator should return memory to the system. True at
   /// most once in kMemoryReturnInterval.

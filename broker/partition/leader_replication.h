@@ -27,8 +27,8 @@ class LeaderReplication {
   /// Plans to read the follower's next records: at most `bytes_max`, but at least one batch.
   /// Returns nothing if there is nothing to send now.
   std::optional<storage::ReadPlan> plan_send(NodeId follower, std::size_t bytes_max);
-  /// Returns false if the follower has to reset its log first. Requires: `read` is the result of a
-  /// plan from plan_send() that is not outdated.
+  /// Sends the batches in `read` to the follower. Returns false if the follower has to reset its
+  /// log first. Requires: `read` is the result of a plan from plan_send() that is not outdated.
   bool send_records(NodeId follower, const storage::ReadResult& read);
   /// Whether the high watermark or the log start offset has changed since the last call.
   bool take_offsets_changed();
@@ -38,8 +38,8 @@ class LeaderReplication {
 
   /// Returns the ISR change to request from the controller now, if any.
   std::optional<controller::IsrChange> propose_isr(bool has_corruption);
-  /// Compaction keeps tombstones from this offset on, because an attached follower has yet to
-  /// receive them. Without them the follower would have to copy the whole log again.
+  /// Returns the offset from which compaction has to keep tombstones, because an attached follower
+  /// has not received them yet. A follower that misses a tombstone has to copy the whole log again.
   [[nodiscard]] Offset tombstone_limit() const;
 
  private:

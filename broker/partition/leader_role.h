@@ -16,13 +16,13 @@ void reject_append(const LocalReplica& replica, const AppendRequest& request, Er
 
 /// The state that a replica has only while it is the leader. The role appends the records of
 /// clients, advances the high watermark, and responds to the requests that wait for replicas. Owned
-/// by the Partition; it lives on if the same node also leads the next leader epoch.
+/// by the Partition; the role is kept if this node is also the leader in the next leader epoch.
 ///
 /// Invariant: every append gets exactly one response: when it has its acks, at its timeout, or with
 /// the error that ends the wait.
 class LeaderRole {
  public:
-  /// `replica` outlives the role. start_epoch() has to follow.
+  /// `replica` outlives the role. The caller has to call start_epoch() next.
   explicit LeaderRole(LocalReplica& replica)
       : replica_(replica), context_(replica.context), replication_(replica) {}
 
@@ -36,16 +36,18 @@ class LeaderRole {
   void append(AppendRequest request);
   /// Handles a coordinator's PartitionVerified; ignores other bodies.
   void on_transaction_message(const TransactionMessage& message);
-  /// Responds when every replica that may become the leader has made the new log start durable.
+  /// Handles DeleteRecords. Responds when every replica that may become the leader has made the new
+  /// log start offset durable.
   void delete_records(const AdvanceLogStartRequest& request);
 
   /// Advances the high watermark, and responds to the requests whose wait is over. To be called
   /// whenever the log or a follower has made progress. Requires: the log is usable.
   void advance();
-  /// The log has dropped the records from its new end on, because it could not write them.
+  /// Called after a failed write has made the log drop its unwritten records. Fails their appends.
   void on_write_failed(const Error& error);
-  /// Fails the waiting appends of idempotent producers if another leader may exist. They then look
-  /// for it at once, instead of waiting for an acknowledgement that may never come.
+  /// Fails the waiting appends of idempotent producers if another node may have become the leader.
+  /// The producers then look for the new leader at once, instead of waiting for an acknowledgement
+  /// that may never come.
   void fail_if_superseded();
   void expire_waiting();
   void fail_waiting(const Error& error);
@@ -53,7 +55,7 @@ class LeaderRole {
   void on_group_progress(const GroupProgress& progress) {
     group_offsets_.on_reported(progress.group, progress.committed, context_.now.mono);
   }
-  /// The groups of millrace.retention.groups have read every record below this offset.
+  /// Returns the offset below which all groups in millrace.retention.groups have read every record.
   [[nodiscard]] Offset retention_groups_end() const;
 
   [[nodiscard]] LeaderReplication& replication() { return replication_; }

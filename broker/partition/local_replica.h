@@ -15,7 +15,8 @@ namespace millrace::broker {
 /// The error that a new leader returns while its high watermark is below the start of its epoch.
 Error high_watermark_not_current_error();
 
-/// The sizes of appended batches, in the order of the log, until an offset passes them.
+/// A queue of the sizes of appended batches, in log order, with their total. Used to count the
+/// bytes that are not yet written or not yet committed.
 class BatchSizes {
  public:
   void add(Offset end_offset, std::uint64_t bytes) {
@@ -37,13 +38,13 @@ class BatchSizes {
   std::uint64_t total_ = 0;
 };
 
-/// What has changed for the fetches that wait for a partition.
+/// The changes to a partition that may wake the fetches that wait for it.
 struct PartitionChanges {
   bool has_new_leader_epoch = false;
-  /// A marker was committed. It can release a whole transaction to read_committed consumers,
-  /// however little the log has grown.
+  /// A transaction marker was committed. The marker can make a whole transaction visible to
+  /// read_committed consumers, even though the log has grown by only a few bytes.
   bool has_ended_transaction = false;
-  std::uint64_t committed_bytes = 0;  // by which the high watermark has advanced
+  std::uint64_t committed_bytes = 0;  // the size of the newly committed batches
 };
 
 /// The log and the high watermark of a Partition, with the metadata that applies to them. The
@@ -81,14 +82,17 @@ struct LocalReplica {
   /// may be lower than one that clients have already seen.
   [[nodiscard]] bool is_high_watermark_current() const;
 
-  /// The end of the records that this replica may acknowledge: those that are durable, or written
-  /// if the topic has millrace.durability=memory. Requires: `log`.
+  /// Returns the offset below which this replica may acknowledge records: the end of the durable
+  /// records, or of the written records if the topic has millrace.durability=memory. Requires:
+  /// `log` is not null.
   [[nodiscard]] Offset acked_end() const;
-  /// Every transaction below this offset is committed or aborted.
+  /// Returns the last stable offset: every transaction below it is committed or aborted.
   [[nodiscard]] Offset last_stable_offset() const;
-  /// Returns the first offset from `offset` on that is not a committed marker. Requires: `log`.
+  /// Returns the first offset at or after `offset` that does not hold a committed transaction
+  /// marker. Requires: `log` is not null.
   [[nodiscard]] Offset skip_markers(Offset offset) const;
-  /// Returns how many offsets directly below `end` hold no record. Requires: `log`.
+  /// Returns how many consecutive offsets directly below `end` hold transaction markers. Requires:
+  /// `log` is not null.
   [[nodiscard]] std::int64_t markers_before(Offset end) const;
 
   [[nodiscard]] Status check_log() const;
@@ -98,7 +102,7 @@ struct LocalReplica {
   /// Fails while the controller may have elected another leader without this node knowing.
   [[nodiscard]] Status check_not_superseded() const;
 
-  /// Sets a high watermark that is not lower than the current one.
+  /// Sets the high watermark to `to`, which must not be below the current high watermark.
   void raise_high_watermark(Offset to);
   /// Moves the log's pending write operations to the shard's output.
   void flush_writes() const;

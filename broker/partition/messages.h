@@ -15,12 +15,12 @@
 #include "storage/write_op.h"
 
 /// The messages to and from the partitions of a shard. They are plain values, so the simulator can
-/// delay them. A response repeats the token of its request's `reply_to`, and its `slot`, which has
-/// a meaning only for the sender of the request.
+/// delay them. A response repeats `reply_to.token` and `slot` of its request. Only the sender of
+/// the request interprets `slot`.
 namespace millrace::broker {
 
-/// The deadline for a sender that has to know the outcome. The response comes when the records are
-/// committed or dropped, or when this node stops being the leader.
+/// An append deadline that never expires, for a sender that has to know the outcome. The response
+/// comes when the records are committed or dropped, or when this node stops being the leader.
 inline constexpr MonotonicTime kUntilDecided = MonotonicTime::max();
 
 /// Append one validated batch to a partition that the receiver owns.
@@ -49,7 +49,7 @@ struct AppendResponse {
       invalid_records{};  // the indexes in the batch of the records that caused `error`
 };
 
-/// One partition of a fetch, as its owner needs it.
+/// The part of a Fetch request for one partition, as sent to the shard that owns the partition.
 struct PartitionFetch {
   std::uint32_t slot = 0;
   TopicPartitionId id;
@@ -80,8 +80,8 @@ struct PartitionFetchResult {
   bool has_more = false;  // more records could be read now, with another fetch
   storage::CompactionMarks compaction{};
   std::vector<storage::AbortedTransaction> aborted{};  // of `records`, with read_committed
-  /// With hides_empty_batches: no record is left up to the end, and `records` is one empty batch
-  /// that moves the consumer's position there.
+  /// Set only with hides_empty_batches: the rest of the log has only empty batches. `records` is
+  /// then a single empty batch, which advances the consumer's position past them.
   bool has_only_empty_batch = false;
   Offset lowest_fetch_offset = kNoOffset;  // see Log::lowest_fetch_offset()
 };
@@ -90,8 +90,9 @@ struct ShardFetchResponse {
   std::vector<PartitionFetchResult> parts;
 };
 
-/// Requests one WatchFired: when these partitions together have grown by `bytes` from the given
-/// high watermarks, or when one of them changes its leader, fails or is removed.
+/// Requests a single WatchFired message. The shard sends it when the partitions in `parts` together
+/// have grown by `bytes` beyond the given high watermarks, or when one of the partitions changes
+/// its leader, fails or is removed.
 struct WatchRequest {
   ReplyAddress reply_to;
   std::vector<std::pair<TopicPartitionId, Offset>> parts;
@@ -118,7 +119,8 @@ struct OffsetLookupRequest {
   bool read_committed = false;
   /// A follower may respond. The result is the log end offset, which no committed record exceeds.
   bool from_follower = false;
-  /// A log that has lost committed records to corruption returns kStorageError, not its end.
+  /// If true, a replica that has lost committed records to corruption returns kStorageError instead
+  /// of its end offset.
   bool needs_whole_log = false;
 };
 struct OffsetLookupResponse {
@@ -126,7 +128,8 @@ struct OffsetLookupResponse {
   std::uint32_t slot = 0;
   std::optional<Error> error;
   storage::FoundRecord found;
-  /// For the start or end of the log: the offsets from here up to the found one hold no record.
+  /// Set for a lookup of the earliest or latest offset: the offsets from `markers_from` up to
+  /// `found.offset` (exclusive) hold only transaction markers.
   Offset markers_from = kNoOffset;
 };
 

@@ -41,12 +41,12 @@ class Partition {
 
   /// Applies new metadata: at once, or after a hand-over from the old leader to the new one.
   void on_metadata(const LeaderAndIsr& leadership, const storage::LogConfig& config);
-  /// The replica is no longer assigned to this node. Returns false while it still has to hand over
-  /// to the leader that `leadership` names.
+  /// Called when the replica is no longer assigned to this node. Returns false while the replica
+  /// still has to hand its records over to the leader that `leadership` names.
   bool try_leave(const LeaderAndIsr& leadership);
   [[nodiscard]] bool is_handing_over() const { return hand_over_.has_value(); }
-  /// Whether in-sync followers lack records that this replica has accepted as the leader, or is
-  /// about to take over from the previous leader.
+  /// Whether this replica still has records to replicate: it is the leader and in-sync followers
+  /// have not acknowledged its whole log, or it is about to become the leader in a hand-over.
   [[nodiscard]] bool awaits_followers() const;
 
   void on_log_event(const storage::WriterEvent& event);
@@ -63,24 +63,25 @@ class Partition {
   void on_second();
   /// Deletes old segments and forgets idle producers.
   void apply_retention();
-  /// To be called before the partition is destroyed. Fails the waiting requests with `error`, and
-  /// returns the leader's credit.
+  /// To be called before the partition is destroyed. Fails the waiting requests with `error`, and,
+  /// on a follower, returns the flow-control credit to the leader.
   void shut_down(const Error& error);
 
   [[nodiscard]] PartitionStats stats() const;
   [[nodiscard]] std::string describe() const;
 
  private:
-  /// The metadata names a new leader, which lacks records that the old leader may have acknowledged
-  /// with acks=1. Both keep their old roles until the new leader has those records, but the old
-  /// leader rejects appends. It then attaches to the new leader, which starts to lead on that
-  /// signal. To all other nodes this looks as if the metadata had arrived a little later.
+  /// A leader change that is delayed because the new leader lacks records that the old leader may
+  /// have acknowledged with acks=1. Both nodes keep their old roles until the new leader has these
+  /// records, but the old leader rejects appends. The old leader then sends an AttachRequest, which
+  /// is the signal for the new leader to start leading. To all other nodes this looks as if the
+  /// metadata had arrived a little later.
   struct HandOver {
     LeaderAndIsr next;
     std::optional<LeaderAndIsr> later;  // newer metadata, which is applied after `next`
     MonotonicTime deadline;
     MonotonicTime
-        progress_deadline;  // the hand-over ends earlier if it makes no progress until then
+        progress_deadline;  // the hand-over ends at this time unless `progress` has advanced
     Offset progress =
         kNoOffset;  // the end of the records that the new leader had at the last check
   };
@@ -124,7 +125,8 @@ class Partition {
   FollowerHistory follower_history_;
   std::variant<FollowerRole, LeaderRole> role_;
   std::optional<HandOver> hand_over_;
-  /// Requests of followers that know a newer leader epoch; handled when this replica has it too.
+  /// AttachRequests from followers that know a newer leader epoch than this replica. They are
+  /// handled when the metadata with that epoch arrives here.
   std::map<NodeId, AttachRequest> early_attaches_;
   ReplicaRepair repair_{replica_};
   CompactionSchedule compaction_{replica_, repair_};

@@ -39,14 +39,14 @@ struct PartitionContext {
 
   BrokerStates brokers{};
   std::set<NodeId> connected_leaders{};  // the nodes to which this node has a stream as a follower
-  /// Other nodes may have taken over this node's partitions without it knowing: it reaches neither
-  /// the controller nor any other node, or its disk is hung.
+  /// True if other nodes may have become the leaders of this node's partitions unnoticed: this node
+  /// reaches neither the controller nor any other node, or its disk is hung.
   bool is_isolated = false;
   bool is_disk_slow = false;
   bool is_stepping_down = false;         // see kStepDownTime
   bool supports_scrub_requests = false;  // the cluster's format version allows ScrubRequest
 
-  // PartitionHost::finish_event() handles these.
+  // PartitionHost::finish_event() processes and clears the next two lists.
   std::vector<ReadFailure> read_failures{};
   std::vector<PendingTruncation> truncations{};
 

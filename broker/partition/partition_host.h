@@ -45,7 +45,7 @@ class PartitionHost {
             read_memory),
         compaction_(compaction) {}
 
-  /// Replaces the limits.
+  /// Applies new settings for retention checks, compaction and scrubbing.
   void set_limits(Duration retention_interval, const CompactionLimits& compaction,
                   const ScrubLimits& scrub) {
     retention_interval_ = retention_interval;
@@ -64,7 +64,7 @@ class PartitionHost {
   void on_metadata(const HostedPartitions& hosted, std::vector<OpenedLog> opened,
                    BrokerStates brokers, const RoleElsewhere& role_elsewhere);
 
-  /// See PartitionContext.
+  /// Sets PartitionContext::is_isolated.
   void set_isolated(bool is_isolated);
   void set_disk_slow(bool is_slow, bool is_stepping_down);
   void set_supports_scrub_requests(bool is_supported) {
@@ -74,10 +74,10 @@ class PartitionHost {
 
   void on_replicas(const ReplicaMessages& received) { replication_.on_received(received); }
   void on_stream(const ReplicaStreamChanged& changed);
-  /// The controller's response to the command with kIsrToken.
+  /// Handles the controller's response to this shard's ISR changes (the command with kIsrToken).
   void on_isr_done(const controller::CommandResult& result) { replication_.on_isr_done(result); }
 
-  /// Ignores responses.
+  /// Handles a request or an event for this shard's partitions. Ignores response messages.
   void on_message(PartitionMessage&& message);
   void on_tick();
   void close();
@@ -89,7 +89,7 @@ class PartitionHost {
   }
   /// See Shard::awaits_followers.
   [[nodiscard]] bool awaits_followers() const;
-  /// Appends that wait for their acks.
+  /// Returns the number of appends that wait for their acks.
   [[nodiscard]] std::size_t waiting_appends() const;
   [[nodiscard]] const storage::Compaction::Work& compaction_work() const {
     return compaction_.work();

@@ -30,7 +30,8 @@ class ReplicaFeed {
  public:
   using Find = std::function<Partition*(const TopicPartitionId&)>;
   using Feed = std::pair<TopicPartitionId, NodeId>;  // a partition and one of its followers
-  /// A read that has to wait for the disk. The caller passes it to on_read() with the result.
+  /// A read for a follower that has to wait for the disk. The caller runs the read, and passes this
+  /// struct and the result to on_read().
   struct ColdFeed {
     TopicPartitionId id;
     NodeId follower;
@@ -42,7 +43,8 @@ class ReplicaFeed {
 
   /// Records the latest window that a node has announced.
   void on_window(NodeId node, const ReplicationWindow& window) { nodes_[node].window = window; }
-  /// The node has returned the credit for `bytes` of data.
+  /// Called when `node` has written or dropped `bytes` of data, which frees that much of its
+  /// window.
   void on_credit(NodeId node, DataClass data_class, std::uint64_t bytes);
   /// The data in flight to the node is lost, and none of its replicas is attached any more.
   void on_stream_lost(NodeId node) { nodes_.erase(node); }
@@ -65,7 +67,7 @@ class ReplicaFeed {
   };
   struct Node {
     ReplicationWindow window;
-    std::array<Lane, 2> lanes;  // by class
+    std::array<Lane, 2> lanes;  // indexed by DataClass
 
     [[nodiscard]] bool has_room(DataClass data_class) const;
     Lane& lane(DataClass data_class) { return lanes[static_cast<std::size_t>(data_class)]; }
@@ -83,7 +85,7 @@ class ReplicaFeed {
   const Find find_;
   storage::ReadMemory& memory_;
   std::map<NodeId, Node> nodes_;
-  std::map<Feed, Duration> reading_;  // with the time that each read has been seen to take
+  std::map<Feed, Duration> reading_;  // the disk reads in flight, and their duration so far
   std::vector<ColdFeed> cold_;
 };
 

@@ -20,10 +20,10 @@ class ReplicaMetrics {
 
   /// To be called about once a second.
   void measure_write_rate();
-  /// Leaves out the fields for compaction and scrubbing.
+  /// Returns the replica's metrics, without the fields for compaction and scrubbing.
   [[nodiscard]] PartitionStats stats() const;
-  /// See LeaderRole::retention_groups_end() for the second argument. Requires: the replica has a
-  /// log.
+  /// Returns the response to a group coordinator's LagRequest. `retention_groups_end` comes from
+  /// LeaderRole::retention_groups_end(). Requires: the replica has a log.
   [[nodiscard]] LagResponse lag(const LagRequest& request, Offset retention_groups_end) const;
 
  private:

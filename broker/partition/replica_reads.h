@@ -18,7 +18,8 @@ struct PlannedRead {
 PlannedRead plan_fetch(LocalReplica& replica, const PartitionFetch& part,
                        const ShardFetchRequest& request, std::size_t max_bytes);
 
-/// Whether the log has truncated or deleted what the plan reads, so that it has to be made again.
+/// Whether records that `plan` reads have since been truncated or deleted, so that the caller has
+/// to plan the read again.
 [[nodiscard]] inline bool is_outdated(const LocalReplica& replica, const storage::ReadPlan& plan) {
   return !replica.log || replica.log->outdated(plan);
 }
@@ -27,7 +28,8 @@ PlannedRead plan_fetch(LocalReplica& replica, const PartitionFetch& part,
 std::variant<OffsetLookupResponse, FindByTime> look_up_offset(LocalReplica& replica,
                                                               const OffsetLookupRequest& request);
 
-/// Followers respond too, because every replica has the producer state.
+/// Returns the response to DescribeProducers. Followers respond too, because every replica has the
+/// producer state.
 ProducerStateResponse describe_producers(const LocalReplica& replica,
                                          const ProducerStateRequest& request);
 

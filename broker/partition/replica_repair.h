@@ -11,11 +11,12 @@ namespace millrace::broker {
 /// Finds corruption in one replica, and has the corrupt records copied again. Owned by the
 /// Partition.
 ///
-/// After a read has failed, the replica reports that to the controller. The controller elects
-/// another leader if necessary, and removes this replica from the ISR in a new leader epoch as soon
-/// as enough other replicas are in sync. The replica then truncates the corrupt records and
-/// receives them from the leader. If the leader is the only other in-sync replica, it first has to
-/// scrub its whole log, so that the last good copy of a record is never dropped.
+/// After a read has failed, the replica reports the failure to the controller. The controller
+/// elects another leader if necessary, and removes this replica from the ISR in a new leader epoch
+/// as soon as enough other replicas are in sync. The replica then truncates the corrupt records and
+/// receives them from the leader. If the leader is the only other in-sync replica, the leader first
+/// has to scrub (read and verify) its whole log, so that the last good copy of a record is never
+/// dropped.
 class ReplicaRepair {
  public:
   /// `replica` outlives this object.
@@ -32,14 +33,14 @@ class ReplicaRepair {
     return scrub_.plan(*replica_.log, context_.now);
   }
   void on_scrubbed(const storage::ScrubPlan& plan, Result<storage::ScrubStep> step);
-  /// Sends a ScrubRequest to the leader if this follower's repair depends on it.
+  /// Sends a ScrubRequest to the leader if this follower's repair needs the leader's scrub.
   void maybe_request_scrub(const FollowerRole& follower) const;
   void on_scrub_request(NodeId from, const ScrubRequest& request);
   void on_scrub_response(NodeId from, const ScrubResponse& response);
 
   // Repair.
 
-  /// The record at `offset` exists but cannot be read.
+  /// Records that the record at `offset` exists but cannot be read.
   void on_read_failure(Offset offset, const Error& error);
   [[nodiscard]] bool has_corruption() const { return corruption_.has_value(); }
   /// Whether the controller can act on a report: another in-sync replica can take over as the
@@ -47,13 +48,16 @@ class ReplicaRepair {
   [[nodiscard]] bool can_be_replaced() const;
   /// Adds a report for the controller to the shard's output, if one is due.
   void maybe_report();
-  /// The controller may grant now what it has refused under the previous metadata.
+  /// Allows the next corruption report at once: with the new metadata, the controller may accept a
+  /// report that it refused before.
   void on_metadata_changed() { next_report_ = {}; }
-  /// Marks the log as corrupt, so that the follower truncates it, if that is safe. To be called
-  /// only before the follower has attached in this leader epoch: a leader that knew its earlier log
-  /// end would add it to the ISR again while it drops records.
+  /// If it is safe to drop the corrupt records, marks the log as corrupt so that the follower
+  /// truncates them. To be called only before the follower has attached in this leader epoch.
+  /// Otherwise the leader, knowing the old log end offset, would add the follower to the ISR again
+  /// during the truncation.
   void maybe_mark_corrupt();
-  /// The corrupt record may be gone, and another one may take its offset.
+  /// Forgets the known corruption: the truncation may have removed the corrupt record, and another
+  /// record may take its offset.
   void on_truncated() { corruption_.reset(); }
 
   [[nodiscard]] ScrubStats stats() const;

@@ -9,8 +9,8 @@
 
 namespace millrace::broker {
 
-/// The passes of the scrubber over one replica. Owned by the ReplicaRepair, which passes the log
-/// with each call.
+/// Tracks the scrubbing of one replica: each pass reads the whole log in steps, to find corruption.
+/// Owned by the ReplicaRepair, which passes the log with each call.
 ///
 /// A pass that finds corruption stays at that offset, even across a restart, and continues when the
 /// corrupt records are repaired or deleted.
@@ -24,7 +24,8 @@ class ReplicaScrub {
                                Result<storage::ScrubStep> step);
 
   /// For the repair of a corrupt follower: returns whether this leader has just read its whole log
-  /// without finding corruption. If not, it starts such a pass, unless one is in progress.
+  /// without finding corruption. If not, starts a new pass, unless a pass requested in `epoch` is
+  /// in progress.
   bool verify(storage::Log& log, LeaderEpoch epoch, Now now);
   /// Whether a follower waits for the pass.
   [[nodiscard]] bool is_urgent() const { return requested_in_ != kNoLeaderEpoch && !verified_at_; }

@@ -25,8 +25,9 @@ struct CompactionLimits {
 ///
 ///   idle -> saving -> rewriting <-> replacing -> idle
 ///
-/// Saving completes the files of full segments, which would otherwise wait for a checkpoint. After
-/// that, either the compaction thread runs the pass, or the writer installs one of its segments.
+/// In the state "saving", the files of full segments are completed, which would otherwise wait for
+/// a checkpoint. Then the pass alternates between the compaction thread, which rewrites a segment,
+/// and the log directory's writer, which installs the rewritten segment.
 class ShardCompaction {
  public:
   using Partitions = std::map<TopicPartitionId, std::unique_ptr<Partition>>;
@@ -44,7 +45,7 @@ class ShardCompaction {
   void after(const Partition& partition, ShardOutput& output);
   void forget(const TopicPartitionId& id);
 
-  /// The totals since the node started.
+  /// Returns the compaction work done since the node started.
   [[nodiscard]] const storage::Compaction::Work& work() const { return work_; }
 
  private:

@@ -33,7 +33,7 @@ class ShardScrubber {
   std::optional<storage::ScrubPlan> next_step(const Partitions& partitions, Now now);
   void on_step(const Result<storage::ScrubStep>& step);
 
-  /// The total since the node started.
+  /// Returns the bytes scrubbed since the node started.
   [[nodiscard]] std::uint64_t bytes_read() const { return bytes_read_; }
 
  private:
@@ -45,7 +45,7 @@ class ShardScrubber {
   MonotonicTime next_check_;
   std::deque<TopicPartitionId> due_;  // in order
   double pace_ = 0;                   // bytes a second
-  double credit_ = 0;                 // bytes; a step may overdraw it
+  double credit_ = 0;                 // the bytes that the rate limit allows now; may be negative
   MonotonicTime credited_at_;
   bool is_step_in_flight_ = false;
   std::uint64_t bytes_read_ = 0;

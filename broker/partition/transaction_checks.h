@@ -6,13 +6,14 @@
 /// What a leader checks before it appends a transactional batch or a marker.
 namespace millrace::broker {
 
-/// Whether a transactional batch has to wait for its coordinator's confirmation. It does not if its
-/// transaction is already open in this log, or if the log rejects the batch or already has it.
+/// Whether a transactional batch has to wait for verification by its transaction coordinator.
+/// Returns false if the transaction is already open in this log, if the log would reject the batch,
+/// or if the batch is a duplicate.
 [[nodiscard]] bool needs_verification(const storage::ProducerState& producers,
                                       const TransactionVerification& verification,
                                       const kafka::BatchHeader& header);
-/// Fails if the batch may not wait for a confirmation: too many batches wait, or it has overtaken
-/// the first batch of its producer.
+/// Fails if the batch cannot be queued for verification: too many batches are queued, or the batch
+/// has overtaken the first batch of its producer.
 [[nodiscard]] Status check_may_wait(const storage::ProducerState& producers,
                                     const TransactionVerification& verification,
                                     const AppendRequest& request);

@@ -15,7 +15,8 @@ struct TransactionClaim {
   bool adds_partition = false;  // transaction version 2: the coordinator has to add the partition
 };
 
-/// Records that a coordinator writes for a producer.
+/// Identifies the producer and the transaction on whose behalf a coordinator writes records, as for
+/// TxnOffsetCommit.
 struct TransactionalWrite {
   kafka::ProducerIdAndEpoch producer;
   TransactionClaim claim;

@@ -12,11 +12,11 @@
 namespace millrace::broker {
 
 /// The transactional batches of one partition that wait until their coordinator confirms that the
-/// partition belongs to the transaction (KIP-890). Without that, a batch that was delayed past the
-/// abort would open a hanging transaction. Owned by the LeaderRole.
+/// partition belongs to the transaction (KIP-890). Without this check, a batch that was delayed
+/// past the abort would open a hanging transaction. Owned by the LeaderRole.
 ///
 /// Invariants:
-///  1. A producer's batches leave in the order of their arrival.
+///  1. A producer's batches leave the queue in the order of their arrival.
 ///  2. Each producer with queued batches has one request in flight, for the epoch of its first
 ///     batch.
 class TransactionVerification {
@@ -41,8 +41,9 @@ class TransactionVerification {
   std::vector<AppendRequest> take_expired(MonotonicTime now);
   std::vector<Request> take_requests() { return std::exchange(requests_, {}); }
 
-  /// A producer that the log does not know may begin with any sequence. If its first batch was
-  /// rejected, the next one, which is already in flight, must not be accepted as the first.
+  /// Remembers a rejected batch for overtakes_rejected(). A producer that is unknown to the log may
+  /// begin with any sequence number. If its first batch was rejected, its second batch, which is
+  /// already in flight, must not be accepted as the first.
   void record_rejected(const kafka::BatchHeader& header, MonotonicTime now);
   [[nodiscard]] bool overtakes_rejected(const kafka::BatchHeader& header) const;
 

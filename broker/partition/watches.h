@@ -10,25 +10,28 @@
 
 namespace millrace::broker {
 
-/// Fetches, on any shard, that wait for partitions of this shard to grow. One per asker. Owned by
-/// the PartitionHost. Bounded by the askers' limits (kWaitingFetchesMax).
+/// The fetches, from any shard, that wait for new records in this shard's partitions. There is one
+/// watch per reply address. The requesting shards limit the number of watches (kWaitingFetchesMax).
+/// Owned by the PartitionHost.
 class Watches {
  public:
-  /// Requires: no watch of this asker.
+  /// Adds a watch that fires when `parts` together have grown by `bytes`. Requires: `reply_to` has
+  /// no watch yet.
   void add(ReplyAddress reply_to, const std::vector<TopicPartitionId>& parts, std::uint64_t bytes);
   void cancel(ReplyAddress reply_to);
 
-  /// `bytes` more of the partition can be read. Returns the askers to be told; their watches are
-  /// gone.
+  /// Records that `bytes` more of the partition can be read. Removes the watches that now have
+  /// enough bytes, and returns their reply addresses.
   [[nodiscard]] std::vector<ReplyAddress> on_growth(const TopicPartitionId& id,
                                                     std::uint64_t bytes);
-  /// Something else happened to the partition: everyone who watches it has to look.
+  /// Called for a change other than growth, such as a new leader epoch. Removes all watches on the
+  /// partition, and returns their reply addresses.
   [[nodiscard]] std::vector<ReplyAddress> on_change(const TopicPartitionId& id);
 
   [[nodiscard]] std::size_t size() const { return watches_.size(); }
 
  private:
-  using Key = std::pair<ShardIndex, std::uint64_t>;  // the asker
+  using Key = std::pair<ShardIndex, std::uint64_t>;  // the shard and token of a ReplyAddress
   struct Watch {
     std::vector<TopicPartitionId> parts;
     std::uint64_t bytes_left = 1;

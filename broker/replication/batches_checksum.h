@@ -7,9 +7,10 @@
 
 namespace millrace::broker {
 
-/// Returns the checksum that binds consecutive batches to their partition between nodes: CRC-32C
-/// over the checksums (storage/sum.h) of the batch headers, which hold offsets, epochs and the CRCs
-/// of the records. From the first bytes that are not a whole batch on, only the length is included.
+/// Returns the checksum with which a follower verifies that the batches in `run` belong to
+/// partition `id`. It is a CRC-32C over the checksums (storage/sum.h) of the
+/// batch headers, which hold offsets, epochs and the CRCs of the records. If `run` ends in bytes
+/// that are not a whole batch, only their length is included.
 std::uint32_t batches_checksum(const TopicPartitionId& id, ByteView run);
 
 }  // namespace millrace::broker

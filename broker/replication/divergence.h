@@ -25,9 +25,9 @@ struct Attachment {
 
 /// Runs on the leader, whose log is [log_start, log_end) with `epochs`. Returns kStart if the
 /// follower's log is a prefix of the leader's, as far back as the leader's log reaches; kReset if
-/// it ends before the leader's log starts, or is empty and begins beyond the leader's end;
-/// kDiverged if its last epoch ends earlier in the leader's log; kNotHere if that epoch is newer
-/// than the leader's.
+/// the follower's log ends before the leader's log starts, or is empty and begins beyond the
+/// leader's end; kDiverged if the follower's last epoch ends earlier in the leader's log; kNotHere
+/// if that epoch is newer than the leader's.
 Attachment compare_logs(const storage::LeaderEpochCache& epochs, Offset log_start, Offset log_end,
                         const LogExtent& follower);
 

@@ -24,17 +24,18 @@ class FollowerProgress {
   /// `request.log_end`. The leader's compaction may have removed tombstones below `purged_end`.
   void attach(const AttachRequest& request, Offset log_end, MonotonicTime now,
               Offset purged_end = Offset(0));
-  /// The stream is lost, or another incarnation has registered.
+  /// Ends the session, because the stream is lost or a newer incarnation of the follower's broker
+  /// has registered.
   void detach() { is_attached_ = false; }
   /// Returns false, and changes nothing, for an ack of another session or of records never sent.
   bool on_ack(const ReplicaAck& ack, Offset log_end, MonotonicTime now);
-  /// The leader has written records from `written_end` on.
+  /// Called when the leader writes new records. `written_end` is the end offset before that write.
   void on_write(Offset written_end, MonotonicTime now);
   void restart_lag_clock(MonotonicTime now) { caught_up_at_ = now; }
   /// The leader has sent the records below `next`, with this high watermark and log start offset.
   void on_sent(Offset next, Offset high_watermark, Offset log_start);
-  /// The follower was removed from the ISR because it was too slow. It has to wait before it
-  /// rejoins, longer each time.
+  /// Delays the return to the ISR of a follower that was removed for being too slow. The delay
+  /// grows with each removal.
   void hold_off(MonotonicTime now);
 
   [[nodiscard]] bool is_attached() const { return is_attached_; }
@@ -45,7 +46,7 @@ class FollowerProgress {
   [[nodiscard]] bool needs_offsets(Offset high_watermark, Offset log_start) const {
     return is_attached_ && (sent_high_watermark_ != high_watermark || sent_log_start_ != log_start);
   }
-  /// Where the next data begins. Requires: is_attached().
+  /// Returns the offset of the next record to send. Requires: is_attached().
   [[nodiscard]] Offset next() const { return next_; }
   /// Whether the leader has removed tombstones that the follower has not received, for records that
   /// the follower may have. The follower then has to copy the log from scratch.
@@ -61,7 +62,7 @@ class FollowerProgress {
     if (!is_attached_) return kNoOffset;
     return reports_log_start_ ? log_start_ : fallback;
   }
-  /// How long the follower has lacked records below `log_end`.
+  /// Returns how long the follower has lacked records below `log_end`.
   [[nodiscard]] Duration behind(Offset log_end, MonotonicTime now) const;
   [[nodiscard]] bool is_held_off(MonotonicTime now) const { return now < hold_off_until_; }
   /// Whether the follower reports that its disk is slow.
@@ -75,7 +76,7 @@ class FollowerProgress {
   SessionNumber number_{0};
   BrokerEpoch broker_epoch_ = kNoBrokerEpoch;
   Offset next_ = kNoOffset;
-  Offset copied_purged_end_{0};   // of the log that the follower copied from
+  Offset copied_purged_end_{0};   // see AttachRequest::purged_end
   Offset acked_end_ = kNoOffset;  // kept while detached: the records are on the follower's disk
   Offset log_start_ = kNoOffset;
   bool reports_log_start_ = false;

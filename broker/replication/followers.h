@@ -24,8 +24,8 @@ struct IsrChangeResult {
   ProposalOutcome outcome;
 };
 
-/// Whether a newer incarnation of `node` than that of `epoch` has registered. An epoch that this
-/// node does not know is not superseded, because it may be newer than this node's metadata.
+/// Whether `node` has registered with a newer broker epoch than `epoch`. Returns false for an
+/// `epoch` above the registered one, because this node's metadata may be behind.
 inline bool is_superseded(const BrokerStates& brokers, NodeId node, BrokerEpoch epoch) {
   const auto found = brokers.find(node);
   return found != brokers.end() && found->second.epoch > epoch;
@@ -33,7 +33,8 @@ inline bool is_superseded(const BrokerStates& brokers, NodeId node, BrokerEpoch 
 
 /// The offsets and the health of the leader's own log.
 struct LeaderLogState {
-  /// A follower's lag is measured against this end: the leader cannot send what it has not written.
+  /// The end of the records that the leader has written. A follower's lag is measured against this
+  /// offset, because the leader cannot send unwritten records.
   Offset written_end;
   Offset high_watermark;
   Offset epoch_start;  // log end when this node became leader
@@ -45,7 +46,7 @@ struct LeaderLogState {
 /// attached, which records they have, and which are in sync. Owned by LeaderReplication.
 ///
 /// Invariants: those of ReplicaSet, and
-///  1. A follower's acknowledgements count only while that incarnation is the registered one.
+///  1. A follower's acknowledgements count only while its broker epoch is the registered one.
 ///  2. At most one proposal is in flight, and only its response or a newer partition epoch ends it.
 ///     Until then, a follower that may have been added counts as in sync.
 class Followers {
@@ -68,14 +69,15 @@ class Followers {
   void on_stream_lost(NodeId node);
 
   // From the leader's own log.
-  /// The leader has written records from `written_end` on.
+  /// Called when the leader writes new records. `written_end` is the end offset before that write.
   void on_write(Offset written_end, MonotonicTime now);
-  /// The leader has kept the follower waiting, so its lag counts from `now`. kNoNode: all
-  /// followers.
+  /// Measures the follower's lag from `now` on, because the leader itself caused the delay. kNoNode
+  /// stands for all followers.
   void restart_lag_clock(NodeId follower, MonotonicTime now);
   void on_own_end(Offset acked_end) { replicas_.advance(self_, acked_end); }
 
-  /// Returns the ISR change to request from the controller, if any. It is in flight from then on.
+  /// Returns the ISR change to request from the controller, if any. The change then counts as in
+  /// flight.
   std::optional<controller::IsrChange> propose(const TopicPartitionId& id,
                                                const LeaderLogState& ends,
                                                const BrokerStates& brokers, const IsrLimits& limits,
@@ -93,8 +95,8 @@ class Followers {
   /// Whether in-sync followers are attached and have not acknowledged everything below `log_end`.
   [[nodiscard]] bool has_unacked_records(Offset log_end) const;
   /// Returns the lowest log start offset among the replicas that may become the leader: those in
-  /// the ISR and those on unfenced brokers. `own` is the leader's. Returns kNoOffset while one is
-  /// unknown.
+  /// the ISR and those on unfenced brokers. `own` is the leader's log start offset. Returns
+  /// kNoOffset while the offset of any such replica is unknown.
   [[nodiscard]] Offset lowest_log_start(const BrokerStates& brokers, Offset own) const;
   /// Returns the replicas that are not in the ISR, for error messages.
   [[nodiscard]] std::vector<NodeId> out_of_sync() const;

@@ -14,7 +14,8 @@ namespace millrace::broker {
 /// One follower at the moment of the decision.
 struct FollowerStatus {
   NodeId id;
-  /// Attached by the registered, unfenced incarnation, and not waiting for its rejoin delay.
+  /// Whether the follower may join the ISR: it is attached with its registered broker epoch, its
+  /// broker is not fenced, and its rejoin delay has passed.
   bool may_join = false;
   Offset acked_end;
   /// How long the follower has lacked records; 0 if it has all.
@@ -25,8 +26,8 @@ struct FollowerStatus {
 
 struct IsrLimits {
   Duration lag_max;  // replica.lag.time.max.ms
-  /// The lag limit while min.insync.replicas other replicas are in sync. It is shorter, because
-  /// producers wait for a lagging member.
+  /// The lag limit while min.insync.replicas other replicas are in sync. Shorter than `lag_max`,
+  /// because producers wait for a lagging member.
   Duration stall_max;
 };
 

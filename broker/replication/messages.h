@@ -22,10 +22,12 @@
 namespace millrace::broker {
 
 /// Identifies one attachment of a follower to its leader. The follower numbers its sessions. The
-/// receiver drops a message of an older session, but still accounts for its bytes.
+/// receiver drops a message of an older session, but still counts the message's bytes for flow
+/// control.
 using SessionNumber = Strong<struct SessionNumberTag, std::uint64_t>;
 
-/// In-sync data leaves first: a follower that catches up must not delay acknowledgements.
+/// The priority of replicated data. Data for in-sync followers is sent first, so that a follower
+/// that catches up does not delay acknowledgements.
 enum class DataClass : std::uint8_t { kInSync = 0, kCatchUp = 1 };
 
 /// Bytes of each class that may be in flight to a node from one shard of the leader.
@@ -37,9 +39,9 @@ struct ReplicationWindow {
 
 // --- From a follower ---
 
-/// A follower starts a session in this leader epoch, and describes its log. From the previous
-/// leader, the request also means that it will hand over no more records to the new leader. A
-/// leader that does not know the epoch yet responds when it does.
+/// Starts a follower's session in this leader epoch, and describes the follower's log. If the
+/// sender is the previous leader, the request also signals that the hand-over of its records is
+/// over. A leader that does not know the epoch yet responds once its metadata has the epoch.
 struct AttachRequest {
   TopicPartitionId id;
   LeaderEpoch leader_epoch;  // the latest one that the follower knows
@@ -63,8 +65,8 @@ struct AttachRequest {
   friend bool operator==(const AttachRequest&, const AttachRequest&) = default;
 };
 
-/// Everything below `acked_end` counts towards a commit: it is durable, or written where the topic
-/// has millrace.durability=memory.
+/// A follower's acknowledgement of all records below `acked_end`: they are durable on the follower,
+/// or written if the topic has millrace.durability=memory.
 struct ReplicaAck {
   TopicPartitionId id;
   LeaderEpoch leader_epoch;
@@ -84,7 +86,7 @@ struct ReplicaAck {
 /// group has committed this offset. `session` is unused.
 struct GroupProgress {
   TopicPartitionId id;
-  LeaderEpoch leader_epoch;  // that the coordinator knows of
+  LeaderEpoch leader_epoch;  // the latest one that the coordinator knows
   SessionNumber session;
   std::string group;
   Offset committed;
@@ -96,7 +98,7 @@ struct GroupProgress {
 /// only if its high watermark is current.
 struct LagRequest {
   TopicPartitionId id;
-  LeaderEpoch leader_epoch;  // that the coordinator knows of
+  LeaderEpoch leader_epoch;  // the latest one that the coordinator knows
   SessionNumber session;
   std::vector<Offset> committed;
   friend bool operator==(const LagRequest&, const LagRequest&) = default;
@@ -143,7 +145,7 @@ enum class AttachOutcome : std::uint8_t {
   kDiverged = 1,      // the leader's records of `epoch` end at `offset`: truncate, attach again
   kReset = 2,         // start again empty at `offset`, the leader's log start; attach again
   kFenced = 3,        // the follower's epoch is older than the leader's: wait for metadata
-  kUnknownEpoch = 4,  // ... newer, and the leader does not hold the request: attach again
+  kUnknownEpoch = 4,  // the follower's epoch is newer and the request is not kept: attach again
   kNotHere = 5,       // not the leader, or its log is offline: attach again
 };
 
@@ -158,12 +160,13 @@ struct AttachResponse {
   friend bool operator==(const AttachResponse&, const AttachResponse&) = default;
 };
 
-/// Whole batches. A message without batches only updates the high watermark and the log start.
+/// Whole record batches from the leader to a follower. A message without batches only updates the
+/// high watermark and the log start offset.
 struct ReplicaData {
   TopicPartitionId id;
   LeaderEpoch leader_epoch;
   SessionNumber session;
-  Offset from;  // where the follower's log ends when it gets this
+  Offset from;  // the log end offset that the follower must have to append `batches`
   Offset high_watermark;
   Offset log_start;
   DataClass data_class = DataClass::kInSync;
@@ -181,7 +184,7 @@ struct ReplicaData {
 /// request.
 struct TransactionMessage {
   TopicPartitionId id;
-  LeaderEpoch leader_epoch;  // that the sender knows of
+  LeaderEpoch leader_epoch;  // of partition `id`, as far as the sender knows
   SessionNumber session;
   TopicPartitionId sender;
   LeaderEpoch sender_epoch;
@@ -203,9 +206,9 @@ struct ReplicaMessages {
   std::vector<ReplicaMessage> messages;
 };
 
-/// A replication stream was connected or lost: the one that this node opened to `node` as a
-/// follower, or, if `is_leader` is false, the one that `node` opened to this node. Messages in
-/// flight on a lost stream are lost.
+/// Reports that a replication stream to `node` was connected or lost. If `is_leader` is true, this
+/// node opened the stream as a follower of `node`; otherwise `node` opened it as a follower of this
+/// node. Messages in flight on a lost stream are lost.
 struct ReplicaStreamChanged {
   NodeId node;
   bool is_leader = false;  // whether `node` is the leader's side of the stream

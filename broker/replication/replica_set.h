@@ -10,37 +10,42 @@
 
 namespace millrace::broker {
 
-/// How far each replica of a partition has come, and who has to have come so far before a record is
-/// committed. Kept by the leader, for one leader epoch.
+/// Tracks the acknowledged end offset of each replica of a partition, and computes the high
+/// watermark from the offsets of the ISR. Kept by the leader, for one leader epoch.
 ///
 /// Invariants:
 ///  1. The high watermark never falls.
-///  2. It is at most the end of every member of the maximal ISR: the committed ISR and every
-///     proposed addition; a proposed removal counts until it is committed.
-///  3. It moves only while the committed ISR has min.insync.replicas members.
+///  2. The high watermark is at most the end offset of every member of the maximal ISR: the
+///     committed ISR and every proposed addition. A proposed removal counts until it is committed.
+///  3. The high watermark advances only while the committed ISR has at least min.insync.replicas
+///     members.
 class ReplicaSet {
  public:
-  /// A new leader epoch: ends of others are unknown until they report.
+  /// At the start of a leader epoch, each replica's end offset is unknown until the replica reports
+  /// it.
   ReplicaSet() = default;
   ReplicaSet(std::span<const NodeId> replicas, std::span<const NodeId> isr, std::int32_t isr_min);
 
-  /// The replicas as metadata has them now; what new ones have is not known yet.
+  /// Applies the replica list from new metadata. The end offsets of added replicas are unknown.
   void set_replicas(std::span<const NodeId> replicas);
-  /// The committed ISR as metadata has it now. Proposals that it contains or lacks as proposed are
-  /// settled.
+  /// Applies the ISR from new metadata, and forgets the proposed additions and removals that this
+  /// ISR already reflects.
   void commit_isr(std::span<const NodeId> isr, std::int32_t isr_min);
   void propose_addition(NodeId node) { additions_.insert(node); }
   void propose_removal(NodeId node) { removals_.insert(node); }
-  /// No proposal will be carried out any more.
+  /// Forgets all proposed additions and removals. To be called when the controller can no longer
+  /// apply them.
   void withdraw_all();
 
-  /// Everything of this replica below `end` counts as acked by it. Ignored for strangers.
+  /// Records that `node` has acknowledged all records below `end`. Never lowers the end offset.
+  /// Ignores a node that is not a replica.
   void advance(NodeId node, Offset end);
-  /// The replica attached anew and has acked `end`, which may be less than before; kNoOffset: what
-  /// it told belongs to an incarnation that is gone. Ignored for strangers.
+  /// Sets the end offset of a replica that has attached again; `end` may be lower than before.
+  /// kNoOffset discards the acknowledgements of a broker incarnation that is gone. Ignores a node
+  /// that is not a replica.
   void restart(NodeId node, Offset end);
 
-  /// What is committed; `before` is the high watermark so far, and the result is never below it.
+  /// Returns the new high watermark, which is never below `before`, the current one.
   [[nodiscard]] Offset high_watermark(Offset before) const;
   [[nodiscard]] bool has_min_isr() const {
     return static_cast<std::int64_t>(isr_.size()) >= isr_min_;

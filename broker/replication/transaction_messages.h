@@ -11,7 +11,7 @@
 /// TransactionMessage.
 namespace millrace::broker {
 
-/// Answered by MarkerWritten.
+/// Requests that a partition's leader append a transaction marker. The response is MarkerWritten.
 struct WriteMarker {
   kafka::TransactionMarker marker;
   /// The transaction's records have an older producer epoch than the marker, so records with the
@@ -24,8 +24,8 @@ struct MarkerWritten {
   friend bool operator==(const MarkerWritten&, const MarkerWritten&) = default;
 };
 
-/// Asks whether the sending partition belongs to the producer's ongoing transaction (KIP-890).
-/// Answered by PartitionVerified.
+/// Requests that the transaction coordinator verify that the sending partition belongs to the
+/// producer's ongoing transaction (KIP-890). The response is PartitionVerified.
 struct VerifyPartition {
   std::string transactional_id;
   kafka::ProducerIdAndEpoch producer;

@@ -15,7 +15,7 @@ namespace millrace::broker {
 class ActiveTransactionCoordinator final : public Coordinator {
  public:
   /// `id_expiry` is transactional.id.expiration.ms. The coordinator adds the ids that it evicts to
-  /// `evicted_ids`. All references outlive it.
+  /// `evicted_ids`. All references outlive the coordinator.
   ActiveTransactionCoordinator(ShardContext& shard, CoordinatorLog& log, Duration id_expiry,
                                std::uint64_t& evicted_ids)
       : shard_(shard),
@@ -45,7 +45,8 @@ class ActiveTransactionCoordinator final : public Coordinator {
  private:
   /// Returns the coordinator, with its clock set to the time of the current event.
   TransactionCoordinator& begin_event();
-  /// Carries out the appends and markers that the last call has produced.
+  /// Appends the records and sends the markers that the last call to the TransactionCoordinator has
+  /// produced.
   void flush();
 
   ShardContext& shard_;

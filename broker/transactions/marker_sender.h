@@ -16,14 +16,16 @@ namespace millrace::broker {
 /// Sends the markers of one coordinator's ending transactions to the leaders of their partitions,
 /// and retries until each is committed. Owned by the ActiveTransactionCoordinator.
 ///
-/// Only the response to the last copy of a marker counts. Copies arrive in order, so none is still
-/// in flight when the producer's next transaction begins; a late copy would end that transaction.
+/// If a marker is resent, only the response to the last attempt counts. Attempts arrive in order,
+/// so no attempt is still in flight when the producer's next transaction begins; a late marker
+/// would end that transaction.
 class MarkerSender {
  public:
-  /// The coordinator's partition and leader epoch.
+  /// `id` and `epoch` are the coordinator's partition of __transaction_state and its leader epoch.
   MarkerSender(const TopicPartitionId& id, LeaderEpoch epoch) : id_(id), epoch_(epoch) {}
 
-  /// Requires: the transaction is ending.
+  /// Sends a marker to each partition of the transaction. Requires: the transaction is ending
+  /// (PrepareCommit or PrepareAbort).
   void add(const std::string& transactional_id, const Transaction& transaction,
            const controller::MetadataImage& image, MonotonicTime now);
   void on_response(SessionNumber number, const MarkerWritten& answer, MonotonicTime now);
@@ -57,7 +59,7 @@ class MarkerSender {
   TopicPartitionId id_;
   LeaderEpoch epoch_;
   Missing missing_;                       // the number of uncommitted markers, by transactional id
-  std::map<SessionNumber, Marker> sent_;  // by the number of the last copy
+  std::map<SessionNumber, Marker> sent_;  // by the request number of the last attempt
   std::uint64_t last_number_ = 0;
   std::vector<std::pair<NodeId, TransactionMessage>> messages_;
   std::vector<std::string> done_;

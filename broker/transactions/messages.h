@@ -24,7 +24,7 @@ struct TransactionCoordinatorRequest {
 struct TransactionOutcome {
   kafka::KafkaError error = kafka::KafkaError::kNone;
   kafka::ProducerIdAndEpoch producer{};  // the id and epoch that the client continues with
-  bool is_late = false;                  // the client has used a newer connection since
+  bool is_late = false;  // the request is stale: the client has since used a newer connection
 };
 struct TransactionCoordinatorResponse {
   std::uint64_t token = 0;
@@ -42,7 +42,7 @@ struct TransactionStateResponse {
   kafka::KafkaError error = kafka::KafkaError::kNone;
   Transaction transaction;
 };
-/// The transactional ids that a shard coordinates.
+/// Requests the transactional ids that a shard coordinates, for ListTransactions.
 struct ShardTransactionsRequest {
   ReplyAddress reply_to;
   std::uint32_t slot = 0;
@@ -59,7 +59,7 @@ struct ShardTransactionsResponse {
   bool is_loading = false;  // a coordinator is still loading, so the list is incomplete
   std::vector<ListedTransaction> transactions;
 };
-/// An operator's abort marker for one partition. Answered by AppendResponse.
+/// An operator's request to write an abort marker to one partition. The response is AppendResponse.
 struct AbortTransactionRequest {
   ReplyAddress reply_to;
   std::uint32_t slot = 0;

@@ -27,8 +27,8 @@ enum class TransactionState : std::int8_t {
 /// Returns Kafka's name for the state.
 std::string_view name_of(TransactionState state);
 
-/// The highest epoch that a producer gets. The next one is reserved for the markers that end the
-/// use of its producer id.
+/// The highest epoch that a producer gets. The epoch above is reserved for the markers of the last
+/// transaction with that producer id.
 inline constexpr ProducerEpoch kProducerEpochMax{INT16_MAX - 1};
 
 /// Maps each partition to the name of its topic.
@@ -59,7 +59,8 @@ struct Transaction {
   friend bool operator==(const Transaction&, const Transaction&) = default;
 };
 
-/// `unused_id` is a producer id that was never assigned, in case a new one is needed.
+/// An InitProducerId request. `unused_id` is a producer id that was never assigned, in case the
+/// producer needs a new id.
 struct InitProducer {
   kafka::ProducerIdAndEpoch expected;  // unset: a new instance, which fences the last one
   std::int32_t timeout_ms = 0;
@@ -73,7 +74,7 @@ struct AddPartitions {
 struct EndTransaction {
   kafka::ProducerIdAndEpoch producer;
   bool is_commit = false;
-  bool raises_epoch = false;             // EndTxn 5
+  bool raises_epoch = false;             // EndTxn version 5 bumps the producer epoch
   ProducerId unused_id = kNoProducerId;  // required at kProducerEpochMax
 };
 using TransactionRequest = std::variant<InitProducer, AddPartitions, EndTransaction>;
@@ -81,21 +82,26 @@ using TransactionRequest = std::variant<InitProducer, AddPartitions, EndTransact
 struct TransactionDecision {
   kafka::KafkaError error = kafka::KafkaError::kNone;
   /// The state to store before the response. A repeated InitProducer or EndTransaction stores the
-  /// same state again, so that a coordinator that was replaced without knowing cannot confirm it.
+  /// same state again, so that a zombie coordinator, whose append fails, cannot respond with
+  /// success.
   std::optional<Transaction> next{};
-  /// No response yet: the request is decided again when the transaction in `next` has ended.
+  /// If true, the coordinator does not respond yet, and calls decide() for the request again when
+  /// the transaction in `next` has ended.
   bool is_decided_again = false;
 };
 
-/// `current` is null for an unknown id. Requires: the transaction is not ending.
+/// Returns the error or the next state for `request`. `current` is null for an unknown
+/// transactional id. Requires: the transaction is not ending.
 TransactionDecision decide(const Transaction* current, const TransactionRequest& request,
                            TimestampMs now);
-/// decide() for AddPartitions in two steps, without a copy of the transaction.
+/// These two functions split decide() for AddPartitions into the check and the update, which avoids
+/// a copy of the transaction.
 kafka::KafkaError error_of_adding(const Transaction* current, const AddPartitions& request);
 void add_partitions(Transaction& transaction, const AddPartitions& request, TimestampMs now);
 /// Returns the state after the transaction has timed out. Requires: the transaction is ongoing.
 Transaction timed_out(Transaction transaction, TimestampMs now);
-/// Requires: the transaction is ending, and all its markers are committed.
+/// Returns the transaction in CompleteCommit or CompleteAbort. Requires: the transaction is ending,
+/// and all its markers are committed.
 Transaction completed(Transaction transaction, TimestampMs now);
 
 }  // namespace millrace::broker

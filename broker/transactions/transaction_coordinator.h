@@ -27,9 +27,9 @@ namespace millrace::broker {
 ///
 /// Invariants:
 ///  1. An id has at most one append in flight, and its state changes when that is committed.
-///  2. Requests about one id are decided in the order of their arrival, and answered once.
-///  3. At the limit of ids a new one evicts those that have been idle longest. An id with an open
-///     or ending transaction, or with a request in flight, is never evicted.
+///  2. Requests about one id are decided in the order of their arrival, and get one response.
+///  3. At the limit on the number of ids, a new id evicts the ids that have been idle longest. An
+///     id with an open or ending transaction, or with a request in flight, is never evicted.
 class TransactionCoordinator {
  public:
   using Answer = absl::AnyInvocable<void(const TransactionOutcome&)>;
@@ -41,12 +41,13 @@ class TransactionCoordinator {
 
   /// Applies one record of the partition, in log order, before on_loaded(). Errors: kMalformed.
   Status replay(ByteView key, std::optional<ByteView> value);
-  /// Ongoing transactions get the rest of their timeouts; ending ones have their markers sent
-  /// again.
+  /// Called when replay is complete. Each ongoing transaction keeps its remaining timeout, and the
+  /// markers of ending transactions are sent again.
   void on_loaded();
 
-  /// `connection` is the client's connection, if all of the client's transactions share one epoch.
-  /// It is used to detect a delayed copy of a request.
+  /// Handles a request about transactional id `id`. `connection` is set only for a client that does
+  /// not bump its producer epoch with each transaction. The coordinator uses `connection` to detect
+  /// a delayed request from an older connection.
   void on_request(const std::string& id, TransactionRequest request,
                   std::optional<ConnectionId> connection, Answer answer);
   /// See Coordinator::on_append_done().
@@ -55,22 +56,23 @@ class TransactionCoordinator {
   /// request about the id, or after kTransactionCompletionDelay.
   void on_markers_written(const std::string& id);
   void on_tick();
-  /// Another node coordinates these ids now.
+  /// Fails all waiting requests, because this node is no longer the coordinator.
   void resign();
 
   /// Returns the committed state; null for an unknown id.
   [[nodiscard]] const Transaction* find(const std::string& id) const;
-  /// For operators. Here and in list(), a transaction with all its markers is shown as complete.
+  /// Returns the state for DescribeTransactions. Here and in list(), a transaction whose markers
+  /// are all committed is shown as complete.
   [[nodiscard]] std::optional<Transaction> describe(const std::string& id) const;
   void list(std::vector<ListedTransaction>& into) const;
   [[nodiscard]] std::size_t id_count() const { return entries_.size(); }
-  /// The share of the limit on ids, or on their bytes, that is used.
+  /// Returns the used fraction of the limit on the number of ids, or on their total size.
   [[nodiscard]] double used_ratio() const;
-  /// How many ids were evicted since the last call.
+  /// Returns how many ids were evicted since the last call.
   std::uint64_t take_eviction_count() { return std::exchange(evictions_, 0); }
 
   std::vector<CoordinatorAppend> take_appends() { return std::exchange(appends_, {}); }
-  /// The ids whose transactions need their markers now.
+  /// Returns the transactional ids whose markers the caller has to send now.
   std::vector<std::string> take_ending() { return std::exchange(ending_, {}); }
 
  private:
@@ -92,11 +94,11 @@ class TransactionCoordinator {
     std::list<Request> queue;
     /// When the transaction times out or is completed, or the id expires, depending on the state.
     MonotonicTime due = MonotonicTime::max();
-    ConnectionId last_adding{0};           // the connection that added partitions last, ...
-    kafka::ProducerIdAndEpoch last_adder;  // ... and its producer
+    ConnectionId last_adding{0};           // the connection of the last AddPartitions
+    kafka::ProducerIdAndEpoch last_adder;  // the producer of the last AddPartitions
 
-    /// An ending transaction has no due time until all its markers are committed. Requires:
-    /// `stored`.
+    /// Whether the transaction is ending and all its markers are committed; until then `due` is
+    /// unset. Requires: `stored` is set.
     [[nodiscard]] bool has_all_markers() const {
       return stored->is_ending() && due != MonotonicTime::max();
     }

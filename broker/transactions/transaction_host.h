@@ -17,7 +17,7 @@ class TransactionHost {
   /// Both arguments outlive the host.
   TransactionHost(ShardContext& shard, GroupHost& groups);
 
-  /// Ignores responses.
+  /// Handles a request to this shard's transaction coordinators. Ignores response messages.
   void on_message(TransactionCoordinatorMessage&& message);
   /// Handles a message from the leader of a partition, on this node or another. Ignores
   /// PartitionVerified, which is for the partition.
