@@ -4,9 +4,9 @@
 
 namespace millrace::health {
 
-/// Returns one reason for each cause, as a summary for people. All reasons about a node that is
-/// down become one, with the number of affected partitions. Other partitions are counted by fault,
-/// across topics. Pure.
+/// Merges health reasons that have the same cause, and returns the shorter list for display. All
+/// reasons about a node that is down become one reason, with the number of affected partitions. The
+/// remaining partitions are counted by kind of fault, across topics. Pure.
 HealthReasons merge_by_cause(const HealthReasons& reasons);
 
 }  // namespace millrace::health

@@ -21,7 +21,8 @@ struct BrokerState {
   bool is_fenced = false;
 };
 
-/// A voter is missing if the quorum leader has had no contact with it for this long, or never.
+/// A voter is missing if the quorum leader has not heard from the voter for this long, or has never
+/// heard from it.
 inline constexpr std::int64_t kVoterSilentMs = 10'000;
 
 /// One copy of the metadata log. Fields that the cluster does not report are empty.
@@ -54,7 +55,8 @@ inline std::size_t majority_of(std::size_t voters) {
 struct QuorumState {
   NodeId leader = kNoNode;  // kNoNode while the quorum has no leader
   std::vector<QuorumReplica> voters;
-  /// False if the source does not know when the voters last fetched. No voter is missing then.
+  /// False if the snapshot's source lacks the voters' last fetch times. No voter is then reported
+  /// as missing.
   bool has_fetch_times = true;
 };
 
@@ -65,14 +67,14 @@ struct PartitionState {
   absl::InlinedVector<NodeId, 4> isr;
   /// The min.insync.replicas in force, which is at most the number of replicas.
   int min_isr = 1;
-  /// The number of replicas. During a reassignment, the smaller of the numbers before and after it,
-  /// if the source knows them.
+  /// The number of replicas. During a reassignment, the smaller of the old and the new replication
+  /// factor, if the snapshot's source knows both.
   int replication_factor = 0;
 };
 
 struct TopicState {
   std::string name;
-  std::optional<int> min_insync_replicas;  // nothing if the topic's settings may not be read
+  std::optional<int> min_insync_replicas;  // not set if DescribeConfigs is not authorized
   std::vector<PartitionState> partitions;  // by index
 };
 
@@ -82,12 +84,12 @@ enum class CertificateCondition : std::int8_t {
   kGood = 0,
   kExpiresSoon = 1,
   kFilesBad = 2,  // the node could not start again
-  kExpired = 3,   // nor could it make a new connection
+  kExpired = 3,   // the node can neither restart nor open connections
 };
 
 /// The state that a node reports about itself.
 struct NodeCondition {
-  bool is_disk_full = false;  // it refuses records until there is space
+  bool is_disk_full = false;  // the node rejects writes until there is space
   CertificateCondition certificate = CertificateCondition::kGood;
   std::string certificate_problem;  // what is wrong and what to do
   bool has_authorizer = false;      // without one, the node allows every request
@@ -104,8 +106,8 @@ struct LateTransaction {
   Offset first_offset;
 };
 
-/// A partition whose leader is alive but cannot use its log, or not all of it: the disk failed or
-/// had no room for it, or the log is corrupt.
+/// A partition whose leader is alive but cannot use all or part of the log: the disk failed or was
+/// full, or the log is corrupt.
 struct OfflineLog {
   std::string topic;
   PartitionIndex partition;
@@ -119,13 +121,13 @@ struct ReplicaDamage {
   std::string topic;
   PartitionIndex partition;
   NodeId node;
-  std::string what;          // file and byte
+  std::string what;          // the file and byte position of the corruption
   bool waits = false;        // the repair cannot begin yet
-  std::size_t replicas = 1;  // this and `in_sync` count the replicas of the partition
+  std::size_t replicas = 1;  // the partition's replica count; `in_sync` is its ISR size
   std::size_t in_sync = 1;
 };
 
-/// An ACL whose host is a network.
+/// An ACL whose host is a network (a CIDR range) instead of one address.
 struct NetworkAcl {
   std::string network;
   std::string description;  // the whole ACL in words
@@ -138,15 +140,16 @@ struct LogBound {
   Offset offset;
   Offset markers_from;  // the offsets from here up to `offset` hold transaction markers, no records
 
-  /// How far a group with that committed offset is behind the bound.
+  /// Returns the number of offsets from `committed` to this bound, or 0 if only transaction markers
+  /// lie between them.
   [[nodiscard]] std::int64_t records_behind(Offset committed) const {
     return committed >= markers_from ? 0 : offset - committed;
   }
 };
 
-/// The state of a cluster at one moment, as plain data. The command fills it from Kafka requests,
-/// and a node from its metadata image. What a source does not know stays empty, and produces no
-/// health reason.
+/// The state of a cluster at one moment, as plain data. The command-line tool fills a snapshot from
+/// Kafka responses; a node fills one from its metadata image. Fields that the source does not know
+/// stay empty, and produce no health reason.
 struct ClusterSnapshot {
   // From the cluster's metadata.
   std::vector<BrokerState> brokers;  // by id

@@ -15,18 +15,19 @@ namespace millrace::health {
 class RackLoss {
  public:
   struct Rack {
-    std::size_t partitions = 0;  // that would have no leader, or refuse writes
-    bool decides = false;        // without its voters there is no majority
+    std::size_t partitions = 0;  // partitions that would be offline or reject writes
+    bool decides = false;        // the quorum has no majority without this rack's voters
 
     [[nodiscard]] bool is_safe_to_lose() const { return partitions == 0 && !decides; }
   };
 
-  /// `racks` has the rack of each node that has one. `voters` are all voters; those that are also
-  /// in `silent` count as lost already.
+  /// `racks` maps each node to its rack, and omits nodes without a rack. `voters` lists all voters.
+  /// The voters in `silent` count as already lost.
   RackLoss(std::map<NodeId, std::string> racks, const std::vector<NodeId>& voters,
            const std::vector<NodeId>& silent);
 
-  /// Returns whether the partition would still accept writes after the loss of any one rack.
+  /// Counts the partition for each rack that it depends on. Returns whether the partition would
+  /// still accept writes after the loss of any one rack.
   bool add_partition(std::span<const NodeId> isr, std::size_t min_isr);
 
   [[nodiscard]] const std::map<std::string, Rack>& racks() const { return racks_; }

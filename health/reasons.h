@@ -11,10 +11,10 @@
 namespace millrace::health {
 
 struct HealthReason {
-  std::string kind;            // see the functions below
+  std::string kind;            // the name that begins each function's comment below
   std::string subject;         // "node 3", "topic orders", "quorum"
   std::string message;         // what is wrong and what to do
-  std::size_t partitions = 0;  // of a topic; else 0
+  std::size_t partitions = 0;  // affected partitions if the subject is a topic; else 0
   /// The node that the reason is about, or the nodes whose replicas of the topic are out of sync.
   std::set<NodeId> nodes = {};
 
@@ -22,15 +22,16 @@ struct HealthReason {
 };
 using HealthReasons = std::vector<HealthReason>;
 
-/// no_quorum_leader.
+/// no_quorum_leader: the metadata quorum has no leader.
 HealthReason no_quorum_leader();
 /// voter_missing: a voter has not responded for kVoterSilentMs, or never.
 HealthReasons missing_voters(const QuorumState& quorum);
-/// few_voters: fewer than three nodes vote although there are more, so no voter may be lost. Not
-/// reported if a voter is a dedicated controller, because brokers cannot vote in such a cluster.
+/// few_voters: the quorum has fewer than three voters although the cluster has more nodes, so the
+/// quorum cannot survive the loss of a voter. Not reported if a voter is a dedicated controller,
+/// because brokers cannot vote in such a cluster.
 HealthReasons few_voters(const QuorumState& quorum, const std::vector<BrokerState>& nodes);
-/// rack_decides: a rack holds a majority of the voters although the brokers' racks are enough to
-/// spread them better (as the controller decides it: controller/placement/voter_racks.h).
+/// rack_decides: a rack holds a majority of the voters although the brokers span enough racks to
+/// avoid that. Uses the controller's criterion in controller/placement/voter_racks.h.
 HealthReasons rack_with_voter_majority(const QuorumState& quorum,
                                        const std::vector<BrokerState>& nodes);
 /// broker_fenced: a registered broker is fenced, and leads no partitions.
@@ -46,18 +47,21 @@ HealthReasons unreachable_nodes(const std::map<NodeId, std::string>& why);
 HealthReasons full_disks(const std::map<NodeId, NodeCondition>& nodes);
 /// disk_slow: nodes that are demoted because their disk is slow or hung.
 HealthReasons slow_disks(const std::map<NodeId, NodeCondition>& nodes);
-/// damaged, and damaged_waiting where the repair cannot begin: one reason per replica.
+/// damaged: a replica has corrupt records. The kind is damaged_waiting if the repair cannot begin
+/// yet. One reason per replica.
 HealthReasons damaged_replicas(const std::vector<ReplicaDamage>& damage);
-/// certificate: nodes that cannot start again, or not even connect, with the certificate that they
-/// have.
+/// certificate: nodes whose current certificate would prevent a restart, or already prevents new
+/// connections.
 HealthReasons bad_certificates(const std::map<NodeId, NodeCondition>& nodes);
 /// certificate: nodes whose certificate expires soon. The cluster is healthy until then.
 HealthReasons expiring_certificates(const std::map<NodeId, NodeCondition>& nodes);
 /// no_authorizer: nodes that allow every request, while others have an authorizer.
 HealthReasons missing_authorizers(const std::map<NodeId, NodeCondition>& nodes);
-/// acl_network: ACLs whose host is a network, in a cluster where networks do not match yet.
+/// acl_network: ACLs whose host is a network, while millrace.version is too low to enforce such
+/// ACLs.
 HealthReasons unenforced_networks(const std::vector<NetworkAcl>& acls);
-/// late_transaction: one reason per partition.
+/// late_transaction: a transaction is open for longer than transaction.max.timeout.ms, one reason
+/// per partition.
 HealthReasons late_transactions(const std::vector<LateTransaction>& late);
 /// writes_refused: partitions that refuse acks=all because replicas are out of sync, one reason per
 /// topic.
@@ -66,7 +70,8 @@ HealthReasons topics_refusing_writes(const std::vector<TopicState>& topics);
 /// has exactly min.insync.replicas members. Partitions that refuse writes and topics without known
 /// settings are left out.
 HealthReasons topics_without_margin(const std::vector<TopicState>& topics);
-/// under_replicated: partitions with a replica out of sync that could lose another one.
+/// under_replicated: partitions that have an out-of-sync replica, but whose ISR is still larger
+/// than min.insync.replicas. One reason per topic.
 HealthReasons under_replicated_topics(const std::vector<TopicState>& topics);
 
 }  // namespace millrace::health

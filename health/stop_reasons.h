@@ -10,8 +10,9 @@ namespace millrace::health {
 ///   no_majority     the metadata quorum would lose its majority
 HealthReasons reasons_not_to_stop(NodeId node, const ClusterSnapshot& cluster);
 
-/// certificate: `node` could not start again, or another node, whose certificate expired, would be
-/// lost as soon as it has to connect to the next leader of the quorum. Pure.
+/// Returns the certificate problems that make stopping `node` unsafe, as reasons of kind
+/// `certificate`: `node` could not restart, or another node has an expired certificate and so could
+/// not connect to a new quorum leader. Pure.
 HealthReasons certificates_to_renew(NodeId node, const std::map<NodeId, NodeCondition>& nodes);
 
 }  // namespace millrace::health

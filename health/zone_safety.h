@@ -8,8 +8,9 @@
 
 namespace millrace::health {
 
-/// The voters that cannot be counted on for a majority: those that do not fetch, and those whose
-/// brokers are fenced, which the quorum notices only later. A voter in the role of leader counts.
+/// Returns the voters that do not count towards a majority: voters that do not fetch, and voters
+/// whose brokers are fenced (the quorum notices such a failure only later). The quorum leader is
+/// never returned.
 std::vector<NodeId> unavailable_voters(const ClusterSnapshot& cluster);
 
 /// Whether a partition with one replica makes its rack unsafe to lose.
@@ -24,17 +25,18 @@ struct UnsafePartitions {
 struct RackSafety {
   std::string rack;
   bool can_be_lost = false;
-  std::string message;  // the same in words, with the reason
+  std::string message;  // `can_be_lost` in words, with the reason
 
   friend bool operator==(const RackSafety&, const RackSafety&) = default;
 };
 
 struct ZoneSafety {
   std::vector<RackSafety> racks;                   // by name
-  std::map<std::string, UnsafePartitions> topics;  // only those that have any
+  std::map<std::string, UnsafePartitions> topics;  // only topics with unsafe partitions
 };
 
-/// Whether the cluster could lose each rack now. Without a quorum leader it could lose none.
+/// Returns, for each rack, whether the cluster would stay available if that rack were lost now.
+/// While the quorum has no leader, no rack is safe to lose.
 ZoneSafety zone_safety(const ClusterSnapshot& cluster, SingleReplicas single_replicas);
 
 }  // namespace millrace::health

@@ -6,9 +6,10 @@
 
 namespace millrace {
 
-/// The standard alphabet, with padding.
+/// Returns `bytes` encoded as base64, with the standard alphabet and padding.
 std::string to_base64(std::string_view bytes);
-/// Nothing if the text is not base64. Padding is optional, and white space is skipped.
+/// Returns the decoded bytes, or nullopt if `text` is not base64. Padding is optional, and white
+/// space is skipped.
 std::optional<std::string> from_base64(std::string_view text);
 
 }  // namespace millrace

@@ -10,25 +10,27 @@
 #include "base/clock.h"
 #include "security/openssl_handles.h"
 
-/// Verifies certificates as a TLS handshake does: those in the files of this node, and those that
-/// other nodes and clients present.
+/// Verifies certificates as a TLS handshake does. Used for this node's own certificate files, and
+/// for the certificates that other nodes and clients present.
 namespace millrace {
 
-/// Each connection has a server and a client, and every node is both to the others.
+/// The side of a TLS connection that presents a certificate. A node is both server and client to
+/// the other nodes.
 enum class TlsRole { kServer, kClient };
 
 /// The result of verifying a certificate chain.
 struct ChainVerdict {
-  int error = X509_V_OK;     // of OpenSSL
+  int error = X509_V_OK;     // OpenSSL's verification error code
   Certificate at;            // the certificate that the error is about; null if there is no error
   TimestampMs expires_at{};  // the earliest expiry among the certificates up to the CA
 
   [[nodiscard]] bool holds() const { return error == X509_V_OK; }
 };
 
-/// Whether `chain`, the certificate first, leads up to one of `ca` and may be used in `role`, with
-/// keys and signatures as strong as OpenSSL's configuration asks for. Without `role` any use will
-/// do, and without `now` any date. Requires: `chain` is not empty.
+/// Verifies that `chain` (leaf certificate first) leads to a CA in `ca`, is valid for `role` at
+/// time `now`, and has keys and signatures as strong as OpenSSL's configuration requires. Skips the
+/// key usage check if `role` is not set, and the date check if `now` is not set. Requires: `chain`
+/// is not empty.
 ChainVerdict verify_chain(const std::vector<Certificate>& chain, const std::vector<Certificate>& ca,
                           std::optional<TlsRole> role, std::optional<TimestampMs> now);
 

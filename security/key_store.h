@@ -14,7 +14,7 @@ inline constexpr std::size_t kStoreBytesMax = std::size_t{16} << 20;
 
 /// The format of a key store or trust store. The content decides, not the name of the file.
 enum class StoreFormat {
-  kPem,  // or none of the formats
+  kPem,  // also used for unrecognised content
   kPkcs12,
   kJks,  // or JCEKS: Java's own formats, which are recognised but not read
 };
@@ -34,13 +34,15 @@ struct KeyPair {
   std::vector<Certificate> others;  // in the store, but not part of the chain
 };
 
-/// Errors: kIo, with only the reason as its message, such as "it is empty".
+/// Returns the content of a key store or trust store file. Errors: kIo, whose message is only the
+/// reason, such as "it is empty".
 Result<std::string> read_store_file(const std::string& file);
 
-/// Errors of both functions: kUnsupported (JKS), kPermission (a wrong password), kInvalidConfig.
-/// Messages neither name the store nor quote its content.
+/// Returns the private key and certificates of a key store. Errors, also of parse_trust_store():
+/// kUnsupported (JKS), kPermission (a wrong password), kInvalidConfig. Messages neither name the
+/// store nor quote its content.
 Result<KeyPair> parse_key_store(std::string_view bytes, const StorePasswords& passwords);
-/// Returns at least one certificate. A private key in a PEM text is ignored.
+/// Returns the certificates of a trust store, at least one. A private key in a PEM text is ignored.
 Result<std::vector<Certificate>> parse_trust_store(std::string_view bytes,
                                                    const StorePasswords& passwords);
 

@@ -27,9 +27,9 @@ using CertificateStack = std::unique_ptr<STACK_OF(X509), FreesCertificates>;
 /// Returns a short description of OpenSSL's last error, and clears its error queue.
 std::string take_openssl_error();
 
-/// A BIO that reads `bytes`, which must outlive it.
+/// Returns a memory BIO that reads from `bytes`. `bytes` must outlive the BIO.
 Bio reading_bio(std::string_view bytes);
-/// A BIO that collects what is written to it, and those bytes.
+/// Returns a memory BIO for writing. written_bytes() returns the bytes written to such a BIO.
 Bio writing_bio();
 std::string written_bytes(BIO& bio);
 

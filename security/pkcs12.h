@@ -9,7 +9,7 @@
 
 namespace millrace {
 
-/// What a store holds, in its order.
+/// The private key and the certificates of a PKCS #12 store, with the certificates in stored order.
 struct StoreContent {
   std::vector<Certificate> certificates;
   PrivateKey key;  // may be null

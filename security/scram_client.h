@@ -8,7 +8,8 @@
 
 namespace millrace {
 
-/// Kafka's minimum. With fewer iterations, a false server could cheaply guess the password.
+/// The fewest iterations that the client accepts, which is Kafka's minimum. With fewer, a server
+/// impersonator could cheaply guess the password.
 inline constexpr std::int32_t kScramIterationsRequired = 4096;
 /// The most iterations that a server may demand: about a second of work for the client.
 inline constexpr std::int32_t kScramIterationsAccepted = 1'000'000;
@@ -22,11 +23,12 @@ class ScramClient {
   ScramClient(ScramHash hash, std::string_view user, std::string password, std::string nonce);
 
   [[nodiscard]] std::string first_message() const { return "n,," + first_bare_; }
-  /// Answers the server's first message. Errors: kMalformed, and kUnsupported for fewer iterations
-  /// than Kafka's minimum, which would give the password away to a false server.
+  /// Returns the client-final message for the server-first message. Errors: kMalformed, and
+  /// kUnsupported if the server requests fewer than kScramIterationsRequired iterations.
   Result<std::string> final_message(std::string_view server_first);
-  /// Requires: final_message() succeeded. Errors: kMalformed, and kPermission when the server
-  /// refuses, or does not know the password's keys.
+  /// Verifies the server's signature in the server-final message. Requires: final_message()
+  /// succeeded. Errors: kMalformed, and kPermission if the server rejects the authentication or
+  /// does not have the user's keys.
   [[nodiscard]] Status check_server(std::string_view server_final) const;
 
  private:

@@ -12,7 +12,8 @@ enum class ScramHash : std::uint8_t { kSha256, kSha512 };
 
 std::string scram_digest(ScramHash hash, std::string_view data);
 std::string scram_hmac(ScramHash hash, std::string_view key, std::string_view data);
-/// SaltedPassword. Takes milliseconds, on purpose. Requires: iterations > 0.
+/// Returns the SaltedPassword of RFC 5802. Deliberately takes milliseconds, to slow down password
+/// guessing. Requires: iterations > 0.
 std::string salted_password(ScramHash hash, std::string_view password, std::string_view salt,
                             std::int32_t iterations);
 
@@ -25,10 +26,12 @@ struct ScramKeys {
 };
 ScramKeys scram_keys(ScramHash hash, std::string_view salted_password);
 
-/// Turns ClientKey into ClientProof and back, given ClientSignature. Requires: equal sizes.
+/// Returns `a` XOR `b`. XOR with ClientSignature turns ClientKey into ClientProof and back.
+/// Requires: `a` and `b` have the same size.
 std::string scram_xor(std::string_view a, std::string_view b);
 
-/// Compares in constant time, for texts of the same length.
+/// Returns whether `a` equals `b`. For equal lengths, the time taken does not depend on the
+/// content.
 bool equal_secrets(std::string_view a, std::string_view b);
 
 }  // namespace millrace

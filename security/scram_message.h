@@ -13,7 +13,7 @@ std::string_view take_scram_attribute(std::string_view& message);
 /// `name`. Otherwise returns nullopt and leaves `message` unchanged.
 std::optional<std::string_view> take_scram_value(std::string_view& message, char name);
 
-/// Writes "," as "=2C" and "=" as "=3D".
+/// Returns the user name escaped for a SCRAM message: "," becomes "=2C" and "=" becomes "=3D".
 std::string escape_scram_name(std::string_view name);
 /// Reverses escape_scram_name(). Returns nullopt if `text` is empty, or contains a NUL or an escape
 /// other than "=2C" and "=3D".

@@ -8,13 +8,14 @@ struct x509_store_st;  // X509_STORE
 
 namespace millrace {
 
-/// Makes OpenSSL use a store as Java uses a trust store: each certificate in it is trusted, whether
-/// or not it is a root, and of several CAs with the same name the one that signed the certificate
-/// is used.
+/// Makes OpenSSL treat `store` as Java treats a trust store: every certificate in the store is
+/// trusted, even one that is not a root CA. If several CAs have the same name, OpenSSL uses the CA
+/// that signed the certificate being verified.
 void trust_as_java_does(x509_store_st* store);
 
-/// For a verify callback: clears `error` where a chain ends at a trusted certificate that is valid
-/// and is not a root. Returns why the certificate is refused, or nothing.
+/// For use in a TLS verify callback. Clears `error` if the chain ends at the certificate `der`,
+/// which is trusted and currently valid but is not a root CA. Returns why the certificate is
+/// rejected, or nullopt if it is accepted.
 std::optional<std::string> verify_as_java_does(int& error, std::string_view der);
 
 }  // namespace millrace

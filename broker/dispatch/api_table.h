@@ -10,7 +10,7 @@ namespace millrace::broker {
 
 /// All APIs that a node serves, in the order of their keys.
 std::span<const ApiEntry> api_table();
-/// Returns null if the node does not serve the API.
+/// Returns the entry for an API key, or null if the node does not serve the API.
 const ApiEntry* find_api(std::int16_t key);
 
 /// Returns the text for the column "allowed by" of the compatibility page.

@@ -7,9 +7,10 @@
 
 namespace millrace::broker {
 
-/// The request side of a shard. It decodes the header of each client request, checks that the
-/// connection may send it, and calls the API's handler from api_table(). It also passes responses,
-/// metadata and time to the requests that are pending. Owned by the Shard.
+/// Dispatches the client requests of one shard. The dispatcher decodes the header of each client
+/// request, checks that the connection may send it, and calls the API's handler from api_table().
+/// The dispatcher also passes internal responses, new metadata images and ticks to pending
+/// requests. Owned by the Shard.
 class RequestDispatcher {
  public:
   /// `shard` outlives the dispatcher.
@@ -25,18 +26,20 @@ class RequestDispatcher {
   void on_records_checked(RecordsChecked checked);
   void on_metadata();
   void on_tick() { handlers_.pending().on_tick(shard_.now.mono); }
-  /// Completes the output of the event; the Shard calls it before it drains the output.
+  /// Completes the shard's output for the current event. The Shard calls this function before
+  /// draining the output.
   void finish_event();
 
   [[nodiscard]] std::optional<MonotonicTime> next_deadline() {
     return handlers_.pending().next_deadline();
   }
-  /// The shard's counters, with those filled in that concern requests.
+  /// Returns the shard's counters, with the request counters filled in.
   [[nodiscard]] ShardCounters counters();
   [[nodiscard]] std::string describe();
 
  private:
-  /// Returns why the connection may not send this request, if it may not.
+  /// Returns the reason if the connection's authentication state forbids this request, and
+  /// otherwise nullopt.
   std::optional<std::string> check_authentication(const Call& call, SaslSession* sasl) const;
   void reject_version(const Call& call);
   void dispatch(Call call, kafka::Reader& body);

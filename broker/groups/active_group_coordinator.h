@@ -34,7 +34,7 @@ class ActiveGroupCoordinator final : public Coordinator {
   void resign() override;
 
   void on_request(const GroupCoordinatorRequest& request);
-  /// A transaction marker is committed in the coordinator's partition.
+  /// Called when a transaction marker is committed in the coordinator's partition.
   void on_marker(const kafka::TransactionMarker& marker) {
     coordinator_.offsets().on_marker(marker);
   }

@@ -7,9 +7,11 @@
 
 namespace millrace::broker {
 
-/// Returns whether the request has a protocol type and protocols, and its names fit into records.
+/// Returns whether the request has a protocol type and protocols, and whether its strings are short
+/// enough for the group's records.
 bool is_well_formed(const kafka::JoinGroupRequest& request);
-/// Whether the client has to join again with an id from the coordinator.
+/// Returns whether the coordinator responds with MEMBER_ID_REQUIRED, so that the client joins again
+/// with the member id from that response.
 bool needs_member_id(const kafka::JoinGroupRequest& request, std::int16_t version);
 std::string member_id_prefix(const GroupClient& client, const kafka::JoinGroupRequest& request);
 void update_member(GroupMember& member, const GroupClient& client,

@@ -36,7 +36,8 @@ class ClassicRebalance {
                                                const std::optional<std::string>& instance_id,
                                                std::int32_t generation) const;
   void on_tick();
-  /// Starts a rebalance if the group has come from the consumer protocol, which has no leader.
+  /// Starts a rebalance to elect a group leader if the group was converted from the consumer
+  /// protocol, which has no leader.
   void elect_missing_leader();
   /// Fails all waiting requests, because the group has another coordinator or protocol now.
   void fail_waiting_requests(kafka::KafkaError error);

@@ -20,7 +20,8 @@ namespace millrace::broker {
 /// The protocol type of groups whose members are Kafka consumers.
 inline constexpr const char* kConsumerProtocolType = "consumer";
 
-/// Identifies the request, waiting on some shard, to which a response belongs.
+/// The address for a coordinator's response: the shard and token of the pending request, and the
+/// response's position in that request.
 struct GroupReplyAddress {
   std::uint16_t shard = 0;
   std::uint64_t token = 0;
@@ -36,7 +37,7 @@ struct GroupMember {
   Duration rebalance_timeout{0};
   /// The name and subscription of each protocol that the member supports, the preferred one first.
   std::vector<std::pair<std::string, SharedBytes>> protocols;
-  SharedBytes assignment;     // the last one that was committed to the log
+  SharedBytes assignment;     // the last assignment committed to the log
   MonotonicTime session_end;  // not enforced while a request of the member is waiting
   /// The deadline for the SyncGroup of a member that has joined the generation.
   std::optional<MonotonicTime> sync_end;
@@ -47,8 +48,8 @@ struct GroupMember {
   [[nodiscard]] const SharedBytes* subscription(const std::string& protocol) const;
 };
 
-/// One group as its coordinator keeps it: its offsets, and its members by one of two protocols.
-/// Rules of the classic protocol are in ClassicRebalance, those of KIP-848 in ConsumerRebalance.
+/// The coordinator's state of one group: the committed offsets and the members. Rules of the
+/// classic protocol are in ClassicRebalance, those of KIP-848 in ConsumerRebalance.
 ///
 /// Invariants:
 ///  1. The generation grows with every rebalance and never falls, even across a change of the
@@ -85,7 +86,8 @@ struct Group {
   TimestampMs changed_at = kNoTimestamp;
   /// When kPreparingRebalance ends even if some members have not rejoined.
   MonotonicTime phase_end;
-  /// The first generation waits for members that start at the same time, at most until this time.
+  /// The latest time until which the first rebalance waits for more members to join
+  /// (group.initial.rebalance.delay.ms).
   std::optional<MonotonicTime> first_join_end;
   bool is_ticking = false;  // see GroupTable
 
@@ -93,7 +95,8 @@ struct Group {
   [[nodiscard]] std::size_t member_count() const {
     return consumer ? consumer->members().size() : members.size();
   }
-  /// Replaces the classic members with `converted`. Requires: none of them waits for a response.
+  /// Replaces the classic members with `converted`. Requires: no classic member waits for a
+  /// response.
   void become_consumer_group(std::unique_ptr<ConsumerGroup> converted);
   /// Returns whether every member supports the protocol.
   [[nodiscard]] bool all_members_support(const std::string& protocol_name) const;
@@ -112,9 +115,9 @@ struct Group {
   [[nodiscard]] bool is_changing(const NamedPartition& partition) const {
     return storing.contains(partition) || pending.contains(partition);
   }
-  /// Whether its members are Kafka's consumers, and not for instance workers of Kafka Connect.
+  /// Returns whether the members are Kafka consumers, rather than, say, Kafka Connect workers.
   [[nodiscard]] bool has_consumers() const { return protocol_type == kConsumerProtocolType; }
-  /// Returns whether the group has no members or offsets, and none are pending.
+  /// Returns whether the group has no members and no offsets, not even pending ones.
   [[nodiscard]] bool is_idle() const;
   /// Returns Kafka's name for the group's state.
   [[nodiscard]] const char* state_name() const;

@@ -23,15 +23,16 @@ namespace millrace::broker {
 ///
 /// An append is usually committed or rejected within milliseconds. While followers do not respond,
 /// its outcome is unknown: the waiting request then fails after kCoordinatorStoreTimeMax, although
-/// the records may still be committed. If they are, the coordinator applies them at that time, as
-/// the next coordinator would. It never applies them if another node takes over first.
+/// the records may still be committed. If the records are committed later, the coordinator applies
+/// them then, as the next coordinator would. The coordinator never applies them if another node
+/// takes over first.
 class GroupActions {
  public:
   /// Completes the request that waits for an append. Called once: with kNone when the records are
   /// committed, and with an error when they are rejected or the wait times out.
   using Completion = absl::AnyInvocable<void(kafka::KafkaError) &&>;
-  /// Applies the outcome of an append to the groups. Called once, when the outcome is known; that
-  /// is before the Completion unless the wait has timed out.
+  /// Applies the outcome of an append to the groups. Called once, when the outcome is known. Runs
+  /// before the Completion, unless the wait has already timed out.
   using ApplyOutcome = absl::AnyInvocable<void(bool is_committed) &&>;
   using Append = CoordinatorAppend;
 
@@ -48,8 +49,8 @@ class GroupActions {
   void store(std::vector<KeyedRecord> records, Completion completion,
              ApplyOutcome apply_outcome = nullptr,
              std::optional<TransactionalWrite> transaction = std::nullopt);
-  /// Reports the outcome of an append. With kNone the records are committed. Otherwise they are
-  /// not, and will not be while this node is the coordinator.
+  /// Reports the outcome of an append. With kNone the records are committed. With an error the
+  /// records are not committed, and will not be while this node is the coordinator.
   void on_outcome(std::uint64_t number, kafka::KafkaError error);
   /// Fails the requests that have waited too long with COORDINATOR_NOT_AVAILABLE.
   void on_tick();

@@ -39,7 +39,7 @@ struct GroupConfig {
   std::size_t metadata_length_max = 0;  // of a committed offset, in UTF-16 code units
   Duration retention{};                 // of committed offsets that are no longer used
   Duration retention_check{};
-  std::optional<Duration> retention_max{};  // of committed offsets with records left to read
+  std::optional<Duration> retention_max{};  // retention of offsets with unread records
 
   // Of consumer groups (KIP-848):
   ConsumerTimes consumer_times{};
@@ -51,8 +51,8 @@ struct GroupConfig {
   bool may_upgrade = false;              // whether a classic group with members may convert
   bool may_downgrade = false;
 
-  /// Returns the node's values, overridden by the group's own settings. The heartbeat interval is
-  /// at most half the session timeout.
+  /// Returns a group's timeout and intervals: the node's values, overridden by the group's own
+  /// settings. The heartbeat interval is at most half the session timeout.
   [[nodiscard]] ConsumerTimes times_of(const SettingMap& of_group) const;
   static GroupConfig from(const Settings& settings);
 };

@@ -6,7 +6,7 @@
 
 namespace millrace::broker {
 
-/// What the code that changes a group needs from its coordinator. The GroupCoordinator owns the
+/// The parts of the coordinator that are needed to change a group. The GroupCoordinator owns the
 /// context, so callbacks of appends may keep a reference to it.
 struct GroupContext {
   GroupActions& actions;

@@ -27,8 +27,8 @@ class GroupCoordinator {
   GroupCoordinator(const GroupCoordinator&) = delete;
   GroupCoordinator& operator=(const GroupCoordinator&) = delete;
 
-  /// Applies the partition's next record, before on_loaded(). `producer` is that of the record's
-  /// transaction, if any. Errors: kMalformed.
+  /// Applies the partition's next record, before on_loaded(). `producer` is the producer id if the
+  /// record is transactional. Errors: kMalformed.
   Status replay(ByteView key, std::optional<ByteView> value, ProducerId producer = kNoProducerId);
   /// Gives all members of the loaded groups a full session timeout.
   void on_loaded();
@@ -36,7 +36,8 @@ class GroupCoordinator {
   void on_request(const GroupReplyAddress& from, const GroupClient& client, std::int16_t version,
                   const GroupRequest& request);
   void on_tick();
-  /// The shard has not run for `pause` and could not read heartbeats, so all timeouts are extended.
+  /// Extends all timeouts by `pause`, the time for which the shard did not run and so could not
+  /// read heartbeats.
   void extend_deadlines(Duration pause);
   /// Fails all waiting requests with NOT_COORDINATOR.
   void resign();
@@ -47,7 +48,8 @@ class GroupCoordinator {
  private:
   /// Returns whether the group needs further ticks.
   bool tick(Group& group);
-  /// Calls `action` with the object that serves classic requests in this group.
+  /// Calls `action` with the group's handler of classic requests: a ClassicMembers for a consumer
+  /// group, and otherwise a ClassicRebalance.
   template <class Action>
   auto with_classic_members(Group& group, Action action);
 
@@ -71,7 +73,7 @@ class GroupCoordinator {
   /// Converts an empty consumer group to a classic group, and then handles the request.
   void handle_as_classic(Group& group, const GroupReplyAddress& from, const GroupClient& client,
                          std::int16_t version, GroupRequest request);
-  /// Turns the group into a consumer group with this state.
+  /// Turns `group` into a consumer group whose state is `consumers`.
   void install(Group& group, std::unique_ptr<ConsumerGroup> consumers);
 
   GroupActions actions_;

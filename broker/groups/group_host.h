@@ -11,9 +11,9 @@
 
 namespace millrace::broker {
 
-/// The consumer group side of one shard. It routes requests to the coordinators of the shard's
-/// partitions of __consumer_offsets, and keeps the node's group store up to date. Owned by the
-/// Shard.
+/// Hosts the group coordinators of one shard. The host routes requests to the coordinators of the
+/// shard's partitions of __consumer_offsets, and keeps the node's group store up to date. Owned by
+/// the Shard.
 class GroupHost {
  public:
   /// `shard` outlives the host.
@@ -21,17 +21,20 @@ class GroupHost {
 
   /// To be called before every event, so that the host notices when the shard was paused.
   void begin_event();
-  /// Ignores messages that have a token.
+  /// Handles a message for the shard's coordinators. Ignores responses that carry a token: the
+  /// shard routes each to the owner of its token.
   void on_message(GroupCoordinatorMessage&& message);
   void on_response(std::uint64_t token, AnyResponse response);
   void on_metadata();
   void on_tick();
 
-  /// Returns false for partitions of other topics than __consumer_offsets.
+  /// Returns whether the partition's coordinator is still loading; false for topics other than
+  /// __consumer_offsets.
   [[nodiscard]] bool is_loading(const TopicPartitionId& id) const {
     return runtime_.is_loading(id);
   }
-  /// A marker that this node appended in `epoch` is committed. The partition may be of any topic.
+  /// Called when a transaction marker that this node appended in leader epoch `epoch` is committed.
+  /// The partition may belong to any topic.
   void on_marker(const TopicPartitionId& id, LeaderEpoch epoch,
                  const kafka::TransactionMarker& marker);
 

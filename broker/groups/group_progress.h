@@ -22,7 +22,7 @@ using FindCommitted = std::function<std::optional<Offset>(
 
 /// Returns the committed offsets that a coordinator reports to the leaders of partitions whose
 /// topics have millrace.retention.groups. The reports are repeated every kGroupProgressInterval, so
-/// a leader that receives none treats the offsets as unknown.
+/// a leader that receives no report treats the offsets as unknown.
 std::vector<AddressedProgress> group_progress_reports(const controller::MetadataImage& image,
                                                       const FindCommitted& committed);
 

@@ -11,8 +11,8 @@
 #include "broker/coordination/log_records.h"
 #include "broker/groups/group_requests.h"
 
-/// The records of __consumer_offsets, as Kafka's own tools read them: groups and offsets with
-/// values of version 3, offsets with a retention time of their own with version 1. Layout:
+/// The records of __consumer_offsets, in the format that Kafka's own tools read. Group and offset
+/// values have version 3, except that an offset with its own retention time has version 1. Layout:
 /// docs/formats/consumer_offsets.md.
 namespace millrace::broker {
 

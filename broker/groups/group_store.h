@@ -23,13 +23,14 @@ namespace millrace::broker {
 struct GroupStoreJob {
   struct ReadEnd {};  // returns the partition's StoredEnd
   struct Load {};     // returns the StoredEnd and all records
-  /// Applies whole, committed batches that follow `after` in the log. An empty store accepts any
-  /// `after` without an epoch. A store that ends elsewhere, because it was recreated meanwhile,
-  /// changes nothing and returns its own end: a gap could not be detected later.
+  /// Applies whole, committed batches that follow position `after` in the log. An empty store
+  /// accepts any `after` that has no leader epoch. If the store does not end at `after` (it was
+  /// recreated meanwhile), the job changes nothing and returns the store's actual end, because a
+  /// gap in the store could not be detected later.
   struct Apply {
     StoredEnd after;
     BytesChain batches;
-    std::vector<storage::AbortedTransaction> aborted{};  // their batches are left out
+    std::vector<storage::AbortedTransaction> aborted{};  // aborted batches are skipped
   };
   struct Erase {};  // deletes all that is stored for the partition
   std::uint64_t token = 0;

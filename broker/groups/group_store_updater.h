@@ -15,10 +15,10 @@ namespace millrace::broker {
 
 /// Keeps the node's group store up to date with the partitions of __consumer_offsets that have a
 /// replica on this shard, leader or follower, so that a new leader has little to read. The store
-/// ends below open transactions, and has no offsets of aborted ones. The log is authoritative: if
-/// the store does not match it, the updater rebuilds that partition from scratch. The store may be
-/// recreated at any time, after corruption or on a full disk, and the updater learns that only from
-/// the result of a job. Owned by the GroupHost.
+/// stops before the first open transaction, and omits the offset commits of aborted transactions.
+/// If the store does not match a partition's log, the updater rebuilds that partition from scratch.
+/// The store may be recreated at any time, after corruption or on a full disk, and the updater
+/// notices the recreation only from the result of a job. Owned by the GroupHost.
 ///
 /// Invariant: at most one fetch or job is in flight for a partition.
 class GroupStoreUpdater {

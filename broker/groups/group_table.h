@@ -10,20 +10,22 @@
 namespace millrace::broker {
 
 /// The groups of one coordinator, by id. Most groups have no timers, so the table keeps a list of
-/// those that need ticks: a group enters the list whenever it is looked up for a change, and leaves
-/// it when a tick finds nothing to wait for. Owned by the GroupCoordinator.
+/// the groups that need ticks: a group enters the list whenever it is looked up for a change, and
+/// leaves it when a tick finds nothing to wait for. Owned by the GroupCoordinator.
 class GroupTable {
  public:
   /// Returns null if the group does not exist.
   Group* find(const std::string& id);
   Group& find_or_create(const std::string& id);
-  /// Does not add the group to those that need ticks. Requires: the group exists.
+  /// Returns the group without adding it to the list of groups that need ticks. Requires: the group
+  /// exists.
   Group& at(const std::string& id) { return groups_.at(id); }
   /// Requires: the group exists.
   void erase(const std::string& id);
   [[nodiscard]] const std::map<std::string, Group>& all() const { return groups_; }
 
-  /// Calls `tick` for each group that needs ticks; `tick` returns whether it needs further ones.
+  /// Calls `tick` for each group that needs ticks; `tick` returns whether the group needs more
+  /// ticks.
   template <class Tick>
   void for_each_ticking(Tick tick) {
     for (auto each = ticking_.begin(); each != ticking_.end();) {

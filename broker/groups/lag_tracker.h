@@ -15,14 +15,16 @@ namespace millrace::broker {
 /// Owned by the ActiveGroupCoordinator.
 class LagTracker {
  public:
-  /// To be called for every committed offset before each take_requests().
+  /// Includes a committed offset in the next round of LagRequests. Call this for every committed
+  /// offset before each take_requests().
   void track(const std::string& group, const TopicPartitionId& id, Offset committed);
   /// Returns the requests of one round; the caller sets their epoch and session. Drops the
   /// positions that were not passed to track() since the last round.
   std::vector<LagRequest> take_requests();
   void on_response(const LagResponse& response, Now now);
 
-  /// Returns nullopt if the leader has not responded within the last kLagAgeMax.
+  /// Returns the group's lag in the partition, or nullopt if the leader has not responded within
+  /// the last kLagAgeMax.
   [[nodiscard]] std::optional<GroupLag> lag(const std::string& group, const TopicPartitionId& id,
                                             MonotonicTime now) const;
   /// Returns whether the leader has recently reported that no record follows `committed`, or that
@@ -48,7 +50,8 @@ class LagTracker {
                      const LagResponse::Unread& unread, Now now);
 
   std::map<TopicPartitionId, std::map<std::string, Position>> positions_;  // by partition and group
-  /// Positions that wait for a response. The trackers of a shard all see each other's responses.
+  /// The number of positions that wait for a response, by partition. Every tracker of a shard also
+  /// receives the responses to the other trackers' requests.
   std::map<TopicPartitionId, std::size_t> unanswered_;
 };
 

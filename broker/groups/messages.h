@@ -13,7 +13,8 @@
 /// The messages to and from the group coordinators of a shard.
 namespace millrace::broker {
 
-/// A request about one group, for the shard that has its partition of __consumer_offsets.
+/// A request about one group, sent to the shard that hosts the group's partition of
+/// __consumer_offsets.
 struct GroupCoordinatorRequest {
   ReplyAddress reply_to;
   std::uint32_t slot = 0;
@@ -27,8 +28,8 @@ struct GroupCoordinatorResponse {
   std::uint32_t slot = 0;
   GroupResponse response;
 };
-/// Lists the groups that a shard coordinates and that are in one of `states`, or all if it is
-/// empty.
+/// Lists the groups that a shard coordinates and that are in one of `states`, or all the shard's
+/// groups if `states` is empty.
 struct ShardGroupsRequest {
   ReplyAddress reply_to;
   std::uint32_t slot = 0;
@@ -41,7 +42,8 @@ struct ShardGroupsResponse {
   std::vector<kafka::ListGroupsResponse::ListedGroup> groups;
 };
 
-/// GroupHost handles all of these except those with a token, which go to the token's owner.
+/// Any message to or from a group coordinator. A response with a token goes to the owner of the
+/// token; GroupHost handles the other messages.
 struct GroupCoordinatorMessage
     : std::variant<GroupCoordinatorRequest, GroupCoordinatorResponse, ShardGroupsRequest,
                    ShardGroupsResponse, GroupStoreDone, LagResponse> {

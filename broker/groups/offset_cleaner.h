@@ -14,8 +14,9 @@ namespace millrace::broker {
 
 /// Deletes what one coordinator's groups no longer need: offsets of deleted topics, expired
 /// offsets, and groups without members and offsets. An offset expires when it is older than the
-/// retention time (OffsetExpiry) and the group cannot read any record from it on; for the second
-/// condition the cleaner queries the partition. Owned by the ActiveGroupCoordinator.
+/// retention time (OffsetExpiry) and the partition has no record that the group could read from
+/// that offset. The cleaner queries the partition to check the second condition. Owned by the
+/// ActiveGroupCoordinator.
 class OffsetCleaner {
  public:
   /// All references outlive the cleaner. It calls `flush` whenever it has added records to the
@@ -43,13 +44,14 @@ class OffsetCleaner {
   /// Keeps offsets that were committed less than `age_min` ago.
   void delete_offsets_of_missing_topics(const TopicExists& exists, Duration age_min);
   void delete_idle_groups();
-  /// Returns about kOldOffsetsMax offsets at most; the next call continues with the next group.
+  /// Returns offsets whose retention time has passed. Stops at about kOldOffsetsMax offsets; the
+  /// next call continues with the next group.
   [[nodiscard]] std::vector<OldOffset> find_old_offsets();
   void check_partition(const NamedPartition& partition, std::vector<OldOffset> old);
   void on_log_end(const TopicPartitionId& id, const std::vector<OldOffset>& old,
                   const OffsetLookupResponse& end);
   void on_log_start(std::vector<OldOffset> old, const PartitionFetchResult& fetched);
-  /// Deletes those of the offsets that are still unused.
+  /// Deletes each offset in `old` that its group still does not use.
   void expire(const std::vector<OldOffset>& old);
 
   ShardContext& shard_;

@@ -10,13 +10,13 @@
 /// Computes when unused committed offsets expire. Pure.
 namespace millrace::broker {
 
-/// A committed offset whose retention time has passed. The OffsetCleaner still keeps it if its
-/// partition has records that the group has not read and still can read.
+/// A committed offset whose retention time has passed. The OffsetCleaner keeps such an offset while
+/// the partition still holds records that the group can read from there.
 struct OldOffset {
   std::string group_id;
   NamedPartition partition;
   Offset offset;
-  std::chrono::milliseconds age{};  // since the group last used it
+  std::chrono::milliseconds age{};  // since the group last used the offset
 };
 
 /// The expiry times of one group's offsets, valid while the group does not change. The group
@@ -31,7 +31,7 @@ class OffsetExpiry {
   /// while the members rebalance.
   [[nodiscard]] std::optional<TimestampMs> expiry_time(const std::string& topic,
                                                        const CommittedOffset& committed) const;
-  /// Returns when the retention time of expiry_time() began.
+  /// Returns when the offset's retention time started, or nullopt; see expiry_time().
   [[nodiscard]] std::optional<TimestampMs> unused_since(const std::string& topic,
                                                         const CommittedOffset& committed) const;
 

@@ -19,7 +19,8 @@ class OffsetManager {
   explicit OffsetManager(const GroupContext& context)
       : context_(context), actions_(context.actions), groups_(context.groups) {}
 
-  /// Applies a record while the partition is loaded. `producer` is that of its transaction, if any.
+  /// Applies an offset record while the coordinator loads the partition. `producer` is the producer
+  /// id if the record is transactional.
   void replay(OffsetRecord record, ProducerId producer);
   /// Applies or drops the offsets of the transaction that the committed marker ends.
   void on_marker(const kafka::TransactionMarker& marker);

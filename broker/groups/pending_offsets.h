@@ -9,12 +9,13 @@
 namespace millrace::broker {
 
 /// The offsets that one group has committed in transactions that have no marker yet. The caller
-/// reports all events in log order. Of two records with the same key the later one wins, whichever
-/// transaction commits first, as it does after compaction.
+/// reports all events in log order. If two records have the same key, the later record in the log
+/// wins, no matter which transaction commits first. Compaction gives the same result.
 class PendingOffsets {
  public:
   void add(ProducerId producer, const NamedPartition& partition, CommittedOffset offset);
-  /// A record outside of any transaction has committed or deleted this offset.
+  /// Drops the partition's pending offsets, because a later non-transactional record has committed
+  /// or deleted the offset.
   void supersede(const NamedPartition& partition) { pending_.erase(partition); }
   /// Ends the producer's transaction. Returns the offsets that take effect.
   std::vector<std::pair<NamedPartition, CommittedOffset>> end(ProducerId producer, bool is_commit);

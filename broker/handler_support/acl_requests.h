@@ -27,11 +27,12 @@ AclError to_acl_error(const Error& error);
 /// Returns an error if the client cannot describe (kDescribe) or change (kAlter) ACLs on this node.
 std::optional<AclError> check_acl_request(HandlerContext& context, const Call& call,
                                           Operation operation);
-/// Like check_acl_request(), for a request that has `count` changes and may have `count_max`.
+/// Like check_acl_request(), but also returns an error if the request's `count` changes exceed
+/// `count_max`.
 std::optional<AclError> check_acl_changes(HandlerContext& context, const Call& call,
                                           std::size_t count, std::size_t count_max);
 
-/// Errors of both: kInvalidRequest.
+/// Convert an ACL or an ACL filter from its form in the request. Errors: kInvalidRequest.
 Result<controller::Acl> parse_acl(const kafka::CreateAclsRequest::AclCreation& creation);
 Result<controller::AclFilter> parse_acl_filter(
     const kafka::DeleteAclsRequest::DeleteAclsFilter& asked);

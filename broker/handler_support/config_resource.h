@@ -5,7 +5,7 @@
 #include "broker/requests/access.h"
 #include "proto/kafka/errors/kafka_error.h"
 
-/// What DescribeConfigs and its siblings call a resource.
+/// Kafka's resource type ids in DescribeConfigs, AlterConfigs and IncrementalAlterConfigs.
 namespace millrace::broker {
 
 inline constexpr std::int8_t kTopicResource = 2;
@@ -14,7 +14,9 @@ inline constexpr std::int8_t kBrokerLoggerResource = 8;
 inline constexpr std::int8_t kClientMetricsResource = 16;
 inline constexpr std::int8_t kGroupResource = 32;
 
-/// kNone when allowed: the topic for topics, the group for groups, else the cluster.
+/// Returns kNone if the client may perform `operation` on the config resource, and otherwise the
+/// authorization error. Topics and groups are checked against their own ACLs, and all other
+/// resource types against the cluster's ACLs.
 inline kafka::KafkaError check_config_access(const Access& access, Operation operation,
                                              std::int8_t type, const std::string& name) {
   using kafka::KafkaError;

@@ -12,31 +12,33 @@
 
 namespace millrace::broker {
 
-/// One setting as DescribeConfigs and CreateTopics tell it.
+/// One setting in a DescribeConfigs or CreateTopics response.
 struct ConfigRow {
   std::string name;
-  std::optional<std::string> value;  // never of a secret
+  std::optional<std::string> value;  // not set for a sensitive setting
   SettingSource source = SettingSource::kDefault;
   bool is_read_only = false;
   bool is_sensitive = false;
   std::int8_t type = 0;
   std::string_view doc;
-  std::vector<SettingValue> synonyms;  // all that could apply, the one that does first
+  std::vector<SettingValue> synonyms;  // the value from each source, the effective one first
 };
 
-/// Every setting that a topic has. `min_isr` is the min.insync.replicas that its partitions have in
-/// force, where it has any: that shows unless it is set for the topic itself.
+/// Returns a topic's settings: the ones named in `only`, or all if `only` is empty. `min_isr` is
+/// the effective min.insync.replicas of the topic's partitions, if known; the row shows that value
+/// unless the topic overrides the setting.
 std::vector<ConfigRow> topic_config_rows(const Settings& settings, const SettingMap& overrides,
                                          std::optional<std::int32_t> min_isr,
                                          std::span<const std::string> only = {});
-/// Every setting of the node; of those that nobody has set what new topics get now.
+/// Returns every setting of the node. A topic default that is not configured shows the value that a
+/// new topic would get now.
 std::vector<ConfigRow> broker_config_rows(const Settings& settings,
                                           const controller::MetadataImage& image);
-/// Every setting that a group has.
+/// Returns every setting of a group: the value in `overrides`, or else the node's default.
 std::vector<ConfigRow> group_config_rows(const Settings& settings, const SettingMap& overrides);
-/// The level of every logger.
+/// Returns one row for each logger, with the log level as the value.
 std::vector<ConfigRow> logger_rows(const Loggers& loggers);
-/// What was altered for the whole cluster, and nothing else.
+/// Returns only the dynamic cluster-wide settings in `altered`, without defaults.
 std::vector<ConfigRow> cluster_config_rows(const SettingMap& altered);
 
 }  // namespace millrace::broker

@@ -9,8 +9,8 @@
 #include "broker/requests/call.h"
 #include "proto/kafka/errors/kafka_error.h"
 
-/// KIP-951: an answer that says "not the leader" says who is, and where, so that the client need
-/// not ask for metadata first.
+/// Returns whether a response with this error should name the current leader and its endpoint
+/// (KIP-951), which saves the client a Metadata request.
 namespace millrace::broker {
 
 inline bool deserves_leader_hint(kafka::KafkaError error) {
@@ -18,8 +18,9 @@ inline bool deserves_leader_hint(kafka::KafkaError error) {
          error == kafka::KafkaError::kFencedLeaderEpoch;
 }
 
-/// Whether the client has to ask another node for the leader: this one is isolated. As long as the
-/// connection is open it would go on asking here, so it is closed without an answer.
+/// Returns whether the handler should close the connection instead of sending `error`. That is the
+/// case if this node is isolated or being demoted, and so may not know the partition's new leader.
+/// With an open connection, the client would keep requesting metadata from this node.
 inline bool has_to_ask_elsewhere(const MetadataView& metadata, const TopicPartitionId& id,
                                  kafka::KafkaError error) {
   const controller::Partition* const state = metadata.image().partition(id);
@@ -30,7 +31,7 @@ inline constexpr const char* kAskElsewhere =
     "this node is cut off from the controller or has a slow disk, and another one may lead the "
     "partition by now";
 
-/// From which versions on an API carries the hints.
+/// The first versions of an API whose responses carry the current leader and the node endpoints.
 struct HintVersions {
   std::int16_t leader;
   std::int16_t endpoints;
@@ -38,8 +39,8 @@ struct HintVersions {
 inline constexpr HintVersions kProduceHints{10, 10};
 inline constexpr HintVersions kFetchHints{12, 16};
 
-/// Fills a partition's current_leader, and adds the leader's endpoint to `endpoints` once. Produce
-/// and Fetch have the same fields in types of their own.
+/// Fills a partition's current_leader, and adds the leader's endpoint to `endpoints` once. This is
+/// a template because Produce and Fetch responses have the same fields in different types.
 template <class PartitionAnswer, class NodeEndpoint>
 void add_leader_hint(const MetadataView& metadata, const Call& call, HintVersions versions,
                      const TopicPartitionId& id, PartitionAnswer& answer,

@@ -21,7 +21,8 @@ class PendingAlterConfigs final : public ControllerRequest {
   Response response;
   controller::AlterConfigs command;
 
-  /// Appends the result for a resource to `response`. Returns whether the client may alter it.
+  /// Appends the result for a resource to `response`. Returns whether the client may alter the
+  /// resource.
   bool append_result(const Access& access, std::int8_t type, const std::string& name) {
     auto& answer = response.responses.emplace_back();
     answer.resource_type = type;

@@ -41,7 +41,8 @@ class PendingDescribeGroups final : public PendingRequestFor<GroupCoordinatorRes
   const RedactFunction redact_;
 };
 
-/// `DescribeRequest` is the type of the request to each group's coordinator.
+/// Sends a `DescribeRequest` to the coordinator of each group, and replies to the client when all
+/// coordinators have responded.
 template <class Response, class DescribeRequest>
 void describe_groups(HandlerContext& context, const Call& call,
                      const std::vector<std::string>& group_ids, bool with_operations,

@@ -2,11 +2,12 @@
 
 #include "broker/handler_support/simple_controller_request.h"
 
-/// What AddRaftVoter and RemoveRaftVoter share.
+/// Code that the handlers of AddRaftVoter and RemoveRaftVoter share.
 namespace millrace::broker {
 
-/// They have names of their own for who is a voter already or none, and a change that has to wait
-/// for another one asks to be tried again.
+/// Returns the Kafka error for a failed voter change. These two APIs use DUPLICATE_VOTER and
+/// VOTER_NOT_FOUND. A change that has to wait for another change gets the retriable
+/// REQUEST_TIMED_OUT.
 inline kafka::KafkaError voter_error(ErrorCode code) {
   switch (code) {
     case ErrorCode::kAlreadyExists:
@@ -20,7 +21,8 @@ inline kafka::KafkaError voter_error(ErrorCode code) {
   }
 }
 
-/// Refuses a request that names no voter: a voter is a node and the directory with its log.
+/// Replies with an error and returns false unless the request identifies a voter by both a valid
+/// node id and a directory id.
 template <class Response>
 bool check_names_voter(HandlerContext& context, const Call& call, NodeId id,
                        const DirectoryId& directory) {

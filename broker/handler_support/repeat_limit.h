@@ -7,13 +7,15 @@
 
 namespace millrace::broker {
 
-/// Counts how often one request names the same thing. A few bytes of request can ask for megabytes
-/// of response, so a handler describes nothing more than kRepeatsInRequestMax times, and repeats
-/// kRepeatedDescriptionsMax descriptions at most.
+/// Limits how often one request may name the same resource, such as a group, because a few bytes of
+/// request could otherwise cause megabytes of response. A handler describes one resource at most
+/// kRepeatsInRequestMax times, and allows at most kRepeatedDescriptionsMax repeats in the whole
+/// request.
 template <class Key>
 class RepeatLimit {
  public:
-  /// False when the key has been named too often; the handler responds with INVALID_REQUEST.
+  /// Counts one occurrence of `key`. Returns false if a limit is exceeded; the handler then
+  /// responds with INVALID_REQUEST.
   [[nodiscard]] bool admits(Key key) {
     const int times = ++times_[std::move(key)];
     return times == 1 || (times <= kRepeatsInRequestMax && ++repeated_ <= kRepeatedDescriptionsMax);

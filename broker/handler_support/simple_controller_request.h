@@ -18,7 +18,7 @@ void refuse(HandlerContext& context, const Call& call, kafka::KafkaError error,
   context.reply(call, response);
 }
 
-/// Whether the request's optional cluster id is absent or that of this cluster.
+/// Returns whether the request's cluster id is absent or equals this cluster's id.
 inline bool is_this_cluster(HandlerContext& context, const std::optional<std::string>& cluster_id) {
   return !cluster_id || *cluster_id == context.metadata().image().full_cluster_id().to_string();
 }

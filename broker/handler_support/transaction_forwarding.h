@@ -21,14 +21,15 @@ struct TransactionCoordinatorLookup {
   TopicPartitionId id;  // of __transaction_state
   NodeId leader = kNoNode;
 };
-/// The coordinator may be on any node. Does not check authorization.
+/// Returns the coordinator of a transactional id, which may be on any node. Does not check
+/// authorization.
 TransactionCoordinatorLookup find_transaction_coordinator(const MetadataView& metadata,
                                                           const std::string& transactional_id);
 
 using RespondToProducer =
     absl::AnyInvocable<void(HandlerContext&, const Call&, const TransactionOutcome&)>;
-/// Gives the request an unused producer id if it may need one, and calls `respond` with the
-/// outcome.
+/// Sends the request to the transaction coordinator, and calls `respond` with the outcome. Attaches
+/// an unused producer id first if the coordinator may need one.
 void send_to_transaction_coordinator(HandlerContext& context, Call call,
                                      std::string transactional_id, TransactionRequest request,
                                      RespondToProducer respond);

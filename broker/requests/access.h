@@ -10,8 +10,8 @@
 
 namespace millrace::broker {
 
-/// Checks what the client that has sent one request may do. Handlers reach the authorizer only
-/// through this class.
+/// Authorizes the operations of one client request. Handlers reach the authorizer only through this
+/// class.
 class Access {
  public:
   /// Without an authorizer everything is allowed; without a trail nothing is audited.
@@ -34,12 +34,14 @@ class Access {
   [[nodiscard]] bool cluster(Operation operation) const {
     return allows(operation, ResourceType::kCluster, kClusterResource);
   }
-  /// For Create and Delete: permission on the cluster applies to every topic.
+  /// Returns whether the operation is allowed on the cluster or on this topic. Used for Create and
+  /// Delete, where permission on the cluster applies to every topic.
   [[nodiscard]] bool cluster_or_topic(Operation operation, std::string_view name) const;
   /// Whether the operation is allowed on at least one topic, which need not exist.
   [[nodiscard]] bool any_topic(Operation operation) const;
 
-  /// A bit per allowed operation, as Metadata and DescribeCluster report them.
+  /// Return Kafka's authorized operations field for the resource: one bit for each allowed
+  /// operation.
   [[nodiscard]] std::int32_t topic_operations(std::string_view name) const;
   [[nodiscard]] std::int32_t cluster_operations() const;
   [[nodiscard]] std::int32_t group_operations(std::string_view name) const;

@@ -31,8 +31,8 @@ enum class AuthorizedBy : std::uint8_t {
   kTransactionGroupAndTopics,
 };
 
-/// One row of the table that drives dispatch, ApiVersions and the compatibility page. Key, name and
-/// versions are those of the schema.
+/// One row of the table that drives dispatch, ApiVersions and the compatibility page. The API's
+/// name and versions come from its message schema; see info().
 struct ApiEntry {
   kafka::ApiKey key;
   AuthorizedBy authorized_by;

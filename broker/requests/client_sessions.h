@@ -14,8 +14,8 @@
 
 namespace millrace::broker {
 
-/// What a shard remembers of each client connection: the client's software, its SASL session and
-/// its recent first batches. Owned by the HandlerContext.
+/// A shard's state for each client connection: the client's software, the SASL session, and the
+/// last batch with sequence 0 (RecentFirstBatch). Owned by the HandlerContext.
 class ClientSessions {
  public:
   /// The name and version that the client has sent in ApiVersions.

@@ -9,8 +9,8 @@ namespace millrace::broker {
 
 /// A client's request that becomes one command to the controller or the quorum. It waits for the
 /// command's result, and then until this shard's metadata image contains the change, so that the
-/// client's next request sees it. If the command has changed nothing, there is no image to wait
-/// for.
+/// client's next request sees the change. If the command has changed nothing, there is no image to
+/// wait for.
 class ControllerRequest : public PendingRequestFor<CommandDone> {
  public:
   explicit ControllerRequest(Call call) : PendingRequestFor(std::move(call)) {}
@@ -31,7 +31,8 @@ class ControllerRequest : public PendingRequestFor<CommandDone> {
     return true;
   }
 
-  /// Replies to the client. If `result.error` is set, the result says nothing about single items.
+  /// Replies to the client. If `result.error` is set, the whole command has failed and
+  /// `result.items` must not be read.
   virtual void finish(HandlerContext& context, const controller::CommandResult& result) = 0;
 
  private:
@@ -45,7 +46,8 @@ class ControllerRequest : public PendingRequestFor<CommandDone> {
   std::shared_ptr<const controller::CommandResult> result_;
 };
 
-/// Returns the error of the whole command, else that of the item, else null.
+/// Returns the error of the whole command if there is one, else the error of item number `item`,
+/// else null.
 inline const Error* error_of(const controller::CommandResult& result, std::size_t item) {
   if (result.error) return &*result.error;
   CHECK(item < result.items.size());
@@ -63,7 +65,7 @@ inline void submit_and_wait(HandlerContext& context, std::unique_ptr<ControllerR
   context.pending().await_metadata(token);
 }
 
-/// The timeout for requests that have none of their own.
+/// The command timeout for requests that have no timeout field.
 inline constexpr std::int32_t kCommandTimeoutMs = 30'000;
 
 }  // namespace millrace::broker

@@ -10,7 +10,7 @@
 namespace millrace::broker {
 
 /// A client's request that has sent several requests to partitions or coordinators, and replies
-/// when all have responded. Each response names its position in `responses_` as its slot.
+/// when all have responded. The `slot` of each response is its index in `responses_`.
 template <class Response>
 class FanOutRequest : public PendingRequestFor<Response> {
  public:
@@ -34,15 +34,15 @@ class FanOutRequest : public PendingRequestFor<Response> {
   virtual void finish(HandlerContext& context) = 0;
 
  protected:
-  /// By slot. The handler fills the slots for which it has sent no request.
+  /// The responses, indexed by slot. The handler fills the slots for which it has sent no request.
   std::vector<Response> responses_;
 
  private:
   std::size_t outstanding_ = 0;
 };
 
-/// Replies at once if no response is outstanding, and otherwise adds the request to the pending
-/// ones.
+/// Replies at once if no response is outstanding, and otherwise adds the request to
+/// PendingRequests.
 template <class Request>
 void finish_or_wait(HandlerContext& context, Token token, std::unique_ptr<Request> request) {
   if (request->is_complete()) {

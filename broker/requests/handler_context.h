@@ -70,7 +70,8 @@ class HandlerContext {
   void reply(const Call& call, const Response& response) {
     reply_in_version(call, call.version, response);
   }
-  /// Replies in another version than the request's, as ApiVersions does to an unknown version.
+  /// Replies in `version` instead of the request's version, as ApiVersions does when the request's
+  /// version is unsupported.
   template <class Response>
   void reply_in_version(const Call& call, std::int16_t version, const Response& response) {
     send_frame(call, kafka::encode_response(call.correlation_id, version, response), false);

@@ -9,7 +9,8 @@
 namespace millrace::broker {
 
 /// A FanOutRequest whose Kafka response has the form topics[].partitions[]. The handler appends
-/// each partition to `response`, and sends a request to its shard unless it rejects the partition.
+/// each partition to `response`, and either rejects the partition or sends a request to the
+/// partition's shard.
 template <class ShardResponse, class Response>
 class PartitionFanOutRequest : public FanOutRequest<ShardResponse> {
  public:
@@ -20,7 +21,8 @@ class PartitionFanOutRequest : public FanOutRequest<ShardResponse> {
 
   Response response;
 
-  /// Returns the slot for the partition that was appended last, and waits for its response.
+  /// Registers that a shard will respond for the partition that was last appended to `response`.
+  /// Returns the slot to put into the request to that shard.
   std::uint32_t expect_last() {
     positions_.emplace_back(response.topics.size() - 1,
                             response.topics.back().partitions.size() - 1);

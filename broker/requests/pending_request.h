@@ -13,9 +13,10 @@ class HandlerContext;
 /// Identifies one pending request on its shard; never 0.
 using Token = std::uint64_t;
 
-/// A client's request that waits for events: a small state machine. PendingRequests owns it under a
-/// token, which the request also puts into its own requests to partitions and coordinators. Each
-/// function that returns a bool returns true when it has replied; the object is then destroyed.
+/// A client's request that waits for events: a small state machine. PendingRequests owns the object
+/// and finds it by a token. Internal requests to partitions and coordinators carry that token, so
+/// that their responses reach the object. Each function that returns a bool returns true when it
+/// has replied; the object is then destroyed.
 class PendingRequest {
  public:
   explicit PendingRequest(Call call) : call_(std::move(call)) {}
@@ -23,14 +24,16 @@ class PendingRequest {
   PendingRequest(const PendingRequest&) = delete;
   PendingRequest& operator=(const PendingRequest&) = delete;
 
-  /// A response with the request's token has arrived.
+  /// Called when a response with the request's token arrives.
   virtual bool on_any_response(HandlerContext& /*context*/, AnyResponse /*response*/) {
     return false;
   }
-  /// The shard has a newer metadata image. Called only after PendingRequests::await_metadata().
+  /// Called when the shard has a newer metadata image, but only after
+  /// PendingRequests::await_metadata().
   virtual bool on_metadata(HandlerContext& /*context*/) { return false; }
   virtual bool on_deadline(HandlerContext& /*context*/) { return false; }
-  /// The client's connection has closed. The request has to cancel the work that it has started.
+  /// Called when the client's connection has closed. The request has to cancel the work that it has
+  /// started.
   virtual void on_abandoned(HandlerContext& /*context*/) {}
 
   [[nodiscard]] const Call& call() const { return call_; }

@@ -24,17 +24,18 @@ class PendingRequests {
   Token next_token() { return ++last_token_; }
   void add(Token token, std::unique_ptr<PendingRequest> request,
            std::optional<MonotonicTime> deadline = std::nullopt);
-  /// Has on_metadata() of the request called for every new image.
+  /// Subscribes the request to metadata: its on_metadata() is called for every new image.
   void await_metadata(Token token) { awaiting_metadata_.insert(token); }
 
-  /// Drops the response if its request is no longer pending.
+  /// Passes the response to the request with this token, or drops the response if that request is
+  /// no longer pending.
   void on_response(Token token, AnyResponse response);
   void on_metadata();
   void on_tick(MonotonicTime now);
   /// Removes the connection's requests, and returns their tokens.
   std::set<Token> on_connection_closed(ConnectionId connection);
 
-  /// Returns null unless the connection has exactly one pending request.
+  /// Returns the connection's only pending request, or null if there are none or several.
   [[nodiscard]] const Call* only_call_of(ConnectionId connection) const;
   [[nodiscard]] std::optional<MonotonicTime> next_deadline() const;
   [[nodiscard]] std::size_t size() const { return requests_.size(); }

@@ -18,13 +18,14 @@ class ProducerIdManager {
   ProducerIdManager(ShardContext& shard, PendingRequests& pending)
       : shard_(shard), pending_(pending) {}
 
-  /// Returns nothing if the block is used up.
+  /// Returns the next unused producer id, or nullopt if the block is used up.
   std::optional<ProducerId> take();
-  /// The pending request receives one CommandDone: with an error, or when take() has an id for it.
+  /// Makes the pending request with this token wait for a producer id. The request receives one
+  /// CommandDone, either with an error or as soon as take() can return an id.
   void await(Token token);
   void cancel(Token token) { waiting_.erase(token); }
 
-  /// Whether the token is that of the manager's command to the controller.
+  /// Returns whether `token` identifies the manager's in-flight request for a block of ids.
   [[nodiscard]] bool has_requested(Token token) const { return token == command_token_; }
   void on_allocated(CommandDone& done);
 

@@ -7,10 +7,10 @@ namespace millrace::broker {
 
 /// The last batch with sequence 0 that a client has sent on one connection.
 ///
-/// A partition accepts any sequence from an unknown producer, since it may have expired the
-/// producer's state. But if it accepted the second batch after the first was rejected (for example
-/// because the topic was not known yet), every retry of the first batch would be out of order until
-/// the producer gave up.
+/// A partition leader accepts any sequence from an unknown producer, because the producer's state
+/// may have expired. Suppose that a producer's first batch is rejected (for example because the
+/// topic is not known yet) and its second batch is accepted: every retry of the first batch would
+/// then be out of order. This class recognizes such a second batch.
 class RecentFirstBatch {
  public:
   /// Returns whether this batch closely follows its producer's first batch (base sequence 0): its

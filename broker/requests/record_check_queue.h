@@ -12,9 +12,9 @@ namespace millrace::broker {
 
 /// Holds the appends of one shard whose records the I/O pool has to check first, and all later
 /// appends of the same connections, so that no batch overtakes another. One batch is checked at a
-/// time, and connections take turns. The batches keep their requests' memory, which
-/// millrace.inflight.bytes limits. Those of a closed connection are still appended, since a
-/// producer with acks=0 does not wait. Owned by the HandlerContext.
+/// time, and connections take turns. Queued batches count towards millrace.inflight.bytes. The
+/// batches of a closed connection are still appended, since a producer with acks=0 does not wait.
+/// Owned by the HandlerContext.
 class RecordCheckQueue {
  public:
   struct Append {
@@ -36,8 +36,8 @@ class RecordCheckQueue {
   Released on_checked(RecordsChecked checked);
 
  private:
-  std::map<ConnectionId, std::deque<Append>> appends_;  // the first of each has a check
-  std::deque<ConnectionId> turns_;                      // the first one's check is run
+  std::map<ConnectionId, std::deque<Append>> appends_;  // each queue's head has a check
+  std::deque<ConnectionId> turns_;                      // the front connection is checked first
   bool is_running_ = false;
 };
 

@@ -30,7 +30,8 @@ class ClassicMembers {
             const kafka::JoinGroupRequest& request);
   void sync(const GroupReplyAddress& from, const kafka::SyncGroupRequest& request);
   [[nodiscard]] kafka::KafkaError heartbeat(const kafka::HeartbeatRequest& request);
-  /// Operators remove members of either protocol this way.
+  /// Removes a member for LeaveGroup, and returns the member's error code. Admin clients may remove
+  /// members of either protocol with this request.
   [[nodiscard]] kafka::KafkaError leave(const std::string& member_id,
                                         const std::optional<std::string>& instance_id,
                                         const std::string& reason);

@@ -15,15 +15,15 @@
 
 namespace millrace::broker {
 
-/// A pattern that members have subscribed to.
+/// A regular expression for topic names that members have subscribed to.
 struct SubscribedPattern {
   std::size_t members = 0;
   std::optional<PatternMatches> matches;  // not set until the first search is complete
   // Not stored:
   std::optional<PatternSearch> search;
-  std::uint64_t searched_version = 0;  // of the TopicCatalog
+  std::uint64_t searched_version = 0;  // TopicCatalog::version() at the last search
   std::optional<MonotonicTime> searched_at;
-  bool exceeds_size_limit = false;  // its last result would exceed kConsumerGroupBytesMax
+  bool exceeds_size_limit = false;  // the last matches would exceed kConsumerGroupBytesMax
 };
 
 /// The members, epochs and assignments of a KIP-848 group, including changes that are not stored
@@ -31,7 +31,8 @@ struct SubscribedPattern {
 /// rules are in ConsumerRebalance. Owned by its Group.
 ///
 /// Invariants:
-///  1. No member's epoch exceeds the target epoch, and that does not exceed the group epoch.
+///  1. No member's epoch exceeds the target epoch, and the target epoch does not exceed the group
+///  epoch.
 ///  2. An instance id belongs to one member.
 class ConsumerGroup {
  public:
@@ -51,7 +52,8 @@ class ConsumerGroup {
   [[nodiscard]] bool subscribes(const Subscription& subscription, const std::string& topic) const;
   [[nodiscard]] std::set<std::string> subscribed_topics() const;
   [[nodiscard]] bool has_unresolved_pattern() const;
-  /// The different subscriptions that have a pattern, with the number of their members.
+  /// Returns each distinct subscription that has a pattern, with the number of members that use the
+  /// subscription.
   [[nodiscard]] const std::map<Subscription, std::size_t>& pattern_subscriptions() const {
     return pattern_subscriptions_;
   }
@@ -67,19 +69,20 @@ class ConsumerGroup {
   /// Returns Kafka's name for the group's state.
   [[nodiscard]] const char* state_name() const;
 
-  /// Returns whether the group's records, not counting their partition lists, stay within
-  /// kConsumerGroupBytesMax after the change.
+  /// Both overloads return whether the group's records would stay within kConsumerGroupBytesMax if
+  /// the given profile or matches were stored. Partition lists are not counted.
   [[nodiscard]] bool has_room_for(const std::string& member_id, const MemberProfile& profile) const;
   [[nodiscard]] bool has_room_for(const std::string& pattern, const PatternMatches& matches) const;
 
-  /// Adds the member if it is new.
+  /// Sets the member's profile and returns the member. Adds the member if the id is new.
   const ConsumerMember& set_profile(const std::string& member_id, MemberProfile profile);
   void set_target(const std::string& member_id, PartitionSet target);
   void set_assignment(const std::string& member_id, MemberAssignment assignment);
   void remove(const std::string& member_id);
   void set_matches(const std::string& pattern, PatternMatches matches);
   void set_epochs(const GroupEpochs& epochs);
-  /// Marks all members and patterns as changed. Used when the log has the group as a classic group.
+  /// Marks all members and patterns as changed, so that the next batch writes all their records.
+  /// Used when the log still holds the group as a classic group.
   void mark_all_changed();
 
   [[nodiscard]] MemberSession& session(const std::string& member_id) {
@@ -92,10 +95,10 @@ class ConsumerGroup {
 
   /// What the coordinator has last checked, and when its next checks are due. Not stored.
   struct Schedule {
-    Offset metadata_end = kNoOffset;  // of the image whose topics were compared with the target
+    Offset metadata_end = kNoOffset;  // end of the last image checked for topic changes
     MonotonicTime next_target;
     MonotonicTime next_session_check;
-    /// The first session end among members that have missed heartbeats.
+    /// The earliest time at which the session of a member that has missed heartbeats expires.
     std::optional<MonotonicTime> expected_expiry;
   };
   Schedule schedule;
@@ -121,7 +124,8 @@ class ConsumerGroup {
   std::map<std::string, std::string> instances_;
   std::map<std::string, std::size_t> subscribers_;  // by topic name
   std::map<Subscription, std::size_t> pattern_subscriptions_;
-  /// How many members hold a partition. A classic leader may have given it to several.
+  /// The number of members that hold each partition. The leader of a classic group may have
+  /// assigned one partition to several members.
   std::map<TopicPartitionId, int> holders_;
   std::size_t classic_members_ = 0;
   std::size_t bytes_ = 0;

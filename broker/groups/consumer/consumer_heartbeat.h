@@ -18,7 +18,8 @@ class ConsumerHeartbeat {
 
   /// Returns the error if the group has to reject the heartbeat. Changes nothing.
   [[nodiscard]] std::optional<GroupError> check(const ConsumerGroup& group) const;
-  /// Requires: check() has returned no error.
+  /// Applies the heartbeat to the group, and responds to `from`. Requires: check() has returned no
+  /// error.
   void apply(Group& group, const GroupReplyAddress& from) const;
 
  private:

@@ -12,7 +12,8 @@
 #include "base/clock.h"
 #include "base/ids.h"
 
-/// A member of a consumer group (KIP-848), in the parts that are stored as one record each.
+/// The state of a member of a consumer group (KIP-848). The profile, the target and the current
+/// assignment are stored as one record each.
 namespace millrace::broker {
 
 struct GroupEpochTag {
@@ -24,7 +25,8 @@ using MemberEpoch = GroupEpoch;
 
 inline constexpr MemberEpoch kJoinEpoch{0};
 inline constexpr MemberEpoch kLeaveEpoch{-1};
-/// A static member leaves for a restart, and keeps its partitions for its session.
+/// The epoch that a static member sends when it leaves for a restart. The member keeps its
+/// partitions until its session expires.
 inline constexpr MemberEpoch kRestartEpoch{-2};
 
 /// Sorted, without duplicates.
@@ -86,7 +88,7 @@ struct MemberAssignment {
   };
 
   MemberEpoch epoch = kJoinEpoch;
-  /// The member still uses this epoch if the last response was lost.
+  /// The epoch before `epoch`. The member still sends this one if the last response was lost.
   MemberEpoch previous_epoch = kJoinEpoch;
   State state = State::kStable;
   HeldPartitions assigned;
@@ -98,7 +100,7 @@ struct MemberAssignment {
   friend bool operator==(const MemberAssignment&, const MemberAssignment&) = default;
 };
 
-/// What a coordinator knows of a member and does not store.
+/// The state of a member that the coordinator keeps only in memory.
 struct MemberSession {
   MonotonicTime end;
   std::optional<MonotonicTime> revoke_end;  // the revocation deadline, in state kUnrevoked

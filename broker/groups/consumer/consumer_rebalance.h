@@ -39,7 +39,8 @@ class ConsumerRebalance {
   void maybe_search(const ConsumerMember& member, const GroupClient& client);
   /// Detects changes of subscribed topics, and computes a new target assignment if one is due.
   void maybe_assign();
-  /// Takes the member one step towards its target. Returns whether its assigned partitions changed.
+  /// Takes one step in reconciling the member with its target assignment. Returns whether the
+  /// member's assigned partitions changed.
   bool advance(const ConsumerMember& member, const MemberReport& report);
   void renew_session(const ConsumerMember& member);
   /// Returns the time until the member's next heartbeat, which is shorter than usual if its
@@ -47,7 +48,7 @@ class ConsumerRebalance {
   [[nodiscard]] Duration heartbeat_interval(const ConsumerMember& member,
                                             const GroupClient& client) const;
 
-  /// Gives every member its full timeouts, after the group was loaded or converted.
+  /// Restarts the timeouts of every member. Called after the group was loaded or converted.
   void start_sessions();
   void on_tick();
 

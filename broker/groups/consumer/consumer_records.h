@@ -31,7 +31,8 @@ struct PatternMatches {
   friend bool operator==(const PatternMatches&, const PatternMatches&) = default;
 };
 
-/// The last value of each key of one group. Records may come in any order of keys.
+/// The state of one consumer group as replayed from the log: the latest value of each record key.
+/// The keys may be replayed in any order.
 struct StoredConsumerGroup {
   bool exists = false;
   GroupEpochs epochs;

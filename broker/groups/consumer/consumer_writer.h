@@ -14,31 +14,34 @@
 
 namespace millrace::broker {
 
-/// Stores a consumer group, and delays each response until the state that it contains is committed.
+/// Stores a consumer group, and delays each response until the state in the response is committed.
 /// An object handles one event of one group (docs/decisions/0023-consumer-groups.md).
 ///
 /// Requests change the group at once. One batch is in flight at a time; it has the current value of
-/// every key that changed since the last batch, so the log only ever has states that the group was
-/// in. The keys of a rejected batch go into the next one, and nothing is rolled back.
+/// every key that changed since the last batch, so the log never holds a partly applied change. The
+/// keys of a rejected batch go into the next one, and nothing is rolled back.
 ///
-/// A group goes back to the classic protocol by a batch that deletes its keys and writes the
-/// classic record. It becomes a classic group when that is committed; if it has changed meanwhile,
-/// the next batch writes it as a consumer group again.
+/// To convert a group back to the classic protocol, one batch writes tombstones for the group's
+/// keys and writes the classic group record. The group becomes classic when that batch is
+/// committed. If the group has changed meanwhile, the next batch writes it as a consumer group
+/// again.
 class ConsumerWriter {
  public:
-  /// Both arguments outlive this object, and `context` also outlives its appends. Requires:
-  /// group.consumer.
+  /// Both arguments outlive this object, and `context` also outlives the appends that this object
+  /// starts. Requires: group.consumer.
   ConsumerWriter(Group& group, const GroupContext& context)
       : group_(group), consumers_(*group.consumer), queue_(consumers_.queue), context_(context) {}
 
-  /// Sends `response` as soon as the member's epoch and partitions are committed. If they are not
-  /// within kCoordinatorStoreTimeMax, or their batch is rejected, it sends `refused(error)`.
+  /// Sends `response` as soon as the member's epoch and partitions are committed. Sends
+  /// `refused(error)` instead if their batch is rejected, or is not committed within
+  /// kCoordinatorStoreTimeMax.
   void reply_when_stored(const std::string& member_id, const GroupReplyAddress& to,
                          GroupResponse response, GroupResponse (*refused)(kafka::KafkaError));
-  /// Converts the group to a classic group. Calls `completion` when that is committed, or when a
-  /// member has joined instead. Requires: the group has no members.
+  /// Converts the group to a classic group. Calls `completion` when the conversion is committed, or
+  /// when a member has joined instead. Requires: the group has no members.
   void convert_to_classic(GroupActions::Completion completion);
-  /// To be called after every change of the group.
+  /// Appends the unstored changes if a batch may be sent now. Call this after every change of the
+  /// group.
   void maybe_store();
   void on_tick();
   [[nodiscard]] bool has_unstored_changes() const {

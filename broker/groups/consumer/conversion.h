@@ -16,7 +16,8 @@
 /// partitions, and the generation corresponds to the epoch. Pure.
 namespace millrace::broker {
 
-/// Omits topics and partitions that do not exist.
+/// Returns the partitions with topic ids instead of names. Omits topics and partitions that do not
+/// exist.
 PartitionSet partitions_by_id(const std::vector<kafka::PartitionsOfTopic>& topics,
                               const controller::MetadataImage& image);
 std::vector<kafka::PartitionsOfTopic> partitions_by_name(const PartitionSet& partitions,
@@ -34,8 +35,8 @@ SharedBytes classic_assignment(const ConsumerMember& member,
 Result<std::unique_ptr<ConsumerGroup>> to_consumer_group(const Group& classic,
                                                          const GroupConfig& config,
                                                          const controller::MetadataImage& image);
-/// Sets the members and generation of `classic`. It has no leader until it has rebalanced.
-/// Requires: all members are classic ones.
+/// Copies the members and epoch of `group` into the members and generation of `classic`. The
+/// classic group has no leader until its next rebalance. Requires: all members are classic ones.
 void copy_as_classic(const ConsumerGroup& group, const controller::MetadataImage& image,
                      MonotonicTime now, Group& classic);
 

@@ -8,8 +8,9 @@
 /// Checks whether a client may commit or fetch the offsets of a consumer group. Pure.
 namespace millrace::broker {
 
-/// A commit with an older member epoch is accepted if the member has held each of its partitions
-/// since that epoch: the member may not know yet that its epoch was raised.
+/// Returns the error for an offset commit, or kNone. A commit with an older member epoch is
+/// accepted if the member has held each partition in the request since that epoch: the member may
+/// not know yet that its epoch was raised.
 kafka::KafkaError check_member_commit(const ConsumerGroup& group, const CommitOffsets& request,
                                       std::int16_t version);
 kafka::KafkaError check_member_fetch(const ConsumerGroup& group, const FetchOffsets& request);

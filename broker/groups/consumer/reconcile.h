@@ -15,9 +15,9 @@ struct MemberReport {
   std::optional<PartitionSet> owned;  // not set: the request omits them
 };
 
-/// A member first revokes the partitions that are not in its target, and keeps its epoch meanwhile.
-/// Then it moves to the target epoch and gets those partitions of the target that no other member
-/// holds.
+/// Returns the member's next assignment. A member first revokes the partitions that are not in its
+/// target, and keeps its epoch meanwhile. Then the member moves to the target epoch and gets each
+/// target partition that no other member holds.
 MemberAssignment reconcile(const MemberAssignment& current, const MemberReport& report,
                            GroupEpoch target_epoch, const PartitionSet& target,
                            absl::FunctionRef<bool(const TopicPartitionId&)> is_held_by_another);

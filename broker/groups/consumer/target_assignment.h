@@ -19,7 +19,8 @@ const std::string& chosen_assignor(const ConsumerGroup& group,
 std::int64_t subscribed_topics_hash(const ConsumerGroup& group,
                                     const controller::MetadataImage& image);
 
-/// Sets every member's target, and the target epoch to the group epoch.
+/// Computes and sets every member's target assignment, and raises the target epoch to the group
+/// epoch.
 void assign_targets(ConsumerGroup& group, const std::string& assignor,
                     const controller::MetadataImage& image, TimestampMs now);
 

@@ -31,8 +31,8 @@ struct PatternSearch {
 };
 
 /// The cluster's topics as the consumer groups of one shard see them. Patterns are matched on the
-/// shard's loop, kPatternWorkPerTick at a time, so that many topics do not block it. Owned by the
-/// GroupHost.
+/// shard's loop, kPatternWorkPerTick at a time, so that a large number of topics does not block the
+/// loop. Owned by the GroupHost.
 class TopicCatalog {
  public:
   /// `authorizer` outlives the catalog; null allows everything.
@@ -43,7 +43,7 @@ class TopicCatalog {
 
   /// Requires: on_image() was called.
   [[nodiscard]] const controller::MetadataImage& image() const { return *image_; }
-  /// Grows whenever a pattern may match other topics than before.
+  /// Returns a counter that increases whenever the topics that a pattern matches may have changed.
   [[nodiscard]] std::uint64_t version() const { return version_; }
 
   [[nodiscard]] bool may_describe(const RequestContext& client, std::string_view topic) const;

@@ -26,7 +26,7 @@ struct GroupChanges {
   std::set<std::string> patterns;
   bool epochs = false;
   bool replaces_classic = false;  // the group's classic record has to be deleted
-  std::size_t deleted_bytes = 0;  // keys of members and patterns that are gone
+  std::size_t deleted_bytes = 0;  // key sizes of removed members and patterns
 
   [[nodiscard]] bool empty() const {
     return members.empty() && patterns.empty() && !epochs && !replaces_classic;
@@ -48,13 +48,13 @@ struct WriteQueue {
   struct Batch {
     GroupChanges changes;
     std::deque<StoreWaiter> waiters;  // oldest first
-    bool is_classic = false;  // the batch converts the group to classic; in `next`: it should
+    bool is_classic = false;          // converts the group to classic (in `next`: is requested to)
   };
 
   std::optional<Batch> in_flight;
   Batch next;
-  MonotonicTime next_attempt;    // after a rejected batch
-  MonotonicTime next_downgrade;  // after a rejected conversion to classic
+  MonotonicTime next_attempt;    // earliest retry after a rejected batch
+  MonotonicTime next_downgrade;  // earliest retry after a rejected conversion to classic
 };
 
 }  // namespace millrace::broker
