@@ -45,6 +45,7 @@ class Shard::Impl {
 
   template <class Action>
   void handle(Now now, Action action) {
+    CHECK_MSG(!std::exchange(is_handling_, true), "a port has called back into its shard");
     context_.now = now;
     host_.begin(now);
     groups_.begin_event();
@@ -56,6 +57,7 @@ class Shard::Impl {
       std::visit([this](auto& subject) { this->deliver(subject); }, message.body);
       drain_output();
     }
+    is_handling_ = false;
   }
 
   void post(ShardMessage message) { mail_.push_back(std::move(message)); }
@@ -303,6 +305,7 @@ class Shard::Impl {
   GroupHost groups_;
   TransactionHost transactions_;
   std::deque<ShardMessage> mail_;
+  bool is_handling_ = false;
   bool is_controller_silent_ = false;
   std::optional<MonotonicTime> steps_down_until_;
   ShardCounters counters_;
