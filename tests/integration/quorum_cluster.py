@@ -152,8 +152,13 @@ class QuorumCluster:
     def wait_for_replicas(self, topic):
         """Every replica of the topic is in sync, and every node knows: one that stood still may tell of old times."""
         def missing():
-            return [row for node in self.nodes for row in self.partitions(topic, node.address)
-                    if set(row["isr"]) != set(row["replicas"]) or row["leader_id"] not in row["isr"]]
+            try:
+                return [row for node in self.nodes for row in self.partitions(topic, node.address)
+                        if set(row["isr"]) != set(row["replicas"]) or row["leader_id"] not in row["isr"]]
+            except AssertionError as error:
+                if "UNKNOWN_TOPIC_OR_PARTITION" not in str(error):
+                    raise
+                return ["a node does not know the topic yet"]
         try:
             harness.wait_until(lambda: not missing(), f"every replica of {topic} to be in sync", 60)
         except AssertionError as error:
