@@ -127,7 +127,9 @@ class AckedWriters:
         for value in values:
             writer, count = value.split("-", 2)[:2]
             if int(count) <= last.get(writer, -1):
-                self.test.fail(f"{writer}'s records in partition {partition} are not in order: {count} behind {last[writer]}")
+                logs = "\n".join(pathlib.Path(f"{path}.log").read_text()[-3000:] for _, path in self.writers)
+                self.test.fail(f"{writer}'s records in partition {partition} are not in order: {count}, which is stored "
+                               f"{values.count(value)} times, follows {last[writer]}. The writers logged:\n{logs}")
             last[writer] = int(count)
 
     def check_all_are_there(self, acked, kcat_flags=()):
