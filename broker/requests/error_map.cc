@@ -13,7 +13,6 @@ KafkaError to_kafka(ErrorCode code) {
     case ErrorCode::kAlreadyExists:
       return KafkaError::kDuplicateResource;
     case ErrorCode::kUnsupported:
-      return KafkaError::kUnsupportedVersion;
     case ErrorCode::kUnsupportedVersion:
       return KafkaError::kUnsupportedVersion;
     case ErrorCode::kShuttingDown:
@@ -28,15 +27,10 @@ KafkaError to_kafka(ErrorCode code) {
     // Clients refresh their metadata and retry: by then the partition may have another leader, or
     // the disk may have free space again.
     case ErrorCode::kIo:
-      return KafkaError::kKafkaStorageError;
     case ErrorCode::kNoSpace:
-      return KafkaError::kKafkaStorageError;
     case ErrorCode::kCorrupt:
-      return KafkaError::kKafkaStorageError;
     case ErrorCode::kLocked:
-      return KafkaError::kKafkaStorageError;
     case ErrorCode::kPermission:
-      return KafkaError::kKafkaStorageError;
     case ErrorCode::kStorageError:
       return KafkaError::kKafkaStorageError;
 
