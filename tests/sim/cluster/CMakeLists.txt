@@ -25,7 +25,7 @@ list(FILTER planted EXCLUDE REGEX "^${CMAKE_SOURCE_DIR}/storage/kv/")
 add_library(millrace_planted_brokers OBJECT EXCLUDE_FROM_ALL ${planted} planted/planted_bugs.cc)
 target_compile_definitions(millrace_planted_brokers PUBLIC MILLRACE_PLANTED_BUGS)
 target_link_libraries(millrace_planted_brokers
-  PUBLIC millrace_storage millrace_kafka millrace_metadata_proto absl::flat_hash_map absl::inlined_vector
+  PUBLIC millrace_storage millrace_kafka millrace_security millrace_metadata_proto absl::flat_hash_map absl::inlined_vector
     millrace::re2)
 millrace_unity(millrace_planted_brokers)
 add_executable(sim_cluster_planted EXCLUDE_FROM_ALL ${sources})
