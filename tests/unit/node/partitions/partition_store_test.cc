@@ -180,9 +180,10 @@ TEST_CASE("a replica that left and comes back gets an empty directory") {
   Cluster cluster;
   cluster.run(create_topic("a", 1));
   const TopicPartitionId id{cluster.image().topic("a")->id, PartitionIndex(0)};
-  const auto moved_to = [&](const controller::MetadataImage& before, std::vector<NodeId> replicas) {
+  const auto moved_to = [&](const controller::MetadataImage& before,
+                            const std::vector<NodeId>& replicas) {
     auto state = *before.partition(id);
-    state.replicas = std::move(replicas);
+    state.replicas = replicas;
     state.directories.resize(state.replicas.size());
     return controller::apply_records(before, {controller::PartitionRecord{id, state}}).value();
   };
