@@ -70,7 +70,7 @@ class FetchSession {
 };
 
 /// The sessions of one shard, so many and no more. Owned by the HandlerContext. Nothing survives a
-/// crash: a client whose session is gone begins anew.
+/// crash: a client whose session is gone opens a new one.
 class SessionCache {
  public:
   SessionCache(Random random, std::size_t sessions_max, std::size_t partitions_max)

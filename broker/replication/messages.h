@@ -73,7 +73,7 @@ struct ReplicaAck {
   SessionNumber session;
   Offset acked_end;
   /// The credit that the follower returns: the bytes that it has written or dropped since its last
-  /// ack, from this session or an older one. They no longer count as in flight.
+  /// ack, under any SessionNumber. They no longer count as in flight.
   DataClass data_class = DataClass::kInSync;
   std::uint64_t taken_bytes = 0;
   /// The follower's log start offset; kNoOffset means unchanged.
