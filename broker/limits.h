@@ -97,6 +97,11 @@ inline constexpr std::chrono::seconds kScrubResponseAgeMax{5};
 /// How long a connection remembers a producer's batch with sequence 0. See RecentFirstBatch.
 inline constexpr std::chrono::seconds kFirstBatchMemory{5};
 
+/// How long, and for how many partitions, a connection remembers an idempotent batch that failed
+/// with a retriable error. See RejectedBatches. The time is the clients' default request timeout.
+inline constexpr std::chrono::seconds kRejectedBatchMemory{30};
+inline constexpr std::size_t kRejectedBatchesMax = 1'024;
+
 /// The delay before compaction is retried after a corrupt batch or a disk error. It doubles each
 /// time, up to 64 times this value.
 inline constexpr std::chrono::minutes kCompactionRetry{10};

@@ -43,6 +43,7 @@ struct Part {
   TopicPartitionId id;
   std::int64_t records = 0;
   std::uint64_t bytes = 0;
+  Sequence sequence = kNoSequence;  // of an idempotent producer's batch
   bool is_transactional = false;
   bool is_refused = false;  // its owner was not asked
 };
@@ -81,6 +82,7 @@ class PendingProduce final : public FanOutRequest<AppendResponse> {
     bool has_stored = false;
     for (std::size_t slot = 0; slot < parts_.size(); ++slot) {
       if (!parts_[slot].is_refused) fill(slot);
+      if (parts_[slot].sequence != kNoSequence) make_gap_retriable(context, slot);
       count(context, slot);
       has_stored = has_stored || answer_of(slot).error_code == KafkaError::kNone;
       is_isolated = is_isolated || has_to_ask_elsewhere(context.metadata(), parts_[slot].id,
@@ -125,6 +127,16 @@ class PendingProduce final : public FanOutRequest<AppendResponse> {
     }
     to.base_offset = from.base_offset;
     to.log_append_time_ms = from.append_time;
+  }
+
+  void make_gap_retriable(HandlerContext& context, std::size_t slot) {
+    auto& answer = answer_of(slot);
+    const KafkaError error = context.clients()
+                                 .rejected_batches(call_.id.connection)
+                                 .on_result(parts_[slot].id, parts_[slot].sequence,
+                                            answer.error_code, context.now().mono);
+    if (std::exchange(answer.error_code, error) != error)
+      answer.error_message = "an earlier batch has to be sent again first; nothing was stored";
   }
 
   void count(HandlerContext& context, std::size_t slot) {
@@ -229,6 +241,7 @@ class Gate {
                                            std::move(indexes)});
     }
     part.records = batch->header.record_count;
+    if (batch->header.producer_id != kNoProducerId) part.sequence = batch->header.base_sequence;
     part.is_transactional = batch->header.is_transactional();
     AppendRequest ask;
     if (part.is_transactional) {

@@ -8,6 +8,7 @@
 
 #include "broker/requests/call.h"
 #include "broker/requests/recent_first_batch.h"
+#include "broker/requests/rejected_batches.h"
 #include "broker/sasl/sasl_config.h"
 #include "broker/sasl/sasl_session.h"
 #include "broker/shard_context.h"
@@ -15,7 +16,7 @@
 namespace millrace::broker {
 
 /// A shard's state for each client connection: the client's software, the SASL session, and the
-/// last batch with sequence 0 (RecentFirstBatch). Owned by the HandlerContext.
+/// recent batches of its idempotent producer. Owned by the HandlerContext.
 class ClientSessions {
  public:
   /// The name and version that the client has sent in ApiVersions.
@@ -35,6 +36,9 @@ class ClientSessions {
   Software& software(ConnectionId connection) { return sessions_[connection].software; }
   RecentFirstBatch& first_batch(ConnectionId connection) {
     return sessions_[connection].first_batch;
+  }
+  RejectedBatches& rejected_batches(ConnectionId connection) {
+    return sessions_[connection].rejected_batches;
   }
 
   /// Returns the connection's SASL session, which lives as long as the connection, or null if the
@@ -59,6 +63,7 @@ class ClientSessions {
   struct Session {
     Software software;
     RecentFirstBatch first_batch;
+    RejectedBatches rejected_batches;
     std::unique_ptr<SaslSession> sasl;
   };
 

@@ -253,6 +253,55 @@ TEST_CASE("produce: a producer's second batch does not overtake its refused firs
   }
 }
 
+TEST_CASE("produce: a sequence gap behind a batch that was rejected for a moment is retriable") {
+  BrokerHarness broker;
+  const TopicId id = broker.create_topic("t", 2);
+  const auto send = [&](std::int32_t sequence, std::int32_t partition = 0) {
+    return produce(broker, {.id = id, .partition = partition},
+                   {.producer = 7, .epoch = 0, .sequence = sequence});
+  };
+  const auto set_min_isr = [&](std::int32_t value) {
+    controller::Partition state = broker.topic("t").partitions[0];
+    state.min_isr = value;
+    broker.commit({controller::PartitionRecord{{id, PartitionIndex(0)}, state}});
+  };
+  REQUIRE(send(0).base_offset == Offset(0));
+  REQUIRE(send(0, 1).base_offset == Offset(0));
+  set_min_isr(2);
+  REQUIRE(send(1).error_code == KafkaError::kNotEnoughReplicas);
+  set_min_isr(1);
+  REQUIRE(send(2).error_code == KafkaError::kNotLeaderOrFollower);
+
+  SECTION("the retries are stored in order, and a later gap is reported") {
+    REQUIRE(send(1).base_offset == Offset(1));
+    REQUIRE(send(2).base_offset == Offset(2));
+    REQUIRE(send(4).error_code == KafkaError::kOutOfOrderSequenceNumber);
+  }
+  SECTION("a duplicate of an earlier batch does not close the gap") {
+    REQUIRE(send(0).base_offset == Offset(0));
+    REQUIRE(send(2).error_code == KafkaError::kNotLeaderOrFollower);
+  }
+  SECTION("a gap in another partition is reported") {
+    REQUIRE(send(2, 1).error_code == KafkaError::kOutOfOrderSequenceNumber);
+  }
+  SECTION("the gap is reported later if the producer has given up the rejected batch") {
+    broker.pass(kRejectedBatchMemory - std::chrono::seconds(1));
+    REQUIRE(send(2).error_code == KafkaError::kNotLeaderOrFollower);
+    broker.pass(std::chrono::seconds(1));
+    REQUIRE(send(2).error_code == KafkaError::kOutOfOrderSequenceNumber);
+  }
+}
+
+TEST_CASE(
+    "produce: a connection remembers the rejected batches of a limited number of partitions") {
+  RejectedBatches rejected;
+  for (std::int32_t index = 0; index <= static_cast<std::int32_t>(kRejectedBatchesMax); ++index) {
+    rejected.on_result({TopicId(), PartitionIndex(index)}, Sequence(1),
+                       KafkaError::kNotLeaderOrFollower, MonotonicTime());
+  }
+  REQUIRE(rejected.size() == kRejectedBatchesMax);
+}
+
 TEST_CASE("produce: a duplicate of what is not durable yet waits like the first") {
   BrokerHarness broker;
   const TopicId id = broker.create_topic("t");

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <map>
+
+#include "base/clock.h"
+#include "base/ids.h"
+#include "proto/kafka/errors/kafka_error.h"
+
+namespace millrace::broker {
+
+/// The idempotent batches of one connection that have failed with a retriable error and are not
+/// stored yet: the latest one of each partition.
+///
+/// A producer has up to five batches in flight. If one is rejected, and the cause ends before the
+/// next one arrives, that next batch has a gap in its sequence. Kafka responds with
+/// OUT_OF_ORDER_SEQUENCE_NUMBER. librdkafka then bumps its producer epoch and sends all its
+/// unacknowledged batches again, of all partitions, so the ones that were stored become duplicates
+/// (librdkafka issue 4953). A retriable error for such a batch keeps the epoch.
+class RejectedBatches {
+ public:
+  /// Takes the result of the batch with base sequence `sequence`, and returns the error for the
+  /// response. That is `error`, except that a gap behind a rejected batch becomes retriable. If the
+  /// producer never sends the rejected batch again, the gap is reported after kRejectedBatchMemory.
+  kafka::KafkaError on_result(TopicPartitionId partition, Sequence sequence,
+                              kafka::KafkaError error, MonotonicTime now);
+  [[nodiscard]] std::size_t size() const { return latest_.size(); }
+
+ private:
+  struct Rejected {
+    Sequence sequence;
+    MonotonicTime until;
+  };
+
+  void remember(TopicPartitionId partition, Sequence sequence, MonotonicTime now);
+
+  std::map<TopicPartitionId, Rejected> latest_;  // at most kRejectedBatchesMax
+};
+
+}  // namespace millrace::broker
