@@ -21,8 +21,9 @@ class Loggers {
   virtual ~Loggers() = default;
 
   [[nodiscard]] virtual std::vector<LoggerLevel> levels() const = 0;
-  /// Without a `level`, the logger follows the root logger again. With `only_check` nothing
-  /// changes. Errors: kInvalidConfig, which lists the valid values; nothing has changed then.
+  /// Sets the level of the logger `name`. Without a `level`, the logger inherits the root logger's
+  /// level again. With `only_check`, the call only validates the change. Errors: kInvalidConfig,
+  /// whose message lists the valid values; no level changes on an error.
   virtual Status set(const std::string& name, const std::optional<std::string>& level,
                      bool only_check) = 0;
 };

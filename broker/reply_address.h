@@ -35,7 +35,7 @@ inline constexpr int kTokenOwnerShift = 56;
   return static_cast<TokenOwner>(token >> kTokenOwnerShift);
 }
 
-/// Generates the tokens of one owner.
+/// Generates the tokens for the internal requests of one TokenOwner.
 class TokenSource {
  public:
   explicit TokenSource(TokenOwner owner)

@@ -39,9 +39,9 @@ struct OpenedLog {
   std::unique_ptr<storage::Log> log;
 };
 
-/// A new metadata image, with the logs that this shard owns from this image on. If the image
-/// assigns a partition to this shard that has no log, the log is lost or its directory has failed.
-/// A shard serves no request before the first image.
+/// A new metadata image, with the logs that this shard owns from this image on. If a partition that
+/// the image assigns to this shard has no log, the log is lost or its directory has failed. A shard
+/// serves no request before the first image.
 struct MetadataPublished {
   std::shared_ptr<const controller::MetadataImage> image;
   std::vector<OpenedLog> opened;
@@ -50,12 +50,13 @@ struct MetadataPublished {
   Offset made_end{INT64_MAX};
 };
 
-/// Whether the controller has failed to respond to this node for the length of its session.
+/// Reports whether this node has had no response from the controller for a whole broker session
+/// timeout.
 struct ControllerSilence {
   bool is_silent;
 };
 
-/// The state of this node's disk; both texts are empty while it is healthy.
+/// Reports whether this node's disk is slow or hung. Both strings are empty for a healthy disk.
 struct DiskSlowness {
   /// Why the disk counts as slow compared with those of the other nodes; the node is then demoted.
   std::string reason;

@@ -10,8 +10,8 @@
 
 namespace millrace::broker {
 
-/// Anything that can arrive in a shard's mailbox, by subject. Each subject defines its own
-/// messages.
+/// Any message that can arrive in a shard's mailbox: for the partitions, the group coordinators,
+/// the transaction coordinators or the shard as a whole. Each of these defines its own messages.
 struct ShardMessage {
   std::variant<PartitionMessage, GroupCoordinatorMessage, TransactionCoordinatorMessage, ShardEvent>
       body;

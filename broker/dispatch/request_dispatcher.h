@@ -26,14 +26,14 @@ class RequestDispatcher {
   void on_records_checked(RecordsChecked checked);
   void on_metadata();
   void on_tick() { handlers_.pending().on_tick(shard_.now.mono); }
-  /// Completes the shard's output for the current event. The Shard calls this function before
-  /// draining the output.
+  /// Adds the next password check, the next record check and the audit reports to the shard's
+  /// output. The Shard calls this function after each event, before draining the output.
   void finish_event();
 
   [[nodiscard]] std::optional<MonotonicTime> next_deadline() {
     return handlers_.pending().next_deadline();
   }
-  /// Returns the shard's counters, with the request counters filled in.
+  /// Returns the counters that request handling maintains. The Shard fills in the other fields.
   [[nodiscard]] ShardCounters counters();
   [[nodiscard]] std::string describe();
 

@@ -22,8 +22,8 @@ class DeletionWaiters {
   void add(Waiter waiter) { waiters_.push_back(std::move(waiter)); }
   [[nodiscard]] bool empty() const { return waiters_.empty(); }
 
-  /// Responds with success to the requests that delete up to `log_start` or less. Requires: no
-  /// replica that may become the leader has a record below `log_start`.
+  /// Responds with success to the requests whose deletion offset is at most `log_start`. Requires:
+  /// no replica that may become the leader has a record below `log_start`.
   void complete(Offset log_start, ShardOutput& output);
   void expire(MonotonicTime now, ShardOutput& output);
   void fail_all(const Error& error, ShardOutput& output);

@@ -11,15 +11,16 @@
 
 namespace millrace::broker {
 
-/// Returns the ack for `data` that the follower drops without appending. The ack only returns the
-/// flow-control credit, so that the leader stops counting these bytes as in flight.
+/// Returns the ack that a follower sends when it drops `data` without appending it. The ack only
+/// gives back the flow-control credit, so that the leader stops counting these bytes as in flight.
 inline ReplicaAck credit_for_dropped(const ReplicaData& data) {
   return {data.id,   data.leader_epoch, data.session,
           kNoOffset, data.data_class,   data.batches.size()};
 }
 
-/// The follower state that is kept while the replica is the leader and has no FollowerRole. Owned
-/// by the Partition.
+/// The part of a replica's follower state that has to survive role changes. The FollowerRole is
+/// destroyed when the replica becomes the leader, so the Partition owns this struct and passes it
+/// to each new FollowerRole.
 struct FollowerHistory {
   SessionNumber session{0};        // of the last AttachRequest
   bool has_room = true;            // false after the disk was found full
@@ -56,12 +57,14 @@ class FollowerRole {
   FollowerRole(LocalReplica& replica, FollowerHistory& history)
       : replica_(replica), context_(replica.context), history_(history) {}
 
-  /// Ends the session with the previous leader, and follows `leader` with this broker epoch.
+  /// Ends the session with the previous leader, and starts to follow `leader`. `broker_epoch` is
+  /// this node's own broker epoch, which the follower sends in its AttachRequest.
   void follow(const Leader& leader, BrokerEpoch broker_epoch);
   void on_stream(bool is_connected);
 
-  /// Acknowledges progress, follows the leader's log start offset, and attaches or truncates if
-  /// that is due. To be called after every event and every tick. Requires: the log is usable.
+  /// Acknowledges the follower's progress, raises its log start offset towards the leader's, and
+  /// attaches or truncates when due. To be called after every event and every tick. Requires: the
+  /// log is usable.
   void advance();
 
   // These three require a usable log.
@@ -75,7 +78,8 @@ class FollowerRole {
   void on_truncated();
   /// The disk is full, and the log has dropped the records that it could not write.
   void on_write_failed();
-  /// The disk may have room again.
+  /// Called when a full disk may have free space again. If the follower has reported the full disk
+  /// to the leader, the follower attaches again so that the leader resumes sending records.
   void on_room();
 
   [[nodiscard]] const Leader& leader() const { return leader_; }

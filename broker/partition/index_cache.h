@@ -27,8 +27,8 @@ class IndexCache {
 
   /// Returns the size of the loaded indexes, as of the last on_second() or on_loaded().
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
-  /// Whether so much was released that the allocator should return memory to the system. True at
-  /// most once in kMemoryReturnInterval.
+  /// Whether the cache has released enough index memory that the allocator should return memory to
+  /// the operating system. Returns true at most once per kMemoryReturnInterval.
   bool take_memory_to_return(MonotonicTime now);
 
  private:

@@ -32,8 +32,8 @@ class LeaderReplication {
   bool send_records(NodeId follower, const storage::ReadResult& read);
   /// Whether the high watermark or the log start offset has changed since the last call.
   bool take_offsets_changed();
-  /// Sends the high watermark and the log start offset to followers that have not received them
-  /// with records.
+  /// Sends the high watermark and the log start offset, in a message without records, to each
+  /// attached follower that has not been sent the current values.
   void send_offsets();
 
   /// Returns the ISR change to request from the controller now, if any.

@@ -30,7 +30,7 @@ class LeaderRole {
   void start_epoch();
   /// Writes the leader epoch into the log's epoch cache, unless the log is being truncated.
   void maybe_record_epoch();
-  /// The leader hands over to `successor`, and rejects appends from now on.
+  /// Makes the leader reject appends from now on, because leadership is moving to `successor`.
   void stop_appends(NodeId successor) { successor_ = successor; }
 
   void append(AppendRequest request);

@@ -96,10 +96,11 @@ struct LocalReplica {
   [[nodiscard]] std::int64_t markers_before(Offset end) const;
 
   [[nodiscard]] Status check_log() const;
-  /// Fails unless this replica is the leader, in `epoch` if that is not kNoLeaderEpoch, and has a
-  /// usable log.
+  /// Fails unless this replica is the leader, its log is usable, and `epoch` is the current leader
+  /// epoch. An `epoch` of kNoLeaderEpoch skips the epoch check.
   [[nodiscard]] Status check_leader(LeaderEpoch epoch) const;
-  /// Fails while the controller may have elected another leader without this node knowing.
+  /// Fails while the controller may have elected another leader without this node knowing, because
+  /// the node is isolated or has just been demoted for a slow disk.
   [[nodiscard]] Status check_not_superseded() const;
 
   /// Sets the high watermark to `to`, which must not be below the current high watermark.

@@ -108,8 +108,8 @@ struct WatchFired {
 /// Kafka's timestamp that asks ListOffsets for the end of the log.
 inline constexpr std::int64_t kLatestOffsetTimestamp = -1;
 
-/// ListOffsets of one partition. `timestamp` is Kafka's: -1 latest, -2 earliest, -3 largest
-/// timestamp, -4 earliest local; others are times.
+/// The part of a ListOffsets request for one partition. `timestamp` has Kafka's meaning: -1 latest,
+/// -2 earliest, -3 largest timestamp, -4 earliest local; any other value is a time to search for.
 struct OffsetLookupRequest {
   ReplyAddress reply_to;
   std::uint32_t slot = 0;
@@ -206,7 +206,8 @@ struct WriterReport {
   std::vector<storage::WriterEvent> events;
 };
 
-/// PartitionHost handles all of these except the responses, which go to the owners of their tokens.
+/// A message to or from the partitions of a shard. The PartitionHost handles every type except the
+/// responses; a response goes to the part of the shard that its token names (TokenOwner).
 struct PartitionMessage
     : std::variant<AppendRequest, AppendResponse, ShardFetchRequest, ShardFetchResponse,
                    WatchRequest, WatchCancel, WatchFired, OffsetLookupRequest, OffsetLookupResponse,

@@ -24,7 +24,8 @@ struct ReadFailure {
   Error error;
 };
 
-/// A truncation whose position the I/O pool has to find; see Partition::on_truncation_located().
+/// A log truncation that waits for the I/O pool to find the file position of its offset; see
+/// Partition::on_truncation_located().
 struct PendingTruncation {
   TopicPartitionId id;
   storage::TruncationPlan plan;

@@ -30,8 +30,8 @@ class ReplicaFeed {
  public:
   using Find = std::function<Partition*(const TopicPartitionId&)>;
   using Feed = std::pair<TopicPartitionId, NodeId>;  // a partition and one of its followers
-  /// A read for a follower that has to wait for the disk. The caller runs the read, and passes this
-  /// struct and the result to on_read().
+  /// A read for a follower whose next records are not in the page cache. The caller runs the read,
+  /// and passes this struct and the result to on_read().
   struct ColdFeed {
     TopicPartitionId id;
     NodeId follower;
@@ -46,7 +46,8 @@ class ReplicaFeed {
   /// Called when `node` has written or dropped `bytes` of data, which frees that much of its
   /// window.
   void on_credit(NodeId node, DataClass data_class, std::uint64_t bytes);
-  /// The data in flight to the node is lost, and none of its replicas is attached any more.
+  /// Called when the stream from `node` is lost. Forgets the node's window, queues and bytes in
+  /// flight: that data is lost, and the node's followers are no longer attached.
   void on_stream_lost(NodeId node) { nodes_.erase(node); }
   /// Sends the records that the partition's followers lack. Requires: the replica is the leader.
   void feed(Partition& partition);

@@ -10,7 +10,7 @@
 /// watermark to a client.
 namespace millrace::broker {
 
-/// The result for one partition of a fetch without its records, and the plan to read them.
+/// One partition's fetch result, still without records, and the plan for reading the records.
 struct PlannedRead {
   PartitionFetchResult part;
   std::optional<storage::ReadPlan> plan;
@@ -24,7 +24,7 @@ PlannedRead plan_fetch(LocalReplica& replica, const PartitionFetch& part,
   return !replica.log || replica.log->outdated(plan);
 }
 
-/// Returns the response to ListOffsets, or the search on disk that finds it.
+/// Returns the ListOffsets response, or a FindByTime job if the offset has to be searched on disk.
 std::variant<OffsetLookupResponse, FindByTime> look_up_offset(LocalReplica& replica,
                                                               const OffsetLookupRequest& request);
 

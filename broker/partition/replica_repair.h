@@ -24,7 +24,7 @@ class ReplicaRepair {
 
   // Scrubbing.
 
-  /// Returns false while corruption is known.
+  /// Whether the replica can be scrubbed: false while it is offline or has known corruption.
   [[nodiscard]] bool can_be_scrubbed() const { return !replica_.is_offline() && !corruption_; }
   /// Whether a corrupt follower waits for this leader's scrub.
   [[nodiscard]] bool is_scrub_urgent() const { return replica_.is_leader() && scrub_.is_urgent(); }
@@ -43,10 +43,11 @@ class ReplicaRepair {
   /// Records that the record at `offset` exists but cannot be read.
   void on_read_failure(Offset offset, const Error& error);
   [[nodiscard]] bool has_corruption() const { return corruption_.has_value(); }
-  /// Whether the controller can act on a report: another in-sync replica can take over as the
-  /// leader, or enough others have this follower's records.
+  /// Whether the controller can act on a corruption report from this replica. The replica has to be
+  /// in the ISR. For a leader, another in-sync replica has to be able to take over; for a follower,
+  /// enough in-sync replicas have to remain without it.
   [[nodiscard]] bool can_be_replaced() const;
-  /// Adds a report for the controller to the shard's output, if one is due.
+  /// Adds a corruption report for the controller to the shard's output, if a report is due.
   void maybe_report();
   /// Allows the next corruption report at once: with the new metadata, the controller may accept a
   /// report that it refused before.

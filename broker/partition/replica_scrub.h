@@ -27,7 +27,7 @@ class ReplicaScrub {
   /// without finding corruption. If not, starts a new pass, unless a pass requested in `epoch` is
   /// in progress.
   bool verify(storage::Log& log, LeaderEpoch epoch, Now now);
-  /// Whether a follower waits for the pass.
+  /// Whether a corrupt follower is waiting for this leader to finish a scrub pass; see verify().
   [[nodiscard]] bool is_urgent() const { return requested_in_ != kNoLeaderEpoch && !verified_at_; }
 
  private:

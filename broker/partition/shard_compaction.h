@@ -34,14 +34,16 @@ class ShardCompaction {
 
   explicit ShardCompaction(const CompactionLimits& limits) : limits_(limits) {}
 
-  /// The new limits apply from the next pass on.
+  /// Sets the compaction limits. A pass that is already running keeps the old limits.
   void set_limits(const CompactionLimits& limits) { limits_ = limits; }
 
-  /// Starts a pass if one is due. The caller handles the resulting output of the partitions.
+  /// Starts a compaction pass if one is due, by adding a CompactionJob to `output`.
   void on_tick(const Partitions& partitions, Now now, ShardOutput& output);
-  /// `partition` is null if it has been removed from the node in the meantime.
+  /// Handles the end of a compaction step: has the rewritten segment installed, or ends the pass.
+  /// `partition` is null if the partition was removed from this node during the step.
   void on_done(CompactionDone done, Partition* partition, Now now, ShardOutput& output);
-  /// To be called after every event of a partition. Resumes a pass whose segment is installed.
+  /// To be called after every event of a partition. Resumes the partition's compaction pass once
+  /// the writer has installed the rewritten segment.
   void after(const Partition& partition, ShardOutput& output);
   void forget(const TopicPartitionId& id);
 

@@ -18,8 +18,8 @@ class ShardReplication {
  public:
   using PublishChanges = std::function<void(Partition&)>;
 
-  /// Calls `publish_changes` after it has passed an event to a partition. The references outlive
-  /// this object.
+  /// This object calls `publish_changes` each time it has passed an event to a partition. `context`
+  /// and `memory` outlive this object.
   ShardReplication(PartitionContext& context, ReplicaFeed::Find find,
                    PublishChanges publish_changes, storage::ReadMemory& memory)
       : context_(context),
@@ -28,7 +28,8 @@ class ShardReplication {
         feed_(context, std::move(find), memory) {}
 
   void on_received(const ReplicaMessages& received);
-  /// `ids` are all partitions of the shard.
+  /// Notifies each partition that a replication stream was connected or lost. `ids` lists all
+  /// partitions of the shard.
   void on_stream(const ReplicaStreamChanged& changed, const std::vector<TopicPartitionId>& ids);
   void on_isr_done(const controller::CommandResult& result);
 

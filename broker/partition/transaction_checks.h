@@ -12,8 +12,8 @@ namespace millrace::broker {
 [[nodiscard]] bool needs_verification(const storage::ProducerState& producers,
                                       const TransactionVerification& verification,
                                       const kafka::BatchHeader& header);
-/// Fails if the batch cannot be queued for verification: too many batches are queued, or the batch
-/// has overtaken the first batch of its producer.
+/// Fails if the batch cannot be queued for verification: the queue is full, or the batch has
+/// arrived ahead of its producer's first batch.
 [[nodiscard]] Status check_may_wait(const storage::ProducerState& producers,
                                     const TransactionVerification& verification,
                                     const AppendRequest& request);

@@ -21,7 +21,7 @@ namespace millrace::broker {
 ///     batch.
 class TransactionVerification {
  public:
-  /// A verification request for the coordinator that the claim names.
+  /// A request to verify a producer's transaction, for the coordinator that `claim` names.
   struct Request {
     SessionNumber number;
     TransactionClaim claim;
@@ -30,7 +30,7 @@ class TransactionVerification {
 
   [[nodiscard]] bool has_queued(ProducerId producer) const { return queues_.contains(producer); }
   [[nodiscard]] bool has_room() const;
-  /// Requires: the batch has a claim.
+  /// Queues a batch until its transaction is verified. Requires: `batch.transaction` is set.
   void enqueue(AppendRequest batch, MonotonicTime now);
   /// Issues a new request for the producer's queued batches; responses to earlier ones are ignored.
   void restart_verification(ProducerId producer);

@@ -31,9 +31,9 @@ struct Attachment {
 Attachment compare_logs(const storage::LeaderEpochCache& epochs, Offset log_start, Offset log_end,
                         const LogExtent& follower);
 
-/// Runs on the follower, after the leader has responded that its records up to `epoch` end at
-/// `end`.
-/// Returns the first offset whose record the leader does not have; at most `log_end`.
+/// Runs on the follower, after the leader has responded that the leader's records of leader epochs
+/// up to `epoch` end at offset `end`. Returns the first offset at which the follower has a record
+/// that the leader lacks, or the follower's `log_end` if there is none.
 Offset truncation_point(const storage::LeaderEpochCache& epochs, Offset log_end, LeaderEpoch epoch,
                         Offset end);
 

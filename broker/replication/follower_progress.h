@@ -39,7 +39,8 @@ class FollowerProgress {
   void hold_off(MonotonicTime now);
 
   [[nodiscard]] bool is_attached() const { return is_attached_; }
-  /// Whether there is something to send below `written_end`.
+  /// Whether the leader should send records: the follower is attached, has disk space, and has not
+  /// been sent all records below `written_end`.
   [[nodiscard]] bool needs_records(Offset written_end) const {
     return is_attached_ && has_room_ && next_ < written_end;
   }
@@ -56,8 +57,8 @@ class FollowerProgress {
   [[nodiscard]] SessionNumber number() const { return number_; }
   [[nodiscard]] BrokerEpoch broker_epoch() const { return broker_epoch_; }
   [[nodiscard]] Offset acked_end() const { return acked_end_; }
-  /// Returns the follower's log start offset: kNoOffset while it is detached, and `fallback` if it
-  /// runs an older release that does not report it.
+  /// Returns the follower's log start offset. Returns kNoOffset while the follower is detached, and
+  /// `fallback` if the follower runs an older release that does not report the offset.
   [[nodiscard]] Offset log_start(Offset fallback) const {
     if (!is_attached_) return kNoOffset;
     return reports_log_start_ ? log_start_ : fallback;

@@ -56,7 +56,8 @@ class Followers {
 
   /// Applies metadata of the same leader epoch, in which the ISR or the replicas may have changed.
   void on_role(const LeaderAndIsr& role, MonotonicTime now);
-  /// Detaches superseded incarnations of followers, and discards their acknowledgements.
+  /// Detaches each follower whose broker has since registered with a newer broker epoch, and
+  /// discards that follower's acknowledgements.
   void on_brokers(const BrokerStates& brokers);
 
   // From the followers.
@@ -71,8 +72,8 @@ class Followers {
   // From the leader's own log.
   /// Called when the leader writes new records. `written_end` is the end offset before that write.
   void on_write(Offset written_end, MonotonicTime now);
-  /// Measures the follower's lag from `now` on, because the leader itself caused the delay. kNoNode
-  /// stands for all followers.
+  /// Restarts the follower's lag time at `now`. Used when the leader itself has delayed the
+  /// follower. A `follower` of kNoNode means all followers.
   void restart_lag_clock(NodeId follower, MonotonicTime now);
   void on_own_end(Offset acked_end) { replicas_.advance(self_, acked_end); }
 
@@ -82,8 +83,8 @@ class Followers {
                                                const LeaderLogState& ends,
                                                const BrokerStates& brokers, const IsrLimits& limits,
                                                MonotonicTime now);
-  /// Ignores a result that is not for the proposal in flight. Such a result may belong to an
-  /// earlier leader epoch of this node.
+  /// Handles the controller's response to an ISR proposal. Ignores a result that is not for the
+  /// proposal in flight; such a result may belong to an earlier leader epoch of this node.
   void on_proposal_result(const IsrChangeResult& answer);
 
   [[nodiscard]] const ReplicaSet& replicas() const { return replicas_; }
@@ -92,7 +93,7 @@ class Followers {
   [[nodiscard]] DataClass class_of(NodeId node) const;
   /// Whether all in-sync followers are attached. If not, another node may already be the leader.
   [[nodiscard]] bool is_isr_attached() const;
-  /// Whether in-sync followers are attached and have not acknowledged everything below `log_end`.
+  /// Whether any attached in-sync follower has not yet acknowledged all records below `log_end`.
   [[nodiscard]] bool has_unacked_records(Offset log_end) const;
   /// Returns the lowest log start offset among the replicas that may become the leader: those in
   /// the ISR and those on unfenced brokers. `own` is the leader's log start offset. Returns

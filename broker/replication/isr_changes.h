@@ -11,7 +11,7 @@
 /// The leader's decision which followers join or leave the ISR of a partition. Pure functions.
 namespace millrace::broker {
 
-/// One follower at the moment of the decision.
+/// The state of one follower, as input to wanted_isr().
 struct FollowerStatus {
   NodeId id;
   /// Whether the follower may join the ISR: it is attached with its registered broker epoch, its
@@ -41,8 +41,8 @@ struct IsrMembership {
   Offset epoch_start;
 };
 
-/// Returns the ISR that the leader wants: always the leader first, then members in the order of
-/// `followers`. Returns nothing if that is the committed ISR.
+/// Returns the ISR that the leader wants: the leader first, then the other members in the order of
+/// `followers`. Returns nothing if the wanted ISR has the same members as the committed ISR.
 std::optional<std::vector<NodeId>> wanted_isr(const IsrMembership& now,
                                               std::span<const FollowerStatus> followers,
                                               const IsrLimits& limits);

@@ -30,7 +30,8 @@ using SessionNumber = Strong<struct SessionNumberTag, std::uint64_t>;
 /// that catches up does not delay acknowledgements.
 enum class DataClass : std::uint8_t { kInSync = 0, kCatchUp = 1 };
 
-/// Bytes of each class that may be in flight to a node from one shard of the leader.
+/// The flow-control window of a follower's node: for each DataClass, how many bytes one shard of
+/// the leader may have in flight to that node.
 struct ReplicationWindow {
   std::uint32_t in_sync_bytes = 0;
   std::uint32_t catch_up_bytes = 0;
@@ -40,8 +41,9 @@ struct ReplicationWindow {
 // --- From a follower ---
 
 /// Starts a follower's session in this leader epoch, and describes the follower's log. If the
-/// sender is the previous leader, the request also signals that the hand-over of its records is
-/// over. A leader that does not know the epoch yet responds once its metadata has the epoch.
+/// sender is the previous leader, the request also signals that it has stopped sending its
+/// remaining records to the new leader. A leader that does not know the epoch yet responds once its
+/// metadata has the epoch.
 struct AttachRequest {
   TopicPartitionId id;
   LeaderEpoch leader_epoch;  // the latest one that the follower knows
@@ -180,8 +182,8 @@ struct ReplicaData {
 // --- Between leaders ---
 
 /// A request or a response from the leader of one partition to the leader of another, on any node.
-/// Both travel on the sender's own stream, in order, and may be lost. `session` numbers the
-/// request.
+/// Requests and responses both travel on the stream that the sender has opened, in order, and may
+/// be lost. `session` is the number of the request.
 struct TransactionMessage {
   TopicPartitionId id;
   LeaderEpoch leader_epoch;  // of partition `id`, as far as the sender knows
@@ -215,7 +217,9 @@ struct ReplicaStreamChanged {
   bool is_connected = false;
 };
 
-/// Whether a message goes to a leader. That decides on which stream it travels.
+/// Whether the message is addressed to a partition's leader. Such a message travels on the stream
+/// that the sender has opened; any other message travels on the stream that the receiver has
+/// opened.
 [[nodiscard]] inline bool is_for_leader(const ReplicaMessage& message) {
   return std::holds_alternative<AttachRequest>(message) ||
          std::holds_alternative<ReplicaAck>(message) ||

@@ -18,7 +18,7 @@ namespace millrace::broker {
 /// HandlerContext.
 class PendingRequests {
  public:
-  /// `context` outlives this object, which passes it to the requests.
+  /// `context` outlives this object, and is passed to the callbacks of each pending request.
   explicit PendingRequests(HandlerContext& context) : context_(context) {}
 
   Token next_token() { return ++last_token_; }

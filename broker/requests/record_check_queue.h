@@ -29,7 +29,8 @@ class RecordCheckQueue {
   };
 
   [[nodiscard]] bool holds(ConnectionId connection) const { return appends_.contains(connection); }
-  /// Requires: the append has a check, or holds(connection).
+  /// Queues an append behind the earlier appends of its connection. Requires: `append.check` is
+  /// set, or holds(connection) is true.
   void add(ConnectionId connection, Append append);
   /// Returns the check to run now, if any. The caller then has to call on_checked().
   std::optional<RecordCheckJob> take_next();
