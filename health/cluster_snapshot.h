@@ -40,8 +40,9 @@ struct QuorumReplica {
   }
 };
 
-/// Whether the voter is known to be active. A new leader waits some seconds before it reports a
-/// voter that has not responded as silent; until then it reports no log end offset for that voter.
+/// Whether the voter is known to be active. A new quorum leader needs some seconds to report an
+/// unresponsive voter as silent. Until then the leader reports no log end offset for that voter, so
+/// a voter without a log end offset does not count as active.
 inline bool is_active_voter(const QuorumReplica& voter) {
   return voter.role == "leader" || (!voter.is_silent() && voter.log_end_offset.has_value());
 }

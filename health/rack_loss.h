@@ -26,8 +26,8 @@ class RackLoss {
   RackLoss(std::map<NodeId, std::string> racks, const std::vector<NodeId>& voters,
            const std::vector<NodeId>& silent);
 
-  /// Counts the partition for each rack that it depends on. Returns whether the partition would
-  /// still accept writes after the loss of any one rack.
+  /// Adds the partition to the count of each rack whose loss would stop writes to the partition.
+  /// Returns whether the partition would still accept writes after the loss of any one rack.
   bool add_partition(std::span<const NodeId> isr, std::size_t min_isr);
 
   [[nodiscard]] const std::map<std::string, Rack>& racks() const { return racks_; }

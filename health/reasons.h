@@ -24,11 +24,12 @@ using HealthReasons = std::vector<HealthReason>;
 
 /// no_quorum_leader: the metadata quorum has no leader.
 HealthReason no_quorum_leader();
-/// voter_missing: a voter has not responded for kVoterSilentMs, or never.
+/// voter_missing: a voter has not responded for kVoterSilentMs, or has never responded to the
+/// current quorum leader.
 HealthReasons missing_voters(const QuorumState& quorum);
-/// few_voters: the quorum has fewer than three voters although the cluster has more nodes, so the
-/// quorum cannot survive the loss of a voter. Not reported if a voter is a dedicated controller,
-/// because brokers cannot vote in such a cluster.
+/// few_voters: the quorum has fewer than three voters although the cluster has at least three
+/// nodes, so the quorum cannot survive the loss of a voter. Not reported if a voter is a dedicated
+/// controller. Only an Apache Kafka cluster has dedicated controllers, and its brokers cannot vote.
 HealthReasons few_voters(const QuorumState& quorum, const std::vector<BrokerState>& nodes);
 /// rack_decides: a rack holds a majority of the voters although the brokers span enough racks to
 /// avoid that. Uses the controller's criterion in controller/placement/voter_racks.h.
@@ -41,7 +42,8 @@ HealthReasons leaderless_topics(const std::vector<TopicState>& topics);
 /// log_offline: partitions whose leader cannot use their log, one reason per topic and leader.
 HealthReasons offline_topics(const std::vector<OfflineLog>& logs);
 /// node_unreachable: nodes that lead partitions according to the metadata, and do not respond to
-/// the caller. The cluster may not have noticed yet, or clients cannot reach them either.
+/// the caller. Either such a node is down and the cluster has not noticed yet, or the node is up
+/// but clients cannot reach it.
 HealthReasons unreachable_nodes(const std::map<NodeId, std::string>& why);
 /// disk_full: nodes that refuse records until there is space.
 HealthReasons full_disks(const std::map<NodeId, NodeCondition>& nodes);

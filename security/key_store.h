@@ -38,9 +38,9 @@ struct KeyPair {
 /// reason, such as "it is empty".
 Result<std::string> read_store_file(const std::string& file);
 
-/// Returns the private key and certificates of a key store. Errors, also of parse_trust_store():
-/// kUnsupported (JKS), kPermission (a wrong password), kInvalidConfig. Messages neither name the
-/// store nor quote its content.
+/// Returns the private key and certificates of a key store. This function and parse_trust_store()
+/// have the same errors: kUnsupported (JKS), kPermission (a wrong password), kInvalidConfig. Error
+/// messages neither name the store nor quote its content.
 Result<KeyPair> parse_key_store(std::string_view bytes, const StorePasswords& passwords);
 /// Returns the certificates of a trust store, at least one. A private key in a PEM text is ignored.
 Result<std::vector<Certificate>> parse_trust_store(std::string_view bytes,

@@ -29,8 +29,8 @@ class Coordinator {
   /// Starts loading. The implementation has to call CoordinatorLog::load_from(), at once or after
   /// reading its snapshot.
   virtual void begin_loading() = 0;
-  /// Applies the records of the log's next batch from offset `from` on. After an error, loading
-  /// starts again.
+  /// Applies the log's next batch, skipping its records below offset `from`. If this call returns
+  /// an error, loading starts again.
   virtual Status replay(const kafka::BatchHeader& header, ByteView batch, Offset from) = 0;
   /// Called when all committed records have been replayed. The coordinator serves requests from now
   /// on.
@@ -39,7 +39,7 @@ class Coordinator {
   /// are committed. With an error, the records are not committed, and will not be while this node
   /// is the coordinator.
   virtual void on_append_done(std::uint64_t number, const std::optional<Error>& error) = 0;
-  /// Called only after on_loaded().
+  /// Runs the coordinator's timers. Called only after on_loaded().
   virtual void on_tick() = 0;
   /// The leader epoch has ended. The coordinator has to fail all requests that wait for it.
   virtual void resign() = 0;

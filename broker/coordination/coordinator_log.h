@@ -29,7 +29,7 @@ class CoordinatorLog {
  public:
   using Factory = std::function<std::unique_ptr<Coordinator>(CoordinatorLog&)>;
 
-  /// Starts to load. The references and `topic` outlive this object.
+  /// Creates the coordinator and starts loading it. The references and `topic` outlive this object.
   CoordinatorLog(ShardContext& shard, InFlightRequests& in_flight, const Factory& factory,
                  std::string_view topic, const TopicPartitionId& id, LeaderEpoch epoch);
   ~CoordinatorLog() { in_flight_.cancel(id_); }
@@ -41,8 +41,9 @@ class CoordinatorLog {
 
   // For the coordinator.
 
-  /// Replays the log from the end of the coordinator's snapshot on; StoredEnd() stands for no
-  /// snapshot. If the snapshot does not match the log, this call replaces the coordinator.
+  /// Replays the log, starting where the coordinator's snapshot ends. A coordinator without a
+  /// snapshot passes StoredEnd(). If the snapshot does not match the log, this call replaces the
+  /// coordinator with a new one.
   void load_from(const StoredEnd& snapshot_end);
   /// Requires: the coordinator is loaded.
   void append(const CoordinatorAppend& append);

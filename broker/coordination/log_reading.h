@@ -8,7 +8,7 @@
 /// fetches.
 namespace millrace::broker {
 
-/// Returns the fetch request for the records that follow `read`.
+/// Returns a fetch request that continues reading the log at position `read`.
 inline ShardFetchRequest fetch_after(const ReplyAddress& reply_to, const TopicPartitionId& id,
                                      LeaderEpoch epoch, const StoredEnd& read) {
   ShardFetchRequest ask;

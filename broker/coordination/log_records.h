@@ -25,14 +25,14 @@ struct StoredEnd {
   friend bool operator==(const StoredEnd&, const StoredEnd&) = default;
 };
 
+using VisitBatch = std::function<Status(const kafka::BatchHeader& header, ByteView batch)>;
 /// Calls `visit` for each batch, in order, and stops at the first error. Returns the end offset of
 /// the last batch, at least `from`, and its leader epoch.
-using VisitBatch = std::function<Status(const kafka::BatchHeader& header, ByteView batch)>;
 Result<StoredEnd> visit_batches(const BytesChain& batches, Offset from, const VisitBatch& visit);
 
+using VisitRecord = std::function<void(ByteView key, std::optional<ByteView> value)>;
 /// Calls `visit(key, value)` for each record at or after `from`, in order. Skips control records
 /// and records without a key.
-using VisitRecord = std::function<void(ByteView key, std::optional<ByteView> value)>;
 Status visit_records(const kafka::BatchHeader& header, ByteView batch, Offset from,
                      const VisitRecord& visit);
 Result<StoredEnd> visit_records(const BytesChain& batches, Offset from, const VisitRecord& visit);

@@ -21,8 +21,8 @@ class GroupHost {
 
   /// To be called before every event, so that the host notices when the shard was paused.
   void begin_event();
-  /// Handles a message for the shard's coordinators. Ignores responses that carry a token: the
-  /// shard routes each to the owner of its token.
+  /// Handles a message for the shard's coordinators. Ignores responses that carry a token, because
+  /// the Shard routes those to the component that sent the request.
   void on_message(GroupCoordinatorMessage&& message);
   void on_response(std::uint64_t token, AnyResponse response);
   void on_metadata();

@@ -21,8 +21,8 @@ using FindCommitted = std::function<std::optional<Offset>(
     const std::string& group, const std::string& topic, PartitionIndex partition)>;
 
 /// Returns the committed offsets that a coordinator reports to the leaders of partitions whose
-/// topics have millrace.retention.groups. The reports are repeated every kGroupProgressInterval, so
-/// a leader that receives no report treats the offsets as unknown.
+/// topics have millrace.retention.groups. The coordinator repeats the reports every
+/// kGroupProgressInterval. A leader without a recent report treats the offsets as unknown.
 std::vector<AddressedProgress> group_progress_reports(const controller::MetadataImage& image,
                                                       const FindCommitted& committed);
 

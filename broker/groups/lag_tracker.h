@@ -10,9 +10,9 @@
 
 namespace millrace::broker {
 
-/// The lag of the groups in one partition of __consumer_offsets, as the partition leaders last
-/// reported it. Used for metrics and for offset expiry, so a request or a response may be lost.
-/// Owned by the ActiveGroupCoordinator.
+/// The lag of the groups in one partition of __consumer_offsets, as the leaders of the consumed
+/// partitions last reported it. The lag is used only for metrics and for offset expiry, which
+/// tolerate a lost request or response. Owned by the ActiveGroupCoordinator.
 class LagTracker {
  public:
   /// Includes a committed offset in the next round of LagRequests. Call this for every committed

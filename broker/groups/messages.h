@@ -42,8 +42,8 @@ struct ShardGroupsResponse {
   std::vector<kafka::ListGroupsResponse::ListedGroup> groups;
 };
 
-/// Any message to or from a group coordinator. A response with a token goes to the owner of the
-/// token; GroupHost handles the other messages.
+/// Any message to or from a group coordinator. A response with a token goes to the component that
+/// sent the request; GroupHost handles the other messages.
 struct GroupCoordinatorMessage
     : std::variant<GroupCoordinatorRequest, GroupCoordinatorResponse, ShardGroupsRequest,
                    ShardGroupsResponse, GroupStoreDone, LagResponse> {

@@ -41,7 +41,8 @@ class OffsetCleaner {
   using TopicExists = std::function<bool(const std::string& name, const TopicId& id)>;
 
   [[nodiscard]] TopicExists exists_in_metadata() const;
-  /// Keeps offsets that were committed less than `age_min` ago.
+  /// Deletes the offsets of topics that no longer exist, except offsets that were committed less
+  /// than `age_min` ago.
   void delete_offsets_of_missing_topics(const TopicExists& exists, Duration age_min);
   void delete_idle_groups();
   /// Returns offsets whose retention time has passed. Stops at about kOldOffsetsMax offsets; the
@@ -51,7 +52,8 @@ class OffsetCleaner {
   void on_log_end(const TopicPartitionId& id, const std::vector<OldOffset>& old,
                   const OffsetLookupResponse& end);
   void on_log_start(std::vector<OldOffset> old, const PartitionFetchResult& fetched);
-  /// Deletes each offset in `old` that its group still does not use.
+  /// Deletes the offsets in `old` that are still expired: a member may have joined, or a client may
+  /// have committed, since they were found.
   void expire(const std::vector<OldOffset>& old);
 
   ShardContext& shard_;

@@ -25,10 +25,11 @@ class OffsetExpiry {
  public:
   OffsetExpiry(const Group& group, Duration retention);
 
-  /// Returns when the offset expires. In an empty group the retention time starts when the last
-  /// member left or the offset was committed, whichever is later. In a group with members it starts
-  /// at the commit, for topics that no member subscribes to. Returns nullopt for other topics, and
-  /// while the members rebalance.
+  /// Returns when the offset expires. In an empty group, the retention time starts when the last
+  /// member left or the offset was committed, whichever is later. In a group with members, the
+  /// retention time starts at the commit if no member subscribes to the topic. Returns nullopt if a
+  /// member subscribes to the topic, if the subscriptions are unknown, or while a classic group
+  /// rebalances.
   [[nodiscard]] std::optional<TimestampMs> expiry_time(const std::string& topic,
                                                        const CommittedOffset& committed) const;
   /// Returns when the offset's retention time started, or nullopt; see expiry_time().

@@ -27,8 +27,8 @@ AclError to_acl_error(const Error& error);
 /// Returns an error if the client cannot describe (kDescribe) or change (kAlter) ACLs on this node.
 std::optional<AclError> check_acl_request(HandlerContext& context, const Call& call,
                                           Operation operation);
-/// Like check_acl_request(), but also returns an error if the request's `count` changes exceed
-/// `count_max`.
+/// Like check_acl_request(), but also returns an error if `count`, the number of changes in the
+/// request, exceeds `count_max`.
 std::optional<AclError> check_acl_changes(HandlerContext& context, const Call& call,
                                           std::size_t count, std::size_t count_max);
 

@@ -10,8 +10,8 @@
 /// Forwards requests about one group to the shard that coordinates the group.
 namespace millrace::broker {
 
-/// The group's partition of __consumer_offsets if this node is its coordinator, or else the error
-/// for the client.
+/// The group's partition of __consumer_offsets if this node is the group's coordinator, or else the
+/// error for the client.
 struct GroupCoordinatorLookup {
   kafka::KafkaError error = kafka::KafkaError::kNone;
   TopicPartitionId id;  // of __consumer_offsets

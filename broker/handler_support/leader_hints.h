@@ -31,7 +31,8 @@ inline constexpr const char* kAskElsewhere =
     "this node is cut off from the controller or has a slow disk, and another one may lead the "
     "partition by now";
 
-/// The first versions of an API whose responses carry the current leader and the node endpoints.
+/// The first version of an API whose response carries the current leader, and the first version
+/// whose response carries the node endpoints (KIP-951).
 struct HintVersions {
   std::int16_t leader;
   std::int16_t endpoints;

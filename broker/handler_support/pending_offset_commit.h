@@ -22,7 +22,7 @@ class PendingOffsetCommit final : public PendingRequestFor<GroupCoordinatorRespo
 
   Response response;
 
-  /// Expects a result from the coordinator for the partition that was appended to `response` last.
+  /// Marks the last partition in `response` as waiting for a result from the coordinator.
   void expect_last() {
     places_.emplace_back(response.topics.size() - 1, response.topics.back().partitions.size() - 1);
   }

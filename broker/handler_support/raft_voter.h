@@ -5,9 +5,9 @@
 /// Code that the handlers of AddRaftVoter and RemoveRaftVoter share.
 namespace millrace::broker {
 
-/// Returns the Kafka error for a failed voter change. These two APIs use DUPLICATE_VOTER and
-/// VOTER_NOT_FOUND. A change that has to wait for another change gets the retriable
-/// REQUEST_TIMED_OUT.
+/// Returns the Kafka error for a failed voter change. AddRaftVoter and RemoveRaftVoter have their
+/// own error codes, DUPLICATE_VOTER and VOTER_NOT_FOUND. A change that has to wait for another
+/// change gets the retriable REQUEST_TIMED_OUT.
 inline kafka::KafkaError voter_error(ErrorCode code) {
   switch (code) {
     case ErrorCode::kAlreadyExists:

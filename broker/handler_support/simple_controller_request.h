@@ -43,8 +43,8 @@ bool check_alters_this_cluster(HandlerContext& context, const Call& call,
   return true;
 }
 
-/// A request whose command succeeds or fails as a whole. `map_error` is to_kafka, or the mapping of
-/// an API that has error codes of its own.
+/// A request whose controller command succeeds or fails as a whole. `map_error` converts the
+/// command's error to a Kafka error. An API with error codes of its own overrides the default.
 template <class Response>
 class SimpleControllerRequest final : public ControllerRequest {
  public:

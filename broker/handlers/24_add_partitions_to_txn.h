@@ -5,7 +5,7 @@
 
 namespace millrace::broker {
 
-/// All partitions are added, or none.
+/// Adds either all of the request's partitions to the transaction, or none.
 void start_add_partitions_to_txn(HandlerContext& context, Call call,
                                  kafka::AddPartitionsToTxnRequest request);
 

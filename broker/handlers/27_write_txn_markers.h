@@ -5,8 +5,8 @@
 
 namespace millrace::broker {
 
-/// Accepts only abort markers: a manual commit marker would have no coordinator's decision behind
-/// it.
+/// Accepts only abort markers, with which an operator ends a hanging transaction. Commit markers
+/// are rejected, because only the transaction coordinator may decide to commit.
 void start_write_txn_markers(HandlerContext& context, Call call,
                              kafka::WriteTxnMarkersRequest request);
 

@@ -5,7 +5,7 @@
 
 namespace millrace::broker {
 
-/// Each ACL succeeds or fails by itself; one that exists already succeeds.
+/// Creates each ACL independently of the others. Creating an ACL that already exists succeeds.
 void start_create_acls(HandlerContext& context, Call call, kafka::CreateAclsRequest request);
 
 }  // namespace millrace::broker

@@ -5,7 +5,8 @@
 
 namespace millrace::broker {
 
-/// The response lists, for each filter, the ACLs that it has deleted.
+/// Deletes the ACLs that match the request's filters. The response lists the deleted ACLs by
+/// filter.
 void start_delete_acls(HandlerContext& context, Call call, kafka::DeleteAclsRequest request);
 
 }  // namespace millrace::broker

@@ -5,8 +5,8 @@
 
 namespace millrace::broker {
 
-/// A node has one log directory, so nothing moves: naming that directory for a local replica
-/// succeeds.
+/// Never moves a replica, because a node has only one log directory. The request succeeds for a
+/// replica on this node if the destination is that directory.
 void start_alter_replica_log_dirs(HandlerContext& context, Call call,
                                   kafka::AlterReplicaLogDirsRequest request);
 

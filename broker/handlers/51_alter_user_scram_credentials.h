@@ -5,9 +5,10 @@
 
 namespace millrace::broker {
 
-/// The response has one result per user, so a request may change a user only once, even for two
-/// mechanisms; only the millrace command may change both. The salted password is not stored, only
-/// the keys derived from it, which do not suffice to authenticate.
+/// A request may contain only one change per user, because the response has one result per user. As
+/// an exception, the millrace command may change both SCRAM mechanisms of a user in one request.
+/// The cluster does not store the salted password, only the keys derived from it, which do not
+/// suffice to authenticate.
 void start_alter_user_scram_credentials(HandlerContext& context, Call call,
                                         kafka::AlterUserScramCredentialsRequest request);
 

@@ -5,7 +5,8 @@
 
 namespace millrace::broker {
 
-/// The idempotent producers that the replicas on this node remember.
+/// Responds with the state of the idempotent producers known to this node's replicas of the
+/// requested partitions.
 void start_describe_producers(HandlerContext& context, Call call,
                               kafka::DescribeProducersRequest request);
 

@@ -10,7 +10,7 @@
 
 namespace millrace::broker {
 
-/// A PLAIN password, and the credentials to check it against. Secret.
+/// A PLAIN password, and the credentials to check it against. Contains secrets.
 struct PasswordJob {
   std::uint64_t token = 0;  // of the pending request
   std::string password;
@@ -32,7 +32,8 @@ class PasswordCheckQueue {
   void add(PasswordJob job) { waiting_.emplace(job.token, std::move(job)); }
   /// Removes the job of an abandoned request, unless its check has started.
   void drop(std::uint64_t token) { waiting_.erase(token); }
-  /// Returns the oldest job, unless a check is running. The caller then has to call on_checked().
+  /// Removes and returns the oldest job, or returns nullopt if a check is running or no job waits.
+  /// A caller that gets a job has to call on_checked() when the check has finished.
   std::optional<PasswordJob> take_next();
   void on_checked() { is_busy_ = false; }
   [[nodiscard]] std::size_t size() const { return waiting_.size(); }

@@ -13,8 +13,8 @@ struct PlainToken {
   std::string password;
 };
 
-/// Errors: kMalformed, also if the authorization id names another user. Error messages never quote
-/// the token.
+/// Parses a SASL/PLAIN token. Errors: kMalformed if the token is invalid, or if its authorization
+/// id names another user. Error messages never quote the token.
 Result<PlainToken> parse_plain_token(std::string_view token);
 
 }  // namespace millrace::broker

@@ -26,9 +26,11 @@ class SaslExchange {
       : mechanism_(mechanism), nonce_(std::move(nonce)) {}
 
   [[nodiscard]] SaslMechanism mechanism() const { return mechanism_; }
-  /// Requires: the last step was a challenge, or there was none.
+  /// Processes the client's next token. Requires: this is the first token, or the previous step was
+  /// a SaslChallenge.
   SaslStep on_token(std::string_view token, const SaslUsers& users);
-  /// Requires: the last step was a password to check.
+  /// Continues with the result of the password check. Requires: the previous step was a
+  /// PasswordJob.
   [[nodiscard]] SaslStep on_checked(const PasswordChecked& checked) const;
 
  private:

@@ -26,8 +26,9 @@ class SaslSession {
   /// `listener` outlives the session.
   explicit SaslSession(const SaslListener& listener) : listener_(listener) {}
 
-  /// Returns why the request is not allowed in this state, in which case the caller closes the
-  /// connection; or nothing if it may be handled. Bare tokens are checked as SaslAuthenticate.
+  /// Returns nullopt if the request is allowed in the session's state. Otherwise returns the
+  /// reason, and the caller closes the connection. A SASL token without a Kafka request header is
+  /// checked as a SaslAuthenticate request.
   [[nodiscard]] std::optional<std::string> check_request(kafka::ApiKey key,
                                                          MonotonicTime now) const;
   /// Records an ApiVersions request. Returns false if the client has sent one before and has not
@@ -38,17 +39,19 @@ class SaslSession {
     kafka::KafkaError error = kafka::KafkaError::kNone;
     bool closes_connection = false;
   };
-  /// `nonce` must never have been used before. In version 0 the tokens that follow are bare.
+  /// Handles SaslHandshake. `nonce` must never have been used before. After a version 0 handshake,
+  /// the client sends its SASL tokens without Kafka request headers.
   HandshakeResult on_handshake(std::string_view mechanism, std::int16_t version, MonotonicTime now,
                                std::string nonce);
   /// Whether the next frame is a SASL token without Kafka's request header.
   [[nodiscard]] bool expects_bare_token() const { return exchange_ && has_bare_tokens_; }
   [[nodiscard]] bool is_in_exchange() const { return exchange_.has_value(); }
-  /// Requires, for both: is_in_exchange().
+  /// on_token() and on_checked() advance the SaslExchange. Both require is_in_exchange().
   SaslStep on_token(std::string_view token, const SaslUsers& users);
   SaslStep on_checked(const PasswordChecked& checked, const SaslUsers& users);
 
-  /// The mechanism of the current exchange, else that of the last successful one, else empty.
+  /// Returns the mechanism of the current exchange or, if none is in progress, of the last
+  /// successful exchange. Returns an empty string if there is neither.
   [[nodiscard]] std::string_view mechanism() const;
   [[nodiscard]] const SaslListener& listener() const { return listener_; }
   [[nodiscard]] const std::optional<AuthenticatedUser>& login() const {

@@ -31,7 +31,7 @@ struct SaslFailure {
 struct SaslChallenge {
   std::string token;
 };
-/// The exchange has succeeded; `token` is the server's last one.
+/// The exchange has succeeded. `token` is the last token that the server sends to the client.
 struct SaslSuccess {
   std::string token;
   AuthenticatedUser login;

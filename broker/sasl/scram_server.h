@@ -16,8 +16,8 @@ struct ScramFirstMessage {
   std::string user;
   std::string nonce;
 };
-/// Errors: kMalformed, whose message never quotes the token. Channel binding is not supported, and
-/// the authorization id may name only the user itself.
+/// Parses the client-first message. Errors: kMalformed; the error message never quotes the token.
+/// Channel binding is not supported, and the authorization id may not name another user.
 Result<ScramFirstMessage> parse_scram_first_message(std::string_view token);
 
 /// The server's side of one SCRAM exchange, once the user's credential is known. A value type whose

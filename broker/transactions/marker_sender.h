@@ -29,7 +29,8 @@ class MarkerSender {
   void add(const std::string& transactional_id, const Transaction& transaction,
            const controller::MetadataImage& image, MonotonicTime now);
   void on_response(SessionNumber number, const MarkerWritten& answer, MonotonicTime now);
-  /// Markers for `node`, or their responses, may have been lost. The next resend() repeats them.
+  /// Called when the replication stream to `node` has reconnected: markers or their responses may
+  /// have been lost. The next resend() sends the markers for that node again.
   void on_stream_changed(NodeId node);
   /// Resends the markers that have timed out, or whose partition has a new leader epoch.
   void resend(const controller::MetadataImage& image, MonotonicTime now);

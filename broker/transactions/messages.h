@@ -12,7 +12,7 @@
 /// The messages to and from the transaction coordinators of a shard.
 namespace millrace::broker {
 
-/// A request about one transactional id, for the shard that has its partition of
+/// A request about one transactional id, sent to the shard that hosts the id's partition of
 /// __transaction_state.
 struct TransactionCoordinatorRequest {
   ReplyAddress reply_to;
@@ -69,8 +69,8 @@ struct AbortTransactionRequest {
   LeaderEpoch coordinator_epoch;
 };
 
-/// TransactionHost handles all of these except the responses, which go to the owners of their
-/// tokens.
+/// Any message to or from a transaction coordinator. A response goes to the component that sent the
+/// request, which its token identifies; TransactionHost handles the other messages.
 struct TransactionCoordinatorMessage
     : std::variant<TransactionCoordinatorRequest, TransactionCoordinatorResponse,
                    TransactionStateRequest, TransactionStateResponse, ShardTransactionsRequest,

@@ -94,8 +94,8 @@ struct TransactionDecision {
 /// transactional id. Requires: the transaction is not ending.
 TransactionDecision decide(const Transaction* current, const TransactionRequest& request,
                            TimestampMs now);
-/// These two functions split decide() for AddPartitions into the check and the update, which avoids
-/// a copy of the transaction.
+/// error_of_adding() checks an AddPartitions request, and add_partitions() applies it in place.
+/// Together they do the work of decide() without copying the transaction.
 kafka::KafkaError error_of_adding(const Transaction* current, const AddPartitions& request);
 void add_partitions(Transaction& transaction, const AddPartitions& request, TimestampMs now);
 /// Returns the state after the transaction has timed out. Requires: the transaction is ongoing.

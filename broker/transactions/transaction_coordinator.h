@@ -52,8 +52,9 @@ class TransactionCoordinator {
                   std::optional<ConnectionId> connection, Answer answer);
   /// See Coordinator::on_append_done().
   void on_outcome(std::uint64_t number, bool is_committed);
-  /// All markers of the ending transaction are committed. Its completion is stored with the next
-  /// request about the id, or after kTransactionCompletionDelay.
+  /// Called when all markers of the id's ending transaction are committed. The coordinator stores
+  /// CompleteCommit or CompleteAbort when the next request about the id arrives, or after
+  /// kTransactionCompletionDelay.
   void on_markers_written(const std::string& id);
   void on_tick();
   /// Fails all waiting requests, because this node is no longer the coordinator.
@@ -66,7 +67,8 @@ class TransactionCoordinator {
   [[nodiscard]] std::optional<Transaction> describe(const std::string& id) const;
   void list(std::vector<ListedTransaction>& into) const;
   [[nodiscard]] std::size_t id_count() const { return entries_.size(); }
-  /// Returns the used fraction of the limit on the number of ids, or on their total size.
+  /// Returns how full the coordinator is, from 0 to 1: the number of transactional ids or their
+  /// total size, whichever is closer to its limit.
   [[nodiscard]] double used_ratio() const;
   /// Returns how many ids were evicted since the last call.
   std::uint64_t take_eviction_count() { return std::exchange(evictions_, 0); }
@@ -92,23 +94,25 @@ class TransactionCoordinator {
     std::optional<Transaction> stored;
     std::optional<Storing> storing;
     std::list<Request> queue;
-    /// When the transaction times out or is completed, or the id expires, depending on the state.
+    /// The id's next deadline: an ongoing transaction times out, an ending transaction is stored as
+    /// complete, and in any other state the id expires.
     MonotonicTime due = MonotonicTime::max();
     ConnectionId last_adding{0};           // the connection of the last AddPartitions
     kafka::ProducerIdAndEpoch last_adder;  // the producer of the last AddPartitions
 
-    /// Whether the transaction is ending and all its markers are committed; until then `due` is
-    /// unset. Requires: `stored` is set.
+    /// Whether the transaction is ending and all its markers are committed. An ending transaction
+    /// has no `due` time while markers are outstanding. Requires: `stored` is set.
     [[nodiscard]] bool has_all_markers() const {
       return stored->is_ending() && due != MonotonicTime::max();
     }
   };
   using Entries = std::map<std::string, Entry>;
 
-  /// Handles the id's timeout and queued requests as far as possible, and removes an entry without
-  /// state.
+  /// Handles the id's deadline and queued requests until the id has to wait for an append or for
+  /// markers. Erases the entry if it has no stored transaction and nothing is pending.
   void advance(Entries::iterator at);
-  /// Evicts idle ids until a new one of that length fits. Returns false if too few are idle.
+  /// Evicts idle transactional ids until a new id of `id_bytes` bytes fits. Returns false if too
+  /// few ids are idle.
   bool make_room(std::size_t id_bytes);
   void note_if_idle(const std::string& id, const Entry& entry);
   void decide_next(const std::string& id, Entry& entry);

@@ -10,8 +10,9 @@
 
 namespace millrace::broker {
 
-/// The transaction side of one shard. It routes requests to the coordinators of the shard's
-/// partitions of __transaction_state, and markers to the MarkerWriter. Owned by the Shard.
+/// Hosts the transaction coordinators of one shard. The host routes requests to the coordinators of
+/// the shard's partitions of __transaction_state, and markers to the MarkerWriter. Owned by the
+/// Shard.
 class TransactionHost {
  public:
   /// Both arguments outlive the host.

@@ -6,7 +6,7 @@
 
 namespace millrace::node {
 
-/// What a handler gets of a GET or HEAD request.
+/// The parts of a GET or HEAD request that are passed to a handler.
 struct HttpRequest {
   std::string path;                          // as the client sent it
   std::map<std::string, std::string> query;  // decoded; of a repeated name, the last value

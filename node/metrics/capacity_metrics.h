@@ -5,7 +5,8 @@
 
 namespace millrace::node {
 
-/// The part of /metrics about disk, retention and load: how much room is left, and for how long.
+/// Adds the metrics about disk, retention and load to /metrics: how much capacity is left, and how
+/// long the free disk space will last.
 void add_capacity_metrics(MetricsText& text, const NodeSample& sample);
 
 }  // namespace millrace::node

@@ -5,7 +5,7 @@
 
 namespace millrace::node {
 
-/// The part of /metrics about the connections of clients and the times of their requests.
+/// Adds the metrics about client connections and request latencies to /metrics.
 void add_connection_metrics(MetricsText& text, const NodeSample& sample);
 
 }  // namespace millrace::node

@@ -5,14 +5,15 @@
 
 namespace millrace::node {
 
-/// Returns zeros if the kernel does not count the I/O of a process.
+/// Returns the bytes that this process has read from and written to disks, or zeros if the kernel
+/// does not count I/O per process.
 DiskTraffic read_disk_traffic();
 
-/// Turns the counters of one scrape after another into rates, for the metrics that dashboards read
-/// as gauges. Owned by NodePages, on its loop.
+/// Computes rates from the counter values of successive scrapes, for the metrics that dashboards
+/// read as gauges. Owned by NodePages, and used only on the event loop of NodePages.
 class LoadMeter {
  public:
-  /// All counters were 0 at `started`.
+  /// `started` is the time at which all counters were 0.
   explicit LoadMeter(MonotonicTime started);
 
   NodeRates observe(const NodeSample& sample);

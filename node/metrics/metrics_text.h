@@ -22,11 +22,12 @@ class MetricsText {
 
   void counter(std::string_view name, std::string_view help, double value, Labels labels = {});
   void gauge(std::string_view name, std::string_view help, double value, Labels labels = {});
-  /// In milliseconds, with Kafka's quantiles where there were durations lately.
+  /// Adds a Prometheus summary of `durations` in milliseconds, with the quantiles that Kafka
+  /// reports. Omits the quantiles if no duration was recorded in the current or previous minute.
   void summary(std::string_view name, std::string_view help, const DurationHistogram& durations,
                MonotonicTime now, Labels labels = {});
 
-  /// Leaves it empty.
+  /// Returns all samples in Prometheus' text format, and removes them from this object.
   [[nodiscard]] std::string render();
 
  private:
@@ -34,7 +35,7 @@ class MetricsText {
   std::unique_ptr<Impl> impl_;
 };
 
-/// The value of a sample.
+/// Converts a number to double, the type of a sample's value.
 template <class Number>
 double number(Number value) {
   return static_cast<double>(value);
@@ -43,7 +44,7 @@ inline double number(Offset value) {
   return number(value.value());
 }
 
-/// process_* of this process and millrace_build_info.
+/// Adds the standard process_* metrics of this process, and millrace_build_info.
 void add_process_metrics(MetricsText& text, double start_time_seconds);
 
 }  // namespace millrace::node

@@ -27,7 +27,7 @@ struct ShardSample {
   double cpu_seconds = 0;  // of its loop
 };
 
-/// What a scrape shows of the connections to other nodes.
+/// The metrics of the connections to other nodes, for one scrape.
 struct PeerSample {
   PeerCounters counters;
   std::optional<CertificateSample> certificate;  // with TLS
@@ -48,7 +48,7 @@ struct NodeRates {
   double metadata_entries = 0;
 };
 
-/// Everything that one scrape shows.
+/// All values from which the metrics of one scrape are rendered.
 struct NodeSample {
   NodeId node_id = kNoNode;
   broker::Now now{};
@@ -70,8 +70,8 @@ struct NodeSample {
   double start_time_seconds = 0;
 };
 
-/// The page /metrics: the whole node, and per topic. Names in the style that Strimzi's rules give
-/// Kafka's (docs/operations/metrics.md).
+/// Renders /metrics: the node-wide and per-topic metrics. Their names follow the style of Kafka's
+/// metrics as exported with Strimzi's rules (docs/operations/metrics.md).
 std::string render_metrics(const NodeSample& sample);
 
 }  // namespace millrace::node

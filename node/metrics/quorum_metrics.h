@@ -5,7 +5,8 @@
 
 namespace millrace::node {
 
-/// The part of /metrics about the metadata quorum. What was not measured lately is left out.
+/// Adds the metrics about the metadata quorum to /metrics. Omits a latency metric that has no
+/// recent measurement.
 void add_quorum_metrics(MetricsText& text, const QuorumSample& quorum);
 
 /// The part of /metrics about the connections to other nodes.

@@ -7,7 +7,8 @@
 
 namespace millrace::node {
 
-/// Adds one sample for each rack category that the bytes went to or came from.
+/// Adds three samples of the counter `name`: the bytes exchanged with the same rack, with other
+/// racks, and with an unknown rack (label `az`).
 void add_bytes_by_rack(MetricsText& text, const std::string& name, const char* help,
                        const broker::BytesByRack& bytes);
 

@@ -64,7 +64,8 @@ class ConsumerGroup {
     return classic_members_ == members_.size();
   }
   [[nodiscard]] bool is_assigning() const { return epochs_.target < epochs_.group; }
-  /// Returns whether the target assignment is current and every member has all of its target.
+  /// Returns whether the target assignment is up to date and every member has been assigned all
+  /// partitions of its target.
   [[nodiscard]] bool is_stable() const;
   /// Returns Kafka's name for the group's state.
   [[nodiscard]] const char* state_name() const;

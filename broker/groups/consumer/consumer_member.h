@@ -55,7 +55,7 @@ struct Subscription {
   friend auto operator<=>(const Subscription&, const Subscription&) = default;
 };
 
-/// The additional profile of a member that uses JoinGroup and SyncGroup.
+/// The additional metadata of a member that uses the classic protocol (JoinGroup and SyncGroup).
 struct ClassicProfile {
   std::int32_t session_timeout_ms = 0;
   /// The name and subscription of each protocol that the member supports, the preferred one first.

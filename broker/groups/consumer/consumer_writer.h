@@ -55,7 +55,8 @@ class ConsumerWriter {
   [[nodiscard]] bool should_become_classic() const;
   [[nodiscard]] std::vector<KeyedRecord> records_of(const GroupChanges& changes) const;
   [[nodiscard]] std::vector<KeyedRecord> records_as_classic(const GroupChanges& changes) const;
-  /// May convert the group to a classic group, which invalidates this object.
+  /// Handles the commit or rejection of the batch in flight. May convert the group to a classic
+  /// group, which invalidates this object.
   void on_outcome(bool is_committed);
 
   Group& group_;

@@ -7,7 +7,7 @@
 /// Converts partition sets to and from their form in messages and records: one row for each topic.
 namespace millrace::broker {
 
-/// `Row` has `topic_id` and `partitions`.
+/// Groups the partitions into one row per topic. `Row` has the fields `topic_id` and `partitions`.
 template <class Row>
 std::vector<Row> rows_by_topic(const PartitionSet& partitions) {
   std::vector<Row> rows;

@@ -10,8 +10,8 @@
 /// The target assignment of a consumer group, from its subscriptions and the cluster's topics.
 namespace millrace::broker {
 
-/// Returns the assignor in `offered` that most members request; the first one in a tie, or if no
-/// member requests any.
+/// Returns the assignor in `offered` that most members request. In a tie, or if no member requests
+/// an assignor, the order of `offered` decides.
 const std::string& chosen_assignor(const ConsumerGroup& group,
                                    const std::vector<std::string>& offered);
 

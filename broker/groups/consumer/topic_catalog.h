@@ -30,9 +30,9 @@ struct PatternSearch {
   std::vector<std::string> matches;  // sorted
 };
 
-/// The cluster's topics as the consumer groups of one shard see them. Patterns are matched on the
-/// shard's loop, kPatternWorkPerTick at a time, so that a large number of topics does not block the
-/// loop. Owned by the GroupHost.
+/// The cluster's topics as the consumer groups of one shard see them. Subscription patterns are
+/// matched on the shard's event loop. The work per tick is limited to kPatternWorkPerTick, so that
+/// a large number of topics does not block the loop. Owned by the GroupHost.
 class TopicCatalog {
  public:
   /// `authorizer` outlives the catalog; null allows everything.

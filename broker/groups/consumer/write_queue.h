@@ -31,8 +31,8 @@ struct GroupChanges {
   [[nodiscard]] bool empty() const {
     return members.empty() && patterns.empty() && !epochs && !replaces_classic;
   }
-  /// Returns whether a response to the member depends on these changes. Responses do not contain
-  /// the member's target.
+  /// Returns whether a response to the member depends on these changes. A change of the member's
+  /// target assignment does not count, because responses do not contain the target.
   [[nodiscard]] bool affects_member(const std::string& member_id) const;
   void add(const GroupChanges& other);
 };
