@@ -31,8 +31,8 @@ class GroupActions {
   /// Completes the request that waits for an append. Called once: with kNone when the records are
   /// committed, and with an error when they are rejected or the wait times out.
   using Completion = absl::AnyInvocable<void(kafka::KafkaError) &&>;
-  /// Applies the outcome of an append to the groups. Called once, when the outcome is known. Runs
-  /// before the Completion, unless the wait has already timed out.
+  /// Applies an append's outcome to the groups; fail_all() passes false. Called once: just before
+  /// the Completion, or after it if the request timed out while the append was still in flight.
   using ApplyOutcome = absl::AnyInvocable<void(bool is_committed) &&>;
   using Append = CoordinatorAppend;
 

@@ -25,8 +25,8 @@
 namespace millrace::broker {
 
 /// The partitions that one shard owns. The host routes requests and events to them, and keeps what
-/// they share (watches, disk reads, the limit on unwritten bytes). Owned by the Shard, and used on
-/// its loop. When a call returns, all resulting work is in the ShardOutput.
+/// they share: waiting fetches, disk reads and the limit on unwritten bytes. Owned by the Shard,
+/// and used on its loop. When a call returns, all resulting work is in the ShardOutput.
 class PartitionHost {
  public:
   /// `unwritten_bytes_max`: see kUnwrittenBytesMax.

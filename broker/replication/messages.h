@@ -95,9 +95,9 @@ struct GroupProgress {
   friend bool operator==(const GroupProgress&, const GroupProgress&) = default;
 };
 
-/// From a group coordinator to the leader of a partition, for metrics: requests the lag from each
-/// of these committed offsets. `session` is the index of the requesting shard. A leader responds
-/// only if its high watermark is current.
+/// From a group coordinator to the leader of a partition, for metrics: asks how far each offset in
+/// `committed` is behind the high watermark. `session` is the index of the requesting shard. A new
+/// leader ignores the request until all records of earlier leaders are committed.
 struct LagRequest {
   TopicPartitionId id;
   LeaderEpoch leader_epoch;  // the latest one that the coordinator knows

@@ -31,7 +31,7 @@ struct SaslConfig {
   /// Random bytes of this process, from which nonces and the salts of unknown users are derived.
   /// Secret.
   std::string secret;
-  /// connection.failed.authentication.delay.ms
+  /// The delay of the response to a failed login: connection.failed.authentication.delay.ms.
   Duration failed_authentication_delay = std::chrono::milliseconds(100);
 };
 

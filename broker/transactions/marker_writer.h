@@ -21,7 +21,7 @@ class MarkerWriter {
   /// Both arguments outlive the writer.
   MarkerWriter(ShardContext& shard, GroupHost& groups) : shard_(shard), groups_(groups) {}
 
-  /// Requires: the message's body is a WriteMarker.
+  /// Appends the marker that a coordinator has sent. Requires: the message's body is a WriteMarker.
   void on_marker_request(NodeId from, const TransactionMessage& message);
   void abort(const AbortTransactionRequest& request);
   void on_appended(const AppendResponse& response);

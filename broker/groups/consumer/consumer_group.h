@@ -89,7 +89,7 @@ class ConsumerGroup {
   [[nodiscard]] MemberSession& session(const std::string& member_id) {
     return members_.at(member_id).session;
   }
-  /// Gives access to the pattern's search state. Use set_matches() to change its matches.
+  /// Returns a subscribed regular expression. Change its matching topics only by set_matches().
   [[nodiscard]] SubscribedPattern& pattern(const std::string& pattern) {
     return patterns_.at(pattern);
   }
