@@ -10,11 +10,17 @@ constexpr std::chrono::seconds kNewLeaderPatience{10};
 
 }  // namespace
 
+TimestampMs QuorumDescriber::wall_time(MonotonicTime past) const {
+  const auto since = std::chrono::duration_cast<std::chrono::milliseconds>(clock_.now() - past);
+  return TimestampMs(clock_.wall_now().value() - since.count());
+}
+
 void QuorumDescriber::observe() {
   const auto* leader = std::get_if<raft::Leader>(&core_.state().role);
   if (leader == nullptr) return caught_up_.clear();
   for (const auto& [replica, progress] : leader->progress) {
-    if (progress.match == core_.state().log.end()) caught_up_[replica] = clock_.wall_now();
+    // A dead replica also has the whole log while nothing is appended.
+    if (progress.match == core_.state().log.end()) caught_up_[replica] = wall_time(progress.heard);
   }
 }
 
@@ -28,13 +34,11 @@ controller::QuorumReplica QuorumDescriber::describe_other(const raft::Replica& r
   const auto& progress = std::get<raft::Leader>(core_.state().role).progress;
   const auto known = progress.find(replica);
   if (known == progress.end()) return description;
-  const auto silent =
-      std::chrono::duration_cast<std::chrono::milliseconds>(clock_.now() - known->second.heard);
   const bool has_answered = known->second.round > 0;
   description.log_end = has_answered ? known->second.match : kNoOffset;
   // A new leader has not heard of anybody yet: until then the silence is its own.
-  if (has_answered || silent < kNewLeaderPatience)
-    description.last_fetch = TimestampMs(clock_.wall_now().value() - silent.count());
+  if (has_answered || clock_.now() - known->second.heard < kNewLeaderPatience)
+    description.last_fetch = wall_time(known->second.heard);
   if (const auto caught_up = caught_up_.find(replica); caught_up != caught_up_.end())
     description.last_caught_up = caught_up->second;
   return description;

@@ -22,6 +22,7 @@ class QuorumDescriber {
   [[nodiscard]] controller::QuorumDescription describe() const;
 
  private:
+  [[nodiscard]] TimestampMs wall_time(MonotonicTime past) const;
   [[nodiscard]] const raft::Replica& self() const { return core_.state().config.self; }
   [[nodiscard]] controller::QuorumReplica describe_self() const;
   [[nodiscard]] controller::QuorumReplica describe_other(const raft::Replica& replica) const;

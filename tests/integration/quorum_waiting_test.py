@@ -70,11 +70,20 @@ class QuorumWaitingTest(unittest.TestCase):
         self.assertEqual(done.returncode, 3, done.stderr)
         self.assertIn("/readyz", done.stderr)
 
+    def check_a_dead_voter_is_not_caught_up(self, number):
+        def silent_voter():
+            voter = self.cluster.describe()["voters"][number - 1]
+            return voter if (voter["last_fetch_ms_ago"] or 0) > 2000 else None
+        voter = harness.wait_until(silent_voter, f"node {number} to be silent for 2 s")
+        if voter["last_caught_up_ms_ago"] is not None:
+            self.assertGreaterEqual(voter["last_caught_up_ms_ago"], voter["last_fetch_ms_ago"] - 100)
+
     def test_a_leader_that_is_left_alone(self):
         self.cluster.start()
         self.cluster.lead(1)
-        for number in (2, 3):
-            self.cluster.node(number).kill()
+        self.cluster.node(3).kill()
+        self.check_a_dead_voter_is_not_caught_up(3)
+        self.cluster.node(2).kill()
         node = self.cluster.node(1)
         harness.wait_until(lambda: "does not lead the metadata quorum any more" in node.log_text(), "node 1 to step down")
         done = self.cluster.millrace(node.address, "quorum", "describe", "--timeout", "40s", check=False)
