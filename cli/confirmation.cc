@@ -37,7 +37,7 @@ Answer<void> confirm(Context& context, const std::string& what, const std::strin
 }  // namespace
 
 Option yes_option() {
-  return {.names = "-y,--yes", .text = "do not ask", .kind = ValueKind::kFlag};
+  return {.names = "-y,--yes", .text = "do not ask for confirmation", .kind = ValueKind::kFlag};
 }
 
 Answer<void> confirm_deletion(Context& context, const std::string& what,

@@ -39,7 +39,7 @@ Result<StoreContent> read_content(std::string_view bytes, const StorePasswords& 
                                   bool needs_key) {
   const StoreFormat format = store_format(bytes);
   if (format == StoreFormat::kJks)
-    return invalid_store("this is a store in Java's own format", ErrorCode::kUnsupported);
+    return invalid_store("this is a JKS store, Java's own format", ErrorCode::kUnsupported);
   if (format == StoreFormat::kPkcs12) return read_pkcs12(bytes, passwords.store, passwords.key);
   const auto pem = normalize_pem(bytes);
   if (pem.empty()) return invalid_store("this is neither PEM nor PKCS12");

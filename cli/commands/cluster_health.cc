@@ -182,7 +182,7 @@ Command cluster_health_command() {
           "voter that has been silent for 10 s; a rack that needlessly holds a majority of the "
           "voters; a fenced broker; a node that leads partitions and does not respond, or that "
           "could not restart with its certificate; a full or slow disk; a corrupt replica; a node "
-          "without the authorizer that others have; a transaction that has outlived every timeout; "
+          "without the authorizer that others have; a hanging transaction; "
           "a partition that has no leader, whose leader cannot use its log, or that is "
           "under-replicated. Exits with 0 when healthy, with 1 when not. The table has one line "
           "for each cause, -o wide and the other formats one for each topic.",

@@ -87,7 +87,7 @@ Command storage_recover_quorum_command() {
           "that the lost voters can have used; everything in its metadata log is kept. A copy of "
           "the log is left beside it. Take the survivor whose log reaches furthest: millrace "
           "storage info shows the largest LAST_TERM, the term of its last entry, and among those "
-          "the largest LOG_END; TERM, the last election that it knows of, says nothing here. The "
+          "the largest LOG_END; TERM, the last election that it knows of, does not matter. The "
           "disks of all other nodes must be formatted again with --no-initial-controllers: they "
           "may hold what this one does not, and their voters still make a majority of the old "
           "quorum.",

@@ -165,7 +165,7 @@ Outcome outcome_of(const Plan& plan, const DirectoryIdentity& identity, bool fre
   if (const auto advice = advice_on_count(plan.controllers.size()); !advice.empty())
     outcome.notes.push_back(advice);
   outcome.table_footer = {
-      "every node's configuration says where to look, in one of two ways:",
+      "set one of these in the configuration of every node:",
       "controller.quorum.bootstrap.servers=" + quorum_bootstrap_servers(plan.controllers),
       "controller.quorum.voters=" + quorum_voters(plan.controllers),
   };
@@ -256,12 +256,14 @@ Command storage_format_command() {
       .summary = "Format the log directory of a node",
       .details =
           "Forming a cluster is an explicit act: a node never makes itself a voter, or two that "
-          "lost their disks could outvote the one that remembers. Run it once for each node, "
+          "lost their disks could outvote the one that has the metadata. Run it once for each "
+          "node, "
           "before its first start. --initial-controllers names the voters: one, three or five "
           "nodes, spread so that no availability zone holds a majority of them. Zones are not in "
           "the list, so nothing can check that here. HOST:PORT only says where to look for each; "
-          "it is printed as a line for the configuration. All of it is written, or the directory "
-          "is as if nothing had happened and can be formatted again. --add-scram is for the first "
+          "it is printed as a line for the configuration. Formatting is atomic: after a failure "
+          "the "
+          "directory can be formatted again. --add-scram is for the first "
           "administrator, who makes the others with millrace user create. One node that has it is "
           "enough; where several do, the first to start decides. A cluster that ever had users "
           "ignores --add-scram.",

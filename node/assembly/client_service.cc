@@ -276,11 +276,11 @@ DiskMonitor::Context ClientService::disk_monitor_context() {
 void ClientService::tell_silence(bool is_silent) {
   if (is_silent) {
     log_warn(
-        "the controller does not answer this node. While it reaches no other node either, it takes "
-        "no records for partitions that another one may lead by now",
+        "the controller is unreachable; while this node reaches no other node either, it rejects "
+        "produce requests for replicated partitions, which may have another leader by now",
         {});
   } else {
-    log_info("the controller answers this node again", {});
+    log_info("the controller is reachable again", {});
   }
   tell_shards(broker::ControllerSilence{is_silent});
 }

@@ -255,8 +255,8 @@ Status ClusterMember::bring_first_users() {
     return {};
   }
   log_info(
-      "offered the cluster the users that this node was formatted with; it takes them only if it "
-      "never had any",
+      "sent the SCRAM credentials of storage format --add-scram to the controller, which creates "
+      "them only if the cluster never had users",
       {{"count", users.size()}});
   return first_users_.remove();
 }

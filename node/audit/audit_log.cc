@@ -12,7 +12,7 @@ const char* audit_message(broker::AuditReport::Kind kind) {
     case broker::AuditReport::Kind::kAccessChange:
       break;
   }
-  return "a client changes access";
+  return "a client requests a change of ACLs or credentials";
 }
 
 LogField unless_empty(std::string_view key, const std::string& value) {

@@ -45,18 +45,18 @@ CertificateSample evaluate_certificate(const TlsTexts& in_use, const std::string
   if (left <= 0) {
     sample.state = CertificateState::kExpired;
     sample.problem = fmt::format(
-        "the certificate for other nodes expired on {}: they accept no new connection, and this "
+        "the inter-node certificate expired on {}: other nodes accept no new connection, and this "
         "node cannot start again; {}",
         end, file_error.empty() ? advice : file_error);
   } else if (!file_error.empty()) {
     sample.state = CertificateState::kFilesBad;
     sample.problem = fmt::format(
-        "the files of the certificate for other nodes are invalid, so that this node cannot start "
+        "the files of the inter-node certificate are invalid, so that this node cannot start "
         "again; the last good ones are used until {}: {}",
         end, file_error);
   } else if (left <= notice_ms(in_use)) {
     sample.state = CertificateState::kExpiresSoon;
-    sample.problem = fmt::format("the certificate for other nodes expires on {}; {}", end, advice);
+    sample.problem = fmt::format("the inter-node certificate expires on {}; {}", end, advice);
   }
   return sample;
 }

@@ -55,7 +55,7 @@ class Service {
     if (method != kReplicateMethod) return call->finish({grpc::StatusCode::UNIMPLEMENTED, ""});
     if (const auto to = replication())
       return accept_stream(StreamKind::kReplication, to, std::move(call));
-    call->finish({grpc::StatusCode::UNAVAILABLE, "the node has not got its partitions yet"});
+    call->finish({grpc::StatusCode::UNAVAILABLE, "the node has not loaded its partitions yet"});
   }
 
   std::shared_ptr<StreamSink> replication() {

@@ -114,11 +114,11 @@ void TlsCopies::look() {
   const auto file_error = taken ? std::string() : taken.error().message;
   if (!taken && file_error != last_file_error_) {
     log_error(
-        "the files of the certificate for other nodes are invalid: the last good ones stay in use "
+        "the files of the inter-node certificate are invalid: the last good ones stay in use "
         "until they expire",
         {{"reason", file_error}});
   } else if (taken && (is_new || !last_file_error_.empty())) {
-    log_info("the certificate for other nodes is the one in its file", {});
+    log_info("reloaded the inter-node certificate", {});
   }
   last_file_error_ = file_error;
   judge(file_error);
