@@ -43,7 +43,8 @@ struct Part {
   TopicPartitionId id;
   std::int64_t records = 0;
   std::uint64_t bytes = 0;
-  Sequence sequence = kNoSequence;  // of an idempotent producer's batch
+  ProducerId producer = kNoProducerId;
+  Sequence sequence = kNoSequence;
   bool is_transactional = false;
   bool is_refused = false;  // its owner was not asked
 };
@@ -82,7 +83,7 @@ class PendingProduce final : public FanOutRequest<AppendResponse> {
     bool has_stored = false;
     for (std::size_t slot = 0; slot < parts_.size(); ++slot) {
       if (!parts_[slot].is_refused) fill(slot);
-      if (parts_[slot].sequence != kNoSequence) make_gap_retriable(context, slot);
+      if (parts_[slot].producer != kNoProducerId) make_gap_retriable(context, slot);
       count(context, slot);
       has_stored = has_stored || answer_of(slot).error_code == KafkaError::kNone;
       is_isolated = is_isolated || has_to_ask_elsewhere(context.metadata(), parts_[slot].id,
@@ -131,10 +132,10 @@ class PendingProduce final : public FanOutRequest<AppendResponse> {
 
   void make_gap_retriable(HandlerContext& context, std::size_t slot) {
     auto& answer = answer_of(slot);
-    const KafkaError error = context.clients()
-                                 .rejected_batches(call_.id.connection)
-                                 .on_result(parts_[slot].id, parts_[slot].sequence,
-                                            answer.error_code, context.now().mono);
+    const Part& part = parts_[slot];
+    RejectedBatches& rejected = context.clients().rejected_batches(call_.id.connection);
+    const KafkaError error = rejected.on_result({part.id, part.producer, part.sequence},
+                                                answer.error_code, context.now().mono);
     if (std::exchange(answer.error_code, error) != error)
       answer.error_message = "an earlier batch has to be sent again first; nothing was stored";
   }
@@ -241,7 +242,8 @@ class Gate {
                                            std::move(indexes)});
     }
     part.records = batch->header.record_count;
-    if (batch->header.producer_id != kNoProducerId) part.sequence = batch->header.base_sequence;
+    part.producer = batch->header.producer_id;
+    part.sequence = batch->header.base_sequence;
     part.is_transactional = batch->header.is_transactional();
     AppendRequest ask;
     if (part.is_transactional) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <map>
+#include <utility>
 
 #include "base/clock.h"
 #include "base/ids.h"
@@ -9,7 +10,7 @@
 namespace millrace::broker {
 
 /// The idempotent batches of one connection that have failed with a retriable error and are not
-/// stored yet: the latest one of each partition.
+/// stored yet: the latest one of each partition and producer.
 ///
 /// A producer has up to five batches in flight. If one is rejected, and the cause ends before the
 /// next one arrives, that next batch has a gap in its sequence. Kafka responds with
@@ -18,11 +19,16 @@ namespace millrace::broker {
 /// (librdkafka issue 4953). A retriable error for such a batch keeps the epoch.
 class RejectedBatches {
  public:
-  /// Takes the result of the batch with base sequence `sequence`, and returns the error for the
+  struct Batch {
+    TopicPartitionId partition;
+    ProducerId producer;
+    Sequence sequence;  // the base sequence
+  };
+
+  /// Takes the result of a batch, and returns the error for the
   /// response. That is `error`, except that a gap behind a rejected batch becomes retriable. If the
   /// producer never sends the rejected batch again, the gap is reported after kRejectedBatchMemory.
-  kafka::KafkaError on_result(TopicPartitionId partition, Sequence sequence,
-                              kafka::KafkaError error, MonotonicTime now);
+  kafka::KafkaError on_result(const Batch& batch, kafka::KafkaError error, MonotonicTime now);
   [[nodiscard]] std::size_t size() const { return latest_.size(); }
 
  private:
@@ -31,9 +37,7 @@ class RejectedBatches {
     MonotonicTime until;
   };
 
-  void remember(TopicPartitionId partition, Sequence sequence, MonotonicTime now);
-
-  std::map<TopicPartitionId, Rejected> latest_;  // at most kRejectedBatchesMax
+  std::map<std::pair<TopicPartitionId, ProducerId>, Rejected> latest_;  // see kRejectedBatchesMax
 };
 
 }  // namespace millrace::broker
