@@ -164,6 +164,10 @@ struct Mutant {
 /// whose links fail in one order of many.
 constexpr std::array kOnlyInStories{raft::Bug::kSnapshotUnchecked, raft::Bug::kSettledForgotten,
                                     raft::Bug::kHelloIsAnAnswer};
+/// Only the cluster simulator reassigns partitions, so only it can find these.
+constexpr std::array kOfReassignments{controller::Bug::kMovedTooEarly,
+                                      controller::Bug::kMovedLeaderKept,
+                                      controller::Bug::kEpochKeptOnRemoval};
 
 /// Of a snapshot that is sent both checks are gone. Without the second alone, what rotted on the
 /// own disk is taken.
@@ -175,8 +179,10 @@ std::vector<Mutant> all_mutants() {
     if (std::find(kOnlyInStories.begin(), kOnlyInStories.end(), bug) == kOnlyInStories.end())
       mutants.push_back({std::string(name), bug});
   }
-  for (const auto& [bug, name] : controller::kBugs)
-    mutants.push_back({.name = std::string(name), .controller = bug});
+  for (const auto& [bug, name] : controller::kBugs) {
+    if (std::ranges::find(kOfReassignments, bug) == kOfReassignments.end())
+      mutants.push_back({.name = std::string(name), .controller = bug});
+  }
   for (const auto& [bug, name] : node::kBugs)
     mutants.push_back({.name = std::string(name), .metadata_log = bug});
   return mutants;
