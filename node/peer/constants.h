@@ -40,11 +40,6 @@ inline constexpr unsigned kGrpcThreadsMax = 16;
 
 /// The largest entry of the metadata log (32 MiB) and what surrounds it.
 inline constexpr std::size_t kFrameBytesMax = 33 << 20;
-/// What a leader may send beyond the frame that its follower reads. gRPC would find out how much
-/// the network holds; but what is under way leaves the processor's cache, and costs half as much
-/// again.
-inline constexpr int kLookaheadBytes = 256 << 10;
-inline constexpr int kHttpFrameBytesMax = 1 << 20;
 /// Of what a leader sends: a batch is as large as the largest request that may be configured.
 inline constexpr std::size_t kReplicationFrameBytesMax = INT32_MAX;
 inline constexpr std::size_t kEntriesPerMessageMax = 20'000;

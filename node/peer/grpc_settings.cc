@@ -23,6 +23,9 @@ std::vector<GrpcSetting> settings_of_both(std::size_t frame_bytes_max) {
       {GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0},  // no limit
       {GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, static_cast<int>(frame_bytes_max)},
       {GRPC_ARG_MAX_METADATA_SIZE, kMetadataBytesMax},
+      // Without probes, the flow control window is 64 KiB whatever else is set (gRPC issue 39585),
+      // and a stream moves one frame in each round trip. With them it is 4 MiB or more.
+      {GRPC_ARG_HTTP2_BDP_PROBE, 1},
       // Zero-copy sends have corrupted bytes on the way out (CVE-2024-11407).
       {GRPC_ARG_TCP_TX_ZEROCOPY_ENABLED, 0},
   };
@@ -39,13 +42,6 @@ void log_line_of_grpc(gpr_log_func_args* line) {
 std::vector<GrpcSetting> channel_settings(StreamKind kind) {
   const bool replicates = kind == StreamKind::kReplication;
   auto settings = settings_of_both(replicates ? kReplicationFrameBytesMax : kFrameBytesMax);
-  if (replicates) {
-    settings.insert(settings.end(), {
-                                        {GRPC_ARG_HTTP2_BDP_PROBE, 0},
-                                        {GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kLookaheadBytes},
-                                        {GRPC_ARG_HTTP2_MAX_FRAME_SIZE, kHttpFrameBytesMax},
-                                    });
-  }
   settings.insert(settings.end(), {
                                       {GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, as_ms(kBackOffMin)},
                                       {GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, as_ms(kBackOffMax)},

@@ -12,5 +12,9 @@ add_library(millrace_test_support STATIC catch_main.cc)
 target_link_libraries(millrace_test_support PUBLIC millrace_base millrace_source_path Catch2::Catch2)
 millrace_unoptimised(millrace_test_support)
 
+add_library(millrace_relay STATIC relay.cc)
+target_include_directories(millrace_relay PUBLIC ${CMAKE_SOURCE_DIR})
+target_link_libraries(millrace_relay PUBLIC millrace_base Threads::Threads)
+
 add_subdirectory(broker_harness)
 add_subdirectory(quorum)

@@ -7,7 +7,7 @@ target_link_libraries(millrace_peer_test_support PUBLIC millrace_peer)
 #
 # What replicates over real streams is tested here too, for the same reason.
 millrace_test(unit_peer DEPS millrace_peer millrace_peer_test_support millrace_metadata_log millrace_replication
-  OpenSSL::SSL millrace::grpc absl::strings fmt::fmt LABELS unit timed)
-target_sources(unit_peer PRIVATE certificates.cc frozen_relay.cc replica_node.cc test_node.cc)
+  millrace_relay OpenSSL::SSL millrace::grpc absl::strings fmt::fmt LABELS unit timed)
+target_sources(unit_peer PRIVATE certificates.cc replica_node.cc test_node.cc)
 set_tests_properties(unit_peer PROPERTIES
   ENVIRONMENT "LSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/tests/support/lsan.supp")

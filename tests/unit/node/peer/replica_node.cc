@@ -101,6 +101,15 @@ std::size_t ReplicaNode::bytes_in() {
   return bytes_in_;
 }
 
+void ReplicaNode::wait_for_bytes(std::size_t bytes) {
+  const auto deadline = std::chrono::steady_clock::now() + kPatience;
+  const MutexLock lock(mutex_);
+  while (bytes_in_ < bytes) {
+    if (changed_.wait_until(mutex_, deadline) == std::cv_status::timeout)
+      FAIL("node " << id().value() << " has received " << bytes_in_ << " of " << bytes << " bytes");
+  }
+}
+
 void ReplicaNode::wait_until(const std::string& what, const std::function<bool()>& holds) {
   const auto deadline = std::chrono::steady_clock::now() + kPatience;
   while (!holds()) {

@@ -19,6 +19,10 @@ class ReplicaNode {
   [[nodiscard]] NodeId id() const { return peers_.id(); }
   [[nodiscard]] Endpoint address() const { return peers_.address(); }
   [[nodiscard]] RegisteredNode registered() const { return {address(), incarnation_}; }
+  /// This process, behind a relay on `port`.
+  [[nodiscard]] RegisteredNode registered_at(std::uint16_t port) const {
+    return {{address().host, port}, incarnation_};
+  }
   [[nodiscard]] PeerCounters counters() { return peers_.peers().counters(); }
 
   void know(std::map<NodeId, RegisteredNode> nodes);
@@ -32,6 +36,8 @@ class ReplicaNode {
   void wait_until(const std::string& what, const std::function<bool()>& holds);
   /// The bytes received on all streams.
   std::size_t bytes_in();
+  /// Waits until bytes_in() has reached `bytes`.
+  void wait_for_bytes(std::size_t bytes);
 
  private:
   void on_loop(std::function<void()> call);

@@ -4,12 +4,11 @@
 #include <grpcpp/security/server_credentials.h>
 #include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
-#include <sys/resource.h>
 
 #include <iostream>
 
 #include "node/peer/constants.h"
-#include "tests/unit/node/peer/frozen_relay.h"
+#include "tests/support/relay.h"
 #include "tests/unit/node/peer/replica_node.h"
 
 namespace millrace::node {
@@ -27,16 +26,6 @@ TestNode::Wish with(std::uint8_t incarnation, std::uint16_t port = 0) {
   wish.incarnation = incarnation;
   wish.port = port;
   return wish;
-}
-
-double seconds_of(const timeval& time) {
-  return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
-}
-
-double cpu_seconds() {
-  rusage usage{};
-  getrusage(RUSAGE_SELF, &usage);
-  return seconds_of(usage.ru_utime) + seconds_of(usage.ru_stime);
 }
 
 }  // namespace
@@ -129,10 +118,10 @@ TEST_CASE("streams end when the metadata names another process, or the node no m
 TEST_CASE("a node at a new address is reached there") {
   ReplicaNode a(1);
   ReplicaNode b(2);
-  FrozenRelay other_way(b.address());
+  const sim::Relay other_way({.server_port = b.address().port});
   introduce({&a, &b});
   a.wait_for(leader(2), {"connected"});
-  a.know({{b.id(), {other_way.address(), b.registered().incarnation}}});
+  a.know({{b.id(), b.registered_at(other_way.port())}});
   a.wait_for(leader(2), {"connected", "lost", "connected"});
 }
 
@@ -181,9 +170,9 @@ TEST_CASE("a node that is frozen is noticed, idle or amid a frame") {
   INFO("busy: " << is_busy);
   ReplicaNode a(1);
   ReplicaNode b(2);
-  FrozenRelay relay(b.address());
+  sim::Relay relay({.server_port = b.address().port});
   b.know({&a});
-  a.know({{b.id(), {relay.address(), b.registered().incarnation}}});
+  a.know({{b.id(), b.registered_at(relay.port())}});
   a.wait_for(leader(2), {"connected"});
   b.wait_for(follower(1), {"connected"});
   relay.freeze();
@@ -201,22 +190,28 @@ TEST_CASE("a node that is frozen is noticed, idle or amid a frame") {
   std::cout << "frozen" << (is_busy ? ", busy: " : ", idle: ") << took.count() << " s\n";
 }
 
-TEST_CASE("speed of the streams", "[.speed]") {
+TEST_CASE("a leader sends a frame of 1 MiB without waiting for the follower's window update") {
   ReplicaNode a(1);
   ReplicaNode b(2);
-  introduce({&a, &b});
-  a.wait_for(follower(2), {"connected"});
+  sim::Relay relay({.server_port = b.address().port});
+  b.know({&a});
+  a.know({{b.id(), b.registered_at(relay.port())}});
+  a.wait_for(leader(2), {"connected"});
   b.wait_for(follower(1), {"connected"});
-  constexpr std::size_t kFrames = 4096;
-  const auto frame = SharedBytes::own(std::vector<std::uint8_t>(1 << 20, 7));
-  const auto cpu = cpu_seconds();
-  const auto begun = std::chrono::steady_clock::now();
-  for (std::size_t i = 0; i < kFrames; ++i) a.send(follower(2), frame);
-  b.wait_until("all is there", [&] { return b.bytes_in() >= kFrames << 20; });
-  const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begun;
-  const double gb = static_cast<double>(kFrames << 20) / 1e9;
-  std::cout << "1 MiB frames: " << gb * 1000 / took.count() << " MB/s, "
-            << (cpu_seconds() - cpu) / gb << " CPU-s/GB\n";
+  const auto frame = SharedBytes::own(std::vector<std::uint8_t>(1 << 20));
+  StreamStory wanted{"connected"};
+  const auto send_frame = [&] {
+    b.send(follower(1), frame);
+    wanted.push_back(std::to_string(frame.size()));
+    a.wait_for(leader(2), wanted);
+  };
+  for (int warm_up = 0; warm_up < 16; ++warm_up) send_frame();
+  // The follower's window updates precede this frame on the connection.
+  a.send(leader(2), "ack");
+  b.wait_for(follower(1), {"connected", "ack"});
+
+  relay.withhold(sim::Relay::Direction::kToServer);
+  send_frame();
 }
 
 }  // namespace millrace::node
