@@ -11,6 +11,9 @@ target_link_libraries(bench_floor PRIVATE millrace_base CLI11::CLI11 Threads::Th
 add_executable(bench_rdkafka rdkafka.cc)
 target_link_libraries(bench_rdkafka PRIVATE millrace::rdkafka CLI11::CLI11 Threads::Threads)
 
+add_executable(bench_relay relay.cc)
+target_link_libraries(bench_relay PRIVATE millrace_relay CLI11::CLI11)
+
 add_executable(bench_micro micro.cc batches.cc many_logs.cc)
 target_link_libraries(bench_micro PRIVATE millrace_storage millrace_kafka millrace_kafka_records
   millrace_node benchmark::benchmark Threads::Threads)
@@ -20,7 +23,7 @@ target_link_libraries(bench_quorum PRIVATE millrace_controller CLI11::CLI11
   nlohmann_json::nlohmann_json)
 
 # All that ./dev bench needs beside the node and its command.
-set(benchmarks bench_load bench_commit_round bench_floor bench_rdkafka bench_micro bench_quorum sim_quorum)
+set(benchmarks bench_load bench_commit_round bench_floor bench_rdkafka bench_relay bench_micro bench_quorum sim_quorum)
 add_custom_target(benchmarks DEPENDS ${benchmarks})
 
 # Does every figure come out; how good it is, nobody judges here.
@@ -31,7 +34,7 @@ foreach(bench node quorum compare micro)
 endforeach()
 millrace_add_test(bench_micro TIMEOUT 60 LABELS soak bench PROGRAMS bench_micro
   COMMAND ${MILLRACE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/micro_test.py)
-millrace_add_test(bench_compare TIMEOUT 600 SECONDS 90 LABELS process PROGRAMS millraced millrace bench_rdkafka
+millrace_add_test(bench_compare TIMEOUT 600 SECONDS 90 LABELS process PROGRAMS millraced millrace bench_rdkafka bench_relay
   COMMAND ${MILLRACE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/compare_test.py -v
   ENVIRONMENT MILLRACE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 set_tests_properties(bench_compare PROPERTIES PROCESSORS 2)

@@ -22,7 +22,7 @@ import xml.dom.minidom
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE))
-from compare import clients, main, page_cache, plots, profiler, profiles, replicated, report, results, systems, workloads  # noqa: E402
+from compare import clients, main, network, page_cache, plots, profiler, profiles, replicated, report, results, systems, workloads  # noqa: E402
 
 HEADER = {"version": results.VERSION, "started": "2026-01-02T03:04:05+00:00", "machine": {"cores": 2, "cpu": "c", "memory_gb": 1, "file_system": "ext4", "kernel": "6"},
           "versions": {"kafka": "4", "millrace": "0", "java": "j", "librdkafka": "2"}, "commit": "abc", "quick": False, "nodes": 1, "profile": "on the bare disk"}
@@ -268,14 +268,43 @@ class ReportTest(unittest.TestCase):
 
     def test_three_nodes_have_tls_between_them_where_millrace_is_measured_once(self):
         stall = next(each for each in replicated.all_workloads(workloads.QUICK) if each.name == "client-stall")
-        self.assertEqual([system.name for system in main.systems_of(stall)], ["kafka", "durable-mtls"])
+        self.assertEqual([system.name for system in main.Contestants().of(stall)], ["kafka", "durable-mtls"])
+
+    def test_the_old_programs_run_as_millrace_is_deployed(self):
+        three = dataclasses.replace(workload(), nodes=3)
+        new, old = main.Contestants(("old", "durable-mtls"), pathlib.Path("/old")).of(three)
+        self.assertEqual((old.name, old.programs, old.has_tls), ("old", pathlib.Path("/old"), True))
+        self.assertEqual(new.programs, systems.harness.BIN)
+
+    def test_millrace_is_compared_with_durable_kafka_and_with_its_old_programs(self):
+        self.fill()
+        self.found.add(workload(), systems.KAFKA_SAFE, {"mb_s": 10}, [])
+        self.found.add(workload(), dataclasses.replace(systems.DURABLE, name=systems.OLD), {"mb_s": 40}, [])
+        titles, _, throughput, _ = report.figure_lines(self.found)
+        self.assertTrue(titles.endswith("| kafka-safe | durable : kafka-safe | old | durable : old |"), titles)
+        self.assertTrue(throughput.endswith("| 10 | 5 | 40 | 1.25 |"), throughput)
+
+    def test_the_relay_delays_both_directions(self):
+        between_nodes = network.Network(round_trip_ms=100)
+        route = between_nodes.new_route()
+        between_nodes.start()
+        self.addCleanup(between_nodes.stop)
+        bound, advertised = (("127.0.0.1", int(address.split(":")[1])) for address in (route.bound, route.advertised))
+        with socket.create_server(bound) as server, socket.create_connection(advertised, timeout=60) as client:
+            with server.accept()[0] as accepted:
+                for sender, receiver in ((client, accepted), (accepted, client)):
+                    begin = time.monotonic()
+                    sender.sendall(b"x")
+                    self.assertEqual(receiver.recv(1), b"x")
+                    self.assertGreaterEqual(time.monotonic() - begin, 0.05)
+            self.assertEqual(client.recv(1), b"")
 
     def test_by_turns(self):
         todo = [workload("a"), dataclasses.replace(workload("b"), durability_matters=False)]
 
         def turns(repeats, done=()):
             return [f"{each.name} {system.name}" for each, system in
-                    main.turns_of(todo, repeats, lambda each, system: done.count((each.name, system.name)))]
+                    main.turns_of(todo, main.Contestants(("kafka", "durable", "memory")), repeats, lambda each, system: done.count((each.name, system.name)))]
 
         once = ["a kafka", "a durable", "a memory", "b kafka", "b durable"]
         self.assertEqual(turns(1), once)
@@ -292,7 +321,7 @@ class ReportTest(unittest.TestCase):
         original, systems.SYSTEMS = systems.SYSTEMS, (system,)
         self.addCleanup(setattr, systems, "SYSTEMS", original)
         options = main.options_of(["--quick", "--repeats", str(repeats)])
-        comparison = main.Comparison(options, workloads.QUICK, todo, self.found, profiles.Volume(self.directory.name))
+        comparison = main.Comparison(options, workloads.QUICK, todo, main.Contestants(), self.found, profiles.Volume(self.directory.name))
         self.addCleanup(comparison.cache.file.close)
         with contextlib.redirect_stdout(io.StringIO()) as out:
             comparison.go()
@@ -417,6 +446,10 @@ class CommandTest(unittest.TestCase):
         self.require_refusal("is not built", "compare", "--only", "idle", MILLRACE_BIN="/nonexistent")
         self.require_refusal("no workload named 'idel'", "compare", "--only", "idel")
         self.require_refusal("--matrix takes one node", "compare", "--nodes", "3", "--matrix")
+        self.require_refusal("add --nodes 3", "compare", "--round-trip", "2")
+        self.require_refusal("0 to 200 milliseconds", "compare", "--nodes", "3", "--round-trip", "nan")
+        self.require_refusal("there is no 'old'", "compare", "--system", "old")
+        self.require_refusal("neither a commit", "compare", "--only", "idle", "--old", "nosuch")
         self.require_refusal("1 or more", "compare", "--repeats", "0")
         self.require_refusal("bench node measures", "nothing")
 

@@ -1,14 +1,24 @@
 #!/usr/bin/python3
-"""./dev bench node|quorum|compare|groups|micro ...: measures, reports, never judges."""
+"""./dev bench node|quorum|compare|groups|stream|micro ...: measures, reports, never judges."""
 
+import argparse
+import os
 import pathlib
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 
 WHAT = ("bench node measures one node, bench quorum the metadata quorum, bench compare sets one node beside Apache Kafka, bench groups "
-        "does so for consumer groups on three nodes, bench micro "
+        "does so for consumer groups on three nodes, bench stream measures one replication stream, bench micro "
         "measures the hot paths; --help after each says more")
+
+
+def stream(arguments: list[str]) -> None:
+    argparse.ArgumentParser(prog="./dev bench stream", description="Throughput and latency of one replication stream without TLS, "
+                            "through a relay with round trips of 0, 1 and 2 ms.").parse_args(arguments)
+    if not os.environ.get("MILLRACE_OPTIONS_ONLY"):  # ./dev checks the options before it builds
+        from compare.systems import harness
+        os.execv(harness.BIN / "unit_peer", ["unit_peer", "[.speed]"])
 
 
 def main():
@@ -27,6 +37,8 @@ def main():
         from compare import main as compare
         only = [word for workload in groups.all_workloads(workloads.FULL) for word in ("--only", workload.name)]
         compare.main(["--nodes", "3", *only, *arguments])
+    elif what == "stream":
+        stream(arguments)
     elif what == "micro":
         import micro
         micro.main(arguments)

@@ -11,12 +11,17 @@ BUILD_SECONDS = 3000
 
 
 def programs(commit: str) -> pathlib.Path:
-    """Returns the folder MILLRACE_OLD_BIN. If that is unset, builds the programs from git's history into .local/upgrade, once."""
+    """Returns the folder MILLRACE_OLD_BIN. If that is unset, builds the programs."""
     if given := os.environ.get("MILLRACE_OLD_BIN"):
         return pathlib.Path(given).resolve()
+    return built(commit)
+
+
+def built(commit: str) -> pathlib.Path:
+    """Builds the programs from git's history into .local/upgrade, once, and returns their folder."""
     source = harness.ROOT / ".local" / "upgrade" / commit
-    built = source / "build" / "release" / "bin"
-    if not all((built / name).is_file() for name in ("millraced", "millrace")):
+    folder = source / "build" / "release" / "bin"
+    if not all((folder / name).is_file() for name in ("millraced", "millrace")):
         source.mkdir(parents=True, exist_ok=True)
         archive = subprocess.run(["git", "-C", str(harness.ROOT), "archive", commit], stdin=subprocess.DEVNULL, capture_output=True)
         if archive.returncode != 0:
@@ -24,4 +29,4 @@ def programs(commit: str) -> pathlib.Path:
         subprocess.run(["tar", "-x", "-C", str(source)], input=archive.stdout, check=True)
         harness.run(["cmake", "-S", str(source), "--preset", "release"], seconds=BUILD_SECONDS)
         harness.run(["ninja", "-C", str(source / "build" / "release"), "millraced", "millrace"], seconds=BUILD_SECONDS)
-    return built
+    return folder

@@ -7,7 +7,9 @@ import subprocess
 import time
 from collections.abc import Iterator
 
-from . import clients, machine, profiler, systems
+from . import clients, machine, network, profiler, systems
+
+import tls_files  # isort: skip  (systems makes it importable)
 
 NODES = 3
 RACKS = "abc"
@@ -22,42 +24,60 @@ class Plan:
 
     directory: pathlib.Path
     cluster_id: str
-    peers: list[str]  # addresses for each other, by number from 1
     directory_ids: list[str]
+    controllers: list[network.Route]  # by node number from 1; Millrace also replicates over them
+    replication: list[network.Route]  # Kafka's listeners for other brokers
 
     @property
     def voters(self) -> str:
-        return ",".join(f"{number}@{peer}:{directory}" for number, (peer, directory) in enumerate(zip(self.peers, self.directory_ids), 1))
+        return ",".join(f"{number}@{route.advertised}:{directory}"
+                        for number, (route, directory) in enumerate(zip(self.controllers, self.directory_ids), 1))
 
     @property
     def bootstrap(self) -> str:
-        return ",".join(self.peers)
+        return ",".join(route.advertised for route in self.controllers)
 
 
-def new_plan(directory: pathlib.Path) -> Plan:
-    peers = [f"127.0.0.1:{port}" for port in systems.harness.free_ports(NODES)]
-    return Plan(directory, systems.new_cluster_id(), peers, [systems.new_cluster_id() for _ in peers])
+def new_plan(directory: pathlib.Path, between_nodes: network.Network) -> Plan:
+    return Plan(directory, systems.new_cluster_id(), [systems.new_cluster_id() for _ in range(NODES)],
+                [between_nodes.new_route() for _ in range(NODES)], [between_nodes.new_route() for _ in range(NODES)])
 
 
-def shared_settings(plan: Plan, number: int, kafka_port: int) -> dict[str, str]:
+def shared_settings(plan: Plan, number: int, node: systems.Node, **more_listeners: network.Route) -> dict[str, str]:
     """The settings of a cluster node that Kafka and Millrace have in common."""
+    routes = {"PLAINTEXT": network.Route(node.address, node.address), "CONTROLLER": plan.controllers[number - 1], **more_listeners}
     return {"node.id": str(number), "broker.rack": f"az-{RACKS[number - 1]}",
-            "listeners": f"PLAINTEXT://127.0.0.1:{kafka_port},CONTROLLER://{plan.peers[number - 1]}",
+            "listeners": ",".join(f"{name}://{route.bound}" for name, route in routes.items()),
+            "advertised.listeners": ",".join(f"{name}://{route.advertised}" for name, route in routes.items()),
             "controller.listener.names": "CONTROLLER", "controller.quorum.bootstrap.servers": plan.bootstrap}
 
 
 @dataclasses.dataclass(frozen=True)
 class KafkaOfThree(systems.Kafka):
-    title: str = "Kafka 4.3, three nodes"
+    title: str = "Kafka, three nodes"
     settings: tuple = (("default.replication.factor", "3"), ("min.insync.replicas", "2"))
+    has_tls: bool = False
 
     def parameters(self) -> dict:
         return {"nodes": NODES, "replication_factor": NODES, "heap": systems.HEAP, "jvm_options": systems.JVM_OPTIONS[:-1],
-                "settings": dict(self.settings)}
+                "tls_between_nodes": self.has_tls, "settings": dict(self.settings)}
 
     def prepare_member(self, node: systems.Node, settings: dict[str, str], plan: Plan, number: int) -> list[str]:
-        return self.formatted(node, {**shared_settings(plan, number, node.ports[0]), **dict(self.settings), **settings},
+        return self.formatted(node, {**shared_settings(plan, number, node, REPLICATION=plan.replication[number - 1]),
+                                     **self.peer_settings(plan), **dict(self.settings), **settings},
                               f"--cluster-id={plan.cluster_id}", f"--initial-controllers={plan.voters}")
+
+    def peer_settings(self, plan: Plan) -> dict[str, str]:
+        protocol = "SSL" if self.has_tls else "PLAINTEXT"
+        settings = {"inter.broker.listener.name": "REPLICATION",
+                    "listener.security.protocol.map": f"PLAINTEXT:PLAINTEXT,CONTROLLER:{protocol},REPLICATION:{protocol}"}
+        if not self.has_tls:
+            return settings
+        tls = plan.directory / "tls"
+        if not tls.is_dir():
+            tls_files.Authority(tls).issue("node")
+        return {**settings, "ssl.client.auth": "required", "ssl.keystore.type": "PEM", "ssl.keystore.location": f"{tls}/node.pem",
+                "ssl.truststore.type": "PEM", "ssl.truststore.location": f"{tls}/ca.pem"}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -68,26 +88,25 @@ class MillraceOfThree(systems.Millrace):
         return {"nodes": NODES, "replication_factor": NODES, "tls_between_nodes": self.has_tls, "settings": dict(self.settings)}
 
     def prepare_member(self, node: systems.Node, settings: dict[str, str], plan: Plan, number: int) -> list[str]:
-        offline("storage", "format", "--cluster-id", plan.cluster_id, "--log-dir", str(node.directory / "data"),
-                "--node-id", str(number), "--initial-controllers", plan.voters)
-        return self.command(node, {**shared_settings(plan, number, node.ports[0]), **self.peer_settings(plan, number), **settings})
+        self.offline("storage", "format", "--cluster-id", plan.cluster_id, "--log-dir", str(node.directory / "data"),
+                     "--node-id", str(number), "--initial-controllers", plan.voters)
+        return self.command(node, {**shared_settings(plan, number, node), **self.peer_settings(plan, number), **settings})
 
     def peer_settings(self, plan: Plan, number: int) -> dict[str, str]:
         if not self.has_tls:
             return {"millrace.peer.plaintext": "allow"}
         tls = plan.directory / "tls"
         if not tls.is_dir():
-            offline("tls", "init-ca", "--dir", str(tls))
-        offline("tls", "issue", "--node", str(number), "--cluster-id", plan.cluster_id, "--dir", str(tls), "--host", "127.0.0.1")
+            self.offline("tls", "init-ca", "--dir", str(tls))
+        self.offline("tls", "issue", "--node", str(number), "--cluster-id", plan.cluster_id, "--dir", str(tls), "--host", "127.0.0.1")
         return {"millrace.peer.tls.certificate.file": f"{tls}/node-{number}.crt",
                 "millrace.peer.tls.key.file": f"{tls}/node-{number}.key", "millrace.peer.tls.ca.file": f"{tls}/ca.crt"}
 
-
-def offline(*arguments: str) -> None:
-    done = subprocess.run([str(systems.harness.BIN / "millrace"), *arguments], stdin=subprocess.DEVNULL, capture_output=True,
-                          text=True, timeout=COMMAND_SECONDS)
-    if done.returncode != 0:
-        raise systems.NodeDied(f"millrace {' '.join(arguments[:2])}: {done.stderr.strip()}")
+    def offline(self, *arguments: str) -> None:
+        done = subprocess.run([str(self.programs / "millrace"), *arguments], stdin=subprocess.DEVNULL, capture_output=True,
+                              text=True, timeout=COMMAND_SECONDS)
+        if done.returncode != 0:
+            raise systems.NodeDied(f"millrace {' '.join(arguments[:2])}: {done.stderr.strip()}")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -109,11 +128,12 @@ class Member:
 class Cluster:
     """Every figure is the sum over the nodes. Owns their processes and directories."""
 
-    def __init__(self, system: KafkaOfThree | MillraceOfThree, directory: pathlib.Path, warm_seconds: int) -> None:
+    def __init__(self, system: KafkaOfThree | MillraceOfThree, directory: pathlib.Path, warm_seconds: int, round_trip_ms: float) -> None:
         self.system = system
         self.directory = pathlib.Path(directory)
         self.directory.mkdir(parents=True)
-        plan = new_plan(self.directory)
+        self.network = network.Network(round_trip_ms)
+        plan = new_plan(self.directory, self.network)
         self.members = [systems.Node(Member(system, plan, number), self.directory / f"node{number}", {})
                         for number in range(1, NODES + 1)]
         self.warm_seconds = warm_seconds
@@ -125,6 +145,7 @@ class Cluster:
 
     def start(self) -> None:
         """No node is ready before a majority runs."""
+        self.network.start()
         for member in self.members:
             member.spawn()
         for member in self.members:
@@ -186,6 +207,7 @@ class Cluster:
             self.profiler.abandon()
         for member in self.running():
             member.kill()
+        self.network.stop()
 
     def remove(self) -> None:
         try:
@@ -197,4 +219,6 @@ class Cluster:
 KAFKA = KafkaOfThree()
 DURABLE = MillraceOfThree("durable", "Millrace, durable")
 TLS = MillraceOfThree("durable-mtls", "Millrace, durable, mTLS between nodes", has_tls=True)
-SYSTEMS = (KAFKA, TLS, DURABLE)
+KAFKA_SAFE = KafkaOfThree(systems.KAFKA_SAFE.name, "Kafka, durable, mTLS between nodes", (*KAFKA.settings, systems.SYNC_EVERY_APPEND),
+                          has_tls=True)
+SYSTEMS = (KAFKA, TLS, DURABLE, KAFKA_SAFE)

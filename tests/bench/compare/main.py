@@ -2,10 +2,12 @@
 
 import argparse
 import contextlib
+import dataclasses
 import datetime
 import fcntl
 import itertools
 import os
+import pathlib
 import resource
 import shutil
 import signal
@@ -13,16 +15,20 @@ import subprocess
 import sys
 import tempfile
 import time
+import unittest
 
 from . import clients, clusters, compaction, machine, page_cache, plots, profiler, profiles, replicated, report, results, run, systems, tls, workloads
 
+import released  # isort: skip  (systems makes it importable)
+
 SPARE_BYTES = 1 << 30  # for journals, page tables, and everybody else
 SCRATCH_PREFIX = "compare-data-"
+ROUND_TRIP_MS_MAX = 200
 
 HELP = """
 Runs every workload for each system by turns, and all of it again as often as --repeats says. Writes
-.local/bench/compare.json, compare.md and plots (with --nodes 3, --quick, --matrix or --profile aws these words are in the
-names). What was there before is kept under the time of its start. A full run takes about 100 minutes. It reports and
+.local/bench/compare.json, compare.md and plots (with --nodes 3, --round-trip, --quick, --matrix or --profile aws these
+words are in the names). What was there before is kept under the time of its start. A full run takes about 100 minutes. It reports and
 never judges.
 
 examples:
@@ -30,6 +36,8 @@ examples:
   ./dev bench compare --only produce --only rate-10
   ./dev bench compare --list               the names that --only takes
   ./dev bench compare --resume             goes on where an interrupted run ended
+  ./dev bench compare --nodes 3 --round-trip 2 --only one-by-one
+  ./dev bench compare --old HEAD~1 --system old --system durable --only produce-rdkafka
 """
 
 
@@ -47,7 +55,20 @@ def options_of(arguments):
                         help="do not keep the page cache full; for a host that takes idle pages back, where that costs more than it saves")
     parser.add_argument("--perf", action="store_true", help="profile Millrace meanwhile: .local/bench/profile-WORKLOAD-SYSTEM.svg")
     parser.add_argument("--nodes", type=int, choices=[1, 3], default=1, help="nodes of either system")
+    parser.add_argument("--round-trip", type=float, default=0, metavar="MS",
+                        help="with --nodes 3: a relay adds this time to every round trip between nodes, as between zones")
+    parser.add_argument("--old", metavar="COMMIT|FOLDER",
+                        help="also measure Millrace as of this commit, which is built once, or with the programs in this folder")
+    parser.add_argument("--system", action="append", metavar="NAME", help="only this system, such as kafka-safe or old; may be repeated")
     options = parser.parse_args(arguments)
+    if not 0 <= options.round_trip <= ROUND_TRIP_MS_MAX:
+        parser.error(f"--round-trip: 0 to {ROUND_TRIP_MS_MAX} milliseconds")
+    if options.round_trip and options.nodes == 1:
+        parser.error("--round-trip delays the traffic between nodes: add --nodes 3")
+    names = [system.name for system in systems_of_size(options.nodes)] + [systems.OLD] * bool(options.old)
+    for name in options.system or []:
+        if name not in names:
+            parser.error(f"--system: there is no '{name}'; with these options there are {', '.join(names)}")
     if options.nodes != 1 and options.matrix:
         parser.error("--matrix takes one node")
     if options.repeats is not None and options.repeats < 1:
@@ -61,6 +82,9 @@ def chosen(options, sizes):
     else:
         modules = [replicated] if options.nodes == clusters.NODES else [workloads, compaction, tls]
         every = [workload for module in modules for workload in module.all_workloads(sizes)]
+    if options.round_trip:
+        # The relay accepts connections for a killed node, so neither system would see them refused.
+        every = [workload for workload in every if workload.name != replicated.CLIENT_STALL]
     names = [workload.name for workload in every]
     for name in options.only or []:
         if name not in names:
@@ -72,12 +96,42 @@ def chosen(options, sizes):
     return [workload for workload in every if workload.in_quick or not options.quick]
 
 
-def systems_of(workload):
-    """Where durability, or TLS between nodes, plays no part, Millrace is measured once: as it is deployed."""
-    every = systems.SYSTEMS if workload.nodes == 1 else clusters.SYSTEMS
-    if workload.waits_for:
-        return every[:1]
-    return every if workload.durability_matters else every[:2]
+def systems_of_size(nodes: int) -> tuple:
+    """Kafka with its defaults comes first, and Millrace as it is deployed second."""
+    return systems.SYSTEMS if nodes == 1 else clusters.SYSTEMS
+
+
+@dataclasses.dataclass(frozen=True)
+class Contestants:
+    """Which systems a comparison measures: those in `names`, or all. `old_programs` adds an earlier Millrace."""
+
+    names: tuple[str, ...] = ()
+    old_programs: pathlib.Path | None = None
+
+    def of(self, workload: workloads.Workload) -> tuple:
+        """Where durability, or TLS between nodes, plays no part, each side is measured once: as it is deployed."""
+        every = systems_of_size(workload.nodes)
+        if workload.waits_for:
+            return every[:1]
+        compared = every if workload.durability_matters else every[:2]
+        if self.old_programs:
+            compared += (dataclasses.replace(every[1], name=systems.OLD, title="Millrace, old", programs=self.old_programs),)
+        return tuple(system for system in compared if not self.names or system.name in self.names)
+
+
+def old_programs(commit_or_folder: str) -> pathlib.Path:
+    folder = pathlib.Path(commit_or_folder).resolve()
+    if (folder / "millraced").is_file() and (folder / "millrace").is_file():
+        return folder
+    found = subprocess.run(["git", "rev-parse", "--verify", "--quiet", "--end-of-options", f"{commit_or_folder}^{{commit}}"],
+                           cwd=systems.ROOT, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    if found.returncode != 0:
+        sys.exit(f"dev: --old {commit_or_folder} is neither a commit of this clone nor a folder with millraced and millrace")
+    say(f"preparing the programs of {commit_or_folder}; the first time takes several minutes")
+    try:
+        return released.built(found.stdout.strip())
+    except (AssertionError, unittest.SkipTest) as error:
+        sys.exit(f"dev: the programs of {commit_or_folder} cannot be built: {error}")
 
 
 def own_cpu():
@@ -85,7 +139,7 @@ def own_cpu():
     return sum(usage.ru_utime + usage.ru_stime for usage in map(resource.getrusage, (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN)))
 
 
-def measure(workload, system, sizes, volume, cache, perf):
+def measure(workload, system, sizes, volume, cache, options):
     """One run: its figures, and why it was not clean."""
     notes = machine.drain()
     cache.fill()
@@ -94,8 +148,8 @@ def measure(workload, system, sizes, volume, cache, perf):
             if workload.nodes == 1:
                 node = systems.Node(of, directory / f"{of.name}-node", {})
             else:
-                node = clusters.Cluster(of, directory / f"{of.name}-cluster", sizes.warm_seconds)
-            if perf and isinstance(of, systems.Millrace):
+                node = clusters.Cluster(of, directory / f"{of.name}-cluster", sizes.warm_seconds, options.round_trip)
+            if options.perf and isinstance(of, systems.Millrace):
                 node.profiler = profiler.Profiler(systems.ROOT / ".local" / "bench" / f"profile-{workload.name}-{of.name}")
                 notes.append("a profiler looked on")
             return node
@@ -110,13 +164,13 @@ def summary(figures):
     return ", ".join(f"{report.number(value)} {workloads.FIGURES[name][0]}" for name, value in list(figures.items())[:4])
 
 
-def turns_of(todo, repeats, count):
+def turns_of(todo, contestants, repeats, count):
     """Everything once, then everything again: who interrupts has all workloads, and a machine that drifts does not
     measure one of them on its worst day only. The systems go by turns, A B C, then B C A, so that none is always first.
     `count(workload, system)` are the runs that are there already."""
     for turn, workload in itertools.product(range(repeats), todo):
-        compared = systems_of(workload)
-        first = turn % len(compared)
+        compared = contestants.of(workload)
+        first = turn % max(1, len(compared))
         for system in compared[first:] + compared[:first]:
             if count(workload, system) <= turn:
                 yield workload, system
@@ -131,12 +185,12 @@ def say(text, end="\n"):
 
 
 class Comparison:
-    def __init__(self, options, sizes, todo, found, volume):
+    def __init__(self, options, sizes, todo, contestants, found, volume):
         self.options, self.sizes, self.found, self.volume = options, sizes, found, volume
         # --quick has no figures that would be worth the time.
         self.cache = page_cache.PageCache(found.path.parent, 0 if options.quick or options.no_cache_fill else machine.meminfo()["MemTotal"])
         self.cache_left_alone = page_cache.PageCache(found.path.parent, 0)
-        self.turns = list(turns_of(todo, options.repeats or found.header["repeats"], found.count))
+        self.turns = list(turns_of(todo, contestants, options.repeats or found.header["repeats"], found.count))
         self.failures = 0
 
     def go(self):
@@ -152,7 +206,7 @@ class Comparison:
             say(f"[{number + 1}/{len(self.turns)}{f', {left:.0f} min left' if left else ''}] {workload.name} {system.name}: ", end="")
             try:
                 cache = self.cache if workload.needs_full_cache else self.cache_left_alone
-                figures, notes = measure(workload, system, self.sizes, self.volume, cache, self.options.perf)
+                figures, notes = measure(workload, system, self.sizes, self.volume, cache, self.options)
                 self.found.add(workload, system, figures, notes)
                 say(summary(figures) + "".join(f"; not clean: {note}" for note in notes))
             except (systems.NodeDied, clients.ClientFailed, OSError, subprocess.SubprocessError, ArithmeticError, ValueError) as error:
@@ -219,7 +273,8 @@ def finish(found):
 
 def name_of(options):
     """What cannot be compared does not share a file."""
-    return "-".join(["compare"] + ["nodes-3"] * (options.nodes == clusters.NODES) + ["quick"] * options.quick + ["matrix"] * options.matrix + ["aws"] * (options.profile == "aws"))
+    return "-".join(["compare"] + ["nodes-3"] * (options.nodes == clusters.NODES) + [f"round-trip-{options.round_trip * 1000:g}us"] * bool(options.round_trip)
+                    + ["quick"] * options.quick + ["matrix"] * options.matrix + ["aws"] * (options.profile == "aws"))
 
 
 def commit():
@@ -232,10 +287,12 @@ def commit():
     return done.stdout.strip() or "unknown"
 
 
-def header_of(options, directory):
+def header_of(options, contestants, directory):
     return {"version": results.VERSION, "started": datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="seconds"),
             "machine": machine.describe(directory), "commit": commit(), "quick": options.quick, "nodes": options.nodes,
-            "profile": profiles.TITLES[options.profile] + ", page cache not filled" * options.no_cache_fill,
+            "profile": profiles.TITLES[options.profile] + ", page cache not filled" * options.no_cache_fill
+            + f", a round trip of {options.round_trip:g} ms between nodes" * bool(options.round_trip),
+            "old": contestants.old_programs and str(contestants.old_programs),
             "versions": {"kafka": systems.Kafka.version(), "millrace": systems.Millrace.version(), **systems.client_versions()}}
 
 
@@ -269,12 +326,13 @@ def compare(options, sizes, todo, directory):
     need = SPARE_BYTES + 3 * max(workload.disk_bytes for workload in todo) // 2
     if machine.free_bytes(directory) < need:
         sys.exit(f"dev: {directory} has {machine.free_bytes(directory) / 1e9:.1f} GB free; the comparison needs {need / 1e9:.1f}")
+    contestants = Contestants(tuple(options.system or ()), old_programs(options.old) if options.old else None)
     if options.resume and not options.only:
         begun = results.planned_in(directory / f"{name_of(options)}.json")
         todo = [workload for workload in todo if workload.name in begun] or todo
     try:
-        found = results.Results(directory / f"{name_of(options)}.json", header_of(options, directory), options.resume,
-                                [(workload.name, system.name) for workload in todo for system in systems_of(workload)],
+        found = results.Results(directory / f"{name_of(options)}.json", header_of(options, contestants, directory), options.resume,
+                                [(workload.name, system.name) for workload in todo for system in contestants.of(workload)],
                                 options.repeats, sizes.repeats)
     except ValueError as error:
         sys.exit(f"dev: {error}")
@@ -284,7 +342,7 @@ def compare(options, sizes, todo, directory):
     comparison, interrupted, trouble = None, False, None
     try:
         with profiles.volume(options.profile, scratch) as volume:
-            comparison = Comparison(options, sizes, todo, found, volume)
+            comparison = Comparison(options, sizes, todo, contestants, found, volume)
             try:
                 comparison.go()
             finally:

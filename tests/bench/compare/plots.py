@@ -2,7 +2,7 @@
 
 from . import report, systems
 
-COLOURS = {"kafka": "#7f7f7f", "durable": "#1f77b4", "memory": "#2ca02c", "durable-mtls": "#2ca02c"}
+COLOURS = {"kafka": "#7f7f7f", "kafka-safe": "#000000", "durable": "#1f77b4", "memory": "#2ca02c", "durable-mtls": "#2ca02c"}
 STYLES = {"p50_ms": ":", "p99_ms": "-", "p999_ms": "--"}
 
 
@@ -55,7 +55,7 @@ def latency(pyplot, results):
 def ratios(pyplot, results):
     bars = []
     for (workload, system), row in results.rows.items():
-        if system == systems.KAFKA.name:
+        if system not in report.ours(results):
             continue
         for name, values in row["figures"].items():
             times = report.ratio(results, workload, system, name)

@@ -10,6 +10,7 @@ from . import clusters, groups, run, systems, transactions, workloads
 sys.path.insert(0, str(systems.ROOT / "tests" / "bench"))
 import wire  # noqa: E402
 
+CLIENT_STALL = "client-stall"
 TOPIC = "steady"  # to which steady.py writes
 # The cluster must be healthy for this long before the next kill.
 BETWEEN_KILLS_SECONDS = 11
@@ -53,8 +54,8 @@ def all_workloads(sizes: workloads.Sizes) -> list[workloads.Workload]:
     some = sizes.produce_bytes
     single = {workload.name: workload for workload in workloads.all_workloads(sizes)}
     single["produce"] = workloads.produce_workload("produce", "ProducerPerformance, as fast as it goes", some)
-    chosen = [single[name] for name in ("produce-rdkafka", "produce", "large-batches", "rate-10", "one-by-one")]
-    stall = workloads.Workload("client-stall", "kill -9 of a leader, until every partition acknowledges again",
+    chosen = [single[name] for name in ("produce-rdkafka", "small-batches", "batches-16k", "produce", "large-batches", "rate-10", "one-by-one")]
+    stall = workloads.Workload(CLIENT_STALL, "kill -9 of a leader, until every partition acknowledges again",
                                {"partitions": clusters.NODES, "kills": sizes.kills, "interval_ms": 5}, client_stall, 0, False)
     return [dataclasses.replace(workload, nodes=clusters.NODES, disk_bytes=clusters.NODES * workload.disk_bytes)
             for workload in [*chosen, stall]] + groups.all_workloads(sizes) + transactions.all_workloads()

@@ -49,7 +49,8 @@ GOALS_OF_THREE = (
 )
 # ... and milliseconds.
 STALLS_MAX = (("client stall after kill -9 of a leader, median", "stall_p50_ms", 1000), ("... worst", "stall_max_ms", 2000))
-LIMITS = "Plaintext between clients and brokers on both sides, except in the workloads named tls."
+LIMITS = ("Plaintext between clients and brokers on both sides, except in the workloads named tls. With its defaults, Kafka "
+          "acknowledges from memory; kafka-safe syncs first, and with three nodes has mutual TLS between them, as Millrace does.")
 
 
 def number(value):
@@ -64,8 +65,8 @@ def durability_matters(results, workload):
     return row is None or row["durability_matters"]
 
 
-def ratio(results, workload, system, figure):
-    ours, theirs = results.median(workload, system, figure), results.median(workload, KAFKA, figure)
+def ratio(results, workload, system, figure, baseline=KAFKA):
+    ours, theirs = results.median(workload, system, figure), results.median(workload, baseline, figure)
     if system == MEMORY and not durability_matters(results, workload):
         ours = results.median(workload, DURABLE, figure)
     return ours / theirs if ours is not None and theirs else None
@@ -76,11 +77,19 @@ def ours(results):
     return (DURABLE, MEMORY) if results.header["nodes"] == 1 else (DURABLE, TLS)
 
 
+def other_baselines(results) -> list[str]:
+    """The measured systems, beside Kafka with its defaults, with which the deployed form of Millrace is compared."""
+    measured = {system for _, system in results.rows}
+    return [system for system in (systems.KAFKA_SAFE.name, systems.OLD) if system in measured]
+
+
 def figure_lines(results):
-    lines = ["| workload | figure | Kafka | " + " | ".join(f"Millrace {system} | ratio" for system in ours(results)) + " |",
-             "|---|---|---|---|---|---|---|"]
+    deployed = DURABLE if results.header["nodes"] == 1 else TLS
+    titles = ["workload", "figure", "Kafka", *(title for system in ours(results) for title in (f"Millrace {system}", "ratio")),
+              *(title for system in other_baselines(results) for title in (system, f"{deployed} : {system}"))]
+    lines = ["| " + " | ".join(titles) + " |", "|---" * len(titles) + "|"]
     for workload in dict.fromkeys(name for name, _ in results.rows):
-        rows = {system: results.rows.get((workload, system)) for system in (KAFKA, *ours(results))}
+        rows = {system: results.rows.get((workload, system)) for system in (KAFKA, *ours(results), *other_baselines(results))}
         names = dict.fromkeys(name for row in rows.values() if row for name in row["figures"])
         for figure in names:
             cells = [cell(rows[KAFKA], figure)]
@@ -89,6 +98,9 @@ def figure_lines(results):
                     cells += [f"not yet: {waits_for}" if system == DURABLE else "", ""]
                     continue
                 times = ratio(results, workload, system, figure) if rows[system] else None
+                cells += [cell(rows[system], figure), number(times) if times is not None else ""]
+            for system in other_baselines(results):
+                times = ratio(results, workload, deployed, figure, system)
                 cells += [cell(rows[system], figure), number(times) if times is not None else ""]
             unit = next(row["figures"][figure]["unit"] for row in rows.values() if row and figure in row["figures"])
             lines.append(f"| {workload} | {unit} | " + " | ".join(cells) + " |")

@@ -57,7 +57,7 @@ class Results:
             started, planned, repeats = old["started"], [list(pair) for pair in old["planned"]], old["repeats"] + 0
         except (ValueError, KeyError, TypeError, AttributeError):
             raise ValueError(f"cannot resume {self.path}: the file is damaged; run without --resume") from None
-        same = ("version", "machine", "versions", "commit", "quick", "profile")
+        same = ("version", "machine", "versions", "commit", "quick", "profile", "old")
         changed = [key for key in same if _identity(old.get(key)) != _identity(self.header.get(key))]
         if changed:
             raise ValueError(f"cannot resume {self.path.name}: it was made with another {', '.join(changed)}; run without --resume")

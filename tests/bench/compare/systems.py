@@ -29,6 +29,9 @@ FULL_BYTES = 1 << 20  # a disk with less has no room for a line of a log
 READY_SECONDS = 120
 STOP_SECONDS = 60
 HEAP = "1g"
+KAFKA_PINS = ROOT / "tests" / "bench" / "kafka"
+# Kafka then syncs before it acknowledges, as Millrace does.
+SYNC_EVERY_APPEND = ("log.flush.interval.messages", "1")
 # What Kafka's own start script passes, apart from logging and JMX.
 JVM_OPTIONS = ["-server", f"-Xms{HEAP}", f"-Xmx{HEAP}", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20",
                "-XX:InitiatingHeapOccupancyPercent=35", "-XX:+ExplicitGCInvokesConcurrent",
@@ -46,7 +49,7 @@ class NodeDied(Exception):
 
 
 def classpath():
-    return str(fetch.directory("java") / "*")
+    return str(fetch.directory("java", KAFKA_PINS) / "*")
 
 
 def metadata_is_served(port, topic=None, in_sync=1):
@@ -223,7 +226,7 @@ class Node:
 @dataclasses.dataclass(frozen=True)
 class Kafka:
     name: str = "kafka"
-    title: str = "Kafka 4.3"
+    title: str = "Kafka"
     settings: tuple = ()
     more_listeners: str = ""  # with a comma in front
 
@@ -253,7 +256,7 @@ class Kafka:
 
     @staticmethod
     def version():
-        jars = sorted(fetch.directory("java").glob("kafka_2.13-*.jar"))
+        jars = sorted(fetch.directory("java", KAFKA_PINS).glob("kafka_2.13-*.jar"))
         return jars[0].stem.split("-", 1)[1] if jars else "unknown"
 
 
@@ -267,6 +270,7 @@ class Millrace:
     title: str
     settings: tuple = ()
     more_listeners: str = ""  # with a comma in front
+    programs: pathlib.Path = harness.BIN
 
     def parameters(self):
         return {"nodes": 1, "replication_factor": 1, "settings": dict(self.settings)}
@@ -275,7 +279,7 @@ class Millrace:
         return self.command(node, {"node.id": "1", "listeners": f"PLAINTEXT://127.0.0.1:{node.ports[0]}{self.more_listeners}", **settings})
 
     def command(self, node, settings):
-        command = [str(harness.BIN / "millraced")]
+        command = [str(self.programs / "millraced")]
         for key, value in {"millrace.http.listener": f"127.0.0.1:{node.ports[1]}", "log.dirs": str(node.directory / "data"),
                            **dict(self.settings), **settings}.items():
             command += ["--set", f"{key}={value}"]
@@ -303,7 +307,9 @@ def client_versions():
 KAFKA = Kafka()
 DURABLE = Millrace("durable", "Millrace, durable")
 MEMORY = Millrace("memory", "Millrace, memory", (("millrace.durability", "memory"),))
-SYSTEMS = (KAFKA, DURABLE, MEMORY)
+KAFKA_SAFE = Kafka("kafka-safe", "Kafka, durable", (SYNC_EVERY_APPEND,))
+SYSTEMS = (KAFKA, DURABLE, MEMORY, KAFKA_SAFE)
+OLD = "old"  # the name of Millrace with the programs of --old
 
 
 def missing():
@@ -313,12 +319,12 @@ def missing():
         found.append("there is no java: install default-jre-headless (./dev test does)")
     elif not java_version():
         found.append(f"{shutil.which('java')} does not run: see what java -version says")
-    for program in ("millraced", "millrace", "bench_rdkafka"):
+    for program in ("millraced", "millrace", "bench_rdkafka", "bench_relay"):
         if not os.access(harness.BIN / program, os.X_OK):
             found.append(f"{program} is not built: ./dev build")
     if not found:
         try:
-            fetch.fetch("java")
+            fetch.fetch("java", KAFKA_PINS)
         except (RuntimeError, OSError, subprocess.TimeoutExpired) as error:
             found.append(f"Kafka's jars cannot be had: {error}")
     return found

@@ -175,6 +175,19 @@ def produce_rdkafka(run, system):
         return {**rates(done), **usage.per_record(done)}
 
 
+def produce_batches(spread: int, *settings: str) -> Callable:
+    """librdkafka at full speed for a fixed time; `spread` records go to one partition, and 1 means random partitions."""
+    def measure(run, system):
+        with run.node(system) as node:
+            node.create_topic("t", PARTITIONS)
+            options = {"partitions": PARTITIONS, "spread": spread, "set": list(settings)}
+            clients.rdkafka(node, "produce", seconds=max(1, run.sizes.seconds / 5), **options)
+            usage = Usage(node)
+            done = clients.rdkafka(node, "produce", seconds=run.sizes.seconds, **options)
+            return {**rates(done), **usage.per_record(done)}
+    return measure
+
+
 def fill(node, total, partitions=PARTITIONS, topic="t"):
     clients.rdkafka(node, "produce", topic, seconds=600, bytes=total, partitions=partitions, set=["linger.ms=20", "batch.size=1000000"])
 
@@ -367,6 +380,10 @@ def all_workloads(sizes):
     return [
         produce_workload("produce", "as fast as it goes, beyond the kernel's dirty limits", sizes.dirty_bytes, {"in_phases": True}),
         Workload("produce-rdkafka", "the same load from librdkafka", {**rdkafka, "bytes": some}, produce_rdkafka, some),
+        Workload("small-batches", "librdkafka with linger.ms=0, each record to a random partition", {**timed, "linger_ms": 0},
+                 produce_batches(1, "linger.ms=0"), 2 * some, in_quick=False),
+        Workload("batches-16k", "librdkafka with Java's batch size of 16 KiB", {**timed, "batch_bytes": 16 << 10},
+                 produce_batches(64, f"batch.size={16 << 10}"), 2 * some, in_quick=False),
         Workload("consume-cache", "from the page cache, no group", {**timed, **reading, "bytes": some // 2}, consume_from_cache, some, False),
         Workload("consume-java", "from the page cache, a group of one", {**base, "client": "ConsumerPerformance", "bytes": some},
                  consume_by_java, some, False),
