@@ -9,6 +9,7 @@
 #include <cstdio>
 #include <optional>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "broker/planted.h"
@@ -22,6 +23,25 @@ namespace {
 
 /// The most seeds that are tried for each planted bug.
 constexpr std::uint64_t kSeedsForMutant = 10'000;
+
+/// Bugs that few seeds detect, each with a seed that has detected it. That seed is tried first. A
+/// change of the order of events may outdate it: the search then starts from the beginning, and
+/// prints the seed to record here.
+constexpr auto kKnownSeeds = std::to_array<std::pair<std::string_view, std::uint64_t>>({
+    {"addition-not-counted", 614},
+    {"attached-end-counted", 715},
+    {"cut-not-awaited", 1031},
+    {"decision-not-awaited", 75},
+    {"deletion-not-awaited", 2005},
+    {"epoch-kept-on-removal", 175},
+    {"fenced-elected", 171},
+    {"joins-too-early", 218},
+    {"late-commits-forgotten", 795},
+    {"leader-not-scrubbed", 88},
+    {"lost-kept", 404},
+    {"old-incarnation-counted", 437},
+    {"scrub-trusts-loaded-sums", 204},
+});
 
 struct Mutant {
   std::string_view name;
@@ -81,9 +101,20 @@ pid_t begin_to_try(const Mutant& mutant, std::uint64_t seed,
   _exit(is_well(seed) ? 0 : 1);
 }
 
-/// Returns the first seed that detects the bug. Runs one seed per core at a time.
+/// Waits for the child that begin_to_try() has started.
+bool has_detected_bug(pid_t child) {
+  int status = 0;
+  waitpid(child, &status, 0);
+  return status != 0;
+}
+
+/// Returns the bug's known seed if that still detects it, and otherwise the first seed that does.
+/// Runs one seed per core at a time.
 std::optional<std::uint64_t> seed_that_finds(const Mutant& mutant, std::uint64_t from,
                                              const std::function<bool(std::uint64_t)>& is_well) {
+  for (const auto& [name, seed] : kKnownSeeds) {
+    if (name == mutant.name && has_detected_bug(begin_to_try(mutant, seed, is_well))) return seed;
+  }
   const auto cores = std::max(1U, std::thread::hardware_concurrency());
   for (std::uint64_t tried = 0; tried < kSeedsForMutant; tried += cores) {
     std::vector<pid_t> children;
@@ -92,9 +123,7 @@ std::optional<std::uint64_t> seed_that_finds(const Mutant& mutant, std::uint64_t
       children.push_back(begin_to_try(mutant, from + tried + i, is_well));
     std::optional<std::uint64_t> found;
     for (std::uint64_t i = 0; i < cores; ++i) {
-      int status = 0;
-      waitpid(children[i], &status, 0);
-      if (status != 0 && !found) found = from + tried + i;
+      if (has_detected_bug(children[i]) && !found) found = from + tried + i;
     }
     if (found) return found;
   }
@@ -112,8 +141,7 @@ int find_mutants(std::uint64_t from, const std::string& name,
     const auto seed = seed_that_finds(mutant, from, is_well);
     found += seed ? 1 : 0;
     fmt::print("{}: {}\n", mutant.name,
-               seed ? fmt::format("found by seed {}, after {} others", *seed, *seed - from)
-                    : std::string("NOT FOUND"));
+               seed ? fmt::format("found by seed {}", *seed) : std::string("NOT FOUND"));
     std::fflush(stdout);
   }
   fmt::print("found {} of {}\n", found, mutants.size());
