@@ -40,9 +40,9 @@ struct QuorumReplica {
   }
 };
 
-/// Whether the voter is known to be active. A new quorum leader needs some seconds to report an
-/// unresponsive voter as silent. Until then the leader reports no log end offset for that voter, so
-/// a voter without a log end offset does not count as active.
+/// Whether the voter is the quorum leader or has answered it within kVoterSilentMs. The last fetch
+/// time alone does not show this: a new leader at first reports a recent time for every voter. It
+/// reports a log end offset only for voters that have answered, so that offset is required too.
 inline bool is_active_voter(const QuorumReplica& voter) {
   return voter.role == "leader" || (!voter.is_silent() && voter.log_end_offset.has_value());
 }

@@ -36,7 +36,7 @@ controller::QuorumReplica QuorumDescriber::describe_other(const raft::Replica& r
   if (known == progress.end()) return description;
   const bool has_answered = known->second.round > 0;
   description.log_end = has_answered ? known->second.match : kNoOffset;
-  // A new leader has not heard of anybody yet: until then the silence is its own.
+  // A new leader reports a fetch time for a while even for a replica that has not answered yet.
   if (has_answered || clock_.now() - known->second.heard < kNewLeaderPatience)
     description.last_fetch = wall_time(known->second.heard);
   if (const auto caught_up = caught_up_.find(replica); caught_up != caught_up_.end())
