@@ -48,11 +48,12 @@ class FrameStream {
   /// No event comes any more.
   void detach() { detached_ = true; }
 
-  /// Requires: the write before has been reported.
+  /// Any thread; does nothing on a closed stream. Requires: the write before has been reported.
   virtual void write(BytesChain frame) = 0;
   void write(SharedBytes frame) { write(BytesChain(std::move(frame))); }
   /// The stream ends behind it.
   virtual void write_last(SharedBytes frame) = 0;
+  /// Any thread; does nothing on a closed stream.
   virtual void read_next() = 0;
   /// Idempotent; any thread.
   virtual void close() = 0;

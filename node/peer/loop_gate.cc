@@ -5,23 +5,46 @@
 
 namespace millrace::node {
 
+namespace {
+
+void run_in_order(std::vector<Task> tasks) {
+  for (Task& task : tasks) std::move(task)();
+}
+
+}  // namespace
+
+std::vector<Task> LoopGate::run_locked(Task task) {
+  if (open_) std::move(task)();
+  return std::exchange(after_task_, {});
+}
+
+std::vector<Task> LoopGate::lock_and_run(Task task) {
+  const MutexLock lock(running_);
+  return run_locked(std::move(task));
+}
+
 void LoopGate::post(Task task) {
   ++posted_;
   loop_.post([self = shared_from_this(), task = std::move(task)]() mutable {
-    self->run(std::move(task));
+    auto work = self->lock_and_run(std::move(task));
     --self->posted_;
+    run_in_order(std::move(work));
   });
 }
 
 void LoopGate::dispatch(Task task) {
-  if (posted_ > 0 || !running_.try_lock()) return post(std::move(task));
-  if (open_) std::move(task)();
-  running_.unlock();
+  std::vector<Task> work;
+  {
+    const MutexLock lock(dispatching_);
+    if (posted_ > 0 || !running_.try_lock()) return post(std::move(task));
+    work = run_locked(std::move(task));
+    running_.unlock();
+  }
+  run_in_order(std::move(work));
 }
 
 void LoopGate::run(Task task) {
-  const MutexLock lock(running_);
-  if (open_) std::move(task)();
+  run_in_order(lock_and_run(std::move(task)));
 }
 
 void LoopGate::hold_back(absl::FunctionRef<void()> task) {

@@ -111,7 +111,9 @@ FrameStream::Events ReplicaStreams::events_of(ReplicaStreamId id, const LinePtr&
           },
           [this, id, weak](SharedBytes frame) {
             handlers_.frame(id, std::move(frame));
-            if (const auto self = weak.lock()) self->stream->read_next();
+            // Outside the gate, because starting a read waits for a write on the same stream.
+            if (const auto self = weak.lock())
+              gate().after_task([stream = self->stream] { stream->read_next(); });
           }};
 }
 
@@ -140,11 +142,15 @@ bool ReplicaStreams::can_write(ReplicaStreamId id) const {
   return line != lines_.end() && !line->second->is_writing;
 }
 
-void ReplicaStreams::write(ReplicaStreamId id, BytesChain frame) {
+void ReplicaStreams::write(ReplicaStreamId id, BytesChain frame, FrameSender sender) {
   CHECK(can_write(id));
   const auto& line = lines_.at(id);
   line->is_writing = true;
-  line->stream->write(std::move(frame));
+  Task send = [stream = line->stream, frame = std::move(frame)]() mutable {
+    stream->write(std::move(frame));
+  };
+  if (sender == FrameSender::kLoop) return context_.loop.post(std::move(send));
+  gate().after_task(std::move(send));
 }
 
 void ReplicaStreams::close_stream(ReplicaStreamId id, std::string_view why) {

@@ -33,6 +33,13 @@ struct ReplicaStreamHandlers {
   absl::AnyInvocable<void(ReplicaStreamId)> lost;
 };
 
+/// The thread that encrypts a frame and hands it to the socket. Neither does that inside the gate,
+/// so different streams are written in parallel.
+enum class FrameSender {
+  kCaller,  // the thread that runs the current task of the gate, once that task has ended
+  kLoop,
+};
+
 /// A node of the cluster, as the metadata has it.
 struct RegisteredNode {
   Endpoint address;
@@ -72,7 +79,7 @@ class ReplicaStreams {
   void read(ReplicaStreamId id);
   /// Whether write() may be called: the stream exists and no write is pending.
   [[nodiscard]] bool can_write(ReplicaStreamId id) const;
-  void write(ReplicaStreamId id, BytesChain frame);
+  void write(ReplicaStreamId id, BytesChain frame, FrameSender sender = FrameSender::kCaller);
   /// Closes a stream whose other side violated the protocol, and logs one line.
   void close_stream(ReplicaStreamId id, std::string_view why);
 

@@ -12,7 +12,7 @@ namespace {
 
 /// Up to this size a shard encrypts and sends its messages itself, which takes about as long as
 /// waking the replication thread. More would delay the shard's other partitions.
-constexpr std::size_t kDispatchedBytesMax = 64 << 10;
+constexpr std::size_t kSentByShardBytesMax = 64 << 10;
 
 std::size_t record_bytes(const std::vector<ReplicationHost::Addressed>& messages) {
   std::size_t bytes = 0;
@@ -49,7 +49,7 @@ void ReplicationHost::start(Peers& peers) {
       loop_,
       {.connected = [this](ReplicaStreamId id) { on_connected(id); },
        .frame = [this](ReplicaStreamId id, const SharedBytes& frame) { on_frame(id, frame); },
-       .written = [this](ReplicaStreamId id) { send_next(id); },
+       .written = [this](ReplicaStreamId id) { send_next(id, FrameSender::kCaller); },
        .lost = [this](ReplicaStreamId id) { on_lost(id); }},
       [memory = memory_](std::size_t bytes) { return memory->block(bytes); });
   streams_->gate().post([this, nodes = nodes_] { streams_->set_nodes(nodes); });
@@ -173,13 +173,14 @@ void ReplicationHost::deliver(NodeId from, std::vector<broker::ReplicaMessage> m
 
 void ReplicationHost::send(std::vector<Addressed> messages) {
   if (!is_running_) return;
-  const bool is_small = record_bytes(messages) <= kDispatchedBytesMax;
-  Task task = [this, messages = std::move(messages)]() mutable { queue(std::move(messages)); };
-  if (is_small) return streams_->gate().dispatch(std::move(task));
-  streams_->gate().post(std::move(task));
+  const auto sender =
+      record_bytes(messages) <= kSentByShardBytesMax ? FrameSender::kCaller : FrameSender::kLoop;
+  streams_->gate().dispatch([this, messages = std::move(messages), sender]() mutable {
+    queue(std::move(messages), sender);
+  });
 }
 
-void ReplicationHost::queue(std::vector<Addressed> messages) {
+void ReplicationHost::queue(std::vector<Addressed> messages, FrameSender sender) {
   for (auto& [to, message] : messages) {
     const ReplicaStreamId id{to, is_for_leader(message)};
     const auto line = stream_states_.find(id);
@@ -192,10 +193,10 @@ void ReplicationHost::queue(std::vector<Addressed> messages) {
                                          kWaitingBytesMax));
     }
   }
-  for (const auto& [id, line] : stream_states_) send_next(id);
+  for (const auto& [id, line] : stream_states_) send_next(id, sender);
 }
 
-void ReplicationHost::send_next(ReplicaStreamId id) {
+void ReplicationHost::send_next(ReplicaStreamId id, FrameSender sender) {
   auto& line = stream_states_.at(id);
   if (!line.is_open() || line.queue.empty() || !streams_->can_write(id)) return;
   const auto frame = line.queue.pop();
@@ -206,7 +207,7 @@ void ReplicationHost::send_next(ReplicaStreamId id) {
     counters.bytes_out[static_cast<std::size_t>(frame.data_class)] += bytes.size();
     bytes_for(id.node, counters.racks_out) += bytes.size();
   });
-  streams_->write(id, std::move(bytes));
+  streams_->write(id, std::move(bytes), sender);
 }
 
 ReplicationCounters ReplicationHost::counters() const {

@@ -59,17 +59,59 @@ TEST_CASE("a dispatched task does not overtake a posted one") {
   REQUIRE(order == "posted, dispatched");
 }
 
-TEST_CASE("a task that is dispatched while another runs waits for it on the loop") {
+TEST_CASE("a task that is dispatched while the loop runs one is posted, and the caller goes on") {
   Loop loop("gate");
   const auto gate = std::make_shared<LoopGate>(loop);
   loop.start();
   bool has_first_ended = false;
   std::promise<bool> came_after;
-  gate->dispatch([&] {
-    std::thread([&] { gate->dispatch([&] { came_after.set_value(has_first_ended); }); }).join();
-    has_first_ended = true;
+  loop.post([&] {
+    gate->run([&] {
+      std::thread([&] { gate->dispatch([&] { came_after.set_value(has_first_ended); }); }).join();
+      has_first_ended = true;
+    });
   });
   REQUIRE(came_after.get_future().get());
+}
+
+TEST_CASE("tasks that several threads dispatch run one at a time, without the loop") {
+  constexpr int kTasksPerThread = 10'000;
+  Loop loop("gate");  // never started
+  const auto gate = std::make_shared<LoopGate>(loop);
+  int ran = 0;
+  const auto dispatch_all = [&] {
+    for (int i = 0; i < kTasksPerThread; ++i) gate->dispatch([&] { ++ran; });
+  };
+  std::thread other(dispatch_all);
+  dispatch_all();
+  other.join();
+  REQUIRE(ran == 2 * kTasksPerThread);
+}
+
+TEST_CASE("work after a task runs on the task's thread and does not hold the gate") {
+  Loop loop("gate");
+  const auto gate = std::make_shared<LoopGate>(loop);
+  loop.start();
+  std::string order;
+  std::thread::id task_thread;
+  std::promise<bool> ran_on_task_thread;
+  Task task = [&] {
+    task_thread = std::this_thread::get_id();
+    gate->after_task([&] {
+      std::thread([&] { gate->dispatch([&] { order += ", other task"; }); }).join();
+      order += ", work";
+      ran_on_task_thread.set_value(std::this_thread::get_id() == task_thread);
+    });
+    order += "task";
+  };
+  SECTION("dispatched") {
+    gate->dispatch(std::move(task));
+  }
+  SECTION("posted") {
+    gate->post(std::move(task));
+  }
+  REQUIRE(ran_on_task_thread.get_future().get());
+  REQUIRE(order == "task, other task, work");
 }
 
 TEST_CASE("a gate may be closed by what runs behind it") {
