@@ -151,7 +151,11 @@ void DirectoryWriter::execute(LogState& log, AppendOp& op) {
   sums.insert(sums.end(), op.sums.begin(), op.sums.end());
   log.pending_bytes += op.bytes.size();
   if (log.dirty.empty() || log.dirty.back() != base) log.dirty.push_back(base);
-  log.pending.extents.push_back({id, base, op.position, op.end_offset, std::move(op.bytes)});
+  if (log.pending_bytes <= kJournalBytesPerFileMax) {
+    log.pending.extents.push_back({id, base, op.position, op.end_offset, std::move(op.bytes)});
+  } else {
+    log.pending.extents.clear();  // the round will sync the segment, so the memory can go now
+  }
   want_round(id, log, op.log);
 }
 
