@@ -1,3 +1,5 @@
+millrace_import(fuse3 fuse3/fuse.h fuse3)
+
 add_subdirectory(bench)
 add_subdirectory(support)
 add_subdirectory(tidy)

@@ -14,6 +14,9 @@ target_link_libraries(bench_rdkafka PRIVATE millrace::rdkafka CLI11::CLI11 Threa
 add_executable(bench_relay relay.cc)
 target_link_libraries(bench_relay PRIVATE millrace_relay CLI11::CLI11)
 
+add_executable(bench_volume volume.cc)
+target_link_libraries(bench_volume PRIVATE millrace::fuse3 CLI11::CLI11 Threads::Threads)
+
 add_executable(bench_micro micro.cc batches.cc many_logs.cc)
 target_link_libraries(bench_micro PRIVATE millrace_storage millrace_kafka millrace_kafka_records
   millrace_node benchmark::benchmark Threads::Threads)
@@ -23,7 +26,8 @@ target_link_libraries(bench_quorum PRIVATE millrace_controller CLI11::CLI11
   nlohmann_json::nlohmann_json)
 
 # All that ./dev bench needs beside the node and its command.
-set(benchmarks bench_load bench_commit_round bench_floor bench_rdkafka bench_relay bench_micro bench_quorum sim_quorum)
+set(benchmarks bench_load bench_commit_round bench_floor bench_rdkafka bench_relay bench_volume bench_micro bench_quorum
+  sim_quorum)
 add_custom_target(benchmarks DEPENDS ${benchmarks})
 
 # Does every figure come out; how good it is, nobody judges here.

@@ -8,6 +8,5 @@ millrace_add_test(powercut_quick TIMEOUT 1200 LABELS quick COMMAND powercut --se
 millrace_add_test(powercut_mutants TIMEOUT 1200 LABELS powercut COMMAND powercut --mutants)
 
 # The same simulated disk as a file system for real processes.
-millrace_import(fuse3 fuse3/fuse.h fuse3)
 add_executable(volatile_disk volatile_disk.cc)
 target_link_libraries(volatile_disk PRIVATE millrace_sim millrace::fuse3 fmt::fmt Threads::Threads)

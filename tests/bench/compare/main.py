@@ -146,7 +146,7 @@ def measure(workload, system, sizes, volume, cache, options):
     with volume.directory() as directory:
         def make_node(of):
             if workload.nodes == 1:
-                node = systems.Node(of, directory / f"{of.name}-node", {})
+                node = systems.Node(of, directory / f"{of.name}-node", volume.settings_for(of))
             else:
                 node = clusters.Cluster(of, directory / f"{of.name}-cluster", sizes.warm_seconds, options.round_trip)
             if options.perf and isinstance(of, systems.Millrace):

@@ -6,11 +6,13 @@ import pathlib
 import subprocess
 import tempfile
 
-TITLES = {"disk": "on the bare disk", "aws": "on a gp3 volume's 3,000 operations/s and 125 MB/s"}
+from . import clients, systems
+
+TITLES = {"disk": "on the bare disk", "aws": "on a gp3 volume's 3,000 operations/s and 125 MB/s, shared by reads and writes"}
 VOLUME_BYTES = 40 << 30
 GP3_OPERATIONS = 3000
 GP3_BYTES = 125 * 1000 * 1000
-THROTTLE = pathlib.Path("/sys/fs/cgroup/blkio")
+GP3_OPERATION_KIB_MAX = 256
 
 
 class NotPossible(Exception):
@@ -20,8 +22,15 @@ class NotPossible(Exception):
 class Volume:
     """Gives each run an empty directory, so that no run sees what another left."""
 
-    def __init__(self, base):
+    def __init__(self, base, bytes_per_second=0):
         self.base = pathlib.Path(base)
+        self.bytes_per_second = bytes_per_second
+
+    def settings_for(self, system) -> dict[str, str]:
+        """On AWS the boot step tells a node of Millrace what its volume sustains. Kafka has no such setting."""
+        if not self.bytes_per_second or not isinstance(system, systems.Millrace):
+            return {}
+        return {"millrace.capacity.disk.bytes.per.second": str(self.bytes_per_second)}
 
     @contextlib.contextmanager
     def directory(self):
@@ -36,62 +45,50 @@ def command(*words):
     return done.stdout.strip()
 
 
-class Throttle:
-    """Limits of one block device, on the root group: a limit on a child group misses the write-back that the kernel
-    does for others, which would spare a system that never syncs."""
-
-    LIMITS = {"read_bps": GP3_BYTES, "write_bps": GP3_BYTES, "read_iops": GP3_OPERATIONS, "write_iops": GP3_OPERATIONS}
-
-    def __init__(self, device):
-        number = os.stat(device).st_rdev
-        self.device = f"{os.major(number)}:{os.minor(number)}"
-
-    def set(self, limits):
-        for name, limit in limits.items():
-            path = THROTTLE / f"blkio.throttle.{name}_device"
-            try:
-                path.write_text(f"{self.device} {limit}\n")
-            except OSError as error:
-                raise NotPossible(f"--profile aws: cannot limit a device by {path}: {error.strerror}; it takes root and the blkio "
-                                  "controller of cgroup v1") from None
-
-    def clear(self):
-        self.set(dict.fromkeys(self.LIMITS, 0))
-
-
 @contextlib.contextmanager
 def gp3(scratch):
-    """An ext4 of its own on a loop device with the volume's limits."""
+    """An ext4 of its own on a loop device, whose file bench_volume serves with the volume's limits."""
     if os.geteuid() != 0:
         raise NotPossible("--profile aws mounts a volume of its own: run as root")
-    image, point = image_and_point(scratch)
+    image, served, point = volume_paths(scratch)
     with open(image, "wb") as file:
         file.truncate(VOLUME_BYTES)
+    served.mkdir()
     point.mkdir()
-    try:
-        command("mkfs.ext4", "-q", "-E", "lazy_itable_init=0,lazy_journal_init=0", str(image))
-        device = command("losetup", "--find", "--show", "--direct-io=on", str(image))
-        command("mount", device, str(point))
-        Throttle(device).set(Throttle.LIMITS)
-        yield Volume(point)
-    finally:
-        take_down(scratch)
+    command("mkfs.ext4", "-q", "-E", "lazy_itable_init=0,lazy_journal_init=0", str(image))
+    with clients.started([systems.harness.BIN / "bench_volume", image, served, GP3_BYTES, GP3_OPERATIONS]) as server:
+        try:
+            if server.stdout.readline() != "ready\n":
+                raise NotPossible(f"--profile aws needs /dev/fuse; bench_volume did not start: {clients.one_line(server.stderr.read())}")
+            device = command("losetup", "--find", "--show", "--direct-io=on", str(served / "device"))
+            pathlib.Path("/sys/block", pathlib.Path(device).name, "queue/max_sectors_kb").write_text(str(GP3_OPERATION_KIB_MAX))
+            command("mount", device, str(point))
+            yield Volume(point, GP3_BYTES)
+        finally:
+            take_down(scratch)
 
 
-def image_and_point(scratch):
-    return pathlib.Path(scratch) / "volume", pathlib.Path(scratch) / "mount"
+def volume_paths(scratch):
+    """The image, the folder in which bench_volume serves it, and the mount point of its file system."""
+    return (pathlib.Path(scratch).resolve() / name for name in ("volume", "served", "mount"))
+
+
+def is_mounted(point):
+    """Also if the server behind it has died, when the mount point cannot be examined."""
+    return subprocess.run(["findmnt", "--no-canonicalize", "--mountpoint", str(point)], capture_output=True).returncode == 0
 
 
 def take_down(scratch):
     """What there is of a volume: one that was being made when its comparison was interrupted, or killed, is found here too."""
-    image, point = image_and_point(scratch)
-    if point.is_mount():
+    _, served, point = volume_paths(scratch)
+    if is_mounted(point):
         command("umount", str(point))
-    if image.exists():
-        for device in command("losetup", "--associated", str(image), "--noheadings", "--output", "NAME").split():
-            command("losetup", "--detach", device)
-            if THROTTLE.is_dir():
-                Throttle(device).clear()
+    for backing_file in pathlib.Path("/sys/block").glob("loop*/loop/backing_file"):
+        with contextlib.suppress(FileNotFoundError):  # somebody else's device may be detached meanwhile
+            if backing_file.read_text().startswith(f"{served}/"):
+                command("losetup", "--detach", f"/dev/{backing_file.parents[1].name}")
+    if is_mounted(served):
+        command("umount", "--lazy", str(served))
 
 
 def volume(name, scratch):

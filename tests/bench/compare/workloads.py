@@ -9,7 +9,7 @@ import itertools
 import time
 from collections.abc import Callable
 
-from . import clients, machine
+from . import clients, machine, profiles
 
 # Unit, and whether more of it is better.
 FIGURES = {
@@ -302,6 +302,32 @@ def catch_up(run, system):
                 "reader_mb_s": rates(read)["mb_s"], **usage.per_record(moved)}
 
 
+def catch_up_at_half_of_gp3(run, system):
+    """A producer at half the bandwidth of a gp3 volume, then the same beside a reader of data that is not in the page cache."""
+    with run.node(system) as node:
+        node.create_topic("t", PARTITIONS)
+        node.create_topic("cold", PARTITIONS)
+        cold_bytes = gp3_cold_bytes(run.sizes)
+        fill(node, cold_bytes, topic="cold")
+        run.make_cold(node)
+        live = {"partitions": PARTITIONS, "rate": profiles.GP3_BYTES / 2 / RECORD_BYTES, "seconds": run.sizes.seconds, "set": PROMPT}
+        clients.rdkafka(node, "produce", **{**live, "seconds": max(1, run.sizes.seconds / 5)})
+        alone = clients.rdkafka(node, "produce", **live)
+        before = node.disk_bytes_read()
+        with clients.started(clients.rdkafka_command(node, "produce", **live)) as producer:
+            read = clients.rdkafka(node, "consume", "cold", set=READ_AGAIN, partitions=PARTITIONS, seconds=run.sizes.seconds,
+                                   bytes=cold_bytes * 9 // 10)
+            beside = clients.counted(clients.output_of(producer, node))
+        note_if_warm(run, node.disk_bytes_read() - before, read)
+        return {"alone_p99_ms": alone["p99_ms"], "p99_ms": beside["p99_ms"], "beside_reader": beside["p99_ms"] / alone["p99_ms"],
+                "reader_mb_s": rates(read)["mb_s"], "p50_ms": beside["p50_ms"]}
+
+
+def gp3_cold_bytes(sizes):
+    """More than the volume can read during one measurement."""
+    return int(1.2 * sizes.seconds * profiles.GP3_BYTES)
+
+
 def many_producers(run, system):
     """Many producers with little to say each: 5,000 records a second of 1 KiB together."""
     with run.node(system) as node:
@@ -395,6 +421,9 @@ def all_workloads(sizes):
                  {**base, "partitions": 1, "client": "EndToEndLatency", "records": sizes.records_one_by_one}, end_to_end,
                  some),
         Workload("catch-up", "10 MB/s live beside a reader of cold data", {**prompt, "mb_s_live": 10, "cold_bytes": cold}, catch_up, cold),
+        Workload("catch-up-gp3", "for --profile aws: a producer at 62.5 MB/s beside a reader of cold data",
+                 {**prompt, "mb_s_live": profiles.GP3_BYTES / 2e6, "cold_bytes": gp3_cold_bytes(sizes)}, catch_up_at_half_of_gp3,
+                 3 * gp3_cold_bytes(sizes), in_quick=False),
         Workload("start-up", "exec to Metadata answered, empty directory", {}, start_up, 0, False),
         Workload("restart", "kill -9 while producing, exec to all leaders", {**base, "bytes": sizes.restart_bytes}, restart,
                  sizes.restart_bytes),
