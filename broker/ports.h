@@ -130,6 +130,9 @@ struct FindByTime {
 struct ColdJob {
   std::uint64_t id;
   std::variant<storage::ReadPlan, FindByTime, storage::TruncationPlan, storage::ScrubPlan> work;
+  /// Set for a read of old records that no producer or coordinator waits for. The shell may delay
+  /// its result, to leave disk bandwidth for appends.
+  bool may_be_throttled = false;
 };
 /// One step of a compaction pass over one log. The step ends when a rewritten segment is ready or
 /// the pass is over. The shard then receives CompactionDone.

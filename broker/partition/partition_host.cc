@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "broker/topic_traits.h"
+
 namespace millrace::broker {
 
 namespace {
@@ -50,10 +52,10 @@ void PartitionHost::publish_changes(Partition& partition) {
 }
 
 template <class Work>
-void PartitionHost::start_cold(Work work, ColdWaiter waiter) {
+void PartitionHost::start_cold(Work work, ColdWaiter waiter, bool may_be_throttled) {
   const std::uint64_t token = next_token_++;
   cold_waiters_.emplace(token, std::move(waiter));
-  cold_reads_.start({token, std::move(work)}, context_.output);
+  cold_reads_.start({token, std::move(work), may_be_throttled}, context_.output);
 }
 
 void PartitionHost::finish_event() {
@@ -67,7 +69,8 @@ void PartitionHost::finish_event() {
   }
   for (auto& cold : replication_.feed().take_cold()) {
     auto plan = cold.plan;
-    start_cold(std::move(plan), std::move(cold));
+    const bool is_catch_up = cold.data_class == DataClass::kCatchUp;
+    start_cold(std::move(plan), std::move(cold), is_catch_up);
   }
   for (auto& truncation : std::exchange(context_.truncations, {}))
     start_cold(std::move(truncation.plan), Truncation{truncation.id});
@@ -252,7 +255,8 @@ void PartitionHost::continue_fetch(FetchJob job) {
     context_.output.send(job.reply_shard(), job.take_response());
     return;
   }
-  start_cold(std::move(*plan), std::move(job));
+  const bool is_internal = is_internal_topic(find(plan->id)->replica().topic);
+  start_cold(std::move(*plan), std::move(job), !is_internal);
 }
 
 void PartitionHost::handle(WatchRequest request) {

@@ -136,7 +136,7 @@ class PartitionHost {
   void resume_cold_waiter(ColdDone done);
   void finish(OffsetSearch search, Result<storage::FoundRecord> found);
   template <class Work>
-  void start_cold(Work work, ColdWaiter waiter);
+  void start_cold(Work work, ColdWaiter waiter, bool may_be_throttled = false);
   void redirect_clients();
   void report_corrupt_replicas();
   void maybe_scrub();

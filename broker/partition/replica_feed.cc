@@ -40,7 +40,7 @@ void ReplicaFeed::feed_one(Partition& partition, NodeId follower, LastRead& last
       auto read = storage::read_cached(*plan, memory_);
       if (!read && read.error().code == ErrorCode::kWouldBlock) {
         reading_.emplace(Feed(partition.replica().id, follower), Duration(0));
-        cold_.push_back({partition.replica().id, follower, std::move(*plan)});
+        cold_.push_back({partition.replica().id, follower, data_class, std::move(*plan)});
         return;
       }
       if (!read) {

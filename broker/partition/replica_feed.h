@@ -35,6 +35,7 @@ class ReplicaFeed {
   struct ColdFeed {
     TopicPartitionId id;
     NodeId follower;
+    DataClass data_class;
     storage::ReadPlan plan;
   };
 

@@ -73,6 +73,10 @@ broker::NodeCertificate worst_certificate(
   return worst;
 }
 
+std::uint64_t disk_capacity(const Settings& settings) {
+  return static_cast<std::uint64_t>(settings.get_long("millrace.capacity.disk.bytes.per.second"));
+}
+
 broker::SaslConfig with_secret(broker::SaslConfig sasl) {
   sasl.secret = random_secret();
   return sasl;
@@ -91,6 +95,10 @@ ClientService::ClientService(Surroundings surroundings, Options options, Cluster
           std::move(store), std::move(writer), around_.pool,
           [this](std::vector<storage::WriterEvent> events) { deliver(std::move(events)); },
           [this](bool is_full) { has_refused_for_space_ = is_full; }),
+      read_throttle_([this] {
+        const storage::WriterCounters counters = directory_.counters();
+        return counters.bytes_written + counters.journal_bytes;
+      }),
       compaction_(around_.files, around_.clock,
                   [this](broker::ShardIndex to, broker::CompactionDone done) {
                     std::vector<broker::ShardMessage> messages;
@@ -105,6 +113,7 @@ ClientService::ClientService(Surroundings surroundings, Options options, Cluster
                    }),
       connections_by_files_(options.connections_max),
       log_level_(around_.config.log_level) {
+  read_throttle_.set_capacity(disk_capacity(around_.config.settings));
   make_shards(options);
   replication_ = make_replication();
   connect_shards();
@@ -149,7 +158,7 @@ void ClientService::make_shards(const Options& options) {
         sasl_.listeners.empty() ? nullptr : &sasl_};
     shards_.push_back(std::make_unique<ShardHost>(broker::ShardIndex(static_cast<std::uint16_t>(i)),
                                                   shard, *loops_[i], around_.clock, around_.pool,
-                                                  around_.files));
+                                                  around_.files, read_throttle_));
   }
 }
 
@@ -307,6 +316,7 @@ void ClientService::apply_settings(const controller::MetadataImage& image) {
                                        ? std::max(limit("max.connections"), kConnectionsToAlter)
                                        : connections_by_files_,
                                    std::max(limit("max.connections.per.ip"), kConnectionsToAlter));
+  read_throttle_.set_capacity(disk_capacity(settings));
   // Only where it is new: the root logger may have got another level since.
   const auto level = parse_log_level(settings.text("millrace.log.level")).value_or(LogLevel::kInfo);
   if (level != std::exchange(log_level_, level)) set_log_level(level);
@@ -360,8 +370,12 @@ void ClientService::report_fenced(const Error& error) {
 }
 
 NodePages::Service ClientService::parts() const {
-  NodePages::Service parts{
-      {}, listener_.get(), &directory_, &is_directory_offline_, replication_.get()};
+  NodePages::Service parts{{},
+                           listener_.get(),
+                           &directory_,
+                           &is_directory_offline_,
+                           replication_.get(),
+                           &read_throttle_};
   for (const auto& each : shards_) parts.shards.push_back(each.get());
   return parts;
 }

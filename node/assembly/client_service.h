@@ -103,6 +103,7 @@ class ClientService {
   std::atomic<bool> is_directory_offline_ = false;
   std::atomic<bool> has_refused_for_space_ = false;  // and not written since
   DirectoryHost directory_;
+  ReadThrottle read_throttle_;
   std::vector<std::unique_ptr<Loop>> loops_;
   std::vector<std::unique_ptr<ShardHost>> shards_;
   CompactionThread compaction_;

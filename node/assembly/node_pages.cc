@@ -119,6 +119,7 @@ void NodePages::add_node(NodeSample& sample) {
   if (service_.directory != nullptr) {
     sample.writer = service_.directory->counters();
     sample.is_log_directory_offline = *service_.is_directory_offline;
+    sample.read_throttle_time = service_.read_throttle->total_delay();
   }
   sample.peers = quorum_->member.peer_sample();
   if (sample.peers && service_.replication != nullptr)

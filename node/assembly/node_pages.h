@@ -45,6 +45,7 @@ class NodePages {
     const DirectoryHost* directory = nullptr;
     const std::atomic<bool>* is_directory_offline = nullptr;
     const ReplicationHost* replication = nullptr;
+    const ReadThrottle* read_throttle = nullptr;
   };
 
   explicit NodePages(Ground ground);

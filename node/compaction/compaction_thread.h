@@ -9,7 +9,7 @@
 
 #include "base/clock.h"
 #include "broker/shard_message.h"
-#include "node/compaction/byte_rate.h"
+#include "node/disk/byte_rate.h"
 #include "node/loops/mutex.h"
 #include "storage/file_system.h"
 

@@ -64,6 +64,7 @@ struct NodeSample {
   bool is_log_directory_offline = false;
   storage::Space disk{};
   DiskTraffic disk_traffic;
+  Duration read_throttle_time{0};
   NodeRates rates;
   std::int64_t disk_bytes_per_second_max = 0;  // millrace.capacity.*; 0: not known
   std::int64_t network_bytes_per_second_max = 0;

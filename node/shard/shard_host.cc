@@ -9,6 +9,7 @@
 #include "controller/metadata/command.h"
 #include "node/log/log.h"
 #include "node/memory/allocator.h"
+#include "storage/read_ahead.h"
 
 namespace millrace::node {
 struct ShardHost::Timer {
@@ -18,12 +19,14 @@ struct ShardHost::Timer {
 };
 
 ShardHost::ShardHost(broker::ShardIndex index, broker::ShardConfig config, Loop& loop,
-                     const Clock& clock, IoPool& pool, storage::FileSystem& files)
+                     const Clock& clock, IoPool& pool, storage::FileSystem& files,
+                     ReadThrottle& read_throttle)
     : index_(index),
       loop_(loop),
       clock_(clock),
       pool_(pool),
       files_(files),
+      read_throttle_(read_throttle),
       read_memory_(*config.read_memory),
       timer_(std::make_unique<Timer>(loop)) {
   broker::ShardPorts& ports = *this;
@@ -119,12 +122,39 @@ void ShardHost::release_partition(TopicPartitionId id) {
 void ShardHost::run_cold(broker::ColdJob job) {
   const bool is_scrub = std::holds_alternative<storage::ScrubPlan>(job.work);
   Task task = [this, job = std::move(job)] {
-    std::vector<broker::ShardMessage> done;
-    done.push_back({broker::run_cold(files_, job, read_memory_)});
-    post(std::move(done));
+    auto done = broker::run_cold(files_, job, read_memory_);
+    const Duration delay = throttle(job, done);
+    std::vector<broker::ShardMessage> messages;
+    messages.push_back({std::move(done)});
+    post_after(delay, std::move(messages));
   };
   if (is_scrub) return pool_.post_background(std::move(task));
   pool_.post(std::move(task));
+}
+
+/// Reports the bytes of a completed job to the throttle, and returns the delay of its result.
+Duration ShardHost::throttle(const broker::ColdJob& job, const broker::ColdDone& done) {
+  if (const auto* step = std::get_if<Result<storage::ScrubStep>>(&done.result); step && *step)
+    return read_throttle_.on_read((*step)->bytes, false, clock_.now());
+  const auto* read = std::get_if<Result<storage::ReadResult>>(&done.result);
+  if (read == nullptr || !*read) return Duration(0);
+  // A reader that has reached the end of the log is not one that reads old records.
+  const bool has_more = (*read)->next < std::get<storage::ReadPlan>(job.work).limit;
+  const std::uint64_t bytes = (*read)->bytes.size();
+  return read_throttle_.on_read(has_more ? std::max(bytes, storage::kDiskReadBytes) : bytes,
+                                has_more && job.may_be_throttled, clock_.now());
+}
+
+/// Any thread.
+void ShardHost::post_after(Duration delay, std::vector<broker::ShardMessage> messages) {
+  if (delay == Duration(0)) return post(std::move(messages));
+  loop_.post([this, delay, messages = std::move(messages)]() mutable {
+    const auto timer = std::make_shared<boost::asio::steady_timer>(loop_.context(), delay);
+    timer->async_wait([this, timer, messages = std::move(messages)](
+                          const boost::system::error_code& error) mutable {
+      if (!error) receive(std::move(messages));
+    });
+  });
 }
 
 void ShardHost::run_compaction(broker::CompactionJob job) {

@@ -7,6 +7,7 @@
 
 #include "broker/shard.h"
 #include "node/audit/audit_log.h"
+#include "node/disk/read_throttle.h"
 #include "node/kafka_listener/request_handler.h"
 #include "node/loops/io_pool.h"
 #include "node/loops/loop.h"
@@ -39,7 +40,7 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   };
 
   ShardHost(broker::ShardIndex index, broker::ShardConfig config, Loop& loop, const Clock& clock,
-            IoPool& pool, storage::FileSystem& files);
+            IoPool& pool, storage::FileSystem& files, ReadThrottle& read_throttle);
   ~ShardHost() override;
 
   /// `shards` has the hosts of all shards, this one included, by index.
@@ -84,6 +85,8 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   void on_warning(const broker::PartitionWarning& warning) override;
 
   [[nodiscard]] broker::Now now() const { return {clock_.now(), clock_.wall_now()}; }
+  Duration throttle(const broker::ColdJob& job, const broker::ColdDone& done);
+  void post_after(Duration delay, std::vector<broker::ShardMessage> messages);
   void after_shard();
   void end_turn_later();
   void end_turn();
@@ -96,6 +99,7 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   const Clock& clock_;
   IoPool& pool_;
   storage::FileSystem& files_;
+  ReadThrottle& read_throttle_;
   storage::ReadMemory& read_memory_;
   Exits exits_;
   std::vector<ShardHost*> shards_;

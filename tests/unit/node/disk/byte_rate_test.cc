@@ -1,4 +1,4 @@
-#include "node/compaction/byte_rate.h"
+#include "node/disk/byte_rate.h"
 
 #include "tests/support/catch.h"
 
