@@ -94,11 +94,13 @@ inline constexpr std::chrono::seconds kCorruptionReportInterval{10};
 /// result for this long to truncate its own corrupt records.
 inline constexpr std::chrono::seconds kScrubResponseAgeMax{5};
 
-/// How long a connection remembers a producer's batch with sequence 0. See RecentFirstBatch.
+/// How long, and for how many producers, a connection remembers a batch with sequence 0. See
+/// RecentFirstBatch.
 inline constexpr std::chrono::seconds kFirstBatchMemory{5};
+inline constexpr std::size_t kFirstBatchesMax = 64;
 
-/// How long, and for how many partitions, a connection remembers an idempotent batch that failed
-/// with a retriable error. See RejectedBatches. The time is the clients' default request timeout.
+/// How long a connection remembers an idempotent batch that failed with a retriable error, and how
+/// many of them. See RejectedBatches. The time is the clients' default request timeout.
 inline constexpr std::chrono::seconds kRejectedBatchMemory{30};
 inline constexpr std::size_t kRejectedBatchesMax = 1'024;
 

@@ -46,7 +46,6 @@ struct Part {
   ProducerId producer = kNoProducerId;
   Sequence sequence = kNoSequence;
   bool is_transactional = false;
-  bool is_refused = false;  // its owner was not asked
 };
 
 class PendingProduce final : public FanOutRequest<AppendResponse> {
@@ -68,22 +67,28 @@ class PendingProduce final : public FanOutRequest<AppendResponse> {
     responses_.emplace_back();
     return static_cast<std::uint32_t>(parts_.size() - 1);
   }
-  void refuse(std::size_t slot, const ProduceRefusal& refusal) {
-    parts_[slot].is_refused = true;
+  void refuse(HandlerContext& context, std::size_t slot, const ProduceRefusal& refusal) {
     auto& answer = answer_of(slot);
     answer.error_code = refusal.error;
     answer.base_offset = kNoOffset;
     answer.error_message = refusal.message;
     for (const std::int32_t index : refusal.record_indexes)
       answer.record_errors.push_back({index, refusal.message, {}});
+    make_gap_retriable(context, slot);
+  }
+
+  /// Takes each partition's result when it arrives: a later request of the connection may finish
+  /// while this one still waits for another partition.
+  bool on_response(HandlerContext& context, AppendResponse& response) override {
+    fill(response);
+    make_gap_retriable(context, response.slot);
+    return FanOutRequest::on_response(context, response);
   }
 
   void finish(HandlerContext& context) override {
     bool is_isolated = false;
     bool has_stored = false;
     for (std::size_t slot = 0; slot < parts_.size(); ++slot) {
-      if (!parts_[slot].is_refused) fill(slot);
-      if (parts_[slot].producer != kNoProducerId) make_gap_retriable(context, slot);
       count(context, slot);
       has_stored = has_stored || answer_of(slot).error_code == KafkaError::kNone;
       is_isolated = is_isolated || has_to_ask_elsewhere(context.metadata(), parts_[slot].id,
@@ -111,9 +116,9 @@ class PendingProduce final : public FanOutRequest<AppendResponse> {
     return response_.responses[parts_[slot].topic].partition_responses[parts_[slot].partition];
   }
 
-  void fill(std::size_t slot) {
+  void fill(const AppendResponse& from) {
+    const std::size_t slot = from.slot;
     auto& to = answer_of(slot);
-    const AppendResponse& from = responses_[slot];
     to.log_start_offset = from.log_start;
     if (from.error) {
       to.error_code = to_produce_error(from.error->code);
@@ -133,6 +138,7 @@ class PendingProduce final : public FanOutRequest<AppendResponse> {
   void make_gap_retriable(HandlerContext& context, std::size_t slot) {
     auto& answer = answer_of(slot);
     const Part& part = parts_[slot];
+    if (part.producer == kNoProducerId) return;
     RejectedBatches& rejected = context.clients().rejected_batches(call_.id.connection);
     const KafkaError error = rejected.on_result({part.id, part.producer, part.sequence},
                                                 answer.error_code, context.now().mono);
@@ -309,7 +315,7 @@ void start_produce(HandlerContext& context, Call call, ProduceRequest request) {
                           : tl::unexpected(topic.error());
       const std::uint32_t slot = producing->add_partition(partition.index, std::move(part));
       if (!append) {
-        producing->refuse(slot, append.error());
+        producing->refuse(context, slot, append.error());
         continue;
       }
       AppendRequest& ask = append->ask;

@@ -9,8 +9,8 @@
 
 namespace millrace::broker {
 
-/// The idempotent batches of one connection that have failed with a retriable error and are not
-/// stored yet: the latest one of each partition and producer.
+/// The idempotent batches of one connection that have failed with a retriable error and have not
+/// been retried with success: the latest one of each partition and producer.
 ///
 /// A producer has up to five batches in flight. If one is rejected, and the cause ends before the
 /// next one arrives, that next batch has a gap in its sequence. Kafka responds with

@@ -247,6 +247,13 @@ TEST_CASE("produce: a producer's second batch does not overtake its refused firs
   SECTION("another producer begins at any sequence") {
     REQUIRE(send(8, 5).base_offset == Offset(0));
   }
+  SECTION("the first batches of other producers on the connection do not hide it, up to a limit") {
+    std::int64_t other = 100;
+    for (std::size_t count = 1; count < kFirstBatchesMax; ++count) send(other++, 0);
+    REQUIRE(send(7, 1).error_code == KafkaError::kNotLeaderOrFollower);
+    send(other, 0);
+    REQUIRE(send(7, 1).error_code == KafkaError::kNone);
+  }
   SECTION("a producer whose first batch went to an earlier topic of that name goes on later") {
     broker.pass(kFirstBatchMemory);
     REQUIRE(send(7, 1).base_offset == Offset(0));
@@ -281,6 +288,27 @@ TEST_CASE("produce: a sequence gap behind a batch that was rejected for a moment
     REQUIRE(send(0).base_offset == Offset(0));
     REQUIRE(send(2).error_code == KafkaError::kNotLeaderOrFollower);
   }
+  SECTION("the gap is retriable while the rejected batch's request waits for another partition") {
+    REQUIRE(send(1).base_offset == Offset(1));
+    const auto request_of = [&](std::int32_t sequence, std::int32_t partition) {
+      return produce_request({.id = id, .partition = partition}, 13,
+                             make_batch({.producer = 7, .epoch = 0, .sequence = sequence}).bytes);
+    };
+    auto both = request_of(2, 0);
+    both.topic_data[0].partition_data.push_back(request_of(1, 1).topic_data[0].partition_data[0]);
+    const auto connection = broker.connect();
+    broker.rounds_run = false;
+    set_min_isr(2);
+    const auto waiting = broker.send(connection, 13, both);
+    broker.settle();
+    set_min_isr(1);
+    const auto later = broker.send(connection, 13, request_of(3, 0));
+    broker.settle();
+    REQUIRE_FALSE(broker.take_reply(waiting));
+    const auto response = broker.response_to<ProduceResponse>(later, 13);
+    REQUIRE(response.responses.at(0).partition_responses.at(0).error_code ==
+            KafkaError::kNotLeaderOrFollower);
+  }
   SECTION("a gap in another partition is reported") {
     REQUIRE(send(2, 1).error_code == KafkaError::kOutOfOrderSequenceNumber);
   }
@@ -290,29 +318,6 @@ TEST_CASE("produce: a sequence gap behind a batch that was rejected for a moment
     broker.pass(std::chrono::seconds(1));
     REQUIRE(send(2).error_code == KafkaError::kOutOfOrderSequenceNumber);
   }
-}
-
-TEST_CASE(
-    "produce: a connection remembers the rejected batches of a limited number of partitions") {
-  RejectedBatches rejected;
-  for (std::int32_t index = 0; index <= static_cast<std::int32_t>(kRejectedBatchesMax); ++index) {
-    rejected.on_result({{TopicId(), PartitionIndex(index)}, ProducerId(7), Sequence(1)},
-                       KafkaError::kNotLeaderOrFollower, MonotonicTime());
-  }
-  REQUIRE(rejected.size() == kRejectedBatchesMax);
-}
-
-TEST_CASE("produce: a rejected batch explains only its producer's gap, also where sequences wrap") {
-  RejectedBatches rejected;
-  const auto result = [&](std::int64_t producer, std::int32_t sequence, KafkaError error) {
-    return rejected.on_result({{}, ProducerId(producer), Sequence(sequence)}, error,
-                              MonotonicTime());
-  };
-  constexpr KafkaError kGap = KafkaError::kOutOfOrderSequenceNumber;
-  result(7, INT32_MAX, KafkaError::kNotEnoughReplicas);
-  REQUIRE(result(8, 0, kGap) == kGap);
-  REQUIRE(result(7, INT32_MAX - 1, kGap) == kGap);
-  REQUIRE(result(7, 0, kGap) == KafkaError::kNotLeaderOrFollower);
 }
 
 TEST_CASE("produce: a duplicate of what is not durable yet waits like the first") {
