@@ -9,7 +9,7 @@
 namespace millrace::broker {
 
 /// Limits the concurrent disk reads of one shard to `running_max`, and queues the rest. A read is
-/// "cold" if its data is not in the page cache. Owned by the PartitionHost.
+/// "cold" if its data is not in the page cache. Owned by ShardReads.
 class ColdReads {
  public:
   explicit ColdReads(std::size_t running_max = kColdReadsMax) : running_max_(running_max) {}

@@ -34,7 +34,7 @@ std::optional<storage::ReadPlan> FetchJob::run(const Find& find, storage::ReadMe
     if (partition == nullptr) {
       PartitionFetchResult missing;
       missing.slot = part.slot;
-      missing.error = Error{ErrorCode::kNotLeaderOrFollower, "the partition is not on this node"};
+      missing.error = not_hosted_error();
       response_.parts.push_back(std::move(missing));
       ++next_;
       continue;

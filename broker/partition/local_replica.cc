@@ -10,6 +10,10 @@
 
 namespace millrace::broker {
 
+Error not_hosted_error() {
+  return {ErrorCode::kNotLeaderOrFollower, "the partition is not on this node"};
+}
+
 Error high_watermark_not_current_error() {
   return {ErrorCode::kOffsetNotAvailable,
           "the new leader has not yet advanced its high watermark to the start of its epoch"};

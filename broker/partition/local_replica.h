@@ -14,6 +14,8 @@ namespace millrace::broker {
 
 /// The error that a new leader returns while its high watermark is below the start of its epoch.
 Error high_watermark_not_current_error();
+/// The error for a request about a partition that has no replica on this node.
+[[nodiscard]] Error not_hosted_error();
 
 /// A queue of the sizes of appended batches, in log order, with their total. Used to count the
 /// bytes that are not yet written or not yet committed.

@@ -4,15 +4,7 @@
 
 #include <algorithm>
 
-#include "broker/topic_traits.h"
-
 namespace millrace::broker {
-
-namespace {
-
-const Error kNotHere{ErrorCode::kNotLeaderOrFollower, "the partition is not on this node"};
-
-}  // namespace
 
 Partition* PartitionHost::find(const TopicPartitionId& id) {
   const auto found = partitions_.find(id);
@@ -51,13 +43,6 @@ void PartitionHost::publish_changes(Partition& partition) {
   partition.repair().maybe_report();
 }
 
-template <class Work>
-void PartitionHost::start_cold(Work work, ColdWaiter waiter, bool may_be_throttled) {
-  const std::uint64_t token = next_token_++;
-  cold_waiters_.emplace(token, std::move(waiter));
-  cold_reads_.start({token, std::move(work), may_be_throttled}, context_.output);
-}
-
 void PartitionHost::finish_event() {
   for (ReadFailure& failure : std::exchange(context_.read_failures, {})) {
     if (Partition* const partition = find(failure.id)) {
@@ -67,13 +52,7 @@ void PartitionHost::finish_event() {
     }
     context_.output.unreadable.push_back(std::move(failure.error));
   }
-  for (auto& cold : replication_.feed().take_cold()) {
-    auto plan = cold.plan;
-    const bool is_catch_up = cold.data_class == DataClass::kCatchUp;
-    start_cold(std::move(plan), std::move(cold), is_catch_up);
-  }
-  for (auto& truncation : std::exchange(context_.truncations, {}))
-    start_cold(std::move(truncation.plan), Truncation{truncation.id});
+  reads_.start_requested_reads();
   if (!context_.output.damaged.empty()) report_corrupt_replicas();
 }
 
@@ -224,7 +203,7 @@ void PartitionHost::handle(AppendRequest request) {
                          kNoTimestamp,           kNoOffset};
   Partition* const partition = find(request.id);
   if (partition == nullptr) {
-    refusal.error = kNotHere;
+    refusal.error = not_hosted_error();
   } else if (unwritten_bytes_ > unwritten_bytes_max_) {
     refusal.error = Error{ErrorCode::kLimitReached,
                           fmt::format("{} bytes wait to be written; nothing was stored, try again",
@@ -245,18 +224,7 @@ void PartitionHost::handle(AppendRequest request) {
 }
 
 void PartitionHost::handle(ShardFetchRequest request) {
-  continue_fetch(FetchJob(std::move(request)));
-}
-
-void PartitionHost::continue_fetch(FetchJob job) {
-  auto plan = job.run(finder(), read_memory_);
-  for (auto& each : job.take_unreadable()) context_.read_failures.push_back(std::move(each));
-  if (!plan) {
-    context_.output.send(job.reply_shard(), job.take_response());
-    return;
-  }
-  const bool is_internal = is_internal_topic(find(plan->id)->replica().topic);
-  start_cold(std::move(*plan), std::move(job), !is_internal);
+  reads_.fetch(std::move(request));
 }
 
 void PartitionHost::handle(WatchRequest request) {
@@ -282,29 +250,15 @@ void PartitionHost::handle(WatchCancel request) {
 }
 
 void PartitionHost::handle(OffsetLookupRequest request) {
-  Partition* const partition = find(request.id);
-  if (partition == nullptr) {
-    context_.output.send(request.reply_to.shard,
-                         OffsetLookupResponse{request.reply_to.token, request.slot, kNotHere, {}});
-    return;
-  }
-  auto found = look_up_offset(partition->replica(), request);
-  if (auto* response = std::get_if<OffsetLookupResponse>(&found)) {
-    context_.output.send(request.reply_to.shard, std::move(*response));
-    return;
-  }
-  auto& search = std::get<FindByTime>(found);
-  auto plans = search.plans;
-  start_cold(std::move(search), OffsetSearch{std::move(request), std::move(plans),
-                                             partition->replica().is_high_watermark_current()});
+  reads_.look_up(std::move(request));
 }
 
 void PartitionHost::handle(EpochEndRequest request) {
   const Partition* const partition = find(request.id);
   context_.output.send(request.reply_to.shard,
-                       partition != nullptr
-                           ? partition->end_of_epoch(request)
-                           : EpochEndResponse{request.reply_to.token, request.slot, kNotHere});
+                       partition != nullptr ? partition->end_of_epoch(request)
+                                            : EpochEndResponse{request.reply_to.token, request.slot,
+                                                               not_hosted_error()});
 }
 
 void PartitionHost::handle(ProducerStateRequest request) {
@@ -313,15 +267,15 @@ void PartitionHost::handle(ProducerStateRequest request) {
       request.reply_to.shard,
       partition != nullptr
           ? describe_producers(partition->replica(), request)
-          : ProducerStateResponse{request.reply_to.token, request.slot, kNotHere, {}});
+          : ProducerStateResponse{request.reply_to.token, request.slot, not_hosted_error(), {}});
 }
 
 void PartitionHost::handle(AdvanceLogStartRequest request) {
   Partition* const partition = find(request.id);
   if (partition == nullptr) {
-    context_.output.send(
-        request.reply_to.shard,
-        AdvanceLogStartResponse{request.reply_to.token, request.slot, kNotHere, kNoOffset});
+    context_.output.send(request.reply_to.shard,
+                         AdvanceLogStartResponse{request.reply_to.token, request.slot,
+                                                 not_hosted_error(), kNoOffset});
     return;
   }
   if (LeaderRole* const leader = partition->leader()) {
@@ -339,7 +293,7 @@ void PartitionHost::handle(ReplicaInfoRequest request) {
   Partition* const partition = find(request.id);
   ReplicaInfoResponse response{request.reply_to.token, request.slot, {}, 0, {}};
   if (partition == nullptr || partition->replica().log == nullptr) {
-    response.error = kNotHere;
+    response.error = not_hosted_error();
   } else if (const auto& fenced = partition->replica().directory_error) {
     response.error = Error{ErrorCode::kStorageError, fenced->message};
   } else {
@@ -381,84 +335,17 @@ void PartitionHost::fence(const storage::DirectoryFenced& event) {
 }
 
 void PartitionHost::handle(ColdDone done) {
-  cold_reads_.finish(context_.output);
   const auto* const read = std::get_if<Result<storage::ReadResult>>(&done.result);
   const std::uint64_t index_bytes =
       read != nullptr && *read && (*read)->loaded ? (*read)->loaded->bytes() : 0;
-  resume_cold_waiter(std::move(done));
+  reads_.on_done(std::move(done));
   if (index_bytes > 0) index_cache_.on_loaded(index_bytes, partitions_);
-}
-
-void PartitionHost::resume_cold_waiter(ColdDone done) {
-  const auto waiter = cold_waiters_.find(done.job_id);
-  CHECK(waiter != cold_waiters_.end());
-  auto waiting = std::move(waiter->second);
-  cold_waiters_.erase(waiter);
-  if (auto* job = std::get_if<FetchJob>(&waiting)) {
-    job->on_read(finder(), std::move(std::get<Result<storage::ReadResult>>(done.result)));
-    continue_fetch(std::move(*job));
-    return;
-  }
-  if (const auto* cold = std::get_if<ReplicaFeed::ColdFeed>(&waiting)) {
-    replication_.feed().on_read(*cold,
-                                std::move(std::get<Result<storage::ReadResult>>(done.result)));
-    return;
-  }
-  if (const auto* plan = std::get_if<storage::ScrubPlan>(&waiting))
-    return on_scrubbed(*plan, std::move(std::get<Result<storage::ScrubStep>>(done.result)));
-  if (const auto* truncation = std::get_if<Truncation>(&waiting)) {
-    Partition* const partition = find(truncation->id);
-    if (partition == nullptr) return;  // deleted meanwhile
-    partition->on_truncation_located(std::move(std::get<Result<storage::Cut>>(done.result)));
-    publish_changes(*partition);
-    return;
-  }
-  finish(std::move(std::get<OffsetSearch>(waiting)),
-         std::move(std::get<Result<storage::FoundRecord>>(done.result)));
-}
-
-void PartitionHost::maybe_scrub() {
-  if (const auto plan = scrubber_.next_step(partitions_, context_.now)) start_cold(*plan, *plan);
-}
-
-void PartitionHost::on_scrubbed(const storage::ScrubPlan& plan, Result<storage::ScrubStep> step) {
-  scrubber_.on_step(step);
-  if (Partition* const partition = find(plan.read.id)) {
-    partition->repair().on_scrubbed(plan, std::move(step));
-    publish_changes(*partition);
-  }
-  maybe_scrub();
 }
 
 void PartitionHost::handle(CompactionDone done) {
   Partition* const partition = find(done.job.pass->id());
   compaction_.on_done(std::move(done), partition, context_.now, context_.output);
   if (partition != nullptr) publish_changes(*partition);
-}
-
-void PartitionHost::finish(OffsetSearch search, Result<storage::FoundRecord> found) {
-  const Partition* const partition = find(search.request.id);
-  const bool must_plan_again =
-      partition == nullptr ||
-      std::any_of(search.plans.begin(), search.plans.end(),
-                  [&](const auto& plan) { return is_outdated(partition->replica(), plan); });
-  if (must_plan_again) {
-    handle(std::move(search.request));
-    return;
-  }
-  OffsetLookupResponse response{search.request.reply_to.token, search.request.slot, {}, {}};
-  if (found && found->offset == kNoOffset && !search.was_high_watermark_current) {
-    response.error = high_watermark_not_current_error();
-  } else if (found) {
-    response.found = *found;
-  } else {
-    if (is_read_failure(found.error()))
-      context_.read_failures.push_back(
-          {search.request.id, search.plans.front().from, found.error()});
-    response.error = std::move(found).error();
-    if (response.error->code == ErrorCode::kIo) response.error->code = ErrorCode::kStorageError;
-  }
-  context_.output.send(search.request.reply_to.shard, std::move(response));
 }
 
 void PartitionHost::on_tick() {
@@ -488,7 +375,7 @@ void PartitionHost::on_tick() {
     }
   }
   compaction_.on_tick(partitions_, now, context_.output);
-  maybe_scrub();
+  reads_.maybe_scrub();
 }
 
 void PartitionHost::close() {
@@ -516,9 +403,9 @@ std::size_t PartitionHost::waiting_appends() const {
 }
 
 std::string PartitionHost::describe() const {
-  std::string text = fmt::format("{} partitions, {} bytes unwritten, {} watches, {}+{} disk reads",
-                                 partitions_.size(), unwritten_bytes_, watches_.size(),
-                                 cold_reads_.running(), cold_reads_.waiting());
+  std::string text =
+      fmt::format("{} partitions, {} bytes unwritten, {} watches, {}", partitions_.size(),
+                  unwritten_bytes_, watches_.size(), reads_.describe());
   for (const auto& [id, partition] : partitions_) text += "\n" + partition->describe();
   return text;
 }

@@ -6,19 +6,16 @@
 #include <memory>
 #include <set>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "broker/limits.h"
-#include "broker/partition/cold_reads.h"
-#include "broker/partition/fetch_job.h"
 #include "broker/partition/hosted_partition.h"
 #include "broker/partition/index_cache.h"
 #include "broker/partition/messages.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/shard_compaction.h"
+#include "broker/partition/shard_reads.h"
 #include "broker/partition/shard_replication.h"
-#include "broker/partition/shard_scrubber.h"
 #include "broker/partition/watches.h"
 #include "broker/shard_output.h"
 
@@ -38,12 +35,15 @@ class PartitionHost {
       : self_(self),
         context_{node, output, {replica_lag_max, kReplicaStallMax}},
         shard_count_(shard_count),
-        read_memory_(read_memory),
         unwritten_bytes_max_(unwritten_bytes_max),
         replication_(
             context_, finder(), [this](Partition& partition) { publish_changes(partition); },
             read_memory),
-        compaction_(compaction) {}
+        compaction_(compaction),
+        reads_(
+            context_, partitions_, finder(),
+            [this](Partition& partition) { publish_changes(partition); }, replication_.feed(),
+            read_memory) {}
 
   /// Applies new settings for retention checks, compaction and scrubbing.
   void set_limits(Duration retention_interval, const CompactionLimits& compaction,
@@ -51,7 +51,7 @@ class PartitionHost {
     retention_interval_ = retention_interval;
     next_retention_ = std::min(next_retention_, context_.now.mono + retention_interval);
     compaction_.set_limits(compaction);
-    scrubber_.set_limits(scrub);
+    reads_.set_scrub_limits(scrub);
   }
 
   /// Sets the time for the calls that follow.
@@ -95,22 +95,10 @@ class PartitionHost {
     return compaction_.work();
   }
   [[nodiscard]] IndexCache& index_cache() { return index_cache_; }
-  [[nodiscard]] std::uint64_t scrubbed_bytes() const { return scrubber_.bytes_read(); }
+  [[nodiscard]] std::uint64_t scrubbed_bytes() const { return reads_.scrubbed_bytes(); }
   [[nodiscard]] std::string describe() const;
 
  private:
-  struct OffsetSearch {
-    OffsetLookupRequest request;
-    std::vector<storage::ReadPlan> plans;
-    bool was_high_watermark_current = true;  // when the search began
-  };
-  struct Truncation {
-    TopicPartitionId id;
-  };
-  /// The operation that waits for a ColdJob.
-  using ColdWaiter =
-      std::variant<FetchJob, OffsetSearch, ReplicaFeed::ColdFeed, Truncation, storage::ScrubPlan>;
-
   void handle(AppendRequest request);
   void handle(ShardFetchRequest request);
   void handle(WatchRequest request);
@@ -132,15 +120,8 @@ class PartitionHost {
                          const std::set<TopicPartitionId>& kept,
                          const RoleElsewhere& role_elsewhere);
   void remove(const TopicPartitionId& id);
-  void continue_fetch(FetchJob job);
-  void resume_cold_waiter(ColdDone done);
-  void finish(OffsetSearch search, Result<storage::FoundRecord> found);
-  template <class Work>
-  void start_cold(Work work, ColdWaiter waiter, bool may_be_throttled = false);
   void redirect_clients();
   void report_corrupt_replicas();
-  void maybe_scrub();
-  void on_scrubbed(const storage::ScrubPlan& plan, Result<storage::ScrubStep> step);
   void publish_offline();
   void publish_offline(std::set<TopicPartitionId> offline);
   void fence(const storage::DirectoryFenced& event);
@@ -148,7 +129,6 @@ class PartitionHost {
   const ShardIndex self_;
   PartitionContext context_;
   const std::size_t shard_count_;
-  storage::ReadMemory& read_memory_;
   const std::uint64_t unwritten_bytes_max_;
   std::map<TopicPartitionId, std::unique_ptr<Partition>> partitions_;
   std::map<TopicPartitionId, std::uint64_t> unwritten_;  // only partitions with unwritten bytes
@@ -157,15 +137,12 @@ class PartitionHost {
   std::set<TopicPartitionId> offline_;
   std::set<TopicPartitionId> leaving_;  // unassigned, but still handing over to a new leader
   Watches watches_;
-  ColdReads cold_reads_;
-  std::uint64_t next_token_ = 1;
-  std::map<std::uint64_t, ColdWaiter> cold_waiters_;
   MonotonicTime next_second_;
   Duration retention_interval_ = std::chrono::seconds(30);  // log.retention.check.interval.ms
   MonotonicTime next_retention_;
   ShardReplication replication_;
   ShardCompaction compaction_;
-  ShardScrubber scrubber_;
+  ShardReads reads_;
   IndexCache index_cache_;
 };
 

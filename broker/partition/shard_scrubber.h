@@ -19,7 +19,7 @@ struct ScrubLimits {
 };
 
 /// Decides which replica of a shard is scrubbed, and how fast. At most one step is in flight. Owned
-/// by the PartitionHost.
+/// by ShardReads.
 ///
 /// A replica is due half an interval after its last pass began. The rate is chosen so that all
 /// replicas can be read in the other half.

@@ -1,0 +1,132 @@
+#include "broker/partition/shard_reads.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "broker/topic_traits.h"
+
+namespace millrace::broker {
+
+template <class Work>
+void ShardReads::start_cold(Work work, ColdWaiter waiter, bool may_be_throttled) {
+  const std::uint64_t token = next_token_++;
+  cold_waiters_.emplace(token, std::move(waiter));
+  cold_reads_.start({token, std::move(work), may_be_throttled}, context_.output);
+}
+
+void ShardReads::fetch(ShardFetchRequest request) {
+  continue_fetch(FetchJob(std::move(request)));
+}
+
+void ShardReads::continue_fetch(FetchJob job) {
+  auto plan = job.run(find_, read_memory_);
+  for (auto& each : job.take_unreadable()) context_.read_failures.push_back(std::move(each));
+  if (!plan) {
+    context_.output.send(job.reply_shard(), job.take_response());
+    return;
+  }
+  const bool is_internal = is_internal_topic(find_(plan->id)->replica().topic);
+  start_cold(std::move(*plan), std::move(job), !is_internal);
+}
+
+void ShardReads::look_up(OffsetLookupRequest request) {
+  Partition* const partition = find_(request.id);
+  if (partition == nullptr) {
+    context_.output.send(
+        request.reply_to.shard,
+        OffsetLookupResponse{request.reply_to.token, request.slot, not_hosted_error(), {}});
+    return;
+  }
+  auto found = look_up_offset(partition->replica(), request);
+  if (auto* response = std::get_if<OffsetLookupResponse>(&found)) {
+    context_.output.send(request.reply_to.shard, std::move(*response));
+    return;
+  }
+  auto& search = std::get<FindByTime>(found);
+  auto plans = search.plans;
+  start_cold(std::move(search), OffsetSearch{std::move(request), std::move(plans),
+                                             partition->replica().is_high_watermark_current()});
+}
+
+void ShardReads::finish(OffsetSearch search, Result<storage::FoundRecord> found) {
+  const Partition* const partition = find_(search.request.id);
+  const bool must_plan_again =
+      partition == nullptr ||
+      std::any_of(search.plans.begin(), search.plans.end(),
+                  [&](const auto& plan) { return is_outdated(partition->replica(), plan); });
+  if (must_plan_again) {
+    look_up(std::move(search.request));
+    return;
+  }
+  OffsetLookupResponse response{search.request.reply_to.token, search.request.slot, {}, {}};
+  if (found && found->offset == kNoOffset && !search.was_high_watermark_current) {
+    response.error = high_watermark_not_current_error();
+  } else if (found) {
+    response.found = *found;
+  } else {
+    if (is_read_failure(found.error()))
+      context_.read_failures.push_back(
+          {search.request.id, search.plans.front().from, found.error()});
+    response.error = std::move(found).error();
+    if (response.error->code == ErrorCode::kIo) response.error->code = ErrorCode::kStorageError;
+  }
+  context_.output.send(search.request.reply_to.shard, std::move(response));
+}
+
+void ShardReads::start_requested_reads() {
+  for (auto& cold : feed_.take_cold()) {
+    auto plan = cold.plan;
+    const bool is_catch_up = cold.data_class == DataClass::kCatchUp;
+    start_cold(std::move(plan), std::move(cold), is_catch_up);
+  }
+  for (auto& truncation : std::exchange(context_.truncations, {}))
+    start_cold(std::move(truncation.plan), Truncation{truncation.id});
+}
+
+void ShardReads::on_done(ColdDone done) {
+  cold_reads_.finish(context_.output);
+  const auto waiter = cold_waiters_.find(done.job_id);
+  CHECK(waiter != cold_waiters_.end());
+  auto waiting = std::move(waiter->second);
+  cold_waiters_.erase(waiter);
+  if (auto* job = std::get_if<FetchJob>(&waiting)) {
+    job->on_read(find_, std::move(std::get<Result<storage::ReadResult>>(done.result)));
+    continue_fetch(std::move(*job));
+    return;
+  }
+  if (const auto* cold = std::get_if<ReplicaFeed::ColdFeed>(&waiting)) {
+    feed_.on_read(*cold, std::move(std::get<Result<storage::ReadResult>>(done.result)));
+    return;
+  }
+  if (const auto* plan = std::get_if<storage::ScrubPlan>(&waiting))
+    return on_scrubbed(*plan, std::move(std::get<Result<storage::ScrubStep>>(done.result)));
+  if (const auto* truncation = std::get_if<Truncation>(&waiting)) {
+    Partition* const partition = find_(truncation->id);
+    if (partition == nullptr) return;  // deleted meanwhile
+    partition->on_truncation_located(std::move(std::get<Result<storage::Cut>>(done.result)));
+    publish_changes_(*partition);
+    return;
+  }
+  finish(std::move(std::get<OffsetSearch>(waiting)),
+         std::move(std::get<Result<storage::FoundRecord>>(done.result)));
+}
+
+void ShardReads::maybe_scrub() {
+  if (const auto plan = scrubber_.next_step(partitions_, context_.now)) start_cold(*plan, *plan);
+}
+
+void ShardReads::on_scrubbed(const storage::ScrubPlan& plan, Result<storage::ScrubStep> step) {
+  scrubber_.on_step(step);
+  if (Partition* const partition = find_(plan.read.id)) {
+    partition->repair().on_scrubbed(plan, std::move(step));
+    publish_changes_(*partition);
+  }
+  maybe_scrub();
+}
+
+std::string ShardReads::describe() const {
+  return fmt::format("{}+{} disk reads", cold_reads_.running(), cold_reads_.waiting());
+}
+
+}  // namespace millrace::broker

@@ -1,0 +1,80 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "broker/partition/cold_reads.h"
+#include "broker/partition/fetch_job.h"
+#include "broker/partition/messages.h"
+#include "broker/partition/replica_feed.h"
+#include "broker/partition/shard_scrubber.h"
+
+namespace millrace::broker {
+
+/// The operations of one shard that may have to wait for a disk read: fetches, offset lookups,
+/// reads for followers, truncations and scrubbing. This object starts each read on the I/O pool,
+/// and continues the operation with the result. Owned by the PartitionHost.
+class ShardReads {
+ public:
+  using PublishChanges = std::function<void(Partition&)>;
+
+  /// This object calls `publish_changes` each time it has passed a result to a partition. The
+  /// objects behind the references outlive it.
+  ShardReads(PartitionContext& context, const ShardScrubber::Partitions& partitions,
+             FetchJob::Find find, PublishChanges publish_changes, ReplicaFeed& feed,
+             storage::ReadMemory& read_memory)
+      : context_(context),
+        partitions_(partitions),
+        find_(std::move(find)),
+        publish_changes_(std::move(publish_changes)),
+        feed_(feed),
+        read_memory_(read_memory) {}
+
+  void fetch(ShardFetchRequest request);
+  void look_up(OffsetLookupRequest request);
+  /// Starts the reads that the ReplicaFeed and truncating followers have requested in this event.
+  void start_requested_reads();
+  /// Starts the scrubber's next step, if one is due.
+  void maybe_scrub();
+  void on_done(ColdDone done);
+
+  void set_scrub_limits(const ScrubLimits& limits) { scrubber_.set_limits(limits); }
+  [[nodiscard]] std::uint64_t scrubbed_bytes() const { return scrubber_.bytes_read(); }
+  [[nodiscard]] std::string describe() const;
+
+ private:
+  struct OffsetSearch {
+    OffsetLookupRequest request;
+    std::vector<storage::ReadPlan> plans;
+    bool was_high_watermark_current = true;  // when the search began
+  };
+  struct Truncation {
+    TopicPartitionId id;
+  };
+  /// The operation that waits for a ColdJob.
+  using ColdWaiter =
+      std::variant<FetchJob, OffsetSearch, ReplicaFeed::ColdFeed, Truncation, storage::ScrubPlan>;
+
+  template <class Work>
+  void start_cold(Work work, ColdWaiter waiter, bool may_be_throttled = false);
+  void continue_fetch(FetchJob job);
+  void finish(OffsetSearch search, Result<storage::FoundRecord> found);
+  void on_scrubbed(const storage::ScrubPlan& plan, Result<storage::ScrubStep> step);
+
+  PartitionContext& context_;
+  const ShardScrubber::Partitions& partitions_;
+  const FetchJob::Find find_;
+  const PublishChanges publish_changes_;
+  ReplicaFeed& feed_;
+  storage::ReadMemory& read_memory_;
+  ColdReads cold_reads_;
+  std::uint64_t next_token_ = 1;
+  std::map<std::uint64_t, ColdWaiter> cold_waiters_;
+  ShardScrubber scrubber_;
+};
+
+}  // namespace millrace::broker
