@@ -12,8 +12,8 @@
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
+#include <cmath>
 #include <cstdio>
-#include <cstring>
 #include <mutex>
 #include <string>
 #include <string_view>
@@ -25,11 +25,10 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 /// EBS counts a larger request as several operations.
-constexpr std::size_t kOperationBytesMax = 256 << 10;
+constexpr double kOperationBytesMax = 256 << 10;
 /// An idle volume saves up its limits for this long. AWS does not publish the real value.
 constexpr auto kBurstTime = std::chrono::milliseconds(50);
 constexpr unsigned kQueueDepth = 64;
-constexpr std::size_t kDirectIoAlignment = 4096;
 
 /// Admits units of work at a fixed rate, in the order of their arrival. Any thread.
 class TokenBucket {
@@ -58,19 +57,14 @@ struct Volume {
   TokenBucket operations;
 
   void wait_for_limits(std::size_t request_bytes) {
+    const auto count = static_cast<double>(request_bytes);
     std::this_thread::sleep_until(
-        std::max(bytes.reserve(static_cast<double>(request_bytes)), operations.reserve(1)));
+        std::max(bytes.reserve(count), operations.reserve(std::ceil(count / kOperationBytesMax))));
   }
 };
 
 Volume& volume() {
   return *static_cast<Volume*>(fuse_get_context()->private_data);
-}
-
-/// The image bypasses the page cache, which belongs to the system that is measured.
-char* aligned_buffer() {
-  alignas(kDirectIoAlignment) thread_local char buffer[kOperationBytesMax];
-  return buffer;
 }
 
 int get_attributes(const char* path, struct stat* attributes, fuse_file_info* /*file*/) {
@@ -84,26 +78,16 @@ int get_attributes(const char* path, struct stat* attributes, fuse_file_info* /*
 
 int read_image(const char* /*path*/, char* into, std::size_t count, off_t position,
                fuse_file_info* /*file*/) {
-  for (std::size_t done = 0; done < count; done += kOperationBytesMax) {
-    const std::size_t part = std::min(count - done, kOperationBytesMax);
-    volume().wait_for_limits(part);
-    const auto got = pread(volume().image, aligned_buffer(), part, position + off_t(done));
-    if (got != static_cast<ssize_t>(part)) return -EIO;
-    std::memcpy(into + done, aligned_buffer(), part);
-  }
-  return static_cast<int>(count);
+  volume().wait_for_limits(count);
+  const ssize_t got = pread(volume().image, into, count, position);
+  return got < 0 ? -errno : static_cast<int>(got);
 }
 
 int write_image(const char* /*path*/, const char* from, std::size_t count, off_t position,
                 fuse_file_info* /*file*/) {
-  for (std::size_t done = 0; done < count; done += kOperationBytesMax) {
-    const std::size_t part = std::min(count - done, kOperationBytesMax);
-    volume().wait_for_limits(part);
-    std::memcpy(aligned_buffer(), from + done, part);
-    const auto wrote = pwrite(volume().image, aligned_buffer(), part, position + off_t(done));
-    if (wrote != static_cast<ssize_t>(part)) return -EIO;
-  }
-  return static_cast<int>(count);
+  volume().wait_for_limits(count);
+  const ssize_t wrote = pwrite(volume().image, from, count, position);
+  return wrote < 0 ? -errno : static_cast<int>(wrote);
 }
 
 /// There is no fsync: an EBS volume has no write cache to flush.
@@ -138,7 +122,8 @@ int run(int argc, char** argv) {
   app.add_option("bytes", bytes_per_second)->required()->check(CLI::PositiveNumber);
   app.add_option("operations", operations_per_second)->required()->check(CLI::PositiveNumber);
   CLI11_PARSE(app, argc, argv);
-  const int image = open(image_path.c_str(), O_RDWR | O_DIRECT);
+  // Through the page cache, so that stalls of the real disk do not count as those of the volume.
+  const int image = open(image_path.c_str(), O_RDWR);
   if (image < 0) {
     std::perror(image_path.c_str());
     return 1;

@@ -1,6 +1,7 @@
 """Where the data of a comparison lies: on the bare disk, or on a volume as AWS sells it."""
 
 import contextlib
+import json
 import os
 import pathlib
 import subprocess
@@ -75,7 +76,8 @@ def volume_paths(scratch):
 
 def is_mounted(point):
     """Also if the server behind it has died, when the mount point cannot be examined."""
-    return subprocess.run(["findmnt", "--no-canonicalize", "--mountpoint", str(point)], capture_output=True).returncode == 0
+    mounts = json.loads(command("findmnt", "--json", "--list", "--output", "TARGET"))
+    return any(mount["target"] == str(point) for mount in mounts["filesystems"])
 
 
 def take_down(scratch):
