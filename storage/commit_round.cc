@@ -68,7 +68,11 @@ std::unique_ptr<CommitRound> DirectoryWriter::start_round() {
     LogState& log = logs_.at(id);
     // What a checkpoint took along is not saved before it is done: a flush has to wait for it.
     if (log.flushing && checkpoint_out_) continue;
-    const bool through_journal = !log.flushing && log.pending_bytes <= kJournalBytesPerFileMax &&
+    const bool saves_bandwidth = is_bandwidth_scarce_ &&
+                                 log.pending_bytes >= kScarceFileSyncBytesMin &&
+                                 round->sync_files.size() < kScarceFileSyncsMax;
+    const bool through_journal = !log.flushing && !saves_bandwidth &&
+                                 log.pending_bytes <= kJournalBytesPerFileMax &&
                                  journal_bytes_used + log.pending_bytes <= budget;
     // What else a log puts into the record: its sums; a round too large for the journal leaves the
     // rest.

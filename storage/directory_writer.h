@@ -22,6 +22,11 @@ inline constexpr std::uint64_t kJournalRoundBytesMax = 16 << 20;
 /// ... and only where files are many and their parts small: beyond this average a file is synced
 /// itself.
 inline constexpr std::uint64_t kJournalBytesPerFileMax = 128 << 10;
+/// While bandwidth is scarce, a round also syncs this many files with at least this many bytes
+/// each, because the journal would write those bytes a second time. The count limits the operations
+/// of a round, which a cloud volume rations too.
+inline constexpr std::size_t kScarceFileSyncsMax = 16;
+inline constexpr std::uint64_t kScarceFileSyncBytesMin = 16 << 10;
 /// Write-back of a segment is started for pieces of this size. Small, and at another place for each
 /// partition: partitions that grow side by side would otherwise start all of theirs at once, and a
 /// sync of little waits behind that.
@@ -107,6 +112,9 @@ class DirectoryWriter {
 
   /// Writes to the page cache at once; syncs nothing but DeleteSegmentsOp::urgent_snapshot.
   void submit(WriteOp op);
+
+  /// Sets whether appends use much of the disk's bandwidth. See kScarceFileSyncsMax.
+  void set_bandwidth_scarce(bool is_scarce) { is_bandwidth_scarce_ = is_scarce; }
 
   /// A round for everything submitted since the last, or nothing: none is needed, one is out, or
   /// the journal waits for a checkpoint (see wants_checkpoint).
@@ -231,6 +239,7 @@ class DirectoryWriter {
   bool round_out_ = false;
   bool checkpoint_out_ = false;
   bool journal_full_ = false;
+  bool is_bandwidth_scarce_ = false;
   bool checkpoint_awaited_ = false;       // see SealSegmentOp
   std::uint64_t bytes_checkpointed_ = 0;  // of counters_.bytes_written, when the last one began
   WriterCounters counters_;

@@ -73,10 +73,6 @@ broker::NodeCertificate worst_certificate(
   return worst;
 }
 
-std::uint64_t disk_capacity(const Settings& settings) {
-  return static_cast<std::uint64_t>(settings.get_long("millrace.capacity.disk.bytes.per.second"));
-}
-
 broker::SaslConfig with_secret(broker::SaslConfig sasl) {
   sasl.secret = random_secret();
   return sasl;
@@ -113,7 +109,7 @@ ClientService::ClientService(Surroundings surroundings, Options options, Cluster
                    }),
       connections_by_files_(options.connections_max),
       log_level_(around_.config.log_level) {
-  read_throttle_.set_capacity(disk_capacity(around_.config.settings));
+  set_disk_capacity(around_.config.settings);
   make_shards(options);
   replication_ = make_replication();
   connect_shards();
@@ -299,6 +295,13 @@ void ClientService::accept(std::vector<BoundListener> clients) {
   for (auto& each : loops_) drain(*each);
 }
 
+void ClientService::set_disk_capacity(const Settings& settings) {
+  const auto bytes_per_second =
+      static_cast<std::uint64_t>(settings.get_long("millrace.capacity.disk.bytes.per.second"));
+  read_throttle_.set_capacity(bytes_per_second);
+  directory_.set_capacity(bytes_per_second);
+}
+
 /// Those that neither a shard nor the controller reads. On the metadata loop, or before it runs.
 void ClientService::apply_settings(const controller::MetadataImage& image) {
   const auto& config = around_.config;
@@ -316,7 +319,7 @@ void ClientService::apply_settings(const controller::MetadataImage& image) {
                                        ? std::max(limit("max.connections"), kConnectionsToAlter)
                                        : connections_by_files_,
                                    std::max(limit("max.connections.per.ip"), kConnectionsToAlter));
-  read_throttle_.set_capacity(disk_capacity(settings));
+  set_disk_capacity(settings);
   // Only where it is new: the root logger may have got another level since.
   const auto level = parse_log_level(settings.text("millrace.log.level")).value_or(LogLevel::kInfo);
   if (level != std::exchange(log_level_, level)) set_log_level(level);

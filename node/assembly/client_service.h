@@ -92,6 +92,7 @@ class ClientService {
   void tell_shards(const Message& message);
   void report_fenced(const Error& error);
   bool wait_for_connections();
+  void set_disk_capacity(const Settings& settings);
   bool wait_for_followers();
 
   const Surroundings around_;

@@ -12,22 +12,15 @@ void ReadThrottle::set_capacity(std::uint64_t bytes_per_second) {
   read_rate_ = ByteRate(1);  // forgets the delays that were computed from the old capacity
 }
 
-void ReadThrottle::update_write_rate(MonotonicTime now) {
-  if (sample_ && now - sample_->time < kWriteRatePeriod) return;
-  const Sample next{now, written_bytes_()};
-  if (sample_) {
-    write_rate_ = static_cast<double>(next.written_bytes - sample_->written_bytes) /
-                  std::chrono::duration<double>(now - sample_->time).count();
-  }
-  sample_ = next;
-}
-
 Duration ReadThrottle::on_read(std::uint64_t bytes, bool may_delay, MonotonicTime now) {
   const MutexLock lock(mutex_);
   if (capacity_ == 0) return Duration(0);
-  update_write_rate(now);
-  if (write_rate_ == 0) return Duration(0);
-  read_rate_.set(std::max(capacity_ * kUsableShare - write_rate_, capacity_ * kReadShareMin));
+  // Another thread may have taken the lock first with a later time.
+  now = last_read_at_ = std::max(last_read_at_, now);
+  write_rate_.observe(static_cast<double>(written_bytes_()), now);
+  const double written = write_rate_.per_second();
+  if (written < kIdleWriteRate) return Duration(0);
+  read_rate_.set(std::max(capacity_ * kUsableShare - written, capacity_ * kReadShareMin));
   // A read waits for the earlier ones only, so a single read is never delayed.
   const Duration backlog = read_rate_.spend(0, now);
   if (backlog < kDelayMax) static_cast<void>(read_rate_.spend(bytes, now));

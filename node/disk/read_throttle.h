@@ -3,9 +3,9 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
-#include <optional>
 
 #include "base/clock.h"
+#include "base/recent_rate.h"
 #include "node/disk/byte_rate.h"
 #include "node/loops/mutex.h"
 
@@ -24,8 +24,10 @@ class ReadThrottle {
   static constexpr double kUsableShare = 0.9;
   /// Readers get at least this share of the capacity, however much is written.
   static constexpr double kReadShareMin = 0.2;
-  /// The write rate is the average over a period of at least this length.
-  static constexpr Duration kWriteRatePeriod = std::chrono::milliseconds(500);
+  /// The time over which the write rate is averaged.
+  static constexpr Duration kWriteRateMemory = std::chrono::milliseconds(500);
+  /// Below this many bytes a second the disk counts as idle.
+  static constexpr double kIdleWriteRate = 1;
   /// Well below the request timeout of clients.
   static constexpr Duration kDelayMax = std::chrono::seconds(2);
 
@@ -42,18 +44,11 @@ class ReadThrottle {
   [[nodiscard]] Duration total_delay() const;
 
  private:
-  struct Sample {
-    MonotonicTime time;
-    std::uint64_t written_bytes = 0;
-  };
-
-  void update_write_rate(MonotonicTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-
   const std::function<std::uint64_t()> written_bytes_;
   mutable Mutex mutex_;
   double capacity_ ABSL_GUARDED_BY(mutex_) = 0;
-  std::optional<Sample> sample_ ABSL_GUARDED_BY(mutex_);  // the start of the current period
-  double write_rate_ ABSL_GUARDED_BY(mutex_) = 0;
+  RecentRate write_rate_ ABSL_GUARDED_BY(mutex_){kWriteRateMemory};
+  MonotonicTime last_read_at_ ABSL_GUARDED_BY(mutex_);
   ByteRate read_rate_ ABSL_GUARDED_BY(mutex_){1};
   Duration total_delay_ ABSL_GUARDED_BY(mutex_){0};
 };

@@ -38,6 +38,7 @@ class DirectoryHost {
   /// end is not clean.
   Status finish();
 
+  void set_capacity(std::uint64_t bytes_per_second) { thread_.set_capacity(bytes_per_second); }
   [[nodiscard]] storage::WriterCounters counters() const { return thread_.counters(); }
   [[nodiscard]] std::chrono::microseconds sync_time() const { return thread_.sync_time(); }
   [[nodiscard]] const std::string& path() const { return path_; }

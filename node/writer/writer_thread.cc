@@ -17,6 +17,9 @@ constexpr std::chrono::milliseconds kCheckpointInterval = std::chrono::seconds(6
 constexpr auto kCheckpointPause = std::chrono::milliseconds(20);
 /// How often a round is tried for which the journal had no space.
 constexpr auto kRoundRetry = std::chrono::seconds(1);
+/// Appends above this share of the disk's capacity would take more than half of it if they all went
+/// through the journal.
+constexpr double kScarceAboveShare = 0.25;
 
 }  // namespace
 
@@ -143,7 +146,15 @@ void WriterThread::run_tasks(std::vector<WriterTask> tasks) {
   }
 }
 
+bool WriterThread::is_bandwidth_scarce() {
+  const auto capacity = static_cast<double>(capacity_);
+  if (capacity == 0) return false;
+  append_rate_.observe(static_cast<double>(writer_->counters().bytes_written), SystemClock().now());
+  return append_rate_.per_second() > capacity * kScarceAboveShare;
+}
+
 void WriterThread::begin_round() {
+  writer_->set_bandwidth_scarce(is_bandwidth_scarce());
   round_to_run_ = writer_->start_round();
   round_out_ = round_to_run_ != nullptr;
 }

@@ -3,6 +3,7 @@
 #include <absl/functional/any_invocable.h>
 
 #include <array>
+#include <atomic>
 #include <chrono>
 #include <memory>
 #include <optional>
@@ -10,6 +11,7 @@
 #include <thread>
 #include <vector>
 
+#include "base/recent_rate.h"
 #include "node/loops/io_pool.h"
 #include "node/writer/sync_meter.h"
 #include "storage/directory_writer.h"
@@ -48,6 +50,9 @@ class WriterThread {
   /// threads. Blocks. False when the directory is fenced. Idempotent.
   bool finish();
 
+  /// Sets millrace.capacity.disk.bytes.per.second; 0 means unknown. Any thread.
+  void set_capacity(std::uint64_t bytes_per_second) { capacity_ = bytes_per_second; }
+
   [[nodiscard]] storage::WriterCounters counters() const;
   /// See SyncMeter. Any thread.
   [[nodiscard]] std::chrono::microseconds sync_time() const;
@@ -67,6 +72,7 @@ class WriterThread {
   [[nodiscard]] std::chrono::milliseconds pause() const;
   void run_tasks(std::vector<WriterTask> tasks);
   void begin_round();
+  bool is_bandwidth_scarce();
   void run_round(std::unique_ptr<storage::CommitRound> round);
   void on_round_done(std::unique_ptr<storage::CommitRound> round);
   void retry_round(bool is_finishing);
@@ -83,7 +89,9 @@ class WriterThread {
   storage::RunAll run_all_;
   storage::RunAll run_all_in_background_;
   std::array<std::thread, 2> threads_;
+  std::atomic<std::uint64_t> capacity_ = 0;
   // Only in a turn:
+  RecentRate append_rate_{std::chrono::seconds(1)};
   std::vector<WriterTask> quiet_tasks_;
   bool round_out_ = false;
   std::unique_ptr<storage::CommitRound> round_to_run_;  // out, and runs when the turn has ended

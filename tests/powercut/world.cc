@@ -261,6 +261,7 @@ void World::start_or_finish_round() {
     writer_->finish_round(std::move(round_));
     return;
   }
+  writer_->set_bandwidth_scarce(writer_->counters().rounds % 4 == 3);
   round_ = writer_->start_round();
   if (round_) trace(nullptr, "round starts");
   if (round_ && random_.chance(1, 2)) start_or_finish_round();

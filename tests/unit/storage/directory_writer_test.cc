@@ -299,6 +299,51 @@ TEST_CASE("a full journal waits for a checkpoint, and nothing is lost") {
   REQUIRE(only<LogDurable>(f.writer->take_events()).back().end_offset == Offset(f.end));
 }
 
+TEST_CASE("the writer releases appended bytes at once if they will not enter the journal") {
+  Fixture f;
+  const auto submit = [&](std::size_t bytes) {
+    const auto memory = std::make_shared<std::vector<std::uint8_t>>(bytes);
+    AppendOp op = f.append(bytes);
+    op.bytes = BytesChain(SharedBytes(memory, *memory));
+    f.writer->submit(std::move(op));
+    return std::weak_ptr(memory);
+  };
+  const auto first = submit(kJournalBytesPerFileMax);
+  REQUIRE_FALSE(first.expired());
+  REQUIRE(submit(1).expired());
+  REQUIRE(first.expired());
+  REQUIRE(f.round());
+  f.files.power_cut();
+  REQUIRE(f.files.open("/d/t-0/00000000000000000000.log", OpenMode::kRead).value()->size() ==
+          f.position);
+}
+
+TEST_CASE("while bandwidth is scarce, a round syncs a limited number of segments itself") {
+  Fixture f;
+  f.writer->set_bandwidth_scarce(true);
+  f.writer->submit(f.append(kScarceFileSyncBytesMin - 1));
+  for (std::size_t index = 1; index <= kScarceFileSyncsMax + 1; ++index) {
+    const TopicPartitionId id{f.id.topic_id, PartitionIndex(static_cast<std::int32_t>(index))};
+    const std::string directory = "/d/t-" + std::to_string(index);
+    REQUIRE_OK(f.files.create_directory(directory));
+    f.writer->add_log({id, "t", directory, Offset(0), Offset(0)});
+    AppendOp op = f.append(kScarceFileSyncBytesMin);
+    op.log.id = id;
+    op.segment = std::make_shared<SegmentFiles>(SegmentFiles{directory, Offset(0), nullptr});
+    op.position = 0;
+    f.writer->submit(CreateSegmentOp{op.log, op.segment, 0});
+    f.writer->submit(std::move(op));
+  }
+  REQUIRE(f.round());
+  const auto journal = read_journal(f.files, "/d");
+  REQUIRE_OK(journal);
+  const JournalRecord& record = journal->records.back();
+  REQUIRE(record.ends.size() == kScarceFileSyncsMax + 2);
+  REQUIRE(record.extents.size() == 2);  // the small append, and the one above the limit
+  REQUIRE(record.extents[0].id == f.id);
+  REQUIRE(record.extents[1].id == record.ends.back().id);
+}
+
 TEST_CASE("a checkpoint is wanted after many bytes, though the journal is nearly empty") {
   constexpr std::size_t kLarge = kCheckpointEveryBytes / 8;
   Fixture f;
