@@ -2,6 +2,8 @@
 """Settings that are altered while the node runs take effect at once, and after a restart."""
 
 import json
+import os
+import re
 import unittest
 
 import harness
@@ -46,6 +48,24 @@ class AlteredSettingsTest(harness.NodeTest):
         harness.wait_until(lambda: self.records("old") >= 0 and "level=debug" in self.node.log.read_text(),
                            "a connection to be logged after the restart")
         self.alter({})
+
+    def test_a_disk_capacity_delays_readers_of_old_records(self) -> None:
+        def delayed_seconds() -> float:
+            """Reads all records from the disk after an append, and returns the total delay."""
+            self.node.millrace("produce", "cold", stdin="x" * 10_000 + "\n")
+            for segment in self.node.data.glob("cold-0/*.log"):
+                with open(segment, "rb") as file:
+                    os.fsync(file.fileno())
+                    os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+            self.assertGreater(self.records("cold"), 50)
+            return float(re.search(r"^millrace_disk_read_throttle_seconds_total (\S+)", self.node.metrics(), re.MULTILINE)[1])
+
+        self.node.create_topic("cold")
+        self.node.millrace("produce", "cold", stdin=("x" * 100_000 + "\n") * 50)
+        self.assertEqual([delayed_seconds(), delayed_seconds()], [0, 0])
+        self.alter({"millrace.capacity.disk.bytes.per.second": "5000000"})
+        self.addCleanup(self.alter, {})
+        harness.wait_until(lambda: delayed_seconds() > 0, "a read to be delayed")
 
     def test_a_limit_of_connections_leaves_room_to_raise_it(self) -> None:
         self.alter({"max.connections": "1"})

@@ -79,6 +79,10 @@ class ReplicaGroup {
   void set_disk_slow(NodeId node, bool is_slow, bool is_stepping_down);
   std::set<NodeId> slow_disks;  // nodes whose writes no longer become durable
   std::set<NodeId> hung_reads;  // nodes whose disk reads do not return
+  /// The disk reads of a node in `hung_reads`.
+  [[nodiscard]] const std::vector<ColdJob>& hung_jobs(NodeId node) const {
+    return nodes_.at(node).cold_jobs;
+  }
   std::set<NodeId> slow_links;  // messages to these nodes stay in flight
   sim::SimFileSystem& disk(NodeId node) { return *nodes_.at(node).disk; }
 

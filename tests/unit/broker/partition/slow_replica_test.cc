@@ -63,6 +63,26 @@ TEST_CASE("a leader whose read hangs removes no follower from the ISR") {
   REQUIRE(group.is_acked(token));
 }
 
+TEST_CASE("reads for consumers and for followers outside the ISR may be throttled, no others") {
+  ReplicaGroup group;
+  group.append("a");
+  group.settle();
+  group.set_disk_slow(kThree, true, false);
+  group.pass(seconds(1));
+  REQUIRE(group.role.isr == std::vector{kOne, kTwo});
+  group.disk(kOne).has_page_cache = false;
+  group.hung_reads = {kOne};
+  group.append("b");
+  group.settle();
+  group.fetch(Offset(0));
+  group.settle();
+  const auto& jobs = group.hung_jobs(kOne);
+  REQUIRE(jobs.size() == 3);
+  REQUIRE_FALSE(jobs[0].may_be_throttled);  // for node 2
+  REQUIRE(jobs[1].may_be_throttled);        // for node 3
+  REQUIRE(jobs[2].may_be_throttled);        // for the consumer
+}
+
 TEST_CASE("DeleteRecords waits until a follower has made the new log start durable") {
   ReplicaGroup group;
   group.append("a", -1, 3);
