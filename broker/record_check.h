@@ -4,7 +4,8 @@
 
 namespace millrace::broker {
 
-/// A compressed batch whose records would take too long to check on a loop.
+/// A job for the I/O pool: validate the records of a compressed batch that is too large, once
+/// decompressed, to validate on the shard's event loop.
 struct RecordCheckJob {
   kafka::ValidatedBatch batch;
   TimestampMs received_at;
@@ -14,7 +15,8 @@ struct RecordsChecked {
   tl::expected<TimestampMs, kafka::ValidationFailure> max_timestamp;
 };
 
-/// Any thread; may take a second.
+/// Decompresses and validates the batch's records. Returns their largest timestamp, or why the
+/// batch is invalid. May be called on any thread, and may take a second.
 RecordsChecked check_records(const RecordCheckJob& job);
 
 }  // namespace millrace::broker

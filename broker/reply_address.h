@@ -15,7 +15,7 @@ struct ReplyAddress {
   std::uint64_t token = 0;
 };
 
-/// A shard message is a response if it has a token.
+/// Matches the shard messages that are responses. Only responses have a `token` field.
 template <class Message>
 concept IsResponse = requires(Message message) { message.token; };
 

@@ -32,7 +32,8 @@ struct CommandDone {
   std::shared_ptr<const controller::CommandResult> result;
 };
 
-/// A log of this shard, recovered or new.
+/// A partition's log that the node has recovered from disk or newly created, and hands to the shard
+/// that owns the partition.
 struct OpenedLog {
   TopicPartitionId id;
   std::string topic;
@@ -60,7 +61,8 @@ struct ControllerSilence {
 struct DiskSlowness {
   /// Why the disk counts as slow compared with those of the other nodes; the node is then demoted.
   std::string reason;
-  /// Which operation hangs. Without a `reason` the node only reports that.
+  /// Describes the disk operation that hangs. If `reason` is empty, the node reports the hang but
+  /// is not demoted.
   std::string hang{};
 };
 

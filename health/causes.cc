@@ -15,11 +15,13 @@ struct Phrase {
   std::string_view kind;
   std::string_view text;
 };
-/// The kinds of reason that mean that a node is down, worst first.
+/// The HealthReason kinds that show that a node is down, worst first, each with its wording in the
+/// merged message.
 constexpr std::array<Phrase, 3> kNodeDownPhrases{{{"voter_missing", "its vote is missing"},
                                                   {"node_unreachable", "it does not answer"},
                                                   {"broker_fenced", "it is fenced"}}};
-/// The faults of partitions, worst first. The text follows the number of partitions.
+/// The HealthReason kinds about partitions, worst first. In the merged message, each text follows a
+/// count, as in "3 partitions without a leader".
 constexpr std::array<Phrase, 5> kPartitionFaultPhrases{
     {{"no_leader", "without a leader"},
      {"log_offline", "with a log that the leader cannot use"},
@@ -72,7 +74,8 @@ struct DownNode {
   }
 };
 
-/// Merges the reasons of topics whose fault is not caused by a node that is down.
+/// Merges the reasons of several topics that have the same kind of fault into one reason, with the
+/// total number of partitions. Used for faults that are not caused by a node that is down.
 HealthReason merged(const HealthReasons& same_kind) {
   if (same_kind.size() == 1) return same_kind.front();
   const auto& kind = same_kind.front().kind;

@@ -25,7 +25,8 @@ struct BrokerState {
 /// heard from it.
 inline constexpr std::int64_t kVoterSilentMs = 10'000;
 
-/// One copy of the metadata log. Fields that the cluster does not report are empty.
+/// The replication state of one voter or observer of the metadata quorum. Fields that the cluster
+/// does not report are empty.
 struct QuorumReplica {
   NodeId node;
   std::string_view role;  // "leader", "voter" or "observer"
@@ -136,7 +137,8 @@ struct NetworkAcl {
 
 using NamedPartition = std::pair<std::string, PartitionIndex>;  // topic, partition
 
-/// The start or the end of a log.
+/// The start offset or the end offset of a partition's log, used to compute the lag of consumer
+/// groups.
 struct LogBound {
   Offset offset;
   Offset markers_from;  // the offsets from here up to `offset` hold transaction markers, no records

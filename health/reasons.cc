@@ -45,7 +45,8 @@ std::string partition_list(const std::vector<std::int32_t>& partitions) {
   return text;
 }
 
-/// "partitions 0, 2 of orders have".
+/// Returns the beginning of a message about the partitions, such as "partitions 0, 2 of orders
+/// have".
 std::string subject_of(const FaultyPartitions& faulty, const std::string& topic) {
   return fmt::format("{} of {} {}", partition_list(faulty.partitions), topic,
                      faulty.partitions.size() == 1 ? "has" : "have");
@@ -73,7 +74,8 @@ HealthReasons certificates_where(const std::map<NodeId, NodeCondition>& nodes,
   return reasons;
 }
 
-/// `damaged` is the number of corrupt replicas of the same partition.
+/// Returns the text that tells the operator how a corrupt replica will be repaired, or what to do
+/// about it. `damaged` is the number of corrupt replicas of the same partition.
 const char* repair_advice(const ReplicaDamage& replica, std::size_t damaged) {
   if (replica.replicas == 1)
     return "it has no other replica: restore the file, or see millrace storage rebuild-sums and "
@@ -89,7 +91,8 @@ const char* repair_advice(const ReplicaDamage& replica, std::size_t damaged) {
          "remain without it";
 }
 
-/// The quorum leader knows only about responses since its own election.
+/// Returns the text that says when a missing voter last responded. The quorum leader has no such
+/// time for a voter that has not responded since the leader's election.
 std::string silence(const QuorumReplica& voter, NodeId leader) {
   if (!voter.last_fetch_ms_ago)
     return fmt::format("has not responded since node {} became the quorum leader",

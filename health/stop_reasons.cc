@@ -9,8 +9,8 @@
 namespace millrace::health {
 namespace {
 
-/// Partitions of one topic that the stop would leave without a leader, or below
-/// min.insync.replicas.
+/// Counts the partitions of one topic that would have no leader, or fewer in-sync replicas than
+/// min.insync.replicas, if a node were stopped.
 struct Affected {
   std::size_t without_leader = 0;
   std::size_t refusing = 0;

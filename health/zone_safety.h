@@ -13,7 +13,9 @@ namespace millrace::health {
 /// never returned.
 std::vector<NodeId> unavailable_voters(const ClusterSnapshot& cluster);
 
-/// Whether a partition with one replica makes its rack unsafe to lose.
+/// Selects how zone_safety() treats a partition with replication factor 1. With kCount, the
+/// partition makes its rack unsafe to lose; with kIgnore, it is only counted in
+/// UnsafePartitions::one_replica.
 enum class SingleReplicas { kCount, kIgnore };
 
 /// The partitions of one topic that would refuse writes after the loss of some rack.

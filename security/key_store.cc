@@ -25,7 +25,8 @@ tl::unexpected<Error> invalid_store(std::string message,
   return fail(code, std::move(message));
 }
 
-/// Counts the BEGIN lines, so that unreadable certificates count too.
+/// Returns the number of certificates in a PEM text, including corrupt ones, by counting their
+/// BEGIN lines.
 std::size_t count_certificates(std::string_view pem) {
   constexpr std::string_view kFirstLine = "-----BEGIN CERTIFICATE-----";
   std::size_t count = 0;

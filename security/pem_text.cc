@@ -10,8 +10,8 @@ constexpr std::string_view kEnd = "-----END ";
 constexpr std::string_view kDashes = "-----";
 constexpr std::size_t kLineBytes = 64;
 
-/// Everything from `from` up to and including the next dashes; all of the text where there are
-/// none.
+/// Removes a BEGIN or END line from the start of `text`, and returns it. The line ends with the
+/// first "-----" at or after position `from`, or at the end of `text` if there are no such dashes.
 std::string_view take_line(std::string_view& text, std::size_t from) {
   const auto dashes = text.find(kDashes, from);
   const auto line =
@@ -20,7 +20,8 @@ std::string_view take_line(std::string_view& text, std::size_t from) {
   return line;
 }
 
-/// A key with legacy PEM encryption has header lines before its body.
+/// Whether a PEM block has header lines such as "Proc-Type: 4,ENCRYPTED" before its base64 data, as
+/// a key with legacy PEM encryption does.
 bool has_headers(std::string_view body) {
   return body.find(':') != std::string_view::npos;
 }

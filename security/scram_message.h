@@ -6,8 +6,8 @@
 
 namespace millrace {
 
-/// A SCRAM message (RFC 5802) is a list of attributes such as "r=NONCE", separated by commas. This
-/// removes the first attribute and its comma from `message`, and returns the attribute.
+/// Removes the first attribute and its comma from `message`, and returns the attribute. A SCRAM
+/// message (RFC 5802) is a list of attributes such as "r=NONCE", separated by commas.
 std::string_view take_scram_attribute(std::string_view& message);
 /// Removes the first attribute from `message` and returns its value, if the attribute is called
 /// `name`. Otherwise returns nullopt and leaves `message` unchanged.

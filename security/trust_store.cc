@@ -8,7 +8,9 @@
 namespace millrace {
 namespace {
 
-/// OpenSSL's own check compares names and key identifiers, which a certificate may lack.
+/// Returns 1 if `issuer` has signed `certificate`, and otherwise 0. Replaces OpenSSL's default
+/// issuer check, which compares only names and key identifiers, and so cannot distinguish two CAs
+/// with the same name if the key identifiers are missing.
 int has_signed(X509_STORE_CTX* /*context*/, X509* certificate, X509* issuer) {
   ERR_set_mark();
   const bool signs = X509_check_issued(issuer, certificate) == X509_V_OK &&
@@ -24,8 +26,10 @@ void trust_as_java_does(X509_STORE* store) {
   X509_STORE_set_check_issued(store, &has_signed);
 }
 
-/// OpenSSL reports this error only for a certificate from the trust store. It goes on to check the
-/// signatures and the host, but not the dates of that certificate.
+/// This function has to check the validity period of `der` itself. OpenSSL reports
+/// UNABLE_TO_GET_ISSUER_CERT only for a certificate from the trust store. Once that error is
+/// cleared, OpenSSL still checks the signatures and the host name, but not that certificate's
+/// dates.
 std::optional<std::string> verify_as_java_does(int& error, std::string_view der) {
   if (error == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT) {
     const auto* bytes = reinterpret_cast<const unsigned char*>(der.data());

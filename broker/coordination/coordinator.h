@@ -41,7 +41,7 @@ class Coordinator {
   virtual void on_append_done(std::uint64_t number, const std::optional<Error>& error) = 0;
   /// Runs the coordinator's timers. Called only after on_loaded().
   virtual void on_tick() = 0;
-  /// The leader epoch has ended. The coordinator has to fail all requests that wait for it.
+  /// Called when the leader epoch has ended. The coordinator has to fail all its pending requests.
   virtual void resign() = 0;
 };
 

@@ -106,8 +106,9 @@ void CoordinatorLog::on_fetched(const PartitionFetchResult& fetched) {
   continue_loading();
 }
 
-/// Loading never stops at corruption: a coordinator with only the records before it would return
-/// outdated state as current.
+/// Schedules another attempt to load the coordinator, and logs a warning when the log becomes
+/// unreadable. Corruption is retried too: a coordinator that had loaded only the records before the
+/// corruption would serve outdated state.
 void CoordinatorLog::retry_later(const Error& error) {
   const bool is_unreadable =
       error.code == ErrorCode::kStorageError || error.code == ErrorCode::kCorruptMessage;

@@ -11,14 +11,14 @@
 
 namespace millrace::broker {
 
-/// The internal requests of one runtime's coordinators that have no response yet, with the callback
-/// for each response. Owned by the CoordinatorRuntime.
+/// Tracks the requests that coordinators have sent to shards and that have no response yet, and
+/// holds the callback for each response. Owned by the CoordinatorRuntime.
 class InFlightRequests {
  public:
   explicit InFlightRequests(TokenOwner owner) : tokens_(owner) {}
 
-  /// Returns the token that the response has to carry. `coordinator` is the partition of the
-  /// coordinator that sends the request.
+  /// Registers a request and its callback. Returns the token that the response has to carry.
+  /// `coordinator` is the partition of the coordinator that sends the request.
   template <class Response, class Callback>
   std::uint64_t add(const TopicPartitionId& coordinator, Callback callback) {
     const std::uint64_t token = tokens_.next();

@@ -4,7 +4,7 @@ namespace millrace::broker {
 
 namespace {
 
-/// Calls `visit(unit)` for each unit of UTF-16.
+/// Converts the UTF-8 `text` to UTF-16, and calls `visit(unit)` for each code unit.
 template <class Visit>
 void visit_utf16(std::string_view text, const Visit& visit) {
   for (std::size_t i = 0; i < text.size();) {

@@ -56,8 +56,8 @@ void ActiveGroupCoordinator::begin_loading() {
   shard_.output.group_store_jobs.push_back({reply_to.token, log_.id(), GroupStoreJob::Load()});
 }
 
-/// Skips records of newer releases and others that cannot be decoded, so that one of them does not
-/// make the offsets of all groups in the partition unavailable.
+/// Skips records that cannot be decoded, such as those written by a newer release, so that a single
+/// bad record does not make the offsets of all groups in the partition unavailable.
 Status ActiveGroupCoordinator::replay(const kafka::BatchHeader& header, ByteView batch,
                                       Offset from) {
   if (const auto marker = kafka::read_marker(header, batch)) on_marker(*marker);

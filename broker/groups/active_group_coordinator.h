@@ -41,7 +41,8 @@ class ActiveGroupCoordinator final : public Coordinator {
   void on_topics_deleted(const std::map<std::string, TopicId>& deleted) {
     cleaner_.on_topics_deleted(deleted);
   }
-  /// See GroupCoordinator::extend_deadlines().
+  /// Extends the groups' timeouts by `pause`, the time for which the shard was stalled and could
+  /// not read heartbeats.
   void extend_deadlines(Duration pause) { coordinator_.extend_deadlines(pause); }
 
   /// Sends a LagRequest to the leader of each partition for which a group has an offset.
@@ -53,7 +54,8 @@ class ActiveGroupCoordinator final : public Coordinator {
   void add_stats(std::vector<GroupStats>& into) const;
 
  private:
-  /// Carries out the appends and responses that have collected in GroupActions.
+  /// Appends the records and sends the responses that the GroupCoordinator has queued in
+  /// GroupActions.
   void flush();
 
   ShardContext& shard_;

@@ -8,7 +8,8 @@
 namespace millrace::broker {
 namespace {
 
-/// The longest time that a recreated store may lack a partition that receives no writes.
+/// How often the updater reads the store's end offset for an idle partition. Without this check,
+/// the updater would not notice that the store was recreated and has lost the partition.
 constexpr std::chrono::seconds kEndCheckInterval{10};
 
 }  // namespace
@@ -54,7 +55,8 @@ void GroupStoreUpdater::fetch(const TopicPartitionId& id, PartitionState& state)
   output_.send(self_, std::move(request));
 }
 
-/// Returns null if the partition has left this node since the request was sent.
+/// Marks the fetch or job with this token as finished, sets `id` to its partition, and returns the
+/// partition's state. Returns null if this node no longer has a replica of the partition.
 GroupStoreUpdater::PartitionState* GroupStoreUpdater::finish_request(std::uint64_t token,
                                                                      TopicPartitionId& id) {
   const auto known = in_flight_.extract(token);

@@ -10,7 +10,9 @@ namespace millrace::broker {
 
 namespace {
 
-/// Another shard may learn of a new topic, and accept commits for it, this much earlier.
+/// The longest time by which another shard may learn of a new topic before this shard does. The
+/// periodic check keeps younger offsets of an unknown topic, because the topic may just have been
+/// created.
 constexpr std::chrono::minutes kNewTopicDelayMax{1};
 
 }  // namespace
@@ -52,8 +54,9 @@ void OffsetCleaner::on_tick() {
   for (auto& [partition, old] : by_partition) check_partition(partition, std::move(old));
 }
 
-/// Requests the partition's log end from this node's replica. If this node has no in-sync replica,
-/// the leader's last LagResponse decides.
+/// Starts to check whether the groups in `old` still have records to read in the partition, by
+/// requesting the log end offset from this node's replica. If this node is not in the ISR, the
+/// cleaner expires offsets at once, based on the leader's last LagResponse.
 void OffsetCleaner::check_partition(const NamedPartition& partition, std::vector<OldOffset> old) {
   const controller::MetadataImage& image = shard_.metadata.image();
   const controller::Topic* const topic = image.topic(std::string_view(partition.first));
@@ -74,8 +77,8 @@ void OffsetCleaner::check_partition(const NamedPartition& partition, std::vector
                                                               .from_follower = true});
 }
 
-/// Expires the offsets at the log end, and requests the log start for the others. After an error
-/// all offsets stay.
+/// Expires the committed offsets that have reached the log end, and requests the log start offset
+/// to check the others. If the lookup of the log end has failed, no offset expires.
 void OffsetCleaner::on_log_end(const TopicPartitionId& id, const std::vector<OldOffset>& old,
                                const OffsetLookupResponse& end) {
   if (end.error) return;

@@ -16,9 +16,9 @@ namespace {
 using kafka::KafkaError;
 using Phase = Group::Phase;
 
-/// A producer may name its consumer's member id and generation, so that a member that was replaced
-/// is fenced (KIP-447). A rebalance does not block the commit: the partition's next consumer waits
-/// for the transaction's marker.
+/// Validates the group member in a TxnOffsetCommit request. The producer may send its consumer's
+/// member id and generation, so that a replaced member is fenced (KIP-447). The commit is allowed
+/// during a rebalance, because the partition's next consumer waits for the transaction's marker.
 KafkaError check_transactional_commit(Group& group, const CommitOffsets& request) {
   if (request.generation < 0 && request.member_id.empty() && !request.instance_id)
     return KafkaError::kNone;
@@ -186,7 +186,8 @@ void OffsetManager::on_offset_delete(const GroupReplyAddress& from, const Delete
 
 // --- Deletions ---
 
-/// Returns the tombstones for the offsets. The caller has to store them next.
+/// Marks the group's offsets for `partitions` as having a write in flight, and returns their
+/// tombstones. The caller has to append the tombstones, and then call end_deletion().
 std::vector<KeyedRecord> OffsetManager::begin_deletion(
     Group& group, const std::vector<NamedPartition>& partitions) {
   std::vector<KeyedRecord> records;

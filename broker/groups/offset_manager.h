@@ -22,7 +22,9 @@ class OffsetManager {
   /// Applies an offset record while the coordinator loads the partition. `producer` is the producer
   /// id if the record is transactional.
   void replay(OffsetRecord record, ProducerId producer);
-  /// Applies or drops the offsets of the transaction that the committed marker ends.
+  /// Called when a transaction marker is committed in the log. A commit marker makes the
+  /// transaction's pending offsets the committed offsets of their groups; an abort marker discards
+  /// them.
   void on_marker(const kafka::TransactionMarker& marker);
 
   void commit(const GroupReplyAddress& from, std::int16_t version, const CommitOffsets& request);

@@ -10,7 +10,8 @@ namespace {
 using controller::Permission;
 using kafka::KafkaError;
 
-/// Parses a field of an ACL whose valid values in requests are the contiguous range of an enum.
+/// Converts a numeric ACL field in a request, such as the operation, to its enum. The valid values
+/// are `first` to `last`; a filter may also have kAny.
 template <class Enum>
 struct AclField {
   static constexpr std::int8_t kAny = 1;

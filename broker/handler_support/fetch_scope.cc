@@ -29,7 +29,9 @@ std::vector<SessionPartition> named(const FetchRequest& request) {
   return partitions;
 }
 
-/// The topic that a partition of the request means, or null; sets the slot's refusal.
+/// Looks up the topic of a fetched partition, by topic id if `by_id` is set and otherwise by name.
+/// If the topic does not exist or the client may not read it, returns null and sets `slot.refusal`
+/// to the error for the client.
 const controller::Topic* find_topic(HandlerContext& context, const Access& access, bool by_id,
                                     FetchSlot& slot) {
   const auto& image = context.metadata().image();
@@ -63,7 +65,9 @@ FetchSlot make_slot(HandlerContext& context, const Access& access, bool by_id,
   return slot;
 }
 
-/// Applies an incremental request to its session. Null and the scope's error when it cannot.
+/// Applies an incremental Fetch request to its fetch session, and returns the session. Returns null
+/// and sets `scope.error` if the session cannot be resumed or has grown too large. If the request
+/// removes the last partition, closes the session and returns null without an error.
 FetchSession* continue_session(HandlerContext& context, const Call& call,
                                const FetchRequest& request, FetchScope& scope) {
   SessionCache& cache = context.fetch_sessions();
@@ -94,7 +98,9 @@ FetchSession* continue_session(HandlerContext& context, const Call& call,
   return session;
 }
 
-/// kNoNode when the leader is as near, or nobody in the rack is in sync and reachable.
+/// Returns the preferred read replica for a consumer in `rack`: an in-sync replica in that rack
+/// with an endpoint for the consumer's listener. Returns kNoNode if there is no such replica, or if
+/// the leader itself is in the rack.
 NodeId replica_in_rack(const MetadataView& metadata, const Call& call, const std::string& rack,
                        const controller::Partition& state) {
   const auto is_there = [&](NodeId id) {

@@ -23,7 +23,8 @@ void send_to_group_coordinator(HandlerContext& context, const Call& call, Token 
                                std::uint32_t slot, const TopicPartitionId& id,
                                GroupRequest request);
 
-/// A request that is forwarded unchanged; the coordinator's response goes to the client.
+/// A client's request that was forwarded to the group coordinator and waits for its response. The
+/// client receives that response unchanged.
 template <class Response>
 class PendingGroupRequest final : public PendingRequestFor<GroupCoordinatorResponse> {
  public:

@@ -9,7 +9,9 @@ namespace millrace::broker {
 
 namespace {
 
-/// `prefix` is the common prefix of the settings for this topic.
+/// Returns the command that creates the compacted internal topic `name`. The partition count,
+/// replication factor and segment size come from the settings that begin with `prefix`, such as
+/// "offsets.topic.".
 controller::CreateTopics coordinator_topic(const MetadataView& metadata, const char* name,
                                            const std::string& prefix) {
   const Settings& settings = metadata.settings();

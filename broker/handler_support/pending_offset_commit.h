@@ -14,7 +14,7 @@ namespace millrace::broker {
 template <class Response>
 class PendingOffsetCommit final : public PendingRequestFor<GroupCoordinatorResponse> {
  public:
-  /// Maps an error to the one that this version of the request expects.
+  /// Converts an error code to one that a client with this request version understands.
   using ErrorMapper = kafka::KafkaError (*)(kafka::KafkaError error, std::int16_t version);
 
   explicit PendingOffsetCommit(Call call, ErrorMapper map_error = nullptr)

@@ -9,15 +9,18 @@ namespace {
 
 using kafka::KafkaError;
 
-/// Returns the request's field for a new producer id, or null if the request cannot need one.
+/// Returns the field in which the request carries an unused producer id to the coordinator, or null
+/// if the coordinator cannot need one. The coordinator may need a new id for InitProducerId, and
+/// for an EndTxn whose producer epoch is exhausted.
 ProducerId* unused_id_in(TransactionRequest& request) {
   if (auto* const init = std::get_if<InitProducer>(&request)) return &init->unused_id;
   auto* const end = std::get_if<EndTransaction>(&request);
   return end != nullptr && end->producer.epoch >= kProducerEpochMax ? &end->unused_id : nullptr;
 }
 
-/// Whether consecutive transactions send this request with the same producer epoch. Only the order
-/// of connections then distinguishes a delayed copy from the next transaction's request.
+/// Whether the request is from a producer that keeps its epoch from one transaction to the next.
+/// The epoch then does not show if the request is a delayed copy from an earlier transaction, so
+/// the coordinator checks whether the request arrived on an older connection.
 bool shares_epoch(const TransactionRequest& request) {
   const auto* const end = std::get_if<EndTransaction>(&request);
   return end != nullptr ? !end->raises_epoch : std::holds_alternative<AddPartitions>(request);

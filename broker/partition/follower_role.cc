@@ -13,7 +13,8 @@ namespace millrace::broker {
 
 namespace {
 
-/// Returns the chain as one piece, and copies it only if it has several.
+/// Returns the bytes of `chain` as one contiguous buffer. Copies them only if the chain has several
+/// pieces.
 SharedBytes as_one_piece(const BytesChain& chain) {
   return chain.pieces().size() == 1 ? chain.pieces().front() : SharedBytes::own(chain.flatten());
 }
@@ -65,15 +66,17 @@ void FollowerRole::advance() {
   log().note_high_watermark(replica_.high_watermark);
 }
 
-/// The log start offset never passes the durable end. Otherwise a power failure could leave a log
-/// that ends below records that this follower has acknowledged.
+/// Raises the follower's log start offset towards the leader's, but never above the follower's high
+/// watermark or the end of its durable records. Otherwise a power failure could leave a log that
+/// ends below records that this follower has acknowledged.
 void FollowerRole::follow_log_start() {
   if (planted(Bug::kLogStartNotFollowed)) return;
   const Offset start = std::min({leader_log_start_, replica_.high_watermark, log().durable_end()});
   if (start > log().log_start()) log().delete_records(start);
 }
 
-/// A truncation of corrupt records or a reset can leave the high watermark outside the log.
+/// Clamps the high watermark between the log start offset and the log end offset. Truncating
+/// corrupt records or resetting the log can leave the high watermark outside that range.
 void FollowerRole::keep_high_watermark_in_log() {
   replica_.high_watermark = std::clamp(replica_.high_watermark, log().log_start(), log().log_end());
 }
@@ -139,8 +142,9 @@ void FollowerRole::on_attach_response(const AttachResponse& response) {
   }
 }
 
-/// A follower truncates committed records only when it is in neither the ISR nor the ELR. That
-/// happens after an unclean election of a leader that lacks them.
+/// Truncates the log to the offset at which it diverges from the leader's log. The follower removes
+/// committed records only if it is in neither the ISR nor the ELR, which happens after the unclean
+/// election of a leader that lacks those records.
 void FollowerRole::on_diverged(const AttachResponse& response) {
   const Offset end =
       truncation_point(log().epochs(), log().log_end(), response.epoch, response.offset);
@@ -173,7 +177,8 @@ void FollowerRole::reject(const std::string& why) {
 
 // --- Truncating ---
 
-/// Truncates the log at its corruption, so that the leader sends those records again.
+/// Truncates the log at the first corrupt offset, so that the leader sends the records from there
+/// on again. Does nothing while the replica is in the ISR or the ELR.
 void FollowerRole::maybe_drop_corruption() {
   if (replica_.is_electable()) return;
   const Offset first = log().damage()->first_offset;
@@ -301,8 +306,9 @@ void FollowerRole::return_all_credit() {
   send_acks(false);
 }
 
-/// Sends one acknowledgement for each class with credit to return, and at least one if
-/// `has_progress`. Without a stream the credit is dropped, because the leader has reset it.
+/// Sends the leader one ReplicaAck for each DataClass that has flow-control credit to return, and
+/// at least one ack if `has_progress` is set. While the stream to the leader is down, the follower
+/// discards the credit, because the leader has reset its count of bytes in flight.
 void FollowerRole::send_acks(bool has_progress) {
   for (const DataClass data_class : {DataClass::kInSync, DataClass::kCatchUp}) {
     auto& bytes = credit_[static_cast<std::size_t>(data_class)];

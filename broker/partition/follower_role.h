@@ -74,9 +74,10 @@ class FollowerRole {
   /// which advance() requested.
   void on_truncation_located(std::optional<Offset> located, Result<storage::Cut> cut);
 
-  /// A truncation or a reset of the log is durable.
+  /// Called when a truncation or a reset of the log has become durable.
   void on_truncated();
-  /// The disk is full, and the log has dropped the records that it could not write.
+  /// Called when the disk is full and the log has dropped the records that it could not write. The
+  /// follower ends its session, and reports the full disk in its next AttachRequest.
   void on_write_failed();
   /// Called when a full disk may have free space again. If the follower has reported the full disk
   /// to the leader, the follower attaches again so that the leader resumes sending records.

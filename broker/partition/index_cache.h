@@ -20,9 +20,12 @@ class IndexCache {
   /// Sets this shard's share of millrace.index.cache.bytes.
   void set_budget(std::uint64_t bytes) { budget_ = bytes; }
 
-  /// To be called once a second.
+  /// Adds a second to the idle time of every loaded index, and releases the indexes that have been
+  /// idle for kIndexIdleTime or exceed the budget. The owner has to call this function once a
+  /// second.
   void on_second(const Partitions& partitions);
-  /// Accounts for an index of `bytes` that a read has loaded into memory.
+  /// Called when a read has loaded an index of size `bytes` into memory. Releases the least
+  /// recently used indexes if the cache is now over budget.
   void on_loaded(std::uint64_t bytes, const Partitions& partitions);
 
   /// Returns the size of the loaded indexes, as of the last on_second() or on_loaded().

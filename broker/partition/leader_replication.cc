@@ -11,7 +11,8 @@ namespace millrace::broker {
 
 namespace {
 
-/// Returns the chain as one range of bytes; `copy` holds them if the chain has several pieces.
+/// Returns the bytes of `chain` as one contiguous view. If the chain has several pieces, they are
+/// copied into `copy`, and the view points there.
 ByteView contiguous(const BytesChain& chain, std::vector<std::uint8_t>& copy) {
   if (chain.pieces().size() == 1) return chain.pieces().front().view();
   copy = chain.flatten();
@@ -62,8 +63,9 @@ std::optional<storage::ReadPlan> LeaderReplication::plan_send(NodeId follower,
   return plan ? std::move(*plan) : std::nullopt;  // nothing is sent from corruption on
 }
 
-/// DeleteRecords may set the log start offset inside a batch. A follower that starts there needs
-/// the whole batch, whose base offset the leader learns only from a read.
+/// Returns the offset at which a follower with an empty log starts, normally the log start offset.
+/// DeleteRecords may set the log start offset inside a batch, and the follower needs the whole
+/// batch. In that case the result is the batch's base offset, once a read has revealed it.
 Offset LeaderReplication::first_offset_to_send() const {
   const Offset start = replica_.log->log_start();
   const auto& batch = replica_.first_batch;

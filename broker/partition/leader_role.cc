@@ -30,7 +30,8 @@ void LeaderRole::start_epoch() {
   maybe_record_epoch();
 }
 
-/// A truncation in progress writes the epoch cache as it was before, so the new epoch waits for it.
+/// The leader does not record the new epoch while a truncation is in progress, because the
+/// truncation writes the epoch cache as it was before the new epoch.
 void LeaderRole::maybe_record_epoch() {
   if (!replica_.is_offline() && !replica_.log->truncating())
     replica_.log->start_epoch(replica_.leadership.leader_epoch);
@@ -38,7 +39,8 @@ void LeaderRole::maybe_record_epoch() {
 
 // --- Appends ---
 
-/// The only place that decides whether the partition accepts records now.
+/// Fails if the leader cannot accept the append now, for example because leadership is moving or
+/// too few replicas are in sync for acks=all. All checks of this kind belong in this function.
 Status LeaderRole::check_append(const AppendRequest& request) const {
   RETURN_IF_ERROR(replica_.check_leader(request.leader_epoch));
   RETURN_IF_ERROR(replica_.check_not_superseded());
@@ -81,7 +83,8 @@ void LeaderRole::append(AppendRequest request) {
   request_verifications();
 }
 
-/// Requires: check_append() allows the request.
+/// Appends the request's batch to the log, and queues the response until the batch has the
+/// requested acks. Requires: check_append() allows the request.
 void LeaderRole::store(AppendRequest request) {
   storage::Log& log = *replica_.log;
   const kafka::BatchHeader& header = request.batch.header;
@@ -203,7 +206,9 @@ void LeaderRole::delete_records(const AdvanceLogStartRequest& request) {
   complete_deletions();
 }
 
-/// Neither a crash nor the next leader may bring the records back.
+/// Responds to the DeleteRecords requests whose new log start offset is durable on every replica
+/// that may become the leader. After the response, neither a crash nor a leader change can bring
+/// the deleted records back.
 void LeaderRole::complete_deletions() {
   if (deletions_.empty()) return;
   const Offset own = replica_.log->durable_log_start();
@@ -212,8 +217,10 @@ void LeaderRole::complete_deletions() {
   deletions_.complete(everywhere, context_.output);
 }
 
-/// Retention may delete a marker at a group's offset only if every replica will remember that it
-/// was a marker.
+/// The result also skips transaction markers at the groups' committed offset, so that retention may
+/// delete them, but only if producer snapshots record the offsets of markers (millrace.version 4).
+/// Otherwise a replica could forget that only markers were deleted, and reject a group's fetch as
+/// out of range.
 Offset LeaderRole::retention_groups_end() const {
   const storage::LogConfig& config = replica_.log->config();
   const Offset committed = group_offsets_.read_end(config.retention_groups, context_.now.mono);

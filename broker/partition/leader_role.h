@@ -34,7 +34,8 @@ class LeaderRole {
   void stop_appends(NodeId successor) { successor_ = successor; }
 
   void append(AppendRequest request);
-  /// Handles a coordinator's PartitionVerified; ignores other bodies.
+  /// Handles the transaction coordinator's PartitionVerified response: appends or rejects the
+  /// batches that waited for the verification. Ignores all other transaction messages.
   void on_transaction_message(const TransactionMessage& message);
   /// Handles DeleteRecords. Responds when every replica that may become the leader has made the new
   /// log start offset durable.

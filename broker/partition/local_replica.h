@@ -49,10 +49,12 @@ struct PartitionChanges {
   std::uint64_t committed_bytes = 0;  // the size of the newly committed batches
 };
 
-/// The log and the high watermark of a Partition, with the metadata that applies to them. The
-/// Partition owns it, and shares it with its role, its ReplicaRepair and its CompactionSchedule.
+/// The log and the high watermark of this node's replica, with the partition's leader and ISR. The
+/// Partition owns this struct, and shares it with its LeaderRole or FollowerRole, its ReplicaRepair
+/// and its CompactionSchedule.
 struct LocalReplica {
-  /// A log start offset inside a batch, and the base offset of that batch.
+  /// Describes the log's first batch when DeleteRecords has set the log start offset inside that
+  /// batch. `base` is the batch's base offset, from which an empty follower has to start.
   struct FirstBatch {
     Offset log_start;
     Offset base;

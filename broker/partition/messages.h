@@ -133,7 +133,7 @@ struct OffsetLookupResponse {
   Offset markers_from = kNoOffset;
 };
 
-/// OffsetForLeaderEpoch of one partition.
+/// The part of an OffsetForLeaderEpoch request for one partition.
 struct EpochEndRequest {
   ReplyAddress reply_to;
   std::uint32_t slot = 0;
@@ -147,7 +147,7 @@ struct EpochEndResponse {
   std::optional<Error> error;
   storage::LeaderEpochCache::EpochEnd end{kNoLeaderEpoch, kNoOffset};
 };
-/// DescribeProducers of one partition.
+/// The part of a DescribeProducers request for one partition.
 struct ProducerStateRequest {
   ReplyAddress reply_to;
   std::uint32_t slot = 0;
@@ -195,13 +195,15 @@ struct ColdDone {
       result;
 };
 
-/// A step of a compaction is done. `next` is a rewritten segment, or empty if the pass is over.
+/// Reports that the compaction thread has finished one step of a pass. `next` is the rewritten
+/// segment, or empty if the pass is over.
 struct CompactionDone {
   CompactionJob job;
   Result<std::optional<storage::Replacement>> next;
 };
 
-/// The events of the log directory's writer, in order.
+/// Delivers the events of the log directory's writer, such as LogWritten and LogDurable, in the
+/// order in which they happened.
 struct WriterReport {
   std::vector<storage::WriterEvent> events;
 };

@@ -18,12 +18,15 @@ class ReplicaMetrics {
   /// `replica` outlives this object.
   explicit ReplicaMetrics(const LocalReplica& replica) : replica_(replica) {}
 
-  /// To be called about once a second.
+  /// Updates the estimate of how many bytes per second are appended to the log. The owner has to
+  /// call this function about once a second.
   void measure_write_rate();
   /// Returns the replica's metrics, without the fields for compaction and scrubbing.
   [[nodiscard]] PartitionStats stats() const;
-  /// Returns the response to a group coordinator's LagRequest. `retention_groups_end` comes from
-  /// LeaderRole::retention_groups_end(). Requires: the replica has a log.
+  /// Returns the response to a group coordinator's LagRequest: the log start offset, the high
+  /// watermark and, for each committed offset in the request, a forecast of when retention will
+  /// delete the first unread record. `retention_groups_end` is the offset up to which all groups in
+  /// millrace.retention.groups have read. Requires: the replica has a log.
   [[nodiscard]] LagResponse lag(const LagRequest& request, Offset retention_groups_end) const;
 
  private:

@@ -17,7 +17,9 @@ Status check_readable(const LocalReplica& replica, LeaderEpoch epoch, bool from_
   return serves_as_follower && replica.has_usable_log() ? Status() : replica.check_leader(epoch);
 }
 
-/// Returns where the consumer's last epoch ends in this log, if the consumer has read beyond that.
+/// Detects that a consumer has read records that this log does not have (KIP-320). Returns the
+/// epoch and end offset that the consumer has to go back to, or nullopt if its last fetched epoch
+/// and its fetch offset match this log.
 std::optional<storage::LeaderEpochCache::EpochEnd> find_divergence(const storage::Log& log,
                                                                    const PartitionFetch& part) {
   if (part.last_fetched_epoch == kNoLeaderEpoch) return std::nullopt;

@@ -8,8 +8,8 @@
 
 namespace millrace::broker {
 
-/// Finds corruption in one replica, and has the corrupt records copied again. Owned by the
-/// Partition.
+/// Detects corruption in one replica, and repairs it by replicating the corrupt records again from
+/// the leader. Owned by the Partition.
 ///
 /// After a read has failed, the replica reports the failure to the controller. The controller
 /// elects another leader if necessary, and removes this replica from the ISR in a new leader epoch
@@ -28,7 +28,8 @@ class ReplicaRepair {
   [[nodiscard]] bool can_be_scrubbed() const { return !replica_.is_offline() && !corruption_; }
   /// Whether a corrupt follower waits for this leader's scrub.
   [[nodiscard]] bool is_scrub_urgent() const { return replica_.is_leader() && scrub_.is_urgent(); }
-  /// See ReplicaScrub::plan(). Requires: can_be_scrubbed().
+  /// Returns the next read of the scrub, or nothing if the scrub is complete or has to wait for the
+  /// log. Requires: can_be_scrubbed().
   std::optional<storage::ScrubPlan> plan_scrub() {
     return scrub_.plan(*replica_.log, context_.now);
   }

@@ -14,7 +14,8 @@ namespace millrace::broker {
 /// class.
 class Access {
  public:
-  /// Without an authorizer everything is allowed; without a trail nothing is audited.
+  /// If `authorizer` is null, every operation is allowed. If `trail` is null, no decision goes to
+  /// the audit log.
   Access(const Authorizer* authorizer, const Call& call, AuditTrail* trail)
       : authorizer_(authorizer), call_(call), trail_(trail) {}
 

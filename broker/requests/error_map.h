@@ -5,7 +5,8 @@
 
 namespace millrace::broker {
 
-/// The only mapping from Millrace's error codes to Kafka's.
+/// Returns the Kafka error code for a Millrace error code. This is the one general mapping, shared
+/// by all handlers.
 kafka::KafkaError to_kafka(ErrorCode code);
 
 }  // namespace millrace::broker

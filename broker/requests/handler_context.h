@@ -21,7 +21,8 @@
 
 namespace millrace::broker {
 
-/// Whether the request may change the credentials of the client that has sent it.
+/// Whether the request is AlterUserScramCredentials, which may change the credentials with which
+/// its own client has authenticated.
 inline bool alters_credentials(const Call& call) {
   return call.api->key == kafka::ApiKey::kAlterUserScramCredentials;
 }

@@ -29,7 +29,8 @@ void ActiveTransactionCoordinator::flush() {
   }
 }
 
-/// Skips a record that cannot be decoded, so that it does not block all other ids of the partition.
+/// Skips records that cannot be decoded, so that a single bad record does not make all
+/// transactional ids in the partition unavailable.
 Status ActiveTransactionCoordinator::replay(const kafka::BatchHeader& header, ByteView batch,
                                             Offset from) {
   return visit_records(header, batch, from, [&](ByteView key, std::optional<ByteView> value) {

@@ -14,8 +14,8 @@ namespace millrace::broker {
 /// CoordinatorRuntime, for one leader epoch.
 class ActiveTransactionCoordinator final : public Coordinator {
  public:
-  /// `id_expiry` is transactional.id.expiration.ms. The coordinator adds the ids that it evicts to
-  /// `evicted_ids`. All references outlive the coordinator.
+  /// `id_expiry` is transactional.id.expiration.ms. The coordinator counts the transactional ids
+  /// that it evicts in `evicted_ids`. All references outlive the coordinator.
   ActiveTransactionCoordinator(ShardContext& shard, CoordinatorLog& log, Duration id_expiry,
                                std::uint64_t& evicted_ids)
       : shard_(shard),
@@ -31,7 +31,8 @@ class ActiveTransactionCoordinator final : public Coordinator {
   void on_tick() override;
   void resign() override;
 
-  /// See TransactionCoordinator::on_request().
+  /// Passes a request about transactional id `id` to TransactionCoordinator::on_request(), and then
+  /// appends the resulting records and sends the resulting markers.
   void on_request(const std::string& id, TransactionRequest request,
                   std::optional<ConnectionId> connection, TransactionCoordinator::Answer respond);
   void on_marker_written(SessionNumber number, const MarkerWritten& response);

@@ -23,7 +23,8 @@ std::string decode_query_text(std::string_view text) {
   return decoded;
 }
 
-/// Removes the text up to and including the first `separator`, and returns it without that.
+/// Returns the part of `text` before the first `separator`, and removes that part and the separator
+/// from `text`. Takes all of `text` if there is no separator.
 std::string_view take_until(std::string_view& text, char separator) {
   const auto before = text.substr(0, text.find(separator));
   text.remove_prefix(std::min(before.size() + 1, text.size()));

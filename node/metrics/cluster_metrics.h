@@ -5,8 +5,8 @@
 
 namespace millrace::node {
 
-/// The part of /metrics that is derived from this node's copy of the metadata. Only the active
-/// controller reports the values that dashboards sum over all nodes.
+/// Adds the metrics that are derived from this node's copy of the cluster metadata to /metrics.
+/// Only the active controller reports the values that dashboards sum over all nodes.
 void add_cluster_metrics(MetricsText& text, const NodeSample& sample);
 
 }  // namespace millrace::node

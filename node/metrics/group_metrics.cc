@@ -26,8 +26,9 @@ Ends ends_of(const NodeSample& sample) {
   return ends;
 }
 
-/// Returns the lag from the local replica, which is up to date, or else the lag that the leader
-/// last reported.
+/// Returns a group's lag in one partition, in records. Uses the high watermark of this node's
+/// in-sync replica if there is one, and otherwise the lag that the partition's leader last
+/// reported. Returns nullopt if the lag is unknown.
 std::optional<std::int64_t> lag_of(const GroupStats::Committed& committed, const Ends& ends) {
   if (committed.offset < Offset(0)) return std::nullopt;
   if (const auto end = ends.find({committed.topic, committed.partition}); end != ends.end())
@@ -43,8 +44,9 @@ struct TopicSum {
   std::vector<broker::GroupLag> told;
 };
 
-/// Reports the worst partition, and the sum of the lost records, among the partitions whose leaders
-/// have responded.
+/// Adds the metrics about a group's unread records in one topic: the age of the oldest one, how
+/// many were already deleted, and the time until retention deletes the next one. `told` has the lag
+/// of each partition whose leader has reported it.
 void add_unread(MetricsText& text, const std::string& group, const std::string& topic,
                 const std::vector<broker::GroupLag>& told) {
   std::int64_t age_ms = 0;
@@ -110,8 +112,9 @@ void add_offsets(MetricsText& text, const GroupStats& group, const Ends& ends) {
   }
 }
 
-/// Skips offsets that cannot expire because records are left to read, and those of partitions
-/// without a local replica.
+/// Adds the time until the first of the group's committed offsets may expire. Skips partitions in
+/// which the group has unread records, because those offsets do not expire, and partitions without
+/// an in-sync replica on this node.
 void add_offset_expiry(MetricsText& text, const GroupStats& group, const Ends& ends) {
   Duration least = Duration::max();
   for (const auto& committed : group.offsets) {

@@ -17,13 +17,17 @@ namespace millrace::node {
 
 namespace {
 
-/// A sample takes several times more memory as an object than as text.
+/// The most samples of one metric that are kept as objects before they are rendered as text. An
+/// object takes several times as much memory as its text.
 constexpr std::size_t kUnrenderedSamplesMax = 1024;
-/// While a page is joined, the memory of its pieces is returned each time that it has grown by this
-/// much, so that a large page is not held twice.
+/// render() returns freed memory to the operating system each time the page has grown by this many
+/// bytes, so that the process does not hold both a large page and the pieces that it was copied
+/// from.
 constexpr std::size_t kLargePageBytes = 8 << 20;
 
-/// The samples of one name: the earlier ones as text, the latest as objects.
+/// All samples of one metric name (a Prometheus metric family). New samples collect as objects in
+/// `latest`. To save memory, render_latest() converts them to Prometheus' text format and moves
+/// them to `texts` whenever there are kUnrenderedSamplesMax of them.
 struct SampleFamily {
   std::vector<prometheus::MetricFamily> latest{1};  // one; the serializer takes a list
   std::vector<std::string> texts;

@@ -13,7 +13,8 @@
 namespace millrace::node {
 namespace {
 
-/// Sums the shards' maps of counters by key.
+/// Sums one map of counters, such as the counters by topic, over all shards. `member` selects the
+/// map, and `add(sum, counters)` adds one shard's entry to the total for its key.
 template <class Counters, class Add>
 std::map<std::string, Counters> sum_over_shards(
     const NodeSample& sample, std::map<std::string, Counters> broker::ShardCounters::* member,

@@ -181,7 +181,9 @@ void add_log(const PartitionGauges& add, const broker::PartitionStats& each) {
       !each.compaction->error.empty());
 }
 
-/// On followers, Kafka's metrics are 0 and those of kafka_exporter are left out.
+/// Adds the partition metrics that only the leader knows, such as the ISR size. A follower reports
+/// 0 for Kafka's kafka_cluster_partition_* metrics, and omits kafka_exporter's
+/// kafka_topic_partition_* metrics.
 void add_leadership(const PartitionGauges& add, const broker::PartitionStats& each) {
   const bool leads = each.is_leader;
   add("kafka_cluster_partition_replicascount", "Replicas.", leads ? each.replica_count : 0);
