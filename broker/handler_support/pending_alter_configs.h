@@ -34,8 +34,10 @@ class PendingAlterConfigs final : public ControllerRequest {
     return false;
   }
 
-  /// Calls append_result() and adds the resource to the command. Returns the list for the
-  /// resource's changes, or null if the resource is rejected.
+  /// Appends a result for the resource to `response`, and adds the resource to the controller
+  /// command. Returns an empty list for the caller to fill with the config changes. If the client
+  /// is not authorized, or the type is not topic, broker or group, sets the error in the result,
+  /// leaves the command unchanged and returns null.
   std::vector<controller::ConfigChange>* add(const Access& access, std::int8_t type,
                                              const std::string& name) {
     if (!append_result(access, type, name)) return nullptr;

@@ -90,9 +90,11 @@ struct ShardFetchResponse {
   std::vector<PartitionFetchResult> parts;
 };
 
-/// Requests a single WatchFired message. The shard sends it when the partitions in `parts` together
-/// have grown by `bytes` beyond the given high watermarks, or when one of the partitions changes
-/// its leader, fails or is removed.
+/// Registers a delayed Fetch with the shard that owns `parts`. That shard replies with one
+/// WatchFired when `bytes` more bytes are committed in these partitions together, when one of them
+/// has a new leader epoch, ends a transaction, fails or is removed, or when the node is isolated.
+/// It replies at once if a partition is missing, or if its high watermark is no longer the one
+/// given in `parts` (kNoOffset skips this comparison).
 struct WatchRequest {
   ReplyAddress reply_to;
   std::vector<std::pair<TopicPartitionId, Offset>> parts;

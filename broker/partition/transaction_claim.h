@@ -15,8 +15,8 @@ struct TransactionClaim {
   bool adds_partition = false;  // transaction version 2: the coordinator has to add the partition
 };
 
-/// Identifies the producer and the transaction on whose behalf a coordinator writes records, as for
-/// TxnOffsetCommit.
+/// The producer and transaction of a TxnOffsetCommit. The group coordinator appends the offsets to
+/// __consumer_offsets as part of this transaction, so they take effect only if it commits.
 struct TransactionalWrite {
   kafka::ProducerIdAndEpoch producer;
   TransactionClaim claim;
