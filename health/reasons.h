@@ -41,9 +41,9 @@ HealthReasons fenced_brokers(const std::vector<BrokerState>& nodes);
 HealthReasons leaderless_topics(const std::vector<TopicState>& topics);
 /// log_offline: partitions whose leader cannot use their log, one reason per topic and leader.
 HealthReasons offline_topics(const std::vector<OfflineLog>& logs);
-/// node_unreachable: nodes that lead partitions according to the metadata, and do not respond to
-/// the caller. Either such a node is down and the cluster has not noticed yet, or the node is up
-/// but clients cannot reach it.
+/// node_unreachable: nodes that lead partitions according to the metadata, but did not respond to
+/// the `millrace` command. `why` maps each such node to the error of the request. Either the node
+/// is down and the controller has not fenced it yet, or it is up but clients cannot reach it.
 HealthReasons unreachable_nodes(const std::map<NodeId, std::string>& why);
 /// disk_full: nodes that refuse records until there is space.
 HealthReasons full_disks(const std::map<NodeId, NodeCondition>& nodes);

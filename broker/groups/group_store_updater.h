@@ -13,14 +13,14 @@
 
 namespace millrace::broker {
 
-/// Keeps the node's group store up to date with the partitions of __consumer_offsets that have a
-/// replica on this shard, leader or follower, so that a new leader has little to read. The store
-/// stops before the first open transaction, and omits the offset commits of aborted transactions.
-/// If the store does not match a partition's log, the updater rebuilds that partition from scratch.
-/// The store may be recreated at any time, after corruption or on a full disk, and the updater
-/// notices the recreation only from the result of a job. Owned by the GroupHost.
+/// Keeps the node's group store up to date with this shard's replicas of __consumer_offsets, leader
+/// or follower, so that a new leader has little to read. The updater fetches from the local log
+/// with read_committed, and sends the batches to the group-store thread in a GroupStoreJob. If the
+/// stored data does not match a partition's log, the updater erases that data and reads the log
+/// again. The store may be recreated at any time, after corruption or on a full disk; the updater
+/// notices this only from the end offset that a job returns. Owned by the GroupHost.
 ///
-/// Invariant: at most one fetch or job is in flight for a partition.
+/// Invariant: at most one fetch or GroupStoreJob is in flight for a partition.
 class GroupStoreUpdater {
  public:
   GroupStoreUpdater(ShardIndex self, ShardOutput& output) : self_(self), output_(output) {}

@@ -142,9 +142,9 @@ void FollowerRole::on_attach_response(const AttachResponse& response) {
   }
 }
 
-/// Truncates the log to the offset at which it diverges from the leader's log. The follower removes
-/// committed records only if it is in neither the ISR nor the ELR, which happens after the unclean
-/// election of a leader that lacks those records.
+/// Truncates the log to the offset at which it diverges from the leader's log. After an unclean
+/// leader election, this may remove committed records. A follower in the ISR or the ELR never
+/// truncates below its high watermark: it rejects the response and attaches again later.
 void FollowerRole::on_diverged(const AttachResponse& response) {
   const Offset end =
       truncation_point(log().epochs(), log().log_end(), response.epoch, response.offset);
