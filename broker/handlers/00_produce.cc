@@ -5,7 +5,7 @@
 #include "broker/handler_support/leader_hints.h"
 #include "broker/handler_support/transaction_forwarding.h"
 #include "broker/requests/error_map.h"
-#include "broker/requests/fan_out_request.h"
+#include "broker/requests/pending_request.h"
 #include "proto/kafka/records/batch_header.h"
 
 /// Produce: checks each partition's batch against its topic, gives it to the partition's owner and
@@ -48,9 +48,13 @@ struct Part {
   bool is_transactional = false;
 };
 
-class PendingProduce final : public FanOutRequest<AppendResponse> {
+class PendingProduce final : public PendingRequestFor<AppendResponse> {
  public:
-  PendingProduce(Call call, std::int16_t acks) : FanOutRequest(std::move(call), 0), acks_(acks) {}
+  PendingProduce(Call call, std::int16_t acks) : PendingRequestFor(std::move(call)), acks_(acks) {}
+
+  /// Counts one more response to wait for.
+  void expect() { ++outstanding_; }
+  [[nodiscard]] bool is_complete() const { return outstanding_ == 0; }
 
   void add_topic(const ProduceRequest::TopicProduceData& asked) {
     auto& answer = response_.responses.emplace_back();
@@ -64,7 +68,6 @@ class PendingProduce final : public FanOutRequest<AppendResponse> {
     part.partition = partitions.size();
     partitions.emplace_back().index = index;
     parts_.push_back(std::move(part));
-    responses_.emplace_back();
     return static_cast<std::uint32_t>(parts_.size() - 1);
   }
   void refuse(HandlerContext& context, std::size_t slot, const ProduceRefusal& refusal) {
@@ -80,12 +83,15 @@ class PendingProduce final : public FanOutRequest<AppendResponse> {
   /// Takes each partition's result when it arrives: a later request of the connection may finish
   /// while this one still waits for another partition.
   bool on_response(HandlerContext& context, AppendResponse& response) override {
+    CHECK(outstanding_ > 0 && response.slot < parts_.size());
     fill(response);
     make_gap_retriable(context, response.slot);
-    return FanOutRequest::on_response(context, response);
+    if (--outstanding_ > 0) return false;
+    finish(context);
+    return true;
   }
 
-  void finish(HandlerContext& context) override {
+  void finish(HandlerContext& context) {
     bool is_isolated = false;
     bool has_stored = false;
     for (std::size_t slot = 0; slot < parts_.size(); ++slot) {
@@ -171,6 +177,7 @@ class PendingProduce final : public FanOutRequest<AppendResponse> {
 
   const std::int16_t acks_;
   std::vector<Part> parts_;
+  std::size_t outstanding_ = 0;
   ProduceResponse response_;
 };
 
