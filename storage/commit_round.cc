@@ -63,17 +63,19 @@ std::unique_ptr<CommitRound> DirectoryWriter::start_round() {
   const std::uint64_t budget = std::min(kJournalRoundBytesMax, journal_.record_bytes_max() / 2);
   auto round = std::make_unique<Round>(files_, journal_);
   std::uint64_t journal_bytes_used = 0;
+  std::size_t scarce_syncs = 0;
   std::vector<TopicPartitionId> taken;
   for (const TopicPartitionId& id : waiting_) {
     LogState& log = logs_.at(id);
     // What a checkpoint took along is not saved before it is done: a flush has to wait for it.
     if (log.flushing && checkpoint_out_) continue;
-    const bool saves_bandwidth = is_bandwidth_scarce_ &&
+    const bool fits_journal = !log.flushing && log.pending_bytes <= kJournalBytesPerFileMax &&
+                              journal_bytes_used + log.pending_bytes <= budget;
+    const bool saves_bandwidth = fits_journal && is_bandwidth_scarce_ &&
                                  log.pending_bytes >= kScarceFileSyncBytesMin &&
-                                 round->sync_files.size() < kScarceFileSyncsMax;
-    const bool through_journal = !log.flushing && !saves_bandwidth &&
-                                 log.pending_bytes <= kJournalBytesPerFileMax &&
-                                 journal_bytes_used + log.pending_bytes <= budget;
+                                 scarce_syncs < kScarceFileSyncsMax;
+    if (saves_bandwidth) ++scarce_syncs;
+    const bool through_journal = fits_journal && !saves_bandwidth;
     // What else a log puts into the record: its sums; a round too large for the journal leaves the
     // rest.
     std::uint64_t sums_bytes = 0;

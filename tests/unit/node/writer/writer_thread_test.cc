@@ -186,6 +186,22 @@ TEST_CASE("random appends from two loops become durable and are found again") {
   }
 }
 
+TEST_CASE("appends bypass the journal only while they take much of the disk's capacity") {
+  constexpr std::uint64_t kVastCapacity = std::uint64_t{1} << 60;
+  const std::uint64_t capacity = GENERATE_COPY(as<std::uint64_t>(), 0, 1, kVastCapacity);
+  const TemporaryDirectory temporary;
+  Node node(temporary.path() + "/data", 1);
+  node.writer->set_capacity(capacity);
+  std::int64_t end = 0;
+  for (const int count : {1, 400}) {  // 400 batches have more than kScarceFileSyncBytesMin
+    node.append(0, count);
+    end += count;
+    while (node.acked(0) < end) std::this_thread::yield();
+  }
+  REQUIRE(node.writer->finish());
+  REQUIRE(node.writer->counters().journal_rounds == (capacity == 1 ? 1 : 2));
+}
+
 TEST_CASE("finish commits what was submitted before it") {
   const TemporaryDirectory temporary;
   const auto path = temporary.path() + "/data";
