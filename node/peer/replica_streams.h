@@ -79,7 +79,7 @@ class ReplicaStreams {
   void read(ReplicaStreamId id);
   /// Whether write() may be called: the stream exists and no write is pending.
   [[nodiscard]] bool can_write(ReplicaStreamId id) const;
-  void write(ReplicaStreamId id, BytesChain frame, FrameSender sender = FrameSender::kCaller);
+  void write(ReplicaStreamId id, BytesChain frame, FrameSender sender);
   /// Closes a stream whose other side violated the protocol, and logs one line.
   void close_stream(ReplicaStreamId id, std::string_view why);
 

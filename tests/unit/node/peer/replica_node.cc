@@ -81,7 +81,9 @@ void ReplicaNode::send(ReplicaStreamId id, SharedBytes frame) {
 void ReplicaNode::send_next(ReplicaStreamId id) {
   auto& waiting = waiting_[id];
   if (waiting.empty() || !streams_->can_write(id)) return;
-  streams_->write(id, BytesChain(std::move(waiting.front())));
+  // Frames keep their order whichever thread sends them.
+  const auto sender = waiting.size() % 2 == 0 ? FrameSender::kLoop : FrameSender::kCaller;
+  streams_->write(id, BytesChain(std::move(waiting.front())), sender);
   waiting.pop_front();
 }
 
