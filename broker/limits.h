@@ -17,7 +17,8 @@ inline constexpr std::uint64_t kUnwrittenBytesMax = 256ULL << 20;
 /// that fits the CPU cache costs one pass through memory instead of three, and does not block the
 /// loop for long. See docs/benchmarks.md.
 inline constexpr std::size_t kFetchResponseBytes = 1 << 20;
-/// Concurrent disk reads of one shard. Further reads are queued.
+/// Concurrent disk reads of one shard, once for reads that may be throttled and once for the
+/// others. Further reads are queued.
 inline constexpr std::size_t kColdReadsMax = 64;
 /// The index of a sealed segment is released when no read has used it for this long.
 inline constexpr std::chrono::seconds kIndexIdleTime{60};

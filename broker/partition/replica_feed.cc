@@ -9,10 +9,11 @@
 
 namespace millrace::broker {
 
-bool ReplicaFeed::Node::has_room(DataClass data_class) const {
-  const std::uint64_t size =
-      data_class == DataClass::kInSync ? window.in_sync_bytes : window.catch_up_bytes;
-  return lanes[static_cast<std::size_t>(data_class)].in_flight < size;
+bool ReplicaFeed::has_room(NodeId follower, DataClass data_class) {
+  Node& node = nodes_[follower];
+  const std::uint64_t in_flight = node.lane(data_class).in_flight;
+  if (data_class == DataClass::kInSync) return in_flight < node.window.in_sync_bytes;
+  return in_flight + catch_up_reads_[follower] * kReplicaDataBytes < node.window.catch_up_bytes;
 }
 
 void ReplicaFeed::feed(Partition& partition) {
@@ -30,7 +31,7 @@ void ReplicaFeed::feed_one(Partition& partition, NodeId follower, LastRead& last
   while (!reading_.contains({partition.replica().id, follower})) {
     auto plan = leader.plan_send(follower, kReplicaDataBytes);
     if (!plan) return;
-    if (!node.has_room(data_class)) {
+    if (!has_room(follower, data_class)) {
       Lane& lane = node.lane(data_class);
       if (lane.queued.insert(partition.replica().id).second)
         lane.queue.push_back(partition.replica().id);
@@ -40,6 +41,7 @@ void ReplicaFeed::feed_one(Partition& partition, NodeId follower, LastRead& last
       auto read = storage::read_cached(*plan, memory_);
       if (!read && read.error().code == ErrorCode::kWouldBlock) {
         reading_.emplace(Feed(partition.replica().id, follower), Duration(0));
+        if (data_class == DataClass::kCatchUp) ++catch_up_reads_[follower];
         cold_.push_back({partition.replica().id, follower, data_class, std::move(*plan)});
         return;
       }
@@ -63,6 +65,12 @@ void ReplicaFeed::send(LeaderReplication& leader, NodeId follower,
 
 void ReplicaFeed::on_read(const ColdFeed& cold, Result<storage::ReadResult> read) {
   reading_.erase({cold.id, cold.follower});
+  if (cold.data_class == DataClass::kCatchUp) --catch_up_reads_[cold.follower];
+  send_cold(cold, std::move(read));
+  feed_queued(cold.follower, cold.data_class);
+}
+
+void ReplicaFeed::send_cold(const ColdFeed& cold, Result<storage::ReadResult> read) {
   Partition* const partition = find_(cold.id);
   if (partition == nullptr || partition->leader() == nullptr) return;
   LeaderReplication& leader = partition->leader()->replication();
@@ -95,12 +103,19 @@ void ReplicaFeed::on_credit(NodeId node, DataClass data_class, std::uint64_t byt
   if (found == nodes_.end()) return;
   Lane& lane = found->second.lane(data_class);
   lane.in_flight -= std::min(lane.in_flight, bytes);
-  while (!lane.queue.empty() && found->second.has_room(data_class)) {
+  feed_queued(node, data_class);
+}
+
+void ReplicaFeed::feed_queued(NodeId follower, DataClass data_class) {
+  const auto found = nodes_.find(follower);
+  if (found == nodes_.end()) return;
+  Lane& lane = found->second.lane(data_class);
+  while (!lane.queue.empty() && has_room(follower, data_class)) {
     const TopicPartitionId id = lane.queue.front();
     lane.queue.pop_front();
     lane.queued.erase(id);
     LastRead none;
-    if (Partition* const partition = find_(id)) feed_one(*partition, node, none);
+    if (Partition* const partition = find_(id)) feed_one(*partition, follower, none);
   }
 }
 

@@ -26,6 +26,8 @@ namespace millrace::broker {
 ///  2. A partition that has records to send while a node's window is full is queued once for that
 ///     node.
 ///  3. At most one read is in flight for each partition and follower.
+///  4. A disk read for catch-up data holds kReplicaDataBytes of the window until it completes, so a
+///     new replica of many partitions does not start a read for each of them at once.
 class ReplicaFeed {
  public:
   using Find = std::function<Partition*(const TopicPartitionId&)>;
@@ -71,7 +73,6 @@ class ReplicaFeed {
     ReplicationWindow window;
     std::array<Lane, 2> lanes;  // indexed by DataClass
 
-    [[nodiscard]] bool has_room(DataClass data_class) const;
     Lane& lane(DataClass data_class) { return lanes[static_cast<std::size_t>(data_class)]; }
   };
   /// The last read, kept for the next follower that needs the same offset.
@@ -80,6 +81,9 @@ class ReplicaFeed {
     storage::ReadResult result;
   };
 
+  [[nodiscard]] bool has_room(NodeId follower, DataClass data_class);
+  void feed_queued(NodeId follower, DataClass data_class);
+  void send_cold(const ColdFeed& cold, Result<storage::ReadResult> read);
   void feed_one(Partition& partition, NodeId follower, LastRead& last);
   void send(LeaderReplication& leader, NodeId follower, const storage::ReadResult& read);
 
@@ -88,6 +92,7 @@ class ReplicaFeed {
   storage::ReadMemory& memory_;
   std::map<NodeId, Node> nodes_;
   std::map<Feed, Duration> reading_;  // the disk reads in flight, and their duration so far
+  std::map<NodeId, std::size_t> catch_up_reads_;  // how many of them are for catch-up data
   std::vector<ColdFeed> cold_;
 };
 

@@ -11,23 +11,24 @@ namespace millrace::broker {
 template <class Work>
 void ShardReads::start_cold(Work work, ColdWaiter waiter, bool may_be_throttled) {
   const std::uint64_t token = next_token_++;
-  cold_waiters_.emplace(token, std::move(waiter));
-  cold_reads_.start({token, std::move(work), may_be_throttled}, context_.output);
+  started_.emplace(token, StartedRead{std::move(waiter), may_be_throttled});
+  queue_for(may_be_throttled).start({token, std::move(work), may_be_throttled}, context_.output);
 }
 
 void ShardReads::fetch(ShardFetchRequest request) {
-  continue_fetch(FetchJob(std::move(request)));
+  continue_fetch(FetchJob(std::move(request)), false);
 }
 
-void ShardReads::continue_fetch(FetchJob job) {
+void ShardReads::continue_fetch(FetchJob job, bool has_read_disk) {
   auto plan = job.run(find_, read_memory_);
   for (auto& each : job.take_unreadable()) context_.read_failures.push_back(std::move(each));
   if (!plan) {
     context_.output.send(job.reply_shard(), job.take_response());
     return;
   }
+  // Only the first read of a fetch may be delayed, or the delays could add up to a timeout.
   const bool is_internal = is_internal_topic(find_(plan->id)->replica().topic);
-  start_cold(std::move(*plan), std::move(job), !is_internal);
+  start_cold(std::move(*plan), std::move(job), !is_internal && !has_read_disk);
 }
 
 void ShardReads::look_up(OffsetLookupRequest request) {
@@ -85,14 +86,13 @@ void ShardReads::start_requested_reads() {
 }
 
 void ShardReads::on_done(ColdDone done) {
-  cold_reads_.finish(context_.output);
-  const auto waiter = cold_waiters_.find(done.job_id);
-  CHECK(waiter != cold_waiters_.end());
-  auto waiting = std::move(waiter->second);
-  cold_waiters_.erase(waiter);
+  auto started = started_.extract(done.job_id);
+  CHECK(!started.empty());
+  queue_for(started.mapped().may_be_throttled).finish(context_.output);
+  ColdWaiter& waiting = started.mapped().waiter;
   if (auto* job = std::get_if<FetchJob>(&waiting)) {
     job->on_read(find_, std::move(std::get<Result<storage::ReadResult>>(done.result)));
-    continue_fetch(std::move(*job));
+    continue_fetch(std::move(*job), true);
     return;
   }
   if (const auto* cold = std::get_if<ReplicaFeed::ColdFeed>(&waiting)) {
@@ -126,7 +126,8 @@ void ShardReads::on_scrubbed(const storage::ScrubPlan& plan, Result<storage::Scr
 }
 
 std::string ShardReads::describe() const {
-  return fmt::format("{}+{} disk reads", cold_reads_.running(), cold_reads_.waiting());
+  return fmt::format("{}+{} disk reads", cold_reads_.running() + throttled_reads_.running(),
+                     cold_reads_.waiting() + throttled_reads_.waiting());
 }
 
 }  // namespace millrace::broker

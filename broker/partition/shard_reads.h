@@ -58,10 +58,17 @@ class ShardReads {
   /// The operation that waits for a ColdJob.
   using ColdWaiter =
       std::variant<FetchJob, OffsetSearch, ReplicaFeed::ColdFeed, Truncation, storage::ScrubPlan>;
+  struct StartedRead {
+    ColdWaiter waiter;
+    bool may_be_throttled = false;
+  };
 
   template <class Work>
   void start_cold(Work work, ColdWaiter waiter, bool may_be_throttled = false);
-  void continue_fetch(FetchJob job);
+  ColdReads& queue_for(bool may_be_throttled) {
+    return may_be_throttled ? throttled_reads_ : cold_reads_;
+  }
+  void continue_fetch(FetchJob job, bool has_read_disk);
   void finish(OffsetSearch search, Result<storage::FoundRecord> found);
   void on_scrubbed(const storage::ScrubPlan& plan, Result<storage::ScrubStep> step);
 
@@ -71,9 +78,11 @@ class ShardReads {
   const PublishChanges publish_changes_;
   ReplicaFeed& feed_;
   storage::ReadMemory& read_memory_;
+  // Two queues, so that no other read waits behind those that the shell delays.
   ColdReads cold_reads_;
+  ColdReads throttled_reads_;
   std::uint64_t next_token_ = 1;
-  std::map<std::uint64_t, ColdWaiter> cold_waiters_;
+  std::map<std::uint64_t, StartedRead> started_;  // by the id of the ColdJob
   ShardScrubber scrubber_;
 };
 

@@ -28,7 +28,7 @@ class ReadThrottle {
   static constexpr Duration kWriteRateMemory = std::chrono::milliseconds(500);
   /// Below this many bytes a second the disk counts as idle.
   static constexpr double kIdleWriteRate = 1;
-  /// Well below the request timeout of clients.
+  /// Well below the request timeout of clients. Reads beyond this backlog are not counted.
   static constexpr Duration kDelayMax = std::chrono::seconds(2);
 
   /// `written_bytes` returns the total that appends have written to the disk so far.
