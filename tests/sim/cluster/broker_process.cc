@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "tests/support/free_pace.h"
 
 namespace millrace::sim {
 namespace {
@@ -29,8 +28,6 @@ constexpr Duration kGivesUpMax = milliseconds(200);
 constexpr Duration kLeaveMax = std::chrono::seconds(5);
 /// How long it then waits for the followers to catch up.
 constexpr Duration kFollowersMax = std::chrono::seconds(2);
-/// The group store is flushed once in this many jobs. A crash loses the later writes.
-constexpr std::uint64_t kFlushEvery = 20;
 
 bool skips_leader_epoch(const controller::MetadataImage& before,
                         const controller::MetadataImage& after) {
@@ -46,117 +43,6 @@ bool skips_leader_epoch(const controller::MetadataImage& before,
 }
 
 }  // namespace
-
-/// Carries out the output of one shard.
-class BrokerProcess::Ports final : public broker::ShardPorts {
- public:
-  Ports(BrokerProcess& process, std::size_t shard) : process_(process), shard_(shard) {}
-
-  void reply(broker::RequestId request, broker::Reply reply) override {
-    const auto found = process_.connections_.find(request.connection);
-    if (found == process_.connections_.end()) return;
-    if (const auto client = found->second.client.lock())
-      client->on_reply(request.sequence, std::move(reply));
-  }
-  void send(ShardIndex to, ShardMessage message) override {
-    process_.tell(to.value(), kFirstShard + shard_, std::move(message));
-  }
-  void write(storage::WriteOp op) override {
-    auto& order = process_.lines_[shard_].to_writer;
-    process_.post(order.arrival(now(), process_.hop()), [this, op = std::move(op)]() mutable {
-      process_.directory_.write(std::move(op));
-    });
-  }
-  void run_cold(broker::ColdJob job) override {
-    const Duration delay = process_.hop() + process_.random_.between(0, 2'000'000) * Duration(1);
-    process_.post(now() + delay, [this, job = std::move(job)] {
-      auto done = broker::run_cold(*process_.machine_.disk, job, process_.read_memory_);
-      process_.post(process_.hop(), [this, done = std::move(done)]() mutable {
-        process_.lines_[shard_].shard->on_message(process_.around_.scheduler.clocks(),
-                                                  ShardMessage{std::move(done)});
-      });
-    });
-  }
-  void run_compaction(broker::CompactionJob job) override {
-    const Duration delay = process_.hop() + process_.random_.between(0, 20'000'000) * Duration(1);
-    process_.post(now() + delay, [this, job = std::move(job)]() mutable {
-      sim::FreePace pace;
-      auto next = job.pass->run(*process_.machine_.disk, pace);
-      process_.post(process_.hop(), [this, done = broker::CompactionDone{
-                                               std::move(job), std::move(next)}]() mutable {
-        process_.lines_[shard_].shard->on_message(process_.around_.scheduler.clocks(),
-                                                  ShardMessage{std::move(done)});
-      });
-    });
-  }
-  void run_store(broker::GroupStoreJob job) override {
-    const Duration delay = process_.hop() + process_.random_.between(0, 2'000'000) * Duration(1);
-    process_.post(process_.store_line_.arrival(now(), delay), [this, job = std::move(job)] {
-      auto done = broker::run_store_job(process_.machine_.groups, job);
-      if (process_.random_.chance(1, kFlushEvery)) process_.machine_.groups.flush();
-      process_.post(process_.hop(), [this, done = std::move(done)]() mutable {
-        process_.lines_[shard_].shard->on_message(process_.around_.scheduler.clocks(),
-                                                  ShardMessage{std::move(done)});
-      });
-    });
-  }
-  void check_password(broker::PasswordJob job) override {
-    process_.post(process_.hop(), [this, job = std::move(job)] {
-      process_.lines_[shard_].shard->on_message(process_.around_.scheduler.clocks(),
-                                                ShardMessage{broker::check_password(job)});
-    });
-  }
-  void check_records(broker::RecordCheckJob job) override {
-    process_.post(process_.hop(), [this, job = std::move(job)] {
-      process_.lines_[shard_].shard->on_message(process_.around_.scheduler.clocks(),
-                                                ShardMessage{broker::check_records(job)});
-    });
-  }
-  void release_partition(TopicPartitionId id) override {
-    auto& order = process_.lines_[shard_].to_writer;
-    process_.post(order.arrival(now(), process_.hop()),
-                  [this, id] { process_.directory_.release_partition(id); });
-  }
-  void on_unreadable(const Error& why) override { on_damage(why.message); }
-  void on_corrupt_replica(const broker::CorruptReplica& replica) override {
-    on_damage(replica.reason);
-  }
-  void on_inconsistent_message(const broker::InconsistentMessage& message) override {
-    process_.around_.oracle.violate(
-        fmt::format("node {}: {}", process_.machine_.id.value(), message.reason));
-  }
-  void submit(std::uint64_t token, controller::Request request) override {
-    process_.submit(
-        std::get<controller::Command>(std::move(request)),
-        [this, token](controller::CommandResult result) {
-          process_.tell(
-              shard_, kMetadata,
-              ShardMessage{broker::CommandDone{
-                  token, std::make_shared<const controller::CommandResult>(std::move(result))}});
-        });
-  }
-  void replicate(NodeId to, broker::ReplicaMessage message) override {
-    if (const auto* data = std::get_if<broker::ReplicaData>(&message))
-      process_.around_.oracle.on_leads(data->id, data->leader_epoch, process_.machine_.id,
-                                       process_.life_);
-    const auto& streams = process_.lines_[shard_].streams;
-    const auto stream = streams.find({to, broker::is_for_leader(message)});
-    if (stream == streams.end()) return;
-    process_.around_.network.send(process_.machine_.id, to, stream->second, std::move(message));
-  }
-
- private:
-  void on_damage(const std::string& why) const {
-    if (process_.machine_.is_harmed) return;
-    process_.around_.oracle.violate(
-        fmt::format("D4: nothing was done to the disk of node {}, and it reports damage: {}",
-                    process_.machine_.id.value(), why));
-  }
-  [[nodiscard]] MonotonicTime now() const { return process_.around_.scheduler.now(); }
-
-  BrokerProcess& process_;
-  const std::size_t shard_;
-};
 
 BrokerProcess::BrokerProcess(Machine& machine, Random random, Surroundings around)
     : machine_(machine),
@@ -223,10 +109,43 @@ void BrokerProcess::make_shards() {
     config.seed = random_.next();
     config.read_memory = &read_memory_;
     Line& line = lines_.emplace_back();
-    line.ports = std::make_unique<Ports>(*this, i);
+    line.ports = make_ports(i);
     line.shard = std::make_unique<broker::Shard>(ShardIndex(static_cast<std::uint16_t>(i)), config,
                                                  *line.ports);
   }
+}
+
+std::unique_ptr<SimShardPorts> BrokerProcess::make_ports(std::size_t shard) {
+  SimShardPorts::Callbacks callbacks;
+  callbacks.post = [this](MonotonicTime when, Scheduler::Task task) {
+    post(when, std::move(task));
+  };
+  callbacks.reply = [this](broker::RequestId request, broker::Reply response) {
+    reply(request, std::move(response));
+  };
+  callbacks.send = [this, shard](ShardIndex to, ShardMessage message) {
+    tell(to.value(), kFirstShard + shard, std::move(message));
+  };
+  callbacks.deliver = [this, shard](ShardMessage message) {
+    lines_[shard].shard->on_message(around_.scheduler.clocks(), std::move(message));
+  };
+  callbacks.submit = [this, shard](std::uint64_t token, controller::Command command) {
+    submit(std::move(command), [this, shard, token](controller::CommandResult result) {
+      tell(shard, kMetadata,
+           ShardMessage{broker::CommandDone{
+               token, std::make_shared<const controller::CommandResult>(std::move(result))}});
+    });
+  };
+  const SimShardPorts::Context context{.machine = machine_,
+                                       .life = life_,
+                                       .scheduler = around_.scheduler,
+                                       .network = around_.network,
+                                       .oracle = around_.oracle,
+                                       .random = random_,
+                                       .directory = directory_,
+                                       .read_memory = read_memory_,
+                                       .store_order = store_line_};
+  return std::make_unique<SimShardPorts>(context, std::move(callbacks));
 }
 
 void BrokerProcess::ask_to_register() {
@@ -426,7 +345,7 @@ void BrokerProcess::tell(std::size_t shard, std::size_t source, ShardMessage mes
 void BrokerProcess::on_stream(const ReplicaNetwork::End& end, std::uint64_t stream) {
   for (Line& line : lines_) {
     post(line.from[kNetwork].arrival(around_.scheduler.now(), hop()), [this, &line, end, stream] {
-      line.streams[end] = stream;
+      line.ports->set_stream(end, stream);
       line.shard->on_message(
           around_.scheduler.clocks(),
           ShardMessage{broker::ReplicaStreamChanged{end.peer, end.is_leader, stream != 0}});
@@ -492,6 +411,13 @@ void BrokerProcess::on_request(broker::ConnectionId connection, std::uint64_t se
   if (found == connections_.end()) return;
   lines_[found->second.shard].shard->on_request(around_.scheduler.clocks(), {connection, sequence},
                                                 found->second.context, std::move(frame));
+}
+
+void BrokerProcess::reply(broker::RequestId request, broker::Reply response) {
+  const auto found = connections_.find(request.connection);
+  if (found == connections_.end()) return;
+  if (const auto client = found->second.client.lock())
+    client->on_reply(request.sequence, std::move(response));
 }
 
 void BrokerProcess::on_closed(broker::ConnectionId connection) {

@@ -14,28 +14,13 @@
 #include "node/metadata/slow_disk.h"
 #include "tests/sim/cluster/cluster_oracle.h"
 #include "tests/sim/cluster/directory_actor.h"
+#include "tests/sim/cluster/machine.h"
 #include "tests/sim/cluster/metadata_quorum.h"
 #include "tests/sim/cluster/replica_network.h"
 #include "tests/sim/cluster/scheduler.h"
-#include "tests/support/memory_store.h"
-#include "tests/support/sim_file_system.h"
+#include "tests/sim/cluster/sim_shard_ports.h"
 
 namespace millrace::sim {
-
-/// The state of a broker that survives a restart of its process.
-struct Machine {
-  NodeId id;
-  DirectoryId directory;
-  std::unique_ptr<SimFileSystem> disk;
-  MemoryStore groups;
-  Duration sync_max = std::chrono::milliseconds(3);
-  std::size_t shards = 1;
-  std::uint64_t life = 0;                                           // counts process starts
-  controller::ImagePtr image = controller::MetadataImage::empty();  // last seen
-  MonotonicTime paused_until;
-  /// A fault was injected into the disk, so it may have lost data that was durable.
-  bool is_harmed = false;
-};
 
 /// One process of a simulated broker, from start to exit (a "life"): the real shards, logs, writer
 /// and session. Messages between its loops, threads and disk are delayed and keep their order, as
@@ -93,7 +78,6 @@ class BrokerProcess final : public ReplicaNetwork::Process {
   [[nodiscard]] std::string describe() const;
 
  private:
-  class Ports;
   /// The senders of messages to a shard. The messages of each sender arrive in order.
   enum Source : std::size_t { kMetadata, kWriter, kNetwork, kFirstShard };
   struct Connection {
@@ -102,11 +86,9 @@ class BrokerProcess final : public ReplicaNetwork::Process {
     std::weak_ptr<Client> client;
   };
   struct Line {
-    std::unique_ptr<Ports> ports;
+    std::unique_ptr<SimShardPorts> ports;
     std::unique_ptr<broker::Shard> shard;
     std::map<std::size_t, InOrder> from;  // by source
-    InOrder to_writer;
-    std::map<ReplicaNetwork::End, std::uint64_t> streams;  // those reported to the shard
   };
 
   void post(Duration delay, Scheduler::Task task) {
@@ -116,6 +98,7 @@ class BrokerProcess final : public ReplicaNetwork::Process {
   void go_on_later();
   void recover();
   void make_shards();
+  std::unique_ptr<SimShardPorts> make_ports(std::size_t shard);
   void end(const std::string& why);
   void ask_to_register();
   void on_registered(const controller::CommandResult& result);
@@ -134,10 +117,11 @@ class BrokerProcess final : public ReplicaNetwork::Process {
   void tell(std::size_t shard, std::size_t source, broker::ShardMessage message);
   void deliver(const std::vector<storage::WriterEvent>& events);
   void note(const storage::WriterEvent& event);
+  void reply(broker::RequestId request, broker::Reply response);
   void begin_to_close();
   void close_when_copied(MonotonicTime deadline);
   void end_when_idle();
-  Duration hop() { return Duration(random_.between(1'000, 60'000)); }
+  Duration hop() { return random_hop(random_); }
 
   Machine& machine_;
   const std::uint64_t life_;
