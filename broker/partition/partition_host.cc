@@ -250,7 +250,7 @@ void PartitionHost::handle(WatchCancel request) {
 }
 
 void PartitionHost::handle(OffsetLookupRequest request) {
-  reads_.look_up(std::move(request));
+  reads_.look_up(request);
 }
 
 void PartitionHost::handle(EpochEndRequest request) {

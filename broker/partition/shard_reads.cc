@@ -31,7 +31,7 @@ void ShardReads::continue_fetch(FetchJob job, bool has_read_disk) {
   start_cold(std::move(*plan), std::move(job), !is_internal && !has_read_disk);
 }
 
-void ShardReads::look_up(OffsetLookupRequest request) {
+void ShardReads::look_up(const OffsetLookupRequest& request) {
   Partition* const partition = find_(request.id);
   if (partition == nullptr) {
     context_.output.send(
@@ -46,7 +46,7 @@ void ShardReads::look_up(OffsetLookupRequest request) {
   }
   auto& search = std::get<FindByTime>(found);
   auto plans = search.plans;
-  start_cold(std::move(search), OffsetSearch{std::move(request), std::move(plans),
+  start_cold(std::move(search), OffsetSearch{request, std::move(plans),
                                              partition->replica().is_high_watermark_current()});
 }
 
@@ -57,7 +57,7 @@ void ShardReads::finish(OffsetSearch search, Result<storage::FoundRecord> found)
       std::any_of(search.plans.begin(), search.plans.end(),
                   [&](const auto& plan) { return is_outdated(partition->replica(), plan); });
   if (must_plan_again) {
-    look_up(std::move(search.request));
+    look_up(search.request);
     return;
   }
   OffsetLookupResponse response{search.request.reply_to.token, search.request.slot, {}, {}};

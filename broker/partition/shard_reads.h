@@ -35,7 +35,7 @@ class ShardReads {
         read_memory_(read_memory) {}
 
   void fetch(ShardFetchRequest request);
-  void look_up(OffsetLookupRequest request);
+  void look_up(const OffsetLookupRequest& request);
   /// Starts the reads that the ReplicaFeed and truncating followers have requested in this event.
   void start_requested_reads();
   /// Starts the scrubber's next step, if one is due.
