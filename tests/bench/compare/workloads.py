@@ -9,7 +9,8 @@ import itertools
 import time
 from collections.abc import Callable
 
-from . import clients, machine, profiles
+from . import clients, machine, profiles, systems
+from .run import Run
 
 # Unit, and whether more of it is better.
 FIGURES = {
@@ -278,13 +279,21 @@ def end_to_end(run, system):
         return percentiles(clients.end_to_end_latency(node, "t", run.sizes.records_one_by_one, RECORD_BYTES), "read_")
 
 
+def create_live_and_cold_topics(run: Run, node: systems.Node, cold_bytes: int) -> None:
+    """Creates the empty topic "t", and the topic "cold" with data that is not in the page cache."""
+    node.create_topic("t", PARTITIONS)
+    node.create_topic("cold", PARTITIONS)
+    # The first consumer makes either system create __consumer_offsets. Its hundreds of syncs must not fall into a measurement.
+    fill(node, RECORD_BYTES * PARTITIONS, topic="cold")
+    clients.rdkafka(node, "consume", "cold", set=READ_AGAIN, partitions=PARTITIONS, seconds=1)
+    fill(node, cold_bytes, topic="cold")
+    run.make_cold(node)
+
+
 def catch_up(run, system):
     """10 MB/s of live traffic, then the same beside a reader of data that is not in the page cache."""
     with run.node(system) as node:
-        node.create_topic("t", PARTITIONS)
-        node.create_topic("cold", PARTITIONS)
-        fill(node, run.sizes.cold_bytes, topic="cold")
-        run.make_cold(node)
+        create_live_and_cold_topics(run, node, run.sizes.cold_bytes)
         live = {"partitions": PARTITIONS, "rate": 10e6 / RECORD_BYTES, "seconds": run.sizes.seconds, "set": PROMPT}
         clients.rdkafka(node, "latency", **{**live, "seconds": max(1, run.sizes.seconds / 5)})
         alone = clients.rdkafka(node, "latency", **live)
@@ -305,11 +314,8 @@ def catch_up(run, system):
 def catch_up_at_half_of_gp3(run, system):
     """A producer at half the bandwidth of a gp3 volume, then the same beside a reader of data that is not in the page cache."""
     with run.node(system) as node:
-        node.create_topic("t", PARTITIONS)
-        node.create_topic("cold", PARTITIONS)
         cold_bytes = gp3_cold_bytes(run.sizes)
-        fill(node, cold_bytes, topic="cold")
-        run.make_cold(node)
+        create_live_and_cold_topics(run, node, cold_bytes)
         live = {"partitions": PARTITIONS, "rate": profiles.GP3_BYTES / 2 / RECORD_BYTES, "seconds": run.sizes.seconds, "set": PROMPT}
         clients.rdkafka(node, "produce", **{**live, "seconds": max(1, run.sizes.seconds / 5)})
         alone = clients.rdkafka(node, "produce", **live)
