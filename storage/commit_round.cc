@@ -129,6 +129,7 @@ std::unique_ptr<CommitRound> DirectoryWriter::start_round() {
     waiting_.erase(id);
   }
   if (!round->record.extents.empty()) ++counters_.journal_rounds;
+  counters_.round_syncs += round->sync_files.size() + round->sync_directories.size() + 1;
   counters_.journal_bytes += journal_bytes(round->record);
   round_out_ = true;
   return round;

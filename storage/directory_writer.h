@@ -73,6 +73,7 @@ class Checkpoint {
 struct WriterCounters {
   std::uint64_t rounds = 0;
   std::uint64_t journal_rounds = 0;  // of them, those whose bytes went to the journal
+  std::uint64_t round_syncs = 0;     // the syncs of all rounds that have begun
   std::uint64_t bytes_written = 0;
   std::uint64_t journal_bytes = 0;
   std::uint64_t checkpoints = 0;

@@ -93,7 +93,8 @@ ClientService::ClientService(Surroundings surroundings, Options options, Cluster
           [this](bool is_full) { has_refused_for_space_ = is_full; }),
       read_throttle_([this] {
         const storage::WriterCounters counters = directory_.counters();
-        return counters.bytes_written + counters.journal_bytes;
+        return counters.bytes_written + counters.journal_bytes +
+               counters.round_syncs * ReadThrottle::kSyncOverheadBytes;
       }),
       compaction_(around_.files, around_.clock,
                   [this](broker::ShardIndex to, broker::CompactionDone done) {

@@ -24,6 +24,9 @@ class ReadThrottle {
   static constexpr double kUsableShare = 0.9;
   /// Readers get at least this share of the capacity, however much is written.
   static constexpr double kReadShareMin = 0.2;
+  /// What a sync writes besides the appended bytes: the partial blocks at both ends, and the file
+  /// system's own journal. Measured on ext4.
+  static constexpr std::uint64_t kSyncOverheadBytes = 24 << 10;
   /// The time over which the write rate is averaged.
   static constexpr Duration kWriteRateMemory = std::chrono::milliseconds(500);
   /// Below this many bytes a second the disk counts as idle.
@@ -31,7 +34,8 @@ class ReadThrottle {
   /// Well below the request timeout of clients. Reads beyond this backlog are not counted.
   static constexpr Duration kDelayMax = std::chrono::seconds(2);
 
-  /// `written_bytes` returns the total that appends have written to the disk so far.
+  /// `written_bytes` returns the total that appends have written to the disk so far, including
+  /// kSyncOverheadBytes for each of their syncs.
   explicit ReadThrottle(std::function<std::uint64_t()> written_bytes)
       : written_bytes_(std::move(written_bytes)) {}
 

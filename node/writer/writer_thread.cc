@@ -17,9 +17,6 @@ constexpr std::chrono::milliseconds kCheckpointInterval = std::chrono::seconds(6
 constexpr auto kCheckpointPause = std::chrono::milliseconds(20);
 /// How often a round is tried for which the journal had no space.
 constexpr auto kRoundRetry = std::chrono::seconds(1);
-/// Appends above this share of the disk's capacity would take more than half of it if they all went
-/// through the journal.
-constexpr double kScarceAboveShare = 0.25;
 
 }  // namespace
 
@@ -108,7 +105,7 @@ bool WriterThread::take_turn(Inbox inbox) {
   if (!round_out_) {
     // The journal is the round's while one is out, so everything that looks at it comes first.
     work_on_checkpoint(may_end);
-    begin_round();
+    begin_round(inbox.finishing);
     // A round that finds the journal full asks for a checkpoint.
     if (!round_out_) work_on_checkpoint(false);
   }
@@ -134,8 +131,9 @@ std::unique_ptr<storage::CommitRound> WriterThread::end_turn(bool is_last) {
 }
 
 /// Until the next turn, where no task comes.
-std::chrono::milliseconds WriterThread::pause() const {
+Duration WriterThread::pause() const {
   if (round_without_space_) return kRoundRetry;
+  if (is_round_postponed_) return pacer_.pause(SystemClock().now());
   return is_quiet() && writer_->wants_checkpoint() ? kCheckpointPause : kCheckpointInterval;
 }
 
@@ -146,17 +144,14 @@ void WriterThread::run_tasks(std::vector<WriterTask> tasks) {
   }
 }
 
-bool WriterThread::is_bandwidth_scarce() {
-  const auto capacity = static_cast<double>(capacity_);
-  if (capacity == 0) return false;
-  append_rate_.observe(static_cast<double>(writer_->counters().bytes_written), SystemClock().now());
-  return append_rate_.per_second() > capacity * kScarceAboveShare;
-}
-
-void WriterThread::begin_round() {
-  writer_->set_bandwidth_scarce(is_bandwidth_scarce());
+void WriterThread::begin_round(bool is_finishing) {
+  const MonotonicTime now = SystemClock().now();
+  is_round_postponed_ = !is_finishing && pacer_.pause(now) > Duration(0);
+  if (is_round_postponed_) return;
+  writer_->set_bandwidth_scarce(pacer_.is_bandwidth_scarce());
   round_to_run_ = writer_->start_round();
   round_out_ = round_to_run_ != nullptr;
+  pacer_.observe(writer_->counters(), capacity_, now);
 }
 
 /// Outside of a turn.

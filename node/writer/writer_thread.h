@@ -11,8 +11,8 @@
 #include <thread>
 #include <vector>
 
-#include "base/recent_rate.h"
 #include "node/loops/io_pool.h"
+#include "node/writer/round_pacer.h"
 #include "node/writer/sync_meter.h"
 #include "storage/directory_writer.h"
 
@@ -69,10 +69,9 @@ class WriterThread {
   [[nodiscard]] bool has_work() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool take_turn(Inbox inbox);
   std::unique_ptr<storage::CommitRound> end_turn(bool is_last);
-  [[nodiscard]] std::chrono::milliseconds pause() const;
+  [[nodiscard]] Duration pause() const;
   void run_tasks(std::vector<WriterTask> tasks);
-  void begin_round();
-  bool is_bandwidth_scarce();
+  void begin_round(bool is_finishing);
   void run_round(std::unique_ptr<storage::CommitRound> round);
   void on_round_done(std::unique_ptr<storage::CommitRound> round);
   void retry_round(bool is_finishing);
@@ -91,7 +90,8 @@ class WriterThread {
   std::array<std::thread, 2> threads_;
   std::atomic<std::uint64_t> capacity_ = 0;
   // Only in a turn:
-  RecentRate append_rate_{std::chrono::seconds(1)};
+  RoundPacer pacer_;
+  bool is_round_postponed_ = false;  // by the pacer
   std::vector<WriterTask> quiet_tasks_;
   bool round_out_ = false;
   std::unique_ptr<storage::CommitRound> round_to_run_;  // out, and runs when the turn has ended

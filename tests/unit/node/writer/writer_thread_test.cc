@@ -202,6 +202,22 @@ TEST_CASE("appends bypass the journal only while they take much of the disk's ca
   REQUIRE(node.writer->counters().journal_rounds == (capacity == 1 ? 1 : 2));
 }
 
+TEST_CASE("a round that the pacer has postponed begins without a further append") {
+  const TemporaryDirectory temporary;
+  Node node(temporary.path() + "/data", 1);
+  node.writer->set_capacity(1);
+  constexpr std::int64_t kRounds = 5;
+  for (std::int64_t end = 1; end <= kRounds; ++end) {
+    node.append(0, 1);
+    while (node.acked(0) < end) std::this_thread::yield();
+  }
+  node.append(0, 1);
+  REQUIRE(node.acked(0) >= kRounds);  // the loop has submitted
+  REQUIRE(node.writer->finish());
+  REQUIRE(node.acked(0) == kRounds + 1);
+  REQUIRE(node.writer->counters().round_syncs > kRounds);
+}
+
 TEST_CASE("finish commits what was submitted before it") {
   const TemporaryDirectory temporary;
   const auto path = temporary.path() + "/data";
