@@ -60,8 +60,8 @@ inline constexpr std::size_t kAclCreationsMax = 10'000;
 inline constexpr std::size_t kAclFiltersMax = 1'000;
 
 /// The bytes that a follower allows to be in flight from one shard of a leader. Data is in flight
-/// until the follower has written it.
-inline constexpr std::uint32_t kInSyncWindowBytes = 32U << 20;
+/// until the follower has written it, so a busy follower holds this much in memory.
+inline constexpr std::uint32_t kInSyncWindowBytes = 8U << 20;
 inline constexpr std::uint32_t kCatchUpWindowBytes = 8U << 20;
 /// The size of one ReplicaData message, unless a single batch is larger.
 inline constexpr std::size_t kReplicaDataBytes = 1U << 20;

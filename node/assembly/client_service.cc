@@ -22,7 +22,7 @@ constexpr auto kDrainPoll = std::chrono::milliseconds(5);
 /// led until now. One that lacks records for longer is soon not in sync.
 constexpr auto kFollowersTime = std::chrono::seconds(2);
 /// Memory that requests and reads use again and again: the share of a quiet node.
-constexpr std::size_t kPooledBytesMax = 64 << 20;
+constexpr std::size_t kPooledBytesMax = 16 << 20;
 
 /// With so much free a disk that was full counts as one with space.
 constexpr std::uint64_t kRoomAgainBytes = 64 << 20;

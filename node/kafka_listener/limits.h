@@ -18,7 +18,7 @@ struct ConnectionLimits {
   std::size_t in_flight_requests_max = 64;
   /// Request bytes in flight, and reply bytes unwritten, above which no further request is handed
   /// over. One request is always let through.
-  std::uint64_t in_flight_bytes_max = 32 << 20;
+  std::uint64_t in_flight_bytes_max = 8 << 20;
 
   /// From the first byte of a connection to a login, on listeners that have it.
   Duration login_timeout = std::chrono::seconds(30);

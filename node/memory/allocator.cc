@@ -5,7 +5,7 @@
 namespace millrace::node {
 namespace {
 
-constexpr int kKeptBytesPerArena = 16 << 20;
+constexpr int kKeptBytesPerArena = 4 << 20;
 /// Larger blocks are mapped one by one. malloc stops adapting this limit once the other is set.
 constexpr int kArenaBlockBytesMax = 8 << 20;
 
