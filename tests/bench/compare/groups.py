@@ -233,11 +233,12 @@ def is_told(left: list[str], lost: str, group: str) -> bool:
 
 
 def all_workloads(sizes: workloads.Sizes) -> list[workloads.Workload]:
-    def workload(name: str, about: str, measure, **parameters: int) -> workloads.Workload:
-        return workloads.Workload(name, about, parameters, measure, 1 << 30, False, nodes=clusters.NODES)
+    def workload(name: str, about: str, measure, durability_matters: bool = False, **parameters: int) -> workloads.Workload:
+        return workloads.Workload(name, about, parameters, measure, 1 << 30, durability_matters, nodes=clusters.NODES)
     return [
-        workload("group-commits", "one commit after the other", commit_one_by_one, offsets=1),
-        workload("group-commits-at-rate", "20,000 offsets/s in 2,000 commits", commit_at_rate, groups=GROUPS, offsets=OFFSETS),
+        workload("group-commits", "one commit after the other", commit_one_by_one, durability_matters=True, offsets=1),
+        workload("group-commits-at-rate", "20,000 offsets/s in 2,000 commits", commit_at_rate, durability_matters=True, groups=GROUPS,
+                 offsets=OFFSETS),
         workload("group-rebalance", "from the last join until all have their partitions", settle_members, members=MEMBERS,
                  partitions=MEMBERS * MEMBER_PARTITIONS),
         workload("group-member-dies", "KIP-848: kill -9 of a member, until the others have its partitions", lose_member, members=MEMBERS,

@@ -75,7 +75,7 @@ def word_count(current: run.Run, system: systems.Kafka | systems.Millrace) -> di
 def all_workloads() -> list[workloads.Workload]:
     def workload(name: str, about: str, **parameters: int) -> workloads.Workload:
         return workloads.Workload(name, about, {**parameters, "record_bytes": RECORD_BYTES}, functools.partial(commit, **parameters),
-                                  2 << 30, False, in_quick=False, nodes=clusters.NODES, needs_full_cache=False)
+                                  2 << 30, in_quick=False, nodes=clusters.NODES, needs_full_cache=False)
     return [
         *(workload(f"transactions-{records}", f"one transaction after the other, records in each: {records:,}", producers=1,
                    records=records, period_ms=0) for records in (1, 100, 10_000)),
