@@ -21,8 +21,8 @@ constexpr auto kDrainPoll = std::chrono::milliseconds(5);
 /// How long followers may take to get what they lack of the partitions that this node leads, or has
 /// led until now. One that lacks records for longer is soon not in sync.
 constexpr auto kFollowersTime = std::chrono::seconds(2);
-/// Memory that requests and reads use again and again: the share of a quiet node.
-constexpr std::size_t kPooledBytesMax = 16 << 20;
+/// The free memory that the node keeps for further requests and reads, for each loop.
+constexpr std::size_t kPooledBytesPerLoop = 8 << 20;
 
 /// With so much free a disk that was full counts as one with space.
 constexpr std::uint64_t kRoomAgainBytes = 64 << 20;
@@ -86,7 +86,7 @@ ClientService::ClientService(Surroundings surroundings, Options options, Cluster
     : around_(surroundings),
       member_(member),
       sasl_(with_secret(around_.config.sasl)),
-      blocks_(std::make_shared<BlockPool>(kPooledBytesMax)),
+      blocks_(std::make_shared<BlockPool>(kPooledBytesPerLoop * around_.config.loops)),
       directory_(
           std::move(store), std::move(writer), around_.pool,
           [this](std::vector<storage::WriterEvent> events) { deliver(std::move(events)); },

@@ -5,20 +5,26 @@
 
 namespace millrace::node {
 
-void RoundPacer::observe(const storage::WriterCounters& counters, std::uint64_t capacity,
-                         MonotonicTime now) {
-  const auto bytes_per_second = static_cast<double>(capacity);
-  const std::uint64_t new_syncs =
-      counters.round_syncs - std::exchange(syncs_, counters.round_syncs);
-  append_rate_.observe(static_cast<double>(counters.bytes_written), now);
-  is_scarce_ = capacity > 0 && append_rate_.per_second() > bytes_per_second * kScarceAboveShare;
-  if (!is_scarce_ || new_syncs == 0) return;
-  const std::chrono::duration<double> pause(static_cast<double>(new_syncs) * kBytesPerSync /
-                                            bytes_per_second);
-  next_round_at_ = now + (pause < kPauseMax ? std::chrono::round<Duration>(pause) : kPauseMax);
+void RoundPacer::observe_appends(std::uint64_t bytes_written, std::uint64_t capacity,
+                                 MonotonicTime now) {
+  capacity_ = static_cast<double>(capacity);
+  append_rate_.observe(static_cast<double>(bytes_written), now);
 }
 
-Duration RoundPacer::pause(MonotonicTime now) const {
+bool RoundPacer::is_bandwidth_scarce() const {
+  return capacity_ > 0 && append_rate_.per_second() > capacity_ * kScarceAboveShare;
+}
+
+void RoundPacer::on_round_begun(std::uint64_t total_syncs, MonotonicTime now) {
+  const std::uint64_t syncs = total_syncs - std::exchange(total_syncs_, total_syncs);
+  if (!is_bandwidth_scarce()) return;
+  const std::chrono::duration<double> interval(static_cast<double>(syncs) * kBytesPerSync /
+                                               capacity_);
+  next_round_at_ =
+      now + (interval < kIntervalMax ? std::chrono::round<Duration>(interval) : kIntervalMax);
+}
+
+Duration RoundPacer::time_until_next_round(MonotonicTime now) const {
   return std::max(next_round_at_ - now, Duration(0));
 }
 

@@ -5,7 +5,6 @@
 
 #include "base/clock.h"
 #include "base/recent_rate.h"
-#include "storage/directory_writer.h"
 
 namespace millrace::node {
 
@@ -19,23 +18,24 @@ class RoundPacer {
   /// Appends above this share of the capacity would take more than half of it if they all went
   /// through the journal.
   static constexpr double kScarceAboveShare = 0.25;
-  /// Each sync of a round delays the next round by the time that the volume needs for this many
-  /// bytes. gp3 allows one operation for 42 kB of its base bandwidth, and a sync takes about two.
+  /// For each sync of a round, the next round begins later by the time that the volume needs for
+  /// this many bytes. gp3 allows one operation for 42 kB of its base bandwidth, and a sync takes
+  /// about two.
   static constexpr double kBytesPerSync = 96 << 10;
-  /// The longest pause, whatever the capacity is set to.
-  static constexpr Duration kPauseMax = std::chrono::milliseconds(20);
+  /// The longest required time from the start of one round to the start of the next.
+  static constexpr Duration kIntervalMax = std::chrono::milliseconds(20);
 
-  /// Takes the writer's counters after each attempt to begin a round. `capacity` is in
-  /// bytes a second, and 0 if it is unknown.
-  void observe(const storage::WriterCounters& counters, std::uint64_t capacity, MonotonicTime now);
-  [[nodiscard]] bool is_bandwidth_scarce() const { return is_scarce_; }
-  /// Returns how long the next round still has to wait.
-  [[nodiscard]] Duration pause(MonotonicTime now) const;
+  /// `bytes_written` is the writer's total. `capacity` is in bytes a second, or 0 if unknown.
+  void observe_appends(std::uint64_t bytes_written, std::uint64_t capacity, MonotonicTime now);
+  [[nodiscard]] bool is_bandwidth_scarce() const;
+  /// `total_syncs` is the writer's total, including the syncs of this round.
+  void on_round_begun(std::uint64_t total_syncs, MonotonicTime now);
+  [[nodiscard]] Duration time_until_next_round(MonotonicTime now) const;
 
  private:
   RecentRate append_rate_{std::chrono::seconds(1)};
-  bool is_scarce_ = false;
-  std::uint64_t syncs_ = 0;
+  double capacity_ = 0;
+  std::uint64_t total_syncs_ = 0;
   MonotonicTime next_round_at_;
 };
 

@@ -99,7 +99,8 @@ bool WriterThread::has_work() const {
 /// Returns whether it was the last one.
 bool WriterThread::take_turn(Inbox inbox) {
   std::move(inbox.quiet_tasks.begin(), inbox.quiet_tasks.end(), std::back_inserter(quiet_tasks_));
-  const bool may_end = inbox.finishing && inbox.tasks.empty() && quiet_tasks_.empty() && is_quiet();
+  const bool may_end = inbox.finishing && inbox.tasks.empty() && quiet_tasks_.empty() &&
+                       is_quiet() && !is_round_postponed_;
   run_tasks(std::move(inbox.tasks));
   if (round_without_space_) retry_round(inbox.finishing);
   if (!round_out_) {
@@ -133,7 +134,7 @@ std::unique_ptr<storage::CommitRound> WriterThread::end_turn(bool is_last) {
 /// Until the next turn, where no task comes.
 Duration WriterThread::pause() const {
   if (round_without_space_) return kRoundRetry;
-  if (is_round_postponed_) return pacer_.pause(SystemClock().now());
+  if (is_round_postponed_) return pacer_.time_until_next_round(SystemClock().now());
   return is_quiet() && writer_->wants_checkpoint() ? kCheckpointPause : kCheckpointInterval;
 }
 
@@ -146,12 +147,13 @@ void WriterThread::run_tasks(std::vector<WriterTask> tasks) {
 
 void WriterThread::begin_round(bool is_finishing) {
   const MonotonicTime now = SystemClock().now();
-  is_round_postponed_ = !is_finishing && pacer_.pause(now) > Duration(0);
+  is_round_postponed_ = !is_finishing && pacer_.time_until_next_round(now) > Duration(0);
   if (is_round_postponed_) return;
+  pacer_.observe_appends(writer_->counters().bytes_written, capacity_, now);
   writer_->set_bandwidth_scarce(pacer_.is_bandwidth_scarce());
   round_to_run_ = writer_->start_round();
   round_out_ = round_to_run_ != nullptr;
-  pacer_.observe(writer_->counters(), capacity_, now);
+  if (round_out_) pacer_.on_round_begun(writer_->counters().round_syncs, now);
 }
 
 /// Outside of a turn.

@@ -342,6 +342,8 @@ TEST_CASE("while bandwidth is scarce, a round syncs a limited number of segments
   REQUIRE(record.extents.size() == 2);  // the small append, and the one above the limit
   REQUIRE(record.extents[0].id == f.id);
   REQUIRE(record.extents[1].id == record.ends.back().id);
+  // Each new segment and its directory, and the journal.
+  REQUIRE(f.writer->counters().round_syncs == 2 * kScarceFileSyncsMax + 1);
 }
 
 TEST_CASE("a checkpoint is wanted after many bytes, though the journal is nearly empty") {

@@ -202,20 +202,23 @@ TEST_CASE("appends bypass the journal only while they take much of the disk's ca
   REQUIRE(node.writer->counters().journal_rounds == (capacity == 1 ? 1 : 2));
 }
 
-TEST_CASE("a round that the pacer has postponed begins without a further append") {
+TEST_CASE("a busy volume postpones rounds, which then begin without a further append") {
   const TemporaryDirectory temporary;
   Node node(temporary.path() + "/data", 1);
   node.writer->set_capacity(1);
   constexpr std::int64_t kRounds = 5;
+  const auto begin = std::chrono::steady_clock::now();
   for (std::int64_t end = 1; end <= kRounds; ++end) {
     node.append(0, 1);
     while (node.acked(0) < end) std::this_thread::yield();
   }
+  // The append rate is known from the second round on.
+  REQUIRE(std::chrono::steady_clock::now() - begin >= (kRounds - 2) * RoundPacer::kIntervalMax);
+  REQUIRE(node.writer->counters().checkpoints == 0);  // the checkpoint timer did not begin a round
   node.append(0, 1);
   REQUIRE(node.acked(0) >= kRounds);  // the loop has submitted
   REQUIRE(node.writer->finish());
   REQUIRE(node.acked(0) == kRounds + 1);
-  REQUIRE(node.writer->counters().round_syncs > kRounds);
 }
 
 TEST_CASE("finish commits what was submitted before it") {
