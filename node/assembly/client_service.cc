@@ -91,11 +91,7 @@ ClientService::ClientService(Surroundings surroundings, Options options, Cluster
           std::move(store), std::move(writer), around_.pool,
           [this](std::vector<storage::WriterEvent> events) { deliver(std::move(events)); },
           [this](bool is_full) { has_refused_for_space_ = is_full; }),
-      read_throttle_([this] {
-        const storage::WriterCounters counters = directory_.counters();
-        return counters.bytes_written + counters.journal_bytes +
-               counters.round_syncs * ReadThrottle::kSyncOverheadBytes;
-      }),
+      read_throttle_([this] { return directory_.counters(); }),
       compaction_(around_.files, around_.clock,
                   [this](broker::ShardIndex to, broker::CompactionDone done) {
                     std::vector<broker::ShardMessage> messages;

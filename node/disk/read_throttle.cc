@@ -3,6 +3,14 @@
 #include <algorithm>
 
 namespace millrace::node {
+namespace {
+
+std::uint64_t bytes_written_to_volume(const storage::WriterCounters& counters) {
+  return counters.bytes_written + counters.journal_bytes +
+         counters.round_syncs * ReadThrottle::kSyncOverheadBytes;
+}
+
+}  // namespace
 
 void ReadThrottle::set_capacity(std::uint64_t bytes_per_second) {
   const MutexLock lock(mutex_);
@@ -12,12 +20,22 @@ void ReadThrottle::set_capacity(std::uint64_t bytes_per_second) {
   read_rate_ = ByteRate(1);  // forgets the delays that were computed from the old capacity
 }
 
+MonotonicTime ReadThrottle::observe_writes(MonotonicTime now) {
+  observed_at_ = std::max(observed_at_, now);
+  write_rate_.observe(static_cast<double>(bytes_written_to_volume(writer_counters_())),
+                      observed_at_);
+  return observed_at_;
+}
+
+void ReadThrottle::on_tick(MonotonicTime now) {
+  const MutexLock lock(mutex_);
+  if (capacity_ > 0) observe_writes(now);
+}
+
 Duration ReadThrottle::on_read(std::uint64_t bytes, bool may_delay, MonotonicTime now) {
   const MutexLock lock(mutex_);
   if (capacity_ == 0) return Duration(0);
-  // Another thread may have taken the lock first with a later time.
-  now = last_read_at_ = std::max(last_read_at_, now);
-  write_rate_.observe(static_cast<double>(written_bytes_()), now);
+  now = observe_writes(now);
   const double written = write_rate_.per_second();
   if (written < kIdleWriteRate) return Duration(0);
   read_rate_.set(std::max(capacity_ * kUsableShare - written, capacity_ * kReadShareMin));

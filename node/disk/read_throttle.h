@@ -8,6 +8,7 @@
 #include "base/recent_rate.h"
 #include "node/disk/byte_rate.h"
 #include "node/loops/mutex.h"
+#include "storage/directory_writer.h"
 
 namespace millrace::node {
 
@@ -34,13 +35,15 @@ class ReadThrottle {
   /// Well below the request timeout of clients. Reads beyond this backlog are not counted.
   static constexpr Duration kDelayMax = std::chrono::seconds(2);
 
-  /// `written_bytes` returns the total that appends have written to the disk so far, including
-  /// kSyncOverheadBytes for each of their syncs.
-  explicit ReadThrottle(std::function<std::uint64_t()> written_bytes)
-      : written_bytes_(std::move(written_bytes)) {}
+  /// `writer_counters` returns the current totals of the disk's writer.
+  explicit ReadThrottle(std::function<storage::WriterCounters()> writer_counters)
+      : writer_counters_(std::move(writer_counters)) {}
 
   /// Sets millrace.capacity.disk.bytes.per.second. With 0, no read is delayed.
   void set_capacity(std::uint64_t bytes_per_second);
+  /// Samples the write rate. Requires: about once in kWriteRateMemory, or the first reads after a
+  /// pause are limited by the average rate of that whole pause.
+  void on_tick(MonotonicTime now);
   /// Records a completed read of `bytes`, and returns how long its result has to be delayed. The
   /// result is 0 unless `may_delay` is set, and while nothing is written.
   [[nodiscard]] Duration on_read(std::uint64_t bytes, bool may_delay, MonotonicTime now);
@@ -48,11 +51,14 @@ class ReadThrottle {
   [[nodiscard]] Duration total_delay() const;
 
  private:
-  const std::function<std::uint64_t()> written_bytes_;
+  /// Returns `now`, or the later time of a thread that has taken the lock first.
+  MonotonicTime observe_writes(MonotonicTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  const std::function<storage::WriterCounters()> writer_counters_;
   mutable Mutex mutex_;
   double capacity_ ABSL_GUARDED_BY(mutex_) = 0;
   RecentRate write_rate_ ABSL_GUARDED_BY(mutex_){kWriteRateMemory};
-  MonotonicTime last_read_at_ ABSL_GUARDED_BY(mutex_);
+  MonotonicTime observed_at_ ABSL_GUARDED_BY(mutex_);
   ByteRate read_rate_ ABSL_GUARDED_BY(mutex_){1};
   Duration total_delay_ ABSL_GUARDED_BY(mutex_){0};
 };

@@ -48,6 +48,7 @@ void ShardHost::start() {
 void ShardHost::tick() {
   const auto at = now();
   timer_->expiry = at.mono + broker::kShardTickMax;
+  if (index_.value() == 0) read_throttle_.on_tick(at.mono);  // all shards share the throttle
   shard_->on_tick(at);
   after_shard();
   tick_at(timer_->expiry);

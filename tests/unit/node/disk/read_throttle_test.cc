@@ -13,13 +13,20 @@ constexpr std::uint64_t kMegabyte = 1'000'000;
 struct ThrottledDisk {
   explicit ThrottledDisk(double written_megabytes_per_second)
       : throttle([this, written_megabytes_per_second] {
-          return static_cast<std::uint64_t>(seconds() * written_megabytes_per_second * kMegabyte);
+          return storage::WriterCounters{
+              .round_syncs = total(syncs_per_second),
+              .bytes_written = total(written_megabytes_per_second * kMegabyte),
+              .journal_bytes = total(journal_megabytes_per_second * kMegabyte)};
         }) {
     throttle.set_capacity(100 * kMegabyte);
   }
 
   [[nodiscard]] double seconds() const {
     return std::chrono::duration<double>(now - MonotonicTime()).count();
+  }
+
+  [[nodiscard]] std::uint64_t total(double per_second) const {
+    return static_cast<std::uint64_t>(seconds() * per_second);
   }
 
   /// Returns the MB/s of a reader whose reads of 1 MB take 2 ms each.
@@ -37,6 +44,8 @@ struct ThrottledDisk {
     return read_megabytes(500);
   }
 
+  double syncs_per_second = 0;
+  double journal_megabytes_per_second = 0;
   MonotonicTime now;
   ReadThrottle throttle;
 };
@@ -47,6 +56,31 @@ TEST_CASE("a reader of old records gets the disk bandwidth that writes leave") {
   ThrottledDisk disk(50);
   REQUIRE(std::round(disk.steady_read_rate()) == 40);
   REQUIRE(disk.throttle.total_delay() > std::chrono::seconds(10));
+}
+
+TEST_CASE("the journal and the overhead of syncs count as writes") {
+  ThrottledDisk disk(20);
+  disk.journal_megabytes_per_second = 10;
+  disk.syncs_per_second = 20.0 * kMegabyte / ReadThrottle::kSyncOverheadBytes;
+  REQUIRE(std::round(disk.steady_read_rate()) == std::round(ThrottledDisk(50).steady_read_rate()));
+}
+
+TEST_CASE(
+    "a new reader is limited by the current write rate, not the average since the last read") {
+  constexpr auto kTick = std::chrono::milliseconds(100);
+  storage::WriterCounters counters;
+  ReadThrottle throttle([&] { return counters; });
+  throttle.set_capacity(100 * kMegabyte);
+  MonotonicTime now;
+  REQUIRE(throttle.on_read(kMegabyte, true, now) == Duration(0));
+  now += std::chrono::hours(1);
+  for (int i = 0; i < 50; ++i) {
+    counters.bytes_written += 5 * kMegabyte;
+    throttle.on_tick(now += kTick);
+  }
+  REQUIRE(throttle.on_read(kMegabyte, true, now) == Duration(0));
+  const Duration delay = throttle.on_read(kMegabyte, true, now);
+  REQUIRE(std::chrono::round<std::chrono::milliseconds>(delay).count() == 25);  // 40 MB/s are left
 }
 
 TEST_CASE("a reader of old records keeps a minimum share of a disk that writes saturate") {
