@@ -6,6 +6,7 @@
 #include "node/loops/system_clock.h"
 #include "node/loops/threads.h"
 #include "node/writer/run_all.h"
+#include "storage/merge_appends.h"
 
 namespace millrace::node {
 namespace {
@@ -17,6 +18,9 @@ constexpr std::chrono::milliseconds kCheckpointInterval = std::chrono::seconds(6
 constexpr auto kCheckpointPause = std::chrono::milliseconds(20);
 /// How often a round is tried for which the journal had no space.
 constexpr auto kRoundRetry = std::chrono::seconds(1);
+/// A long turn reports its writes after this many bytes, so that the shards can replicate them
+/// meanwhile. Each report may have to wake a shard.
+constexpr std::uint64_t kUnreportedBytesMax = 256 << 10;
 
 }  // namespace
 
@@ -38,25 +42,33 @@ void WriterThread::start() {
 }
 
 void WriterThread::submit(std::vector<storage::WriteOp> ops) {
-  post([ops = std::move(ops)](storage::DirectoryWriter& writer) mutable {
-    for (auto& op : ops) writer.submit(std::move(op));
+  add_to_inbox([&](Inbox& inbox) {
+    if (inbox.ops.empty()) return inbox.ops.swap(ops);
+    std::move(ops.begin(), ops.end(), std::back_inserter(inbox.ops));
   });
 }
 
 void WriterThread::post(WriterTask task) {
-  add(std::move(task), &Inbox::tasks);
+  add_to_inbox([&](Inbox& inbox) {
+    if (!inbox.ops.empty()) {
+      inbox.tasks.emplace_back([this, ops = std::exchange(inbox.ops, {})](
+                                   storage::DirectoryWriter&) mutable { write(std::move(ops)); });
+    }
+    inbox.tasks.push_back(std::move(task));
+  });
 }
 
 void WriterThread::post_quiet(WriterTask task) {
-  add(std::move(task), &Inbox::quiet_tasks);
+  add_to_inbox([&](Inbox& inbox) { inbox.quiet_tasks.push_back(std::move(task)); });
 }
 
-void WriterThread::add(WriterTask task, std::vector<WriterTask> Inbox::* list) {
+void WriterThread::add_to_inbox(absl::FunctionRef<void(Inbox&)> add) {
   {
     const MutexLock lock(mutex_);
-    (inbox_.*list).push_back(std::move(task));
-    // A thread has been woken for the first one, or looks at the inbox when its turn ends.
-    if (is_in_turn_ || inbox_.tasks.size() + inbox_.quiet_tasks.size() > 1) return;
+    const bool was_empty = inbox_.is_empty();
+    add(inbox_);
+    // A thread has been woken for the first entry, or looks at the inbox when its turn ends.
+    if (is_in_turn_ || !was_empty) return;
   }
   wake_.notify_one();
 }
@@ -87,21 +99,22 @@ std::optional<WriterThread::Inbox> WriterThread::begin_turn() {
   Inbox taken;
   taken.finishing = inbox_.finishing;
   std::swap(taken.tasks, inbox_.tasks);
+  std::swap(taken.ops, inbox_.ops);
   std::swap(taken.quiet_tasks, inbox_.quiet_tasks);
   return taken;
 }
 
 bool WriterThread::has_work() const {
-  return !inbox_.tasks.empty() || !inbox_.quiet_tasks.empty() ||
-         (inbox_.finishing && !awaits_disk_);
+  return !inbox_.is_empty() || (inbox_.finishing && !awaits_disk_);
 }
 
 /// Returns whether it was the last one.
 bool WriterThread::take_turn(Inbox inbox) {
   std::move(inbox.quiet_tasks.begin(), inbox.quiet_tasks.end(), std::back_inserter(quiet_tasks_));
-  const bool may_end = inbox.finishing && inbox.tasks.empty() && quiet_tasks_.empty() &&
-                       is_quiet() && !is_round_postponed_;
+  const bool may_end = inbox.finishing && inbox.is_empty() && quiet_tasks_.empty() && is_quiet() &&
+                       !is_round_postponed_;
   run_tasks(std::move(inbox.tasks));
+  write(std::move(inbox.ops));
   if (round_without_space_) retry_round(inbox.finishing);
   if (!round_out_) {
     // The journal is the round's while one is out, so everything that looks at it comes first.
@@ -143,6 +156,17 @@ void WriterThread::run_tasks(std::vector<WriterTask> tasks) {
     std::move(task)(*writer_);
     deliver_events();
   }
+}
+
+void WriterThread::write(std::vector<storage::WriteOp> ops) {
+  std::uint64_t reported_bytes = writer_->counters().bytes_written;
+  for (auto& op : storage::merge_appends(std::move(ops))) {
+    writer_->submit(std::move(op));
+    if (writer_->counters().bytes_written - reported_bytes < kUnreportedBytesMax) continue;
+    reported_bytes = writer_->counters().bytes_written;
+    deliver_events();
+  }
+  deliver_events();
 }
 
 void WriterThread::begin_round(bool is_finishing) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <absl/functional/any_invocable.h>
+#include <absl/functional/function_ref.h>
 
 #include <array>
 #include <atomic>
@@ -19,14 +20,15 @@
 namespace millrace::node {
 
 /// Runs the DirectoryWriter of one log directory. A turn takes all operations that have gathered,
-/// lets the DirectoryWriter write them, and begins a commit round.
+/// merges the appends of each log, lets the DirectoryWriter write them, and begins a commit round
+/// unless the RoundPacer postpones it.
 ///
 /// Two threads take turns, one at a time. The one that began a round syncs it, and then takes
 /// the next turn; the other is woken only if operations arrive meanwhile. An append to an idle
 /// directory therefore wakes one thread.
 ///
-/// Owner: the assembly. Any thread may call submit(), post() and counters(); operations of one
-/// caller are carried out in the order of its calls.
+/// Owner: the assembly. Any thread may call submit(), post() and counters(); the tasks of one
+/// caller, and its operations on each log, are carried out in the order of its calls.
 class WriterThread {
  public:
   /// Gets what happened, in a turn.
@@ -60,8 +62,13 @@ class WriterThread {
  private:
   struct Inbox {
     std::vector<WriterTask> tasks;
+    std::vector<storage::WriteOp> ops;  // submitted since the last post(); written after `tasks`
     std::vector<WriterTask> quiet_tasks;
     bool finishing = false;
+
+    [[nodiscard]] bool is_empty() const {
+      return tasks.empty() && ops.empty() && quiet_tasks.empty();
+    }
   };
 
   void run();
@@ -71,6 +78,7 @@ class WriterThread {
   std::unique_ptr<storage::CommitRound> end_turn(bool is_last);
   [[nodiscard]] Duration pause() const;
   void run_tasks(std::vector<WriterTask> tasks);
+  void write(std::vector<storage::WriteOp> ops);
   void begin_round(bool is_finishing);
   void run_round(std::unique_ptr<storage::CommitRound> round);
   void on_round_done(std::unique_ptr<storage::CommitRound> round);
@@ -79,7 +87,7 @@ class WriterThread {
   void begin_checkpoint();
   [[nodiscard]] bool is_quiet() const { return !round_out_ && !checkpoint_out_; }
   void deliver_events();
-  void add(WriterTask task, std::vector<WriterTask> Inbox::* list);
+  void add_to_inbox(absl::FunctionRef<void(Inbox&)> add);
 
   const std::string name_;
   const std::unique_ptr<storage::DirectoryWriter> writer_;  // only in a turn, once started

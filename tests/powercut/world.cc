@@ -6,6 +6,7 @@
 
 #include "proto/kafka/records/assign.h"
 #include "proto/kafka/records/batch_builder.h"
+#include "storage/merge_appends.h"
 #include "storage/recovery.h"
 
 namespace millrace::powercut {
@@ -152,7 +153,9 @@ World::Partition* World::pick() {
 void World::step() {
   now_ms_ += static_cast<std::int64_t>(random_.below(1000));
   const auto draw = random_.below(100);
-  if (draw < 45) {
+  if (draw < 5) {
+    for (int i = 0; i < 5; ++i) append();  // those of one log are merged
+  } else if (draw < 45) {
     append();
   } else if (draw < 65) {
     start_or_finish_round();
@@ -213,7 +216,7 @@ void World::append() {
 }
 
 void World::pump_log(Partition& partition) {
-  for (WriteOp& op : partition.log->take_ops()) {
+  for (WriteOp& op : merge_appends(partition.log->take_ops())) {
     trace(&partition, fmt::format("writes {}", describe(op)));
     writer_->submit(std::move(op));
   }

@@ -1,6 +1,7 @@
 #include "storage/directory_writer.h"
 
 #include "storage/journal_redo.h"
+#include "storage/merge_appends.h"
 #include "tests/support/catch.h"
 #include "tests/support/sim_file_system.h"
 
@@ -174,6 +175,20 @@ TEST_CASE("a full disk takes back one write and drops what was queued behind it"
   REQUIRE(f.round());
   REQUIRE(only<LogDurable>(f.writer->take_events()).back().end_offset == Offset(2));
   REQUIRE_FALSE(f.writer->fenced().has_value());
+}
+
+TEST_CASE("on a full disk a merged append fails as a whole, although its first part fits") {
+  constexpr std::uint64_t kCapacity = 1 << 30;
+  Fixture f;
+  f.writer->submit(f.append(100));
+  f.files.set_capacity(kCapacity);
+  f.files.set_capacity(kCapacity - f.files.space("/d").value().free_bytes + 10'000);
+  for (auto& op : merge_appends({f.append(100), f.append(100'000)}))
+    f.writer->submit(std::move(op));
+  const auto failed = only<LogWriteFailed>(f.writer->take_events());
+  REQUIRE(failed.size() == 1);
+  REQUIRE(failed[0].good_end == Offset(1));
+  REQUIRE(f.files.size_of("/d/t-0/00000000000000000000.log") == 100);
 }
 
 TEST_CASE("a deletion writes its urgent snapshot first") {

@@ -40,9 +40,13 @@ kafka::ValidatedBatch batch_of(const std::string& value) {
 struct OwnedLog {
   std::unique_ptr<storage::Log> log;
   std::int64_t acked = 0;  // durable end
+  int writes_reported = 0;
 
   void handle(const storage::WriterEvent& event) {
-    if (const auto* written = std::get_if<storage::LogWritten>(&event)) log->on_written(*written);
+    if (const auto* written = std::get_if<storage::LogWritten>(&event)) {
+      log->on_written(*written);
+      ++writes_reported;
+    }
     if (const auto* durable = std::get_if<storage::LogDurable>(&event)) {
       log->on_durable(*durable);
       acked = log->durable_end().value();
@@ -254,6 +258,48 @@ TEST_CASE("tasks are run while a commit round waits for the disk") {
   while (node.acked(0) <= kBatches) std::this_thread::yield();
   REQUIRE(outcome == std::future_status::ready);
   REQUIRE(acked_meanwhile == 0);
+}
+
+TEST_CASE("a task runs after the appends that came before it, and before later ones") {
+  const TemporaryDirectory temporary;
+  Node node(temporary.path() + "/data", 1);
+  std::promise<void> all_queued;
+  node.writer->post([&](storage::DirectoryWriter&) { all_queued.get_future().wait(); });
+  std::vector<std::uint64_t> batches_written;
+  for (int task = 0; task < 2; ++task) {
+    node.append(0, 1);
+    node.append(0, 1);
+    node.acked(0);  // the loop has submitted
+    node.writer->post([&](storage::DirectoryWriter& writer) {
+      batches_written.push_back(writer.counters().bytes_written / batch_of("0").bytes.size());
+    });
+  }
+  node.append(0, 1);
+  node.acked(0);
+  all_queued.set_value();
+  REQUIRE(node.writer->finish());
+  REQUIRE(batches_written == std::vector<std::uint64_t>{2, 4});
+  REQUIRE(node.acked(0) == 5);
+}
+
+TEST_CASE("the appends that wait for one turn take one write for each log") {
+  const TemporaryDirectory temporary;
+  Node node(temporary.path() + "/data", 2);
+  std::promise<void> is_blocked;
+  std::promise<void> all_queued;
+  node.writer->post([&](storage::DirectoryWriter&) {
+    is_blocked.set_value();
+    all_queued.get_future().wait();
+  });
+  is_blocked.get_future().wait();
+  for (std::size_t i = 0; i < 8; ++i) {
+    node.append(i % 2, 1);
+    node.acked(i % 2);  // the loop has submitted
+  }
+  all_queued.set_value();
+  REQUIRE(node.writer->finish());
+  REQUIRE(node.acked(0) == 4);
+  REQUIRE(node.logs[0].writes_reported == 1);
 }
 
 TEST_CASE("a commit round that lacked space is run again without a further operation") {
