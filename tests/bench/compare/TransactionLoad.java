@@ -38,6 +38,8 @@ public class TransactionLoad {
       producer.beginTransaction();
       for (int i = 0; i < load.records; i++) producer.send(new ProducerRecord<>("t", value));
       long asked = System.nanoTime();
+      // Without the flush, the producer of Kafka 4.4 now and then sends EndTxn before the first batch.
+      producer.flush();
       producer.commitTransaction();
       long done = System.nanoTime();
       all.incrementAndGet();

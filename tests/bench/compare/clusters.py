@@ -128,14 +128,16 @@ class Member:
 class Cluster:
     """Every figure is the sum over the nodes. Owns their processes and directories."""
 
-    def __init__(self, system: KafkaOfThree | MillraceOfThree, directory: pathlib.Path, warm_seconds: int, round_trip_ms: float) -> None:
+    def __init__(self, system: KafkaOfThree | MillraceOfThree, directory: pathlib.Path, warm_seconds: int, round_trip_ms: float,
+                 first_directory: pathlib.Path | None = None, first_settings: dict[str, str] | None = None) -> None:
+        """Node 1 may have its directory on another volume, and settings for that volume. The caller removes that directory."""
         self.system = system
         self.directory = pathlib.Path(directory)
         self.directory.mkdir(parents=True)
         self.network = network.Network(round_trip_ms)
         plan = new_plan(self.directory, self.network)
-        self.members = [systems.Node(Member(system, plan, number), self.directory / f"node{number}", {})
-                        for number in range(1, NODES + 1)]
+        self.members = [systems.Node(Member(system, plan, 1), first_directory or self.directory / "node1", first_settings or {})]
+        self.members += [systems.Node(Member(system, plan, number), self.directory / f"node{number}", {}) for number in range(2, NODES + 1)]
         self.warm_seconds = warm_seconds
         self.profiler: profiler.Profiler | None = None
 

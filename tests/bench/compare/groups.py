@@ -41,7 +41,8 @@ def commit_one_by_one(current: run.Run, system: systems.Kafka | systems.Millrace
         cluster.create_topic(group_wire.TOPIC, 1)
         with wire.Connection(group_wire.locate(addresses(cluster), ["one"])["one"]) as connection:
             taken = []
-            warm, end = time.monotonic() + current.sizes.seconds / 5, time.monotonic() + 1.2 * current.sizes.seconds
+            warm = time.monotonic() + current.warm_up_seconds(system)
+            end = warm + current.sizes.seconds
             while (begin := time.monotonic()) < end:
                 group_wire.commit(connection, "one", {0: len(taken)})
                 if begin > warm:
@@ -79,27 +80,34 @@ class SteadyCommits(threading.Thread):
                 self.connection.send(group_wire.OFFSET_COMMIT, group_wire.commit_body(group, dict.fromkeys(range(OFFSETS), number)), 2)
 
 
+def commit_steadily(coordinators: dict[str, str], seconds: float) -> dict[str, float]:
+    begin = time.monotonic() + 0.5
+    due: dict[str, list[tuple[float, str]]] = {}
+    for number in range(int(COMMITS_S * seconds)):
+        group = f"group-{number % GROUPS}"
+        due.setdefault(coordinators[group], []).append((begin + number / COMMITS_S, group))
+    threads = [SteadyCommits(address, commits) for address, commits in due.items()]
+    for thread in threads:
+        thread.start()
+    for thread in threads:
+        thread.join()
+        if thread.error:
+            raise thread.error
+    taken = [each for thread in threads for each in thread.taken]
+    return {"commits_s": len(taken) / (time.monotonic() - begin), **latencies(taken)}
+
+
 def commit_at_rate(current: run.Run, system: systems.Kafka | systems.Millrace) -> dict[str, float]:
     with current.node(system) as cluster:
         cluster.create_topic(group_wire.TOPIC, OFFSETS)
         coordinators = group_wire.locate(addresses(cluster), [f"group-{number}" for number in range(GROUPS)])
-        begin = time.monotonic() + 0.5
-        due: dict[str, list[tuple[float, str]]] = {}
-        for number in range(int(COMMITS_S * current.sizes.seconds)):
-            group = f"group-{number % GROUPS}"
-            due.setdefault(coordinators[group], []).append((begin + number / COMMITS_S, group))
-        threads = [SteadyCommits(address, commits) for address, commits in due.items()]
+        warm = time.monotonic() + current.warm_up_seconds(system)
+        while time.monotonic() < warm:  # in short steps, because a system that falls behind takes much longer for each
+            commit_steadily(coordinators, 2)
         usage = workloads.Usage(cluster)
-        for thread in threads:
-            thread.start()
-        for thread in threads:
-            thread.join()
-            if thread.error:
-                raise thread.error
-        cores = usage.cores()
+        figures = {**commit_steadily(coordinators, current.sizes.seconds), "cores": usage.cores()}
         cluster.end_profile()
-        taken = [seconds for thread in threads for seconds in thread.taken]
-        return {"commits_s": len(taken) / (time.monotonic() - begin), **latencies(taken), "cores": cores}
+        return figures
 
 
 def rebalance_once(members: list[group_wire.Member]) -> float:
@@ -233,11 +241,12 @@ def is_told(left: list[str], lost: str, group: str) -> bool:
 
 
 def all_workloads(sizes: workloads.Sizes) -> list[workloads.Workload]:
-    def workload(name: str, about: str, measure, durability_matters: bool = False, **parameters: int) -> workloads.Workload:
-        return workloads.Workload(name, about, parameters, measure, 1 << 30, durability_matters, nodes=clusters.NODES)
+    def workload(name: str, about: str, measure, commits: bool = False, **parameters: int) -> workloads.Workload:
+        return workloads.Workload(name, about, parameters, measure, 1 << 30, durability_matters=commits, nodes=clusters.NODES,
+                                  warms_up_itself=commits)
     return [
-        workload("group-commits", "one commit after the other", commit_one_by_one, durability_matters=True, offsets=1),
-        workload("group-commits-at-rate", "20,000 offsets/s in 2,000 commits", commit_at_rate, durability_matters=True, groups=GROUPS,
+        workload("group-commits", "one commit after the other", commit_one_by_one, commits=True, offsets=1),
+        workload("group-commits-at-rate", "20,000 offsets/s in 2,000 commits", commit_at_rate, commits=True, groups=GROUPS,
                  offsets=OFFSETS),
         workload("group-rebalance", "from the last join until all have their partitions", settle_members, members=MEMBERS,
                  partitions=MEMBERS * MEMBER_PARTITIONS),

@@ -17,7 +17,7 @@ import tempfile
 import time
 import unittest
 
-from . import clients, clusters, compaction, machine, page_cache, plots, profiler, profiles, replicated, report, results, run, systems, tls, workloads
+from . import catch_up, clients, clusters, compaction, machine, page_cache, plots, profiler, profiles, replicated, report, results, run, systems, tls, workloads
 
 import released  # isort: skip  (systems makes it importable)
 
@@ -28,7 +28,7 @@ ROUND_TRIP_MS_MAX = 200
 HELP = """
 Runs every workload for each system by turns, and all of it again as often as --repeats says. Writes
 .local/bench/compare.json, compare.md and plots (with --nodes 3, --round-trip, --quick, --matrix or --profile aws these
-words are in the names). What was there before is kept under the time of its start. A full run takes about 100 minutes. It reports and
+words are in the names). What was there before is kept under the time of its start. A full run takes several hours. It reports and
 never judges.
 
 examples:
@@ -80,7 +80,7 @@ def chosen(options, sizes):
     if options.matrix:
         every = list(workloads.matrix(sizes))
     else:
-        modules = [replicated] if options.nodes == clusters.NODES else [workloads, compaction, tls]
+        modules = [replicated] if options.nodes == clusters.NODES else [workloads, catch_up, compaction, tls]
         every = [workload for module in modules for workload in module.all_workloads(sizes)]
     if options.round_trip:
         # The relay accepts connections for a killed node, so neither system would see them refused.
@@ -143,12 +143,16 @@ def measure(workload, system, sizes, volume, cache, options):
     """One run: its figures, and why it was not clean."""
     notes = machine.drain()
     cache.fill()
+    warm_seconds = 0 if workload.warms_up_itself else sizes.warm_seconds
     with volume.directory() as directory:
         def make_node(of):
             if workload.nodes == 1:
                 node = systems.Node(of, directory / f"{of.name}-node", volume.settings_for(of))
+            elif workload.shares_volume:
+                node = clusters.Cluster(of, directory / f"{of.name}-cluster", warm_seconds, options.round_trip)
             else:
-                node = clusters.Cluster(of, directory / f"{of.name}-cluster", sizes.warm_seconds, options.round_trip)
+                node = clusters.Cluster(of, volume.bare_disk / f"{of.name}-cluster", warm_seconds, options.round_trip,
+                                        directory / f"{of.name}-node", volume.settings_for(of))
             if options.perf and isinstance(of, systems.Millrace):
                 node.profiler = profiler.Profiler(systems.ROOT / ".local" / "bench" / f"profile-{workload.name}-{of.name}")
                 notes.append("a profiler looked on")

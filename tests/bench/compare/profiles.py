@@ -23,8 +23,9 @@ class NotPossible(Exception):
 class Volume:
     """Gives each run an empty directory, so that no run sees what another left."""
 
-    def __init__(self, base, bytes_per_second=0):
+    def __init__(self, base, bytes_per_second=0, bare_disk=None):
         self.base = pathlib.Path(base)
+        self.bare_disk = pathlib.Path(bare_disk or base)  # a scratch folder to which the limits do not apply
         self.bytes_per_second = bytes_per_second
 
     def settings_for(self, system) -> dict[str, str]:
@@ -64,7 +65,7 @@ def gp3(scratch):
             device = command("losetup", "--find", "--show", "--direct-io=on", str(served / "device"))
             pathlib.Path("/sys/block", pathlib.Path(device).name, "queue/max_sectors_kb").write_text(str(GP3_OPERATION_KIB_MAX))
             command("mount", device, str(point))
-            yield Volume(point, GP3_BYTES)
+            yield Volume(point, GP3_BYTES, scratch)
         finally:
             take_down(scratch)
 

@@ -5,7 +5,7 @@ import statistics
 import sys
 import time
 
-from . import clusters, groups, run, systems, transactions, workloads
+from . import catch_up, clusters, groups, run, systems, transactions, workloads
 
 sys.path.insert(0, str(systems.ROOT / "tests" / "bench"))
 import wire  # noqa: E402
@@ -57,5 +57,6 @@ def all_workloads(sizes: workloads.Sizes) -> list[workloads.Workload]:
     chosen = [single[name] for name in ("produce-rdkafka", "small-batches", "batches-16k", "produce", "large-batches", "rate-10", "one-by-one")]
     stall = workloads.Workload(CLIENT_STALL, "kill -9 of a leader, until every partition acknowledges again",
                                {"partitions": clusters.NODES, "kills": sizes.kills, "interval_ms": 5}, client_stall, 0, False)
-    return [dataclasses.replace(workload, nodes=clusters.NODES, disk_bytes=clusters.NODES * workload.disk_bytes)
-            for workload in [*chosen, stall]] + groups.all_workloads(sizes) + transactions.all_workloads()
+    replicated = [dataclasses.replace(workload, nodes=clusters.NODES, disk_bytes=clusters.NODES * workload.disk_bytes)
+                  for workload in [*chosen, stall]]
+    return [*replicated, *groups.all_workloads(sizes), *transactions.all_workloads(), catch_up.new_replica_workload(sizes)]

@@ -2,7 +2,7 @@
 
 import contextlib
 
-from . import machine
+from . import machine, systems
 
 
 class Run:
@@ -32,6 +32,10 @@ class Run:
             node.start()
             yield node
             node.require_alive()
+
+    def warm_up_seconds(self, system: systems.Kafka | systems.Millrace) -> float:
+        """How long a load of small requests runs before it is measured. Only Kafka has code to compile meanwhile."""
+        return self.sizes.compile_seconds if isinstance(system, systems.Kafka) else self.sizes.seconds / 2
 
     def make_cold(self, node):
         """Nothing of what the node wrote is in the page cache, which is full of other things."""

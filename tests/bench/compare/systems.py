@@ -190,9 +190,11 @@ class Node:
         raise NodeDied(f"{self.system.name} has no resident memory")
 
     def create_topic(self, name, partitions, replicas=1):
-        """By the millrace command, which works against either system."""
-        done = subprocess.run([str(harness.BIN / "millrace"), "-b", self.address, "--timeout", "60s", "topic", "create", name,
-                               "--partitions", str(partitions), "--replication-factor", str(replicas)],
+        self.millrace("topic", "create", name, "--partitions", str(partitions), "--replication-factor", str(replicas))
+
+    def millrace(self, *arguments: str) -> None:
+        """Runs the millrace command, which works against either system."""
+        done = subprocess.run([str(harness.BIN / "millrace"), "-b", self.address, "--timeout", "60s", *arguments],
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120)
         if done.returncode != 0:
             self.require_alive()

@@ -27,7 +27,7 @@ def commit(current: run.Run, system: systems.Kafka | systems.Millrace, producers
                                 RECORD_BYTES, period_ms, seconds], cluster)
             return json.loads(said.splitlines()[-1])
 
-        load(current.sizes.seconds)  # creates __transaction_state, and lets Kafka's JVMs compile the coordinator
+        load(max(current.sizes.seconds, current.warm_up_seconds(system)))  # also creates __transaction_state
         usage = workloads.Usage(cluster)
         done = load(1.5 * current.sizes.seconds)
         commits = done.pop("all")
@@ -75,7 +75,7 @@ def word_count(current: run.Run, system: systems.Kafka | systems.Millrace) -> di
 def all_workloads() -> list[workloads.Workload]:
     def workload(name: str, about: str, **parameters: int) -> workloads.Workload:
         return workloads.Workload(name, about, {**parameters, "record_bytes": RECORD_BYTES}, functools.partial(commit, **parameters),
-                                  2 << 30, in_quick=False, nodes=clusters.NODES, needs_full_cache=False)
+                                  2 << 30, in_quick=False, nodes=clusters.NODES, needs_full_cache=False, warms_up_itself=True)
     return [
         *(workload(f"transactions-{records}", f"one transaction after the other, records in each: {records:,}", producers=1,
                    records=records, period_ms=0) for records in (1, 100, 10_000)),

@@ -9,8 +9,7 @@ import itertools
 import time
 from collections.abc import Callable
 
-from . import clients, machine, profiles, systems
-from .run import Run
+from . import clients, machine
 
 # Unit, and whether more of it is better.
 FIGURES = {
@@ -54,6 +53,7 @@ FIGURES = {
 
 RECORD_BYTES = 1024
 PARTITIONS = 12
+WARM_UP_RECORDS_S = 10_000
 CLIENT_DEFAULTS = {"acks": "all"}
 # What the OpenMessaging benchmark sets: librdkafka's and Java's default of 5 ms would hide a fast cluster.
 PROMPT = ["linger.ms=1"]
@@ -78,12 +78,13 @@ class Sizes:
     partitions_many: tuple
     repeats: int
     kills: int
-    warm_seconds: int  # of load on three nodes before anything is measured
+    warm_seconds: int  # of large batches on three nodes before anything is measured
+    compile_seconds: int  # of small requests, until Kafka's JVM has compiled their path
     groups: int  # of consumers, with 100 offsets each
 
 
-QUICK = Sizes(2, 32 << 20, 64 << 20, 64 << 20, 64 << 20, 300, 10, 10, (100,), 1, 1, 0, 100)
-FULL = Sizes(10, 1 << 30, 7 << 30, 10 << 30, 6 << 30, 5000, 100, 100, (1000, 2000), 3, 20, 25, 10_000)
+QUICK = Sizes(2, 32 << 20, 64 << 20, 64 << 20, 64 << 20, 300, 10, 10, (100,), 1, 1, 0, 1, 100)
+FULL = Sizes(10, 1 << 30, 7 << 30, 10 << 30, 6 << 30, 5000, 100, 100, (1000, 2000), 3, 20, 25, 60, 10_000)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -98,6 +99,8 @@ class Workload:
     in_quick: bool = True
     nodes: int = 1
     needs_full_cache: bool = True  # else keeping the page cache full would disturb it more than fresh pages do
+    warms_up_itself: bool = False  # with its own requests, for Run.warm_up_seconds(); else three nodes get large batches first
+    shares_volume: bool = True  # else only the first of three nodes is on the volume of --profile
 
 
 class Usage:
@@ -167,6 +170,14 @@ def warm(run, node, topic, record_bytes, properties):
                                  {**CLIENT_DEFAULTS, **dict(properties)})
 
 
+def warm_up_small_requests(run, system, node, mode: str, **options) -> None:
+    """The first part takes longer for Kafka, so it has a low rate and is drained: both systems then start with an idle disk."""
+    rate = min(options.get("rate", WARM_UP_RECORDS_S), WARM_UP_RECORDS_S)
+    clients.rdkafka(node, mode, **{**options, "rate": rate, "seconds": run.warm_up_seconds(system)})
+    run.notes += machine.drain()
+    clients.rdkafka(node, mode, **{**options, "seconds": max(1, run.sizes.seconds / 5)})
+
+
 def produce_rdkafka(run, system):
     with run.node(system) as node:
         node.create_topic("t", PARTITIONS)
@@ -182,7 +193,7 @@ def produce_batches(spread: int, *settings: str) -> Callable:
         with run.node(system) as node:
             node.create_topic("t", PARTITIONS)
             options = {"partitions": PARTITIONS, "spread": spread, "set": list(settings)}
-            clients.rdkafka(node, "produce", seconds=max(1, run.sizes.seconds / 5), **options)
+            warm_up_small_requests(run, system, node, "produce", **options)
             usage = Usage(node)
             done = clients.rdkafka(node, "produce", seconds=run.sizes.seconds, **options)
             return {**rates(done), **usage.per_record(done)}
@@ -255,7 +266,7 @@ def at_rate(mb_s):
         with run.node(system) as node:
             node.create_topic("t", PARTITIONS)
             options = {"partitions": PARTITIONS, "rate": mb_s * 1e6 / RECORD_BYTES, "set": PROMPT}
-            clients.rdkafka(node, "latency", seconds=max(1, run.sizes.seconds / 3), **options)
+            warm_up_small_requests(run, system, node, "latency", **options)
             usage = Usage(node)
             done = clients.rdkafka(node, "latency", seconds=run.sizes.seconds, **options)
             return {"mb_s": done["bytes"] / 1e6 / done["seconds"], **percentiles(done["acks"]), **percentiles(done, "read_"),
@@ -266,7 +277,7 @@ def at_rate(mb_s):
 def one_at_a_time(run, system):
     with run.node(system) as node:
         node.create_topic("t", PARTITIONS)
-        clients.rdkafka(node, "one-by-one", partitions=PARTITIONS, seconds=max(1, run.sizes.seconds / 5))
+        clients.rdkafka(node, "one-by-one", partitions=PARTITIONS, seconds=run.warm_up_seconds(system))
         usage = Usage(node)
         done = clients.rdkafka(node, "one-by-one", partitions=PARTITIONS, seconds=run.sizes.seconds)
         return {"records_s": done["records"] / done["seconds"], **percentiles(done), **usage.per_record(done),
@@ -279,67 +290,12 @@ def end_to_end(run, system):
         return percentiles(clients.end_to_end_latency(node, "t", run.sizes.records_one_by_one, RECORD_BYTES), "read_")
 
 
-def create_live_and_cold_topics(run: Run, node: systems.Node, cold_bytes: int) -> None:
-    """Creates the empty topic "t", and the topic "cold" with data that is not in the page cache."""
-    node.create_topic("t", PARTITIONS)
-    node.create_topic("cold", PARTITIONS)
-    # The first consumer makes either system create __consumer_offsets. Its hundreds of syncs must not fall into a measurement.
-    fill(node, RECORD_BYTES * PARTITIONS, topic="cold")
-    clients.rdkafka(node, "consume", "cold", set=READ_AGAIN, partitions=PARTITIONS, seconds=1)
-    fill(node, cold_bytes, topic="cold")
-    run.make_cold(node)
-
-
-def catch_up(run, system):
-    """10 MB/s of live traffic, then the same beside a reader of data that is not in the page cache."""
-    with run.node(system) as node:
-        create_live_and_cold_topics(run, node, run.sizes.cold_bytes)
-        live = {"partitions": PARTITIONS, "rate": 10e6 / RECORD_BYTES, "seconds": run.sizes.seconds, "set": PROMPT}
-        clients.rdkafka(node, "latency", **{**live, "seconds": max(1, run.sizes.seconds / 5)})
-        alone = clients.rdkafka(node, "latency", **live)
-        before = node.disk_bytes_read()
-        usage = Usage(node)
-        with clients.started(clients.rdkafka_command(node, "consume", "cold", set=READ_AGAIN, partitions=PARTITIONS,
-                                                     seconds=run.sizes.seconds + 2, bytes=run.sizes.cold_bytes * 9 // 10)) as reader:
-            beside = clients.rdkafka(node, "latency", **live)
-            read = clients.counted(clients.output_of(reader, node))
-        note_if_warm(run, node.disk_bytes_read() - before, read)
-        if read["seconds"] < run.sizes.seconds:
-            run.notes.append(f"the reader had read all after {read['seconds']:.1f} of {run.sizes.seconds} s")
-        moved = {name: beside[name] + read[name] for name in ("records", "bytes")}
-        return {"alone_p99_ms": alone["p99_ms"], "p99_ms": beside["p99_ms"], "beside_reader": beside["p99_ms"] / alone["p99_ms"],
-                "reader_mb_s": rates(read)["mb_s"], **usage.per_record(moved)}
-
-
-def catch_up_at_half_of_gp3(run, system):
-    """A producer at half the bandwidth of a gp3 volume, then the same beside a reader of data that is not in the page cache."""
-    with run.node(system) as node:
-        cold_bytes = gp3_cold_bytes(run.sizes)
-        create_live_and_cold_topics(run, node, cold_bytes)
-        live = {"partitions": PARTITIONS, "rate": profiles.GP3_BYTES / 2 / RECORD_BYTES, "seconds": run.sizes.seconds, "set": PROMPT}
-        clients.rdkafka(node, "produce", **{**live, "seconds": max(1, run.sizes.seconds / 5)})
-        alone = clients.rdkafka(node, "produce", **live)
-        before = node.disk_bytes_read()
-        with clients.started(clients.rdkafka_command(node, "produce", **live)) as producer:
-            read = clients.rdkafka(node, "consume", "cold", set=READ_AGAIN, partitions=PARTITIONS, seconds=run.sizes.seconds,
-                                   bytes=cold_bytes * 9 // 10)
-            beside = clients.counted(clients.output_of(producer, node))
-        note_if_warm(run, node.disk_bytes_read() - before, read)
-        return {"alone_p99_ms": alone["p99_ms"], "p99_ms": beside["p99_ms"], "beside_reader": beside["p99_ms"] / alone["p99_ms"],
-                "reader_mb_s": rates(read)["mb_s"], "p50_ms": beside["p50_ms"]}
-
-
-def gp3_cold_bytes(sizes):
-    """More than the volume can read during one measurement."""
-    return int(1.2 * sizes.seconds * profiles.GP3_BYTES)
-
-
 def many_producers(run, system):
     """Many producers with little to say each: 5,000 records a second of 1 KiB together."""
     with run.node(system) as node:
         node.create_topic("t", PARTITIONS)
         options = {"partitions": PARTITIONS, "clients": run.sizes.clients, "rate": 5000, "spread": 1, "set": PROMPT}
-        clients.rdkafka(node, "producers", seconds=max(1, run.sizes.seconds / 5), **options)
+        warm_up_small_requests(run, system, node, "producers", **options)
         usage = Usage(node)
         done = clients.rdkafka(node, "producers", seconds=run.sizes.seconds, **options)
         return {**percentiles(done), **usage.per_record(done)}
@@ -351,7 +307,7 @@ def many_partitions(count):
         with run.node(system) as node:
             node.create_topic("t", count)
             options = {"partitions": count, "rate": 5000, "spread": 1, "set": PROMPT}
-            clients.rdkafka(node, "produce", seconds=max(1, run.sizes.seconds / 5), **options)
+            warm_up_small_requests(run, system, node, "produce", **options)
             usage = Usage(node)
             done = clients.rdkafka(node, "produce", seconds=run.sizes.seconds, **options)
             return {**percentiles(done), **usage.per_record(done)}
@@ -413,23 +369,20 @@ def all_workloads(sizes):
         produce_workload("produce", "as fast as it goes, beyond the kernel's dirty limits", sizes.dirty_bytes, {"in_phases": True}),
         Workload("produce-rdkafka", "the same load from librdkafka", {**rdkafka, "bytes": some}, produce_rdkafka, some),
         Workload("small-batches", "librdkafka with linger.ms=0, each record to a random partition", {**timed, "linger_ms": 0},
-                 produce_batches(1, "linger.ms=0"), 2 * some, in_quick=False),
+                 produce_batches(1, "linger.ms=0"), 2 * some, in_quick=False, warms_up_itself=True),
         Workload("batches-16k", "librdkafka with Java's batch size of 16 KiB", {**timed, "batch_bytes": 16 << 10},
-                 produce_batches(64, f"batch.size={16 << 10}"), 2 * some, in_quick=False),
+                 produce_batches(64, f"batch.size={16 << 10}"), 2 * some, in_quick=False, warms_up_itself=True),
         Workload("consume-cache", "from the page cache, no group", {**timed, **reading, "bytes": some // 2}, consume_from_cache, some, False),
         Workload("consume-java", "from the page cache, a group of one", {**base, "client": "ConsumerPerformance", "bytes": some},
                  consume_by_java, some, False),
         *(Workload(f"rate-{mb_s}", f"a producer at {mb_s} MB/s and a reader that follows it", {**prompt, "mb_s": mb_s},
-                   at_rate(mb_s), some, in_quick=mb_s == 10)
+                   at_rate(mb_s), some, in_quick=mb_s == 10, warms_up_itself=True)
           for mb_s in (10, 1, 50, 100)),
-        Workload("one-by-one", "the next record when the last is acknowledged", {**timed, "linger_ms": 0}, one_at_a_time, some),
+        Workload("one-by-one", "the next record when the last is acknowledged", {**timed, "linger_ms": 0}, one_at_a_time, some,
+                 warms_up_itself=True),
         Workload("end-to-end", "one record at a time until it is read",
                  {**base, "partitions": 1, "client": "EndToEndLatency", "records": sizes.records_one_by_one}, end_to_end,
                  some),
-        Workload("catch-up", "10 MB/s live beside a reader of cold data", {**prompt, "mb_s_live": 10, "cold_bytes": cold}, catch_up, cold),
-        Workload("catch-up-gp3", "for --profile aws: a producer at 62.5 MB/s beside a reader of cold data",
-                 {**prompt, "mb_s_live": profiles.GP3_BYTES / 2e6, "cold_bytes": gp3_cold_bytes(sizes)}, catch_up_at_half_of_gp3,
-                 3 * gp3_cold_bytes(sizes), in_quick=False),
         Workload("start-up", "exec to Metadata answered, empty directory", {}, start_up, 0, False),
         Workload("restart", "kill -9 while producing, exec to all leaders", {**base, "bytes": sizes.restart_bytes}, restart,
                  sizes.restart_bytes),
