@@ -22,7 +22,7 @@ import xml.dom.minidom
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE))
-from compare import clients, main, network, page_cache, plots, profiler, profiles, replicated, report, results, systems, workloads  # noqa: E402
+from compare import clients, main, network, page_cache, plots, profiler, profiles, replicated, report, results, serial_stages, systems, workloads  # noqa: E402
 
 HEADER = {"version": results.VERSION, "started": "2026-01-02T03:04:05+00:00", "machine": {"cores": 2, "cpu": "c", "memory_gb": 1, "file_system": "ext4", "kernel": "6"},
           "versions": {"kafka": "4", "millrace": "0", "java": "j", "librdkafka": "2"}, "commit": "abc", "quick": False, "nodes": 1, "profile": "on the bare disk"}
@@ -122,6 +122,17 @@ class ReadingTest(unittest.TestCase):
         picture = profiler.flame_graph(stacks, "t")
         self.assertIn("<title>main: 66.7 %</title>", picture)
         xml.dom.minidom.parseString(picture)
+
+    def test_the_limit_of_a_serial_stage_counts_only_its_own_samples(self):
+        second = profiler.SAMPLES_PER_SECOND
+        stacks = {("writer-0", "node::WriterThread::take_turn", "pwritev"): 3 * second,
+                  ("writer-0", "node::WriterThread::run_round", "fdatasync"): 9 * second,
+                  ("grpc", "SSL_read"): 4 * second,
+                  ("loop-0", "node::LoopGate::dispatch", "grpc_call_start_batch"): 2 * second,
+                  ("loop-0", "node::LoopGate::dispatch", "node::LoopGate::run_locked"): second}
+        self.assertEqual({name: round(limit) for name, limit in serial_stages.limits(stacks, 100_000_000, 3).items()},
+                         {"writer_limit_mb_s": 100, "gate_limit_mb_s": 300, "stream_limit_mb_s": 200})
+        self.assertEqual(serial_stages.limits({("grpc", "poll"): second}, 100_000_000, 1), {})
 
     def test_metadata(self):
         broker = b"\0\0\0\1" + b"\0\0\0\1\0\4host\0\0\x23\x84\xff\xff" + b"\0\0\0\1"

@@ -29,6 +29,7 @@ class Profiler:
         self.stem = pathlib.Path(stem)
         self.data = self.stem.with_suffix(".perf")
         self.perf = None
+        self.stacks = collections.Counter()  # of the last profile
 
     def begin(self, pid):
         self.perf = subprocess.Popen(["perf", "record", "-q", "-F", str(SAMPLES_PER_SECOND), "--call-graph", f"dwarf,{STACK_BYTES}",
@@ -55,7 +56,7 @@ class Profiler:
         script = subprocess.run(["perf", "script", "-i", str(self.data), "-F", "comm,ip,sym"], stdin=subprocess.DEVNULL,
                                 capture_output=True, text=True, timeout=600)
         self.data.unlink(missing_ok=True)
-        stacks = fold(script.stdout)
+        self.stacks = stacks = fold(script.stdout)
         self.stem.with_suffix(".folded").write_text("".join(f"{';'.join(stack)} {count}\n" for stack, count in sorted(stacks.items())))
         self.stem.with_suffix(".txt").write_text(table(stacks))
         self.stem.with_suffix(".svg").write_text(flame_graph(stacks, self.stem.name))

@@ -9,7 +9,7 @@ import itertools
 import time
 from collections.abc import Callable
 
-from . import clients, machine
+from . import clients, machine, serial_stages
 
 # Unit, and whether more of it is better.
 FIGURES = {
@@ -19,6 +19,9 @@ FIGURES = {
     "records_s": ("records/s", True),
     "records_per_cpu_s": ("records/CPU-s", True),
     "mb_per_cpu_s": ("MB/CPU-s", True),
+    "writer_limit_mb_s": ("MB/s that would saturate the writer", True),
+    "gate_limit_mb_s": ("MB/s that would saturate the gate", True),
+    "stream_limit_mb_s": ("MB/s that would saturate one end of a stream", True),
     "cores": ("cores", False),
     "resident_mb": ("MB resident", False),
     "p50_ms": ("ms p50", False),
@@ -196,7 +199,10 @@ def produce_batches(spread: int, *settings: str) -> Callable:
             warm_up_small_requests(run, system, node, "produce", **options)
             usage = Usage(node)
             done = clients.rdkafka(node, "produce", seconds=run.sizes.seconds, **options)
-            return {**rates(done), **usage.per_record(done)}
+            figures = {**rates(done), **usage.per_record(done)}
+            if node.profiler:
+                figures |= serial_stages.limits(node.profiler.stacks, done["bytes"], system.parameters()["nodes"])
+            return figures
     return measure
 
 
