@@ -20,31 +20,38 @@ void ReadThrottle::set_capacity(std::uint64_t bytes_per_second) {
   read_rate_ = ByteRate(1);  // forgets the delays that were computed from the old capacity
 }
 
-MonotonicTime ReadThrottle::observe_writes(MonotonicTime now) {
+MonotonicTime ReadThrottle::observe_rates(MonotonicTime now) {
   observed_at_ = std::max(observed_at_, now);
   write_rate_.observe(static_cast<double>(bytes_written_to_volume(writer_counters_())),
                       observed_at_);
+  scrub_rate_.observe(static_cast<double>(scrubbed_bytes_), observed_at_);
   return observed_at_;
 }
 
 void ReadThrottle::on_tick(MonotonicTime now) {
   const MutexLock lock(mutex_);
-  if (capacity_ > 0) observe_writes(now);
+  if (capacity_ > 0) observe_rates(now);
 }
 
 Duration ReadThrottle::on_read(std::uint64_t bytes, bool may_delay, MonotonicTime now) {
   const MutexLock lock(mutex_);
   if (capacity_ == 0) return Duration(0);
-  now = observe_writes(now);
+  now = observe_rates(now);
   const double written = write_rate_.per_second();
   if (written < kIdleWriteRate) return Duration(0);
-  read_rate_.set(std::max(capacity_ * kUsableShare - written, capacity_ * kReadShareMin));
+  const double left = capacity_ * kUsableShare - written - scrub_rate_.per_second();
+  read_rate_.set(std::max(left, capacity_ * kReadShareMin));
   // A read waits for the earlier ones only, so a single read is never delayed.
   const Duration backlog = read_rate_.spend(0, now);
   if (backlog < kDelayMax) static_cast<void>(read_rate_.spend(bytes, now));
   const Duration delay = may_delay ? std::min(backlog, kDelayMax) : Duration(0);
   total_delay_ += delay;
   return delay;
+}
+
+void ReadThrottle::on_scrubbed(std::uint64_t bytes) {
+  const MutexLock lock(mutex_);
+  scrubbed_bytes_ += bytes;
 }
 
 Duration ReadThrottle::total_delay() const {

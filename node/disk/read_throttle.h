@@ -23,12 +23,12 @@ class ReadThrottle {
  public:
   /// Reads and writes together may use this share of the capacity; the rest absorbs bursts.
   static constexpr double kUsableShare = 0.9;
-  /// Readers get at least this share of the capacity, however much is written.
+  /// Readers get at least this share of the capacity, however much is written or scrubbed.
   static constexpr double kReadShareMin = 0.2;
   /// What a sync writes besides the appended bytes: the partial blocks at both ends, and the file
   /// system's own journal. Measured on ext4.
   static constexpr std::uint64_t kSyncOverheadBytes = 24 << 10;
-  /// The time over which the write rate is averaged.
+  /// The time over which the rates of the writer and the scrubber are averaged.
   static constexpr Duration kWriteRateMemory = std::chrono::milliseconds(500);
   /// Below this many bytes a second the disk counts as idle.
   static constexpr double kIdleWriteRate = 1;
@@ -47,17 +47,21 @@ class ReadThrottle {
   /// Records a completed read of `bytes`, and returns how long its result has to be delayed. The
   /// result is 0 unless `may_delay` is set, and while nothing is written.
   [[nodiscard]] Duration on_read(std::uint64_t bytes, bool may_delay, MonotonicTime now);
+  /// Records bytes that the scrubber has read. Like writes, they lower what is left for readers.
+  void on_scrubbed(std::uint64_t bytes);
   /// Returns the sum of all delays so far.
   [[nodiscard]] Duration total_delay() const;
 
  private:
   /// Returns `now`, or the later time of a thread that has taken the lock first.
-  MonotonicTime observe_writes(MonotonicTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  MonotonicTime observe_rates(MonotonicTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const std::function<storage::WriterCounters()> writer_counters_;
   mutable Mutex mutex_;
   double capacity_ ABSL_GUARDED_BY(mutex_) = 0;
   RecentRate write_rate_ ABSL_GUARDED_BY(mutex_){kWriteRateMemory};
+  std::uint64_t scrubbed_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+  RecentRate scrub_rate_ ABSL_GUARDED_BY(mutex_){kWriteRateMemory};
   MonotonicTime observed_at_ ABSL_GUARDED_BY(mutex_);
   ByteRate read_rate_ ABSL_GUARDED_BY(mutex_){1};
   Duration total_delay_ ABSL_GUARDED_BY(mutex_){0};

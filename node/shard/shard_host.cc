@@ -9,7 +9,7 @@
 #include "controller/metadata/command.h"
 #include "node/log/log.h"
 #include "node/memory/allocator.h"
-#include "storage/read_ahead.h"
+#include "node/shard/charge_cold_job.h"
 
 namespace millrace::node {
 struct ShardHost::Timer {
@@ -124,26 +124,13 @@ void ShardHost::run_cold(broker::ColdJob job) {
   const bool is_scrub = std::holds_alternative<storage::ScrubPlan>(job.work);
   Task task = [this, job = std::move(job)] {
     auto done = broker::run_cold(files_, job, read_memory_);
-    const Duration delay = throttle(job, done);
+    const Duration delay = charge_cold_job(read_throttle_, job, done, clock_.now());
     std::vector<broker::ShardMessage> messages;
     messages.push_back({std::move(done)});
     post_after(delay, std::move(messages));
   };
   if (is_scrub) return pool_.post_background(std::move(task));
   pool_.post(std::move(task));
-}
-
-/// Reports the bytes of a completed job to the throttle, and returns the delay of its result.
-Duration ShardHost::throttle(const broker::ColdJob& job, const broker::ColdDone& done) {
-  if (const auto* step = std::get_if<Result<storage::ScrubStep>>(&done.result); step && *step)
-    return read_throttle_.on_read((*step)->bytes, false, clock_.now());
-  const auto* read = std::get_if<Result<storage::ReadResult>>(&done.result);
-  if (read == nullptr || !*read) return Duration(0);
-  // A reader that has reached the end of the log is not one that reads old records.
-  const bool has_more = (*read)->next < std::get<storage::ReadPlan>(job.work).limit;
-  const std::uint64_t bytes = (*read)->bytes.size();
-  return read_throttle_.on_read(has_more ? std::max(bytes, storage::kDiskReadBytes) : bytes,
-                                has_more && job.may_be_throttled, clock_.now());
 }
 
 /// Any thread.

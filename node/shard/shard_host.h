@@ -85,7 +85,6 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   void on_warning(const broker::PartitionWarning& warning) override;
 
   [[nodiscard]] broker::Now now() const { return {clock_.now(), clock_.wall_now()}; }
-  Duration throttle(const broker::ColdJob& job, const broker::ColdDone& done);
   void post_after(Duration delay, std::vector<broker::ShardMessage> messages);
   void after_shard();
   void end_turn_later();

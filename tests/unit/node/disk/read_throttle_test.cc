@@ -1,6 +1,7 @@
 #include "node/disk/read_throttle.h"
 
 #include <cmath>
+#include <utility>
 
 #include "tests/support/catch.h"
 
@@ -34,6 +35,8 @@ struct ThrottledDisk {
     const double begin = seconds();
     for (int i = 0; i < count; ++i) {
       now += std::chrono::milliseconds(2);
+      const std::uint64_t scrubbed = total(scrubbed_megabytes_per_second * kMegabyte);
+      throttle.on_scrubbed(scrubbed - std::exchange(reported_scrubbed_bytes, scrubbed));
       now += throttle.on_read(kMegabyte, may_delay, now);
     }
     return count / (seconds() - begin);
@@ -46,6 +49,8 @@ struct ThrottledDisk {
 
   double syncs_per_second = 0;
   double journal_megabytes_per_second = 0;
+  double scrubbed_megabytes_per_second = 0;
+  std::uint64_t reported_scrubbed_bytes = 0;
   MonotonicTime now;
   ReadThrottle throttle;
 };
@@ -85,6 +90,18 @@ TEST_CASE(
 
 TEST_CASE("a reader of old records keeps a minimum share of a disk that writes saturate") {
   REQUIRE(std::round(ThrottledDisk(150).steady_read_rate()) == 20);
+}
+
+TEST_CASE("the scrubber lowers the rate of readers, but not below their minimum share") {
+  ThrottledDisk disk(50);
+  SECTION("a slow scrubber") {
+    disk.scrubbed_megabytes_per_second = 10;
+    REQUIRE(std::round(disk.steady_read_rate()) == 30);
+  }
+  SECTION("a scrubber that takes all that the writes leave") {
+    disk.scrubbed_megabytes_per_second = 40;
+    REQUIRE(std::round(disk.steady_read_rate()) == 20);
+  }
 }
 
 TEST_CASE("reads are not throttled without writes, or without a known capacity") {
