@@ -293,6 +293,9 @@ def one_at_a_time(run, system):
 def end_to_end(run, system):
     with run.node(system) as node:
         node.create_topic("t", 1)
+        warm_at = time.monotonic() + run.warm_up_seconds(system)
+        while time.monotonic() < warm_at:
+            clients.end_to_end_latency(node, "t", run.sizes.records_one_by_one, RECORD_BYTES)
         return percentiles(clients.end_to_end_latency(node, "t", run.sizes.records_one_by_one, RECORD_BYTES), "read_")
 
 
