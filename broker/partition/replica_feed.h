@@ -22,7 +22,8 @@ namespace millrace::broker {
 /// acknowledgements. Owned by the PartitionHost.
 ///
 /// Invariants:
-///  1. The bytes of one DataClass in flight to a node exceed that window by at most one batch.
+///  1. No read begins while the window of its DataClass is full. So the bytes in flight to a node
+///     exceed a window only by the last read, and by the disk reads that were in flight then.
 ///  2. A partition that has records to send while a node's window is full is queued once for that
 ///     node.
 ///  3. At most one read is in flight for each partition and follower.
