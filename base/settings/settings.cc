@@ -60,7 +60,7 @@ std::string_view units_text(const SettingSpec& spec, std::string_view value) {
   const bool has_unit = !value.empty() &&
                         absl::ascii_isdigit(static_cast<unsigned char>(value.front())) &&
                         absl::ascii_isalpha(static_cast<unsigned char>(value.back()));
-  if (has_unit && spec.name.ends_with(".bytes"))
+  if (has_unit && (spec.name.ends_with(".bytes") || spec.name.ends_with(".bytes.per.second")))
     return "; the millrace command also takes KiB, MiB, GiB and TiB";
   if (has_unit && spec.name.ends_with(".ms"))
     return "; the millrace command also takes ms, s, m, h and d, as in 1h30m";

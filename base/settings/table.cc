@@ -184,7 +184,7 @@ constexpr SettingSpec kSettings[] = {
   {"millrace.io.threads", kInt, "8", kNode, kWorks, "Threads that sync files and read what is not in memory.", {1, 256}},
   {"millrace.journal.bytes", kLong, "134217728", kNode, kWorks, "Size of each of the two journal files of the data directory.", {1048576, 1099511627776.0}},
   {"millrace.inflight.bytes", kLong, "268435456", kNode, kWorks, "Bytes of requests and responses in memory; above it the node stops reading.", {1048576, kInfinite}},
-  {"millrace.connection.inflight.bytes", kLong, "8388608", kNode, kWorks, "Bytes of unanswered requests, or of unsent responses, above which one connection starts no further request. A single request may be larger.", {1024, kInfinite}},
+  {"millrace.connection.inflight.bytes", kLong, "8388608", kNode, kWorks, "Bytes of unanswered requests, or of unsent responses, above which one connection starts no further request; at least 1024. A single request may be larger.", {1024, kInfinite}},
   {"millrace.capacity.disk.bytes.per.second", kLong, "0", kCluster, kWorks, "What the data directory's disk can sustain, reads and writes together. Readers of old records are limited to what appends leave of it, commit rounds are paced above a quarter of it, and millrace_capacity_used_ratio refers to it; 0: not known, no limit.", kFromZero},
   {"millrace.capacity.network.bytes.per.second", kLong, "0", kCluster, kWorks, "What the network can sustain in each direction, for millrace_capacity_used_ratio; 0: not known. Limits nothing.", kFromZero},
   {"millrace.partitions.max", kInt, "10000", kCluster, kWorks, "Partitions of the node; more are refused.", {1, 1000000}},

@@ -1,4 +1,4 @@
-# Part of aws-node: what this instance and its volume sustain, for the alert CapacityAbove80Percent.
+# Part of aws-node: what this instance and its volume sustain, for the read throttle and the alert CapacityAbove80Percent.
 # shellcheck shell=bash
 
 # listed_baseline TYPE NAME: prints a baseline from the list of instance types that millrace capacity plan uses.

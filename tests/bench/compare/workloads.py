@@ -376,7 +376,7 @@ def all_workloads(sizes):
     some, cold = sizes.produce_bytes, sizes.cold_bytes
     return [
         produce_workload("produce", "as fast as it goes, beyond the kernel's dirty limits", sizes.dirty_bytes, {"in_phases": True}),
-        Workload("produce-rdkafka", "the same load from librdkafka", {**rdkafka, "bytes": some}, produce_rdkafka, some),
+        Workload("produce-rdkafka", "librdkafka with large batches, as fast as it goes", {**rdkafka, "bytes": some}, produce_rdkafka, some),
         Workload("small-batches", "librdkafka with linger.ms=0, each record to a random partition", {**timed, "linger_ms": 0},
                  produce_batches(1, "linger.ms=0"), 2 * some, in_quick=False, warms_up_itself=True),
         Workload("batches-16k", "librdkafka with Java's batch size of 16 KiB", {**timed, "batch_bytes": 16 << 10},

@@ -62,6 +62,15 @@ TEST_CASE("values are checked") {
   REQUIRE(settings.get_list("log.cleanup.policy") == std::vector<std::string>{"delete", "compact"});
 }
 
+TEST_CASE("the error for a size or a rate with a unit names the accepted units") {
+  Settings settings;
+  for (const char* name : {"log.segment.bytes", "millrace.capacity.disk.bytes.per.second"}) {
+    const auto result = settings.set(name, "125MB/s");
+    REQUIRE_ERROR(result, ErrorCode::kInvalidConfig);
+    REQUIRE(result.error().message.ends_with("KiB, MiB, GiB and TiB"));
+  }
+}
+
 TEST_CASE("unknown, idle and unsafe settings") {
   Settings settings;
   REQUIRE(settings.set("log.retention.hour", "1").error().message ==
