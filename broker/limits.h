@@ -17,9 +17,10 @@ inline constexpr std::uint64_t kUnwrittenBytesMax = 256ULL << 20;
 /// that fits the CPU cache costs one pass through memory instead of three, and does not block the
 /// loop for long. See docs/benchmarks.md.
 inline constexpr std::size_t kFetchResponseBytes = 1 << 20;
-/// Concurrent disk reads of one shard, once for reads that may be throttled and once for the
-/// others. Further reads are queued.
+/// Concurrent disk reads in each of a shard's queues (ShardReads). Further reads wait.
 inline constexpr std::size_t kColdReadsMax = 64;
+/// A queue starts no further disk read while those in flight may return this many bytes.
+inline constexpr std::uint64_t kColdReadBytesMax = 64 << 20;
 /// The index of a sealed segment is released when no read has used it for this long.
 inline constexpr std::chrono::seconds kIndexIdleTime{60};
 /// The minimum interval between a shard's requests to the allocator to return the memory of

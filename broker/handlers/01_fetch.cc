@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <numeric>
+#include <set>
 
 #include "broker/handler_support/fetch_scope.h"
 #include "broker/handler_support/leader_hints.h"
@@ -123,7 +124,13 @@ class PendingFetch final : public PendingRequest {
   }
 
   void on_abandoned(HandlerContext& context) override {
-    if (state_ == State::kWaiting) stop_watching(context);
+    if (state_ == State::kWaiting) return stop_watching(context);
+    std::set<ShardIndex> owners;
+    for (const FetchSlot& slot : scope_.slots) {
+      if (slot.refusal == KafkaError::kNone) owners.insert(context.owner_of(slot.id));
+    }
+    for (const ShardIndex owner : owners)
+      context.send_to_shard(owner, ShardFetchCancel{context.reply_address(token_)});
   }
 
   void reply(HandlerContext& context);

@@ -1,45 +1,30 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
+#include <map>
 
-#include "broker/limits.h"
 #include "broker/shard_output.h"
 
 namespace millrace::broker {
 
-/// Limits the concurrent disk reads of one shard to `running_max`, and queues the rest. A read is
-/// "cold" if its data is not in the page cache. Owned by ShardReads.
+/// Limits concurrent disk reads to kColdReadsMax and kColdReadBytesMax, and queues the rest in the
+/// order of their ids. A read is "cold" if its data is not in the page cache. Owned by ShardReads.
 class ColdReads {
  public:
-  explicit ColdReads(std::size_t running_max = kColdReadsMax) : running_max_(running_max) {}
+  void start(ColdJob job, ShardOutput& output);
+  /// Records that a read has completed, and starts the queued reads that now fit the limits.
+  void finish(std::uint64_t id, ShardOutput& output);
+  /// Removes a read from the queue. Returns false if the read has already started.
+  [[nodiscard]] bool cancel(std::uint64_t id) { return queued_.erase(id) > 0; }
 
-  void start(ColdJob job, ShardOutput& output) {
-    if (running_ >= running_max_) {
-      line_.push_back(std::move(job));
-      return;
-    }
-    ++running_;
-    output.cold_jobs.push_back(std::move(job));
-  }
-
-  /// Records that a read has completed, and starts the next queued read, if any.
-  void finish(ShardOutput& output) {
-    CHECK(running_ > 0);
-    --running_;
-    if (line_.empty()) return;
-    ColdJob next = std::move(line_.front());
-    line_.pop_front();
-    start(std::move(next), output);
-  }
-
-  [[nodiscard]] std::size_t running() const { return running_; }
-  [[nodiscard]] std::size_t waiting() const { return line_.size(); }
+  [[nodiscard]] std::size_t running() const { return running_.size(); }
 
  private:
-  const std::size_t running_max_;
-  std::size_t running_ = 0;
-  std::deque<ColdJob> line_;
+  void start_queued(ShardOutput& output);
+
+  std::map<std::uint64_t, ColdJob> queued_;
+  std::map<std::uint64_t, std::uint64_t> running_;  // the bytes that each read may return, by id
+  std::uint64_t running_bytes_ = 0;
 };
 
 }  // namespace millrace::broker

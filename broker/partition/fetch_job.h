@@ -28,7 +28,7 @@ class FetchJob {
   /// Accepts the result of the disk read that run() returned. The caller then calls run() again.
   void on_read(const Find& find, Result<storage::ReadResult> read);
 
-  [[nodiscard]] ShardIndex reply_shard() const { return request_.reply_to.shard; }
+  [[nodiscard]] const ReplyAddress& reply_to() const { return request_.reply_to; }
   ShardFetchResponse take_response() { return std::move(response_); }
   /// Returns the reads that failed because of a disk error or a wrong checksum.
   std::vector<ReadFailure> take_unreadable() { return std::exchange(unreadable_, {}); }

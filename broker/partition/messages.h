@@ -69,6 +69,10 @@ struct ShardFetchRequest {
   /// For consumers: batches without records are skipped, and the read continues after them.
   bool hides_empty_batches = false;
 };
+/// Says that nobody waits for the response to a ShardFetchRequest any more. It may still be sent.
+struct ShardFetchCancel {
+  ReplyAddress reply_to;
+};
 struct PartitionFetchResult {
   std::uint32_t slot = 0;
   std::optional<Error> error;
@@ -213,11 +217,12 @@ struct WriterReport {
 /// A message to or from the partitions of a shard. The PartitionHost handles every type except the
 /// responses; a response goes to the part of the shard that its token names (TokenOwner).
 struct PartitionMessage
-    : std::variant<AppendRequest, AppendResponse, ShardFetchRequest, ShardFetchResponse,
-                   WatchRequest, WatchCancel, WatchFired, OffsetLookupRequest, OffsetLookupResponse,
-                   EpochEndRequest, EpochEndResponse, ProducerStateRequest, ProducerStateResponse,
-                   AdvanceLogStartRequest, AdvanceLogStartResponse, ReplicaInfoRequest,
-                   ReplicaInfoResponse, ColdDone, CompactionDone, WriterReport> {
+    : std::variant<AppendRequest, AppendResponse, ShardFetchRequest, ShardFetchCancel,
+                   ShardFetchResponse, WatchRequest, WatchCancel, WatchFired, OffsetLookupRequest,
+                   OffsetLookupResponse, EpochEndRequest, EpochEndResponse, ProducerStateRequest,
+                   ProducerStateResponse, AdvanceLogStartRequest, AdvanceLogStartResponse,
+                   ReplicaInfoRequest, ReplicaInfoResponse, ColdDone, CompactionDone,
+                   WriterReport> {
   using variant::variant;
 };
 

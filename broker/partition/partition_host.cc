@@ -227,6 +227,10 @@ void PartitionHost::handle(ShardFetchRequest request) {
   reads_.fetch(std::move(request));
 }
 
+void PartitionHost::handle(ShardFetchCancel request) {
+  reads_.cancel_fetch(request.reply_to);
+}
+
 void PartitionHost::handle(WatchRequest request) {
   std::vector<TopicPartitionId> parts;
   bool has_changed = false;

@@ -101,6 +101,7 @@ class PartitionHost {
  private:
   void handle(AppendRequest request);
   void handle(ShardFetchRequest request);
+  void handle(ShardFetchCancel request);
   void handle(WatchRequest request);
   void handle(WatchCancel request);
   void handle(OffsetLookupRequest request);

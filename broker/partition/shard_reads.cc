@@ -9,26 +9,38 @@
 namespace millrace::broker {
 
 template <class Work>
-void ShardReads::start_cold(Work work, ColdWaiter waiter, bool may_be_throttled) {
+std::uint64_t ShardReads::start_cold(Work work, ColdWaiter waiter, ColdReads& queue) {
   const std::uint64_t token = next_token_++;
-  started_.emplace(token, StartedRead{std::move(waiter), may_be_throttled});
-  queue_for(may_be_throttled).start({token, std::move(work), may_be_throttled}, context_.output);
+  const bool may_be_throttled = &queue != &urgent_reads_;
+  started_.emplace(token, StartedRead{std::move(waiter), &queue});
+  queue.start({token, std::move(work), may_be_throttled}, context_.output);
+  return token;
 }
 
 void ShardReads::fetch(ShardFetchRequest request) {
   continue_fetch(FetchJob(std::move(request)), false);
 }
 
+void ShardReads::cancel_fetch(const ReplyAddress& reply_to) {
+  const auto read = fetch_reads_.extract(key_of(reply_to));
+  if (read.empty()) return;
+  StartedRead& started = started_.at(read.mapped());
+  started.is_cancelled = true;
+  if (started.queue->cancel(read.mapped())) started_.erase(read.mapped());
+}
+
 void ShardReads::continue_fetch(FetchJob job, bool has_read_disk) {
   auto plan = job.run(find_, read_memory_);
   for (auto& each : job.take_unreadable()) context_.read_failures.push_back(std::move(each));
   if (!plan) {
-    context_.output.send(job.reply_shard(), job.take_response());
+    context_.output.send(job.reply_to().shard, job.take_response());
     return;
   }
   // Only the first read of a fetch may be delayed, or the delays could add up to a timeout.
   const bool is_internal = is_internal_topic(find_(plan->id)->replica().topic);
-  start_cold(std::move(*plan), std::move(job), !is_internal && !has_read_disk);
+  ColdReads& queue = is_internal || has_read_disk ? urgent_reads_ : consumer_reads_;
+  const FetchKey key = key_of(job.reply_to());
+  fetch_reads_[key] = start_cold(std::move(*plan), std::move(job), queue);
 }
 
 void ShardReads::look_up(const OffsetLookupRequest& request) {
@@ -46,8 +58,10 @@ void ShardReads::look_up(const OffsetLookupRequest& request) {
   }
   auto& search = std::get<FindByTime>(found);
   auto plans = search.plans;
-  start_cold(std::move(search), OffsetSearch{request, std::move(plans),
-                                             partition->replica().is_high_watermark_current()});
+  start_cold(
+      std::move(search),
+      OffsetSearch{request, std::move(plans), partition->replica().is_high_watermark_current()},
+      urgent_reads_);
 }
 
 void ShardReads::finish(OffsetSearch search, Result<storage::FoundRecord> found) {
@@ -79,18 +93,20 @@ void ShardReads::start_requested_reads() {
   for (auto& cold : feed_.take_cold()) {
     auto plan = cold.plan;
     const bool is_catch_up = cold.data_class == DataClass::kCatchUp;
-    start_cold(std::move(plan), std::move(cold), is_catch_up);
+    start_cold(std::move(plan), std::move(cold), is_catch_up ? catch_up_reads_ : urgent_reads_);
   }
   for (auto& truncation : std::exchange(context_.truncations, {}))
-    start_cold(std::move(truncation.plan), Truncation{truncation.id});
+    start_cold(std::move(truncation.plan), Truncation{truncation.id}, urgent_reads_);
 }
 
 void ShardReads::on_done(ColdDone done) {
   auto started = started_.extract(done.job_id);
   CHECK(!started.empty());
-  queue_for(started.mapped().may_be_throttled).finish(context_.output);
+  started.mapped().queue->finish(done.job_id, context_.output);
   ColdWaiter& waiting = started.mapped().waiter;
   if (auto* job = std::get_if<FetchJob>(&waiting)) {
+    if (started.mapped().is_cancelled) return;
+    fetch_reads_.erase(key_of(job->reply_to()));
     job->on_read(find_, std::move(std::get<Result<storage::ReadResult>>(done.result)));
     continue_fetch(std::move(*job), true);
     return;
@@ -113,7 +129,8 @@ void ShardReads::on_done(ColdDone done) {
 }
 
 void ShardReads::maybe_scrub() {
-  if (const auto plan = scrubber_.next_step(partitions_, context_.now)) start_cold(*plan, *plan);
+  if (const auto plan = scrubber_.next_step(partitions_, context_.now))
+    start_cold(*plan, *plan, urgent_reads_);
 }
 
 void ShardReads::on_scrubbed(const storage::ScrubPlan& plan, Result<storage::ScrubStep> step) {
@@ -126,8 +143,9 @@ void ShardReads::on_scrubbed(const storage::ScrubPlan& plan, Result<storage::Scr
 }
 
 std::string ShardReads::describe() const {
-  return fmt::format("{}+{} disk reads", cold_reads_.running() + throttled_reads_.running(),
-                     cold_reads_.waiting() + throttled_reads_.waiting());
+  const std::size_t running =
+      urgent_reads_.running() + consumer_reads_.running() + catch_up_reads_.running();
+  return fmt::format("{}+{} disk reads", running, started_.size() - running);
 }
 
 }  // namespace millrace::broker

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -35,6 +36,8 @@ class ShardReads {
         read_memory_(read_memory) {}
 
   void fetch(ShardFetchRequest request);
+  /// Drops a fetch that waits for the disk, if there is one with this address.
+  void cancel_fetch(const ReplyAddress& reply_to);
   void look_up(const OffsetLookupRequest& request);
   /// Starts the reads that the ReplicaFeed and truncating followers have requested in this event.
   void start_requested_reads();
@@ -60,14 +63,15 @@ class ShardReads {
       std::variant<FetchJob, OffsetSearch, ReplicaFeed::ColdFeed, Truncation, storage::ScrubPlan>;
   struct StartedRead {
     ColdWaiter waiter;
-    bool may_be_throttled = false;
+    ColdReads* queue = nullptr;
+    bool is_cancelled = false;
   };
+  using FetchKey = std::pair<ShardIndex, std::uint64_t>;
 
+  static FetchKey key_of(const ReplyAddress& address) { return {address.shard, address.token}; }
+  /// Returns the id of the ColdJob.
   template <class Work>
-  void start_cold(Work work, ColdWaiter waiter, bool may_be_throttled = false);
-  ColdReads& queue_for(bool may_be_throttled) {
-    return may_be_throttled ? throttled_reads_ : cold_reads_;
-  }
+  std::uint64_t start_cold(Work work, ColdWaiter waiter, ColdReads& queue);
   void continue_fetch(FetchJob job, bool has_read_disk);
   void finish(OffsetSearch search, Result<storage::FoundRecord> found);
   void on_scrubbed(const storage::ScrubPlan& plan, Result<storage::ScrubStep> step);
@@ -78,11 +82,14 @@ class ShardReads {
   const PublishChanges publish_changes_;
   ReplicaFeed& feed_;
   storage::ReadMemory& read_memory_;
-  // Two queues, so that no other read waits behind those that the shell delays.
-  ColdReads cold_reads_;
-  ColdReads throttled_reads_;
+  // The shell may delay the reads of consumers and of replicas that catch up. Each kind has its own
+  // queue, so that no other read waits behind it.
+  ColdReads urgent_reads_;
+  ColdReads consumer_reads_;
+  ColdReads catch_up_reads_;
   std::uint64_t next_token_ = 1;
-  std::map<std::uint64_t, StartedRead> started_;  // by the id of the ColdJob
+  std::map<std::uint64_t, StartedRead> started_;   // by the id of the ColdJob
+  std::map<FetchKey, std::uint64_t> fetch_reads_;  // the id of the ColdJob that a fetch waits for
   ShardScrubber scrubber_;
 };
 

@@ -373,6 +373,7 @@ bool BrokerHarness::run_cold_reads() {
   if (!cold_reads_run || cold_.empty()) return false;
   auto [shard, job] = std::move(cold_.front());
   cold_.pop_front();
+  ++completed_cold_reads;
   if (job.may_be_throttled) ++throttleable_reads;
   tell(shard, ShardMessage{broker::run_cold(disk_, job, read_memory_)});
   return true;

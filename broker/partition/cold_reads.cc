@@ -1,0 +1,43 @@
+#include "broker/partition/cold_reads.h"
+
+#include <algorithm>
+
+#include "broker/limits.h"
+
+namespace millrace::broker {
+
+namespace {
+
+/// Only the result of a ReadPlan holds records. Its first batch may exceed this size.
+std::uint64_t result_bytes_max(const ColdJob& job) {
+  const auto* plan = std::get_if<storage::ReadPlan>(&job.work);
+  return plan == nullptr ? 0 : std::min<std::uint64_t>(plan->max_bytes, plan->end - plan->position);
+}
+
+}  // namespace
+
+void ColdReads::start(ColdJob job, ShardOutput& output) {
+  const std::uint64_t id = job.id;
+  queued_.emplace(id, std::move(job));
+  start_queued(output);
+}
+
+void ColdReads::finish(std::uint64_t id, ShardOutput& output) {
+  const auto finished = running_.extract(id);
+  CHECK(!finished.empty());
+  running_bytes_ -= finished.mapped();
+  start_queued(output);
+}
+
+void ColdReads::start_queued(ShardOutput& output) {
+  while (!queued_.empty() && running_.size() < kColdReadsMax &&
+         running_bytes_ < kColdReadBytesMax) {
+    ColdJob job = std::move(queued_.extract(queued_.begin()).mapped());
+    const std::uint64_t bytes = result_bytes_max(job);
+    running_.emplace(job.id, bytes);
+    running_bytes_ += bytes;
+    output.cold_jobs.push_back(std::move(job));
+  }
+}
+
+}  // namespace millrace::broker
