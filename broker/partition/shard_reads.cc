@@ -11,7 +11,7 @@ namespace millrace::broker {
 template <class Work>
 std::uint64_t ShardReads::start_cold(Work work, ColdWaiter waiter, ColdReads& queue) {
   const std::uint64_t token = next_token_++;
-  const bool may_be_throttled = &queue != &urgent_reads_;
+  const bool may_be_throttled = &queue != &undelayed_reads_;
   started_.emplace(token, StartedRead{std::move(waiter), &queue});
   queue.start({token, std::move(work), may_be_throttled}, context_.output);
   return token;
@@ -38,7 +38,7 @@ void ShardReads::continue_fetch(FetchJob job, bool has_read_disk) {
   }
   // Only the first read of a fetch may be delayed, or the delays could add up to a timeout.
   const bool is_internal = is_internal_topic(find_(plan->id)->replica().topic);
-  ColdReads& queue = is_internal || has_read_disk ? urgent_reads_ : consumer_reads_;
+  ColdReads& queue = is_internal || has_read_disk ? undelayed_reads_ : consumer_reads_;
   const FetchKey key = key_of(job.reply_to());
   fetch_reads_[key] = start_cold(std::move(*plan), std::move(job), queue);
 }
@@ -61,7 +61,7 @@ void ShardReads::look_up(const OffsetLookupRequest& request) {
   start_cold(
       std::move(search),
       OffsetSearch{request, std::move(plans), partition->replica().is_high_watermark_current()},
-      urgent_reads_);
+      undelayed_reads_);
 }
 
 void ShardReads::finish(OffsetSearch search, Result<storage::FoundRecord> found) {
@@ -93,10 +93,10 @@ void ShardReads::start_requested_reads() {
   for (auto& cold : feed_.take_cold()) {
     auto plan = cold.plan;
     const bool is_catch_up = cold.data_class == DataClass::kCatchUp;
-    start_cold(std::move(plan), std::move(cold), is_catch_up ? catch_up_reads_ : urgent_reads_);
+    start_cold(std::move(plan), std::move(cold), is_catch_up ? catch_up_reads_ : undelayed_reads_);
   }
   for (auto& truncation : std::exchange(context_.truncations, {}))
-    start_cold(std::move(truncation.plan), Truncation{truncation.id}, urgent_reads_);
+    start_cold(std::move(truncation.plan), Truncation{truncation.id}, undelayed_reads_);
 }
 
 void ShardReads::on_done(ColdDone done) {
@@ -130,7 +130,7 @@ void ShardReads::on_done(ColdDone done) {
 
 void ShardReads::maybe_scrub() {
   if (const auto plan = scrubber_.next_step(partitions_, context_.now))
-    start_cold(*plan, *plan, urgent_reads_);
+    start_cold(*plan, *plan, undelayed_reads_);
 }
 
 void ShardReads::on_scrubbed(const storage::ScrubPlan& plan, Result<storage::ScrubStep> step) {
@@ -144,7 +144,7 @@ void ShardReads::on_scrubbed(const storage::ScrubPlan& plan, Result<storage::Scr
 
 std::string ShardReads::describe() const {
   const std::size_t running =
-      urgent_reads_.running() + consumer_reads_.running() + catch_up_reads_.running();
+      undelayed_reads_.running() + consumer_reads_.running() + catch_up_reads_.running();
   return fmt::format("{}+{} disk reads", running, started_.size() - running);
 }
 

@@ -84,7 +84,7 @@ class ShardReads {
   storage::ReadMemory& read_memory_;
   // The shell may delay the reads of consumers and of replicas that catch up. Each kind has its own
   // queue, so that no other read waits behind it.
-  ColdReads urgent_reads_;
+  ColdReads undelayed_reads_;
   ColdReads consumer_reads_;
   ColdReads catch_up_reads_;
   std::uint64_t next_token_ = 1;
