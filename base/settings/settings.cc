@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/nearest.h"
+#include "base/settings/setting_unit.h"
 #include "base/utf8.h"
 
 namespace millrace {
@@ -60,9 +61,9 @@ std::string_view units_text(const SettingSpec& spec, std::string_view value) {
   const bool has_unit = !value.empty() &&
                         absl::ascii_isdigit(static_cast<unsigned char>(value.front())) &&
                         absl::ascii_isalpha(static_cast<unsigned char>(value.back()));
-  if (has_unit && (spec.name.ends_with(".bytes") || spec.name.ends_with(".bytes.per.second")))
+  if (has_unit && unit_of_setting(spec.name) == SettingUnit::kBytes)
     return "; the millrace command also takes KiB, MiB, GiB and TiB";
-  if (has_unit && spec.name.ends_with(".ms"))
+  if (has_unit && unit_of_setting(spec.name) == SettingUnit::kMilliseconds)
     return "; the millrace command also takes ms, s, m, h and d, as in 1h30m";
   return "";
 }

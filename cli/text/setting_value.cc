@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/settings/setting_unit.h"
 #include "cli/text/duration.h"
 
 namespace millrace::cli {
@@ -30,10 +31,11 @@ std::optional<std::int64_t> read_size(std::string_view text) {
 }  // namespace
 
 std::string setting_value(std::string_view name, std::string_view text) {
-  if (name.ends_with(".ms")) {
+  const SettingUnit unit = unit_of_setting(name);
+  if (unit == SettingUnit::kMilliseconds) {
     if (const auto duration = read_duration(text)) return std::to_string(duration->count());
   }
-  if (name.ends_with(".bytes") || name.ends_with(".bytes.per.second")) {
+  if (unit == SettingUnit::kBytes) {
     if (const auto size = read_size(text)) return std::to_string(*size);
   }
   return std::string(text);
