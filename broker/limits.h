@@ -21,6 +21,9 @@ inline constexpr std::size_t kFetchResponseBytes = 1 << 20;
 inline constexpr std::size_t kColdReadsMax = 64;
 /// A queue starts no further disk read while those in flight may return this many bytes.
 inline constexpr std::uint64_t kColdReadBytesMax = 64 << 20;
+/// A disk read whose result may be delayed returns at most this many bytes, unless its first batch
+/// is larger. A fetch that already holds more than this is not delayed.
+inline constexpr std::size_t kDelayedFetchBytesMax = 4 << 20;
 /// The index of a sealed segment is released when no read has used it for this long.
 inline constexpr std::chrono::seconds kIndexIdleTime{60};
 /// The minimum interval between a shard's requests to the allocator to return the memory of

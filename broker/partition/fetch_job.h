@@ -29,6 +29,8 @@ class FetchJob {
   void on_read(const Find& find, Result<storage::ReadResult> read);
 
   [[nodiscard]] const ReplyAddress& reply_to() const { return request_.reply_to; }
+  /// Returns the bytes of the records that the response holds so far.
+  [[nodiscard]] std::size_t response_bytes() const { return bytes_; }
   ShardFetchResponse take_response() { return std::move(response_); }
   /// Returns the reads that failed because of a disk error or a wrong checksum.
   std::vector<ReadFailure> take_unreadable() { return std::exchange(unreadable_, {}); }

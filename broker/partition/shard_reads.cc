@@ -4,14 +4,14 @@
 
 #include <algorithm>
 
-#include "broker/topic_traits.h"
+#include "broker/limits.h"
 
 namespace millrace::broker {
 
 template <class Work>
 std::uint64_t ShardReads::start_cold(Work work, ColdWaiter waiter, ColdReads& queue) {
   const std::uint64_t token = next_token_++;
-  const bool may_be_throttled = &queue != &undelayed_reads_;
+  const bool may_be_throttled = &queue == &consumer_reads_ || &queue == &catch_up_reads_;
   started_.emplace(token, StartedRead{std::move(waiter), &queue});
   queue.start({token, std::move(work), may_be_throttled}, context_.output);
   return token;
@@ -29,6 +29,13 @@ void ShardReads::cancel_fetch(const ReplyAddress& reply_to) {
   if (started.queue->cancel(read.mapped())) started_.erase(read.mapped());
 }
 
+ColdReads& ShardReads::queue_for(const FetchJob& job, bool has_read_disk) {
+  if (owner_of_token(job.reply_to().token) != TokenOwner::kClientRequests) return undelayed_reads_;
+  // Only the first read of a fetch may be delayed, or the delays could add up to a timeout.
+  const bool may_be_delayed = !has_read_disk && job.response_bytes() <= kDelayedFetchBytesMax;
+  return may_be_delayed ? consumer_reads_ : undelayed_consumer_reads_;
+}
+
 void ShardReads::continue_fetch(FetchJob job, bool has_read_disk) {
   auto plan = job.run(find_, read_memory_);
   for (auto& each : job.take_unreadable()) context_.read_failures.push_back(std::move(each));
@@ -36,9 +43,9 @@ void ShardReads::continue_fetch(FetchJob job, bool has_read_disk) {
     context_.output.send(job.reply_to().shard, job.take_response());
     return;
   }
-  // Only the first read of a fetch may be delayed, or the delays could add up to a timeout.
-  const bool is_internal = is_internal_topic(find_(plan->id)->replica().topic);
-  ColdReads& queue = is_internal || has_read_disk ? undelayed_reads_ : consumer_reads_;
+  ColdReads& queue = queue_for(job, has_read_disk);
+  if (&queue == &consumer_reads_)
+    plan->max_bytes = std::min(plan->max_bytes, kDelayedFetchBytesMax);
   const FetchKey key = key_of(job.reply_to());
   fetch_reads_[key] = start_cold(std::move(*plan), std::move(job), queue);
 }
@@ -143,8 +150,8 @@ void ShardReads::on_scrubbed(const storage::ScrubPlan& plan, Result<storage::Scr
 }
 
 std::string ShardReads::describe() const {
-  const std::size_t running =
-      undelayed_reads_.running() + consumer_reads_.running() + catch_up_reads_.running();
+  const std::size_t running = undelayed_reads_.running() + consumer_reads_.running() +
+                              undelayed_consumer_reads_.running() + catch_up_reads_.running();
   return fmt::format("{}+{} disk reads", running, started_.size() - running);
 }
 

@@ -72,6 +72,7 @@ class ShardReads {
   /// Returns the id of the ColdJob.
   template <class Work>
   std::uint64_t start_cold(Work work, ColdWaiter waiter, ColdReads& queue);
+  ColdReads& queue_for(const FetchJob& job, bool has_read_disk);
   void continue_fetch(FetchJob job, bool has_read_disk);
   void finish(OffsetSearch search, Result<storage::FoundRecord> found);
   void on_scrubbed(const storage::ScrubPlan& plan, Result<storage::ScrubStep> step);
@@ -82,11 +83,12 @@ class ShardReads {
   const PublishChanges publish_changes_;
   ReplicaFeed& feed_;
   storage::ReadMemory& read_memory_;
-  // The shell may delay the reads of consumers and of replicas that catch up. Each kind has its own
-  // queue, so that no other read waits behind it.
-  ColdReads undelayed_reads_;
+  // Reads of old records have queues of their own, so that no other read waits behind them. The
+  // shell may delay those in the first two queues.
   ColdReads consumer_reads_;
   ColdReads catch_up_reads_;
+  ColdReads undelayed_consumer_reads_;
+  ColdReads undelayed_reads_;  // in-sync followers, coordinators, lookups, truncations, scrubbing
   std::uint64_t next_token_ = 1;
   std::map<std::uint64_t, StartedRead> started_;   // by the id of the ColdJob
   std::map<FetchKey, std::uint64_t> fetch_reads_;  // the id of the ColdJob that a fetch waits for

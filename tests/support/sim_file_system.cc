@@ -108,6 +108,8 @@ class SimFile final : public File {
   }
 
   Result<std::size_t> read_cached_at(std::uint64_t position, MutableByteView into) override {
+    if (disk_.cached_directory && path_.starts_with(*disk_.cached_directory + "/"))
+      return read_at(position, into);
     // Now and then a page is not in the cache.
     if (!disk_.has_page_cache || disk_.random_.chance(1, 8))
       return fail(ErrorCode::kWouldBlock, "not in the page cache");

@@ -99,6 +99,8 @@ class SimFileSystem final : public storage::FileSystem {
 
   /// Without it every read has to wait for the disk.
   bool has_page_cache = true;
+  /// Files below this directory are wholly in the page cache, whatever `has_page_cache` says.
+  std::optional<std::string> cached_directory;
 
   /// Switched off to plant bugs: a sync that does nothing.
   bool syncs_work = true;

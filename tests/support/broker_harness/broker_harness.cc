@@ -371,12 +371,16 @@ bool BrokerHarness::run_writer() {
 
 bool BrokerHarness::run_cold_reads() {
   if (!cold_reads_run || cold_.empty()) return false;
+  complete_cold_read();
+  return true;
+}
+
+void BrokerHarness::complete_cold_read() {
   auto [shard, job] = std::move(cold_.front());
   cold_.pop_front();
   ++completed_cold_reads;
   if (job.may_be_throttled) ++throttleable_reads;
   tell(shard, ShardMessage{broker::run_cold(disk_, job, read_memory_)});
-  return true;
 }
 
 bool BrokerHarness::run_commands() {

@@ -114,6 +114,8 @@ class BrokerHarness {
   std::function<std::optional<controller::CommandResult>(const controller::Command&)>
       answer_command = [](const controller::Command&) { return std::nullopt; };
   [[nodiscard]] std::size_t held_cold_reads() const { return cold_.size(); }
+  /// Completes the oldest held disk read, whatever `cold_reads_run` says. Requires: there is one.
+  void complete_cold_read();
   std::size_t completed_cold_reads = 0;
   /// The completed disk reads that had ColdJob::may_be_throttled.
   std::size_t throttleable_reads = 0;

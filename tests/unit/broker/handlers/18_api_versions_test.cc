@@ -1,5 +1,6 @@
 #include "broker/handlers/18_api_versions.h"
 
+#include "broker/dispatch/api_table.h"
 #include "controller/metadata/codec.h"
 #include "tests/support/broker_harness/broker_harness.h"
 #include "tests/support/catch.h"

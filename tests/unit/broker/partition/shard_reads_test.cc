@@ -1,19 +1,20 @@
 #include "broker/limits.h"
-#include "broker/partition/cold_reads.h"
 #include "tests/support/broker_harness/requests.h"
 #include "tests/support/catch.h"
+#include "tests/unit/broker/groups/group_fixture.h"
 
 namespace millrace::broker {
 namespace {
 
 using sim::BrokerHarness;
 
-/// Creates the topic "t" with two batches in each partition, none of them in the page cache.
-TopicId create_cold_topic(BrokerHarness& broker, std::int32_t partitions) {
+/// Creates the topic "t" with `batches` in each partition, none of them in the page cache.
+TopicId create_cold_topic(BrokerHarness& broker, std::int32_t partitions, std::size_t batches = 2,
+                          std::size_t value_bytes = 10) {
   const TopicId id = broker.create_topic("t", partitions);
   for (std::int32_t partition = 0; partition < partitions; ++partition) {
-    for (int batch = 0; batch < 2; ++batch)
-      sim::produce(broker, {.id = id, .partition = partition});
+    for (std::size_t batch = 0; batch < batches; ++batch)
+      sim::produce(broker, {.id = id, .partition = partition}, {.value_bytes = value_bytes});
   }
   broker.disk().has_page_cache = false;
   return id;
@@ -28,12 +29,15 @@ TEST_CASE("only the first disk read of a fetch may be throttled") {
   REQUIRE(broker.throttleable_reads == 1);
 }
 
-TEST_CASE("a disk read that may not be throttled does not queue behind those that may") {
+TEST_CASE("an offset lookup does not queue behind the first or later disk reads of consumers") {
   BrokerHarness broker({.shards = 1});
-  const TopicId id = create_cold_topic(broker, 1);
+  const TopicId id = create_cold_topic(broker, 2);
+  const auto request = sim::fetch_request({{.id = id}, {.id = id, .partition = 1}}, 17);
   broker.cold_reads_run = false;
-  for (std::size_t i = 0; i <= kColdReadsMax; ++i)
-    broker.send(broker.connect(), 17, sim::fetch_request({{.id = id}}, 17));
+  for (std::size_t i = 0; i < kColdReadsMax; ++i) broker.send(broker.connect(), 17, request);
+  broker.settle();
+  const auto completed_first_reads = GENERATE(std::size_t{0}, kColdReadsMax);
+  for (std::size_t i = 0; i < completed_first_reads; ++i) broker.complete_cold_read();
   broker.settle();
   REQUIRE(broker.held_cold_reads() == kColdReadsMax);
 
@@ -73,19 +77,47 @@ TEST_CASE("the fetches of closed connections start no further disk reads") {
     REQUIRE(sim::batches_in(partition.records).size() == 2);
 }
 
-TEST_CASE("large disk reads wait while the results of others could exceed the byte limit") {
-  ColdReads reads;
-  ShardOutput output;
-  storage::ReadPlan plan{};
-  plan.end = 100 * kColdReadBytesMax;
-  plan.max_bytes = kColdReadBytesMax / 2;
-  for (std::uint64_t id = 1; id <= 4; ++id) reads.start({id, plan}, output);
-  REQUIRE(output.cold_jobs.size() == 2);
-  REQUIRE_FALSE(reads.cancel(2));
-  REQUIRE(reads.cancel(3));
-  reads.finish(1, output);
-  REQUIRE(output.cold_jobs.size() == 3);
-  REQUIRE(output.cold_jobs.back().id == 4);
+TEST_CASE("disk reads of an internal topic may be throttled for a client, not for a coordinator") {
+  Fixture f(1, {{"offsets.topic.num.partitions", "1"}});
+  REQUIRE(f.commit(1) == kafka::KafkaError::kNone);
+  f.broker.disk().has_page_cache = false;
+  f.broker.restart(true);
+  f.broker.settle();
+  REQUIRE(f.committed() == Offset(1));
+  REQUIRE(f.broker.completed_cold_reads > 0);
+  REQUIRE(f.broker.throttleable_reads == 0);
+
+  const auto partition = sim::fetch(f.broker, {.id = f.broker.topic(kOffsetsTopic).id});
+  REQUIRE_FALSE(sim::batches_in(partition.records).empty());
+  REQUIRE(f.broker.throttleable_reads == 1);
+}
+
+TEST_CASE("a fetch that may be delayed holds and reads a limited number of bytes") {
+  constexpr std::int32_t kFetchBytes = 50 << 20;
+  constexpr std::size_t kBatches = 10;
+  BrokerHarness broker({.shards = 1});
+  const TopicId id = create_cold_topic(broker, 2, kBatches, kDelayedFetchBytesMax / 8);
+  auto request = sim::fetch_request(
+      {{.id = id, .max_bytes = kFetchBytes}, {.id = id, .partition = 1, .max_bytes = kFetchBytes}},
+      17);
+  request.min_bytes = 2;  // lifts kFetchResponseBytes
+  request.max_bytes = kFetchBytes;
+  const auto fetch_batches_of_first_partition = [&] {
+    const auto response = broker.ask<kafka::FetchResponse>(17, request);
+    REQUIRE(sim::batches_in(response.responses.at(0).partitions.at(1).records).size() == kBatches);
+    return sim::batches_in(response.responses.at(0).partitions.at(0).records).size();
+  };
+
+  SECTION("the read that may be delayed is shortened") {
+    REQUIRE(fetch_batches_of_first_partition() == 7);
+    REQUIRE(broker.throttleable_reads == 1);
+  }
+  SECTION("a fetch that has more from the page cache is not delayed") {
+    broker.disk().cached_directory = "/data/t-0";
+    REQUIRE(fetch_batches_of_first_partition() == kBatches);
+    REQUIRE(broker.completed_cold_reads == 1);
+    REQUIRE(broker.throttleable_reads == 0);
+  }
 }
 
 TEST_CASE("a new replica of many partitions starts only the disk reads that fit its window") {
