@@ -18,11 +18,12 @@ import tempfile
 import time
 import types
 import unittest
+import unittest.mock
 import xml.dom.minidom
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE))
-from compare import clients, main, network, page_cache, plots, profiler, profiles, replicated, report, results, serial_stages, systems, workloads  # noqa: E402
+from compare import clients, machine, main, network, page_cache, plots, profiler, profiles, replicated, report, results, serial_stages, systems, workloads  # noqa: E402
 
 HEADER = {"version": results.VERSION, "started": "2026-01-02T03:04:05+00:00", "machine": {"cores": 2, "cpu": "c", "memory_gb": 1, "file_system": "ext4", "kernel": "6"},
           "versions": {"kafka": "4", "millrace": "0", "java": "j", "librdkafka": "2"}, "commit": "abc", "quick": False, "nodes": 1, "profile": "on the bare disk"}
@@ -415,6 +416,25 @@ class ReportTest(unittest.TestCase):
             cache.take_over(directory.name)
             self.assertEqual((before, cached_bytes(segment)), (8 << 20, 0))
             self.assertEqual(cached_bytes(cache.file), 64 << 20)
+
+    def test_a_quick_run_does_not_wait_for_the_dirty_pages_of_other_programs(self):
+        workload = workloads.Workload("nothing", "", {}, lambda run, system: {}, 0)
+        cache = page_cache.PageCache(self.directory.name, 0)
+        self.addCleanup(cache.file.close)
+        for quick in (True, False):
+            with unittest.mock.patch.object(machine, "drain", return_value=["still dirty"]):
+                _, notes = main.measure(workload, Silent(), workloads.QUICK, profiles.Volume(self.directory.name), cache,
+                                        types.SimpleNamespace(quick=quick))
+            self.assertEqual("still dirty" in notes, not quick)
+
+    def test_the_image_of_a_volume_is_in_memory_if_it_fits(self):
+        size = 1 << 20
+        path = pathlib.Path(self.directory.name) / "volume"
+        for spare, is_on_disk in ((0, False), (-1, True)):
+            memory = {"MemAvailable": size + profiles.MEMORY_LEFT_BYTES + spare}
+            with unittest.mock.patch.object(machine, "meminfo", return_value=memory), profiles.empty_image(path, size) as image:
+                self.assertEqual(image.stat().st_size, size)
+                self.assertEqual(path.exists(), is_on_disk)
 
     def test_a_cold_reader_that_found_the_page_cache_warm_says_so(self):
         notes = types.SimpleNamespace(notes=[])

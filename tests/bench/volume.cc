@@ -122,7 +122,6 @@ int run(int argc, char** argv) {
   app.add_option("bytes", bytes_per_second)->required()->check(CLI::PositiveNumber);
   app.add_option("operations", operations_per_second)->required()->check(CLI::PositiveNumber);
   CLI11_PARSE(app, argc, argv);
-  // Through the page cache, so that stalls of the real disk do not count as those of the volume.
   const int image = open(image_path.c_str(), O_RDWR);
   if (image < 0) {
     std::perror(image_path.c_str());

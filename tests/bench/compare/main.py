@@ -141,7 +141,8 @@ def own_cpu():
 
 def measure(workload, system, sizes, volume, cache, options):
     """One run: its figures, and why it was not clean."""
-    notes = machine.drain()
+    # Other programs can keep dirty pages for minutes, and --quick has no figures that are worth the wait.
+    notes = [] if options.quick else machine.drain()
     cache.fill()
     warm_seconds = 0 if workload.warms_up_itself else sizes.warm_seconds
     with volume.directory() as directory:
@@ -161,7 +162,7 @@ def measure(workload, system, sizes, volume, cache, options):
         watch, cpu = machine.Watch(), own_cpu()
         with cache.kept_full(notes):
             figures = workload.measure(current, system)
-        return figures, notes + current.notes + watch.notes(own_cpu() - cpu)
+        return figures, notes + volume.notes + current.notes + watch.notes(own_cpu() - cpu)
 
 
 def summary(figures):
@@ -345,7 +346,7 @@ def compare(options, sizes, todo, directory):
     scratch = tempfile.mkdtemp(prefix=SCRATCH_PREFIX, dir=directory)
     comparison, interrupted, trouble = None, False, None
     try:
-        with profiles.volume(options.profile, scratch) as volume:
+        with profiles.volume(options.profile, scratch, need) as volume:
             comparison = Comparison(options, sizes, todo, contestants, found, volume)
             try:
                 comparison.go()

@@ -6,11 +6,12 @@ import os
 import pathlib
 import subprocess
 import tempfile
+from collections.abc import Iterator
 
-from . import clients, systems
+from . import clients, machine, systems
 
 TITLES = {"disk": "on the bare disk", "aws": "on a gp3 volume's 3,000 operations/s and 125 MB/s, shared by reads and writes"}
-VOLUME_BYTES = 40 << 30
+MEMORY_LEFT_BYTES = 8 << 30  # for brokers, clients and their page cache, beside an image in memory
 GP3_OPERATIONS = 3000
 GP3_BYTES = 125 * 1000 * 1000
 GP3_OPERATION_KIB_MAX = 256
@@ -27,6 +28,7 @@ class Volume:
         self.base = pathlib.Path(base)
         self.bare_disk = pathlib.Path(bare_disk or base)  # a scratch folder to which the limits do not apply
         self.bytes_per_second = bytes_per_second
+        self.notes: list[str] = []  # why no run on this volume is clean
 
     def settings_for(self, system) -> dict[str, str]:
         """On AWS the boot step tells a node of Millrace what its volume sustains. Kafka has no such setting."""
@@ -48,26 +50,37 @@ def command(*words):
 
 
 @contextlib.contextmanager
-def gp3(scratch):
+def empty_image(path: pathlib.Path, size: int) -> Iterator[pathlib.Path]:
+    """Yields the path of an image in memory if `size` fits there, and otherwise `path`. The kernel may evict a file's pages
+    at any time, and a read of them then stalls the whole volume for as long as the real disk takes."""
+    in_memory = machine.meminfo()["MemAvailable"] - size >= MEMORY_LEFT_BYTES
+    with open(os.memfd_create("volume") if in_memory else path, "wb") as file:
+        file.truncate(size)
+        yield pathlib.Path(f"/proc/{os.getpid()}/fd/{file.fileno()}") if in_memory else path
+
+
+@contextlib.contextmanager
+def gp3(scratch, size):
     """An ext4 of its own on a loop device, whose file bench_volume serves with the volume's limits."""
     if os.geteuid() != 0:
         raise NotPossible("--profile aws mounts a volume of its own: run as root")
-    image, served, point = volume_paths(scratch)
-    with open(image, "wb") as file:
-        file.truncate(VOLUME_BYTES)
+    image_on_disk, served, point = volume_paths(scratch)
     served.mkdir()
     point.mkdir()
-    command("mkfs.ext4", "-q", "-E", "lazy_itable_init=0,lazy_journal_init=0", str(image))
-    with clients.started([systems.harness.BIN / "bench_volume", image, served, GP3_BYTES, GP3_OPERATIONS]) as server:
-        try:
-            if server.stdout.readline() != "ready\n":
-                raise NotPossible(f"--profile aws needs /dev/fuse; bench_volume did not start: {clients.one_line(server.stderr.read())}")
-            device = command("losetup", "--find", "--show", "--direct-io=on", str(served / "device"))
-            pathlib.Path("/sys/block", pathlib.Path(device).name, "queue/max_sectors_kb").write_text(str(GP3_OPERATION_KIB_MAX))
-            command("mount", device, str(point))
-            yield Volume(point, GP3_BYTES, scratch)
-        finally:
-            take_down(scratch)
+    with contextlib.ExitStack() as stack:
+        image = stack.enter_context(empty_image(image_on_disk, size))
+        command("mkfs.ext4", "-q", "-E", "lazy_itable_init=0,lazy_journal_init=0", str(image))
+        server = stack.enter_context(clients.started([systems.harness.BIN / "bench_volume", image, served, GP3_BYTES, GP3_OPERATIONS]))
+        stack.callback(take_down, scratch)
+        if server.stdout.readline() != "ready\n":
+            raise NotPossible(f"--profile aws needs /dev/fuse; bench_volume did not start: {clients.one_line(server.stderr.read())}")
+        device = command("losetup", "--find", "--show", "--direct-io=on", str(served / "device"))
+        pathlib.Path("/sys/block", pathlib.Path(device).name, "queue/max_sectors_kb").write_text(str(GP3_OPERATION_KIB_MAX))
+        command("mount", device, str(point))
+        mounted = Volume(point, GP3_BYTES, scratch)
+        if image == image_on_disk:
+            mounted.notes.append("the volume did not fit into memory, so it also stalls when the real disk does")
+        yield mounted
 
 
 def volume_paths(scratch):
@@ -94,5 +107,5 @@ def take_down(scratch):
         command("umount", "--lazy", str(served))
 
 
-def volume(name, scratch):
-    return gp3(scratch) if name == "aws" else contextlib.nullcontext(Volume(scratch))
+def volume(name, scratch, size):
+    return gp3(scratch, size) if name == "aws" else contextlib.nullcontext(Volume(scratch))
