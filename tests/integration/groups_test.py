@@ -207,15 +207,18 @@ class GroupsTest(unittest.TestCase):
                       "--group", "java-load", "--from-beginning", "--command-property", "session.timeout.ms=6000",
                       "--command-property", "auto.commit.interval.ms=500"), {}),
         }
+        groups = {"kafka-python": "python-load", "kafkajs": "js-load", "java": "java-load"}
         outputs = {name: [] for name in clients}
         members = {}
+        logs = {name: pathlib.Path(self.cluster.directory) / f"{name}.log" for name in clients}
 
         def start(name):
             command, environment = clients[name]
             output = tempfile.NamedTemporaryFile("w+", suffix=f".{name}")
             self.addCleanup(output.close)
             outputs[name].append(output)
-            process = subprocess.Popen(command, stdout=output, stderr=subprocess.DEVNULL, env={**os.environ, **environment})
+            with open(logs[name], "ab") as log:
+                process = subprocess.Popen(command, stdout=output, stderr=log, env={**os.environ, **environment})
             self.addCleanup(process.wait)
             self.addCleanup(process.kill)
             members.setdefault(name, []).append(process)
@@ -255,7 +258,10 @@ class GroupsTest(unittest.TestCase):
             with self.subTest(client=name):
                 with contextlib.suppress(AssertionError):
                     harness.wait_until(lambda name=name: set(sent) <= set(read(name)), f"{name} to read all", 60)
-                self.assertEqual(len(set(sent) - set(read(name))), 0, f"records of {len(sent)} that are unread after 60 s")
+                if unread := set(sent) - set(read(name)):
+                    group = self.cluster.millrace(addresses, "group", "describe", groups[name], check=False).stdout
+                    self.fail(f"{len(unread)} of {len(sent)} records are unread after 60 s: {sorted(unread)[:30]}. The members' exit "
+                              f"codes are {[member.poll() for member in members[name]]}.\n{group}\n{logs[name].read_text()[-4000:]}")
         for process in itertools.chain(*members.values()):
             process.kill()  # its commits would go on beside the next test
             process.wait()
