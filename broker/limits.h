@@ -108,6 +108,9 @@ inline constexpr std::size_t kFirstBatchesMax = 64;
 /// many of them. See RejectedBatches. The time is the clients' default request timeout.
 inline constexpr std::chrono::seconds kRejectedBatchMemory{30};
 inline constexpr std::size_t kRejectedBatchesMax = 1'024;
+/// For this long after the start of a leader epoch, a sequence gap in a producer's first batch for
+/// the new leader is a retriable error. See LeaderRole::may_be_overtaking.
+inline constexpr std::chrono::seconds kNewLeaderGapTime{5};
 
 /// The delay before compaction is retried after a corrupt batch or a disk error. It doubles each
 /// time, up to 64 times this value.

@@ -94,7 +94,8 @@ constexpr std::array kTable{
         "versions 0 to 2 are advertised, because old librdkafka looks for them before it "
         "compresses, and rejected, as in Kafka 4. A batch that is out of sequence because the one "
         "before it has just failed with a retriable error gets NOT_LEADER_OR_FOLLOWER, since "
-        "librdkafka would answer OUT_OF_ORDER_SEQUENCE_NUMBER with duplicates"),
+        "librdkafka would answer OUT_OF_ORDER_SEQUENCE_NUMBER with duplicates. So does a gap in a "
+        "producer's first batch for a new leader, for 5 s after the election"),
     entry<kafka::FetchRequest, start_fetch>(
         kTopics, "consumers only: nodes replicate over a port of their own"),
     entry<kafka::ListOffsetsRequest, start_list_offsets>(

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "broker/limits.h"
 #include "broker/partition/transaction_checks.h"
 #include "broker/planted.h"
 
@@ -16,6 +17,7 @@ void reject_append(const LocalReplica& replica, const AppendRequest& request, Er
 
 void LeaderRole::start_epoch() {
   replication_.followers() = Followers(context_.node, replica_.leadership, context_.now.mono);
+  epoch_started_at_ = context_.now.mono;
   successor_.reset();
   group_offsets_ = {};
   // The group coordinator of the new epoch would not know of the previous coordinator's offsets.
@@ -63,10 +65,24 @@ Status LeaderRole::check_append(const AppendRequest& request) const {
   return request.marker ? check_marker(replica_.log->producers(), *request.marker) : Status();
 }
 
+/// Whether a sequence gap may be a batch that the previous leader has rejected, and that the
+/// producer is about to retry. After a leader change librdkafka can send its next batch before that
+/// retry. RejectedBatches cannot see this, because the rejection was on another connection; its
+/// comment explains why OUT_OF_ORDER_SEQUENCE_NUMBER would cause duplicates.
+bool LeaderRole::may_be_overtaking(ProducerId producer) const {
+  if (replica_.leadership.replicas.size() == 1) return false;
+  if (context_.now.mono >= epoch_started_at_ + kNewLeaderGapTime) return false;
+  const storage::ProducerEntry* const known = replica_.log->producers().find(producer);
+  return known != nullptr && !known->batches.empty() &&
+         known->batches.back().last_offset < replica_.epoch_start;
+}
+
 void LeaderRole::reject(const AppendRequest& request, Error error) const {
+  const bool is_gap = error.code == ErrorCode::kOutOfOrderSequence;
   // If this leader has been replaced, it lacks the batches that the producer has sent to the new
   // one.
-  if (error.code == ErrorCode::kOutOfOrderSequence && !replication_.followers().is_isr_attached())
+  const bool may_be_replaced = is_gap && !replication_.followers().is_isr_attached();
+  if (may_be_replaced || (is_gap && may_be_overtaking(request.batch.header.producer_id)))
     error.code = ErrorCode::kNotLeaderOrFollower;
   reject_append(replica_, request, std::move(error));
 }

@@ -69,6 +69,7 @@ class LeaderRole {
  private:
   [[nodiscard]] Status check_append(const AppendRequest& request) const;
   void store(AppendRequest request);
+  [[nodiscard]] bool may_be_overtaking(ProducerId producer) const;
   void reject(const AppendRequest& request, Error error) const;
   void request_verifications();
   void reject_unverified(const std::vector<AppendRequest>& requests, kafka::KafkaError why);
@@ -80,6 +81,7 @@ class LeaderRole {
   LocalReplica& replica_;
   PartitionContext& context_;
   LeaderReplication replication_;
+  MonotonicTime epoch_started_at_;
   std::optional<NodeId> successor_;
   ProduceWaiters appends_;
   DeletionWaiters deletions_;

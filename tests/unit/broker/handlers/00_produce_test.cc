@@ -320,6 +320,41 @@ TEST_CASE("produce: a sequence gap behind a batch that was rejected for a moment
   }
 }
 
+TEST_CASE("produce: a sequence gap in a producer's first batch for a new leader is retriable") {
+  BrokerHarness broker;
+  const TopicId id = broker.create_topic("t");
+  const auto send = [&](std::int32_t sequence) {
+    return produce(broker, {.id = id}, {.producer = 7, .epoch = 0, .sequence = sequence});
+  };
+  const auto elect_again = [&](bool has_other_replica) {
+    controller::Partition state = broker.topic("t").partitions[0];
+    if (has_other_replica) state.replicas.push_back(NodeId(2));
+    state.leader_epoch = LeaderEpoch(state.leader_epoch.value() + 1);
+    broker.commit({controller::PartitionRecord{{id, PartitionIndex(0)}, state}});
+  };
+  REQUIRE(send(0).base_offset == Offset(0));
+  broker.pass(kNewLeaderGapTime);
+
+  SECTION("the retries are stored in order, and a later gap is reported") {
+    elect_again(true);
+    REQUIRE(send(2).error_code == KafkaError::kNotLeaderOrFollower);
+    REQUIRE(send(1).base_offset == Offset(1));
+    REQUIRE(send(2).base_offset == Offset(2));
+    REQUIRE(send(4).error_code == KafkaError::kOutOfOrderSequenceNumber);
+  }
+  SECTION("the gap is reported later if the missing batch does not arrive") {
+    elect_again(true);
+    broker.pass(kNewLeaderGapTime - std::chrono::seconds(1));
+    REQUIRE(send(2).error_code == KafkaError::kNotLeaderOrFollower);
+    broker.pass(std::chrono::seconds(1));
+    REQUIRE(send(2).error_code == KafkaError::kOutOfOrderSequenceNumber);
+  }
+  SECTION("the gap is reported at once if no other node can have been the leader") {
+    elect_again(false);
+    REQUIRE(send(2).error_code == KafkaError::kOutOfOrderSequenceNumber);
+  }
+}
+
 TEST_CASE("produce: a duplicate of what is not durable yet waits like the first") {
   BrokerHarness broker;
   const TopicId id = broker.create_topic("t");
