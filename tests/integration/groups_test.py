@@ -197,17 +197,17 @@ class GroupsTest(unittest.TestCase):
         """Members of each client, in a group of its own: one leaves cleanly, one is killed, a node is killed, and one joins late."""
         topic, addresses = "load", self.cluster.addresses()
         self.cluster.millrace(addresses, "topic", "create", topic, "-p", "4", "-r", "3")
-        python = ["/usr/bin/python3", str(PEERS / "kafka_python_peer.py"), "work", addresses, topic, "python-load"]
+        groups = {"kafka-python": "python-load", "kafkajs": "js-load", "java": "java-load"}
+        python = ["/usr/bin/python3", str(PEERS / "kafka_python_peer.py"), "work", addresses, topic, groups["kafka-python"]]
         clients = {
             "kafka-python": (python, {}),
-            "kafkajs": (["node", str(PEERS / "kafkajs_member.js"), addresses, topic, "1000000", "js-load"],
+            "kafkajs": (["node", str(PEERS / "kafkajs_member.js"), addresses, topic, "1000000", groups["kafkajs"]],
                         {"NODE_PATH": str(harness.require_client("node") / "node_modules")}),
             "java": (harness.java_command(
                       "org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", addresses, "--topic", topic,
-                      "--group", "java-load", "--from-beginning", "--command-property", "session.timeout.ms=6000",
+                      "--group", groups["java"], "--from-beginning", "--command-property", "session.timeout.ms=6000",
                       "--command-property", "auto.commit.interval.ms=500"), {}),
         }
-        groups = {"kafka-python": "python-load", "kafkajs": "js-load", "java": "java-load"}
         outputs = {name: [] for name in clients}
         members = {}
         logs = {name: pathlib.Path(self.cluster.directory) / f"{name}.log" for name in clients}
