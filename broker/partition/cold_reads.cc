@@ -17,6 +17,7 @@ std::uint64_t result_bytes_max(const ColdJob& job) {
 }  // namespace
 
 void ColdReads::start(ColdJob job, ShardOutput& output) {
+  job.may_be_throttled = may_be_throttled();
   const std::uint64_t id = job.id;
   queued_.emplace(id, std::move(job));
   start_queued(output);

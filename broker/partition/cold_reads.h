@@ -11,6 +11,13 @@ namespace millrace::broker {
 /// order of their ids. A read is "cold" if its data is not in the page cache. Owned by ShardReads.
 class ColdReads {
  public:
+  /// Whether the shell's read throttle may delay the results of this queue.
+  enum class Throttling : std::uint8_t { kNever, kAllowed };
+
+  explicit ColdReads(Throttling throttling) : throttling_(throttling) {}
+
+  [[nodiscard]] bool may_be_throttled() const { return throttling_ == Throttling::kAllowed; }
+  /// Queues a read, and sets its ColdJob::may_be_throttled.
   void start(ColdJob job, ShardOutput& output);
   /// Records that a read has completed, and starts the queued reads that now fit the limits.
   void finish(std::uint64_t id, ShardOutput& output);
@@ -22,6 +29,7 @@ class ColdReads {
  private:
   void start_queued(ShardOutput& output);
 
+  const Throttling throttling_;
   std::map<std::uint64_t, ColdJob> queued_;
   std::map<std::uint64_t, std::uint64_t> running_;  // the bytes that each read may return, by id
   std::uint64_t running_bytes_ = 0;

@@ -11,9 +11,8 @@ namespace millrace::broker {
 template <class Work>
 std::uint64_t ShardReads::start_cold(Work work, ColdWaiter waiter, ColdReads& queue) {
   const std::uint64_t token = next_token_++;
-  const bool may_be_throttled = &queue == &consumer_reads_ || &queue == &catch_up_reads_;
   started_.emplace(token, StartedRead{std::move(waiter), &queue});
-  queue.start({token, std::move(work), may_be_throttled}, context_.output);
+  queue.start({token, std::move(work)}, context_.output);
   return token;
 }
 
@@ -44,8 +43,7 @@ void ShardReads::continue_fetch(FetchJob job, bool has_read_disk) {
     return;
   }
   ColdReads& queue = queue_for(job, has_read_disk);
-  if (&queue == &consumer_reads_)
-    plan->max_bytes = std::min(plan->max_bytes, kDelayedFetchBytesMax);
+  if (queue.may_be_throttled()) plan->max_bytes = std::min(plan->max_bytes, kDelayedFetchBytesMax);
   const FetchKey key = key_of(job.reply_to());
   fetch_reads_[key] = start_cold(std::move(*plan), std::move(job), queue);
 }

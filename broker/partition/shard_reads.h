@@ -83,12 +83,12 @@ class ShardReads {
   const PublishChanges publish_changes_;
   ReplicaFeed& feed_;
   storage::ReadMemory& read_memory_;
-  // Reads of old records have queues of their own, so that no other read waits behind them. The
-  // shell may delay those in the first two queues.
-  ColdReads consumer_reads_;
-  ColdReads catch_up_reads_;
-  ColdReads undelayed_consumer_reads_;
-  ColdReads undelayed_reads_;  // in-sync followers, coordinators, lookups, truncations, scrubbing
+  // Reads of old records have queues of their own, so that no other read waits behind them.
+  ColdReads consumer_reads_{ColdReads::Throttling::kAllowed};
+  ColdReads catch_up_reads_{ColdReads::Throttling::kAllowed};
+  ColdReads undelayed_consumer_reads_{ColdReads::Throttling::kNever};
+  // For in-sync followers, coordinators, lookups, truncations and scrubbing.
+  ColdReads undelayed_reads_{ColdReads::Throttling::kNever};
   std::uint64_t next_token_ = 1;
   std::map<std::uint64_t, StartedRead> started_;   // by the id of the ColdJob
   std::map<FetchKey, std::uint64_t> fetch_reads_;  // the id of the ColdJob that a fetch waits for

@@ -7,7 +7,7 @@ namespace millrace::broker {
 namespace {
 
 TEST_CASE("large disk reads wait while the results of others could exceed the byte limit") {
-  ColdReads reads;
+  ColdReads reads(ColdReads::Throttling::kNever);
   ShardOutput output;
   storage::ReadPlan plan{};
   plan.end = 100 * kColdReadBytesMax;
@@ -22,7 +22,7 @@ TEST_CASE("large disk reads wait while the results of others could exceed the by
 }
 
 TEST_CASE("a disk read counts only with the bytes that its segment has left") {
-  ColdReads reads;
+  ColdReads reads(ColdReads::Throttling::kNever);
   ShardOutput output;
   storage::ReadPlan plan{};
   plan.end = 100 * kColdReadBytesMax;
