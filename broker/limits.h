@@ -22,7 +22,7 @@ inline constexpr std::size_t kColdReadsMax = 64;
 /// A queue starts no further disk read while those in flight may return this many bytes.
 inline constexpr std::uint64_t kColdReadBytesMax = 64 << 20;
 /// A disk read whose result may be delayed returns at most this many bytes, unless its first batch
-/// is larger. A fetch that already holds more than this is not delayed.
+/// is larger. A fetch that already holds more than this from the same shard is not delayed there.
 inline constexpr std::size_t kDelayedFetchBytesMax = 4 << 20;
 /// The index of a sealed segment is released when no read has used it for this long.
 inline constexpr std::chrono::seconds kIndexIdleTime{60};
@@ -109,7 +109,7 @@ inline constexpr std::size_t kFirstBatchesMax = 64;
 inline constexpr std::chrono::seconds kRejectedBatchMemory{30};
 inline constexpr std::size_t kRejectedBatchesMax = 1'024;
 /// For this long after the start of a leader epoch, a sequence gap in a producer's first batch for
-/// the new leader is a retriable error. See LeaderRole::may_be_overtaking.
+/// the new leader is a retriable error. See LeaderRole::may_overtake_retry.
 inline constexpr std::chrono::seconds kNewLeaderGapTime{5};
 
 /// The delay before compaction is retried after a corrupt batch or a disk error. It doubles each

@@ -65,25 +65,30 @@ Status LeaderRole::check_append(const AppendRequest& request) const {
   return request.marker ? check_marker(replica_.log->producers(), *request.marker) : Status();
 }
 
-/// Whether a sequence gap may be a batch that the previous leader has rejected, and that the
-/// producer is about to retry. After a leader change librdkafka can send its next batch before that
-/// retry. RejectedBatches cannot see this, because the rejection was on another connection; its
-/// comment explains why OUT_OF_ORDER_SEQUENCE_NUMBER would cause duplicates.
-bool LeaderRole::may_be_overtaking(ProducerId producer) const {
-  if (replica_.leadership.replicas.size() == 1) return false;
+/// Whether this is the producer's first batch since leadership came from another node a moment ago.
+/// librdkafka can send such a batch before it retries the one that the previous leader has
+/// rejected. RejectedBatches and RecentFirstBatch do not see that: it was on another connection.
+bool LeaderRole::may_overtake_retry(ProducerId producer) const {
   if (context_.now.mono >= epoch_started_at_ + kNewLeaderGapTime) return false;
+  const LeaderAndIsr& leadership = replica_.leadership;
+  if (leadership.leader_epoch == LeaderEpoch(0)) return false;
+  if (leadership.replicas.size() == 1 && !replica_.has_followed) return false;
   const storage::ProducerEntry* const known = replica_.log->producers().find(producer);
-  return known != nullptr && !known->batches.empty() &&
-         known->batches.back().last_offset < replica_.epoch_start;
+  return known == nullptr ||
+         (!known->batches.empty() && known->batches.back().last_offset < replica_.epoch_start);
 }
 
+/// A sequence gap that a leader change may explain gets a retriable error. RejectedBatches explains
+/// why OUT_OF_ORDER_SEQUENCE_NUMBER would cause duplicates.
 void LeaderRole::reject(const AppendRequest& request, Error error) const {
-  const bool is_gap = error.code == ErrorCode::kOutOfOrderSequence;
-  // If this leader has been replaced, it lacks the batches that the producer has sent to the new
-  // one.
-  const bool may_be_replaced = is_gap && !replication_.followers().is_isr_attached();
-  if (may_be_replaced || (is_gap && may_be_overtaking(request.batch.header.producer_id)))
-    error.code = ErrorCode::kNotLeaderOrFollower;
+  // If this leader has been replaced, it lacks the batches that went to the new one.
+  if (error.code == ErrorCode::kOutOfOrderSequence &&
+      (!replication_.followers().is_isr_attached() ||
+       may_overtake_retry(request.batch.header.producer_id))) {
+    error = {ErrorCode::kNotLeaderOrFollower,
+             fmt::format("the leader may have changed, so send the earlier batches again: {}",
+                         error.message)};
+  }
   reject_append(replica_, request, std::move(error));
 }
 
@@ -104,7 +109,11 @@ void LeaderRole::append(AppendRequest request) {
 void LeaderRole::store(AppendRequest request) {
   storage::Log& log = *replica_.log;
   const kafka::BatchHeader& header = request.batch.header;
-  if (request.follows_first_batch && log.producers().find(header.producer_id) == nullptr) {
+  const bool lacks_first_batch = header.producer_id != kNoProducerId &&
+                                 header.base_sequence > Sequence(0) &&
+                                 log.producers().find(header.producer_id) == nullptr;
+  if (lacks_first_batch &&
+      (request.follows_first_batch || may_overtake_retry(header.producer_id))) {
     // OUT_OF_ORDER_SEQUENCE_NUMBER would be fatal to a producer that this log has merely forgotten.
     return reject(
         request,

@@ -69,7 +69,7 @@ class LeaderRole {
  private:
   [[nodiscard]] Status check_append(const AppendRequest& request) const;
   void store(AppendRequest request);
-  [[nodiscard]] bool may_be_overtaking(ProducerId producer) const;
+  [[nodiscard]] bool may_overtake_retry(ProducerId producer) const;
   void reject(const AppendRequest& request, Error error) const;
   void request_verifications();
   void reject_unverified(const std::vector<AppendRequest>& requests, kafka::KafkaError why);

@@ -72,6 +72,7 @@ struct LocalReplica {
   std::optional<FirstBatch> first_batch{};  // known only after a read for a follower
   BatchSizes unwritten{};                   // the appends of clients that are not written yet
   PartitionChanges changes{};
+  bool has_followed = false;  // another node has led the partition since this replica was opened
 
   [[nodiscard]] bool is_leader() const { return leadership.leader == context.node; }
   [[nodiscard]] bool is_in_isr() const { return contains(leadership.isr, context.node); }

@@ -156,6 +156,7 @@ void Partition::become_follower() {
                                     replica_.topic, replica_.id.partition.value())});
     role_.emplace<FollowerRole>(replica_, follower_history_);
   }
+  if (leadership.leader != kNoNode) replica_.has_followed = true;
   // A node that is no longer a replica attaches only to signal the end of its hand-over. It sends
   // no broker epoch, so that the leader does not mistake it for a later, empty replica on the same
   // node.

@@ -349,6 +349,30 @@ TEST_CASE("produce: a sequence gap in a producer's first batch for a new leader 
     broker.pass(std::chrono::seconds(1));
     REQUIRE(send(2).error_code == KafkaError::kOutOfOrderSequenceNumber);
   }
+  SECTION("a producer that the log does not know has to start with sequence 0") {
+    elect_again(true);
+    const auto send_new = [&](std::int64_t producer, std::int32_t sequence) {
+      return produce(broker, {.id = id}, {.producer = producer, .epoch = 0, .sequence = sequence});
+    };
+    REQUIRE(send_new(8, 1).error_code == KafkaError::kNotLeaderOrFollower);
+    REQUIRE(send_new(8, 0).base_offset == Offset(1));
+    REQUIRE(send_new(8, 1).base_offset == Offset(2));
+    broker.pass(kNewLeaderGapTime);
+    REQUIRE(send_new(9, 500).base_offset == Offset(3));  // its state may have expired
+  }
+  SECTION("the gap is retriable after a reassignment to this node alone") {
+    controller::Partition state = broker.topic("t").partitions[0];
+    controller::Partition followed = state;
+    followed.replicas.push_back(NodeId(2));
+    followed.isr.push_back(NodeId(2));
+    followed.leader = NodeId(2);
+    followed.leader_epoch = LeaderEpoch(state.leader_epoch.value() + 1);
+    broker.commit({controller::PartitionRecord{{id, PartitionIndex(0)}, followed}});
+    state.leader_epoch = LeaderEpoch(state.leader_epoch.value() + 2);
+    broker.commit({controller::PartitionRecord{{id, PartitionIndex(0)}, state}});
+    REQUIRE(send(2).error_code == KafkaError::kNotLeaderOrFollower);
+    REQUIRE(send(1).base_offset == Offset(1));
+  }
   SECTION("the gap is reported at once if no other node can have been the leader") {
     elect_again(false);
     REQUIRE(send(2).error_code == KafkaError::kOutOfOrderSequenceNumber);
