@@ -15,7 +15,8 @@ WAIT_SECONDS = 120
 
 
 def check(run: Run) -> None:
-    harness.fetch.fetch("java")  # Apache Kafka's broker and tools are among the test clients
+    harness.fetch.fetch("java")  # Kafka's console consumer is among the test clients
+    harness.fetch.fetch("java", systems.KAFKA_PINS)
     kafka = systems.Node(systems.KAFKA, run.directory / "kafka", {})
     addresses = {"kafka": kafka.address, "millrace": run.node.address}
     try:
