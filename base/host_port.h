@@ -1,5 +1,6 @@
 #pragma once
 
+#include <compare>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -13,7 +14,7 @@ struct HostPort {
   std::string host;
   std::uint16_t port = 0;
 
-  friend bool operator==(const HostPort&, const HostPort&) = default;
+  friend auto operator<=>(const HostPort&, const HostPort&) = default;
 };
 
 /// `host:port`, `[ipv6]:port` or `:port`. Errors: kInvalidConfig.

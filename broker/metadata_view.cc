@@ -41,8 +41,9 @@ std::set<TopicPartitionId> MetadataView::changed_partitions() const {
   std::set<TopicPartitionId> changed;
   for (const auto& [before, after] : topic_changes_) {
     const controller::Topic& topic = after != nullptr ? *after : *before;
-    const bool keeps_settings =
-        before != nullptr && after != nullptr && before->configs == after->configs;
+    const bool keeps_settings = before != nullptr && after != nullptr &&
+                                before->configs == after->configs &&
+                                before->is_read_only() == after->is_read_only();
     for (std::size_t index = 0; index < topic.partitions.size(); ++index) {
       const bool is_same =
           keeps_settings && index < before->partitions.size() &&
@@ -92,9 +93,8 @@ void MetadataView::add_if_hosted(const controller::Topic& topic, PartitionIndex 
   if (!one.is_made) not_made_.insert(one.id);
   one.role = {state.leader, state.leader_epoch, state.partition_epoch, state.replicas,
               state.isr,    state.elr,          state.min_isr};
-  one.config = traits(topic).log;
+  one.config = for_partition(traits(topic).log, topic, index);
   one.config.snapshots_markers = image_->version_level() >= controller::kRecentMarkersVersion;
-  one.config.segment_jitter_ms = draw_jitter_ms(one.id, one.config.segment_jitter_ms);
 }
 
 BrokerStates MetadataView::broker_states() const {

@@ -53,6 +53,15 @@ enum class Bug {
   kLeaderNotScrubbed,   // a leader vouches for its log to a corrupt follower without reading it
   kScrubAnswerIgnored,  // with two replicas, a corrupt one is never repaired
   kOldEpochUnverified,  // harmless alone: only the log rejects a batch of an older epoch
+  // Of mirrors:
+  kSourceEpochKept,              // a copied batch keeps the leader epoch of the source
+  kCopyAppendedAfterRefusedOne,  // copies are appended above the log end offset
+  kLastBatchNotCompared,         // copying continues without a look at the source's history
+  kLocalMarkerAppended,          // a local transaction writes its marker to a mirrored partition
+  kForceLeavesTransactionOpen,   // a forced promotion aborts no transaction
+  kCopyOverwritesCommit,         // a copied offset replaces one that a client has committed here
+  kCopiedProducerDeduplicates,   // a local batch counts as a duplicate of a copied one
+  kStartFollowedOnlyWithData,    // the log start offset of an idle partition stays behind
 };
 
 struct NamedBug {
@@ -103,6 +112,16 @@ inline constexpr std::array kBugs{
     NamedBug{Bug::kActiveSegmentUnscrubbed, "active-segment-unscrubbed"},
     NamedBug{Bug::kLeaderNotScrubbed, "leader-not-scrubbed"},
     NamedBug{Bug::kScrubAnswerIgnored, "scrub-answer-ignored"},
+};
+inline constexpr std::array kMirrorBugs{
+    NamedBug{Bug::kSourceEpochKept, "source-epoch-kept"},
+    NamedBug{Bug::kCopyAppendedAfterRefusedOne, "copy-appended-after-refused-one"},
+    NamedBug{Bug::kLastBatchNotCompared, "last-batch-not-compared"},
+    NamedBug{Bug::kLocalMarkerAppended, "local-marker-appended"},
+    NamedBug{Bug::kForceLeavesTransactionOpen, "force-leaves-transaction-open"},
+    NamedBug{Bug::kCopyOverwritesCommit, "copy-overwrites-commit"},
+    NamedBug{Bug::kCopiedProducerDeduplicates, "copied-producer-deduplicates"},
+    NamedBug{Bug::kStartFollowedOnlyWithData, "start-followed-only-with-data"},
 };
 
 #ifdef MILLRACE_PLANTED_BUGS

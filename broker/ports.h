@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/host_port.h"
 #include "base/ids.h"
 #include "broker/replication/messages.h"
 #include "storage/compaction/compaction.h"
@@ -184,6 +185,25 @@ struct PartitionWarning {
   std::string reason;
 };
 
+/// Identifies a connection to the source of a mirror. Never reused within a shard.
+using SourceConnectionId = Strong<struct SourceConnectionIdTag, std::uint64_t>;
+
+/// A Kafka request for the source of a mirror. The first request with a new `connection` opens it:
+/// the shell reads the mirror's file, connects and authenticates. A connection has at most one
+/// request in flight.
+struct SourceRequest {
+  SourceConnectionId connection;
+  std::string mirror;
+  std::optional<HostPort> broker;  // not set: one of the bootstrap servers in the mirror's file
+  BytesChain frame;                // without its length
+};
+
+/// Something that keeps a mirror from copying, for the node's log.
+struct MirrorProblem {
+  std::string mirror;
+  std::string message;
+};
+
 /// The services that the shell provides to a shard. All calls return at once, and none calls back
 /// into the shard: responses come later as messages. Only called from the shard's own loop.
 class ShardPorts {
@@ -220,6 +240,11 @@ class ShardPorts {
   virtual void check_password(PasswordJob job) = 0;
   /// For the I/O pool; answered by RecordsChecked. One at a time.
   virtual void check_records(RecordCheckJob job) = 0;
+  /// Answered by SourceResponse, unless the connection is closed first.
+  virtual void send_to_source(SourceRequest request) = 0;
+  /// Does nothing if the connection has failed or was never opened.
+  virtual void close_source_connection(SourceConnectionId connection) = 0;
+  virtual void on_mirror_problem(const MirrorProblem& /*problem*/) {}
   virtual void on_authentication(const AuthenticationReport& /*report*/) {}
   virtual void on_audit(const AuditReport& /*report*/) {}
   /// A group begins a rebalance. For the log.

@@ -27,6 +27,7 @@ enum class TokenOwner : std::uint8_t {
   kGroupStoreUpdater,
   kTransactionCoordinators,
   kMarkerWriter,
+  kMirrors,
 };
 
 inline constexpr int kTokenOwnerShift = 56;

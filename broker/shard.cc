@@ -7,7 +7,9 @@
 #include "broker/authorizer.h"
 #include "broker/dispatch/request_dispatcher.h"
 #include "broker/groups/group_host.h"
+#include "broker/handler_support/internal_topics.h"
 #include "broker/metadata_view.h"
+#include "broker/mirror/mirror_host.h"
 #include "broker/partition/partition_host.h"
 #include "broker/transactions/late_transaction.h"
 #include "broker/transactions/transaction_host.h"
@@ -26,9 +28,10 @@ void drain(std::vector<Item>& items, Action action) {
 
 }  // namespace
 
-/// Joins the request side (RequestDispatcher), the partitions (PartitionHost) and the coordinators
-/// of groups and transactions. Their messages to each other on this shard go through `mail_`, which
-/// is empty whenever a call returns, so no call reenters an object that is still busy.
+/// Joins the request side (RequestDispatcher), the partitions (PartitionHost), the coordinators
+/// of groups and transactions, and the mirrors. Their messages to each other on this shard go
+/// through `mail_`, which is empty whenever a call returns, so no call reenters an object that is
+/// still busy.
 class Shard::Impl {
  public:
   Impl(ShardIndex index, ShardConfig config, ShardPorts& ports)
@@ -41,7 +44,8 @@ class Shard::Impl {
                   context_.config.settings->get_long("replica.lag.time.max.ms")),
               CompactionLimits::from(*context_.config.settings)),
         groups_(context_),
-        transactions_(context_, groups_) {}
+        transactions_(context_, groups_),
+        mirrors_(context_, host_.partitions(), offsets_topic) {}
 
   template <class Action>
   void handle(Now now, Action action) {
@@ -76,7 +80,11 @@ class Shard::Impl {
   PartitionHost& host() { return host_; }
   GroupHost& groups() { return groups_; }
   TransactionHost& transactions() { return transactions_; }
-  void close() { host_.close(); }
+  MirrorHost& mirrors() { return mirrors_; }
+  void close() {
+    mirrors_.close();
+    host_.close();
+  }
   [[nodiscard]] bool awaits_followers() const { return host_.awaits_followers(); }
 
   const ShardCounters& counters() {
@@ -119,10 +127,14 @@ class Shard::Impl {
     if (!deliver_response(message)) host_.on_message(std::move(message));
   }
   void deliver(GroupCoordinatorMessage& message) {
+    if (const auto* const lag = std::get_if<LagResponse>(&message)) mirrors_.on_lag(*lag);
     if (!deliver_response(message)) groups_.on_message(std::move(message));
   }
   void deliver(TransactionCoordinatorMessage& message) {
     if (!deliver_response(message)) transactions_.on_message(std::move(message));
+  }
+  void deliver(MirrorMessage& message) {
+    if (!deliver_response(message)) mirrors_.on_message(std::move(message));
   }
   void deliver(ShardEvent& event) {
     std::visit([this](auto& body) { this->on(body); }, event);
@@ -150,6 +162,8 @@ class Shard::Impl {
       case TokenOwner::kTransactionCoordinators:
       case TokenOwner::kMarkerWriter:
         return transactions_.on_response(token, response);
+      case TokenOwner::kMirrors:
+        return mirrors_.on_response(token, response);
     }
   }
 
@@ -174,11 +188,14 @@ class Shard::Impl {
   void on(CommandDone& done) {
     if (done.token == kIsrToken) {
       host_.on_isr_done(*done.result);
+    } else if (owner_of_token(done.token) == TokenOwner::kMirrors) {
+      mirrors_.on_response(done.token, AnyResponse::of(done));
     } else if (done.token != kCorruptionReportToken) {
       dispatcher_.on_command_done(done);
     }
   }
 
+  void on(SourceResponse& response) { mirrors_.on_source_response(std::move(response)); }
   void on(PasswordChecked& checked) { dispatcher_.on_password_checked(checked); }
   void on(RecordsChecked& checked) { dispatcher_.on_records_checked(std::move(checked)); }
 
@@ -220,6 +237,7 @@ class Shard::Impl {
                       [this](const TopicPartitionId& id) { return role_elsewhere(id); });
     groups_.on_metadata();
     transactions_.on_metadata();
+    mirrors_.on_metadata();
     dispatcher_.on_metadata();
   }
 
@@ -267,6 +285,10 @@ class Shard::Impl {
           [&](auto& each) { ports_.reply(each.first, std::move(each.second)); });
     drain(context_.output.released_partitions,
           [&](const auto& id) { ports_.release_partition(id); });
+    drain(context_.output.source_requests,
+          [&](auto& each) { ports_.send_to_source(std::move(each)); });
+    drain(context_.output.closed_source_connections,
+          [&](SourceConnectionId id) { ports_.close_source_connection(id); });
   }
 
   void drain_reports() {
@@ -278,6 +300,8 @@ class Shard::Impl {
           [&](const auto& each) { ports_.on_inconsistent_message(each); });
     drain(context_.output.rebalances, [&](const auto& each) { ports_.on_rebalance(each); });
     drain(context_.output.warnings, [&](const auto& each) { ports_.on_warning(each); });
+    drain(context_.output.mirror_problems,
+          [&](const auto& each) { ports_.on_mirror_problem(each); });
     drain(context_.output.authentications,
           [&](const auto& each) { ports_.on_authentication(each); });
     drain(context_.output.audit, [&](const auto& each) { ports_.on_audit(each); });
@@ -304,6 +328,7 @@ class Shard::Impl {
   PartitionHost host_;
   GroupHost groups_;
   TransactionHost transactions_;
+  MirrorHost mirrors_;
   std::deque<ShardMessage> mail_;
   bool is_handling_ = false;
   bool is_controller_silent_ = false;
@@ -334,6 +359,7 @@ void Shard::on_tick(Now now) {
     impl_->maybe_return_memory();
     impl_->groups().on_tick();
     impl_->transactions().on_tick();
+    impl_->mirrors().on_tick();
     impl_->dispatcher().on_tick();
   });
 }
@@ -360,6 +386,10 @@ std::vector<PartitionStats> Shard::partition_stats() const {
 
 std::vector<GroupStats> Shard::group_stats() const {
   return impl_->groups().stats();
+}
+
+std::vector<MirrorStats> Shard::mirror_stats() const {
+  return impl_->mirrors().stats();
 }
 
 std::string Shard::describe() const {

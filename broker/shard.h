@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/mirror/mirror_stats.h"
 #include "broker/ports.h"
 #include "broker/shard_config.h"
 #include "broker/shard_message.h"
@@ -45,6 +46,7 @@ class Shard {
   /// Returns the statistics of the groups that this shard coordinates, sorted by partition and
   /// name.
   [[nodiscard]] std::vector<GroupStats> group_stats() const;
+  [[nodiscard]] std::vector<MirrorStats> mirror_stats() const;
   [[nodiscard]] std::string describe() const;
 
  private:

@@ -66,10 +66,17 @@ struct DiskSlowness {
   std::string hang{};
 };
 
+/// The response to a SourceRequest, without its length. After an error the connection is closed.
+/// The error names the address and the cause, and never a secret.
+struct SourceResponse {
+  SourceConnectionId connection;
+  Result<SharedBytes> frame;
+};
+
 /// An event that concerns the whole shard. The Shard passes it to the parts that need it.
-struct ShardEvent
-    : std::variant<OfflineChanged, CommandDone, PasswordChecked, RecordsChecked, MetadataPublished,
-                   ControllerSilence, DiskSlowness, ReplicaMessages, ReplicaStreamChanged> {
+struct ShardEvent : std::variant<OfflineChanged, CommandDone, PasswordChecked, RecordsChecked,
+                                 MetadataPublished, ControllerSilence, DiskSlowness,
+                                 ReplicaMessages, ReplicaStreamChanged, SourceResponse> {
   using variant::variant;
 };
 

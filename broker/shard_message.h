@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "broker/groups/messages.h"
+#include "broker/mirror/messages.h"
 #include "broker/partition/messages.h"
 #include "broker/shard_events.h"
 #include "broker/transactions/messages.h"
@@ -11,9 +12,11 @@
 namespace millrace::broker {
 
 /// Any message that can arrive in a shard's mailbox: for the partitions, the group coordinators,
-/// the transaction coordinators or the shard as a whole. Each of these defines its own messages.
+/// the transaction coordinators, the mirrors or the shard as a whole. Each of these defines its own
+/// messages.
 struct ShardMessage {
-  std::variant<PartitionMessage, GroupCoordinatorMessage, TransactionCoordinatorMessage, ShardEvent>
+  std::variant<PartitionMessage, GroupCoordinatorMessage, TransactionCoordinatorMessage,
+               MirrorMessage, ShardEvent>
       body;
 };
 

@@ -12,6 +12,7 @@
 namespace millrace::broker {
 
 struct GroupCoordinatorMessage;
+struct MirrorMessage;
 struct OutgoingMessage;
 struct PartitionMessage;
 struct TransactionCoordinatorMessage;
@@ -34,6 +35,7 @@ struct ShardOutput {
   void send(ShardIndex to, PartitionMessage&& message);
   void send(ShardIndex to, GroupCoordinatorMessage&& message);
   void send(ShardIndex to, TransactionCoordinatorMessage&& message);
+  void send(ShardIndex to, MirrorMessage&& message);
   void send(ShardIndex to, ShardEvent&& message);
 
   std::vector<storage::WriteOp> writes;
@@ -47,6 +49,8 @@ struct ShardOutput {
   std::vector<std::pair<std::uint64_t, controller::Request>> commands;
   std::vector<std::pair<RequestId, Reply>> replies;
   std::vector<TopicPartitionId> released_partitions;
+  std::vector<SourceRequest> source_requests;
+  std::vector<SourceConnectionId> closed_source_connections;
 
   // For the node's log and its metrics.
   std::vector<FailedCompaction> failed_compactions;
@@ -55,6 +59,7 @@ struct ShardOutput {
   std::vector<InconsistentMessage> inconsistent_messages;
   std::vector<GroupRebalance> rebalances;
   std::vector<PartitionWarning> warnings;
+  std::vector<MirrorProblem> mirror_problems;
   std::vector<AuthenticationReport> authentications;
   std::vector<AuditReport> audit;
   // Counted since the start; these are not drained.

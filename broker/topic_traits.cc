@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "base/crc32c.h"
 #include "controller/metadata/image.h"
@@ -56,6 +57,8 @@ TopicTraits resolve_traits(const Settings& settings, const controller::Topic& to
   const auto cleanup = cleanup_of(settings, topic);
   TopicTraits traits;
   traits.log = resolve_log(settings, configs, cleanup);
+  // A mirrored log starts where the log of its source does.
+  if (topic.is_read_only()) traits.log.retention_ms = traits.log.retention_bytes = -1;
   traits.stamps_append_time =
       settings.topic_value(configs, "message.timestamp.type").text == "LogAppendTime";
   kafka::ValidateOptions& validate = traits.validate;
@@ -81,8 +84,19 @@ std::int64_t draw_jitter_ms(const TopicPartitionId& id, std::int64_t jitter_ms_m
 
 storage::LogConfig log_config_of(const Settings& settings, const controller::Topic& topic,
                                  const TopicPartitionId& id) {
-  storage::LogConfig log = resolve_traits(settings, topic).log;
-  log.segment_jitter_ms = draw_jitter_ms(id, log.segment_jitter_ms);
+  return for_partition(resolve_traits(settings, topic).log, topic, id.partition);
+}
+
+storage::LogConfig for_partition(storage::LogConfig log, const controller::Topic& topic,
+                                 PartitionIndex index) {
+  log.segment_jitter_ms = draw_jitter_ms({topic.id, index}, log.segment_jitter_ms);
+  if (topic.is_read_only()) {
+    log.copied_end = storage::LogConfig::kStillMirrored;
+  } else if (topic.mirrored && std::cmp_less(index.value(), topic.mirrored->partitions.size())) {
+    const auto& sealed = topic.mirrored->partitions[static_cast<std::size_t>(index.value())];
+    log.copied_end = sealed.sealed_end;
+    log.copied_epoch = sealed.sealed_epoch;
+  }
   return log;
 }
 

@@ -27,7 +27,11 @@ TopicTraits resolve_traits(const Settings& settings, const controller::Topic& to
 /// The part of segment.jitter.ms that this partition takes: the same on every start.
 std::int64_t draw_jitter_ms(const TopicPartitionId& id, std::int64_t jitter_ms_max);
 
-/// resolve_traits().log for one partition, with its jitter.
+/// Completes the LogConfig of a topic for one of its partitions: its jitter, and its copied
+/// offsets.
+storage::LogConfig for_partition(storage::LogConfig log, const controller::Topic& topic,
+                                 PartitionIndex index);
+/// resolve_traits().log for one partition.
 storage::LogConfig log_config_of(const Settings& settings, const controller::Topic& topic,
                                  const TopicPartitionId& id);
 

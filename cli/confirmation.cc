@@ -50,4 +50,8 @@ Answer<void> confirm_abort(Context& context, const std::string& what) {
   return confirm(context, what, "", {"Abort", "aborting", "aborted", ""});
 }
 
+Answer<void> confirm_forced_promotion(Context& context, const std::string& what) {
+  return confirm(context, what, "by force", {"Promote", "promoting", "promoted", ""});
+}
+
 }  // namespace millrace::cli

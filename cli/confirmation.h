@@ -15,5 +15,7 @@ Answer<void> confirm_deletion(Context& context, const std::string& what,
                               const std::string& detail = "");
 /// The same with "Abort WHAT?", for a command without --dry-run.
 Answer<void> confirm_abort(Context& context, const std::string& what);
+/// The same with "Promote WHAT?".
+Answer<void> confirm_forced_promotion(Context& context, const std::string& what);
 
 }  // namespace millrace::cli

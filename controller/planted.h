@@ -27,6 +27,7 @@ enum class Bug {
   kEpochKeptOnRemoval,      // a replica that left and came back empty is taken for the old one
   kLostKept,                // who has lost a partition stays eligible for it
   kMinIsrNotFollowed,       // partitions keep the min.insync.replicas that they were made with
+  kOldSealCounted,          // a partition that was sealed for an earlier promotion counts as sealed
 };
 
 struct NamedBug {

@@ -232,6 +232,7 @@ void Log::rewind(Offset end) {
     segment.max_timestamp_offset = last.max_timestamp_offset;
   }
   state_.producers.undo_markers(end);
+  forget_deleted_copies();
   segment.end_offset = end;
   segment.index->cut(static_cast<std::uint32_t>(end - segment.files->base_offset), segment.bytes);
   restore_first_times(segment);

@@ -116,7 +116,10 @@ class Log {
   [[nodiscard]] const std::optional<Damage>& damage() const { return state_.damage; }
   [[nodiscard]] const LogConfig& config() const { return config_; }
   /// Takes effect from the next append or retention on.
-  void set_config(const LogConfig& config) { config_ = config; }
+  void set_config(const LogConfig& config) {
+    config_ = config;
+    forget_deleted_copies();
+  }
 
   /// Appends one validated batch: gives it offsets and the leader's epoch. With `append_time` the
   /// batch is stamped with it. Requires: batch.bytes fit the configured segment.
@@ -337,6 +340,7 @@ class Log {
   void note_loaded_index(const LogSegment& segment);
   void forget_loaded_index(Offset segment_base);
   void remove_segments_below(Offset offset);
+  void forget_deleted_copies();
   [[nodiscard]] bool waits_for_readers(const LogSegment& segment, std::uint64_t newer_bytes,
                                        Offset read_end, TimestampMs now) const;
   [[nodiscard]] std::size_t segment_holding(Offset offset) const;

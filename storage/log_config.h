@@ -56,6 +56,14 @@ struct LogConfig {
   std::int64_t producer_expiry_ms = 86'400'000;
   /// Whether producer snapshots hold the RecentMarkers: from millrace.version 4 on.
   bool snapshots_markers = false;
+  /// The batches below this offset, up to this leader epoch, are copies that a mirror has appended.
+  /// The offset is kStillMirrored until the topic is promoted, and 0 for other topics.
+  Offset copied_end{0};
+  LeaderEpoch copied_epoch = kNoLeaderEpoch;
+
+  static constexpr Offset kStillMirrored{INT64_MAX};
+  /// Whether only a mirror may change the log.
+  [[nodiscard]] bool is_mirrored() const { return copied_end == kStillMirrored; }
 };
 
 /// Batches of one segment; more of them roll it. Bounds the sums in memory to 8 MiB a segment.

@@ -18,6 +18,7 @@ void Log::remove_segments_below(Offset offset) {
   state_.log_start = offset;
   state_.epochs.truncate_from_start(offset);
   state_.producers.markers().set_log_start(offset);
+  forget_deleted_copies();
   durable_end_ = std::max(durable_end_, offset);
   DeleteSegmentsOp op{ref(), {}, offset, {}};
   // While compaction reads or replaces segments, they stay; they are removed when it ends.
@@ -32,6 +33,12 @@ void Log::remove_segments_below(Offset offset) {
     op.urgent_snapshot = snapshot_path(state_.directory, offset);
   forget_aborted_below(offset, op.stale_files);
   ops_.push_back(std::move(op));
+}
+
+/// The source of a mirror may delete a marker before it is copied. Its transaction would stay open
+/// here for ever, and hold back the last stable offset.
+void Log::forget_deleted_copies() {
+  state_.producers.forget_transactions_below(std::min(log_start(), config_.copied_end));
 }
 
 void Log::forget_aborted_below(Offset offset, std::vector<std::string>& stale_files) {

@@ -191,6 +191,14 @@ void ProducerState::expire(TimestampMs now, std::int64_t expiry_ms) {
   }
 }
 
+void ProducerState::forget_transactions_below(Offset offset) {
+  for (auto next = open_.begin(); next != open_.end() && next->first < offset;) {
+    const auto producer = producers_.find((next++)->second);
+    const std::vector<ProducerBatch>& batches = producer->second.batches;
+    if (batches.empty() || batches.back().last_offset < offset) forget(producer);
+  }
+}
+
 void ProducerState::restore(ProducerId producer, ProducerEntry entry, TimestampMs now) {
   entry.last_seen = now;
   if (entry.is_in_transaction()) entry.open_since = now;

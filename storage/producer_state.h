@@ -93,6 +93,9 @@ class ProducerState {
   /// Forgets producers that appended nothing for `expiry_ms`.
   void expire(TimestampMs now, std::int64_t expiry_ms);
 
+  /// Forgets the producers whose open transaction has no batch at or above `offset`.
+  void forget_transactions_below(Offset offset);
+
   /// Adds one entry of a snapshot.
   void restore(ProducerId producer, ProducerEntry entry, TimestampMs now);
 

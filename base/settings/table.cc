@@ -190,6 +190,7 @@ constexpr SettingSpec kSettings[] = {
   {"millrace.partitions.max", kInt, "10000", kCluster, kWorks, "Partitions of the node; more are refused.", {1, 1000000}},
   {"millrace.producers.per.partition.max", kInt, "10000", kCluster, kWorks, "Producers that a partition remembers.", kFromOne},
   {"millrace.index.cache.bytes", kLong, "536870912", kCluster, kWorks, "Memory of a node for the indexes of full segments; an index that was not used for a minute is released anyway.", kFromZero},
+  {"millrace.mirror.sources.dir", kString, "/etc/millrace/mirrors", kNode, kWorks, "Directory with a Kafka client file NAME.properties for each mirror: the address and the credentials of its source."},
   {"millrace.scrub.interval.ms", kLong, "604800000", kCluster, kWorks, "Every replica is read from the disk and checked within this time; 0: never.", {0, 31536000000}},
   {"millrace.scrub.bytes.per.second", kLong, "20000000", kCluster, kWorks, "Limit for the bytes that the scrubber of a node reads per second.", kFromOne},
   {"millrace.slow.disk.threshold.ms", kInt, "100", kNode, kWorks, "A node whose syncs take longer than this, and five times as long as those of the others, gives up its leaderships and leaves the ISR where it is not needed; 0: never.", kFromZero},

@@ -10,6 +10,8 @@
 #include "broker/handlers/08_offset_commit.h"
 #include "broker/handlers/09_offset_fetch.h"
 #include "broker/handlers/10000_transfer_quorum_leadership.h"
+#include "broker/handlers/10001_alter_mirror.h"
+#include "broker/handlers/10002_describe_mirrors.h"
 #include "broker/handlers/10_find_coordinator.h"
 #include "broker/handlers/11_join_group.h"
 #include "broker/handlers/12_heartbeat.h"
@@ -177,6 +179,10 @@ constexpr std::array kTable{
         kCluster,
         "Millrace's own, advertised only to the millrace command: the quorum's leader hands over "
         "to another voter"),
+    entry<kafka::AlterMirrorRequest, start_alter_mirror>(
+        kCluster, "Millrace's own: creates, pauses, promotes and deletes mirrors"),
+    entry<kafka::DescribeMirrorsRequest, start_describe_mirrors>(
+        kCluster, "Millrace's own: the state of mirrors on this node"),
 };
 
 }  // namespace

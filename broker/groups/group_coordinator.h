@@ -65,6 +65,9 @@ class GroupCoordinator {
   void handle(const GroupReplyAddress& from, std::int16_t version, const CommitOffsets& request);
   void handle(const GroupReplyAddress& from, const FetchOffsets& request);
   void handle(const GroupReplyAddress& from, const DeleteOffsets& request);
+  void handle(const GroupReplyAddress& from, const CopyOffsets& request) {
+    offsets_.copy(from, request);
+  }
   void handle(const GroupReplyAddress& from, const GroupClient& client, std::int16_t version,
               const DescribeGroup& request);
   void handle(const GroupReplyAddress& from, const DescribeConsumerGroup& request);

@@ -24,6 +24,7 @@ constexpr std::int16_t kGroupKey = 2;
 constexpr std::int16_t kOffsetValue = 3;
 constexpr std::int16_t kOffsetValueWithExpiry = 1;
 constexpr std::int16_t kGroupValue = 3;
+constexpr std::int8_t kCopiedOffsetFlag = 1;
 
 SharedBytes finish(Writer& writer) {
   CHECK_MSG(writer.ok(), writer.status().error().message);
@@ -51,6 +52,8 @@ CommittedOffset read_offset(Reader& reader) {
   }
   if ((version == kOffsetValue || can_expire) && reader.ok() && reader.remaining() >= Uuid::kBytes)
     committed.topic_id = TopicId(reader.uuid("topic_id"));
+  if (!committed.topic_id.is_zero() && reader.ok() && reader.remaining() > 0)
+    committed.is_copy = (reader.int8("flags") & kCopiedOffsetFlag) != 0;
   return committed;
 }
 
@@ -120,6 +123,7 @@ KeyedRecord encode(const OffsetRecord& record) {
     value.int64((committed.committed_at + committed.retention->count()).value());
   // A Millrace extension, after the last field that Kafka's readers decode.
   if (!committed.topic_id.is_zero()) value.uuid(committed.topic_id.uuid());
+  if (!committed.topic_id.is_zero() && committed.is_copy) value.int8(kCopiedOffsetFlag);
   encoded.value = finish(value);
   return encoded;
 }

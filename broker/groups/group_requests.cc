@@ -30,6 +30,9 @@ GroupResponse make_error_response(const kafka::LeaveGroupRequest& /*request*/, K
 GroupResponse make_error_response(const CommitOffsets& request, KafkaError error) {
   return OffsetErrors{error, std::vector(request.offsets.size(), error)};
 }
+GroupResponse make_error_response(const CopyOffsets& /*request*/, KafkaError error) {
+  return OffsetErrors{error, {}};
+}
 GroupResponse make_error_response(const FetchOffsets& /*request*/, KafkaError error) {
   return FetchedOffsets{error, {}};
 }

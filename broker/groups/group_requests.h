@@ -49,6 +49,8 @@ struct CommittedOffset {
   TopicId topic_id = {};
   /// The retention time that the client requested instead of offsets.retention.minutes.
   std::optional<std::chrono::milliseconds> retention = {};
+  /// A mirror has copied the offset from another cluster.
+  bool is_copy = false;
 
   friend bool operator==(const CommittedOffset&, const CommittedOffset&) = default;
 };
@@ -61,6 +63,13 @@ struct CommitOffsets {
   std::vector<std::pair<NamedPartition, CommittedOffset>> offsets;
   /// If set, the offsets take effect when this transaction commits.
   std::optional<TransactionalWrite> transaction{};
+};
+/// Stores the offsets that a group has in the source of a mirror. A copy replaces only a copy. The
+/// response is OffsetErrors: NON_EMPTY_GROUP if the group has members here, and DUPLICATE_RESOURCE
+/// if nothing was left to store but a client has committed one of the partitions here.
+struct CopyOffsets {
+  std::string group_id;
+  std::vector<std::pair<NamedPartition, CommittedOffset>> offsets;
 };
 /// The response to CommitOffsets or DeleteOffsets. `errors` is in the order of the request.
 struct OffsetErrors {
@@ -96,10 +105,11 @@ struct DeleteGroup {
   std::string group_id;
 };
 
-using GroupRequest = std::variant<kafka::JoinGroupRequest, kafka::SyncGroupRequest,
-                                  kafka::HeartbeatRequest, kafka::LeaveGroupRequest, CommitOffsets,
-                                  FetchOffsets, DeleteOffsets, DescribeGroup, DeleteGroup,
-                                  kafka::ConsumerGroupHeartbeatRequest, DescribeConsumerGroup>;
+using GroupRequest =
+    std::variant<kafka::JoinGroupRequest, kafka::SyncGroupRequest, kafka::HeartbeatRequest,
+                 kafka::LeaveGroupRequest, CommitOffsets, FetchOffsets, DeleteOffsets,
+                 DescribeGroup, DeleteGroup, kafka::ConsumerGroupHeartbeatRequest,
+                 DescribeConsumerGroup, CopyOffsets>;
 using GroupResponse =
     std::variant<kafka::JoinGroupResponse, kafka::SyncGroupResponse, kafka::HeartbeatResponse,
                  kafka::LeaveGroupResponse, OffsetErrors, FetchedOffsets,

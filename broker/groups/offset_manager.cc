@@ -104,6 +104,27 @@ void OffsetManager::commit(const GroupReplyAddress& from, std::int16_t version,
       request.transaction);
 }
 
+void OffsetManager::copy(const GroupReplyAddress& from, const CopyOffsets& request) {
+  const Group* const group = groups_.find(request.group_id);
+  if (group != nullptr && group->member_count() > 0)
+    return actions_.reply(from, OffsetErrors{KafkaError::kNonEmptyGroup, {}});
+  CommitOffsets changed{request.group_id, -1, {}, {}, {}};
+  KafkaError outcome = KafkaError::kNone;
+  for (const auto& [partition, offset] : request.offsets) {
+    const CommittedOffset* own = nullptr;
+    if (group != nullptr && group->offsets.contains(partition)) own = &group->offsets.at(partition);
+    if (group != nullptr && group->is_changing(partition)) {
+      outcome = KafkaError::kUnstableOffsetCommit;  // that may be the commit of a client
+    } else if (own != nullptr && !own->is_copy && !planted(Bug::kCopyOverwritesCommit)) {
+      outcome = KafkaError::kDuplicateResource;
+    } else if (own == nullptr || own->offset != offset.offset || own->metadata != offset.metadata) {
+      changed.offsets.emplace_back(partition, offset).second.is_copy = true;
+    }
+  }
+  if (changed.offsets.empty()) return actions_.reply(from, OffsetErrors{outcome, {}});
+  commit(from, kafka::api_info(kafka::ApiKey::kOffsetCommit).max, changed);
+}
+
 void OffsetManager::end_commit(const std::string& group_id, Offsets offsets, ProducerId producer,
                                bool is_stored) {
   Group& group = groups_.find_or_create(group_id);

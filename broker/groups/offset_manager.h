@@ -28,6 +28,7 @@ class OffsetManager {
   void on_marker(const kafka::TransactionMarker& marker);
 
   void commit(const GroupReplyAddress& from, std::int16_t version, const CommitOffsets& request);
+  void copy(const GroupReplyAddress& from, const CopyOffsets& request);
   void fetch(const GroupReplyAddress& from, const FetchOffsets& request);
   void on_offset_delete(const GroupReplyAddress& from, const DeleteOffsets& request);
 

@@ -4,6 +4,7 @@
 
 #include "broker/handler_support/leader_hints.h"
 #include "broker/handler_support/transaction_forwarding.h"
+#include "broker/partition/mirror_checks.h"
 #include "broker/requests/error_map.h"
 #include "broker/requests/pending_request.h"
 #include "proto/kafka/records/batch_header.h"
@@ -227,6 +228,8 @@ class Gate {
     if (is_internal_topic(name))
       return refuse_batch(KafkaError::kInvalidTopicException,
                           fmt::format("{} is an internal topic; clients cannot write to it", name));
+    if (topic->is_read_only())
+      return refuse_batch(KafkaError::kPolicyViolation, read_only_error(name).message);
     return topic;
   }
 

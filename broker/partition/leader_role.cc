@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "broker/limits.h"
+#include "broker/partition/mirror_checks.h"
 #include "broker/partition/transaction_checks.h"
 #include "broker/planted.h"
 
@@ -43,8 +44,8 @@ void LeaderRole::maybe_record_epoch() {
 
 /// Fails if the leader cannot accept the append now, for example because leadership is moving or
 /// too few replicas are in sync for acks=all. All checks of this kind belong in this function.
-Status LeaderRole::check_append(const AppendRequest& request) const {
-  RETURN_IF_ERROR(replica_.check_leader(request.leader_epoch));
+Status LeaderRole::check_accepts(LeaderEpoch epoch, std::int16_t acks) const {
+  RETURN_IF_ERROR(replica_.check_leader(epoch));
   RETURN_IF_ERROR(replica_.check_not_superseded());
   if (successor_) {
     return fail(ErrorCode::kNotLeaderOrFollower,
@@ -52,7 +53,7 @@ Status LeaderRole::check_append(const AppendRequest& request) const {
                             successor_->value(), replica_.topic, replica_.id.partition.value()));
   }
   const Followers& followers = replication_.followers();
-  if (request.acks == -1 && !followers.replicas().has_min_isr()) {
+  if (acks == -1 && !followers.replicas().has_min_isr()) {
     std::vector<std::int32_t> missing;
     for (const NodeId node : followers.out_of_sync()) missing.push_back(node.value());
     return fail(
@@ -62,7 +63,13 @@ Status LeaderRole::check_append(const AppendRequest& request) const {
                     replica_.leadership.isr.size(), replica_.leadership.min_insync_replicas,
                     replica_.topic, replica_.id.partition.value(), fmt::join(missing, ", ")));
   }
-  return request.marker ? check_marker(replica_.log->producers(), *request.marker) : Status();
+  return {};
+}
+
+Status LeaderRole::check_append(const AppendRequest& request) const {
+  RETURN_IF_ERROR(check_accepts(request.leader_epoch, request.acks));
+  return request.marker ? check_marker(replica_.log->producers(), *request.marker)
+                        : check_client_batch(replica_, request.batch.header);
 }
 
 /// Whether this is the producer's first batch since leadership came from another node a moment ago.
@@ -93,6 +100,12 @@ void LeaderRole::reject(const AppendRequest& request, Error error) const {
 }
 
 void LeaderRole::append(AppendRequest request) {
+  // A local transaction may name a mirrored partition, but has no records in it to end.
+  if (request.marker && replica_.has_usable_log() && replica_.log->config().is_mirrored() &&
+      !planted(Bug::kLocalMarkerAppended)) {
+    return context_.output.send(request.reply_to.shard,
+                                AppendResponse{request.reply_to.token, request.slot, {}});
+  }
   if (Status allowed = check_append(request); !allowed)
     return reject(request, std::move(allowed).error());
   const storage::ProducerState& producers = replica_.log->producers();
@@ -144,6 +157,18 @@ void LeaderRole::store(AppendRequest request) {
   appends_.add(
       {request.reply_to, std::move(response), end, request.acks, request.deadline, is_idempotent});
   if (stored->duplicate) advance();
+}
+
+Status LeaderRole::append_copies(const AppendCopiesRequest& request) {
+  RETURN_IF_ERROR(check_accepts(request.leader_epoch, -1));
+  RETURN_IF_ERROR(check_copies(replica_, request.batches.view()));
+  ASSIGN_OR_RETURN(const Offset end,
+                   replica_.log->append_replicated(request.batches, context_.now.wall));
+  replica_.unwritten.add(end, request.batches.size());
+  uncommitted_.add(end, request.batches.size());
+  appends_.add({request.reply_to, AppendResponse{request.reply_to.token, 0, {}}, end, -1,
+                kUntilDecided, false});
+  return {};
 }
 
 // --- Verification of transactional batches ---
@@ -201,10 +226,12 @@ void LeaderRole::fail_unverified(const Error& error) {
 
 // --- Deletion of records ---
 
-Status LeaderRole::check_deletion(Offset requested, Offset upto) const {
+Status LeaderRole::check_deletion(const AdvanceLogStartRequest& request, Offset upto) const {
+  const Offset requested = request.offset;
   RETURN_IF_ERROR(replica_.check_leader(kNoLeaderEpoch));
   const storage::LogConfig& config = replica_.log->config();
-  if (config.compacts && !config.delete_by_retention) {
+  if (config.is_mirrored() && !request.is_from_mirror) return fail(read_only_error(replica_.topic));
+  if (config.compacts && !config.delete_by_retention && !request.is_from_mirror) {
     return fail(ErrorCode::kPolicyViolation,
                 "cleanup.policy of topic " + replica_.topic +
                     " does not contain delete; only compaction removes its records");
@@ -221,7 +248,7 @@ Status LeaderRole::check_deletion(Offset requested, Offset upto) const {
 void LeaderRole::delete_records(const AdvanceLogStartRequest& request) {
   AdvanceLogStartResponse response{request.reply_to.token, request.slot, {}, kNoOffset};
   const Offset upto = request.offset == kNoOffset ? replica_.high_watermark : request.offset;
-  if (const Status allowed = check_deletion(request.offset, upto); !allowed) {
+  if (const Status allowed = check_deletion(request, upto); !allowed) {
     response.error = allowed.error();
     return context_.output.send(request.reply_to.shard, std::move(response));
   }

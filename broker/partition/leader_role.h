@@ -34,6 +34,8 @@ class LeaderRole {
   void stop_appends(NodeId successor) { successor_ = successor; }
 
   void append(AppendRequest request);
+  /// After an error nothing is stored, and the caller has to respond.
+  Status append_copies(const AppendCopiesRequest& request);
   /// Handles the transaction coordinator's PartitionVerified response: appends or rejects the
   /// batches that waited for the verification. Ignores all other transaction messages.
   void on_transaction_message(const TransactionMessage& message);
@@ -67,6 +69,7 @@ class LeaderRole {
   [[nodiscard]] std::size_t waiting_append_count() const { return appends_.size(); }
 
  private:
+  [[nodiscard]] Status check_accepts(LeaderEpoch epoch, std::int16_t acks) const;
   [[nodiscard]] Status check_append(const AppendRequest& request) const;
   void store(AppendRequest request);
   [[nodiscard]] bool may_overtake_retry(ProducerId producer) const;
@@ -74,7 +77,7 @@ class LeaderRole {
   void request_verifications();
   void reject_unverified(const std::vector<AppendRequest>& requests, kafka::KafkaError why);
   void fail_unverified(const Error& error);
-  [[nodiscard]] Status check_deletion(Offset requested, Offset upto) const;
+  [[nodiscard]] Status check_deletion(const AdvanceLogStartRequest& request, Offset upto) const;
   void complete_deletions();
   [[nodiscard]] ProduceWaiters::Answer responder() const;
 

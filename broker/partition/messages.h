@@ -38,6 +38,14 @@ struct AppendRequest {
   /// The producer has just sent a first batch, which may have been rejected: see RecentFirstBatch.
   bool follows_first_batch = false;
 };
+/// Appends whole batches that a mirror has fetched, at their own offsets. The response, an
+/// AppendResponse, comes when they are committed or dropped.
+struct AppendCopiesRequest {
+  ReplyAddress reply_to;
+  TopicPartitionId id;
+  LeaderEpoch leader_epoch;  // also that of every batch
+  SharedBytes batches;       // without gaps, and beginning at the log end offset
+};
 struct AppendResponse {
   std::uint64_t token = 0;
   std::uint32_t slot = 0;
@@ -171,6 +179,7 @@ struct AdvanceLogStartRequest {
   TopicPartitionId id;
   Offset offset;           // -1: up to the high watermark
   MonotonicTime deadline;  // when waiting for the other replicas ends with kTimedOut
+  bool is_from_mirror = false;
 };
 struct AdvanceLogStartResponse {
   std::uint64_t token = 0;
@@ -217,12 +226,12 @@ struct WriterReport {
 /// A message to or from the partitions of a shard. The PartitionHost handles every type except the
 /// responses; a response goes to the part of the shard that its token names (TokenOwner).
 struct PartitionMessage
-    : std::variant<AppendRequest, AppendResponse, ShardFetchRequest, ShardFetchCancel,
-                   ShardFetchResponse, WatchRequest, WatchCancel, WatchFired, OffsetLookupRequest,
-                   OffsetLookupResponse, EpochEndRequest, EpochEndResponse, ProducerStateRequest,
-                   ProducerStateResponse, AdvanceLogStartRequest, AdvanceLogStartResponse,
-                   ReplicaInfoRequest, ReplicaInfoResponse, ColdDone, CompactionDone,
-                   WriterReport> {
+    : std::variant<AppendRequest, AppendCopiesRequest, AppendResponse, ShardFetchRequest,
+                   ShardFetchCancel, ShardFetchResponse, WatchRequest, WatchCancel, WatchFired,
+                   OffsetLookupRequest, OffsetLookupResponse, EpochEndRequest, EpochEndResponse,
+                   ProducerStateRequest, ProducerStateResponse, AdvanceLogStartRequest,
+                   AdvanceLogStartResponse, ReplicaInfoRequest, ReplicaInfoResponse, ColdDone,
+                   CompactionDone, WriterReport> {
   using variant::variant;
 };
 

@@ -223,6 +223,18 @@ void PartitionHost::handle(AppendRequest request) {
   publish_changes(*partition);
 }
 
+void PartitionHost::handle(AppendCopiesRequest request) {
+  Partition* const partition = find(request.id);
+  const Status stored = partition != nullptr && partition->leader() != nullptr
+                            ? partition->leader()->append_copies(request)
+                            : fail(not_hosted_error());
+  if (!stored) {
+    return context_.output.send(request.reply_to.shard,
+                                AppendResponse{request.reply_to.token, 0, stored.error()});
+  }
+  publish_changes(*partition);
+}
+
 void PartitionHost::handle(ShardFetchRequest request) {
   reads_.fetch(std::move(request));
 }

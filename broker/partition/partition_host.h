@@ -100,6 +100,7 @@ class PartitionHost {
 
  private:
   void handle(AppendRequest request);
+  void handle(AppendCopiesRequest request);
   void handle(ShardFetchRequest request);
   void handle(ShardFetchCancel request);
   void handle(WatchRequest request);

@@ -132,6 +132,42 @@ Json json_of(const ScramRecord& record) {
   return json;
 }
 
+Json json_of(const MirrorRecord& record) {
+  if (!record.mirror) return {{"type", "remove_mirror"}, {"name", record.name}};
+  const Mirror& mirror = *record.mirror;
+  return {{"type", "mirror"},
+          {"name", record.name},
+          {"source_cluster_id", mirror.source_cluster_id},
+          {"topics", mirror.spec.topics},
+          {"excluded_topics", mirror.spec.excluded_topics},
+          {"groups", mirror.spec.groups},
+          {"copies_acls", mirror.spec.copies_acls},
+          {"max_bytes_per_second", mirror.spec.max_bytes_per_second},
+          {"paused", mirror.is_paused},
+          {"acls_paused", mirror.are_acls_paused},
+          {"copied_acls", mirror.copied_acls.size()}};
+}
+
+Json json_of(const MirroredTopicRecord& record) {
+  const MirroredTopic& state = record.state;
+  auto partitions = Json::array();
+  for (const MirroredPartition& partition : state.partitions) {
+    partitions.push_back({{"sealed_epoch", partition.sealed_epoch.value()},
+                          {"sealed_end", partition.sealed_end.value()},
+                          {"caught_up_at", partition.caught_up_at.value()},
+                          {"may_lack_tombstones", partition.may_lack_tombstones}});
+  }
+  return {{"type", "mirrored_topic"},
+          {"topic_id", record.id.to_string()},
+          {"mirror", state.mirror},
+          {"source_topic_id", state.source_id.to_string()},
+          {"state", name_of(state.state)},
+          {"attempt", state.attempt.value()},
+          {"accepts_loss", state.accepts_loss},
+          {"reason", state.reason},
+          {"partitions", std::move(partitions)}};
+}
+
 }  // namespace
 
 Json records_json(const MetadataTransaction& records) {

@@ -16,16 +16,6 @@ std::size_t width_of(const std::string& text) {
   return text.size() - static_cast<std::size_t>(std::count_if(text.begin(), text.end(), continues));
 }
 
-/// Users' texts may hold what a terminal would carry out.
-std::string printable(const std::string& cell) {
-  std::string text;
-  for (const char each : escape_cell(cell)) {
-    const auto byte = static_cast<unsigned char>(each);
-    text += byte < 0x20 || byte == 0x7f ? fmt::format("\\x{:02x}", byte) : std::string(1, each);
-  }
-  return text;
-}
-
 void append_row(const std::vector<std::string>& cells, const std::vector<std::size_t>& widths,
                 std::string& out) {
   for (std::size_t i = 0; i < cells.size(); ++i) {
@@ -38,6 +28,15 @@ void append_row(const std::vector<std::string>& cells, const std::vector<std::si
 }
 
 }  // namespace
+
+std::string printable(const std::string& cell) {
+  std::string text;
+  for (const char each : escape_cell(cell)) {
+    const auto byte = static_cast<unsigned char>(each);
+    text += byte < 0x20 || byte == 0x7f ? fmt::format("\\x{:02x}", byte) : std::string(1, each);
+  }
+  return text;
+}
 
 std::string table_text(const std::vector<std::string>& titles,
                        const std::vector<std::vector<std::string>>& rows) {

@@ -150,6 +150,8 @@ Problem Producer::failure(rd_kafka_resp_err_t error) const {
   if (error == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE) {
     problem.hint = "the limits are the topic's max.message.bytes and, here, -X message.max.bytes";
   }
+  if (error == RD_KAFKA_RESP_ERR_POLICY_VIOLATION)
+    problem.hint = "a mirror's topic is read-only until millrace mirror promote";
   if (error == RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED ||
       error == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED)
     problem.hint =

@@ -267,6 +267,30 @@ class ImageBuilder {
     return {};
   }
 
+  Status apply_one(const MirrorRecord& record) {
+    auto& mirrors = own(image_->mirrors_);
+    if (const auto old = mirrors.extract(record.name)) {
+      replace(hash_of(record.name, old.mapped()), 0);
+    } else if (!record.mirror) {
+      return misfit("a deleted mirror does not exist");
+    }
+    if (!record.mirror) return {};
+    replace(0, hash_of(record.name, *record.mirror));
+    mirrors.emplace(record.name, *record.mirror);
+    return {};
+  }
+
+  Status apply_one(const MirroredTopicRecord& record) {
+    auto* topic = find(record.id);
+    if (topic == nullptr || topic->partitions.size() < record.state.partitions.size() ||
+        (record.state.is_read_only() && topic->partitions.size() != record.state.partitions.size()))
+      return misfit("the mirror state of topic id " + record.id.to_string());
+    replace(topic->mirrored ? hash_of(record.id, *topic->mirrored) : 0,
+            hash_of(record.id, record.state));
+    topic->mirrored = record.state;
+    return {};
+  }
+
   /// The list, to change: a copy for this image the first time.
   template <class List>
   List& own(std::shared_ptr<const List>& list) {

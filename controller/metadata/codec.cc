@@ -7,6 +7,8 @@
 #include <limits>
 
 #include "base/check.h"
+#include "controller/metadata/entries/mirrors.h"
+#include "controller/metadata/entries/parts.h"
 #include "controller/metadata/reassignment.h"
 #include "proto/metadata.pb.h"
 
@@ -14,18 +16,14 @@ namespace millrace::controller {
 namespace {
 
 namespace pb = millrace::metadata::v1;
+using entries::bytes_of;
+using entries::check_known;
+using entries::choice_of;
+using entries::corrupt;
+using entries::unknown_field;
+using entries::uuid_of;
 
 // To bytes
-
-template <class Id>
-std::string bytes_of(const Id& id) {
-  const auto& bytes = id.bytes();
-  return {bytes.begin(), bytes.end()};
-}
-template <class Tag>
-std::string bytes_of(const StrongUuid<Tag>& id) {
-  return bytes_of(id.uuid());
-}
 
 void fill(const ClusterRecord& from, pb::Record& to) {
   to.mutable_cluster()->set_id(bytes_of(from.cluster_id));
@@ -123,15 +121,16 @@ void fill(const RemoveBrokerRecord& from, pb::Record& to) {
 }
 
 void fill(const AclRecord& from, pb::Record& to) {
-  auto& acl = *to.mutable_acl();
-  acl.set_resource_type(static_cast<std::uint32_t>(from.acl.resource));
-  acl.set_pattern_type(static_cast<std::uint32_t>(from.acl.pattern));
-  acl.set_name(from.acl.name);
-  acl.set_principal(from.acl.principal);
-  acl.set_host(from.acl.host);
-  acl.set_operation(static_cast<std::uint32_t>(from.acl.operation));
-  acl.set_permission(static_cast<std::uint32_t>(from.acl.permission));
-  acl.set_removed(from.is_removed);
+  entries::fill_acl(from.acl, *to.mutable_acl());
+  to.mutable_acl()->set_removed(from.is_removed);
+}
+
+void fill(const MirrorRecord& from, pb::Record& to) {
+  entries::fill_mirror(from, *to.mutable_mirror());
+}
+
+void fill(const MirroredTopicRecord& from, pb::Record& to) {
+  entries::fill_mirrored_topic(from, *to.mutable_mirrored_topic());
 }
 
 void fill(const ScramRecord& from, pb::Record& to) {
@@ -149,6 +148,9 @@ void fill(const ScramRecord& from, pb::Record& to) {
 std::uint32_t version_of(const MetadataRecord& record) {
   if (std::holds_alternative<AclRecord>(record) || std::holds_alternative<ScramRecord>(record))
     return kSecurityVersion;
+  if (std::holds_alternative<MirrorRecord>(record) ||
+      std::holds_alternative<MirroredTopicRecord>(record))
+    return kMirrorsVersion;
   const auto* cluster = std::get_if<ClusterRecord>(&record);
   if (cluster != nullptr && !cluster->text.empty()) return kTextClusterIdVersion;
   const auto* config = std::get_if<ConfigRecord>(&record);
@@ -192,10 +194,6 @@ std::vector<std::uint8_t> serialize(const google::protobuf::Message& message) {
 
 // From bytes
 
-auto corrupt(const std::string& what) {
-  return fail(ErrorCode::kCorrupt, "not a metadata record: " + what);
-}
-
 Status check_version(std::uint32_t version, std::uint32_t level = kMetadataVersion) {
   if (version >= 1 && version <= std::min(level, kMetadataVersion)) return {};
   if (version >= 1 && version <= kMetadataVersion) {
@@ -210,12 +208,6 @@ Status check_version(std::uint32_t version, std::uint32_t level = kMetadataVersi
                           version, kMetadataVersion));
 }
 
-/// The number of the first field that protobuf did not know.
-std::optional<int> unknown_field(const google::protobuf::Message& message) {
-  const auto& unknown = message.GetReflection()->GetUnknownFields(message);
-  return unknown.empty() ? std::nullopt : std::optional(unknown.field(0).number());
-}
-
 /// Kinds with a reserved number and without a meaning yet.
 std::string_view reserved_kind(int field) {
   switch (field) {
@@ -226,22 +218,6 @@ std::string_view reserved_kind(int field) {
     default:
       return "records of an unknown kind";
   }
-}
-
-Status check_known(const google::protobuf::Message& message) {
-  const auto field = unknown_field(message);
-  if (!field) return {};
-  return fail(ErrorCode::kUnsupportedVersion,
-              fmt::format("the metadata has field {} in a {}, which this program does not know; "
-                          "start the program that wrote it, or a newer one",
-                          *field, message.GetTypeName()));
-}
-
-Result<Uuid> uuid_of(const std::string& bytes) {
-  if (bytes.size() != Uuid::kBytes) return corrupt("an id of other than 16 bytes");
-  std::array<std::uint8_t, Uuid::kBytes> id{};
-  std::copy(bytes.begin(), bytes.end(), id.begin());
-  return Uuid(id);
 }
 
 /// Numbers of the domain begin at 0; only a leader may be -1.
@@ -432,27 +408,9 @@ Result<MetadataRecord> read(const pb::RemoveBroker& from) {
   return MetadataRecord(RemoveBrokerRecord{id});
 }
 
-/// One of the numbers of an enumeration without gaps.
-template <class Enum>
-Result<Enum> choice_of(std::uint32_t number, Enum first, Enum last, const char* what) {
-  if (number < static_cast<std::uint32_t>(first) || number > static_cast<std::uint32_t>(last))
-    return corrupt(fmt::format("{} {}", what, number));
-  return static_cast<Enum>(number);
-}
-
 Result<MetadataRecord> read(const pb::Acl& from) {
-  AclRecord record{{.name = from.name(), .principal = from.principal(), .host = from.host()},
-                   from.removed()};
-  ASSIGN_OR_RETURN(record.acl.resource, choice_of(from.resource_type(), ResourceType::kTopic,
-                                                  ResourceType::kUser, "resource type"));
-  ASSIGN_OR_RETURN(record.acl.pattern, choice_of(from.pattern_type(), PatternType::kLiteral,
-                                                 PatternType::kPrefixed, "pattern type"));
-  ASSIGN_OR_RETURN(record.acl.operation, choice_of(from.operation(), Operation::kAll,
-                                                   Operation::kTwoPhaseCommit, "operation"));
-  ASSIGN_OR_RETURN(record.acl.permission, choice_of(from.permission(), Permission::kDeny,
-                                                    Permission::kAllow, "permission"));
-  if (const auto checked = check_acl(record.acl); !checked) return corrupt(checked.error().message);
-  return MetadataRecord(std::move(record));
+  ASSIGN_OR_RETURN(Acl acl, entries::read_acl(from));
+  return MetadataRecord(AclRecord{std::move(acl), from.removed()});
 }
 
 Result<MetadataRecord> read(const pb::ScramCredential& from) {
@@ -505,6 +463,10 @@ Result<MetadataRecord> read_kind(const pb::Record& from) {
       return read_known(from.acl());
     case pb::Record::kScramCredential:
       return read_known(from.scram_credential());
+    case pb::Record::kMirror:
+      return entries::read_mirror(from.mirror());
+    case pb::Record::kMirroredTopic:
+      return entries::read_mirrored_topic(from.mirrored_topic());
     case pb::Record::KIND_NOT_SET:
       break;
   }

@@ -11,6 +11,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "base/settings/settings.h"
+#include "controller/metadata/mirror_commands.h"
 #include "controller/metadata/records.h"
 
 /// What can be asked of the controller, and what it answers: plain values that may travel.
@@ -239,7 +240,8 @@ struct Command {
   std::variant<CreateTopics, DeleteTopics, CreatePartitions, AlterConfigs, FormCluster,
                RegisterBroker, UnfenceBroker, AllocateProducerIds, BrokerHeartbeat,
                ReportBrokerDeath, UnregisterBroker, UpdateFeatures, AlterPartitions, MovePartitions,
-               ElectLeaders, ReportUnreadable, CreateAcls, DeleteAcls, AlterScramCredentials>
+               ElectLeaders, ReportUnreadable, CreateAcls, DeleteAcls, AlterScramCredentials,
+               AlterMirror, SyncMirror, ReportMirroredPartitions>
       body;
   friend bool operator==(const Command&, const Command&) = default;
 };

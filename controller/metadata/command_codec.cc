@@ -96,6 +96,10 @@ std::uint32_t version_of(const Request& request) {
   if (command == nullptr) return 1;
   const auto* form = std::get_if<FormCluster>(&command->body);
   if (form != nullptr && !form->text.empty()) return kTextClusterIdVersion;
+  if (std::holds_alternative<AlterMirror>(command->body) ||
+      std::holds_alternative<SyncMirror>(command->body) ||
+      std::holds_alternative<ReportMirroredPartitions>(command->body))
+    return kMirrorsVersion;
   if (std::holds_alternative<CreateAcls>(command->body) ||
       std::holds_alternative<DeleteAcls>(command->body) ||
       std::holds_alternative<AlterScramCredentials>(command->body) || alters_group(*command) ||
@@ -163,6 +167,12 @@ Result<Request> decode_request(ByteView bytes) {
       return request_of<Command>(commands::read_delete_acls(message));
     case pb::Request::kAlterScramCredentials:
       return request_of<Command>(commands::read_alter_scram_credentials(message));
+    case pb::Request::kAlterMirror:
+      return request_of<Command>(commands::read_alter_mirror(message));
+    case pb::Request::kSyncMirror:
+      return request_of<Command>(commands::read_sync_mirror(message));
+    case pb::Request::kReportMirroredPartitions:
+      return request_of<Command>(commands::read_report_mirrored_partitions(message));
     case pb::Request::kDescribeQuorum:
       return request_of<QuorumCommand>(commands::read_describe_quorum(message));
     case pb::Request::kAddVoter:

@@ -101,6 +101,19 @@ const Partition* MetadataImage::partition(const TopicPartitionId& id) const {
   return position < found->partitions.size() ? &found->partitions[position] : nullptr;
 }
 
+const Mirror* MetadataImage::mirror(const std::string& name) const {
+  const auto found = mirrors_->find(name);
+  return found == mirrors_->end() ? nullptr : &found->second;
+}
+
+std::vector<const Topic*> MetadataImage::topics_of_mirror(const std::string& name) const {
+  std::vector<const Topic*> found = topics();
+  std::erase_if(found, [&](const Topic* topic) {
+    return !topic->mirrored || topic->mirrored->mirror != name;
+  });
+  return found;
+}
+
 std::vector<const Topic*> MetadataImage::topics() const {
   return topics_created_from(Offset(0));
 }

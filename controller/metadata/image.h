@@ -28,8 +28,11 @@ struct Topic {
   Chunked<Partition> partitions;  // by index
   /// Metadata offset of each, see above: when it was made, or last got another replica.
   Chunked<Offset> partitions_created_at;
-  Offset last_created_at;  // the largest of them
+  Offset last_created_at;                   // the largest of them
+  std::optional<MirroredTopic> mirrored{};  // set if a mirror has created the topic
 
+  /// Whether only a mirror may write to the topic.
+  [[nodiscard]] bool is_read_only() const { return mirrored && mirrored->is_read_only(); }
   friend bool operator==(const Topic&, const Topic&) = default;
 };
 
@@ -49,6 +52,7 @@ struct Broker {
 
 using GroupConfigs = SharedMap<std::string, SettingMap>;  // by group; none is empty
 using ScramCredentials = SharedMap<ScramId, ScramCredential>;
+using Mirrors = std::map<std::string, Mirror>;  // by name
 
 /// One topic in two images; null in the image that lacks it.
 struct TopicChange {
@@ -101,6 +105,13 @@ class MetadataImage {
   /// Whether there ever was a credential: the first users of a cluster come once.
   [[nodiscard]] bool had_scram_credentials() const { return had_scram_credentials_; }
 
+  /// Never null. Another pointer means that a mirror has changed.
+  [[nodiscard]] const std::shared_ptr<const Mirrors>& mirrors() const { return mirrors_; }
+  /// Returns null if there is no such mirror.
+  [[nodiscard]] const Mirror* mirror(const std::string& name) const;
+  /// The topics that the mirror has created, sorted by name.
+  [[nodiscard]] std::vector<const Topic*> topics_of_mirror(const std::string& name) const;
+
   /// nullptr when there is none.
   [[nodiscard]] const Topic* topic(std::string_view name) const;
   [[nodiscard]] const Topic* topic(TopicId id) const;
@@ -144,6 +155,7 @@ class MetadataImage {
   std::shared_ptr<const ScramCredentials> scram_credentials_ =
       std::make_shared<const ScramCredentials>();
   bool had_scram_credentials_ = false;
+  std::shared_ptr<const Mirrors> mirrors_ = std::make_shared<const Mirrors>();
   std::uint64_t items_hash_ = 0;                                 // of all items, without the end
   std::array<std::shared_ptr<const ByName>, kBuckets> by_name_;  // by metric name; null: empty
   std::array<std::shared_ptr<const ById>, kBuckets> by_id_;

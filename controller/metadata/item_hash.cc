@@ -21,6 +21,8 @@ enum class Kind : std::uint8_t {
   kPastUsers = 11,
   kGroupConfig = 12,
   kTopicSize = 13,
+  kMirror = 14,
+  kMirroredTopic = 15,
 };
 
 /// FNV-1a of 64 bits over the bytes of the fields, then mixed: sums of plain FNV values of items
@@ -137,6 +139,34 @@ std::uint64_t hash_of(const Broker& broker) {
   return hash.value();
 }
 
+std::uint64_t hash_of(std::string_view name, const Mirror& mirror) {
+  ItemHash hash(Kind::kMirror);
+  hash.add(name).add(std::string_view(mirror.source_cluster_id));
+  const MirrorSpec& spec = mirror.spec;
+  for (const auto* patterns : {&spec.topics, &spec.excluded_topics, &spec.groups}) {
+    hash.add(static_cast<std::uint32_t>(patterns->size()));
+    for (const std::string_view pattern : *patterns) hash.add(pattern);
+  }
+  hash.add(spec.max_bytes_per_second);
+  for (const bool flag : {spec.copies_acls, mirror.is_paused, mirror.are_acls_paused})
+    hash.add(static_cast<std::uint8_t>(flag));
+  for (const Acl& acl : mirror.copied_acls) hash.add(hash_of(acl));
+  return hash.value();
+}
+
+std::uint64_t hash_of(const TopicId& id, const MirroredTopic& state) {
+  ItemHash hash(Kind::kMirroredTopic);
+  hash.add(id.uuid()).add(std::string_view(state.mirror)).add(state.source_id.uuid());
+  hash.add(static_cast<std::uint8_t>(state.state)).add(state.attempt.value());
+  hash.add(static_cast<std::uint8_t>(state.accepts_loss)).add(std::string_view(state.reason));
+  for (const MirroredPartition& partition : state.partitions) {
+    hash.add(partition.sealed_epoch.value()).add(partition.sealed_end.value());
+    hash.add(partition.caught_up_at.value());
+    hash.add(static_cast<std::uint8_t>(partition.may_lack_tombstones));
+  }
+  return hash.value();
+}
+
 std::uint64_t hash_of_topic(const TopicId& id, std::string_view name, Offset created_at) {
   return ItemHash(Kind::kTopic).add(id.uuid()).add(name).add(created_at.value()).value();
 }
@@ -161,6 +191,7 @@ std::uint64_t hash_of(const Topic& topic) {
     const PartitionIndex index(static_cast<std::int32_t>(i));
     hash += hash_of({topic.id, index}, topic.partitions[i], topic.partitions_created_at[i]);
   }
+  if (topic.mirrored) hash += hash_of(topic.id, *topic.mirrored);
   return hash;
 }
 

@@ -23,13 +23,15 @@ std::uint64_t hash_of(const ScramId& id, const ScramCredential& credential);
 /// That there ever was a credential.
 std::uint64_t hash_of_past_users();
 std::uint64_t hash_of(const Broker& broker);
+std::uint64_t hash_of(std::string_view name, const Mirror& mirror);
+std::uint64_t hash_of(const TopicId& id, const MirroredTopic& state);
 std::uint64_t hash_of_topic(const TopicId& id, std::string_view name, Offset created_at);
 std::uint64_t hash_of(const TopicPartitionId& id, const Partition& state, Offset created_at);
 
 /// No part of an image's hash: consumer groups notice by it that a topic has changed.
 std::uint64_t hash_of_topic_size(const TopicId& id, std::uint64_t partitions);
 
-/// Of the topic, its settings and its partitions.
+/// Of the topic, its settings, its partitions and its mirror state.
 std::uint64_t hash_of(const Topic& topic);
 
 }  // namespace millrace::controller

@@ -8,6 +8,7 @@
 
 #include "base/ids.h"
 #include "controller/metadata/acl.h"
+#include "controller/metadata/mirror.h"
 #include "controller/metadata/scram_credential.h"
 #include "controller/metadata/small_list.h"
 
@@ -157,10 +158,24 @@ struct ScramRecord {
   friend bool operator==(const ScramRecord&, const ScramRecord&) = default;
 };
 
+/// Creates or replaces a mirror, or deletes it if `mirror` is not set.
+struct MirrorRecord {
+  std::string name;
+  std::optional<Mirror> mirror;
+  friend bool operator==(const MirrorRecord&, const MirrorRecord&) = default;
+};
+/// Replaces the mirror state of a topic.
+struct MirroredTopicRecord {
+  TopicId id;
+  MirroredTopic state;
+  friend bool operator==(const MirroredTopicRecord&, const MirroredTopicRecord&) = default;
+};
+
 using MetadataRecord =
     std::variant<ClusterRecord, TopicRecord, PartitionRecord, RemoveTopicRecord, ConfigRecord,
                  BrokerRecord, BrokerFenceRecord, ProducerIdsRecord, FeatureRecord,
-                 RemoveBrokerRecord, LeadershipRecord, AclRecord, ScramRecord>;
+                 RemoveBrokerRecord, LeadershipRecord, AclRecord, ScramRecord, MirrorRecord,
+                 MirroredTopicRecord>;
 
 /// One entry of the metadata log: all of it happens, or none.
 using MetadataTransaction = std::vector<MetadataRecord>;

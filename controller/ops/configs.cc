@@ -132,6 +132,19 @@ Status check_lags(const Settings& settings, const SettingMap& before, const Sett
   return fail(ErrorCode::kInvalidConfig, fmt::format("{} is larger than {}", kMinLag, kMaxLag));
 }
 
+/// The mirror would overwrite such a change.
+Status check_mirrored_settings(const Topic& topic, const SettingMap& after) {
+  if (!topic.mirrored || !topic.mirrored->follows_source()) return {};
+  for (const std::string_view name : kMirroredSettings) {
+    if (value_in(topic.configs, name) == value_in(after, name)) continue;
+    return fail(ErrorCode::kPolicyViolation,
+                fmt::format("{} of topic '{}' follows the source of mirror '{}' until the topic is "
+                            "promoted; change it at the source",
+                            name, topic.name, topic.mirrored->mirror));
+  }
+  return {};
+}
+
 /// The broker whose number is `name`.
 Result<NodeId> named_broker(const MetadataImage& image, const std::string& name) {
   if (image.version_level() < kReplicationVersion) {
@@ -241,6 +254,7 @@ Result<MetadataTransaction> alter(const Context& context, const AlterConfig& res
   if (is_topic) {
     RETURN_IF_ERROR(check_lags(context.settings, before, after));
     RETURN_IF_ERROR(keep_compacted(topic->name, before, after));
+    RETURN_IF_ERROR(check_mirrored_settings(*topic, after));
   }
   const ConfigRecord of{is_topic ? std::optional(topic->id) : std::nullopt, "", {}, broker};
   return differences(of, before, after);

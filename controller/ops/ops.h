@@ -52,6 +52,9 @@ Plan plan(const Context& context, const ReportUnreadable& command);
 Plan plan(const Context& context, const CreateAcls& command);
 Plan plan(const Context& context, const DeleteAcls& command);
 Plan plan(const Context& context, const AlterScramCredentials& command);
+Plan plan(const Context& context, const AlterMirror& command);
+Plan plan(const Context& context, const SyncMirror& command);
+Plan plan(const Context& context, const ReportMirroredPartitions& command);
 
 /// What time alone brings about: brokers whose session is over are fenced, leaderships of leaving
 /// ones move; else some go back to the replicas that they prefer. One transaction; empty when

@@ -1,3 +1,5 @@
+#include "controller/ops/topics.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -5,11 +7,10 @@
 #include <map>
 #include <set>
 
-#include "base/check.h"
 #include "controller/metadata/reassignment.h"
 #include "controller/metadata/replication.h"
 #include "controller/ops/internal_topics.h"
-#include "controller/ops/ops.h"
+#include "controller/ops/mirror_promotion.h"
 #include "controller/placement/placement.h"
 #include "controller/planted.h"
 
@@ -127,8 +128,10 @@ Status check_free(const MetadataImage& image, const std::string& name) {
   return {};
 }
 
-Result<MetadataTransaction> create(const Context& context, const MetadataImage& image,
-                                   const NewTopic& topic, ItemResult& item) {
+}  // namespace
+
+Result<MetadataTransaction> create_topic(const Context& context, const MetadataImage& image,
+                                         const NewTopic& topic, ItemResult& item) {
   RETURN_IF_ERROR(check_free(image, topic.name));
   ASSIGN_OR_RETURN(auto assignments, choose(context, image, topic));
   RETURN_IF_ERROR(check_room(context, image, static_cast<std::int64_t>(assignments.size())));
@@ -152,8 +155,8 @@ Result<MetadataTransaction> create(const Context& context, const MetadataImage& 
   return records;
 }
 
-Result<MetadataTransaction> grow(const Context& context, const MetadataImage& image,
-                                 const MorePartitions& more) {
+Result<MetadataTransaction> grow_topic(const Context& context, const MetadataImage& image,
+                                       const MorePartitions& more) {
   const auto* topic = image.topic(more.topic);
   if (topic == nullptr) {
     return fail(ErrorCode::kUnknownTopicOrPartition, fmt::format("no topic '{}'", more.topic));
@@ -191,34 +194,18 @@ Result<MetadataTransaction> grow(const Context& context, const MetadataImage& im
   return records;
 }
 
-/// Collects the changes of the items of one command: later ones see the earlier.
-class Batch {
- public:
-  explicit Batch(const MetadataImage& image) : work_(std::shared_ptr<const void>(), &image) {}
+namespace {
 
-  [[nodiscard]] const MetadataImage& image() const { return *work_; }
-
-  void add(ItemResult item, Result<MetadataTransaction> change) {
-    if (change) {
-      auto next = apply_records(*work_, *change);
-      CHECK_MSG(next.has_value(), next.error().message);
-      work_ = *next;
-      for (auto& record : *change) plan_.records.push_back(std::move(record));
-    } else {
-      item.error = change.error();
-    }
-    plan_.result.items.push_back(std::move(item));
-  }
-
-  Plan finish(bool validate_only) {
-    if (validate_only) plan_.records.clear();
-    return std::move(plan_);
-  }
-
- private:
-  ImagePtr work_;
-  Plan plan_;
-};
+Result<MetadataTransaction> grow_unless_read_only(const Context& context,
+                                                  const MetadataImage& image,
+                                                  const MorePartitions& more) {
+  const Topic* const topic = image.topic(more.topic);
+  if (topic == nullptr || !topic->is_read_only()) return grow_topic(context, image, more);
+  return fail(ErrorCode::kPolicyViolation,
+              fmt::format("topic '{}' has the partitions of the source of mirror '{}' until it is "
+                          "promoted; add them at the source",
+                          topic->name, topic->mirrored->mirror));
+}
 
 template <class Items, class Name>
 std::map<std::string, int> times_named(const Items& items, Name name) {
@@ -245,7 +232,9 @@ Result<MetadataTransaction> remove(const Context& context, const MetadataImage& 
   }
   item.name = topic->name;
   item.id = topic->id;
-  return MetadataTransaction{RemoveTopicRecord{topic->id}};
+  MetadataTransaction records = exclude_if_promoted(image, *topic);
+  records.emplace_back(RemoveTopicRecord{topic->id});
+  return records;
 }
 
 }  // namespace
@@ -268,19 +257,19 @@ Status check_topic_name(std::string_view name) {
 
 Plan plan(const Context& context, const CreateTopics& command) {
   const auto times = times_named(command.topics, [](const NewTopic& t) { return t.name; });
-  Batch batch(context.image);
+  TopicBatch batch(context.image);
   for (const auto& topic : command.topics) {
     ItemResult item;
     item.name = topic.name;
     auto change = times.at(topic.name) > 1 ? Result<MetadataTransaction>(named_twice(topic.name))
-                                           : create(context, batch.image(), topic, item);
+                                           : create_topic(context, batch.image(), topic, item);
     batch.add(std::move(item), std::move(change));
   }
   return batch.finish(command.validate_only);
 }
 
 Plan plan(const Context& context, const DeleteTopics& command) {
-  Batch batch(context.image);
+  TopicBatch batch(context.image);
   for (const auto& ref : command.topics) {
     ItemResult item;
     item.name = ref.name;
@@ -294,12 +283,12 @@ Plan plan(const Context& context, const DeleteTopics& command) {
 
 Plan plan(const Context& context, const CreatePartitions& command) {
   const auto times = times_named(command.topics, [](const MorePartitions& t) { return t.topic; });
-  Batch batch(context.image);
+  TopicBatch batch(context.image);
   for (const auto& more : command.topics) {
     ItemResult item;
     item.name = more.topic;
     auto change = times.at(more.topic) > 1 ? Result<MetadataTransaction>(named_twice(more.topic))
-                                           : grow(context, batch.image(), more);
+                                           : grow_unless_read_only(context, batch.image(), more);
     batch.add(std::move(item), std::move(change));
   }
   return batch.finish(command.validate_only);

@@ -89,7 +89,8 @@ void NodePages::sample(bool with_groups, absl::AnyInvocable<void(NodeSample) &&>
                              shard->partition_stats(),
                              {},
                              listener->sample(index),
-                             cpu_seconds_of_this_thread()});
+                             cpu_seconds_of_this_thread(),
+                             shard->mirror_stats()});
       if (with_groups) part.shards.back().groups = shard->group_stats();
       return part;
     });

@@ -6,6 +6,7 @@
 #include "node/metrics/cluster_metrics.h"
 #include "node/metrics/connection_metrics.h"
 #include "node/metrics/metrics_text.h"
+#include "node/metrics/mirror_metrics.h"
 #include "node/metrics/partition_metrics.h"
 #include "node/metrics/quorum_metrics.h"
 #include "node/metrics/replication_metrics.h"
@@ -184,6 +185,7 @@ std::string render_metrics(const NodeSample& sample) {
   add_connection_metrics(text, sample);
   add_replica_metrics(text, sample);
   add_groups(text, sample);
+  add_mirror_metrics(text, sample);
   add_cluster_metrics(text, sample);
   add_quorum_metrics(text, sample.quorum);
   add_metadata_rates(text, sample);

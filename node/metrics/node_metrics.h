@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/mirror/mirror_stats.h"
 #include "broker/shard_config.h"
 #include "node/kafka_listener/kafka_listener.h"
 #include "node/metadata/controller_sample.h"
@@ -25,6 +26,7 @@ struct ShardSample {
   std::vector<broker::GroupStats> groups;  // only for pages that show groups
   ConnectionSample connections;
   double cpu_seconds = 0;  // of its loop
+  std::vector<broker::MirrorStats> mirrors{};
 };
 
 /// The metrics of the connections to other nodes, for one scrape.

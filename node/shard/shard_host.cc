@@ -28,6 +28,11 @@ ShardHost::ShardHost(broker::ShardIndex index, broker::ShardConfig config, Loop&
       files_(files),
       read_throttle_(read_throttle),
       read_memory_(*config.read_memory),
+      sources_({loop, pool, read_memory_, config.settings->text("millrace.mirror.sources.dir")},
+               [this](broker::SourceResponse response) {
+                 shard_->on_message(now(), {std::move(response)});
+                 after_shard();
+               }),
       timer_(std::make_unique<Timer>(loop)) {
   broker::ShardPorts& ports = *this;
   shard_ = std::make_unique<broker::Shard>(index, std::move(config), ports);
@@ -208,6 +213,21 @@ void ShardHost::check_records(broker::RecordCheckJob job) {
     done.push_back({broker::check_records(job)});
     post(std::move(done));
   });
+}
+
+void ShardHost::send_to_source(broker::SourceRequest request) {
+  sources_.send(std::move(request));
+}
+
+void ShardHost::close_source_connection(broker::SourceConnectionId connection) {
+  sources_.close(connection);
+}
+
+void ShardHost::on_mirror_problem(const broker::MirrorProblem& problem) {
+  if (!mirror_lines_.allow(clock_.now())) return;
+  log_warn(
+      "a mirror cannot copy; millrace mirror status shows what is affected",
+      {{"mirror", problem.mirror}, {"reason", problem.message}, mirror_lines_.take_suppressed()});
 }
 
 void ShardHost::on_authentication(const broker::AuthenticationReport& report) {

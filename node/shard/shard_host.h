@@ -9,8 +9,10 @@
 #include "node/audit/audit_log.h"
 #include "node/disk/read_throttle.h"
 #include "node/kafka_listener/request_handler.h"
+#include "node/log/log.h"
 #include "node/loops/io_pool.h"
 #include "node/loops/loop.h"
+#include "node/mirror/source_connections.h"
 
 namespace millrace::node {
 
@@ -78,6 +80,9 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   void run_store(broker::GroupStoreJob job) override;
   void check_password(broker::PasswordJob job) override;
   void check_records(broker::RecordCheckJob job) override;
+  void send_to_source(broker::SourceRequest request) override;
+  void close_source_connection(broker::SourceConnectionId connection) override;
+  void on_mirror_problem(const broker::MirrorProblem& problem) override;
   void on_authentication(const broker::AuthenticationReport& report) override;
   void on_audit(const broker::AuditReport& report) override;
   void on_rebalance(const broker::GroupRebalance& rebalance) override;
@@ -100,6 +105,7 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   storage::FileSystem& files_;
   ReadThrottle& read_throttle_;
   storage::ReadMemory& read_memory_;
+  SourceConnections sources_;
   Exits exits_;
   std::vector<ShardHost*> shards_;
   std::unique_ptr<broker::Shard> shard_;
@@ -112,6 +118,7 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   std::vector<std::pair<NodeId, broker::ReplicaMessage>> replica_messages_;
   bool end_turn_scheduled_ = false;
   AuditLog audit_log_;
+  LineLimit mirror_lines_{20, std::chrono::minutes(1)};
 };
 
 }  // namespace millrace::node

@@ -1,7 +1,10 @@
 #include "node/tls/stores.h"
 
 #include <fmt/format.h>
+#include <openssl/err.h>
 #include <sys/stat.h>
+
+#include "node/tls/handshake_problem.h"
 
 namespace millrace::node {
 
@@ -50,6 +53,20 @@ Result<std::vector<Certificate>> load_trust_store(std::string_view bytes,
                                                   const TlsStoreOptions& options) {
   return naming_the_setting(parse_trust_store(bytes, {options.password, options.key_password}),
                             options);
+}
+
+Status use_key_pair(SSL_CTX* context, const KeyPair& pair, const TlsStoreOptions& options) {
+  bool taken = SSL_CTX_use_certificate(context, pair.chain[0].get()) == 1 &&
+               SSL_CTX_use_PrivateKey(context, pair.key.get()) == 1;
+  for (std::size_t i = 1; i < pair.chain.size(); ++i)
+    taken = taken && SSL_CTX_add1_chain_cert(context, pair.chain[i].get()) == 1;
+  if (taken) return {};
+  const int reason = ERR_GET_REASON(ERR_peek_last_error());
+  const bool is_weak = reason == SSL_R_EE_KEY_TOO_SMALL || reason == SSL_R_CA_KEY_TOO_SMALL ||
+                       reason == SSL_R_CA_MD_TOO_WEAK;
+  return fail(ErrorCode::kInvalidConfig,
+              fmt::format("{}: OpenSSL does not take the certificate: {}{}", options.setting,
+                          take_openssl_error(), is_weak ? kWeakCertificateAdvice : ""));
 }
 
 }  // namespace millrace::node

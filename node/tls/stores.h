@@ -1,5 +1,7 @@
 #pragma once
 
+#include <openssl/ssl.h>
+
 #include <string>
 #include <string_view>
 #include <vector>
@@ -7,7 +9,7 @@
 #include "node/tls/tls_options.h"
 #include "security/key_store.h"
 
-/// The key store and trust store of a listener, as its settings name them. Errors are
+/// The key store and trust store of a listener or of a mirror, as settings name them. Errors are
 /// kInvalidConfig: one sentence that names the setting and the file, and quotes none of the
 /// content.
 namespace millrace::node {
@@ -19,5 +21,8 @@ Result<KeyPair> load_key_store(std::string_view bytes, const TlsStoreOptions& op
 /// Returns at least one certificate.
 Result<std::vector<Certificate>> load_trust_store(std::string_view bytes,
                                                   const TlsStoreOptions& options);
+
+/// Makes the connections of `context` present the pair.
+Status use_key_pair(SSL_CTX* context, const KeyPair& pair, const TlsStoreOptions& options);
 
 }  // namespace millrace::node

@@ -59,20 +59,6 @@ Status set_versions(SSL_CTX* context, const TlsOptions& options) {
   return {};
 }
 
-Status set_key_pair(SSL_CTX* context, const KeyPair& pair, const TlsOptions& options) {
-  bool taken = SSL_CTX_use_certificate(context, pair.chain[0].get()) == 1 &&
-               SSL_CTX_use_PrivateKey(context, pair.key.get()) == 1;
-  for (std::size_t i = 1; i < pair.chain.size(); ++i)
-    taken = taken && SSL_CTX_add1_chain_cert(context, pair.chain[i].get()) == 1;
-  if (taken) return {};
-  const int reason = ERR_GET_REASON(ERR_peek_last_error());
-  const bool is_weak = reason == SSL_R_EE_KEY_TOO_SMALL || reason == SSL_R_CA_KEY_TOO_SMALL ||
-                       reason == SSL_R_CA_MD_TOO_WEAK;
-  return refuse(options.key_store.setting,
-                fmt::format("OpenSSL does not take the certificate: {}{}", take_openssl_error(),
-                            is_weak ? kWeakCertificateAdvice : ""));
-}
-
 void set_clients(SSL_CTX* context, const std::vector<Certificate>& trusted, ClientAuth auth) {
   auto* const store = SSL_CTX_get_cert_store(context);
   for (const auto& each : trusted) {
@@ -132,7 +118,7 @@ Result<std::shared_ptr<const TlsServer>> make_tls_server(const TlsOptions& optio
   set_behaviour(context);
   RETURN_IF_ERROR(set_versions(context, options));
   ASSIGN_OR_RETURN(auto pair, load_key_store(bytes.key_store, options.key_store));
-  RETURN_IF_ERROR(set_key_pair(context, pair, options));
+  RETURN_IF_ERROR(use_key_pair(context, pair, options.key_store));
   if (options.client_auth != ClientAuth::kNone) {
     ASSIGN_OR_RETURN(const auto trusted, load_trust_store(bytes.trust_store, options.trust_store));
     set_clients(context, trusted, options.client_auth);

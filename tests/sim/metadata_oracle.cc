@@ -50,6 +50,8 @@ void MetadataOracle::judge(Step&, const controller::ClusterRecord&) {}
 void MetadataOracle::judge(Step&, const controller::FeatureRecord&) {}
 void MetadataOracle::judge(Step&, const controller::AclRecord&) {}
 void MetadataOracle::judge(Step&, const controller::ScramRecord&) {}
+void MetadataOracle::judge(Step&, const controller::MirrorRecord&) {}
+void MetadataOracle::judge(Step&, const controller::MirroredTopicRecord&) {}
 
 void MetadataOracle::judge(Step& step, const controller::TopicRecord& record) {
   if (!topics_.try_emplace(record.id, TopicLife{record.name, step.at, std::nullopt}).second)

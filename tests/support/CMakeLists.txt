@@ -18,3 +18,4 @@ target_link_libraries(millrace_relay PUBLIC millrace_base Threads::Threads)
 
 add_subdirectory(broker_harness)
 add_subdirectory(quorum)
+add_subdirectory(scripted_source)

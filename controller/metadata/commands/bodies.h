@@ -68,6 +68,14 @@ Result<DeleteAcls> read_delete_acls(const pb::Request& request);
 void fill(const AlterScramCredentials& from, pb::Request& to);
 Result<AlterScramCredentials> read_alter_scram_credentials(const pb::Request& request);
 
+// mirrors.cc
+void fill(const AlterMirror& from, pb::Request& to);
+Result<AlterMirror> read_alter_mirror(const pb::Request& request);
+void fill(const SyncMirror& from, pb::Request& to);
+Result<SyncMirror> read_sync_mirror(const pb::Request& request);
+void fill(const ReportMirroredPartitions& from, pb::Request& to);
+Result<ReportMirroredPartitions> read_report_mirrored_partitions(const pb::Request& request);
+
 // quorum.cc
 void fill(const DescribeQuorum& from, pb::Request& to);
 Result<DescribeQuorum> read_describe_quorum(const pb::Request& request);

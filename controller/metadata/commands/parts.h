@@ -34,6 +34,14 @@ Result<Uuid> uuid_of(const std::string& bytes);
 /// Errors: kMalformed (out of range).
 Result<std::int16_t> int16_of(std::int32_t number);
 
+/// Converts a number to a value of an enum whose values from `first` to `last` have no gaps.
+template <class Enum>
+Result<Enum> choice_of(std::uint32_t number, Enum first, Enum last) {
+  if (number < static_cast<std::uint32_t>(first) || number > static_cast<std::uint32_t>(last))
+    return malformed("unknown enum value " + std::to_string(number));
+  return static_cast<Enum>(number);
+}
+
 void fill_setting(const std::string& name, const std::optional<std::string>& value,
                   pb::Setting& to);
 std::optional<std::string> value_of(const pb::Setting& from);

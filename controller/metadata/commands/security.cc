@@ -1,19 +1,9 @@
-#include <fmt/format.h>
-
 #include "controller/metadata/commands/bodies.h"
 #include "controller/metadata/commands/parts.h"
 #include "proto/command.pb.h"
 
 namespace millrace::controller::commands {
 namespace {
-
-/// Converts a number to a value of an enum whose values from `first` to `last` have no gaps.
-template <class Enum>
-Result<Enum> choice_of(std::uint32_t number, Enum first, Enum last) {
-  if (number < static_cast<std::uint32_t>(first) || number > static_cast<std::uint32_t>(last))
-    return malformed(fmt::format("unknown enum value {}", number));
-  return static_cast<Enum>(number);
-}
 
 Result<ResourceType> resource_of(std::uint32_t number) {
   return choice_of(number, ResourceType::kTopic, ResourceType::kUser);

@@ -37,15 +37,17 @@ std::optional<TransactionMarker> read_marker(const BatchHeader& header, ByteView
     return std::nullopt;
   RecordReader reader(header, batch.subspan(kBatchHeaderBytes));
   RecordView record;
-  if (!reader.next(record).value_or(false) || !record.key || !record.value ||
-      record.key->size() < kMarkerKeyBytes || record.value->size() < kMarkerValueBytes)
+  if (!reader.next(record).value_or(false) || !record.key || record.key->size() < kMarkerKeyBytes)
     return std::nullopt;
   const auto type = load_be<std::int16_t>(record.key->data() + kMarkerVersionBytes);
   if (type != kAbortMarker && type != kCommitMarker) return std::nullopt;
+  // A mirror may copy the markers of older Redpanda releases, which have no value.
+  const bool has_epoch = record.value && record.value->size() >= kMarkerValueBytes;
   return TransactionMarker{
       {header.producer_id, header.producer_epoch},
       type == kCommitMarker,
-      LeaderEpoch(load_be<std::int32_t>(record.value->data() + kMarkerVersionBytes))};
+      LeaderEpoch(has_epoch ? load_be<std::int32_t>(record.value->data() + kMarkerVersionBytes)
+                            : 0)};
 }
 
 }  // namespace millrace::kafka

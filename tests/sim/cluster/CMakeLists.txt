@@ -9,11 +9,13 @@ list(APPEND sources
   ${CMAKE_SOURCE_DIR}/node/writer/sync_meter.cc)
 
 add_executable(sim_cluster ${sources})
-target_link_libraries(sim_cluster PRIVATE millrace_broker millrace_controller millrace_sim CLI11::CLI11)
+target_link_libraries(sim_cluster PRIVATE millrace_broker millrace_controller millrace_scripted_source millrace_sim CLI11::CLI11)
 millrace_unity(sim_cluster)
 millrace_add_test(sim_cluster TIMEOUT 1200 SECONDS 45 LABELS sim COMMAND sim_cluster --from 51 --seeds 250 --every-kind)
 millrace_add_test(sim_cluster_long TIMEOUT 1200 LABELS soak exhaustive COMMAND sim_cluster --from 301 --seeds 700)
 millrace_add_test(sim_cluster_quick TIMEOUT 1200 LABELS quick COMMAND sim_cluster --from 1 --seeds 50)
+millrace_add_test(sim_mirror TIMEOUT 1200 SECONDS 25 LABELS sim COMMAND sim_cluster --mirror --from 1 --seeds 80)
+millrace_add_test(sim_mirror_long TIMEOUT 1200 LABELS soak exhaustive COMMAND sim_cluster --mirror --from 81 --seeds 700 --every-kind)
 millrace_add_test(sim_cluster_failed_once TIMEOUT 1200 LABELS sim quick
   COMMAND sim_cluster --list ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
 
@@ -29,6 +31,7 @@ target_link_libraries(millrace_planted_brokers
     millrace::re2)
 millrace_unity(millrace_planted_brokers)
 add_executable(sim_cluster_planted EXCLUDE_FROM_ALL ${sources})
-target_link_libraries(sim_cluster_planted PRIVATE millrace_planted_brokers millrace_sim CLI11::CLI11)
+target_link_libraries(sim_cluster_planted PRIVATE millrace_planted_brokers millrace_scripted_source millrace_sim CLI11::CLI11)
 millrace_unity(sim_cluster_planted)
 millrace_add_test(sim_cluster_mutants TIMEOUT 3600 LABELS soak mutants COMMAND sim_cluster_planted --mutants)
+millrace_add_test(sim_mirror_mutants TIMEOUT 3600 LABELS soak mutants COMMAND sim_cluster_planted --mirror --mutants)

@@ -144,7 +144,8 @@ std::unique_ptr<SimShardPorts> BrokerProcess::make_ports(std::size_t shard) {
                                        .random = random_,
                                        .directory = directory_,
                                        .read_memory = read_memory_,
-                                       .store_order = store_line_};
+                                       .store_order = store_line_,
+                                       .source = around_.source};
   return std::make_unique<SimShardPorts>(context, std::move(callbacks));
 }
 
@@ -470,6 +471,14 @@ std::vector<broker::PartitionStats> BrokerProcess::partition_stats() const {
   for (const Line& line : lines_) {
     auto stats = line.shard->partition_stats();
     all.insert(all.end(), stats.begin(), stats.end());
+  }
+  return all;
+}
+
+std::vector<broker::MirrorStats> BrokerProcess::mirror_stats() const {
+  std::vector<broker::MirrorStats> all;
+  for (const Line& line : lines_) {
+    for (broker::MirrorStats& stats : line.shard->mirror_stats()) all.push_back(std::move(stats));
   }
   return all;
 }

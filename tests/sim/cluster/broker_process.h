@@ -34,6 +34,7 @@ class BrokerProcess final : public ReplicaNetwork::Process {
     MetadataQuorum& quorum;
     ReplicaNetwork& network;
     ClusterOracle& oracle;
+    ScriptedSource& source;
     const Settings& settings;
     std::string cluster_id;
     /// No node lags so far that it gets a snapshot or that its ImageQueue reaches its limit.
@@ -74,6 +75,7 @@ class BrokerProcess final : public ReplicaNetwork::Process {
   void on_message(NodeId from, broker::ReplicaMessage message) override;
 
   [[nodiscard]] std::vector<broker::PartitionStats> partition_stats() const;
+  [[nodiscard]] std::vector<broker::MirrorStats> mirror_stats() const;
   [[nodiscard]] const IncarnationId& incarnation() const { return incarnation_; }
   [[nodiscard]] std::string describe() const;
 

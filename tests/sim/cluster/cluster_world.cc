@@ -56,16 +56,18 @@ Settings broker_settings() {
 
 }  // namespace
 
-ClusterWorld::ClusterWorld(std::uint64_t seed, const TroubleNames& without,
+ClusterWorld::ClusterWorld(std::uint64_t seed, const TroubleNames& without, bool has_mirror,
                            ClusterOracle::OnViolation on_violation)
     : random_(seed),
       plan_(ClusterPlan::draw(random_).without(without)),
+      has_mirror_(has_mirror),
       settings_(broker_settings()),
       cluster_id_(Uuid::random(random_).to_string()),
       oracle_(std::move(on_violation), [this](const auto& id) { return log_start(id); }),
       quorum_(std::make_unique<MetadataQuorum>(scheduler_, random_.fork(), settings_,
                                                [this](const auto& before, const auto& after) {
                                                  oracle_.on_image(before, *after);
+                                                 if (mirror_) mirror_->on_image(*after);
                                                  if (is_traced_) say(describe_partitions());
                                                })),
       network_(scheduler_, random_.fork()),
@@ -155,8 +157,8 @@ void ClusterWorld::start(Broker& broker) {
   say(fmt::format("node {} starts", broker.machine.id.value()));
   broker.process = std::make_unique<BrokerProcess>(
       broker.machine, random_.fork(),
-      BrokerProcess::Surroundings{scheduler_, *quorum_, network_, oracle_, settings_, cluster_id_,
-                                  plan_.is_orderly,
+      BrokerProcess::Surroundings{scheduler_, *quorum_, network_, oracle_, source_, settings_,
+                                  cluster_id_, plan_.is_orderly,
                                   [this](NodeId id, std::uint64_t life, const std::string& why) {
                                     on_ended(id, life, why);
                                   }});
@@ -253,7 +255,20 @@ void ClusterWorld::start_clients() {
   if (plan_.has_mixed_group) start_mixed_group(kGroupPartitions);
 }
 
+void ClusterWorld::start_mirror() {
+  mirror_ = std::make_unique<MirrorScenario>(
+      MirrorScenario::Context{
+          *clients_, *quorum_, source_,
+          [this](NodeId id) -> SimFileSystem& { return *brokers_.at(id).machine.disk; },
+          [this](Duration most, const std::function<bool()>& done) {
+            return run_until(most, done);
+          }},
+      random_.fork());
+  mirror_->start();
+}
+
 bool ClusterWorld::is_compacted(const std::string& name) const {
+  if (name == kMirroredTopic) return mirror_->is_compacted();
   return name == kTopic || name == kTransactionalTopic ? plan_.is_compacted
                                                        : broker::is_internal_topic(name);
 }
@@ -269,6 +284,7 @@ void ClusterWorld::compare_replicas_later() {
 ClusterRun ClusterWorld::run() {
   form();
   start_clients();
+  if (has_mirror_) start_mirror();
   compare_replicas_later();
   network_.set_delay(plan_.delay_max);
   quorum_->set_lost(plan_.lost);
@@ -283,6 +299,7 @@ ClusterRun ClusterWorld::run() {
   const bool has_enough =
       run_until(kEnoughTime, [&] { return oracle_.acked_records() >= kAckedRecordsMin; });
   if (!has_enough) oracle_.violate("L1: too few records were acknowledged");
+  if (mirror_) run_.mirror = mirror_->finish();
   if (plan_.has_rot) check_scrubbing();
   check_group();
   check_mixed_group();
@@ -409,6 +426,7 @@ std::string ClusterWorld::describe() const {
   for (const auto& each : committed_readers_) text += each->describe() + "\n";
   for (const auto& each : members_) text += each->describe() + "\n";
   for (const auto& each : mixed_members_) text += each->describe() + "\n";
+  if (mirror_) text += mirror_->describe();
   return text;
 }
 

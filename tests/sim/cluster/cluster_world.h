@@ -20,6 +20,7 @@
 #include "tests/sim/cluster/group_member.h"
 #include "tests/sim/cluster/group_operator.h"
 #include "tests/sim/cluster/metadata_quorum.h"
+#include "tests/sim/cluster/mirror_scenario.h"
 #include "tests/sim/cluster/mixed_member.h"
 #include "tests/sim/cluster/producers.h"
 #include "tests/sim/cluster/replica_network.h"
@@ -36,6 +37,7 @@ struct ClusterRun {
   std::uint64_t leader_changes = 0;
   std::uint64_t commits = 0;       // offset commits of the group
   std::uint64_t transactions = 0;  // that were committed
+  MirrorCounts mirror{};
   TroubleCounts troubles{};
   std::array<std::uint64_t, kRotNames.size()> rots{};
   std::uint64_t hash = 0;
@@ -50,8 +52,9 @@ struct ClusterRun {
 /// Finally, all records are read once more.
 class ClusterWorld {
  public:
-  /// `on_violation` is called with what is wrong, and does not return.
-  ClusterWorld(std::uint64_t seed, const TroubleNames& without,
+  /// `on_violation` is called with what is wrong, and does not return. With `has_mirror`, the
+  /// cluster also mirrors a topic, and promotes it in the end.
+  ClusterWorld(std::uint64_t seed, const TroubleNames& without, bool has_mirror,
                ClusterOracle::OnViolation on_violation);
   ~ClusterWorld();
 
@@ -76,6 +79,7 @@ class ClusterWorld {
   // cluster_world.cc
   void form();
   void start_clients();
+  void start_mirror();
   bool run_until(Duration most, const std::function<bool()>& done);
   void command(controller::Command command);
   void start(Broker& broker);
@@ -156,6 +160,8 @@ class ClusterWorld {
 
   Random random_;
   const ClusterPlan plan_;
+  const bool has_mirror_;
+  ScriptedSource source_;
   Settings settings_;
   std::string cluster_id_;
   Scheduler scheduler_;
@@ -177,6 +183,7 @@ class ClusterWorld {
   std::vector<std::unique_ptr<TransactionalProducer>> transactors_;
   std::vector<std::unique_ptr<CommittedReader>> committed_readers_;
   std::vector<std::unique_ptr<Consumer>> past_consumers_;  // responses may still arrive
+  std::unique_ptr<MirrorScenario> mirror_;
   ClusterRun run_;
   bool has_trouble_ = false;
   bool has_rot_ = false;  // the files of replicas may differ

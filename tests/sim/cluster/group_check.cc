@@ -104,7 +104,8 @@ void ClusterWorld::check_offsets() {
     if (!broker.process) continue;
     for (const auto& stats : broker.process->partition_stats()) {
       if (stats.topic != broker::kOffsetsTopic || !stats.is_leader) continue;
-      const GroupOffsets stored = stored_offsets(*broker.machine.disk, stats.high_watermark);
+      GroupOffsets stored = stored_offsets(*broker.machine.disk, stats.high_watermark);
+      stored.erase(kMirroredGroup);  // X7 checks that one
       const GroupOffsets told = *group_operator_->offsets();
       if (told == stored) continue;
       oracle_.violate(fmt::format("G7: the coordinator on node {} tells{}\nand its partition has{}",

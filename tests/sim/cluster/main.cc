@@ -26,6 +26,12 @@ constexpr std::uint64_t kReplayEvery = 50;
 
 /// The kinds of fault that are disabled.
 TroubleNames without;
+/// Whether every run has a mirror.
+bool has_mirror = false;
+
+std::string replay_command(std::uint64_t seed) {
+  return fmt::format("./dev sim --cluster {}--seed {}", has_mirror ? "--mirror " : "", seed);
+}
 
 struct Violation {
   std::string what;
@@ -39,11 +45,11 @@ extern "C" void say_last_words(int) {
 }
 
 ClusterRun run_seed(std::uint64_t seed, bool is_traced) {
-  const auto words = fmt::format(
-      "sim: seed {}: a check failed\nreplay: ./dev sim --cluster --seed {}\n", seed, seed);
+  const auto words =
+      fmt::format("sim: seed {}: a check failed\nreplay: {}\n", seed, replay_command(seed));
   words.copy(last_words, sizeof last_words - 1);
   const ClusterWorld* shown = nullptr;
-  ClusterWorld world(seed, without, [&shown](const std::string& what) {
+  ClusterWorld world(seed, without, has_mirror, [&shown](const std::string& what) {
     throw Violation{what + "\n" + (shown == nullptr ? "" : shown->describe())};
   });
   shown = &world;
@@ -56,8 +62,7 @@ std::optional<ClusterRun> try_seed(std::uint64_t seed, bool is_traced = false) {
   try {
     return run_seed(seed, is_traced);
   } catch (const Violation& violation) {
-    fmt::print("sim: seed {}: {}replay: ./dev sim --cluster --seed {}\n", seed, violation.what,
-               seed);
+    fmt::print("sim: seed {}: {}replay: {}\n", seed, violation.what, replay_command(seed));
     std::fflush(stdout);
     return std::nullopt;
   }
@@ -126,6 +131,8 @@ bool tell_kinds(const ClusterRun& runs) {
   for (std::size_t i = 0; i < runs.troubles.size(); ++i)
     tell(kClusterTroubles[i].name, runs.troubles[i]);
   for (std::size_t i = 0; i < runs.rots.size(); ++i) tell(kRotNames[i], runs.rots[i]);
+  for (std::size_t i = 0; has_mirror && i < runs.mirror.size(); ++i)
+    tell(kMirrorEventNames[i], runs.mirror[i]);
   return all;
 }
 
@@ -138,6 +145,7 @@ void add(ClusterRun& all, const ClusterRun& run) {
   all.transactions += run.transactions;
   for (std::size_t i = 0; i < run.troubles.size(); ++i) all.troubles[i] += run.troubles[i];
   for (std::size_t i = 0; i < run.rots.size(); ++i) all.rots[i] += run.rots[i];
+  for (std::size_t i = 0; i < run.mirror.size(); ++i) all.mirror[i] += run.mirror[i];
 }
 
 int explore(const Exploration& wanted) {
@@ -189,6 +197,8 @@ int main_of(int argc, char** argv) {
   app.add_flag("--rot", wanted.rot_only,
                "skip seeds that have no rounds of damage for the scrubber");
   app.add_flag("--transactions", wanted.transactions_only, "skip seeds that have no transactions");
+  app.add_flag("--mirror", has_mirror,
+               "also mirror a topic from a scripted source, and promote it");
   app.add_option("--without", without, "kinds of trouble that do not happen, by name");
   app.add_option("--list", list, "replay the seeds in this file");
   app.add_flag("--mutants", mutants, "which planted bugs ordinary seeds find");
@@ -196,7 +206,7 @@ int main_of(int argc, char** argv) {
   CLI11_PARSE(app, argc, argv);
   std::signal(SIGABRT, say_last_words);
   if (mutants || !mutant.empty())
-    return find_mutants(wanted.from, mutant, [&](std::uint64_t one) {
+    return find_mutants(wanted.from, mutant, has_mirror, [&](std::uint64_t one) {
       return wanted.next(one) != one || try_seed(one).has_value();
     });
   if (seed) return replay(*seed, is_traced);

@@ -85,6 +85,13 @@ std::vector<Mutant> all_mutants() {
   return mutants;
 }
 
+std::vector<Mutant> mirror_mutants() {
+  std::vector<Mutant> mutants{
+      {.name = "old-seal-counted", .controller = controller::Bug::kOldSealCounted}};
+  for (const auto& [bug, name] : broker::kMirrorBugs) mutants.push_back({name, bug});
+  return mutants;
+}
+
 /// Runs the seed in a child process, because failed checks abort. The child exits with 0 if the
 /// seed passes.
 pid_t begin_to_try(const Mutant& mutant, std::uint64_t seed,
@@ -132,10 +139,10 @@ std::optional<std::uint64_t> seed_that_finds(const Mutant& mutant, std::uint64_t
 
 }  // namespace
 
-int find_mutants(std::uint64_t from, const std::string& name,
+int find_mutants(std::uint64_t from, const std::string& name, bool of_mirrors,
                  const std::function<bool(std::uint64_t)>& is_well) {
   std::size_t found = 0;
-  auto mutants = all_mutants();
+  auto mutants = of_mirrors ? mirror_mutants() : all_mutants();
   std::erase_if(mutants, [&](const auto& each) { return !name.empty() && each.name != name; });
   for (const auto& mutant : mutants) {
     const auto seed = seed_that_finds(mutant, from, is_well);
@@ -148,7 +155,8 @@ int find_mutants(std::uint64_t from, const std::string& name,
   return found == mutants.size() && !mutants.empty() ? 0 : 1;
 }
 #else
-int find_mutants(std::uint64_t, const std::string&, const std::function<bool(std::uint64_t)>&) {
+int find_mutants(std::uint64_t, const std::string&, bool,
+                 const std::function<bool(std::uint64_t)>&) {
   fmt::print("this build has no planted bugs; sim_cluster_planted has\n");
   return 2;
 }

@@ -25,9 +25,12 @@ bool ClusterWorld::rot_replica(NodeId node, const broker::PartitionStats& leader
   std::erase_if(batches, [&](const StoredAt& each) {
     return each.header.end_offset() > leader.high_watermark;
   });
-  if (batches.empty()) return false;
+  // Nobody reads the deleted records at the start of a segment.
+  const auto deleted = static_cast<std::size_t>(std::ranges::count_if(
+      batches, [&](const StoredAt& each) { return each.header.end_offset() <= leader.log_start; }));
+  if (batches.size() == deleted) return false;
   machine.is_harmed = true;
-  const std::size_t hit = random_.below(batches.size());
+  const std::size_t hit = deleted + random_.below(batches.size() - deleted);
   const auto rot = rot_batch(*machine.disk, random_, batches, hit, is_cache_hit);
   if (!rot) return false;
   ++run_.rots[static_cast<std::size_t>(*rot)];

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "broker/groups/group_store.h"
+#include "broker/mirror/mirror_limits.h"
 #include "broker/record_check.h"
 #include "broker/sasl/password_check.h"
 #include "tests/support/free_pace.h"
@@ -97,6 +98,23 @@ void SimShardPorts::replicate(NodeId to, broker::ReplicaMessage message) {
   const auto stream = streams_.find({to, broker::is_for_leader(message)});
   if (stream == streams_.end()) return;
   context_.network.send(context_.machine.id, to, stream->second, std::move(message));
+}
+
+void SimShardPorts::send_to_source(broker::SourceRequest request) {
+  poll_source(std::move(request), now() + broker::kSourceFetchWait);
+}
+
+/// The source may change between serving a request and the arrival of its response.
+void SimShardPorts::poll_source(broker::SourceRequest request, MonotonicTime wait_end) {
+  const auto delay = [this] { return Duration(context_.random.between(100'000, 60'000'000)); };
+  callbacks_.post(now() + delay(), [this, delay, wait_end, request = std::move(request)]() mutable {
+    auto frame = context_.source.respond(request.frame, now() < wait_end);
+    if (!frame) return poll_source(std::move(request), wait_end);
+    callbacks_.post(now() + delay() / 4,
+                    [this, id = request.connection, frame = std::move(*frame)] {
+                      callbacks_.deliver(broker::ShardMessage{broker::SourceResponse{id, frame}});
+                    });
+  });
 }
 
 void SimShardPorts::deliver_after_hop(broker::ShardMessage message) {

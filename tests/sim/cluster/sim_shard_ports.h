@@ -16,6 +16,7 @@
 #include "tests/sim/cluster/machine.h"
 #include "tests/sim/cluster/replica_network.h"
 #include "tests/sim/cluster/scheduler.h"
+#include "tests/support/scripted_source/scripted_source.h"
 
 namespace millrace::sim {
 
@@ -40,7 +41,8 @@ class SimShardPorts final : public broker::ShardPorts {
     Random& random;
     DirectoryActor& directory;
     storage::ReadMemory& read_memory;
-    InOrder& store_order;  // orders the jobs of the group store
+    InOrder& store_order;    // orders the jobs of the group store
+    ScriptedSource& source;  // of mirrors
   };
   struct Callbacks {
     /// Runs the task at that time, or later if the process is paused.
@@ -74,8 +76,12 @@ class SimShardPorts final : public broker::ShardPorts {
   void on_inconsistent_message(const broker::InconsistentMessage& message) override;
   void submit(std::uint64_t token, controller::Request request) override;
   void replicate(NodeId to, broker::ReplicaMessage message) override;
+  void send_to_source(broker::SourceRequest request) override;
+  /// The shard ignores the responses of a closed connection.
+  void close_source_connection(broker::SourceConnectionId /*connection*/) override {}
 
  private:
+  void poll_source(broker::SourceRequest request, MonotonicTime wait_end);
   void deliver_after_hop(broker::ShardMessage message);
   void on_corruption(const std::string& why) const;
   [[nodiscard]] MonotonicTime now() const { return context_.scheduler.now(); }

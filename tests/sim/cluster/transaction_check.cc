@@ -48,6 +48,8 @@ void ClusterWorld::compare_open_transactions() {
     if (!broker.process) continue;
     for (const auto& stats : broker.process->partition_stats()) {
       if (stats.is_offline || !stats.is_in_sync || stats.high_watermark != stats.log_end) continue;
+      // A transaction's start is unknown where the source has deleted its first records.
+      if (stats.topic == kMirroredTopic && stats.log_start > Offset(0)) continue;
       const Offset stable =
           stable_by_end.try_emplace({stats.id, stats.log_end}, stats.last_stable_offset)
               .first->second;

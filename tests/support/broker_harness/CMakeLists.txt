@@ -1,2 +1,2 @@
-millrace_library(millrace_broker_harness DEPS millrace_broker millrace_controller millrace_sim)
+millrace_library(millrace_broker_harness DEPS millrace_broker millrace_controller millrace_scripted_source millrace_sim)
 millrace_unoptimised(millrace_broker_harness)

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/mirror/mirror_limits.h"
 #include "broker/topic_traits.h"
 #include "storage/recovery.h"
 #include "tests/support/free_pace.h"
@@ -50,6 +51,17 @@ class BrokerHarness::Ports final : public broker::ShardPorts {
   }
   void check_password(broker::PasswordJob job) override {
     harness_.passwords_.emplace_back(shard_, std::move(job));
+  }
+  void send_to_source(broker::SourceRequest request) override {
+    harness_.source_requests_.push_back({shard_, std::move(request), harness_.now_.mono});
+  }
+  void close_source_connection(broker::SourceConnectionId connection) override {
+    std::erase_if(harness_.source_requests_, [&](const SentToSource& sent) {
+      return sent.shard == shard_ && sent.request.connection == connection;
+    });
+  }
+  void on_mirror_problem(const broker::MirrorProblem& problem) override {
+    harness_.mirror_problems.push_back(problem);
   }
   void on_authentication(const broker::AuthenticationReport& report) override {
     harness_.authentications.push_back(report);
@@ -256,6 +268,7 @@ void BrokerHarness::restart(bool power_cut) {
   commands_.clear();
   passwords_.clear();
   record_checks_.clear();
+  source_requests_.clear();
   connections_.clear();
   ask_connections_.clear();
   replies_.clear();
@@ -402,6 +415,20 @@ bool BrokerHarness::run_record_checks() {
   return true;
 }
 
+bool BrokerHarness::run_source() {
+  for (auto sent = source_requests_.begin(); source_responds && sent != source_requests_.end();
+       ++sent) {
+    auto frame =
+        source.respond(sent->request.frame, now_.mono < sent->at + broker::kSourceFetchWait);
+    if (!frame) continue;
+    mail_.emplace_back(sent->shard, ShardMessage{broker::SourceResponse{sent->request.connection,
+                                                                        std::move(*frame)}});
+    source_requests_.erase(sent);
+    return true;
+  }
+  return false;
+}
+
 bool BrokerHarness::run_passwords() {
   if (!passwords_run || passwords_.empty()) return false;
   const auto [shard, job] = std::move(passwords_.front());
@@ -412,7 +439,7 @@ bool BrokerHarness::run_passwords() {
 
 void BrokerHarness::settle() {
   while (run_mail() || run_writer() || run_cold_reads() || run_commands() || run_passwords() ||
-         run_record_checks()) {
+         run_record_checks() || run_source()) {
   }
 }
 

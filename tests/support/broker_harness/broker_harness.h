@@ -17,6 +17,7 @@
 #include "storage/directory_writer.h"
 #include "storage/log_directory.h"
 #include "tests/support/memory_store.h"
+#include "tests/support/scripted_source/scripted_source.h"
 #include "tests/support/sim_file_system.h"
 
 /// One node's shards with real logs, directory writer and controller over the simulated disk,
@@ -141,6 +142,11 @@ class BrokerHarness {
   /// Partitions whose log is not opened at the next start or publication.
   std::set<TopicPartitionId> lost;
 
+  /// The source of all mirrors. While `source_responds` is false, its responses are held back.
+  ScriptedSource source;
+  bool source_responds = true;
+  std::vector<broker::MirrorProblem> mirror_problems;
+
   SimFileSystem& disk() { return disk_; }
   broker::Shard& shard(std::size_t index) { return *shards_[index]; }
   [[nodiscard]] broker::Now now() const { return now_; }
@@ -172,6 +178,7 @@ class BrokerHarness {
   bool run_commands();
   bool run_passwords();
   bool run_record_checks();
+  bool run_source();
   void deliver_events();
   void tell(std::size_t shard, broker::ShardMessage message);
 
@@ -192,6 +199,12 @@ class BrokerHarness {
   std::deque<std::pair<std::size_t, broker::ColdJob>> cold_;
   std::deque<std::pair<std::size_t, broker::PasswordJob>> passwords_;
   std::deque<std::pair<std::size_t, broker::RecordCheckJob>> record_checks_;
+  struct SentToSource {
+    std::size_t shard;
+    broker::SourceRequest request;
+    MonotonicTime at;
+  };
+  std::vector<SentToSource> source_requests_;
   MemoryStore group_store_;
   struct Submitted {
     std::size_t shard;

@@ -8,6 +8,7 @@
 #include "proto/kafka/messages/add_raft_voter.h"
 #include "proto/kafka/messages/alter_client_quotas.h"
 #include "proto/kafka/messages/alter_configs.h"
+#include "proto/kafka/messages/alter_mirror.h"
 #include "proto/kafka/messages/alter_partition_reassignments.h"
 #include "proto/kafka/messages/alter_replica_log_dirs.h"
 #include "proto/kafka/messages/alter_user_scram_credentials.h"
@@ -24,6 +25,7 @@
 #include "proto/kafka/messages/describe_cluster.h"
 #include "proto/kafka/messages/describe_configs.h"
 #include "proto/kafka/messages/describe_log_dirs.h"
+#include "proto/kafka/messages/describe_mirrors.h"
 #include "proto/kafka/messages/describe_producers.h"
 #include "proto/kafka/messages/describe_quorum.h"
 #include "proto/kafka/messages/describe_topic_partitions.h"
@@ -698,6 +700,12 @@ const std::map<ApiKey, Case> kCases{
     {ApiKey::kTransferQuorumLeadership,
      {about_cluster(kAlter), deny_altering_the_cluster<kafka::TransferQuorumLeadershipRequest,
                                                        kafka::TransferQuorumLeadershipResponse>}},
+    {ApiKey::kAlterMirror,
+     {about_cluster(kAlter),
+      deny_altering_the_cluster<kafka::AlterMirrorRequest, kafka::AlterMirrorResponse>}},
+    {ApiKey::kDescribeMirrors,
+     {about_cluster(kDescribe),
+      deny_altering_the_cluster<kafka::DescribeMirrorsRequest, kafka::DescribeMirrorsResponse>}},
 };
 
 /// Whatever a request could change.

@@ -67,6 +67,17 @@ std::vector<std::string> version_3() {
   return lines;
 }
 
+/// What version 4 added.
+std::vector<std::string> version_4() {
+  Random random(14);
+  std::vector<std::string> lines;
+  for (int i = 0; i < 4; ++i) {
+    for (const auto& request : one_request_of_each_mirror_kind(random))
+      lines.push_back("request " + hex(encode(request)));
+  }
+  return lines;
+}
+
 std::vector<std::string> lines_of(const std::string& path) {
   std::ifstream file(path);
   std::vector<std::string> lines;
@@ -179,6 +190,7 @@ TEST_CASE("commands are written, and read, as they were recorded") {
   require_recorded("commands_1.golden", version_1());
   require_recorded("commands_2.golden", version_2());
   require_recorded("commands_3.golden", version_3());
+  require_recorded("commands_4.golden", version_4());
 }
 
 TEST_CASE("ACLs that were deleted travel with the result") {

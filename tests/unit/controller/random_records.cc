@@ -80,6 +80,28 @@ ScramRecord random_scram(Random& random) {
   return record;
 }
 
+MirrorRecord random_mirror(Random& random) {
+  MirrorRecord record{random.chance(1, 2) ? "a" : "b", std::nullopt};
+  if (random.chance(1, 4)) return record;
+  record.mirror = Mirror{
+      text(random),
+      {{text(random), text(random)}, {text(random)}, {}, random.chance(1, 2), number(random)},
+      random.chance(1, 2),
+      random.chance(1, 2),
+      {random_acl(random)}};
+  return record;
+}
+MirroredTopicRecord random_mirrored_topic(Random& random, TopicId id, std::size_t partitions) {
+  MirroredTopic state{text(random),           TopicId(Uuid::random(random)),
+                      MirrorState::kPromoted, Offset(number(random) - 1),
+                      random.chance(1, 2),    text(random)};
+  for (std::size_t i = 0; i < partitions; ++i) {
+    state.partitions.push_back({LeaderEpoch(number(random) - 1), Offset(number(random) - 1),
+                                TimestampMs(number(random)), random.chance(1, 2)});
+  }
+  return {id, std::move(state)};
+}
+
 const Topic* any_topic(Random& random, const MetadataImage& image) {
   const auto topics = image.topics();
   return topics.empty() ? nullptr : topics[static_cast<std::size_t>(random.below(topics.size()))];
@@ -115,7 +137,9 @@ LeadershipRecord leadership_of(Random& random, const Topic& topic) {
 
 MetadataTransaction change_topic(Random& random, const Topic& topic) {
   const auto count = topic.partitions.size();
-  switch (random.below(5)) {
+  switch (random.below(6)) {
+    case 5:
+      return {random_mirrored_topic(random, topic.id, count)};
     case 0:
       return {RemoveTopicRecord{topic.id}};
     case 4:
@@ -133,7 +157,14 @@ MetadataTransaction change_topic(Random& random, const Topic& topic) {
 }  // namespace
 
 MetadataRecord random_record(Random& random) {
-  switch (random.below(13)) {
+  switch (random.below(15)) {
+    case 13:
+      return random_mirror(random);
+    case 14: {
+      auto record = random_mirrored_topic(random, TopicId(Uuid::random(random)), 3);
+      record.state.state = static_cast<MirrorState>(random.below(5));
+      return record;
+    }
     case 11:
       return AclRecord{random_acl(random), random.chance(1, 4)};
     case 12:
@@ -197,6 +228,11 @@ MetadataTransaction random_fitting_transaction(Random& random, const MetadataIma
     auto scram = random_scram(random);
     if (!image.scram_credentials()->contains(scram.id) && !scram.credential) return {};
     return {std::move(scram)};
+  }
+  if (draw == 12 && random.chance(1, 2)) {
+    auto record = random_mirror(random);
+    if (!record.mirror && image.mirror(record.name) == nullptr) return {};
+    return {std::move(record)};
   }
   if (draw == 8) return {ConfigRecord{std::nullopt, text(random), text(random)}};
   const auto next = image.next_producer_id().value() + 1000;

@@ -201,8 +201,35 @@ std::vector<Request> one_request_of_each_security_kind(Random& random) {
           Command{AlterScramCredentials{many(random, change)}}};
 }
 
+std::vector<Request> one_request_of_each_mirror_kind(Random& random) {
+  const auto topic = [](Random& r) {
+    return SourceTopic{text(r), id<TopicId>(r), number(r), {{text(r), text(r)}}};
+  };
+  const auto report = [](Random& r) {
+    return MirrorReport{{id<TopicId>(r), PartitionIndex(number(r))},
+                        LeaderEpoch(number(r)),
+                        static_cast<MirrorReport::Kind>(r.below(4)),
+                        Offset(position(r)),
+                        Offset(position(r)),
+                        TimestampMs(position(r)),
+                        coin(r),
+                        text(r)};
+  };
+  const AlterMirror alter{
+      text(random),
+      static_cast<AlterMirror::Action>(1 + random.below(10)),
+      text(random),
+      {many(random, text), many(random, text), many(random, text), coin(random), position(random)},
+      many(random, text),
+      coin(random)};
+  SyncMirror sync{text(random), TimestampMs(position(random)), many(random, topic)};
+  if (coin(random)) sync.acls = many(random, acl);
+  return {Command{alter}, Command{sync}, Command{ReportMirroredPartitions{many(random, report)}}};
+}
+
 Request random_request(Random& random) {
   auto all = one_request_of_each_kind(random);
+  for (auto& each : one_request_of_each_mirror_kind(random)) all.push_back(std::move(each));
   for (auto& each : one_request_of_each_new_kind(random)) all.push_back(std::move(each));
   for (auto& each : one_request_of_each_security_kind(random)) all.push_back(std::move(each));
   return std::move(all[static_cast<std::size_t>(random.below(all.size()))]);

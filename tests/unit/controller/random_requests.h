@@ -15,5 +15,6 @@ CommandResult random_isr_result(Random& random);  // with outcomes of AlterParti
 std::vector<Request> one_request_of_each_kind(Random& random);
 std::vector<Request> one_request_of_each_new_kind(Random& random);
 std::vector<Request> one_request_of_each_security_kind(Random& random);
+std::vector<Request> one_request_of_each_mirror_kind(Random& random);
 
 }  // namespace millrace::controller

@@ -109,6 +109,27 @@ std::vector<std::pair<std::string, MetadataTransaction>> version_3() {
   };
 }
 
+/// What version 4 added.
+std::vector<std::pair<std::string, MetadataTransaction>> version_4() {
+  const Mirror mirror{"source-id",
+                      {{"orders.*"}, {"orders.test"}, {".*"}, true, 50'000'000},
+                      true,
+                      true,
+                      {{.name = "orders", .principal = "User:a", .host = "*"}}};
+  const MirroredTopic topic{"old",
+                            TopicId(id(8)),
+                            MirrorState::kPromoting,
+                            Offset(20),
+                            true,
+                            "why",
+                            {{LeaderEpoch(3), Offset(500), TimestampMs(1'700'000'000'000), true}}};
+  return {
+      {"mirrors", {MirrorRecord{"old", mirror}, MirrorRecord{"gone", Mirror{"other", {{"t"}}}}}},
+      {"mirrored_topic", {MirroredTopicRecord{TopicId(id(2)), topic}}},
+      {"mirror_removed", {MirrorRecord{"gone", std::nullopt}}},
+  };
+}
+
 std::vector<std::pair<std::string, SnapshotPart>> snapshot_version_1() {
   return {
       {"header", SnapshotHeader{Offset(12), LeaderEpoch(1)}},
@@ -193,7 +214,8 @@ ImagePtr read_recorded(ImagePtr image, const std::string& version,
 
 TEST_CASE("entries are read, and written, as they were recorded") {
   const auto image = read_recorded(MetadataImage::empty(), "1", version_1());
-  read_recorded(read_recorded(image, "2", version_2()), "3", version_3());
+  const auto of_version_3 = read_recorded(read_recorded(image, "2", version_2()), "3", version_3());
+  read_recorded(of_version_3, "4", version_4());
 }
 
 TEST_CASE("an entry carries the lowest version that knows it") {
@@ -205,6 +227,7 @@ TEST_CASE("an entry carries the lowest version that knows it") {
   REQUIRE(version(second[2].second) == 1);  // the ELR follows from what is known
   REQUIRE_ERROR(decode(encode(second[0].second), 1), ErrorCode::kUnsupportedVersion);
   for (const auto& [name, records] : version_3()) REQUIRE(version(records) == 3);
+  for (const auto& [name, records] : version_4()) REQUIRE(version(records) == 4);
 }
 
 TEST_CASE("snapshots of version 1 are read, and written, as they were recorded") {

@@ -71,6 +71,12 @@ class Twin {
   Codes apply(const CreateAcls& command, const CommandResult&, const MetadataImage&);
   Codes apply(const DeleteAcls& command, const CommandResult& given, const MetadataImage&);
   Codes apply(const AlterScramCredentials& command, const CommandResult&, const MetadataImage&);
+  /// The commands of mirrors are not drawn: the cluster simulator has an oracle for them.
+  template <class Other>
+  Codes apply(const Other& /*command*/, const CommandResult&, const MetadataImage&) {
+    CHECK_MSG(false, "the twin does not know this command");
+    return {};
+  }
 
   [[nodiscard]] std::optional<ErrorCode> may_register(const RegisterBroker& command) const;
   void fence(NodeId id);

@@ -54,6 +54,16 @@ TEST_CASE("every kind of record is shown with all that it says") {
        R"({"type":"scram_credential","user":"a","mechanism":2,"iterations":4096})"},
       {ScramRecord{{"a", ScramMechanism::kSha256}, std::nullopt},
        R"({"type":"remove_scram_credential","user":"a","mechanism":1})"},
+      {MirrorRecord{"m", Mirror{"c", {{"t"}, {"x"}, {"g"}, true, 5}}},
+       R"({"type":"mirror","name":"m","source_cluster_id":"c","topics":["t"],)"
+       R"("excluded_topics":["x"],"groups":["g"],"copies_acls":true,"max_bytes_per_second":5,)"
+       R"("paused":false,"acls_paused":false,"copied_acls":0})"},
+      {MirrorRecord{"m", std::nullopt}, R"({"type":"remove_mirror","name":"m"})"},
+      {MirroredTopicRecord{kTopic, {.mirror = "m", .source_id = kTopic, .partitions = {{}}}},
+       R"({"type":"mirrored_topic","topic_id":"AQAAAAAAAAAAAAAAAAAAAA","mirror":"m",)"
+       R"("source_topic_id":"AQAAAAAAAAAAAAAAAAAAAA","state":"copying","attempt":-1,)"
+       R"("accepts_loss":false,"reason":"","partitions":[{"sealed_epoch":-1,"sealed_end":-1,)"
+       R"("caught_up_at":-1,"may_lack_tombstones":false}]})"},
       {ProducerIdsRecord{ProducerId(1000)}, R"({"type":"producer_ids","next":1000})"},
   };
   for (const auto& each : cases)

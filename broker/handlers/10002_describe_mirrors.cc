@@ -1,0 +1,108 @@
+#include "broker/handlers/10002_describe_mirrors.h"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+
+#include "broker/handler_support/simple_controller_request.h"
+#include "broker/mirror/messages.h"
+#include "broker/requests/fan_out_request.h"
+
+namespace millrace::broker {
+
+namespace {
+
+using kafka::DescribeMirrorsResponse;
+using DescribedMirror = DescribeMirrorsResponse::DescribedMirror;
+
+DescribedMirror describe_mirror(const controller::MetadataImage& image, const std::string& name,
+                                const controller::Mirror& mirror) {
+  DescribedMirror described;
+  described.name = name;
+  described.source_cluster_id = mirror.source_cluster_id;
+  described.topic_patterns = mirror.spec.topics;
+  described.excluded_topic_patterns = mirror.spec.excluded_topics;
+  described.group_patterns = mirror.spec.groups;
+  described.copies_acls = mirror.spec.copies_acls;
+  described.max_bytes_per_second = mirror.spec.max_bytes_per_second;
+  described.is_paused = mirror.is_paused;
+  described.are_acls_paused = mirror.are_acls_paused;
+  described.copied_acls = static_cast<std::int32_t>(mirror.copied_acls.size());
+  described.groups_metadata_end = kNoOffset;
+  for (const controller::Topic* topic : image.topics_of_mirror(name)) {
+    const controller::MirroredTopic& state = *topic->mirrored;
+    described.topics.push_back(
+        {topic->name, std::string(name_of(state.state)), state.reason,
+         static_cast<std::int32_t>(state.partitions.size()),
+         std::ranges::any_of(state.partitions,
+                             &controller::MirroredPartition::may_lack_tombstones)});
+  }
+  return described;
+}
+
+void add_shard_stats(const MirrorStats& stats, DescribedMirror& mirror) {
+  constexpr std::array kGroupStates{"equal", "active", "behind", "moved", "error"};
+  mirror.problems.insert(mirror.problems.end(), stats.problems.begin(), stats.problems.end());
+  mirror.groups_metadata_end = std::max(mirror.groups_metadata_end, stats.groups_metadata_end);
+  for (const GroupCopyStats& group : stats.groups)
+    mirror.groups.push_back(
+        {group.id, kGroupStates.at(static_cast<std::size_t>(group.state)), group.detail});
+  for (const CopyStats& copy : stats.partitions) {
+    const auto topic = std::ranges::lower_bound(mirror.topics, copy.topic, {},
+                                                &DescribeMirrorsResponse::MirroredTopic::name);
+    if (topic == mirror.topics.end() || topic->name != copy.topic) continue;
+    topic->partitions.push_back({copy.partition, copy.copied_end, copy.source_end, copy.lag,
+                                 copy.behind_ms, std::llround(copy.copied_per_second),
+                                 std::llround(copy.written_per_second), copy.open_transactions,
+                                 copy.problem, copy.waits_for});
+  }
+}
+
+class PendingDescribeMirrors final : public FanOutRequest<MirrorStatsResponse> {
+ public:
+  PendingDescribeMirrors(Call call, std::size_t shards, std::optional<std::string> name)
+      : FanOutRequest(std::move(call), shards), name_(std::move(name)) {}
+
+  void finish(HandlerContext& context) override {
+    const controller::MetadataImage& image = context.metadata().image();
+    DescribeMirrorsResponse response;
+    response.error_message.reset();
+    response.metadata_end = image.end_offset();
+    for (const auto& [name, mirror] : *image.mirrors()) {
+      if (name_ && *name_ != name) continue;
+      DescribedMirror& described =
+          response.mirrors.emplace_back(describe_mirror(image, name, mirror));
+      for (const MirrorStatsResponse& shard : responses_) {
+        const auto stats = std::ranges::find(shard.mirrors, name, &MirrorStats::name);
+        if (stats != shard.mirrors.end()) add_shard_stats(*stats, described);
+      }
+    }
+    context.reply(call_, response);
+  }
+
+ private:
+  const std::optional<std::string> name_;
+};
+
+}  // namespace
+
+void start_describe_mirrors(HandlerContext& context, Call call,
+                            kafka::DescribeMirrorsRequest request) {
+  if (!context.access(call).cluster(Operation::kDescribe)) {
+    return refuse<DescribeMirrorsResponse>(context, call,
+                                           kafka::KafkaError::kClusterAuthorizationFailed,
+                                           "not allowed to describe the cluster");
+  }
+  const Token token = context.pending().next_token();
+  const std::size_t shards = context.config().shard_count;
+  auto pending =
+      std::make_unique<PendingDescribeMirrors>(std::move(call), shards, std::move(request.name));
+  for (std::uint32_t shard = 0; shard < shards; ++shard) {
+    pending->expect();
+    context.send_to_shard(ShardIndex(static_cast<std::uint16_t>(shard)),
+                          MirrorStatsRequest{context.reply_address(token), shard});
+  }
+  finish_or_wait(context, token, std::move(pending));
+}
+
+}  // namespace millrace::broker

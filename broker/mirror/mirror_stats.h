@@ -1,0 +1,58 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/clock.h"
+#include "controller/metadata/mirror.h"
+
+/// The state of mirrors on one shard, for DescribeMirrors and for metrics.
+namespace millrace::broker {
+
+/// A mirrored partition that the shard leads.
+struct CopyStats {
+  std::string topic;
+  PartitionIndex partition;
+  controller::MirrorState state = controller::MirrorState::kCopying;
+  Offset copied_end = kNoOffset;  // the high watermark; after the promotion, the end of the copies
+  Offset source_end = kNoOffset;  // as last seen; kNoOffset if this leader has never seen it
+  /// The offsets that the source has and the copy lacks; -1 if unknown. After the promotion these
+  /// will never be copied.
+  std::int64_t lag = -1;
+  std::int64_t behind_ms = 0;     // since the partition last had all records of the source
+  double copied_per_second = 0;   // offsets
+  double written_per_second = 0;  // offsets, at the source
+  std::vector<ProducerId> open_transactions{};
+  std::string problem{};    // why nothing is being copied
+  std::string waits_for{};  // why a promotion has not sealed the partition yet
+};
+
+enum class GroupCopyState : std::int8_t {
+  kEqual = 0,
+  kActive = 1,  // the group has members or an open transaction at the source
+  kBehind = 2,  // an offset at the source is beyond the copied records
+  kMoved = 3,   // the group has members or commits here
+  kError = 4,
+};
+/// A group that the node coordinates, as the last round of copying has found it.
+struct GroupCopyStats {
+  std::string id;
+  GroupCopyState state = GroupCopyState::kEqual;
+  std::string detail{};
+};
+
+struct MirrorStats {
+  std::string name;
+  bool is_paused = false;
+  std::vector<CopyStats> partitions{};
+  std::uint64_t copied_bytes = 0;
+  std::uint64_t skipped_offsets = 0;    // that the source deleted before they were copied
+  std::vector<std::string> problems{};  // with topics, settings, ACLs and groups
+  std::vector<GroupCopyStats> groups{};
+  /// The end of the metadata when the round that found `groups` began; kNoOffset unless that round
+  /// has seen all groups.
+  Offset groups_metadata_end = kNoOffset;
+};
+
+}  // namespace millrace::broker

@@ -1,0 +1,446 @@
+#include "broker/mirror/partition_copy.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/mirror/source_client.h"
+#include "broker/planted.h"
+
+namespace millrace::broker {
+
+using controller::MirrorState;
+
+namespace {
+
+const controller::MirroredPartition& recorded_state(const controller::Topic& topic,
+                                                    PartitionIndex index) {
+  CHECK(topic.mirrored.has_value());
+  return topic.mirrored->partitions.at(static_cast<std::size_t>(index.value()));
+}
+
+}  // namespace
+
+PartitionCopy::PartitionCopy(MirrorContext& context, const controller::Topic& topic,
+                             PartitionIndex index, std::function<void(const Copied&)> on_appended)
+    : context_(context),
+      topic_(topic.name),
+      id_{topic.id, index},
+      epoch_(context.image().partition(id_)->leader_epoch),
+      on_appended_(std::move(on_appended)),
+      log_(context, id_, epoch_),
+      progress_(recorded_state(topic, index).caught_up_at) {}
+
+void PartitionCopy::on_metadata(const controller::Topic& topic, bool is_paused) {
+  recorded_ = recorded_state(topic, id_.partition);
+  const controller::MirroredTopic& mirrored = *topic.mirrored;
+  source_id_ = mirrored.source_id;
+  accepts_loss_ = mirrored.accepts_loss;
+  partition_count_ = topic.partitions.size();
+  may_lack_tombstones_ = may_lack_tombstones_ || recorded_.may_lack_tombstones;
+  if (mirrored.state == state_ && mirrored.attempt == attempt_ && is_paused == is_paused_) return;
+  if (mirrored.state != state_ || mirrored.attempt != attempt_) promotion_ = {};
+  state_ = mirrored.state;
+  attempt_ = mirrored.attempt;
+  is_paused_ = is_paused;
+  if (!mirrored.follows_source()) failure_.clear();
+  clear_problem();
+  retry_at_ = next_end_check_ = next_report_ = {};
+  start_over();
+}
+
+/// Forgets what is known of the source's leader, and the request in flight.
+void PartitionCopy::start_over() {
+  route_.reset();
+  is_compared_ = false;
+  bound_needed_ = Need::kNothing;
+  skip_to_ = Offset(0);
+  ticket_ = 0;
+}
+
+void PartitionCopy::on_tick() {
+  if (state_ == MirrorState::kPromoted || state_ == MirrorState::kFailed) return;
+  if (!log_.is_open() && context_.now() >= retry_at_) {
+    if (log_.read_error()) on_error("the last batch cannot be read: " + log_.read_error()->message);
+    log_.maybe_open();
+  }
+  log_.maybe_release_stuck_bytes();
+  maybe_distrust_source();
+  if (failure_.empty()) log_.advance_start(progress_.source_start());
+  if (state_ == MirrorState::kForcing) force_promotion();
+}
+
+/// A partition may wait long for its turn to fetch, and the source may recreate the topic
+/// meanwhile. A fetch by name would not notice that.
+void PartitionCopy::maybe_distrust_source() {
+  if (!route_ || ticket_ != 0 || context_.now() - requested_at_ < kUnwatchedSourceTime) return;
+  if (route_->topic_id.is_zero()) is_compared_ = false;
+  route_.reset();
+}
+
+// --- Requests ---
+
+bool PartitionCopy::is_stopped() const {
+  return is_paused_ || !failure_.empty() || state_ == MirrorState::kForcing ||
+         state_ == MirrorState::kFailed;
+}
+
+PartitionCopy::Need PartitionCopy::need() const {
+  if (is_stopped() || ticket_ != 0 || context_.now() < retry_at_) return Need::kNothing;
+  const bool is_end_due = context_.now() >= next_end_check_;
+  // A consumer cannot fence the source, so the leader keeps watching it for writes.
+  if (state_ == MirrorState::kPromoted || promotion_.sealed_end) {
+    if (!is_end_due) return Need::kNothing;
+    return route_ ? Need::kLogEnd : Need::kMetadata;
+  }
+  if (!log_.is_open()) return Need::kNothing;
+  if (!route_) return Need::kMetadata;
+  if (bound_needed_ != Need::kNothing) return bound_needed_;
+  if (state_ == MirrorState::kPromoting && is_compared_ && is_end_due) return Need::kLogEnd;
+  return log_.has_room() ? Need::kFetch : Need::kNothing;
+}
+
+Offset PartitionCopy::fetch_offset() const {
+  if (!is_compared_ && log_.last_batch()) return log_.last_batch()->last_offset();
+  return std::max(log_.end(), skip_to_);
+}
+
+std::uint64_t PartitionCopy::begin_request() {
+  requested_at_ = context_.now();
+  return ticket_ = ++context_.last_ticket;
+}
+
+bool PartitionCopy::end_request(std::uint64_t ticket) {
+  if (ticket != ticket_) return false;
+  ticket_ = 0;
+  return true;
+}
+
+// --- Errors ---
+
+std::string PartitionCopy::name() const {
+  return fmt::format("{}-{}", topic_, id_.partition.value());
+}
+
+void PartitionCopy::on_error(std::string problem) {
+  if (problem_.empty()) log_problem_at_ = context_.now() + kCopyProblemLogDelay;
+  problem_ = std::move(problem);
+  retry_at_ = context_.now() + retry_delay_;
+  retry_delay_ = std::min<Duration>(2 * retry_delay_, kCopyRetryMax);
+  start_over();
+}
+
+void PartitionCopy::clear_problem() {
+  problem_.clear();
+  log_problem_at_.reset();
+  retry_delay_ = kCopyRetryMin;
+}
+
+void PartitionCopy::on_source_error(kafka::KafkaError error) {
+  switch (error) {
+    case kafka::KafkaError::kTopicAuthorizationFailed:
+      return on_error("the mirror's user may not read the topic; allow it Read at the source");
+    case kafka::KafkaError::kUnknownTopicOrPartition:
+    case kafka::KafkaError::kUnknownTopicId:
+      return on_error(
+          "the source does not have the partition; if it was deleted there, delete the topic here "
+          "or promote it with --force");
+    default:
+      return on_error("the source responds with " + describe_source_error(error));
+  }
+}
+
+void PartitionCopy::fail_topic(const std::string& why) {
+  failure_ = why;
+  next_report_ = {};
+  on_error(why);
+  log_problem_at_ = context_.now();
+}
+
+std::optional<std::string> PartitionCopy::take_lasting_problem() {
+  if (!log_problem_at_ || context_.now() < *log_problem_at_) return std::nullopt;
+  log_problem_at_.reset();
+  if (state_ == MirrorState::kPromoted) return std::nullopt;  // the source may be gone by now
+  return fmt::format("{}: {}", name(), problem_);
+}
+
+// --- Responses ---
+
+void PartitionCopy::on_source_metadata(const kafka::MetadataResponse::MetadataResponseTopic& topic,
+                                       const std::map<NodeId, HostPort>& brokers) {
+  if (topic.error_code != kafka::KafkaError::kNone) return on_source_error(topic.error_code);
+  if (!source_id_.is_zero() && !topic.topic_id.is_zero() && topic.topic_id != source_id_) {
+    const std::string why =
+        fmt::format("the source has recreated the topic: its id was {} and is {}",
+                    source_id_.to_string(), topic.topic_id.to_string());
+    return state_ == MirrorState::kPromoted ? on_error(why) : fail_topic(why);
+  }
+  const auto partition = std::ranges::find_if(
+      topic.partitions, [&](const auto& each) { return each.partition_index == id_.partition; });
+  if (partition == topic.partitions.end())
+    return on_source_error(kafka::KafkaError::kUnknownTopicOrPartition);
+  const auto leader = brokers.find(partition->leader_id);
+  if (leader == brokers.end()) return on_error("the partition has no leader at the source");
+  route_ = Route{leader->second, partition->leader_epoch, topic.topic_id, topic.partitions.size()};
+}
+
+bool PartitionCopy::on_fetched(const kafka::FetchResponse::PartitionData& data) {
+  if (data.error_code == kafka::KafkaError::kOffsetOutOfRange) {
+    bound_needed_ = Need::kLogStart;
+    return false;
+  }
+  if (data.error_code != kafka::KafkaError::kNone) {
+    on_source_error(data.error_code);
+    return false;
+  }
+  // A decoded response has its records in one piece.
+  const bool has_records = data.records && !data.records->empty();
+  const SourceBatches batches = check_source_batches(
+      has_records ? data.records->pieces().front().view() : ByteView(), data.high_watermark);
+  const bool has_appended =
+      compare_last_batch(batches, data.high_watermark) && append(batches.valid, data);
+  if (batches.error && failure_.empty()) on_error(batches.error->message);
+  return has_appended;
+}
+
+/// Returns whether the response is known to continue the history that the copy has.
+bool PartitionCopy::compare_last_batch(const SourceBatches& batches, Offset high_watermark) {
+  if (batches.valid.empty() && high_watermark < log_.end()) {
+    bound_needed_ = Need::kLogEnd;
+    return false;
+  }
+  const std::optional<kafka::BatchHeader>& last = log_.last_batch();
+  if (!is_compared_ && last && !planted(Bug::kLastBatchNotCompared)) {
+    if (batches.valid.empty()) return false;  // other partitions have filled the response
+    for (const kafka::BatchView& batch : batches.valid) {
+      if (batch.header.base_offset >= last->end_offset()) break;
+      if (batch.header.end_offset() <= last->base_offset || is_same_batch(*last, batch.header))
+        continue;
+      fail_topic(
+          fmt::format("the source has truncated or recreated {}: it has other records at "
+                      "offset {} than the ones that were copied",
+                      name(), last->last_offset().value()));
+      return false;
+    }
+  }
+  if (has_batch_across_end(batches.valid)) {
+    fail_topic(
+        fmt::format("the source has truncated or recreated {}: it has a batch across offset "
+                    "{}, where the copy ends",
+                    name(), log_.end().value()));
+    return false;
+  }
+  is_compared_ = true;
+  return true;
+}
+
+bool PartitionCopy::has_batch_across_end(std::span<const kafka::BatchView> batches) const {
+  return std::ranges::any_of(batches, [end = log_.end()](const kafka::BatchView& batch) {
+    return batch.header.base_offset < end && end < batch.header.end_offset() &&
+           batch.header.record_count > 0;
+  });
+}
+
+bool PartitionCopy::append(std::span<const kafka::BatchView> batches,
+                           const kafka::FetchResponse::PartitionData& data) {
+  const Offset from = log_.end();
+  CopyProgress::Step step{data.high_watermark, context_.shard.now.wall, from};
+  if (!batches.empty()) step.copied_end = std::max(from, batches.back().header.end_offset());
+  // The source has deleted all its records, and some were not copied.
+  if (data.log_start_offset == data.high_watermark)
+    step.copied_end = std::max(step.copied_end, data.log_start_offset);
+  const bool follows_start = step.copied_end > from || !planted(Bug::kStartFollowedOnlyWithData);
+  progress_.on_fetched(follows_start ? data.log_start_offset : progress_.source_start(),
+                       data.high_watermark, context_.now());
+  shorter_since_.reset();
+  if (step.copied_end == from) {
+    if (log_.is_committed()) progress_.on_committed(step, context_.now());
+    if (log_.is_committed() && from >= data.high_watermark) clear_problem();
+    return false;
+  }
+  // The skipped records may include a marker. A later marker of the same producer would then end
+  // its transaction with another outcome, so the old records have to be deleted here first.
+  const LocalReplica* const replica = log_.replica();
+  if (data.log_start_offset > from && (replica == nullptr || replica->log->log_start() < from)) {
+    retry_at_ = context_.now() + kCopyRetryMin;
+    return false;
+  }
+  while (!batches.empty() && batches.front().header.base_offset < from)
+    batches = batches.subspan(1);
+  std::int64_t records = 0;
+  for (const kafka::BatchView& batch : batches) {
+    step.copied_offsets += batch.header.end_offset() - batch.header.base_offset;
+    records += batch.header.record_count;
+  }
+  const Offset kept_from =
+      std::clamp(data.log_start_offset, from,
+                 batches.empty() ? step.copied_end : batches.front().header.base_offset);
+  if (records < step.copied_end - kept_from) note_compacted_records();
+  // A new copy begins wherever the source's log does.
+  const std::int64_t skipped = from > Offset(0) || progress_.has_committed() ? kept_from - from : 0;
+  const Status sent =
+      log_.append(batches, step.copied_end,
+                  [this, step, skipped](const auto& bytes) { on_appended(bytes, step, skipped); });
+  if (!sent) on_error(sent.error().message);
+  return sent.has_value();
+}
+
+void PartitionCopy::on_appended(const Result<std::size_t>& bytes, const CopyProgress::Step& step,
+                                std::int64_t skipped_offsets) {
+  if (!bytes) {
+    on_error("the copies cannot be stored: " + bytes.error().message);
+    return on_appended_({});
+  }
+  progress_.on_committed(step, context_.now());
+  if (is_compared_) clear_problem();
+  on_appended_({*bytes, skipped_offsets});
+}
+
+/// The source has compacted records away before they were copied. If the copy is far behind, one of
+/// them may have been the tombstone or the marker for a record that the copy has.
+void PartitionCopy::note_compacted_records() {
+  const LocalReplica* const replica = log_.replica();
+  if (replica == nullptr || log_.end() <= replica->log->log_start()) return;
+  const storage::LogConfig& config = replica->log->config();
+  if (config.compacts &&
+      context_.shard.now.wall - progress_.caught_up_at() > config.delete_retention_ms)
+    may_lack_tombstones_ = true;
+}
+
+void PartitionCopy::on_log_start(Offset start) {
+  if (start <= fetch_offset()) {
+    bound_needed_ = Need::kLogEnd;
+    return;
+  }
+  bound_needed_ = Need::kNothing;
+  log_.forget_last_batch();
+  skip_to_ = start;
+}
+
+void PartitionCopy::on_log_end(Offset end) {
+  progress_.on_source_end(end);
+  const bool is_promoted = state_ == MirrorState::kPromoted;
+  next_end_check_ = context_.now() + (is_promoted ? Duration(kPromotedCheckInterval)
+                                                  : Duration(kPromotionCheckInterval));
+  if (is_promoted) return clear_problem();
+  if (!promotion_.sealed_end && end < log_.end()) return on_shorter_source(end);
+  shorter_since_.reset();
+  if (bound_needed_ == Need::kLogEnd)
+    return on_error("the source's leader does not serve the end of the copy yet");
+  if (state_ == MirrorState::kPromoting) check_promotion(end);
+}
+
+void PartitionCopy::on_shorter_source(Offset end) {
+  if (!shorter_since_) shorter_since_ = context_.now();
+  const std::string why = fmt::format(
+      "the source has truncated or recreated {}: its log ends at offset {}, and the copy at {}",
+      name(), end.value(), log_.end().value());
+  if (context_.now() - *shorter_since_ >= kShorterSourceTime) return fail_topic(why);
+  on_error(why);
+}
+
+// --- Promotion ---
+
+void PartitionCopy::check_promotion(Offset source_end) {
+  if (promotion_.source_end && source_end > *promotion_.source_end) {
+    promotion_.growth =
+        fmt::format("the source still takes writes: {} has grown from offset {} to {}", name(),
+                    promotion_.source_end->value(), source_end.value());
+    next_report_ = {};
+    return;
+  }
+  if (promotion_.source_end != source_end) promotion_.quiet_since = context_.now();
+  promotion_.source_end = source_end;
+  if (promotion_.sealed_end) return;
+  promotion_.waits_for = find_obstacle(source_end);
+  if (!promotion_.waits_for.empty()) return;
+  promotion_.sealed_end = source_end;
+  next_report_ = {};
+}
+
+/// Returns what keeps the leader from sealing the partition, or an empty text.
+std::string PartitionCopy::find_obstacle(Offset source_end) const {
+  if (!route_ || route_->partition_count != partition_count_) return "new partitions of the source";
+  if (source_end > log_.end()) return fmt::format("{} more offsets", source_end - log_.end());
+  if (!log_.is_committed()) return "its replicas";
+  const auto& open = log_.replica()->log->producers().open_transactions();
+  if (!open.empty()) {
+    return fmt::format("the end of the transaction that producer {} has open from offset {}{}",
+                       open.begin()->second.value(), open.begin()->first.value(),
+                       may_lack_tombstones_
+                           ? "; if the source has compacted its marker away, only --force ends it"
+                           : "");
+  }
+  if (may_lack_tombstones_ && !accepts_loss_)
+    return "--accept-loss, because it may lack tombstones";
+  if (requested_at_ - promotion_.quiet_since < kPromotionQuietTime)
+    return fmt::format("{} s without a write at the source", kPromotionQuietTime.count());
+  return "";
+}
+
+void PartitionCopy::force_promotion() {
+  if (promotion_.sealed_end) return;
+  promotion_.waits_for = "its replicas";
+  if (!log_.is_committed()) return;
+  if (!planted(Bug::kForceLeavesTransactionOpen) && log_.abort_open_transactions()) return;
+  promotion_.waits_for.clear();
+  promotion_.sealed_end = log_.end();
+}
+
+// --- Reports ---
+
+bool PartitionCopy::has_progress_to_report() const {
+  if (may_lack_tombstones_ != recorded_.may_lack_tombstones) return true;
+  const std::chrono::milliseconds gained(progress_.caught_up_at() - recorded_.caught_up_at);
+  if (gained < kCaughtUpIntervalMin) return false;
+  if (gained >= kCaughtUpIntervalMax) return true;
+  const LocalReplica* const replica = log_.replica();
+  return replica != nullptr && replica->log->config().compacts &&
+         gained.count() >= replica->log->config().delete_retention_ms / 4;
+}
+
+std::optional<controller::MirrorReport> PartitionCopy::take_report() {
+  using Kind = controller::MirrorReport::Kind;
+  if (state_ == MirrorState::kPromoted || context_.now() < next_report_) return std::nullopt;
+  controller::MirrorReport report{id_, epoch_, Kind::kProgress, attempt_};
+  report.caught_up_at = progress_.caught_up_at();
+  report.may_lack_tombstones = may_lack_tombstones_;
+  if (!failure_.empty()) {
+    report.kind = Kind::kFailed;
+    report.reason = failure_;
+  } else if (!promotion_.growth.empty()) {
+    report.kind = Kind::kSourceGrew;
+    report.reason = promotion_.growth;
+  } else if (promotion_.sealed_end) {
+    report.kind = Kind::kSealed;
+    report.end = *promotion_.sealed_end;
+  } else if (!has_progress_to_report()) {
+    return std::nullopt;
+  }
+  next_report_ = context_.now() + kMirrorReportInterval;
+  return report;
+}
+
+CopyStats PartitionCopy::stats() const {
+  CopyStats stats{topic_, id_.partition, state_};
+  const LocalReplica* const replica = log_.replica();
+  if (state_ == MirrorState::kPromoted) {
+    stats.copied_end = recorded_.sealed_end;
+  } else if (replica != nullptr) {
+    stats.copied_end = replica->high_watermark;
+    for (const auto& [first_offset, producer] : replica->log->producers().open_transactions())
+      stats.open_transactions.push_back(producer);
+  }
+  progress_.fill(stats, context_.shard.now.wall);
+  if (state_ == MirrorState::kPromoted) {
+    stats.behind_ms = 0;
+    return stats;
+  }
+  stats.problem = problem_;
+  if (state_ == MirrorState::kPromoting || state_ == MirrorState::kForcing)
+    stats.waits_for = promotion_.waits_for;
+  return stats;
+}
+
+}  // namespace millrace::broker

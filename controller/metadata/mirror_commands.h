@@ -1,0 +1,90 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/settings/settings.h"
+#include "controller/metadata/mirror.h"
+
+/// The controller commands of mirrors. Nodes send them only from kMirrorsVersion on.
+namespace millrace::controller {
+
+/// A change that an operator requests.
+struct AlterMirror {
+  /// The numbers are also those of the AlterMirror API.
+  enum class Action : std::uint8_t {
+    kCreate = 1,
+    kUpdate = 2,  // replaces the MirrorSpec
+    kPause = 3,   // also cancels the promotions that are not forced
+    kResume = 4,
+    kPauseAcls = 5,
+    kResumeAcls = 6,
+    kPromote = 7,
+    kForcePromotion = 8,
+    kCancelPromotion = 9,
+    kDelete = 10,
+  };
+  std::string name;
+  Action action = Action::kCreate;
+  std::string source_cluster_id{};    // for kCreate
+  MirrorSpec spec{};                  // for kCreate and kUpdate
+  std::vector<std::string> topics{};  // of a promotion; empty: all topics of the mirror
+  bool accepts_loss = false;          // for kPromote
+
+  friend bool operator==(const AlterMirror&, const AlterMirror&) = default;
+};
+
+/// A topic as the source has it.
+struct SourceTopic {
+  std::string name;
+  TopicId id;  // zero if the source has no topic ids
+  std::int32_t partitions = 0;
+  SettingMap configs{};  // the effective values of kMirroredSettings
+
+  friend bool operator==(const SourceTopic&, const SourceTopic&) = default;
+};
+/// Why a mirror does not copy a topic whose name is taken.
+inline constexpr const char* kTopicExistsHere =
+    "a topic of that name exists here; delete it, or leave it out with --exclude-topics";
+
+/// Creates and updates the copies of `topics`, and makes the copied ACLs equal to `acls`. The
+/// result has one item for each topic, and one for each ACL that cannot be copied.
+struct SyncMirror {
+  std::string name;
+  TimestampMs now;  // see MirroredPartition::caught_up_at
+  std::vector<SourceTopic> topics;
+  std::optional<std::vector<Acl>> acls{};
+
+  friend bool operator==(const SyncMirror&, const SyncMirror&) = default;
+};
+
+/// What the leader of a mirrored partition has found. The controller ignores the report of an
+/// earlier leader epoch, and leaders repeat a report until the metadata shows its effect.
+struct MirrorReport {
+  enum class Kind : std::uint8_t {
+    kProgress = 0,    // only `caught_up_at` and `may_lack_tombstones`, which all reports have
+    kSealed = 1,      // the leader has stopped copying at `end` for `attempt`
+    kSourceGrew = 2,  // the source has taken writes during `attempt`
+    kFailed = 3,
+  };
+  TopicPartitionId id;
+  LeaderEpoch leader_epoch;
+  Kind kind = Kind::kProgress;
+  Offset attempt = kNoOffset;
+  Offset end = kNoOffset;
+  TimestampMs caught_up_at = kNoTimestamp;
+  bool may_lack_tombstones = false;
+  std::string reason{};  // of kSourceGrew and kFailed
+
+  friend bool operator==(const MirrorReport&, const MirrorReport&) = default;
+};
+struct ReportMirroredPartitions {
+  std::vector<MirrorReport> reports;
+
+  friend bool operator==(const ReportMirroredPartitions&,
+                         const ReportMirroredPartitions&) = default;
+};
+
+}  // namespace millrace::controller

@@ -1,0 +1,1 @@
+millrace_library(millrace_scripted_source DEPS millrace_kafka millrace_kafka_records fmt::fmt)

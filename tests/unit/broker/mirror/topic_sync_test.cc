@@ -1,0 +1,102 @@
+#include "broker/mirror/topic_sync.h"
+
+#include "proto/kafka/messages/delete_topics.h"
+#include "tests/unit/broker/mirror/mirror_fixture.h"
+
+namespace millrace::broker {
+namespace {
+
+constexpr auto kTopicSyncRound = kTopicSyncInterval + std::chrono::seconds(1);
+
+TEST_CASE("mirror: topics, partitions and settings follow the source") {
+  MirrorFixture f;
+  for (const char* name : {"test", "__consumer_offsets", "__canary"}) f.source.create_topic(name);
+  f.source.topics["t"].configs = {{"retention.ms", "5000"}, {"min.insync.replicas", "3"}};
+  f.request.topic_patterns = {".*"};
+  f.request.excluded_topic_patterns = {"test"};
+  f.create();
+  REQUIRE(f.status().topics.size() == 1);
+  REQUIRE(f.broker.topic("t").configs == SettingMap{{"retention.ms", "5000"}});
+
+  f.source.topics["t"].configs["retention.ms"] = "6000";
+  f.source.topics["t"].partitions.emplace_back().append({3});
+  f.source.create_topic("u", 2);
+  f.pass(kTopicSyncRound);
+  REQUIRE(f.broker.topic("t").configs == SettingMap{{"retention.ms", "6000"}});
+  REQUIRE(f.topic().partitions.at(1).copied_end == Offset(3));
+  REQUIRE(f.broker.topic("u").partitions.size() == 2);
+
+  f.promote();
+  f.source.topics["t"].configs["retention.ms"] = "7000";
+  f.pass(kTopicSyncRound);
+  REQUIRE(f.broker.topic("t").configs == SettingMap{{"retention.ms", "6000"}});
+  REQUIRE(f.status().problems.empty());
+}
+
+TEST_CASE("mirror: a topic that cannot be copied is named, and the others are copied") {
+  MirrorFixture f;
+  f.source.create_topic("orders");
+  f.source.create_topic("unreadable").is_readable = false;
+  f.source.create_topic("unknown-settings").shows_configs = false;
+  f.request.topic_patterns = {".*"};
+  const RequestId sent = f.broker.send(f.broker.connect(), 0, f.request);  // a check of the source
+  f.pass();
+  const auto checked = f.broker.response_to<kafka::AlterMirrorResponse>(sent, 0);
+  REQUIRE(checked.source_cluster_id == f.source.cluster_id);
+  REQUIRE(checked.topics == std::vector<std::string>{"t"});
+  f.create();
+  REQUIRE(f.status().topics.size() == 1);
+  REQUIRE(!f.broker.topic("orders").mirrored);
+  for (const auto& problems : {checked.problems, f.status().problems}) {
+    REQUIRE(problems.size() == 3);
+    REQUIRE(has_text(problems[0], "allow it Read"));
+    REQUIRE(has_text(problems[1], "allow it DescribeConfigs"));
+    REQUIRE(has_text(problems[2], "'orders': a topic of that name exists here"));
+  }
+}
+
+TEST_CASE("mirror: a topic that is deleted here is copied again, unless it was promoted") {
+  MirrorFixture f;
+  f.at_source().append();
+  f.create();
+  f.source.create_topic("t");
+  f.at_source().append({4});
+  f.pass(2 * kCopyRetryMax);
+  REQUIRE(f.topic().state == "failed");
+  kafka::DeleteTopicsRequest deletion;
+  deletion.topic_names = {"t"};
+  deletion.timeout_ms = 1'000;
+  f.broker.ask<kafka::DeleteTopicsResponse>(5, deletion);
+  f.pass();
+  f.require_equal();
+
+  f.promote();
+  f.broker.ask<kafka::DeleteTopicsResponse>(5, deletion);
+  f.pass(kTopicSyncRound);
+  REQUIRE(f.status().topics.empty());
+  REQUIRE(f.status().excluded_topic_patterns == std::vector<std::string>{"t"});
+}
+
+TEST_CASE("mirror: a mirror removes only the ACLs that it has created") {
+  MirrorFixture f;
+  const controller::Acl own{
+      controller::ResourceType::kTopic, controller::PatternType::kLiteral, "t", "User:own", "*",
+      controller::Operation::kRead,     controller::Permission::kAllow};
+  f.broker.commit({controller::AclRecord{own}});
+  f.source.acls = {{2, "t", 3, {{"User:own", "*", 3, 3}, {"User:copied", "*", 3, 3}}},
+                   {4, "kafka-cluster", 3, {{"User:admin", "*", 2, 3}}}};
+  f.request.copies_acls = true;
+  f.create();
+  REQUIRE(f.status().copied_acls == 1);
+  REQUIRE(f.broker.image().acls()->size() == 2);
+  f.run(MirrorAction::kPauseAcls);
+  f.source.acls.clear();
+  f.pass(kTopicSyncRound);
+  REQUIRE(f.broker.image().acls()->size() == 2);
+  f.run(MirrorAction::kResumeAcls);
+  REQUIRE(f.broker.image().acls()->size() == 1);
+  REQUIRE(f.broker.image().acls()->contains(own));
+}
+
+}  // namespace
+}  // namespace millrace::broker
