@@ -1,0 +1,69 @@
+#!/usr/bin/python3
+"""A Millrace cluster mirrors another one, which is lost in the middle of a transaction; the copy is promoted by force."""
+
+import pathlib
+import unittest
+
+import confluent_kafka
+import harness
+import mirrors
+from quorum_cluster import QuorumCluster
+
+
+class SecondSiteTest(unittest.TestCase):
+    def setUp(self):
+        self.primary, self.standby = QuorumCluster(self, 3), QuorumCluster(self, 3)
+        self.directory = pathlib.Path(self.standby.directory)
+        mirrors.allow_mirrors(self.standby.nodes, self.directory)
+        mirrors.write_source_file(self.directory, "primary", self.primary.address)
+        self.primary.start()
+        self.standby.start()
+        self.node = self.standby.nodes[0]
+
+    def wait_for(self, condition, what):
+        mirrors.wait_for_status(self.node, "primary", condition, what)
+
+    def test_the_primary_is_lost(self):
+        there, here = {"bootstrap.servers": self.primary.address}, {"bootstrap.servers": self.standby.address}
+        self.primary.nodes[0].create_topic("orders", mirrors.PARTITIONS)
+        writer = mirrors.Writer(self, {**there, "transactional.id": "shop"}, "orders")
+        seen = []
+        reader = mirrors.Reader(self, {**there, "group.id": "billing"}, "orders", seen)
+        self.node.millrace("mirror", "create", "primary", "--topics", ".*", "--groups", ".*")
+        reader.wait_for_progress()
+        reader.stop()
+        self.primary.nodes[1].kill()
+        writer.wait_for_progress()
+        writer.stop()
+        committed = mirrors.read_all(there, "orders", "read_committed")
+        writer.producer.begin_transaction()
+        writer.producer.produce("orders", "never committed", partition=0)
+        writer.producer.flush(30)
+        watcher = confluent_kafka.Consumer({**there, "group.id": "unused", "isolation.level": "read_uncommitted", "log_level": 0})
+        ends = [watcher.get_watermark_offsets(confluent_kafka.TopicPartition("orders", index), 30)[1] for index in range(mirrors.PARTITIONS)]
+        watcher.close()
+        self.wait_for(lambda now: [row["copied_end"] for topic in now["topics"] for row in topic["partitions"]] == ends
+                      and [group["state"] for group in now["groups"]] == ["equal"], "all records and the group")
+
+        self.primary.kill()
+        self.wait_for(lambda now: "refused" in (now["topics"][0]["detail"] or ""), "the status to name the cause")
+        self.assertIn("--force", self.node.millrace("mirror", "promote", "primary", "--wait", "1s", check=False).stderr)
+        self.assertIn("--yes", self.node.millrace("mirror", "promote", "primary", "--force", check=False).stderr)
+        self.assertRegex(self.node.millrace("mirror", "promote", "primary", "--force", "--yes").stderr,
+                         r"orders-0: the open transaction of producer \d+ is aborted")
+        self.assertEqual(mirrors.read_all(here, "orders", "read_committed"), committed)
+
+        self.node.millrace("mirror", "delete", "primary")
+        writer = mirrors.Writer(self, {**here, "transactional.id": "shop"}, "orders")
+        writer.wait_for_progress()
+        writer.stop()
+        everything = mirrors.read_all(here, "orders", "read_committed")
+        self.assertGreater(len(everything), len(committed))
+        reader = mirrors.Reader(self, {**here, "group.id": "billing"}, "orders", seen)
+        harness.wait_until(lambda: len(seen) >= len(everything), "the group to read the rest")
+        reader.stop()
+        self.assertEqual(sorted(seen), sorted(everything))
+
+
+if __name__ == "__main__":
+    unittest.main()
