@@ -286,6 +286,43 @@ groups:
           summary: "{{ $labels.instance }} cannot compact some partitions"
           runbook: docs/operations/alerts.md#compactionfails
 
+  - name: millrace-mirrors
+    rules:
+      - alert: MirrorBehind
+        expr: |
+          max by (cluster, mirror, topic) (millrace_mirror_lag_seconds) > 300
+          unless on (cluster, mirror) millrace_mirror_paused == 1
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} is more than 5 minutes behind in {{ $labels.topic }}"
+          runbook: docs/operations/alerts.md#mirrorbehind
+
+      - alert: MirrorStalled
+        expr: |
+          sum by (cluster, mirror) (millrace_mirror_stalled_partitions) > 0
+          or sum by (cluster, mirror) (millrace_mirror_partitions{state="failed"}) > 0
+          or sum by (cluster, mirror) (millrace_mirror_problems) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "An error keeps mirror {{ $labels.mirror }} from copying"
+          runbook: docs/operations/alerts.md#mirrorstalled
+
+      - alert: MirrorSkippedRecords
+        expr: sum by (cluster, mirror) (increase(millrace_mirror_skipped_offsets_total[1h])) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "The source deleted records before mirror {{ $labels.mirror }} had copied them"
+          runbook: docs/operations/alerts.md#mirrorskippedrecords
+
+      - alert: SourceWrittenAfterPromotion
+        expr: sum by (cluster, mirror, topic) (millrace_mirror_offsets_after_promotion) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "The source of {{ $labels.topic }} has records that its promoted copy lacks"
+          runbook: docs/operations/alerts.md#sourcewrittenafterpromotion
+
   - name: millrace-certificates
     rules:
       - alert: CertificateExpiresSoon

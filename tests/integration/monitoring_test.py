@@ -13,6 +13,7 @@ import unittest
 
 import dashboards
 import harness
+import mirrors
 import prometheus
 from light_load import LightLoad
 from quorum_cluster import QuorumCluster
@@ -29,6 +30,7 @@ class MonitoringTest(unittest.TestCase):
             store.write_text("".join(pathlib.Path(f"{self.cluster.tls}/node-{node.number}.{part}").read_text() for part in ("key", "crt")))
             node.settings["listeners"] += f",SSL://127.0.0.1:{harness.free_ports(1)[0]}"
             node.settings["ssl.keystore.location"] = str(store)
+        mirrors.allow_mirrors(self.cluster.nodes, pathlib.Path(self.cluster.directory))
         self.cluster.start()
         self.millrace("topic", "create", "orders", "live", "-p", "10", "-r", "3")
         self.millrace("topic", "create", "single", "-p", "5", "-r", "1", "-c", "retention.ms=1d", "-c", "retention.bytes=1MiB")
@@ -41,6 +43,7 @@ class MonitoringTest(unittest.TestCase):
     def test_five_nodes(self):
         self.check_sums()
         self.check_unread_records()
+        self.check_mirror()
         self.check_names()
         self.check_dashboards()
         self.check_loss_of_the_majority()
@@ -67,6 +70,25 @@ class MonitoringTest(unittest.TestCase):
         self.assertIn("billing: 35 unread records were deleted", self.millrace("group", "lag", "billing").stdout)
         harness.run(["kcat", "-C", "-b", self.cluster.address, "-t", "single", "-p", "0", "-o", "3", "-e"])
         self.prometheus.wait_for('sum(millrace_fetches_out_of_range_total{topic="single"}) > 0')
+
+    def check_mirror(self):
+        source = harness.Node(f"{self.cluster.directory}/source").start()
+        self.addCleanup(source.kill)
+        source.millrace("topic", "create", "copied", "moved", "-p", "1")
+        source.millrace("produce", "copied", stdin="first\n")
+        mirrors.write_source_file(pathlib.Path(self.cluster.directory), "old", source.address)
+        self.millrace("mirror", "create", "old", "--topics", ".*")
+        self.prometheus.wait_for('sum(millrace_mirror_copied_bytes_total) > 0 and sum(millrace_mirror_lag_offsets{topic="copied"}) == 0')
+        self.millrace("mirror", "pause", "old")
+        self.prometheus.wait_for("min(millrace_mirror_paused) == 1")
+        source.millrace("produce", "copied", stdin="deleted\n" * 7)
+        source.millrace("topic", "delete-records", "copied", "--before", "8", "--yes")
+        self.millrace("mirror", "promote", "old", "moved", "--force", "--yes")
+        source.millrace("produce", "moved", stdin="late\n" * 3)
+        self.millrace("mirror", "resume", "old")
+        self.prometheus.wait_for("sum(millrace_mirror_skipped_offsets_total) == 7 and sum(millrace_mirror_offsets_after_promotion) == 3")
+        source.kill()
+        self.prometheus.wait_for('sum(millrace_mirror_stalled_partitions{topic="copied"}) == 1')
 
     def check_names(self):
         """Checks the metric names in the rules, the dashboard and the page about alerts."""
