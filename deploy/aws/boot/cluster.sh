@@ -95,6 +95,7 @@ default.replication.factor=3
 min.insync.replicas=2
 replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector
 millrace.http.listener=$ADDRESS:9644
+millrace.mirror.sources.dir=$MOUNT/mirrors
 $capacity
 
 listeners=CLIENTS://:9092,CONTROLLER://:9093,NODES://:9094
