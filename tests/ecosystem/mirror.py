@@ -1,5 +1,7 @@
 """MirrorMaker 2 between Apache Kafka and Millrace, both ways: records, topic settings, and group offsets."""
 
+import collections.abc
+import contextlib
 import json
 import sys
 
@@ -14,17 +16,24 @@ RETENTION_MS = "123456789"
 WAIT_SECONDS = 120
 
 
-def check(run: Run) -> None:
-    harness.fetch.fetch("java")  # Kafka's console consumer is among the test clients
+@contextlib.contextmanager
+def start_kafka(run: Run) -> collections.abc.Iterator[str]:
+    """Runs one node of Apache Kafka, and yields its address."""
     harness.fetch.fetch("java", systems.KAFKA_PINS)
     kafka = systems.Node(systems.KAFKA, run.directory / "kafka", {})
-    addresses = {"kafka": kafka.address, "millrace": run.node.address}
     try:
         kafka.start()
-        mirror(run, addresses, "kafka", "millrace", "orders")
-        mirror(run, addresses, "millrace", "kafka", "payments")
+        yield kafka.address
     finally:
         kafka.stop()
+
+
+def check(run: Run) -> None:
+    harness.fetch.fetch("java")  # Kafka's console consumer is among the test clients
+    with start_kafka(run) as kafka:
+        addresses = {"kafka": kafka, "millrace": run.node.address}
+        mirror(run, addresses, "kafka", "millrace", "orders")
+        mirror(run, addresses, "millrace", "kafka", "payments")
 
 
 def settings(addresses: dict[str, str], source: str, target: str, topic: str) -> dict[str, object]:

@@ -124,7 +124,7 @@ class Run:
         self.name = name
         self.keep = keep
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix=f"millrace-{name}-"))
-        self.node = harness.Node(self.directory / "millrace")
+        self.node = harness.Node(self.directory / "millrace", {"millrace.mirror.sources.dir": str(self.directory)})
         self.programs: list[Program] = []
 
     def __enter__(self) -> "Run":
