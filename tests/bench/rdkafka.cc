@@ -35,6 +35,7 @@ using Config = std::vector<std::pair<std::string, std::string>>;
 
 struct Options {
   std::string address;
+  std::string consumer_address;  // of the mode latency; empty: the same
   std::string topic = "t";
   std::int32_t partitions = 12;
   std::size_t record_bytes = 1024;
@@ -411,7 +412,9 @@ void consume(const Options& options) {
 
 void latency(const Options& options) {
   Tally received;
-  const Client consumer = assign_all(options, RD_KAFKA_OFFSET_END, &received);
+  Options of_consumer = options;
+  if (!options.consumer_address.empty()) of_consumer.address = options.consumer_address;
+  const Client consumer = assign_all(of_consumer, RD_KAFKA_OFFSET_END, &received);
   std::vector<bool> at_end(static_cast<std::size_t>(options.partitions));
   const auto patience = Clock::now() + std::chrono::seconds(30);
   const auto poll = [&] {
@@ -495,6 +498,7 @@ int run(int argc, char** argv) {
   for (const auto& [name, action] : modes) app.add_subcommand(name)->fallthrough();
   app.require_subcommand(1);
   app.add_option("--address", options.address)->required();
+  app.add_option("--consumer-address", options.consumer_address, "latency: read from this cluster");
   app.add_option("--topic", options.topic);
   app.add_option("--partitions", options.partitions)->check(CLI::PositiveNumber);
   app.add_option("--record-bytes", options.record_bytes)
