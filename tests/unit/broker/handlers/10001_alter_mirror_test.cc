@@ -1,5 +1,6 @@
 #include "broker/handlers/10001_alter_mirror.h"
 
+#include "broker/limits.h"
 #include "tests/unit/broker/mirror/mirror_fixture.h"
 
 namespace millrace::broker {
