@@ -56,7 +56,8 @@ class ExactlyOnceTest(unittest.TestCase):
 class OperatorTest(harness.NodeTest):
     def begin(self, name):
         self.node.create_topic(name)
-        producer = confluent_kafka.Producer({"bootstrap.servers": self.node.address, "transactional.id": name, "log_level": 0})
+        producer = confluent_kafka.Producer({"bootstrap.servers": self.node.address, "transactional.id": name, "log_level": 0,
+                                             "transaction.timeout.ms": 600_000})  # Kafka's tools can take minutes on a busy machine
         producer.init_transactions(30)
         producer.begin_transaction()
         producer.produce(name, "hidden")
