@@ -85,9 +85,6 @@ class QuorumCertificatesTest(unittest.TestCase):
         self.certify(node, seconds=SHORT_LIFE_SECONDS)
         self.cluster.start()
         self.cluster.lead(1)
-        # If node 2 has led before, node 3 has a connection for requests to it, which outlives the certificate.
-        node.stop()
-        node.start()
 
         def warnings():
             return [each["subject"] for each in readyz(node)[1]["warnings"]]
@@ -96,7 +93,9 @@ class QuorumCertificatesTest(unittest.TestCase):
         harness.wait_until(lambda: self.certificate_reasons() == ["node 3"], "health to tell of the end", SHORT_LIFE_SECONDS)
         self.assertFalse(self.can_stop(1))
 
-        # The next leader has no connection of node 3 yet, and accepts none.
+        # Open connections outlive the certificate. After a restart, the next leader has none of node 3, and accepts none.
+        self.cluster.node(2).stop()
+        self.cluster.node(2).start()
         self.cluster.lead(2)
         harness.wait_until(lambda: readyz(node)[0] == 503, f"node 3 to know that it is fenced: {node.log_tail()}")
         others = [self.cluster.node(number) for number in (1, 2)]
