@@ -19,6 +19,7 @@
 #include "node/log/log.h"
 #include "node/mirror/source_authentication.h"
 #include "node/mirror/source_tls.h"
+#include "node/tls/stores.h"
 #include "security/base64.h"
 
 namespace millrace::node {
@@ -33,6 +34,18 @@ struct LoadedSource {
   SourceOptions options;
   std::shared_ptr<SSL_CTX> tls;
 };
+
+Result<SourceOptions> read_source_file(const std::string& directory, const std::string& mirror) {
+  TlsStoreOptions file;
+  file.file = fmt::format("{}/{}.properties", directory, mirror);
+  file.setting = "the source's file";
+  const Result<std::string> text = read_store(file);
+  if (!text) {
+    return fail(ErrorCode::kInvalidConfig,
+                text.error().message + "; every node needs it in millrace.mirror.sources.dir");
+  }
+  return parse_source_file(*text, file.file);
+}
 
 Result<LoadedSource> load_source(const std::string& directory, const std::string& mirror) {
   LoadedSource source;

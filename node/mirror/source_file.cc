@@ -10,7 +10,6 @@
 #include "base/nearest.h"
 #include "base/settings/jaas.h"
 #include "base/settings/properties.h"
-#include "node/tls/stores.h"
 
 namespace millrace::node {
 namespace {
@@ -165,18 +164,6 @@ Result<SourceOptions> parse_source_file(std::string_view text, const std::string
   }
   ASSIGN_OR_RETURN(options.ignored_lines, properties.unused());
   return options;
-}
-
-Result<SourceOptions> read_source_file(const std::string& directory, const std::string& mirror) {
-  TlsStoreOptions file;
-  file.file = fmt::format("{}/{}.properties", directory, mirror);
-  file.setting = "the source's file";
-  const Result<std::string> text = read_store(file);
-  if (!text) {
-    return fail(ErrorCode::kInvalidConfig,
-                text.error().message + "; every node needs it in millrace.mirror.sources.dir");
-  }
-  return parse_source_file(*text, file.file);
 }
 
 }  // namespace millrace::node

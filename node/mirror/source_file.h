@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/host_port.h"
+#include "base/result.h"
 #include "node/tls/tls_options.h"
 
 /// The file that tells a node how to reach the source of a mirror: docs/operations/migration.md.
@@ -38,7 +39,5 @@ struct SourceOptions {
 
 /// Reads the properties of a Kafka client, in Java's names. `file` is the name for messages.
 Result<SourceOptions> parse_source_file(std::string_view text, const std::string& file);
-/// Reads `directory`/`mirror`.properties. Blocks.
-Result<SourceOptions> read_source_file(const std::string& directory, const std::string& mirror);
 
 }  // namespace millrace::node

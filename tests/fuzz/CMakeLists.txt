@@ -15,3 +15,5 @@ millrace_fuzzer(fuzz_replication_codec replication_codec_fuzz.cc ${top}/node/rep
   RUNS 20000 DEPS millrace_storage millrace_replication_proto)
 millrace_fuzzer(fuzz_sasl_token sasl_token_fuzz.cc ${top}/broker/sasl/plain_token.cc ${top}/broker/sasl/scram_server.cc
   RUNS 20000 DEPS millrace_controller millrace_security)
+millrace_fuzzer(fuzz_mirror_source mirror_source_fuzz.cc ${top}/broker/mirror/source_batches.cc ${top}/node/mirror/source_file.cc
+  RUNS 5000 DEPS millrace_records_test_support millrace_storage)
