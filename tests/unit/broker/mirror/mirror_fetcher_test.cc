@@ -64,5 +64,35 @@ TEST_CASE("mirror: fetching stops while too many copies are uncommitted") {
   f.require_equal();
 }
 
+TEST_CASE("mirror: partitions below min.insync.replicas do not stop the others") {
+  MirrorFixture f(1);
+  constexpr std::int32_t kStuckPartitions = 3;
+  f.source.create_topic("t2", kStuckPartitions);
+  f.create();
+  const auto set_isr = [&](const std::vector<NodeId>& isr) {
+    for (std::int32_t i = 0; i < kStuckPartitions; ++i) {
+      controller::Partition state = f.broker.topic("t2").partitions[static_cast<std::size_t>(i)];
+      state.replicas = {NodeId(1), NodeId(2)};
+      state.directories = {state.directories[0], DirectoryId()};
+      state.isr = isr;
+      state.min_isr = 2;
+      state.partition_epoch = PartitionEpoch(state.partition_epoch.value() + 1);
+      f.broker.commit(
+          {controller::PartitionRecord{{f.broker.topic("t2").id, PartitionIndex(i)}, state}});
+    }
+  };
+  set_isr({NodeId(1), NodeId(2)});  // node 2 never acknowledges anything
+  for (auto& partition : f.source.topics["t2"].partitions) {
+    for (int i = 0; i < 7; ++i) partition.append({.value_bytes = 1'000'000});
+  }
+  f.pass(std::chrono::milliseconds(500));
+  f.at_source().append();
+  f.pass(std::chrono::milliseconds(500));
+  REQUIRE(f.end() == Offset(0));
+  set_isr({NodeId(1)});
+  f.pass();
+  f.require_equal();
+}
+
 }  // namespace
 }  // namespace millrace::broker

@@ -76,6 +76,21 @@ TEST_CASE("mirror: records that the source deletes during a pause are skipped") 
   REQUIRE(f.fetch_committed().last_stable_offset == Offset(13));
 }
 
+TEST_CASE("mirror: deleted records count as skipped, unless they were gone before the mirror") {
+  MirrorFixture f(1);
+  const bool is_mirror_first = GENERATE(false, true);
+  if (is_mirror_first) {
+    f.create();
+    f.run(MirrorAction::kPause);
+  }
+  f.at_source().append({10});
+  f.at_source().append();
+  f.at_source().delete_records(Offset(10));
+  f.run(is_mirror_first ? MirrorAction::kResume : MirrorAction::kCreate);
+  f.require_equal();
+  REQUIRE(f.broker.shard(0).mirror_stats().at(0).skipped_offsets == (is_mirror_first ? 10 : 0));
+}
+
 TEST_CASE("mirror: records whose marker was skipped are deleted before later ones are copied") {
   MirrorFixture f;
   f.at_source().append({.producer = 7, .is_transactional = true});

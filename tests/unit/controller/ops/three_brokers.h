@@ -34,14 +34,15 @@ inline TopicPartitionId partition(std::int32_t index) {
 /// A controller whose log commits at once.
 struct ThreeBrokers {
   explicit ThreeBrokers(const Settings& settings = {}, std::int32_t partitions = 3,
-                        std::int32_t min_isr = 1)
-      : controller(image(partitions, min_isr), settings, Random(1)) {
+                        std::int32_t min_isr = 1, std::int16_t version = 2)
+      : controller(image(partitions, min_isr, version), settings, Random(1)) {
     controller.become_active(now);
   }
 
-  static ImagePtr image(std::int32_t partitions, std::int32_t min_isr = 1) {
+  static ImagePtr image(std::int32_t partitions, std::int32_t min_isr = 1,
+                        std::int16_t version = 2) {
     MetadataTransaction records{ClusterRecord{kCluster},
-                                FeatureRecord{std::string(kVersionFeature), 2},
+                                FeatureRecord{std::string(kVersionFeature), version},
                                 TopicRecord{kTopic, "t"}};
     // What is in force agrees with the settings, by which three replicas have 2.
     if (min_isr != 2)
