@@ -105,8 +105,8 @@ ConnectionResult<SharedBytes> NodeSession::ask_versions(std::int16_t version, De
 
 ConnectionResult<void> NodeSession::learn_versions(Deadline deadline) {
   const auto& api = kafka::api_info(kafka::ApiKey::kApiVersions);
-  // Brokers that do not know our version answer in version 0 (KIP-511), those before Kafka 2.4
-  // without the list of APIs, and some servers in a form of their own: version 0 they all have.
+  // A broker that does not know our version responds in version 0 and lists at most ApiVersions
+  // itself (KIP-511), and some servers respond in a form of their own. All of them have version 0.
   ConnectionError first{Kind::kFrame, "it lists no supported API"};
   for (const std::int16_t version : {api.max, std::int16_t{0}}) {
     auto frame = ask_versions(version, deadline);
@@ -119,6 +119,7 @@ ConnectionResult<void> NodeSession::learn_versions(Deadline deadline) {
       first = {Kind::kFrame, "it did not answer in Kafka's protocol"};
       continue;
     }
+    if (response->error_code == kafka::KafkaError::kUnsupportedVersion) continue;
     for (const auto& key : response->api_keys) {
       versions_[key.api_key] = {key.min_version, key.max_version};
     }

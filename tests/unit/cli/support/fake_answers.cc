@@ -442,7 +442,9 @@ BytesChain versions_reply(const FakeCluster& cluster, const kafka::RequestStart&
   auto version = start.header.request_api_version;
   const auto own = cluster.max_version.find(ApiKey::kApiVersions);
   if (own != cluster.max_version.end() && version > own->second) {
+    // As Kafka 2.4 and later respond.
     response.error_code = KafkaError::kUnsupportedVersion;
+    response.api_keys = {{static_cast<std::int16_t>(ApiKey::kApiVersions), 0, own->second, {}}};
     version = 0;
   }
   auto frame = kafka::encode_response(start.header.correlation_id, version, response);
