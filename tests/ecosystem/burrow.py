@@ -1,10 +1,10 @@
 """Burrow, of Debian's package: it reads `__consumer_offsets` itself, and shows how far a group is behind whose consumer has stopped."""
 
 import shutil
-import socket
 
 import lag
-from support import HERE, Run, free_ports, jars, properties, request, require
+from support import Run, free_ports, request, require
+from zookeeper_server import start_zookeeper
 
 CONFIG = """
 [general]
@@ -34,7 +34,7 @@ def check(run: Run) -> None:
     require(program, "there is no Burrow; install Debian's package burrow")
     lag.leave_group_behind(run)
     zookeeper, http = free_ports(2)
-    start_zookeeper(run, zookeeper)
+    start_zookeeper(run, zookeeper)  # Burrow does not start without it; Millrace stores nothing there
     directory = run.directory / "burrow"
     directory.mkdir()
     (directory / "burrow.toml").write_text(CONFIG.format(directory=directory, zookeeper=zookeeper, node=run.node.address, http=http))
@@ -46,18 +46,3 @@ def check(run: Run) -> None:
         return int(request(url)["status"]["totallag"])
     burrow.wait_until(lambda: shown() == lag.UNREAD, f"a lag of {lag.UNREAD}")
     run.say(f"Burrow shows that the stopped group is {lag.UNREAD} records behind")
-
-
-def start_zookeeper(run: Run, port: int) -> None:
-    """Burrow does not start without ZooKeeper; Millrace stores nothing there."""
-    config = properties(run.directory / "zoo.cfg", {"dataDir": run.directory / "zookeeper", "clientPort": port, "tickTime": 2000,
-                                                    "clientPortAddress": "127.0.0.1", "admin.enableServer": "false",
-                                                    "4lw.commands.whitelist": "srvr"})
-    command = ["java", "-Xmx128m", "-cp", f"{jars(HERE / 'zookeeper')}/*", "org.apache.zookeeper.server.ZooKeeperServerMain", str(config)]
-    run.program("zookeeper", command).start().wait_until(lambda: is_serving(port), "ZooKeeper")
-
-
-def is_serving(port: int) -> bool:
-    with socket.create_connection(("127.0.0.1", port), timeout=5) as connection:
-        connection.sendall(b"srvr")
-        return b"Mode:" in connection.makefile("rb").read()

@@ -21,6 +21,7 @@ PROGRAMS = {
     "exactly_once": "Kafka Streams with exactly_once_v2 and an exactly-once source of Connect, while they and the node are killed",
     "flink": "Flink's exactly-once sink: each number once, although the job fails between two checkpoints",
     "savepoint": "a Flink job takes a savepoint on Apache Kafka, and resumes from it on a promoted mirror",
+    "old_kafka": "a mirror copies topics and a group from Kafka 2.1, 2.8 and 3.9 with ZooKeeper, and is promoted",
     "mirror": "MirrorMaker 2, from Apache Kafka and back: records, settings of topics, offsets of groups",
     "registry": "Apicurio Registry, with its schemas in Kafka's topics: versions of a schema outlive the registry",
     "admin": "the calls by which kafka-ui and AKHQ manage a cluster; prints those that fail",

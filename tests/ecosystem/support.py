@@ -98,7 +98,7 @@ class Program:
         """Like harness.wait_until, for a condition of this program. It is not an error if the program does not listen yet."""
         def holds() -> Any:
             self.require_alive()
-            with contextlib.suppress(urllib.error.URLError, ConnectionError, RuntimeError):
+            with contextlib.suppress(urllib.error.URLError, ConnectionError, TimeoutError, RuntimeError):
                 return condition()
         return wait_until(holds, what, seconds)
 
