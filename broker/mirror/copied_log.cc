@@ -6,6 +6,7 @@
 
 #include "broker/mirror/mirror_limits.h"
 #include "broker/mirror/source_batches.h"
+#include "broker/planted.h"
 #include "proto/kafka/records/transaction_marker.h"
 
 namespace millrace::broker {
@@ -88,7 +89,7 @@ Status CopiedLog::append(std::span<const kafka::BatchView> batches, Offset end, 
         uncommitted_bytes_ -= bytes;
         context_.uncommitted_bytes -= bytes - stuck;
         if (!response.error) return done(bytes);
-        end_.reset();
+        if (!planted(Bug::kCopyAppendedAfterRefusedOne)) end_.reset();
         done(fail(*response.error));
       });
   context_.shard.output.send(context_.shard.index,
