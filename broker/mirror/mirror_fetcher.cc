@@ -276,10 +276,10 @@ void MirrorFetcher::on_fetched(const HostPort& broker, const kafka::FetchRespons
     const std::string& name =
         topic.topic.empty() && named != names.end() ? named->second : topic.topic;
     for (const auto& partition : topic.partitions) {
-      const std::size_t bytes = partition.records ? partition.records->size() : 0;
-      received_bytes += bytes;
+      const bool is_first = received_bytes == 0;
+      received_bytes += partition.records ? partition.records->size() : 0;
       Entry* const entry = take(batch, name, partition.partition_index);
-      if (entry == nullptr || !entry->copy.on_fetched(partition)) continue;
+      if (entry == nullptr || !entry->copy.on_fetched(partition, is_first)) continue;
       entry->served_in = fetch_count_;
       has_appended = true;
     }

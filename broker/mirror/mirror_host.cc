@@ -125,13 +125,23 @@ bool MirrorHost::try_finish(SourceCheck& check) {
   if (*result) {
     response.cluster_id = std::move((*result)->cluster_id);
     response.problems = std::move((*result)->problems);
+    if (check.request.spec.copies_acls && context_.shard.config.authorizer == nullptr) {
+      response.problems.emplace_back(
+          "ACLs: this cluster has no authorizer to enforce them; set authorizer.class.name, or "
+          "leave out --acls");
+    }
     for (controller::SourceTopic& source : (*result)->topics) {
       const controller::Topic* const own = context_.image().topic(source.name);
       if (own == nullptr || (own->mirrored && own->mirrored->mirror == check.request.mirror)) {
         response.topics.push_back(std::move(source.name));
       } else if (response.problems.size() < kMirrorProblemsMax) {
-        response.problems.push_back(
-            fmt::format("topic '{}': {}", source.name, controller::kTopicExistsHere));
+        const std::string why =
+            own->is_read_only()
+                ? fmt::format(
+                      "mirror '{}' copies a topic of that name; leave it out with --exclude-topics",
+                      own->mirrored->mirror)
+                : controller::kTopicExistsHere;
+        response.problems.push_back(fmt::format("topic '{}': {}", source.name, why));
       }
     }
   } else {

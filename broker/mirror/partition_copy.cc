@@ -185,7 +185,7 @@ void PartitionCopy::on_source_metadata(const kafka::MetadataResponse::MetadataRe
   route_ = Route{leader->second, partition->leader_epoch, topic.topic_id, topic.partitions.size()};
 }
 
-bool PartitionCopy::on_fetched(const kafka::FetchResponse::PartitionData& data) {
+bool PartitionCopy::on_fetched(const kafka::FetchResponse::PartitionData& data, bool is_first) {
   if (data.error_code == kafka::KafkaError::kOffsetOutOfRange) {
     bound_needed_ = Need::kLogStart;
     return false;
@@ -196,12 +196,26 @@ bool PartitionCopy::on_fetched(const kafka::FetchResponse::PartitionData& data) 
   }
   // A decoded response has its records in one piece.
   const bool has_records = data.records && !data.records->empty();
-  const SourceBatches batches = check_source_batches(
-      has_records ? data.records->pieces().front().view() : ByteView(), data.high_watermark);
-  const bool has_appended =
-      compare_last_batch(batches, data.high_watermark) && append(batches.valid, data);
+  const SourceBatches batches =
+      check_source_batches(has_records ? data.records->pieces().front().view() : ByteView(),
+                           data.high_watermark, is_first);
+  const bool has_appended = compare_last_batch(batches, data.high_watermark) &&
+                            append(without_empty_tail(batches.valid, data.high_watermark), data);
   if (batches.error && failure_.empty()) on_error(batches.error->message);
+  if (has_appended || data.high_watermark <= log_.end()) withheld_since_.reset();
+  if (is_first && !has_records && data.high_watermark > fetch_offset()) on_withheld_records();
   return has_appended;
+}
+
+/// Kafka responds without records and without an error if the length of a batch exceeds its
+/// segment. A slow read has the same effect for a moment.
+void PartitionCopy::on_withheld_records() {
+  if (!withheld_since_) withheld_since_ = context_.now();
+  if (context_.now() - *withheld_since_ < kSilentSourceTime) return;
+  on_error(
+      fmt::format("the source returns no records at offset {}, although it has more; its log may "
+                  "be corrupt, so elect another leader there",
+                  fetch_offset().value()));
 }
 
 /// Returns whether the response is known to continue the history that the copy has.
@@ -224,22 +238,40 @@ bool PartitionCopy::compare_last_batch(const SourceBatches& batches, Offset high
       return false;
     }
   }
-  if (has_batch_across_end(batches.valid)) {
-    fail_topic(
-        fmt::format("the source has truncated or recreated {}: it has a batch across offset "
-                    "{}, where the copy ends",
-                    name(), log_.end().value()));
-    return false;
-  }
+  if (!check_continues_copy(batches.valid)) return false;
   is_compared_ = true;
   return true;
 }
 
-bool PartitionCopy::has_batch_across_end(std::span<const kafka::BatchView> batches) const {
-  return std::ranges::any_of(batches, [end = log_.end()](const kafka::BatchView& batch) {
+/// Returns false if a batch lies across the end of the copy. One such response may have a corrupt
+/// base offset, so only the second one fails the topic.
+bool PartitionCopy::check_continues_copy(std::span<const kafka::BatchView> batches) {
+  const auto is_across = [end = log_.end()](const kafka::BatchView& batch) {
     return batch.header.base_offset < end && end < batch.header.end_offset() &&
            batch.header.record_count > 0;
-  });
+  };
+  if (std::ranges::none_of(batches, is_across)) return true;
+  const std::string what =
+      fmt::format("has a batch across offset {}, where the copy ends", log_.end().value());
+  if (std::exchange(has_seen_batch_across_end_, true)) {
+    fail_topic(fmt::format("the source has truncated or recreated {}: it {}", name(), what));
+  } else {
+    on_error("the source " + what);
+  }
+  return false;
+}
+
+/// While the log ends in an empty batch, kafka-go repeats records and kafka-python 2.0 crashes. So
+/// the empty batches at the end of a response are copied only together with the next records.
+std::span<const kafka::BatchView> PartitionCopy::without_empty_tail(
+    std::span<const kafka::BatchView> batches, Offset high_watermark) {
+  if (batches.empty() || batches.back().header.end_offset() >= high_watermark) return batches;
+  const Offset end = batches.back().header.end_offset();
+  while (!batches.empty() && batches.back().header.record_count == 0)
+    batches = batches.first(batches.size() - 1);
+  // If there is nothing to append, the next fetch still has to get further.
+  if (batches.empty() || batches.back().header.end_offset() <= log_.end()) skip_to_ = end;
+  return batches;
 }
 
 bool PartitionCopy::append(std::span<const kafka::BatchView> batches,
@@ -283,6 +315,7 @@ bool PartitionCopy::append(std::span<const kafka::BatchView> batches,
       log_.append(batches, step.copied_end,
                   [this, step, skipped](const auto& bytes) { on_appended(bytes, step, skipped); });
   if (!sent) on_error(sent.error().message);
+  has_seen_batch_across_end_ = false;
   return sent.has_value();
 }
 
@@ -438,6 +471,9 @@ CopyStats PartitionCopy::stats() const {
     return stats;
   }
   stats.problem = problem_;
+  const auto waited = std::chrono::floor<std::chrono::seconds>(context_.now() - requested_at_);
+  if (problem_.empty() && ticket_ != 0 && waited >= kSilentSourceTime)
+    stats.problem = fmt::format("the source has not responded for {} s", waited.count());
   if (state_ == MirrorState::kPromoting || state_ == MirrorState::kForcing)
     stats.waits_for = promotion_.waits_for;
   return stats;

@@ -68,8 +68,8 @@ class PartitionCopy {
 
   void on_source_metadata(const kafka::MetadataResponse::MetadataResponseTopic& topic,
                           const std::map<NodeId, HostPort>& brokers);
-  /// Returns whether it has appended anything.
-  bool on_fetched(const kafka::FetchResponse::PartitionData& data);
+  /// Returns whether it has appended anything. `is_first` is as for check_source_batches().
+  bool on_fetched(const kafka::FetchResponse::PartitionData& data, bool is_first);
   void on_log_start(Offset start);
   void on_log_end(Offset end);
   void on_source_error(kafka::KafkaError error);
@@ -96,8 +96,11 @@ class PartitionCopy {
   [[nodiscard]] bool is_stopped() const;
   [[nodiscard]] std::string name() const;
   void fail_topic(const std::string& why);
+  void on_withheld_records();
   bool compare_last_batch(const SourceBatches& batches, Offset high_watermark);
-  [[nodiscard]] bool has_batch_across_end(std::span<const kafka::BatchView> batches) const;
+  bool check_continues_copy(std::span<const kafka::BatchView> batches);
+  std::span<const kafka::BatchView> without_empty_tail(std::span<const kafka::BatchView> batches,
+                                                       Offset high_watermark);
   bool append(std::span<const kafka::BatchView> batches,
               const kafka::FetchResponse::PartitionData& data);
   void on_appended(const Result<std::size_t>& bytes, const CopyProgress::Step& step,
@@ -131,12 +134,14 @@ class PartitionCopy {
   bool is_compared_ = false;
   /// After a fetch that was out of range, the bound of the source's log to request next.
   Need bound_needed_ = Need::kNothing;
-  Offset skip_to_{0};         // the source has deleted everything below
+  bool has_seen_batch_across_end_ = false;  // since the last append
+  Offset skip_to_{0};  // the source has no records between the end of the copy and this offset
   std::uint64_t ticket_ = 0;  // of the request in flight; 0: none
   MonotonicTime requested_at_;
   MonotonicTime retry_at_;
   Duration retry_delay_ = kCopyRetryMin;
   std::optional<MonotonicTime> shorter_since_;
+  std::optional<MonotonicTime> withheld_since_;  // see on_withheld_records()
   std::string problem_;
   std::optional<MonotonicTime> log_problem_at_;
   std::string failure_;  // until the metadata has it

@@ -28,7 +28,8 @@ bool is_uncompacted(const kafka::BatchHeader& header) {
 Error corrupt_source_batch(std::int64_t offset, std::string_view why) {
   return {ErrorCode::kCorruptMessage,
           fmt::format("the source has sent a corrupt batch at offset {}: {}; elect another leader "
-                      "there, or delete the records up to that batch",
+                      "there. As a last resort, delete the records there up to and including that "
+                      "batch, which deletes their copies too",
                       offset, why)};
 }
 
@@ -52,7 +53,6 @@ Result<std::optional<kafka::BatchView>> next_source_batch(kafka::BatchRun& run,
   if (!*batch) return batch;
   if (!kafka::batch_crc_holds((*batch)->header, (*batch)->bytes))
     return corrupt("it does not match its CRC-32C");
-  // The CRC does not cover the base offset.
   if ((*batch)->header.base_offset >= high_watermark)
     return corrupt("it begins beyond the high watermark");
   if ((*batch)->header.last_offset_delta >= storage::kRelativeOffsetMax)
@@ -75,20 +75,27 @@ void add_empty_batches(Offset from, Offset end, LeaderEpoch epoch, std::vector<S
 
 }  // namespace
 
-SourceBatches check_source_batches(ByteView records, Offset high_watermark) {
+SourceBatches check_source_batches(ByteView records, Offset high_watermark, bool is_first) {
   SourceBatches batches;
-  for (kafka::BatchRun run(records);;) {
-    const auto next = next_source_batch(run, high_watermark);
-    if (!next) batches.error = next.error();
-    if (!next || !*next) return batches;
-    const Offset base = (*next)->header.base_offset;
+  for (kafka::BatchRun run(records); run.rest().size() >= sizeof(std::int64_t);) {
+    // The CRC does not cover the base offset. That of the next batch, even of a partial one, shows
+    // whether a gap is real.
+    const Offset base(load_be<std::int64_t>(run.rest().data()));
     if (!batches.valid.empty() && base < batches.valid.back().header.end_offset()) {
       batches.valid.pop_back();  // the base offset of either may be wrong
       batches.error = corrupt_source_batch(base.value(), "it overlaps the batch before it");
-      return batches;
+      break;
     }
+    const auto next = next_source_batch(run, high_watermark);
+    if (!next) {
+      batches.error = next.error();
+    } else if (!*next && is_first && batches.valid.empty()) {
+      batches.error = corrupt_source_batch(base.value(), "its length exceeds the response");
+    }
+    if (!next || !*next) break;
     batches.valid.push_back(**next);
   }
+  return batches;
 }
 
 bool is_same_batch(const kafka::BatchHeader& copy, const kafka::BatchHeader& source) {

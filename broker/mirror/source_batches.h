@@ -15,8 +15,9 @@ struct SourceBatches {
   std::optional<Error> error;           // why the batch after them cannot be copied
 };
 /// Checks the structure and the CRC of each batch, and drops a partial last one. The result points
-/// into `records`.
-SourceBatches check_source_batches(ByteView records, Offset high_watermark);
+/// into `records`. `is_first`: these are the first records in their response, so they have to begin
+/// with a whole batch.
+SourceBatches check_source_batches(ByteView records, Offset high_watermark, bool is_first);
 
 /// Returns whether `source` can be the batch of which `copy` is a copy. Compaction on either side
 /// may have removed records from it. Requires: the offsets of the two overlap.

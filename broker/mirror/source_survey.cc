@@ -20,6 +20,11 @@ constexpr std::int8_t kTopicConfigResource = 2;
 /// The value of an ACL filter's enum that matches everything.
 constexpr std::int8_t kAnyInAclFilter = 1;
 
+kafka::DescribeAclsRequest any_acl_request() {
+  return {kAnyInAclFilter, std::nullopt,    kAnyInAclFilter, std::nullopt,
+          std::nullopt,    kAnyInAclFilter, kAnyInAclFilter};
+}
+
 bool is_read_denied(const kafka::MetadataResponse::MetadataResponseTopic& topic) {
   const std::int32_t allowed = topic.topic_authorized_operations;  // negative or 0: not reported
   return allowed > 0 && (allowed & (1 << static_cast<int>(controller::Operation::kRead))) == 0;
@@ -141,16 +146,32 @@ void SourceSurvey::on_settings(const kafka::DescribeConfigsResponse& response, s
   request_settings();
 }
 
+/// ListGroups silently leaves out groups unless the user may describe the cluster. DescribeAcls
+/// needs the same right, and has an error for it.
+void SourceSurvey::check_may_list_groups() {
+  kafka::DescribeAclsRequest request = any_acl_request();
+  request.principal_filter = "User:millrace-mirror-check";  // keeps the response small
+  const auto handle = [this](const kafka::DescribeAclsResponse& response) {
+    if (response.error_code == kafka::KafkaError::kClusterAuthorizationFailed) {
+      add_problem(
+          "groups: the source may hide some from the mirror's user; allow it Describe on the "
+          "source cluster");
+    }
+    result_ = std::move(contents_);
+  };
+  client_.bootstrap().send<kafka::DescribeAclsResponse>(
+      kSourceAclsVersions, [request = std::move(request)](std::int16_t) { return request; },
+      or_fail<kafka::DescribeAclsResponse>(handle));
+}
+
 void SourceSurvey::request_acls() {
+  if (!spec_.copies_acls && !spec_.groups.empty()) return check_may_list_groups();
   if (!spec_.copies_acls) {
     result_ = std::move(contents_);
     return;
   }
-  kafka::DescribeAclsRequest request{kAnyInAclFilter, std::nullopt, kAnyInAclFilter,
-                                     std::nullopt,    std::nullopt, kAnyInAclFilter,
-                                     kAnyInAclFilter};
   client_.bootstrap().send<kafka::DescribeAclsResponse>(
-      kSourceAclsVersions, [request = std::move(request)](std::int16_t) { return request; },
+      kSourceAclsVersions, [](std::int16_t) { return any_acl_request(); },
       or_fail<kafka::DescribeAclsResponse>([this](const auto& response) { on_acls(response); }));
 }
 

@@ -176,8 +176,14 @@ std::string pattern_of_topic(std::string_view name) {
   return pattern;
 }
 
-MetadataTransaction exclude_if_promoted(const MetadataImage& image, const Topic& topic) {
-  if (!topic.mirrored || topic.is_read_only() || topic.mirrored->mirror.empty()) return {};
+MetadataTransaction mirror_records_for_deletion(const MetadataImage& image, const Topic& topic) {
+  if (!topic.mirrored || topic.mirrored->mirror.empty()) return {};
+  if (topic.is_read_only()) {
+    MirroredTopicChanges changes(image);
+    changes.cancel_promotion(topic.mirrored->mirror, topic.mirrored->attempt,
+                             fmt::format("topic '{}' was deleted here", topic.name));
+    return changes.records();
+  }
   Mirror mirror = *image.mirror(topic.mirrored->mirror);
   mirror.spec.excluded_topics.push_back(pattern_of_topic(topic.name));
   return {MirrorRecord{topic.mirrored->mirror, std::move(mirror)}};

@@ -38,8 +38,8 @@ Result<MetadataTransaction> cancel_promotions(const MetadataImage& image,
 
 /// Returns the pattern that matches only this topic name.
 std::string pattern_of_topic(std::string_view name);
-/// Returns the record that keeps its mirror from copying a promoted topic again once it is deleted.
-/// Returns no record for other topics.
-MetadataTransaction exclude_if_promoted(const MetadataImage& image, const Topic& topic);
+/// Returns the records that precede the deletion of `topic`. They cancel a promotion that includes
+/// the topic, or keep its mirror from copying a promoted topic again.
+MetadataTransaction mirror_records_for_deletion(const MetadataImage& image, const Topic& topic);
 
 }  // namespace millrace::controller

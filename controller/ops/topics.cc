@@ -232,7 +232,7 @@ Result<MetadataTransaction> remove(const Context& context, const MetadataImage& 
   }
   item.name = topic->name;
   item.id = topic->id;
-  MetadataTransaction records = exclude_if_promoted(image, *topic);
+  MetadataTransaction records = mirror_records_for_deletion(image, *topic);
   records.emplace_back(RemoveTopicRecord{topic->id});
   return records;
 }

@@ -1,6 +1,7 @@
 #include "node/mirror/source_file.h"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
 #include <absl/strings/str_split.h>
 #include <fmt/format.h>
 
@@ -104,6 +105,12 @@ Result<SourceTlsOptions> source_tls_of(SourceProperties& properties) {
   tls.key_store.file = properties.take_trimmed("ssl.keystore.location");
   tls.key_store.setting =
       properties.name(tls.key_store.file.empty() ? "ssl.keystore.key" : "ssl.keystore.location");
+  // Errors quote a path, and a stray backslash would make the next line part of it.
+  for (const TlsStoreOptions* store : {&tls.trust_store, &tls.key_store}) {
+    if (absl::StrContains(store->file, "password") && absl::StrContains(store->file, '='))
+      return fail(ErrorCode::kInvalidConfig,
+                  store->setting + " includes the next line; remove the backslash at its end");
+  }
   // The content of a store shows its type.
   properties.take("ssl.truststore.type");
   properties.take("ssl.keystore.type");

@@ -33,7 +33,8 @@ ssl.endpoint.identification.algorithm=
 
 /// The copies of accepted batches have every offset once, our epoch, and valid checksums.
 void check_records(ByteView records) {
-  const broker::SourceBatches batches = broker::check_source_batches(records, kSourceHighWatermark);
+  const broker::SourceBatches batches =
+      broker::check_source_batches(records, kSourceHighWatermark, true);
   if (batches.valid.empty()) return;
   const Offset end = batches.valid.back().header.end_offset();
   storage::HeapMemory memory;

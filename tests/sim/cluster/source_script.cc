@@ -85,7 +85,7 @@ void SourceScript::compact(std::size_t partition) {
       batch->header.is_transactional())
     return;
   note(MirrorEvent::kCompacted);
-  log(partition).compact(batch->header.base_offset);
+  log(partition).compact(batch->header.base_offset, random_.chance(1, 2));
 }
 
 void SourceScript::delete_records(std::size_t partition) {

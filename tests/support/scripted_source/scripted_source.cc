@@ -193,6 +193,7 @@ kafka::DescribeConfigsResponse serve(ScriptedSource& source,
 kafka::DescribeAclsResponse serve(ScriptedSource& source,
                                   const kafka::DescribeAclsRequest& /*request*/) {
   kafka::DescribeAclsResponse response;
+  if (!source.may_describe_cluster) response.error_code = KafkaError::kClusterAuthorizationFailed;
   response.resources = source.acls;
   return response;
 }

@@ -45,8 +45,8 @@ struct SourcePartition {
   /// Appends any batch, after giving it the next offsets.
   const Batch& append_bytes(ByteView batch);
   /// Removes the batch that has the offset, as compaction does. The last batch stays as an empty
-  /// one.
-  void compact(Offset offset);
+  /// one, and with `leaves_header` any batch does.
+  void compact(Offset offset, bool leaves_header = false);
   void delete_records(Offset offset);
   /// An unclean election: the batches from the one that has `offset` on are lost.
   void truncate(Offset offset);
@@ -84,6 +84,7 @@ class ScriptedSource {
   std::map<std::string, Topic> topics;
   std::map<std::string, Group> groups;
   std::vector<kafka::DescribeAclsResponse::DescribeAclsResource> acls;
+  bool may_describe_cluster = true;
   bool is_down = false;
   /// Offers only the API versions of Kafka 2.1, which has no topic ids.
   bool is_old = false;

@@ -49,12 +49,12 @@ const SourcePartition::Batch& SourcePartition::append_bytes(ByteView batch) {
   return batches.emplace_back(Batch{header, SharedBytes::own(std::move(bytes))});
 }
 
-void SourcePartition::compact(Offset offset) {
+void SourcePartition::compact(Offset offset, bool leaves_header) {
   const auto batch = std::ranges::find_if(batches, [&](const Batch& each) {
     return each.header.base_offset <= offset && offset < each.header.end_offset();
   });
   if (batch == batches.end()) return;
-  if (std::next(batch) != batches.end()) {
+  if (!leaves_header && std::next(batch) != batches.end()) {
     batches.erase(batch);
     return;
   }

@@ -209,12 +209,14 @@ TEST_CASE("mirror: a fault of the source is named, and copying continues after i
       {"KAFKA_STORAGE_ERROR", [&] { f.at_source().error = KafkaError::kKafkaStorageError; }},
       {"corrupt batch at offset 1", [&] { change_byte(intact.size() - 2, '!'); }},
       {"beyond the high watermark", [&] { change_byte(3, 1); }},
+      {"its length exceeds the response", [&] { change_byte(9, 1); }},
+      {"returns no records at offset 1", [&] { f.at_source().batches.pop_back(); }},
       {"message format 1 at offset 1", [&] { change_byte(16, 1); }},
       {"the source is cluster 'other'", [&] {
          f.source.cluster_id = "other";
          f.at_source().elect();
        }}};
-  const auto& [expected, cause] = faults[GENERATE(range(0, 9))];
+  const auto& [expected, cause] = faults[GENERATE(range(0, 11))];
   INFO(expected);
   cause();
   f.pass(kSourceRequestTimeout + kCopyProblemLogDelay + seconds(1));
@@ -229,6 +231,57 @@ TEST_CASE("mirror: a fault of the source is named, and copying continues after i
   f.pass(2 * kCopyRetryMax);
   f.require_equal();
   REQUIRE(f.partition().problem.empty());
+}
+
+/// Changes the base offset, which the CRC does not cover, in the bytes that the source sends.
+void set_base_offset(sim::SourcePartition::Batch& batch, std::int64_t offset) {
+  std::vector<std::uint8_t> bytes(batch.bytes.view().begin(), batch.bytes.view().end());
+  store_be(bytes.data(), offset);
+  batch.bytes = SharedBytes::own(std::move(bytes));
+}
+
+TEST_CASE("mirror: a corrupt base offset before a partial batch is not taken for a gap") {
+  MirrorFixture f;
+  for (int i = 0; i < 8; ++i) f.at_source().append({.value_bytes = 900'000});
+  set_base_offset(f.at_source().batches[1], 5);
+  f.create();
+  REQUIRE(has_text(f.partition().problem, "corrupt batch"));
+  REQUIRE(f.end() == Offset(1));
+}
+
+TEST_CASE("mirror: one response with a base offset that is too low does not fail the topic") {
+  MirrorFixture f;
+  f.at_source().append({2});
+  f.create();
+  f.at_source().append({2});
+  set_base_offset(f.at_source().batches[1], 1);
+  f.pass();
+  REQUIRE(has_text(f.partition().problem, "corrupt batch"));
+  set_base_offset(f.at_source().batches[1], 2);
+  f.pass(2 * kCopyRetryMax);
+  f.require_equal();
+}
+
+TEST_CASE("mirror: the copy does not end in an empty batch while the source has more") {
+  MirrorFixture f(1);
+  for (int i = 0; i < 4; ++i) f.at_source().append({.value_bytes = 30'000});
+  f.at_source().compact(Offset(1), true);
+  f.at_source().compact(Offset(2), true);
+  f.request.max_bytes_per_second = 10'000;  // so that seconds pass between the fetches
+  f.create();
+  for (int i = 0; i < 20; ++i) {
+    REQUIRE((f.end() == Offset(1) || f.end() == Offset(4)));
+    f.pass(std::chrono::milliseconds(500));
+  }
+  f.require_equal();
+}
+
+TEST_CASE("mirror: the status names a source that does not respond, before the timeout") {
+  MirrorFixture f;
+  f.create();
+  f.broker.source_responds = false;
+  f.pass(kSilentSourceTime + seconds(1));
+  REQUIRE(has_text(f.partition().problem, "has not responded for"));
 }
 
 TEST_CASE("mirror: clients cannot change a mirrored topic") {

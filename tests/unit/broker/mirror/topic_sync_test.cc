@@ -55,6 +55,23 @@ TEST_CASE("mirror: a topic that cannot be copied is named, and the others are co
   }
 }
 
+TEST_CASE("mirror: the check of a source rejects ACLs that nothing here would enforce") {
+  MirrorFixture f;
+  f.request.copies_acls = true;
+  const RequestId sent = f.broker.send(f.broker.connect(), 0, f.request);
+  f.pass();
+  REQUIRE(has_text(f.broker.response_to<kafka::AlterMirrorResponse>(sent, 0).problems.at(0),
+                   "this cluster has no authorizer"));
+}
+
+TEST_CASE("mirror: the status says that the source may hide groups") {
+  MirrorFixture f;
+  f.source.may_describe_cluster = false;
+  f.request.group_patterns = {".*"};
+  f.create();
+  REQUIRE(has_text(f.status().problems.at(0), "groups: the source may hide some"));
+}
+
 TEST_CASE("mirror: a topic that is deleted here is copied again, unless it was promoted") {
   MirrorFixture f;
   f.at_source().append();

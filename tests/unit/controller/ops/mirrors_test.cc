@@ -108,7 +108,8 @@ TEST_CASE("mirrors: a seal of an earlier promotion or leader epoch does not coun
   REQUIRE(cluster.states() == "promoted copying");
 }
 
-TEST_CASE("mirrors: a pause, a new partition and a failed topic cancel the whole promotion") {
+TEST_CASE(
+    "mirrors: a pause, and a topic that grows, fails or is deleted, cancel the whole promotion") {
   MirrorOnThreeBrokers cluster;
   REQUIRE(!cluster.alter(Action::kPromote).error);
   cluster.report({cluster.report_of("b", 0)});
@@ -122,6 +123,10 @@ TEST_CASE("mirrors: a pause, a new partition and a failed topic cancel the whole
     cluster.sync(3);
     REQUIRE(cluster.mirrored("a").partitions.size() == 3);
     reason = "the source has added partitions to 'a'";
+  }
+  SECTION("a deleted topic") {
+    REQUIRE(!cluster.run(DeleteTopics{{{"a", {}}}}).items.at(0).error);
+    reason = "topic 'a' was deleted here";
   }
   SECTION("a failed topic") {
     cluster.report({cluster.report_of("a", 0, ReportKind::kFailed)});

@@ -51,6 +51,7 @@ TEST_CASE("source file: an error names its cause, and never the password") {
       {"two\";", "two", "sasl.jaas.config"},
       {"\"mirror\" \\", "\"mirror\"", "sasl.jaas.config"},
       {"group.id=unused", "ssl.keystore.key=hunter", "need each other"},
+      {"ca.pem\ngroup.id=unused", "ca.pem\\\nssl.truststore.password=hunter", "the next line"},
       {"group.id=unused", "hunter\\u12", "old.properties:9"},
   };
   for (const auto& [from, to, cause] : cases) {
