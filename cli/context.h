@@ -21,6 +21,8 @@ struct Io {
   bool interactive = false;
   /// Set by SIGINT and SIGTERM: stop at the next record.
   const std::atomic<bool>* interrupted = nullptr;
+  /// Makes the next SIGINT or SIGTERM set `interrupted` instead of ending the process.
+  void (*catch_interrupt)() = nullptr;
   /// Shows the question on the terminal and reads a line that nobody sees; nothing when there is no
   /// terminal. Null is the same.
   std::function<std::optional<std::string>(const std::string& question)> ask_secret = nullptr;
@@ -43,6 +45,9 @@ class Context {
   [[nodiscard]] const Environment& environment() const { return environment_; }
   [[nodiscard]] bool interrupted() const {
     return io_.interrupted != nullptr && io_.interrupted->load();
+  }
+  void catch_interrupt() const {
+    if (io_.catch_interrupt != nullptr) io_.catch_interrupt();
   }
 
   /// The client for this command line. Problems: addresses or properties that are wrong.

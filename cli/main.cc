@@ -20,6 +20,11 @@ void on_signal(int number) {
   std::signal(number, SIG_DFL);
 }
 
+void catch_interrupt() {
+  std::signal(SIGINT, on_signal);
+  std::signal(SIGTERM, on_signal);
+}
+
 std::optional<std::string> environment_variable(const char* name) {
   const char* const value = std::getenv(name);
   if (value == nullptr) return std::nullopt;
@@ -35,12 +40,10 @@ int main(int argc, char** argv) {
                        .err = std::cerr,
                        .interactive = ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1,
                        .interrupted = &interrupted,
+                       .catch_interrupt = catch_interrupt,
                        .ask_secret = millrace::cli::ask_secret_at_terminal};
   const std::vector<std::string> args(argv + 1, argv + argc);
   millrace::cli::hide_passwords(argc, argv);
-  if (millrace::cli::glimpse(args).command == "consume") {
-    std::signal(SIGINT, on_signal);
-    std::signal(SIGTERM, on_signal);
-  }
+  if (millrace::cli::glimpse(args).command == "consume") catch_interrupt();
   return millrace::cli::run(args, io, environment_variable);
 }

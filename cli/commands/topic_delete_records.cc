@@ -61,8 +61,12 @@ Answer<void> advance_log_start(Client& client, const kafka::MetadataResponse& me
           leader->ask<kafka::DeleteRecordsResponse>([&](std::int16_t) { return request; }, true));
   const auto error = response.topics.at(0).partitions.at(0).error_code;
   if (error == kafka::KafkaError::kNone) return {};
+  // The response has no message, and check_cleanup_policy() has ruled out the other cause.
+  const char* const why = error == kafka::KafkaError::kPolicyViolation
+                              ? "a topic that is still mirrored follows its source's log start"
+                              : "";
   return problem(
-      refused_by_node(error, "", id.first, "cannot delete records of " + partition_name(id)));
+      refused_by_node(error, why, id.first, "cannot delete records of " + partition_name(id)));
 }
 
 /// Rejects a topic that the leaders would reject, so that a dry run fails too.

@@ -64,9 +64,11 @@ Answer<std::int64_t> parse_mirror_rate(std::string text) {
   if (text.ends_with("/s")) text.resize(text.size() - 2);
   const std::optional<double> bytes = read_bytes(text);
   if (bytes && *bytes >= kRateMin && *bytes <= kRateMax) return std::llround(*bytes);
-  return problem(usage_problem("--max-rate",
-                               fmt::format("--max-rate {} is not a rate of 1KB or more", text),
-                               "write bytes with a unit, such as 50MB, or 0 for no limit"));
+  return problem(
+      usage_problem("--max-rate",
+                    fmt::format("--max-rate {} is not {}", text,
+                                bytes ? "between 1KB and 1000TB" : "a number with a unit of bytes"),
+                    "write, for example, 500KB, 50MB or 1GiB, or 0 for no limit"));
 }
 
 /// Overwrites the parts of the request that the command line names.
@@ -132,7 +134,7 @@ bool wait_for_copies(Context& context, const std::string& name,
       if (std::ranges::all_of(topics, exists)) return true;
       if (mirror.is_paused) return false;
     }
-    if (std::chrono::steady_clock::now() >= deadline || context.interrupted()) return false;
+    if (std::chrono::steady_clock::now() >= deadline) return false;
   }
 }
 
@@ -197,6 +199,10 @@ Answer<Outcome> update_mirror(Context& context) {
   CLI_TRY(apply_spec_options(line, request));
   for (const char* option : {"--topics", "--exclude-topics", "--groups", "--acls", "--dry-run"}) {
     if (line.has(option)) return check_and_submit(context, std::move(request));
+  }
+  if (!line.has("--max-rate") && !line.has("--no-acls")) {
+    return problem(usage_problem(request.name, "no option says what to change",
+                                 "millrace help mirror alter lists the options"));
   }
   // A change of the rate limit must not depend on the source.
   kafka::AlterMirrorResponse known;

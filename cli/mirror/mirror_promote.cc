@@ -51,10 +51,11 @@ std::vector<std::string> describe_losses(const MirrorView& mirror) {
       }
     }
     losses.push_back(
-        fmt::format("{}: {} offsets are known to be missing; anything that the source took in "
-                    "the last {} s may be",
-                    topic.name, lag, behind_ms / 1'000 + 1));
+        fmt::format("{}: the records that the source has taken in the last {} s may be lost{}",
+                    topic.name, behind_ms / 1'000 + 1,
+                    lag > 0 ? fmt::format(", and {} offsets are known to be missing", lag) : ""));
   }
+  losses.emplace_back("a forced promotion cannot be undone");
   return losses;
 }
 
@@ -83,6 +84,7 @@ class PromotionRun {
         deadline_(std::chrono::steady_clock::now() + wait) {}
 
   Answer<Outcome> run(bool is_forced) {
+    context_.catch_interrupt();  // so that Ctrl-C cancels the promotion
     CLI_TRY(submit(is_forced ? MirrorAction::kForcePromotion : MirrorAction::kPromote));
     CLI_TRY(poll_until([&] { return std::ranges::none_of(mirror_.topics, is_being_promoted); }));
     if (std::ranges::any_of(mirror_.topics, is_being_promoted)) CLI_TRY(give_up(is_forced));
@@ -137,6 +139,12 @@ class PromotionRun {
     CLI_TRY(submit(MirrorAction::kCancelPromotion));
     CLI_TRY(poll_until([] { return true; }));
     if (check_promoted()) return {};
+    if (context_.interrupted()) {
+      return problem(
+          {ExitCode::kFailed, "NOT_CONFIRMED", request_.name,
+           fmt::format("mirror '{}' was not promoted: the command was interrupted", request_.name),
+           "the topics are still being copied"});
+    }
     return problem({ExitCode::kTimedOut, "TIMED_OUT", request_.name,
                     fmt::format("mirror '{}' was not promoted: {}", request_.name, obstacle),
                     "the topics are still being copied; try again, or with a longer --wait. If the "
@@ -144,17 +152,28 @@ class PromotionRun {
   }
 
   [[nodiscard]] Answer<void> check_promoted() const {
-    for (const char* state : {"failed", "copying"}) {
-      const auto topic = std::ranges::find(mirror_.topics, state, &MirroredTopicView::state);
-      if (topic == mirror_.topics.end()) continue;
+    const auto not_promoted = [this](const std::string& why, const char* hint) {
       return problem({ExitCode::kFailed, "POLICY_VIOLATION", request_.name,
-                      fmt::format("mirror '{}' was not promoted: {}", request_.name, topic->reason),
-                      topic->state == "failed"
-                          ? "delete the topic to have it copied again, or promote it with --force"
-                          : "stop the producers at the source and try again; the topics are still "
-                            "being copied"});
+                      fmt::format("mirror '{}' was not promoted: {}", request_.name, why), hint});
+    };
+    const auto failed = std::ranges::find(mirror_.topics, "failed", &MirroredTopicView::state);
+    if (failed != mirror_.topics.end()) {
+      return not_promoted(failed->reason,
+                          "delete the topic to have it copied again, or promote it with --force");
     }
-    return {};
+    for (const std::string& name : request_.topics) {
+      const auto topic = std::ranges::find(mirror_.topics, name, &MirroredTopicView::name);
+      // Only a topic that was created again has no reason for the cancellation.
+      if (topic == mirror_.topics.end() || (topic->state == "copying" && topic->reason.empty())) {
+        return not_promoted(fmt::format("topic '{}' was deleted here", name),
+                            "millrace mirror status shows the state of the other topics");
+      }
+    }
+    const auto copying = std::ranges::find(mirror_.topics, "copying", &MirroredTopicView::state);
+    if (copying == mirror_.topics.end()) return {};
+    return not_promoted(
+        copying->reason,
+        "stop the producers at the source and try again; the topics are still being copied");
   }
 
   /// Waits for a round of copying offsets that has begun after the promotion.
@@ -208,6 +227,12 @@ Answer<Outcome> promote_mirror(Context& context) {
                     fmt::format("mirror '{}' has no topics", request.name),
                     fmt::format("millrace mirror status {} shows why", request.name)});
   }
+  for (const std::string& name : request.topics) {
+    if (std::ranges::count(mirror.topics, name, &MirroredTopicView::name) > 0) continue;
+    return problem({ExitCode::kFailed, "UNKNOWN_TOPIC_OR_PARTITION", name,
+                    fmt::format("mirror '{}' has no topic '{}'", request.name, name),
+                    fmt::format("millrace mirror status {} lists its topics", request.name)});
+  }
   keep_named_topics(mirror, request.topics);
   const bool is_forced = line.has("--force");
   if (is_forced) {
@@ -240,7 +265,8 @@ Command mirror_promote_command() {
           "Stop the producers at the source first. The topics become writable together when every "
           "partition has all records of the source, has no open transaction, and the source has "
           "taken no write for 5 s. The command then waits until the offsets of groups are copied "
-          "once more. If the promotion fails, copying continues. A promotion cannot be undone.",
+          "once more. If the promotion fails or is interrupted, copying continues. A promotion "
+          "cannot be undone.",
       .argument = {.name = "MIRROR [TOPIC]",
                    .text = "the mirror, and some of its topics; without any, all",
                    .min = 1,

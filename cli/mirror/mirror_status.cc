@@ -24,17 +24,13 @@ Json text_or_null(const std::string& text) {
 
 /// Returns the sentence that best explains the state of the topic, or an empty one.
 std::string topic_detail(const MirroredTopicView& topic) {
+  if (topic.state == "promoted") return describe_uncopied_records(topic);
   if (topic.state == "failed")
     return topic.reason + "; delete the topic, or promote it with --force";
   for (const auto& partition : topic.partitions) {
-    const std::int32_t index = partition.partition_index.value();
     if (!partition.problem.empty())
-      return fmt::format("partition {}: {}", index, partition.problem);
-    if (topic.state == "promoted" && partition.lag > 0)
-      return fmt::format("partition {}: the source has {} offsets that were never copied", index,
-                         partition.lag);
+      return fmt::format("partition {}: {}", partition.partition_index.value(), partition.problem);
   }
-  if (topic.state == "promoted") return "";
   if (std::ssize(topic.partitions) < topic.partition_count)
     return fmt::format("{} partitions have no leader that responds",
                        topic.partition_count - std::ssize(topic.partitions));
@@ -50,6 +46,7 @@ std::string topic_detail(const MirroredTopicView& topic) {
 /// The totals of a topic's partitions.
 struct CopyTotals {
   bool is_known = false;
+  bool is_stalled = false;
   std::int64_t lag = 0;
   std::int64_t source_end = 0;
   std::int64_t behind_ms = 0;
@@ -59,6 +56,7 @@ struct CopyTotals {
       : is_known(std::ssize(topic.partitions) == topic.partition_count) {
     for (const auto& partition : topic.partitions) {
       is_known = is_known && partition.lag >= 0;
+      is_stalled = is_stalled || !partition.problem.empty();
       lag += partition.lag;
       source_end += partition.source_end.value();
       behind_ms = std::max(behind_ms, partition.behind_ms);
@@ -82,6 +80,12 @@ struct CopyTotals {
 Json mirrored_topic_item(const MirrorView& mirror, const MirroredTopicView& topic) {
   const CopyTotals totals(topic);
   const bool is_copying = topic.state == "copying" || topic.state == "promoting";
+  std::string state = topic.state;
+  if (state == "copying" && totals.is_stalled) state = "stalled";
+  if (is_copying && mirror.is_paused) state = "paused";
+  // Otherwise the source may have more records than the leaders have seen.
+  const bool is_current =
+      !mirror.is_paused && !totals.is_stalled && (is_copying || state == "promoted");
   Json partitions = Json::array();
   for (const auto& partition : topic.partitions) {
     partitions.push_back({{"partition", partition.partition_index.value()},
@@ -91,12 +95,12 @@ Json mirrored_topic_item(const MirrorView& mirror, const MirroredTopicView& topi
                           {"problem", text_or_null(partition.problem)}});
   }
   return {{"name", topic.name},
-          {"state", is_copying && mirror.is_paused ? "paused" : topic.state},
+          {"state", state},
           {"partition_count", topic.partition_count},
-          {"lag", totals.is_known ? Json(totals.lag) : Json()},
+          {"lag", totals.is_known && (is_current || totals.lag > 0) ? Json(totals.lag) : Json()},
           {"lag_seconds", topic.state == "promoted" ? Json() : Json(totals.behind_ms / 1'000)},
-          {"percent", totals.is_known ? Json(totals.percent()) : Json()},
-          {"seconds_left", is_copying && !mirror.is_paused ? totals.seconds_left() : Json()},
+          {"percent", totals.is_known && is_current ? Json(totals.percent()) : Json()},
+          {"seconds_left", is_copying && is_current ? totals.seconds_left() : Json()},
           {"detail", text_or_null(topic_detail(topic))},
           {"partitions", std::move(partitions)}};
 }
@@ -109,7 +113,7 @@ void add_group_lines(const MirrorView& mirror, std::vector<std::string>& lines) 
   for (const auto& [state, count] : counts)
     summary += fmt::format("{}{} {}", summary.empty() ? "" : ", ", count, state);
   if (mirror.groups_metadata_end == kNoOffset)
-    summary += summary.empty() ? "not compared yet" : "; not all are compared yet";
+    summary += summary.empty() ? "no current comparison" : "; not all are compared";
   lines.push_back("groups: " + (summary.empty() ? "none has offsets in these topics" : summary));
   std::size_t listed = 0;
   for (const auto& group : mirror.groups) {
@@ -132,6 +136,7 @@ Answer<Outcome> show_mirror_status(Context& context) {
   Json problems = Json::array();
   Outcome outcome;
   outcome.notes = view.notes;
+  if (mirror.is_paused) outcome.table_footer.emplace_back("the mirror is paused");
   add_group_lines(mirror, outcome.table_footer);
   if (mirror.copies_acls)
     outcome.table_footer.push_back(fmt::format("ACLs: {} copied{}", mirror.copied_acls,
@@ -145,6 +150,7 @@ Answer<Outcome> show_mirror_status(Context& context) {
                            {"topics", std::move(topics)},
                            {"groups", std::move(groups)},
                            {"copied_acls", mirror.copied_acls},
+                           {"acls_paused", mirror.are_acls_paused},
                            {"problems", std::move(problems)}});
   return outcome;
 }
@@ -177,9 +183,13 @@ Answer<Outcome> list_mirrors(Context& context) {
 
 std::vector<Field> mirrored_topic_fields() {
   return {{"name", FieldType::kString, "name of the topic"},
-          {"state", FieldType::kString, "copying, paused, promoting, forcing, promoted or failed"},
+          {"state", FieldType::kString,
+           "copying, stalled, paused, promoting, forcing, promoted or failed"},
           {"partition_count", FieldType::kInteger, "partitions that the mirror has created"},
-          {"lag", FieldType::kInteger, "offsets that the source has and the copy lacks", true},
+          {"lag", FieldType::kInteger,
+           "offsets that the source has and the copy lacks; while nothing is copied, those last "
+           "seen, or null",
+           true},
           {"lag_seconds", FieldType::kInteger, "since the copy last had all records of the source",
            true},
           {"percent", FieldType::kInteger,
@@ -206,8 +216,9 @@ Command mirror_status_command() {
       .summary = "Show the state and the lag of a mirror's topics and groups",
       .details =
           "A group is equal if it has no members at the source and the same offsets here: its "
-          "consumers can move. It is active while it has members or an open transaction at the "
-          "source, behind while it has read records that are not copied, and moved once it has "
+          "consumers can move. It is active while it has members, an open transaction or changing "
+          "offsets at the source, behind while it has read records that are not copied, and moved "
+          "once it has "
           "members or commits here. Groups are compared about every 5 s.",
       .argument = mirror_argument(),
       .shape = {.fields = {{"name", FieldType::kString, "name of the mirror"},
@@ -222,6 +233,8 @@ Command mirror_status_command() {
                              {"state", FieldType::kString, "equal, active, behind, moved or error"},
                              {"detail", FieldType::kString, "why it is not equal", true}}},
                            {"copied_acls", FieldType::kInteger, "ACLs that the mirror has created"},
+                           {"acls_paused", FieldType::kBoolean,
+                            "whether mirror pause --acls is in effect"},
                            {"problems",
                             FieldType::kObjects,
                             "with topics, settings, ACLs or groups",

@@ -34,7 +34,15 @@ Answer<Outcome> resume_mirror(Context& context) {
 }
 
 Answer<Outcome> delete_mirror(Context& context) {
-  return switch_mirror(context, MirrorAction::kDelete, "delete", "deleted");
+  // Only the mirror knows what the source has taken after the promotion.
+  const auto before = describe_mirrors(context, context.invocation().arguments().front());
+  CLI_LET(outcome, switch_mirror(context, MirrorAction::kDelete, "delete", "deleted"));
+  if (!before) return std::move(outcome);
+  for (const MirroredTopicView& topic : before->mirrors.front().topics) {
+    if (const std::string uncopied = describe_uncopied_records(topic); !uncopied.empty())
+      outcome.notes.push_back(topic.name + ": " + uncopied);
+  }
+  return std::move(outcome);
 }
 
 }  // namespace

@@ -114,6 +114,20 @@ Problem mirror_refusal(const kafka::AlterMirrorResponse& response, const std::st
   return refusal;
 }
 
+std::string describe_uncopied_records(const MirroredTopicView& topic) {
+  constexpr std::size_t kNamedPartitionsMax = 10;
+  std::string places;
+  std::size_t count = 0;
+  for (const auto& partition : topic.partitions) {
+    if (partition.lag <= 0 || ++count > kNamedPartitionsMax) continue;
+    places += fmt::format("{}partition {} from offset {}", count > 1 ? ", " : "",
+                          partition.partition_index.value(), partition.copied_end.value());
+  }
+  if (count > kNamedPartitionsMax)
+    places += fmt::format(", and {} more partitions", count - kNamedPartitionsMax);
+  return count == 0 ? "" : "the source has records that were never copied: " + places;
+}
+
 Argument mirror_argument() {
   return {.name = "MIRROR", .text = "name of the mirror", .min = 1, .max = 1};
 }

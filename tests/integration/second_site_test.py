@@ -2,6 +2,7 @@
 """A Millrace cluster mirrors another one, which is lost in the middle of a transaction; the copy is promoted by force."""
 
 import pathlib
+import subprocess
 import unittest
 
 import confluent_kafka
@@ -30,6 +31,7 @@ class SecondSiteTest(unittest.TestCase):
         seen = []
         reader = mirrors.Reader(self, {**there, "group.id": "billing"}, "orders", seen)
         self.node.millrace("mirror", "create", "primary", "--topics", ".*", "--groups", ".*")
+        self.assertIn("this cluster has no authorizer", self.node.millrace("mirror", "alter", "primary", "--acls", check=False).stderr)
         reader.wait_for_progress()
         reader.stop()
         self.primary.nodes[1].kill()
@@ -47,13 +49,20 @@ class SecondSiteTest(unittest.TestCase):
 
         self.primary.kill()
         self.wait_for(lambda now: "refused" in (now["topics"][0]["detail"] or ""), "the status to name the cause")
+        self.assertEqual(self.node.millrace("mirror", "alter", "primary", check=False).returncode, 2)
+        self.node.millrace("mirror", "alter", "primary", "--max-rate", "20MB")  # which does not need the source
+        self.assertEqual(self.standby.items(self.standby.address, "mirror", "list")[0]["max_bytes_per_second"], 20_000_000)
         self.assertIn("--force", self.node.millrace("mirror", "promote", "primary", "--wait", "1s", check=False).stderr)
         self.assertIn("--yes", self.node.millrace("mirror", "promote", "primary", "--force", check=False).stderr)
         self.assertRegex(self.node.millrace("mirror", "promote", "primary", "--force", "--yes").stderr,
                          r"orders-0: the open transaction of producer \d+ is aborted")
         self.assertEqual(mirrors.read_all(here, "orders", "read_committed"), committed)
 
-        self.node.millrace("mirror", "delete", "primary")
+        self.primary.start()
+        self.primary.nodes[0].millrace("produce", "orders", "--partition", "1", stdin="too late\n")
+        uncopied = f"partition 1 from offset {ends[1]}"
+        self.wait_for(lambda now: uncopied in (now["topics"][0]["detail"] or ""), "the status to show the late record")
+        self.assertIn(uncopied, self.node.millrace("mirror", "delete", "primary").stderr)
         writer = mirrors.Writer(self, {**here, "transactional.id": "shop"}, "orders")
         writer.wait_for_progress()
         writer.stop()
@@ -63,6 +72,25 @@ class SecondSiteTest(unittest.TestCase):
         harness.wait_until(lambda: len(seen) >= len(everything), "the group to read the rest")
         reader.stop()
         self.assertEqual(sorted(seen), sorted(everything))
+
+    def test_a_promotion_leaves_out_no_topic_silently_and_is_cancelled_by_a_signal(self):
+        self.primary.nodes[0].create_topic("orders")
+        self.node.millrace("mirror", "create", "primary", "--topics", ".*")
+        self.node.millrace("mirror", "pause", "primary")
+        for cluster in (self.standby, self.primary):
+            cluster.nodes[0].create_topic("taken")
+        self.node.millrace("mirror", "resume", "primary")
+        self.wait_for(lambda now: now["problems"], "the status to name the topic")
+        self.assertIn("'taken': a topic of that name exists here", self.node.millrace("mirror", "promote", "primary", check=False).stderr)
+        self.assertIn("has no topic 'taken'", self.node.millrace("mirror", "promote", "primary", "taken", check=False).stderr)
+
+        self.primary.kill()  # so that the promotion cannot complete
+        with subprocess.Popen([harness.BIN / "millrace", "-b", self.node.address, "mirror", "promote", "primary", "orders"],
+                              stderr=subprocess.PIPE, text=True) as command:
+            self.wait_for(lambda now: now["topics"][0]["state"] == "promoting", "the promotion to begin")
+            command.terminate()
+            self.assertIn("the command was interrupted", command.communicate(timeout=60)[1])
+        self.wait_for(lambda now: [now["topics"][0][field] for field in ("state", "lag", "percent")] == ["stalled", None, None], "a stalled topic")
 
 
 if __name__ == "__main__":
