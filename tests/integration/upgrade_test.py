@@ -2,15 +2,18 @@
 """Three nodes of release e795e9a become nodes of this one, one after the other, and then millrace.version is raised.
 
 Meanwhile producers write, programs copy in transactions, a group of each protocol reads, and topics are created and
-altered. No acknowledged record, committed offset or topic is lost, and each record is copied exactly once.
+altered. No acknowledged record, committed offset or topic is lost, and each record is copied exactly once. At the new
+version a mirror copies from another cluster of that release, while the nodes restart.
 
 MILLRACE_OLD_BIN is a folder with the programs of that release. Without it the test builds them.
 """
 
+import pathlib
 import unittest
 
 import acked_writers
 import harness
+import mirrors
 import released
 from acked_writers import AckedWriters
 from copiers import Copiers
@@ -20,6 +23,7 @@ from topic_writer import TopicWriter
 
 RECORDS = 500  # for the copiers, at each step
 NETWORK_ACL = ("acl", "create", "--deny-principal", "*", "--deny-host", "127.0.0.0/8", "--topic", "closed")
+CREATE_MIRROR = ("mirror", "create", "source", "--topics", "mirrored")
 
 
 class UpgradeTest(unittest.TestCase):
@@ -29,6 +33,10 @@ class UpgradeTest(unittest.TestCase):
         for node in self.cluster.nodes:
             node.settings.update({"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
                                   "allow.everyone.if.no.acl.found": "true"})
+        self.source = QuorumCluster(self, 1, released.programs("e795e9a"))
+        directory = pathlib.Path(self.cluster.directory)
+        mirrors.write_source_file(directory, "source", self.source.address)
+        self.source.start()
         self.cluster.start()
 
     def millrace(self, *arguments: str, check: bool = True):
@@ -59,16 +67,21 @@ class UpgradeTest(unittest.TestCase):
             wait_for_progress()
             self.assertEqual(node.stop(), 0, node.log_tail())
             node.programs = harness.BIN
+            mirrors.allow_mirrors([node], pathlib.Path(self.cluster.directory))
             node.start()
             self.millrace("cluster", "health", "--wait", "80s")
         self.assertIn("from 127.0.0.0/8", self.millrace("cluster", "health", "--wait", "80s").stderr)
         self.assertIn("needs millrace.version 4", self.millrace(*NETWORK_ACL[:-1], "other", check=False).stderr)
         self.millrace("topic", "describe", "closed")
+        self.source.nodes[0].create_topic("mirrored", mirrors.PARTITIONS)
+        source_writer = mirrors.Writer(self, {"bootstrap.servers": self.source.address, "transactional.id": "shop"}, "mirrored")
+        self.assertIn("millrace.version 4", self.millrace(*CREATE_MIRROR, check=False).stderr)
 
         wait_for_progress()
         self.millrace("feature", "raise", "millrace.version")
         harness.wait_until(lambda: self.millrace("topic", "describe", "closed", check=False).returncode == 1, "the network to be denied")
         self.millrace("acl", "delete", *NETWORK_ACL[2:], "--yes")
+        self.millrace(*CREATE_MIRROR)
         for node in self.cluster.nodes:  # each reads what it has written at the new version
             wait_for_progress()
             self.assertEqual(node.stop(), 0, node.log_tail())
@@ -76,6 +89,12 @@ class UpgradeTest(unittest.TestCase):
             self.millrace("cluster", "health", "--wait", "80s")
         wait_for_progress()
 
+        source_writer.stop()
+        self.millrace("mirror", "promote", "source")
+        copied, original = (mirrors.read_all({"bootstrap.servers": cluster.address}, "mirrored", "read_committed")
+                            for cluster in (self.cluster, self.source))
+        self.assertTrue(original)
+        self.assertEqual(copied, original)
         written = load.finish()
         for group in groups:
             group.check_all_are_read(written)
@@ -84,7 +103,7 @@ class UpgradeTest(unittest.TestCase):
         writers.check_all_are_there(acked)
         topics.check_nothing_is_lost()
         print(f"\nupgrade: {len(acked)} acknowledged records, {copiers.written} copied exactly once, {len(written)} read by each group, "
-              f"{len(topics.created)} topics; none lost")
+              f"{len(topics.created)} topics, {len(copied)} mirrored records; none lost")
 
 
 if __name__ == "__main__":
