@@ -30,6 +30,15 @@ auto& last_topic_named(Topics& topics, Name name_field, const std::string& name)
   return topics.back();
 }
 
+std::size_t record_bytes_in(const kafka::FetchResponse& response) {
+  std::size_t bytes = 0;
+  for (const auto& topic : response.responses) {
+    for (const auto& partition : topic.partitions)
+      bytes += partition.records ? partition.records->size() : 0;
+  }
+  return bytes;
+}
+
 }  // namespace
 
 void MirrorFetcher::on_metadata(const controller::Mirror& mirror,
@@ -269,19 +278,24 @@ void MirrorFetcher::fetch(const HostPort& broker, Entries entries) {
 void MirrorFetcher::on_fetched(const HostPort& broker, const kafka::FetchResponse& response,
                                const std::map<TopicId, std::string>& names, Batch& batch) {
   ++fetch_count_;
-  std::size_t received_bytes = 0;
+  const std::size_t received_bytes = record_bytes_in(response);
+  std::size_t bytes_before = 0;
   bool has_appended = false;
   for (const auto& topic : response.responses) {
     const auto named = names.find(topic.topic_id);
     const std::string& name =
         topic.topic.empty() && named != names.end() ? named->second : topic.topic;
     for (const auto& partition : topic.partitions) {
-      const bool is_first = received_bytes == 0;
-      received_bytes += partition.records ? partition.records->size() : 0;
+      const bool is_first = bytes_before == 0;
+      bytes_before += partition.records ? partition.records->size() : 0;
       Entry* const entry = take(batch, name, partition.partition_index);
-      if (entry == nullptr || !entry->copy.on_fetched(partition, is_first)) continue;
-      entry->served_in = fetch_count_;
-      has_appended = true;
+      if (entry == nullptr) continue;
+      if (entry->copy.on_fetched(partition, is_first)) {
+        entry->served_in = fetch_count_;
+        has_appended = true;
+      } else if (received_bytes == 0) {
+        entry->copy.on_response_without_records(partition);
+      }
     }
   }
   // A fetch that has only compared batches is free. A long wait would need another comparison.

@@ -46,6 +46,7 @@ void PartitionCopy::on_metadata(const controller::Topic& topic, bool is_paused) 
   is_paused_ = is_paused;
   if (!mirrored.follows_source()) failure_.clear();
   clear_problem();
+  withheld_since_.reset();
   retry_at_ = next_end_check_ = next_report_ = {};
   start_over();
 }
@@ -203,13 +204,13 @@ bool PartitionCopy::on_fetched(const kafka::FetchResponse::PartitionData& data, 
                             append(without_empty_tail(batches.valid, data.high_watermark), data);
   if (batches.error && failure_.empty()) on_error(batches.error->message);
   if (has_appended || data.high_watermark <= log_.end()) withheld_since_.reset();
-  if (is_first && !has_records && data.high_watermark > fetch_offset()) on_withheld_records();
   return has_appended;
 }
 
 /// Kafka responds without records and without an error if the length of a batch exceeds its
 /// segment. A slow read has the same effect for a moment.
-void PartitionCopy::on_withheld_records() {
+void PartitionCopy::on_response_without_records(const kafka::FetchResponse::PartitionData& data) {
+  if (data.error_code != kafka::KafkaError::kNone || data.high_watermark <= fetch_offset()) return;
   if (!withheld_since_) withheld_since_ = context_.now();
   if (context_.now() - *withheld_since_ < kSilentSourceTime) return;
   on_error(
@@ -243,9 +244,18 @@ bool PartitionCopy::compare_last_batch(const SourceBatches& batches, Offset high
   return true;
 }
 
-/// Returns false if a batch lies across the end of the copy. One such response may have a corrupt
-/// base offset, so only the second one fails the topic.
+/// Returns false if the base offsets do not fit the end of the copy. They may be corrupt, so only
+/// the second response with a batch across that end fails the topic.
 bool PartitionCopy::check_continues_copy(std::span<const kafka::BatchView> batches) {
+  const auto first_new = std::ranges::find_if(batches, [this](const kafka::BatchView& batch) {
+    return batch.header.end_offset() > log_.end();
+  });
+  if (is_compared_ && first_new != batches.begin() && first_new != batches.end() &&
+      first_new->header.base_offset > log_.end()) {
+    on_error(fmt::format("the source has sent an earlier batch instead of the one at offset {}",
+                         log_.end().value()));
+    return false;
+  }
   const auto is_across = [end = log_.end()](const kafka::BatchView& batch) {
     return batch.header.base_offset < end && end < batch.header.end_offset() &&
            batch.header.record_count > 0;
@@ -416,9 +426,11 @@ void PartitionCopy::force_promotion() {
   if (promotion_.sealed_end) return;
   promotion_.waits_for = "its replicas";
   if (!log_.is_committed()) return;
+  // The source may have records at the offsets that the abort markers take.
+  if (!promotion_.end_before_markers) promotion_.end_before_markers = log_.end();
   if (!planted(Bug::kForceLeavesTransactionOpen) && log_.abort_open_transactions()) return;
   promotion_.waits_for.clear();
-  promotion_.sealed_end = log_.end();
+  promotion_.sealed_end = promotion_.end_before_markers;
 }
 
 // --- Reports ---

@@ -70,6 +70,8 @@ class PartitionCopy {
                           const std::map<NodeId, HostPort>& brokers);
   /// Returns whether it has appended anything. `is_first` is as for check_source_batches().
   bool on_fetched(const kafka::FetchResponse::PartitionData& data, bool is_first);
+  /// Follows on_fetched() if no partition in the response has records.
+  void on_response_without_records(const kafka::FetchResponse::PartitionData& data);
   void on_log_start(Offset start);
   void on_log_end(Offset end);
   void on_source_error(kafka::KafkaError error);
@@ -86,6 +88,7 @@ class PartitionCopy {
   struct Promotion {
     std::optional<Offset> source_end;  // the first one seen
     MonotonicTime quiet_since;
+    std::optional<Offset> end_before_markers;  // those of a forced promotion
     std::optional<Offset> sealed_end;
     std::string growth;  // describes the writes that the source has taken
     std::string waits_for = "a response of the source";
@@ -96,7 +99,6 @@ class PartitionCopy {
   [[nodiscard]] bool is_stopped() const;
   [[nodiscard]] std::string name() const;
   void fail_topic(const std::string& why);
-  void on_withheld_records();
   bool compare_last_batch(const SourceBatches& batches, Offset high_watermark);
   bool check_continues_copy(std::span<const kafka::BatchView> batches);
   std::span<const kafka::BatchView> without_empty_tail(std::span<const kafka::BatchView> batches,
@@ -141,7 +143,7 @@ class PartitionCopy {
   MonotonicTime retry_at_;
   Duration retry_delay_ = kCopyRetryMin;
   std::optional<MonotonicTime> shorter_since_;
-  std::optional<MonotonicTime> withheld_since_;  // see on_withheld_records()
+  std::optional<MonotonicTime> withheld_since_;  // see on_response_without_records()
   std::string problem_;
   std::optional<MonotonicTime> log_problem_at_;
   std::string failure_;  // until the metadata has it

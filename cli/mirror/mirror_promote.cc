@@ -15,6 +15,7 @@ namespace millrace::cli {
 namespace {
 
 constexpr std::chrono::milliseconds kPromotionPollInterval{250};
+constexpr auto kCancelAction = static_cast<std::int8_t>(MirrorAction::kCancelPromotion);
 constexpr const char* kPromotionWaitDefault = "1m";
 
 /// Removes the topics that the command does not name. Without names, all stay.
@@ -84,10 +85,11 @@ class PromotionRun {
         deadline_(std::chrono::steady_clock::now() + wait) {}
 
   Answer<Outcome> run(bool is_forced) {
-    context_.catch_interrupt();  // so that Ctrl-C cancels the promotion
+    if (!is_forced) context_.catch_interrupt();  // so that Ctrl-C cancels the promotion
     CLI_TRY(submit(is_forced ? MirrorAction::kForcePromotion : MirrorAction::kPromote));
     CLI_TRY(poll_until([&] { return std::ranges::none_of(mirror_.topics, is_being_promoted); }));
-    if (std::ranges::any_of(mirror_.topics, is_being_promoted)) CLI_TRY(give_up(is_forced));
+    if (context_.interrupted() || std::ranges::any_of(mirror_.topics, is_being_promoted))
+      CLI_TRY(give_up(is_forced));
     CLI_TRY(check_promoted());
     Outcome outcome;
     if (!is_forced && !mirror_.group_patterns.empty()) CLI_TRY(wait_for_groups(outcome));
@@ -114,6 +116,7 @@ class PromotionRun {
       Answer<MirrorsView> view = describe_mirrors(context_, request_.name);
       const Deadline now = std::chrono::steady_clock::now();
       if (!view || view->metadata_end < metadata_end_) {
+        if (context_.interrupted() && request_.action != kCancelAction) return {};
         if (now < last_chance) continue;
         return problem({ExitCode::kTimedOut, "TIMED_OUT", request_.name,
                         "the outcome of the promotion is unknown: " +
@@ -165,8 +168,11 @@ class PromotionRun {
       const auto topic = std::ranges::find(mirror_.topics, name, &MirroredTopicView::name);
       // Only a topic that was created again has no reason for the cancellation.
       if (topic == mirror_.topics.end() || (topic->state == "copying" && topic->reason.empty())) {
-        return not_promoted(fmt::format("topic '{}' was deleted here", name),
-                            "millrace mirror status shows the state of the other topics");
+        return problem(
+            {ExitCode::kFailed, "UNKNOWN_TOPIC_OR_PARTITION", name,
+             fmt::format("topic '{}' was deleted here during the promotion", name),
+             fmt::format("millrace mirror status {} shows whether the other topics are promoted",
+                         request_.name)});
       }
     }
     const auto copying = std::ranges::find(mirror_.topics, "copying", &MirroredTopicView::state);
@@ -265,8 +271,8 @@ Command mirror_promote_command() {
           "Stop the producers at the source first. The topics become writable together when every "
           "partition has all records of the source, has no open transaction, and the source has "
           "taken no write for 5 s. The command then waits until the offsets of groups are copied "
-          "once more. If the promotion fails or is interrupted, copying continues. A promotion "
-          "cannot be undone.",
+          "once more. If the proof fails or is interrupted, copying continues. A promotion cannot "
+          "be undone, and a forced one cannot be cancelled.",
       .argument = {.name = "MIRROR [TOPIC]",
                    .text = "the mirror, and some of its topics; without any, all",
                    .min = 1,

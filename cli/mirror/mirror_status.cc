@@ -218,8 +218,7 @@ Command mirror_status_command() {
           "A group is equal if it has no members at the source and the same offsets here: its "
           "consumers can move. It is active while it has members, an open transaction or changing "
           "offsets at the source, behind while it has read records that are not copied, and moved "
-          "once it has "
-          "members or commits here. Groups are compared about every 5 s.",
+          "once it has members or commits here. Groups are compared about every 5 s.",
       .argument = mirror_argument(),
       .shape = {.fields = {{"name", FieldType::kString, "name of the mirror"},
                            {"paused", FieldType::kBoolean, "whether it is paused"},

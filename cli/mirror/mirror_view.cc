@@ -125,7 +125,10 @@ std::string describe_uncopied_records(const MirroredTopicView& topic) {
   }
   if (count > kNamedPartitionsMax)
     places += fmt::format(", and {} more partitions", count - kNamedPartitionsMax);
-  return count == 0 ? "" : "the source has records that were never copied: " + places;
+  if (count > 0) return "the source has records that were never copied: " + places;
+  const bool is_known =
+      std::ranges::none_of(topic.partitions, [](const auto& each) { return each.lag < 0; });
+  return is_known ? "" : "whether the source has further records is unknown";
 }
 
 Argument mirror_argument() {

@@ -52,7 +52,8 @@ Problem mirror_refusal(const kafka::AlterMirrorResponse& response, const std::st
 Answer<void> check_has_mirrors(const NodeSession& node);
 
 /// The argument of a command that acts on one mirror.
-/// Returns an empty text unless the source has more than the copy. Requires: `topic` is promoted.
+/// Returns an empty text unless the source has, or may have, more than the copy. Requires: `topic`
+/// is promoted.
 std::string describe_uncopied_records(const MirroredTopicView& topic);
 
 Argument mirror_argument();

@@ -73,7 +73,8 @@ void apply_report(const Topic& topic, const MirrorReport& report, MirroredTopicC
     case MirrorReport::Kind::kSealed:
       if (!is_current || !(is_promoting || state.state == MirrorState::kForcing)) return;
       partition.sealed_epoch = report.leader_epoch;
-      partition.sealed_end = report.end;
+      // A later leader cannot tell the abort markers of a forced promotion from copies.
+      if (is_promoting || partition.sealed_end == kNoOffset) partition.sealed_end = report.end;
       return;
     case MirrorReport::Kind::kSourceGrew:
       if (is_current && is_promoting)

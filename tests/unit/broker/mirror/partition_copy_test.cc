@@ -249,12 +249,13 @@ TEST_CASE("mirror: a corrupt base offset before a partial batch is not taken for
   REQUIRE(f.end() == Offset(1));
 }
 
-TEST_CASE("mirror: one response with a base offset that is too low does not fail the topic") {
+TEST_CASE("mirror: a base offset that is too low neither fails the topic nor loses a batch") {
   MirrorFixture f;
   f.at_source().append({2});
   f.create();
   f.at_source().append({2});
-  set_base_offset(f.at_source().batches[1], 1);
+  f.at_source().append({2});
+  set_base_offset(f.at_source().batches[1], GENERATE(0, 1));
   f.pass();
   REQUIRE(has_text(f.partition().problem, "corrupt batch"));
   set_base_offset(f.at_source().batches[1], 2);
@@ -360,6 +361,13 @@ TEST_CASE("mirror: a promotion waits for uncommitted records and open transactio
   const auto read = f.fetch_committed();
   REQUIRE(read.last_stable_offset == Offset(3));
   REQUIRE(read.aborted_transactions.value().at(0).producer_id == ProducerId(7));
+
+  // The abort marker has the offset of a record that was never copied.
+  f.at_source().append();
+  f.source.is_down = false;
+  f.pass(2 * kPromotedCheckInterval);
+  REQUIRE(f.partition().copied_end == Offset(2));
+  REQUIRE(f.partition().lag == 1);
 }
 
 TEST_CASE("mirror: a compacted topic that was behind for too long needs --accept-loss") {

@@ -90,6 +90,18 @@ TEST_CASE("mirrors: in a forced promotion no topic waits for another, and nothin
   REQUIRE(cluster.states() == "forcing promoted");
 }
 
+TEST_CASE("mirrors: the first seal of a forced promotion says where the copies end") {
+  MirrorOnThreeBrokers cluster;
+  REQUIRE(!cluster.alter(Action::kForcePromotion).error);
+  cluster.report({cluster.report_of("a", 0)});
+  cluster.beat(cluster.topic("a").partitions[0].leader.value(), true);
+  MirrorReport after_marker = cluster.report_of("a", 0);
+  after_marker.end = Offset(11);
+  cluster.report({after_marker, cluster.report_of("a", 1)});
+  REQUIRE(cluster.states() == "promoted forcing");
+  REQUIRE(cluster.mirrored("a").partitions.at(0).sealed_end == Offset(10));
+}
+
 TEST_CASE("mirrors: a seal of an earlier promotion or leader epoch does not count") {
   MirrorOnThreeBrokers cluster;
   REQUIRE(!cluster.alter(Action::kPromote, {"a"}).error);
