@@ -1,7 +1,8 @@
 """./dev bench mirror: a mirror and MirrorMaker 2 by turns, from one node of Apache Kafka into one node of Millrace.
 
 CPU and memory are those of the target node plus those of MirrorMaker 2. The time of a catch-up runs from the first tenth
-of the records at the target to the last record, so it leaves out the start of the JVM.
+of the records at the target to the last record, so it leaves out the start of the JVM. The source keeps its data in /dev/shm, as if it
+were another machine: on the target's disk, the writeback of its pages delays the target's syncs by hundreds of milliseconds.
 """
 
 import argparse
@@ -9,6 +10,7 @@ import collections.abc
 import contextlib
 import os
 import pathlib
+import random
 import statistics
 import subprocess
 import tempfile
@@ -23,7 +25,8 @@ LIVE_RECORDS_PER_SECOND = 10_000
 WARM_UP_SECONDS = 20
 WAIT_SECONDS = 600
 # The settings of the producer that fills the source, and the MiB that it writes.
-BACKLOGS = {"zstd": (["compression.type=zstd", "linger.ms=50"], 1024), "single": (["batch.num.messages=1", "linger.ms=0"], 64)}
+BACKLOGS = {"zstd": ({"compression.type": "zstd", "linger.ms": 50}, 2048), "single": ({"batch.num.messages": 1, "linger.ms": 0}, 256)}
+DISTINCT_RECORDS = 20_011  # far more than a batch has
 Figures = dict[str, float]
 
 
@@ -80,10 +83,35 @@ class Copier:
         return found
 
 
+def order_lines(draw: random.Random) -> bytes:
+    """Returns one record of JSON lines, which compress as events do."""
+    lines = (f'{{"order":{draw.randrange(10**9)},"customer":"{draw.getrandbits(48):012x}","currency":"EUR","quantity":{draw.randrange(20)},'
+             f'"status":"{draw.choice(("created", "paid", "shipped"))}","cents":{draw.randrange(10**5)}}}\n' for _ in range(12))
+    return "".join(lines).encode()[:RECORD_BYTES]
+
+
+def fill(source: systems.Node, topic: str) -> int:
+    """Writes the backlog, and returns its number of records."""
+    settings, mebibytes = BACKLOGS[topic]
+    source.create_topic(topic, PARTITIONS)
+    draw = random.Random(1)
+    values = [order_lines(draw) for _ in range(DISTINCT_RECORDS)]
+    producer = confluent_kafka.Producer({"bootstrap.servers": source.address, "enable.idempotence": True, "log_level": 0, **settings})
+    records = (mebibytes << 20) // RECORD_BYTES
+    for number in range(records):
+        while len(producer) > DISTINCT_RECORDS:
+            producer.poll(0.01)
+        producer.produce(topic, values[number % DISTINCT_RECORDS], partition=number % PARTITIONS)
+    producer.flush(WAIT_SECONDS)
+    stored = sum(file.stat().st_size for file in source.directory.glob(f"**/{topic}-*/*.log"))
+    print(f"{topic}: {records} records of {RECORD_BYTES} bytes take {stored / 1e6:.0f} MB at the source", flush=True)
+    return records
+
+
 @contextlib.contextmanager
 def copying(name: str, source: systems.Node, topic: str) -> collections.abc.Iterator[Copier]:
-    directory = source.directory.parent / "target"
     with contextlib.ExitStack() as stack:
+        directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir=systems.ROOT / ".local" / "bench"))) / "target"
         target = systems.Node(systems.DURABLE, directory, {"millrace.mirror.sources.dir": str(directory)})
         stack.callback(target.remove)
         target.start()
@@ -126,16 +154,12 @@ def main(arguments: list[str]) -> None:
     results: dict[str, dict[str, list[float]]] = {}
     (systems.ROOT / ".local" / "bench").mkdir(parents=True, exist_ok=True)
     with contextlib.ExitStack() as stack:
-        directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir=systems.ROOT / ".local" / "bench")))
+        directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir="/dev/shm")))
         source = systems.Node(systems.KAFKA, directory / "source", {})
         stack.callback(source.remove)
         source.start()
         for workload in options.only or [*BACKLOGS, "live"]:
-            if workload in BACKLOGS:
-                settings, mebibytes = BACKLOGS[workload]
-                source.create_topic(workload, PARTITIONS)
-                records = clients.rdkafka(source, "produce", workload, partitions=PARTITIONS, record_bytes=RECORD_BYTES, seconds=WAIT_SECONDS,
-                                          bytes=mebibytes << 20, set=settings)["records"]
+            records = fill(source, workload) if workload in BACKLOGS else 0
             for turn, name in enumerate(["mirror", "MirrorMaker 2"] * options.repeats):
                 os.sync()
                 figures = catch_up(name, source, workload, records) if workload in BACKLOGS else follow(name, source, f"live{turn}", 20)
