@@ -44,8 +44,8 @@ struct MirrorOnThreeBrokers : ThreeBrokers {
             mirrored(name).attempt,
             Offset(10)};
   }
-  void report(std::vector<MirrorReport> reports) {
-    REQUIRE(!run(ReportMirroredPartitions{std::move(reports)}).error);
+  void report(const std::vector<MirrorReport>& reports) {
+    REQUIRE(!run(ReportMirroredPartitions{reports}).error);
   }
   [[nodiscard]] std::string states() const {
     return std::string(name_of(mirrored("a").state)) + " " +
