@@ -171,8 +171,11 @@ void DirectoryWriter::complete_checkpoint(CheckpointJob& job) {
   }
   for (const auto& [id, end] : job.synced_ends) {
     const auto found = logs_.find(id);
-    if (found != logs_.end())
-      found->second.checkpointed_end = std::min(end, found->second.written_end);
+    if (found == logs_.end()) continue;
+    // Only lower_checkpoints() lowers it for a truncation, because that waits until the file is
+    // written.
+    LogState& log = found->second;
+    log.checkpointed_end = std::max(log.checkpointed_end, std::min(end, log.written_end));
   }
   const auto written = write_checkpoints();
   if (!written && written.error().code == ErrorCode::kNoSpace) return;  // the next one tries again

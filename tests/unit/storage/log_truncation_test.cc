@@ -147,4 +147,24 @@ TEST_CASE("log truncation: truncating at the corruption makes the log usable aga
   REQUIRE(life.log().log_end() >= Offset(30));
 }
 
+TEST_CASE("log truncation: it waits for a recovery point that a checkpoint could not write") {
+  sim::SimFileSystem files(1, {0, 0, 0});
+  DirectoryLife::form(files);
+  {
+    DirectoryLife life = open(files);
+    append(life, 6);
+    life.checkpoint();
+    auto checkpoint = life.writer().start_checkpoint();
+    checkpoint->run(run_in_order);
+    life.truncate(Offset(3));
+    files.set_capacity(0);
+    life.writer().finish_checkpoint(std::move(checkpoint));
+  }
+  files.power_cut();
+  files.set_capacity(std::nullopt);
+  DirectoryLife life = open(files);
+  REQUIRE(!life.log().damage());
+  REQUIRE(life.log().log_end() >= Offset(3));
+}
+
 }  // namespace millrace::storage
