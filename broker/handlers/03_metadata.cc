@@ -28,7 +28,8 @@ using TopicAnswer = MetadataResponse::MetadataResponseTopic;
 class Answering {
  public:
   Answering(HandlerContext& context, const Call& call, const MetadataRequest& request)
-      : metadata_(context.metadata()),
+      : self_(context.config().node_id),
+        metadata_(context.metadata()),
         access_(context.access(call)),
         call_(call),
         request_(request) {}
@@ -62,13 +63,27 @@ class Answering {
   void add_brokers() {
     for (const auto& [id, broker] : metadata_.image().brokers()) {
       const controller::Endpoint* const at = metadata_.endpoint(id, call_.context.listener);
-      if (at == nullptr) continue;
-      auto& row = response_.brokers.emplace_back();
-      row.node_id = id;
-      row.host = at->host;
-      row.port = at->port;
-      if (!broker.rack.empty()) row.rack = as_utf8(broker.rack);  // older nodes take any bytes
+      if (at != nullptr) add_broker(broker, *at);
     }
+    if (response_.brokers.empty()) add_fenced_self();
+  }
+
+  /// After a response without brokers, recent versions of librdkafka forget all addresses and never
+  /// connect again. So this node lists itself while all brokers are fenced.
+  void add_fenced_self() {
+    const controller::Broker* const self = metadata_.image().broker(self_);
+    if (self == nullptr) return;
+    for (const controller::Endpoint& at : self->endpoints) {
+      if (at.listener == call_.context.listener) add_broker(*self, at);
+    }
+  }
+
+  void add_broker(const controller::Broker& broker, const controller::Endpoint& at) {
+    auto& row = response_.brokers.emplace_back();
+    row.node_id = broker.id;
+    row.host = at.host;
+    row.port = at.port;
+    if (!broker.rack.empty()) row.rack = as_utf8(broker.rack);  // older nodes take any bytes
   }
 
   void add_asked(const MetadataRequest::MetadataRequestTopic& asked) {
@@ -148,6 +163,7 @@ class Answering {
     }
   }
 
+  const NodeId self_;
   MetadataView& metadata_;
   const Access access_;
   const Call& call_;

@@ -135,6 +135,17 @@ TEST_CASE("metadata: a fenced node does not name itself as the controller") {
   REQUIRE(ask(broker, named({"t"}, true), kVersion).controller_id == BrokerHarness::kNode);
 }
 
+TEST_CASE("metadata: while all brokers are fenced, the node lists itself, but as no leader") {
+  BrokerHarness broker;
+  broker.create_topic("t");
+  broker.commit({controller::BrokerFenceRecord{BrokerHarness::kNode, true}});
+  const auto response = ask(broker, named({"t"}), kVersion);
+  REQUIRE(response.brokers.size() == 1);
+  REQUIRE(response.brokers[0].host == "node-1.test");
+  REQUIRE(response.controller_id == kNoNode);
+  REQUIRE(response.topics.at(0).partitions.at(0).leader_id == kNoNode);
+}
+
 TEST_CASE("metadata: by id") {
   BrokerHarness broker;
   const TopicId id = broker.create_topic("t");
