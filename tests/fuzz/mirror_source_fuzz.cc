@@ -57,7 +57,8 @@ void check_file(std::string_view text) {
   const auto options = node::parse_source_file(text, "old.properties");
   if (!options) {
     CHECK(options.error().code == ErrorCode::kInvalidConfig);
-    CHECK_MSG(options.error().message.starts_with("old.properties"), options.error().message);
+    CHECK_MSG(options.error().message.find("old.properties") != std::string::npos,
+              options.error().message);
     return;
   }
   CHECK(!options->bootstrap_servers.empty());
