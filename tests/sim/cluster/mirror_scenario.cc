@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "broker/coordination/coordinator_topics.h"
 #include "broker/coordination/log_records.h"
 #include "proto/kafka/messages/add_partitions_to_txn.h"
 #include "proto/kafka/messages/end_txn.h"
@@ -25,6 +24,8 @@ using std::chrono::seconds;
 constexpr const char* kMirrorName = "source";
 constexpr const char* kLocalMetadata = "committed here";
 constexpr const char* kLocalTransactionalId = "names-the-mirror";
+constexpr std::int8_t kGroupKeyType = 0;
+constexpr std::int8_t kTransactionKeyType = 1;
 /// Without faults, each step at the end of a run is done within this time.
 constexpr Duration kMirrorStepTime = seconds(120);
 
@@ -37,16 +38,6 @@ MirrorScenario::MirrorScenario(Context context, Random random)
       client_(context_.clients, random_.fork()),
       promotes_early_(random_.chance(1, 3)) {}
 
-void MirrorScenario::start() {
-  submit(Action::kCreate);
-  CHECK(context_.run_until(kMirrorStepTime, [&] { return oracle_.state() != nullptr; }));
-  operate();
-  check_replicas();
-  if (random_.chance(1, 3))
-    scheduler().after(milliseconds(random_.between(1, 15'000)), [this] { commit_locally(); });
-  if (random_.chance(1, 4)) abort_local_transaction();
-}
-
 template <class Response, class Request>
 void MirrorScenario::retry(std::int16_t version, Request request,
                            std::function<bool(const Response&)> accepts) {
@@ -58,6 +49,32 @@ void MirrorScenario::retry(std::int16_t version, Request request,
                             retry<Response>(version, request, accepts);
                           });
                         });
+}
+
+void MirrorScenario::start() {
+  create_coordinator_topic(kGroupKeyType);
+  const bool has_local_transaction = random_.chance(1, 4);
+  if (has_local_transaction) create_coordinator_topic(kTransactionKeyType);
+  submit(Action::kCreate);
+  CHECK(context_.run_until(kMirrorStepTime, [&] { return oracle_.state() != nullptr; }));
+  operate();
+  check_replicas();
+  if (random_.chance(1, 3))
+    scheduler().after(milliseconds(random_.between(1, 15'000)), [this] { commit_locally(); });
+  if (has_local_transaction) abort_local_transaction();
+}
+
+/// A topic that is created during the faults may get one in-sync replica only, and lose it.
+void MirrorScenario::create_coordinator_topic(std::int8_t key_type) {
+  kafka::FindCoordinatorRequest find;
+  find.key = kMirroredGroup;
+  find.key_type = key_type;
+  await("L1: no coordinator is found before the faults", [&](std::function<void()> done) {
+    retry<kafka::FindCoordinatorResponse>(3, find, [done](const auto& response) {
+      if (response.error_code == KafkaError::kNone) done();
+      return response.error_code == KafkaError::kNone;
+    });
+  });
 }
 
 bool MirrorScenario::has_state(MirrorState state) const {
@@ -154,11 +171,6 @@ void MirrorScenario::abort_local_transaction() {
       return is_final(result.partition_error_code);
     });
   };
-  kafka::FindCoordinatorRequest find;
-  find.key = kLocalTransactionalId;
-  find.key_type = 1;
-  retry<kafka::FindCoordinatorResponse>(
-      3, find, [](const auto& response) { return response.error_code == KafkaError::kNone; });
   kafka::InitProducerIdRequest init;
   init.transactional_id = kLocalTransactionalId;
   init.transaction_timeout_ms = 3'000;
@@ -185,9 +197,8 @@ MirrorCounts MirrorScenario::finish() {
   }
   await("L1: the promoted topic does not respond to a producer",
         [&](auto done) { produce_with_copied_id(std::move(done)); });
-  if (context_.quorum.committed()->topic(std::string_view(broker::kOffsetsTopic)) != nullptr)
-    await("L1: the mirrored group has no coordinator",
-          [&](auto done) { check_group(std::move(done)); });
+  await("L1: the mirrored group has no coordinator",
+        [&](auto done) { check_group(std::move(done)); });
   check_replicas();
   is_finished_ = true;
   submit(Action::kDelete);

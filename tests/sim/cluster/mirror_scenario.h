@@ -42,6 +42,7 @@ class MirrorScenario {
   using Action = controller::AlterMirror::Action;
 
   void submit(Action action);
+  void create_coordinator_topic(std::int8_t key_type);
   void operate();
   void promote_twice();
   void check_replicas();
