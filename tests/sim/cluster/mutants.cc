@@ -40,7 +40,7 @@ constexpr auto kKnownSeeds = std::to_array<std::pair<std::string_view, std::uint
     {"leader-not-scrubbed", 88},
     {"lost-kept", 404},
     {"old-incarnation-counted", 437},
-    {"old-seal-counted", 201},
+    {"old-seal-counted", 190},
     {"scrub-trusts-loaded-sums", 204},
 });
 
