@@ -20,8 +20,8 @@ inline constexpr std::int32_t kSourceFetchBytesMin = 16 << 10;
 inline constexpr std::chrono::milliseconds kSourceFetchWait{500};
 /// The time for one request to the source, including connecting and authenticating.
 inline constexpr std::chrono::seconds kSourceRequestTimeout{30};
-/// The status names a source that has not responded for this long, or only without the records that
-/// it has.
+/// A partition reports a problem when the source has not responded for this long, or has responded
+/// without records for this long although it has more.
 inline constexpr std::chrono::seconds kSilentSourceTime{5};
 /// A connection to the source that has carried no request for this long is closed.
 inline constexpr std::chrono::minutes kSourceConnectionIdleTime{2};

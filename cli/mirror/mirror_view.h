@@ -51,11 +51,11 @@ Problem mirror_refusal(const kafka::AlterMirrorResponse& response, const std::st
 /// Problems: the node is Kafka, or an older Millrace.
 Answer<void> check_has_mirrors(const NodeSession& node);
 
-/// The argument of a command that acts on one mirror.
 /// Returns an empty text unless the source has, or may have, more than the copy. Requires: `topic`
 /// is promoted.
 std::string describe_uncopied_records(const MirroredTopicView& topic);
 
+/// The argument of a command that acts on one mirror.
 Argument mirror_argument();
 
 }  // namespace millrace::cli

@@ -69,7 +69,7 @@ std::string_view name_of(MirrorState state);
 
 struct MirroredPartition {
   /// The leader epoch in which the leader has stopped copying for the current promotion, and the
-  /// log end offset at which it has stopped.
+  /// end of the copies. The abort markers of a forced promotion follow that offset.
   LeaderEpoch sealed_epoch = kNoLeaderEpoch;
   Offset sealed_end = kNoOffset;
   /// The partition had all records of the source at this time or later. At first, its creation.
