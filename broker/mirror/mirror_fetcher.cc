@@ -1,6 +1,7 @@
 #include "broker/mirror/mirror_fetcher.h"
 
 #include <algorithm>
+#include <functional>
 #include <set>
 
 #include "proto/kafka/messages/list_offsets.h"
@@ -240,6 +241,8 @@ void MirrorFetcher::request_log_ends(const HostPort& broker, const Entries& entr
 }
 
 void MirrorFetcher::fetch(const HostPort& broker, Entries entries) {
+  const auto is_starved = [](const auto& each) { return each.second->copy.is_starved(); };
+  if (std::ranges::any_of(entries, is_starved)) std::erase_if(entries, std::not_fn(is_starved));
   std::ranges::sort(entries, {},
                     [](const auto& each) { return std::pair(each.second->served_in, each.first); });
   kafka::FetchRequest request;
@@ -294,7 +297,7 @@ void MirrorFetcher::on_fetched(const HostPort& broker, const kafka::FetchRespons
         entry->served_in = fetch_count_;
         has_appended = true;
       } else if (received_bytes == 0) {
-        entry->copy.on_response_without_records(partition);
+        entry->copy.on_response_without_records();
       }
     }
   }

@@ -47,6 +47,7 @@ void PartitionCopy::on_metadata(const controller::Topic& topic, bool is_paused) 
   if (!mirrored.follows_source()) failure_.clear();
   clear_problem();
   withheld_since_.reset();
+  if (state_ == MirrorState::kForcing) is_source_end_outdated_ = true;
   retry_at_ = next_end_check_ = next_report_ = {};
   start_over();
 }
@@ -57,6 +58,7 @@ void PartitionCopy::start_over() {
   is_compared_ = false;
   bound_needed_ = Need::kNothing;
   skip_to_ = Offset(0);
+  is_starved_ = false;
   ticket_ = 0;
 }
 
@@ -69,7 +71,7 @@ void PartitionCopy::on_tick() {
   log_.maybe_release_stuck_bytes();
   maybe_distrust_source();
   if (failure_.empty()) log_.advance_start(progress_.source_start());
-  if (state_ == MirrorState::kForcing) force_promotion();
+  if (state_ == MirrorState::kForcing) promotion_.force(log_);
 }
 
 /// A partition may wait long for its turn to fetch, and the source may recreate the topic
@@ -91,7 +93,7 @@ PartitionCopy::Need PartitionCopy::need() const {
   if (is_stopped() || ticket_ != 0 || context_.now() < retry_at_) return Need::kNothing;
   const bool is_end_due = context_.now() >= next_end_check_;
   // A consumer cannot fence the source, so the leader keeps watching it for writes.
-  if (state_ == MirrorState::kPromoted || promotion_.sealed_end) {
+  if (state_ == MirrorState::kPromoted || promotion_.sealed_end()) {
     if (!is_end_due) return Need::kNothing;
     return route_ ? Need::kLogEnd : Need::kMetadata;
   }
@@ -187,6 +189,7 @@ void PartitionCopy::on_source_metadata(const kafka::MetadataResponse::MetadataRe
 }
 
 bool PartitionCopy::on_fetched(const kafka::FetchResponse::PartitionData& data, bool is_first) {
+  is_starved_ = false;
   if (data.error_code == kafka::KafkaError::kOffsetOutOfRange) {
     bound_needed_ = Need::kLogStart;
     return false;
@@ -200,19 +203,21 @@ bool PartitionCopy::on_fetched(const kafka::FetchResponse::PartitionData& data, 
   const SourceBatches batches =
       check_source_batches(has_records ? data.records->pieces().front().view() : ByteView(),
                            data.high_watermark, is_first);
-  const bool has_appended = compare_last_batch(batches, data.high_watermark) &&
-                            append(without_empty_tail(batches.valid, data.high_watermark), data);
+  const bool has_appended =
+      compare_last_batch(batches, data.high_watermark) && copy_batches(batches.valid, data);
   if (batches.error && failure_.empty()) on_error(batches.error->message);
   if (has_appended || data.high_watermark <= log_.end()) withheld_since_.reset();
+  if (!has_records && data.high_watermark > fetch_offset()) {
+    if (!withheld_since_) withheld_since_ = context_.now();
+    is_starved_ = context_.now() - *withheld_since_ >= kSilentSourceTime;
+  }
   return has_appended;
 }
 
 /// Kafka responds without records and without an error if the length of a batch exceeds its
 /// segment. A slow read has the same effect for a moment.
-void PartitionCopy::on_response_without_records(const kafka::FetchResponse::PartitionData& data) {
-  if (data.error_code != kafka::KafkaError::kNone || data.high_watermark <= fetch_offset()) return;
-  if (!withheld_since_) withheld_since_ = context_.now();
-  if (context_.now() - *withheld_since_ < kSilentSourceTime) return;
+void PartitionCopy::on_response_without_records() {
+  if (!is_starved_) return;
   on_error(
       fmt::format("the source returns no records at offset {}, although it has more; its log may "
                   "be corrupt, so elect another leader there",
@@ -252,8 +257,10 @@ bool PartitionCopy::check_continues_copy(std::span<const kafka::BatchView> batch
   });
   if (is_compared_ && first_new != batches.begin() && first_new != batches.end() &&
       first_new->header.base_offset > log_.end()) {
-    on_error(fmt::format("the source has sent an earlier batch instead of the one at offset {}",
-                         log_.end().value()));
+    on_error(
+        fmt::format("the source has sent an earlier batch instead of the one at offset {}; its log "
+                    "may be corrupt, so elect another leader there",
+                    log_.end().value()));
     return false;
   }
   const auto is_across = [end = log_.end()](const kafka::BatchView& batch) {
@@ -273,15 +280,16 @@ bool PartitionCopy::check_continues_copy(std::span<const kafka::BatchView> batch
 
 /// While the log ends in an empty batch, kafka-go repeats records and kafka-python 2.0 crashes. So
 /// the empty batches at the end of a response are copied only together with the next records.
-std::span<const kafka::BatchView> PartitionCopy::without_empty_tail(
-    std::span<const kafka::BatchView> batches, Offset high_watermark) {
-  if (batches.empty() || batches.back().header.end_offset() >= high_watermark) return batches;
-  const Offset end = batches.back().header.end_offset();
-  while (!batches.empty() && batches.back().header.record_count == 0)
-    batches = batches.first(batches.size() - 1);
-  // If there is nothing to append, the next fetch still has to get further.
-  if (batches.empty() || batches.back().header.end_offset() <= log_.end()) skip_to_ = end;
-  return batches;
+bool PartitionCopy::copy_batches(std::span<const kafka::BatchView> batches,
+                                 const kafka::FetchResponse::PartitionData& data) {
+  if (!batches.empty() && batches.back().header.end_offset() < data.high_watermark) {
+    const Offset end = batches.back().header.end_offset();
+    while (!batches.empty() && batches.back().header.record_count == 0)
+      batches = batches.first(batches.size() - 1);
+    // If there is nothing to append, the next fetch still has to get further.
+    if (batches.empty() || batches.back().header.end_offset() <= log_.end()) skip_to_ = end;
+  }
+  return append(batches, data);
 }
 
 bool PartitionCopy::append(std::span<const kafka::BatchView> batches,
@@ -363,15 +371,24 @@ void PartitionCopy::on_log_start(Offset start) {
 
 void PartitionCopy::on_log_end(Offset end) {
   progress_.on_source_end(end);
+  is_source_end_outdated_ = false;
   const bool is_promoted = state_ == MirrorState::kPromoted;
   next_end_check_ = context_.now() + (is_promoted ? Duration(kPromotedCheckInterval)
                                                   : Duration(kPromotionCheckInterval));
   if (is_promoted) return clear_problem();
-  if (!promotion_.sealed_end && end < log_.end()) return on_shorter_source(end);
+  if (!promotion_.sealed_end() && end < log_.end()) return on_shorter_source(end);
   shorter_since_.reset();
   if (bound_needed_ == Need::kLogEnd)
     return on_error("the source's leader does not serve the end of the copy yet");
-  if (state_ == MirrorState::kPromoting) check_promotion(end);
+  if (state_ != MirrorState::kPromoting) return;
+  const PartitionPromotion::SourceEnd observed{
+      .offset = end,
+      .requested_at = requested_at_,
+      .received_at = context_.now(),
+      .has_all_partitions = route_ && route_->partition_count == partition_count_,
+      .may_lack_tombstones = may_lack_tombstones_,
+      .accepts_loss = accepts_loss_};
+  if (promotion_.on_source_end(observed, log_, name())) next_report_ = {};
 }
 
 void PartitionCopy::on_shorter_source(Offset end) {
@@ -381,56 +398,6 @@ void PartitionCopy::on_shorter_source(Offset end) {
       name(), end.value(), log_.end().value());
   if (context_.now() - *shorter_since_ >= kShorterSourceTime) return fail_topic(why);
   on_error(why);
-}
-
-// --- Promotion ---
-
-void PartitionCopy::check_promotion(Offset source_end) {
-  if (promotion_.source_end && source_end > *promotion_.source_end) {
-    promotion_.growth =
-        fmt::format("the source still takes writes: {} has grown from offset {} to {}", name(),
-                    promotion_.source_end->value(), source_end.value());
-    next_report_ = {};
-    return;
-  }
-  if (promotion_.source_end != source_end) promotion_.quiet_since = context_.now();
-  promotion_.source_end = source_end;
-  if (promotion_.sealed_end) return;
-  promotion_.waits_for = find_obstacle(source_end);
-  if (!promotion_.waits_for.empty()) return;
-  promotion_.sealed_end = source_end;
-  next_report_ = {};
-}
-
-/// Returns what keeps the leader from sealing the partition, or an empty text.
-std::string PartitionCopy::find_obstacle(Offset source_end) const {
-  if (!route_ || route_->partition_count != partition_count_) return "new partitions of the source";
-  if (source_end > log_.end()) return fmt::format("{} more offsets", source_end - log_.end());
-  if (!log_.is_committed()) return "its replicas";
-  const auto& open = log_.replica()->log->producers().open_transactions();
-  if (!open.empty()) {
-    return fmt::format("the end of the transaction that producer {} has open from offset {}{}",
-                       open.begin()->second.value(), open.begin()->first.value(),
-                       may_lack_tombstones_
-                           ? "; if the source has compacted its marker away, only --force ends it"
-                           : "");
-  }
-  if (may_lack_tombstones_ && !accepts_loss_)
-    return "--accept-loss, because it may lack tombstones";
-  if (requested_at_ - promotion_.quiet_since < kPromotionQuietTime)
-    return fmt::format("{} s without a write at the source", kPromotionQuietTime.count());
-  return "";
-}
-
-void PartitionCopy::force_promotion() {
-  if (promotion_.sealed_end) return;
-  promotion_.waits_for = "its replicas";
-  if (!log_.is_committed()) return;
-  // The source may have records at the offsets that the abort markers take.
-  if (!promotion_.end_before_markers) promotion_.end_before_markers = log_.end();
-  if (!planted(Bug::kForceLeavesTransactionOpen) && log_.abort_open_transactions()) return;
-  promotion_.waits_for.clear();
-  promotion_.sealed_end = promotion_.end_before_markers;
 }
 
 // --- Reports ---
@@ -454,12 +421,12 @@ std::optional<controller::MirrorReport> PartitionCopy::take_report() {
   if (!failure_.empty()) {
     report.kind = Kind::kFailed;
     report.reason = failure_;
-  } else if (!promotion_.growth.empty()) {
+  } else if (!promotion_.growth().empty()) {
     report.kind = Kind::kSourceGrew;
-    report.reason = promotion_.growth;
-  } else if (promotion_.sealed_end) {
+    report.reason = promotion_.growth();
+  } else if (promotion_.sealed_end()) {
     report.kind = Kind::kSealed;
-    report.end = *promotion_.sealed_end;
+    report.end = *promotion_.sealed_end();
   } else if (!has_progress_to_report()) {
     return std::nullopt;
   }
@@ -480,6 +447,7 @@ CopyStats PartitionCopy::stats() const {
   progress_.fill(stats, context_.shard.now.wall);
   if (state_ == MirrorState::kPromoted) {
     stats.behind_ms = 0;
+    if (is_source_end_outdated_ && stats.lag == 0) stats.lag = -1;
     return stats;
   }
   stats.problem = problem_;
@@ -487,7 +455,7 @@ CopyStats PartitionCopy::stats() const {
   if (problem_.empty() && ticket_ != 0 && waited >= kSilentSourceTime)
     stats.problem = fmt::format("the source has not responded for {} s", waited.count());
   if (state_ == MirrorState::kPromoting || state_ == MirrorState::kForcing)
-    stats.waits_for = promotion_.waits_for;
+    stats.waits_for = promotion_.waits_for();
   return stats;
 }
 

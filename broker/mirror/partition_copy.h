@@ -7,6 +7,7 @@
 
 #include "broker/mirror/copied_log.h"
 #include "broker/mirror/copy_progress.h"
+#include "broker/mirror/partition_promotion.h"
 #include "broker/mirror/source_batches.h"
 #include "controller/metadata/mirror_commands.h"
 #include "proto/kafka/messages/fetch.h"
@@ -60,6 +61,9 @@ class PartitionCopy {
   [[nodiscard]] Offset fetch_offset() const;
   /// Returns false while too many copies wait to be committed.
   [[nodiscard]] bool has_room() const { return log_.has_room(); }
+  /// Whether the source has long returned no records although it has some. Other partitions may
+  /// have filled the responses, so the next fetch has to leave those out.
+  [[nodiscard]] bool is_starved() const { return is_starved_; }
   /// Records that the needed request is in flight, and returns its ticket.
   std::uint64_t begin_request();
   /// Returns whether the response with this ticket still counts. If so, the caller has to pass it
@@ -71,7 +75,7 @@ class PartitionCopy {
   /// Returns whether it has appended anything. `is_first` is as for check_source_batches().
   bool on_fetched(const kafka::FetchResponse::PartitionData& data, bool is_first);
   /// Follows on_fetched() if no partition in the response has records.
-  void on_response_without_records(const kafka::FetchResponse::PartitionData& data);
+  void on_response_without_records();
   void on_log_start(Offset start);
   void on_log_end(Offset end);
   void on_source_error(kafka::KafkaError error);
@@ -84,16 +88,6 @@ class PartitionCopy {
   [[nodiscard]] CopyStats stats() const;
 
  private:
-  /// What the leader has found since the command that began the current promotion.
-  struct Promotion {
-    std::optional<Offset> source_end;  // the first one seen
-    MonotonicTime quiet_since;
-    std::optional<Offset> end_before_markers;  // those of a forced promotion
-    std::optional<Offset> sealed_end;
-    std::string growth;  // describes the writes that the source has taken
-    std::string waits_for = "a response of the source";
-  };
-
   void start_over();
   void clear_problem();
   [[nodiscard]] bool is_stopped() const;
@@ -101,8 +95,8 @@ class PartitionCopy {
   void fail_topic(const std::string& why);
   bool compare_last_batch(const SourceBatches& batches, Offset high_watermark);
   bool check_continues_copy(std::span<const kafka::BatchView> batches);
-  std::span<const kafka::BatchView> without_empty_tail(std::span<const kafka::BatchView> batches,
-                                                       Offset high_watermark);
+  bool copy_batches(std::span<const kafka::BatchView> batches,
+                    const kafka::FetchResponse::PartitionData& data);
   bool append(std::span<const kafka::BatchView> batches,
               const kafka::FetchResponse::PartitionData& data);
   void on_appended(const Result<std::size_t>& bytes, const CopyProgress::Step& step,
@@ -110,9 +104,6 @@ class PartitionCopy {
   void maybe_distrust_source();
   void note_compacted_records();
   void on_shorter_source(Offset end);
-  void check_promotion(Offset source_end);
-  [[nodiscard]] std::string find_obstacle(Offset source_end) const;
-  void force_promotion();
   [[nodiscard]] bool has_progress_to_report() const;
 
   MirrorContext& context_;
@@ -143,12 +134,14 @@ class PartitionCopy {
   MonotonicTime retry_at_;
   Duration retry_delay_ = kCopyRetryMin;
   std::optional<MonotonicTime> shorter_since_;
-  std::optional<MonotonicTime> withheld_since_;  // see on_response_without_records()
+  std::optional<MonotonicTime> withheld_since_;  // the source has more, and returns no records
+  bool is_starved_ = false;
+  bool is_source_end_outdated_ = false;  // it was last seen before a forced promotion
   std::string problem_;
   std::optional<MonotonicTime> log_problem_at_;
   std::string failure_;  // until the metadata has it
   bool may_lack_tombstones_ = false;
-  Promotion promotion_;
+  PartitionPromotion promotion_;
   MonotonicTime next_end_check_;
   MonotonicTime next_report_;
 };

@@ -104,7 +104,7 @@ void SourceSurvey::on_topics(const kafka::MetadataResponse& response) {
 }
 
 void SourceSurvey::request_settings() {
-  if (described_ == selected_.size()) return request_acls();
+  if (described_ == selected_.size()) return on_topics_described();
   const std::size_t end = std::min(selected_.size(), described_ + kSyncedTopicsPerRequestMax);
   kafka::DescribeConfigsRequest request;
   for (std::size_t i = described_; i < end; ++i) {
@@ -146,6 +146,12 @@ void SourceSurvey::on_settings(const kafka::DescribeConfigsResponse& response, s
   request_settings();
 }
 
+void SourceSurvey::on_topics_described() {
+  if (spec_.copies_acls) return request_acls();
+  if (!spec_.groups.empty()) return check_may_list_groups();
+  result_ = std::move(contents_);
+}
+
 /// ListGroups silently leaves out groups unless the user may describe the cluster. DescribeAcls
 /// needs the same right, and has an error for it.
 void SourceSurvey::check_may_list_groups() {
@@ -165,11 +171,6 @@ void SourceSurvey::check_may_list_groups() {
 }
 
 void SourceSurvey::request_acls() {
-  if (!spec_.copies_acls && !spec_.groups.empty()) return check_may_list_groups();
-  if (!spec_.copies_acls) {
-    result_ = std::move(contents_);
-    return;
-  }
   client_.bootstrap().send<kafka::DescribeAclsResponse>(
       kSourceAclsVersions, [](std::int16_t) { return any_acl_request(); },
       or_fail<kafka::DescribeAclsResponse>([this](const auto& response) { on_acls(response); }));

@@ -35,6 +35,7 @@ class SourceSurvey {
   void on_topics(const kafka::MetadataResponse& response);
   void request_settings();
   void on_settings(const kafka::DescribeConfigsResponse& response, std::size_t end);
+  void on_topics_described();
   void check_may_list_groups();
   void request_acls();
   void on_acls(const kafka::DescribeAclsResponse& response);

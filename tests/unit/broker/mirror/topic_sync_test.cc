@@ -55,6 +55,17 @@ TEST_CASE("mirror: a topic that cannot be copied is named, and the others are co
   }
 }
 
+TEST_CASE("mirror: the check of a source names the mirror that already copies a topic") {
+  MirrorFixture f;
+  f.create();
+  f.request.name = "second";
+  f.request.action = kafka::AlterMirrorRequest().action;  // a check of the source
+  const RequestId sent = f.broker.send(f.broker.connect(), 0, f.request);
+  f.pass();
+  REQUIRE(has_text(f.broker.response_to<kafka::AlterMirrorResponse>(sent, 0).problems.at(0),
+                   "topic 't': mirror 'old' copies a topic of that name"));
+}
+
 TEST_CASE("mirror: the check of a source rejects ACLs that nothing here would enforce") {
   MirrorFixture f;
   f.request.copies_acls = true;
