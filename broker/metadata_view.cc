@@ -8,6 +8,12 @@
 
 namespace millrace::broker {
 
+const controller::Endpoint* find_endpoint(const controller::Broker& broker,
+                                          std::string_view listener) {
+  const auto found = std::ranges::find(broker.endpoints, listener, &controller::Endpoint::listener);
+  return found == broker.endpoints.end() ? nullptr : &*found;
+}
+
 MetadataView::MetadataView(NodeId self, const Settings& settings)
     : self_(self), node_settings_(settings), effective_(settings) {}
 
@@ -106,11 +112,7 @@ BrokerStates MetadataView::broker_states() const {
 
 const controller::Endpoint* MetadataView::endpoint(NodeId node, std::string_view listener) const {
   const controller::Broker* const broker = image_->broker(node);
-  if (broker == nullptr || broker->fenced) return nullptr;
-  const auto& endpoints = broker->endpoints;
-  const auto found = std::find_if(endpoints.begin(), endpoints.end(),
-                                  [&](const auto& one) { return one.listener == listener; });
-  return found == endpoints.end() ? nullptr : &*found;
+  return broker == nullptr || broker->fenced ? nullptr : find_endpoint(*broker, listener);
 }
 
 NodeId MetadataView::controller_for(std::string_view listener) const {

@@ -17,6 +17,10 @@
 
 namespace millrace::broker {
 
+/// Returns null if the broker has no such listener.
+const controller::Endpoint* find_endpoint(const controller::Broker& broker,
+                                          std::string_view listener);
+
 /// A shard's view of the current metadata image. It provides the effective settings (the cluster's
 /// dynamic settings override the node's), the traits of each topic, the brokers' endpoints by
 /// listener, and this node's offline partitions. Owned by the Shard.
@@ -55,7 +59,7 @@ class MetadataView {
   [[nodiscard]] const controller::Endpoint* endpoint(NodeId node, std::string_view listener) const;
   /// Returns the broker to report as the controller to a client on `listener`. Every broker accepts
   /// admin requests, so this is any unfenced broker with that listener, preferably this node.
-  /// Fenced brokers are hidden from clients. Returns kNoNode if no broker qualifies.
+  /// Returns kNoNode if no broker qualifies.
   [[nodiscard]] NodeId controller_for(std::string_view listener) const;
   /// Returns the partition's offline replicas: those on fenced or unknown brokers, and this node's
   /// replica if a shard has reported it offline.

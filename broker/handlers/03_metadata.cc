@@ -73,9 +73,7 @@ class Answering {
   void add_fenced_self() {
     const controller::Broker* const self = metadata_.image().broker(self_);
     if (self == nullptr) return;
-    for (const controller::Endpoint& at : self->endpoints) {
-      if (at.listener == call_.context.listener) add_broker(*self, at);
-    }
+    if (const auto* const at = find_endpoint(*self, call_.context.listener)) add_broker(*self, *at);
   }
 
   void add_broker(const controller::Broker& broker, const controller::Endpoint& at) {

@@ -111,6 +111,10 @@ void add_fenced_brokers(const std::vector<NodeView>& nodes, const QuorumView& qu
     const bool is_heard = std::any_of(copies.begin(), copies.end(),
                                       [](const auto& copy) { return !copy.is_silent(); });
     if (!node.fenced.value_or(false) || !is_heard) continue;
+    // While all brokers are fenced, the node that responds lists itself.
+    if (std::ranges::any_of(metadata.brokers,
+                            [&](const auto& each) { return each.node_id == node.id; }))
+      continue;
     auto& broker = metadata.brokers.emplace_back();
     broker.node_id = node.id;
     broker.host = node.host;
