@@ -5,7 +5,6 @@
 #include <cstdlib>
 #include <iostream>
 
-#include "cli/parse.h"
 #include "cli/run.h"
 #include "cli/terminal.h"
 
@@ -44,6 +43,5 @@ int main(int argc, char** argv) {
                        .ask_secret = millrace::cli::ask_secret_at_terminal};
   const std::vector<std::string> args(argv + 1, argv + argc);
   millrace::cli::hide_passwords(argc, argv);
-  if (millrace::cli::glimpse(args).command == "consume") catch_interrupt();
   return millrace::cli::run(args, io, environment_variable);
 }

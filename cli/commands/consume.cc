@@ -154,6 +154,7 @@ Answer<void> copy_records(Context& context, RecordSource& consumer, RecordWriter
 }
 
 std::vector<Problem> consume(Context& context) {
+  context.catch_interrupt();
   auto writer = writer_of(context);
   if (!writer) return {writer.error()};
   auto consumer = open_consumer(context);

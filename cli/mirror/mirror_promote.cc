@@ -139,7 +139,12 @@ class PromotionRun {
            "the forced promotion is not complete yet: " + obstacle,
            fmt::format("it continues; millrace mirror status {} shows it", request_.name)});
     }
-    CLI_TRY(submit(MirrorAction::kCancelPromotion));
+    if (const auto cancelled = submit(MirrorAction::kCancelPromotion); !cancelled) {
+      Problem why = cancelled.error();
+      why.message = "the promotion could not be cancelled and may still complete: " + why.message;
+      why.hint = fmt::format("millrace mirror status {} shows its state", request_.name);
+      return problem(std::move(why));
+    }
     CLI_TRY(poll_until([] { return true; }));
     if (check_promoted()) return {};
     if (context_.interrupted()) {

@@ -127,6 +127,7 @@ std::string describe_uncopied_records(const MirroredTopicView& topic) {
     places += fmt::format(", and {} more partitions", count - kNamedPartitionsMax);
   if (count > 0) return "the source has records that were never copied: " + places;
   const bool is_known =
+      std::ssize(topic.partitions) == topic.partition_count &&
       std::ranges::none_of(topic.partitions, [](const auto& each) { return each.lag < 0; });
   return is_known ? "" : "whether the source has further records is unknown";
 }

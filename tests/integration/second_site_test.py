@@ -57,6 +57,7 @@ class SecondSiteTest(unittest.TestCase):
         self.assertRegex(self.node.millrace("mirror", "promote", "primary", "--force", "--yes").stderr,
                          r"orders-0: the open transaction of producer \d+ is aborted")
         self.assertEqual(mirrors.read_all(here, "orders", "read_committed"), committed)
+        self.wait_for(lambda now: "is unknown" in (now["topics"][0]["detail"] or ""), "the status to say that records may be missing")
 
         self.primary.start()
         self.primary.nodes[0].millrace("produce", "orders", "--partition", "1", stdin="too late\n")
@@ -91,6 +92,26 @@ class SecondSiteTest(unittest.TestCase):
             command.terminate()
             self.assertIn("the command was interrupted", command.communicate(timeout=60)[1])
         self.wait_for(lambda now: [now["topics"][0][field] for field in ("state", "lag", "percent")] == ["stalled", None, None], "a stalled topic")
+
+        self.assertIn("follows its source's log start",
+                      self.node.millrace("topic", "delete-records", "orders", "--before", "end", "--yes", check=False).stderr)
+        with subprocess.Popen([harness.BIN / "millrace", "-b", self.node.address, "mirror", "promote", "primary", "orders"],
+                              stderr=subprocess.PIPE, text=True) as command:
+            self.wait_for(lambda now: now["topics"][0]["state"] == "promoting", "the second promotion to begin")
+            self.node.millrace("topic", "delete", "orders", "--yes")
+            self.assertIn("'orders' was deleted here during the promotion", command.communicate(timeout=60)[1])
+
+    def test_a_promotion_that_cannot_be_cancelled_says_so(self):
+        self.primary.nodes[0].create_topic("orders")
+        self.node.millrace("mirror", "create", "primary", "--topics", ".*")
+        self.wait_for(lambda now: now["topics"], "the topic")
+        self.primary.kill()
+        with subprocess.Popen([harness.BIN / "millrace", "-b", self.node.address, "--timeout", "3s", "mirror", "promote", "primary"],
+                              stderr=subprocess.PIPE, text=True) as command:
+            self.wait_for(lambda now: now["topics"][0]["state"] == "promoting", "the promotion to begin")
+            self.standby.kill()
+            command.terminate()
+            self.assertIn("could not be cancelled and may still complete", command.communicate(timeout=60)[1])
 
 
 if __name__ == "__main__":
