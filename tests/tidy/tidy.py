@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Checks the structure of the source: layers on every #include, no include cycles, cores without I/O, leftovers.
+"""Checks the structure of the source: layers on every #include, no include cycles, cores without I/O, links, leftovers.
 
     tests/tidy/tidy.py [--root DIR]
 
@@ -13,10 +13,10 @@ import subprocess
 import sys
 from collections.abc import Iterator
 
+import links
 import rules
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^">]+)[">]')
-LINK = re.compile(r"\]\(([^)#\s]+)(#[^)]*)?\)")
 NO_SOURCE = ("tests/golden/", "tests/unit/cli/golden/", "tests/fuzz/corpus/")
 
 
@@ -110,14 +110,6 @@ def text_findings(path, lines):
             yield number, "white space at the end"
 
 
-def link_findings(root, path, lines):
-    """A page's links to files of the repository lead somewhere."""
-    for number, line in enumerate(lines, 1):
-        for target, _ in LINK.findall(line):
-            if "://" not in target and not (root / path).parent.joinpath(target).exists():
-                yield number, f"the link to {target} leads nowhere"
-
-
 def unused_headers(files, included):
     return [(path, 1, "no file includes this header") for path in files if path.endswith(".h") and path not in included]
 
@@ -164,8 +156,8 @@ def check(root, files):
         if path.endswith((".cc", ".h")):
             includes += [(path, number, match.group(2)) for number, match in enumerate(map(INCLUDE.match, lines), 1) if match]
             found += source_findings(path, lines)
-        if path.endswith(".md"):
-            found += link_findings(root, path, lines)
+        if path != "tests/tidy/tidy_test.py":  # which names pages that do not exist
+            found += links.link_findings(root, path, lines)
         yield from ((path, number, what) for number, what in found)
     yield from unused_headers(files, {header for _, _, header in includes})
     yield from cycle_findings(includes)

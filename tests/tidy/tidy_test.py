@@ -20,11 +20,15 @@ CLEAN = {
     "node/peer/peer.cc": "#include <grpcpp/grpcpp.h>\n",
     "node/main.cc": "#include <thread>\n#include <boost/asio.hpp>\nint x = TODOS;\n",
     "tests/unit/a_test.cc": '#include "storage/log.h"\n#include <catch2/catch.hpp>\n',
-    "docs/page.md": "See [the log](../storage/log.h) and [elsewhere](https://example.org/x.md#y).\n",
+    "docs/page.md": "See [the log](../storage/log.h) and [elsewhere](https://example.org/x.md#y).\n"
+                    "## The `acks=all` rule\n## Twice\n## Twice\n[a](#the-acksall-rule) [b](page.md#twice-1)\n```\n# Code\n[c](none)\n```\n",
 }
 
 # What is planted, and a part of what tidy says about it.
 BREACHES = [
+    ("docs/b.md", "[a](page.md#code)\n", "has no heading for the anchor #code"),
+    ("docs/b.md", "[a](#twice)\n", "this page has no heading"),
+    ("base/b.cc", "// See docs/gone.md.\n", "docs/gone.md leads nowhere"),
     ("base/b.cc", '#include "storage/log.h"\n', "base may not include"),
     ("storage/s.cc", '#include "node/loop.h"\n', "storage may not include"),
     ("storage/s.cc", '#include "storage/posix/file.h"\n', "storage may not include"),
