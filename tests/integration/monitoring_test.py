@@ -2,6 +2,7 @@
 """What Prometheus sees of five nodes: sums that are right, the lag of every group, data for each rule and panel.
 
 MILLRACE_DASHBOARDS names a folder with the dashboards of others; their empty panels are printed.
+MILLRACE_UPDATE_REFERENCE=1 rewrites the tables of docs/reference/metrics.md.
 """
 
 import json
@@ -13,6 +14,7 @@ import unittest
 
 import dashboards
 import harness
+import metrics_reference
 import mirrors
 import prometheus
 from light_load import LightLoad
@@ -46,6 +48,7 @@ class MonitoringTest(unittest.TestCase):
         self.check_mirror()
         self.check_names()
         self.check_dashboards()
+        self.check_reference()
         self.check_loss_of_the_majority()
 
     def check_sums(self):
@@ -107,6 +110,26 @@ class MonitoringTest(unittest.TestCase):
             dashboard = json.loads(path.read_text())
             empty = dashboards.empty_panels(dashboard, self.prometheus, any)
             print(f"{path.name}: {len(empty)} of {len(list(dashboards.panels_of(dashboard)))} panels are empty: {empty}")
+
+    def check_reference(self) -> None:
+        self.millrace("topic", "create", "compacted", "-p", "1", "-c", "cleanup.policy=compact")
+        self.millrace("group", "seek", "finished", "orders", "--to", "end")  # only such offsets can expire
+        families = dict(metrics_reference.OCCASIONAL)
+        deadline = time.monotonic() + 60
+
+        def has_all_metrics() -> bool:
+            """Some appear after a few seconds. After the deadline, the comparison shows which are gone."""
+            metrics_reference.scrape((node.http for node in self.cluster.nodes), families)
+            is_complete = metrics_reference.documented_names() <= set(families) and not metrics_reference.stale_entries(families)
+            return is_complete or time.monotonic() > deadline
+
+        harness.wait_until(has_all_metrics, "the metrics of the reference", 120, pause=0.5)
+        self.assertEqual(metrics_reference.stale_entries(families), [])
+        page = metrics_reference.render(families)
+        if "MILLRACE_UPDATE_REFERENCE" in os.environ:
+            metrics_reference.PAGE.write_text(page)
+        self.assertEqual(metrics_reference.PAGE.read_text().splitlines(), page.splitlines(),
+                         "to renew it: MILLRACE_UPDATE_REFERENCE=1 tests/integration/monitoring_test.py")
 
     def check_loss_of_the_majority(self):
         leader = self.cluster.node(self.cluster.leader())

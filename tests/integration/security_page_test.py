@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The new cluster of docs/operations/security.md is made by the page's own commands and files.
+"""The commands and files of docs/operations/formation.md, authentication.md and security.md make a secured cluster.
 
 Three folders stand for the three machines; only addresses and paths are replaced.
 """
@@ -13,7 +13,7 @@ import unittest
 import harness
 from tour_test import blocks
 
-PAGE = "docs/operations/security.md"
+FORMATION, AUTHENTICATION, SECURITY = (f"docs/operations/{name}.md" for name in ("formation", "authentication", "security"))
 NUMBERS = (1, 2, 3)
 
 
@@ -46,12 +46,20 @@ class SecurityPageTest(unittest.TestCase):
         node.spawn()
         self.addCleanup(node.kill)
 
+    def write_client_file(self, user: str) -> None:
+        [example] = [block for block in blocks(AUTHENTICATION, ("properties",)) if block.startswith("bootstrap.servers=")]
+        password = (self.home / f"{user}.password").read_text().strip()
+        (self.home / f"{user}.properties").write_text(self.local(example).replace("admin", user).replace("SECRET", password))
+
     def test_the_application_may_read_one_topic_and_nothing_else(self):
-        prepare, format_disk, client_files, administer, application = blocks(PAGE, ("console",))
+        prepare, format_disk, check_cluster = blocks(FORMATION, ("console",))[:3]
+        administer, application = blocks(SECURITY, ("console",))
         self.shell(prepare)
         for number in NUMBERS:
-            self.start(number, blocks(PAGE, ("properties",))[0], format_disk)
-        self.shell(client_files + administer)
+            self.start(number, blocks(FORMATION, ("properties",))[0], format_disk)
+        self.write_client_file("admin")
+        self.shell(check_cluster + administer)
+        self.write_client_file("billing")
         allowed, *denied = application.splitlines()
         self.assertEqual(self.shell(allowed).stdout, "a book\n")
         self.assertGreaterEqual(len(denied), 2)

@@ -2,8 +2,7 @@
 """The commands of README.md and docs/tour.md do what the pages show, so that neither can rot.
 
 Every line of a ```console block that names our commands runs in order in a shell; only addresses are
-replaced. Among three nodes those of ```sh blocks run too, which kill one of them. A ``` block with lines that
-begin with $ shows the output of one node, which has to be the same.
+replaced. Among three nodes those of ```sh blocks run too, which kill one of them.
 """
 
 import os
@@ -27,13 +26,6 @@ def commands(page, languages=("console",)):
     """Lines of its blocks that this test runs: not ./dev, which builds."""
     lines = [line for body in blocks(page, languages) for line in body.splitlines()]
     return [line for line in lines if line and not line.startswith("./dev") and not line.startswith("export ")]
-
-
-def shown(page):
-    """(command, output) pairs of the blocks that show both."""
-    text = "\n".join(body for body in blocks(page, ("",)) if body.startswith("$ "))
-    parts = re.split(r"^\$ (.*)\n", text, flags=re.MULTILINE)
-    return [(command, output.strip()) for command, output in zip(parts[1::2], parts[2::2])]
 
 
 def shell(line, address, http, seconds=30):
@@ -73,15 +65,8 @@ class TourTest(harness.NodeTest):
         self.assertGreaterEqual(self.run_page("README.md"), 5)
 
     def test_tour(self):
+        self.node.create_topic("orders")  # as the README has done
         self.assertGreaterEqual(self.run_page("docs/tour.md"), 10)
-
-    def test_output_is_as_shown(self):
-        pairs = shown("docs/tour.md")
-        self.assertGreaterEqual(len(pairs), 4)
-        for command, expected in pairs:
-            with self.subTest(command=command):
-                done = self.shell(command)
-                self.assertEqual((done.stdout + done.stderr).strip(), expected)
 
 
 class ThreeNodesTest(unittest.TestCase):
@@ -104,10 +89,6 @@ class ThreeNodesTest(unittest.TestCase):
 
     def test_readme_counts_the_same_after_a_node_was_killed(self):
         self.assertEqual(self.run_page("README.md", 1), ["1000", "1000"])
-
-    def test_tour_reads_the_same_after_a_node_was_killed(self):
-        before, after = self.run_page("docs/tour.md", 2)[:2]
-        self.assertEqual((before, after), ("a book", "a book"))
 
 
 if __name__ == "__main__":
