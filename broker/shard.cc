@@ -104,17 +104,25 @@ class Shard::Impl {
     return counters_;
   }
 
-  std::vector<PartitionStats> partition_stats() const {
-    std::vector<PartitionStats> stats;
-    for (const auto& [id, partition] : host_.partitions()) {
-      PartitionStats& added = stats.emplace_back(partition->stats());
-      added.has_late_transaction =
-          is_late(added.oldest_transaction, context_.metadata.settings(), context_.now.wall);
+  void visit_partitions(const std::optional<TopicId>& topic,
+                        const std::function<void(const PartitionStats&)>& visit) const {
+    const auto& partitions = host_.partitions();
+    for (auto next = partitions.lower_bound({topic.value_or(TopicId()), PartitionIndex(0)});
+         next != partitions.end() && (!topic || next->first.topic_id == *topic); ++next) {
+      PartitionStats stats = next->second->stats();
+      stats.has_late_transaction =
+          is_late(stats.oldest_transaction, context_.metadata.settings(), context_.now.wall);
+      visit(stats);
     }
-    std::sort(stats.begin(), stats.end(), [](const auto& a, const auto& b) {
-      return std::tie(a.topic, a.id.partition) < std::tie(b.topic, b.id.partition);
-    });
-    return stats;
+  }
+
+  [[nodiscard]] NodeStatus node_status() const {
+    const ShardConfig& config = context_.config;
+    const DiskSlowness& disk = context_.metadata.disk();
+    return {config.is_disk_full && config.is_disk_full(),
+            disk.hang.empty() ? disk.reason : disk.hang,
+            config.certificate ? config.certificate() : NodeCertificate(),
+            config.authorizer != nullptr};
   }
 
   std::string describe() {
@@ -381,7 +389,25 @@ const ShardCounters& Shard::counters() const {
 }
 
 std::vector<PartitionStats> Shard::partition_stats() const {
-  return impl_->partition_stats();
+  std::vector<PartitionStats> stats;
+  visit_partitions(std::nullopt, [&](const PartitionStats& each) { stats.push_back(each); });
+  std::sort(stats.begin(), stats.end(), [](const auto& a, const auto& b) {
+    return std::tie(a.topic, a.id.partition) < std::tie(b.topic, b.id.partition);
+  });
+  return stats;
+}
+
+void Shard::visit_partitions(const std::optional<TopicId>& topic,
+                             const std::function<void(const PartitionStats&)>& visit) const {
+  impl_->visit_partitions(topic, visit);
+}
+
+std::optional<GroupDetails> Shard::group_details(const std::string& id) const {
+  return impl_->groups().details(id);
+}
+
+NodeStatus Shard::node_status() const {
+  return impl_->node_status();
 }
 
 std::vector<GroupStats> Shard::group_stats() const {

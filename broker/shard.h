@@ -1,17 +1,27 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "broker/groups/group_details.h"
 #include "broker/mirror/mirror_stats.h"
 #include "broker/ports.h"
 #include "broker/shard_config.h"
 #include "broker/shard_message.h"
 
 namespace millrace::broker {
+
+/// What a shard knows about the condition of its node.
+struct NodeStatus {
+  bool is_disk_full = false;
+  std::string slow_disk{};  // why the disk counts as slow or hung; empty if it does not
+  NodeCertificate certificate{};
+  bool has_authorizer = false;
+};
 
 /// The part of a broker that one event loop owns: some partitions, and the fetch sessions and
 /// requests of some connections. A shard is a core: it acts only through ShardPorts and gets the
@@ -43,9 +53,15 @@ class Shard {
   [[nodiscard]] const ShardCounters& counters() const;
   /// Per partition, for /metrics; sorted by topic and partition.
   [[nodiscard]] std::vector<PartitionStats> partition_stats() const;
+  /// Visits the partitions of one topic, or all, in the order of their ids.
+  void visit_partitions(const std::optional<TopicId>& topic,
+                        const std::function<void(const PartitionStats&)>& visit) const;
   /// Returns the statistics of the groups that this shard coordinates, sorted by partition and
   /// name.
   [[nodiscard]] std::vector<GroupStats> group_stats() const;
+  /// Returns nothing unless this shard coordinates the group.
+  [[nodiscard]] std::optional<GroupDetails> group_details(const std::string& id) const;
+  [[nodiscard]] NodeStatus node_status() const;
   [[nodiscard]] std::vector<MirrorStats> mirror_stats() const;
   [[nodiscard]] std::string describe() const;
 

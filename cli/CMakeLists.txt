@@ -13,7 +13,4 @@ target_link_libraries(millrace PRIVATE millrace_cli)
 set(shipped aws/custom_resources.py aws/node.yaml aws/prices.properties aws/stack.yaml aws/vpc-existing.yaml aws/vpc-new.yaml
             monitoring/dashboard.json monitoring/prometheus.yml monitoring/rules.yml)
 list(TRANSFORM shipped PREPEND ${CMAKE_SOURCE_DIR}/deploy/ OUTPUT_VARIABLE shipped_paths)
-add_custom_command(OUTPUT shipped_file.cc
-  COMMAND ${CMAKE_COMMAND} -DFOLDER=${CMAKE_SOURCE_DIR}/deploy "-DNAMES=${shipped}" -P ${CMAKE_SOURCE_DIR}/cmake/embed.cmake
-  DEPENDS ${CMAKE_SOURCE_DIR}/cmake/embed.cmake ${shipped_paths} VERBATIM)
-target_sources(millrace_cli PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/shipped_file.cc)
+millrace_embed(millrace_cli cli/shipped_file.h millrace::cli::shipped_files NAMES ${shipped} PATHS ${shipped_paths})

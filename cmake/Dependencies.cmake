@@ -17,6 +17,9 @@ find_package(Catch2 REQUIRED)
 find_package(benchmark REQUIRED)
 find_package(Boost 1.81 CONFIG REQUIRED)
 
+# Chart.js draws the console's charts, and is compiled into the program.
+find_file(MILLRACE_CHART_JS chart.min.js PATHS /usr/share/javascript/chart.js NO_CMAKE_FIND_ROOT_PATH REQUIRED)
+
 # Debian ships no CMake package file for these.
 function(millrace_import name header library)
   find_path(${name}_INCLUDE ${header} REQUIRED)

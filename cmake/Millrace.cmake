@@ -61,3 +61,14 @@ function(millrace_library name)
   target_link_libraries(${name} PUBLIC ${arg_DEPS} PRIVATE ${arg_PRIVATE_DEPS})
   millrace_unity(${name})
 endfunction()
+
+# millrace_embed(target header function NAMES ... PATHS ...): compiles text files into the target; see embed.cmake.
+function(millrace_embed target header function)
+  cmake_parse_arguments(arg "" "" "NAMES;PATHS" ${ARGN})
+  set(output ${CMAKE_CURRENT_BINARY_DIR}/${target}_files.cc)
+  add_custom_command(OUTPUT ${output}
+    COMMAND ${CMAKE_COMMAND} -DOUTPUT=${output} -DHEADER=${header} -DFUNCTION=${function} "-DNAMES=${arg_NAMES}"
+            "-DPATHS=${arg_PATHS}" -P ${CMAKE_SOURCE_DIR}/cmake/embed.cmake
+    DEPENDS ${CMAKE_SOURCE_DIR}/cmake/embed.cmake ${arg_PATHS} VERBATIM)
+  target_sources(${target} PRIVATE ${output})
+endfunction()

@@ -1,8 +1,9 @@
-# Run by the build: writes shipped_file.cc, with the text of the files NAMES of FOLDER.
-set(code "#include \"cli/shipped_file.h\"\n#include \"base/check.h\"\n")
-string(APPEND code "std::string millrace::cli::shipped_file(const std::string& name) {\n")
-foreach(name IN LISTS NAMES)
-  file(READ ${FOLDER}/${name} text)
-  string(APPEND code "  if (name == \"${name}\") return R\"shipped(${text})shipped\";\n")
+# Run by the build: writes OUTPUT, which defines FUNCTION of HEADER. That function returns the texts of the files PATHS
+# by their NAMES.
+set(code "#include \"${HEADER}\"\nconst std::map<std::string_view, std::string_view>& ${FUNCTION}() {\n")
+string(APPEND code "  static const std::map<std::string_view, std::string_view> files{\n")
+foreach(name path IN ZIP_LISTS NAMES PATHS)
+  file(READ ${path} text)
+  string(APPEND code "    {\"${name}\", R\"shipped(${text})shipped\"},\n")
 endforeach()
-file(WRITE shipped_file.cc "${code}  CHECK_MSG(false, name);\n}\n")
+file(WRITE ${OUTPUT} "${code}  };\n  return files;\n}\n")

@@ -14,7 +14,13 @@ millrace_library(millrace_node
   DEPS millrace_base millrace_broker millrace_controller millrace_health millrace_metadata_log millrace_node_base
        millrace_peer millrace_replication millrace_kv millrace_storage millrace_tls Threads::Threads
   PRIVATE_DEPS absl::flat_hash_map absl::strings fmt::fmt spdlog::spdlog Boost::boost CLI11::CLI11
-               prometheus-cpp::core nlohmann_json::nlohmann_json)
+               prometheus-cpp::core nlohmann_json::nlohmann_json millrace_console_proto)
+
+# The files of the console: node/console/web_files.h.
+file(GLOB web_names CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/console/web console/web/*)
+list(TRANSFORM web_names PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/console/web/ OUTPUT_VARIABLE web_paths)
+millrace_embed(millrace_node node/console/web_files.h millrace::node::web_files
+  NAMES ${web_names} chart.min.js PATHS ${web_paths} ${MILLRACE_CHART_JS})
 
 add_executable(millraced main/main.cc)
 target_link_libraries(millraced PRIVATE millrace_node fmt::fmt)

@@ -1,6 +1,6 @@
 #include <fmt/format.h>
 
-#include <iterator>
+#include <algorithm>
 
 #include "base/settings/settings_table.h"
 
@@ -54,10 +54,9 @@ std::string remark(const SettingSpec& spec) {
   if (!spec.kafka_default.empty()) {
     text += fmt::format(" **Kafka's default: {}.**", spec.kafka_default);
   }
-  if (spec.effect == SettingEffect::kNoEffect) text += " *No effect here.*";
   if (spec.effect == SettingEffect::kRefused) text += " *Other values are refused.*";
-  if (spec.scope == SettingScope::kCluster && is_of_controller(spec.name))
-    text += " *For all nodes only.*";
+  if (spec.scope == SettingScope::kCluster)
+    text += is_of_controller(spec.name) ? " *Dynamic, for all nodes only.*" : " *Dynamic.*";
   const char* separator = " Broker setting: ";
   for (const auto& synonym : spec.synonyms) {
     if (synonym.name.empty()) break;
@@ -67,13 +66,57 @@ std::string remark(const SettingSpec& spec) {
   return text;
 }
 
-void section(std::string& page, std::string_view title, SettingScope scope) {
-  page += fmt::format("\n## {}\n\n| Name | Takes | Default | |\n|---|---|---|---|\n", title);
+constexpr std::string_view kTableHead = "| Name | Takes | Default | |\n|---|---|---|---|\n";
+
+std::string table_row(const SettingSpec& spec) {
+  return fmt::format("| `{}` | {} | {} | {} |\n", spec.name, takes(spec), default_of(spec),
+                     remark(spec));
+}
+
+/// A setting belongs to the first subject that has a part of its name.
+struct Subject {
+  std::string_view title;
+  std::vector<std::string_view> name_parts;
+};
+std::vector<Subject> reference_subjects() {
+  return {
+      {"Node and quorum", {"process.", "node.id", "broker.", "controller.", ".fence."}},
+      {"Console, metrics and log lines", {"millrace.http.", "millrace.log.", "millrace.capacity."}},
+      {"Security",
+       {"ssl.", "sasl.", "peer.", "authoriz", "super.", "acl.", "reauth", "authentication"}},
+      {"Listeners and connections", {"listener", "connection", "socket.", "inflight", "fetch."}},
+      {"Groups", {"group", "offsets.", "offset.metadata"}},
+      {"Producers and transactions", {"producer.", "transaction"}},
+      {"Replication", {"replica", "leader", "mirror"}},
+      {"Topics and storage", {""}}};
+}
+
+std::string broker_sections() {
+  const std::vector<Subject> subjects = reference_subjects();
+  std::vector<std::string> rows(subjects.size());
   for (const auto& spec : all_settings()) {
-    if (spec.scope != scope) continue;
-    page += fmt::format("| `{}` | {} | {} | {} |\n", spec.name, takes(spec), default_of(spec),
-                        remark(spec));
+    if (spec.scope == SettingScope::kTopic || spec.effect == SettingEffect::kNoEffect) continue;
+    const auto subject = std::ranges::find_if(subjects, [&](const Subject& each) {
+      return std::ranges::any_of(each.name_parts, [&](auto part) {
+        return spec.name.find(part) != std::string_view::npos;
+      });
+    });
+    rows[static_cast<std::size_t>(subject - subjects.begin())] += table_row(spec);
   }
+  std::string text;
+  for (std::size_t i = 0; i < subjects.size(); ++i)
+    text += fmt::format("\n## {}\n\n{}{}", subjects[i].title, kTableHead, rows[i]);
+  return text;
+}
+
+std::string section(std::string_view title, bool is_of_topics, bool has_effect) {
+  std::string text = fmt::format("\n## {}\n\n{}", title, kTableHead);
+  for (const auto& spec : all_settings()) {
+    if ((spec.scope == SettingScope::kTopic) == is_of_topics &&
+        (spec.effect != SettingEffect::kNoEffect) == has_effect)
+      text += table_row(spec);
+  }
+  return text;
 }
 
 }  // namespace
@@ -86,10 +129,14 @@ std::string settings_reference() {
       "key=value`. One that Kafka knows and that does nothing here is warned about; one that is\n"
       "unsafe to ignore, or that is unknown, keeps the node from starting, and all of them are\n"
       "reported at once.\n";
-  section(page, "Read at start", SettingScope::kNode);
-  section(page, "Can be altered while the cluster runs, for all nodes or for one",
-          SettingScope::kCluster);
-  section(page, "Of a topic", SettingScope::kTopic);
+  page +=
+      "\nA setting of a node is read at its start. Those marked *Dynamic* can also be altered "
+      "while the\n"
+      "cluster runs, for all nodes or for one.\n";
+  page += broker_sections();
+  page += section("Of a topic", /*is_of_topics=*/true, /*has_effect=*/true);
+  page += section("Of a node, without effect here", /*is_of_topics=*/false, /*has_effect=*/false);
+  page += section("Of a topic, without effect here", /*is_of_topics=*/true, /*has_effect=*/false);
   page += "\n## Known to Kafka, not to be set or without effect here\n\n| Names | |\n|---|---|\n";
   for (const auto& family : setting_families()) {
     std::string names;

@@ -175,7 +175,9 @@ constexpr SettingSpec kSettings[] = {
   // Ours
   {"millrace.durability", kString, "fsync", kCluster, kWorks, "What an acknowledgement means: fsync, the records survive a power cut; memory, as Kafka does, they may not.", kAny, "fsync|memory", "memory"},
   {"millrace.validate.records", kBool, "false", kCluster, kWorks, "Whether the records of compressed batches are checked, too; those of others always are."},
-  {"millrace.http.listener", kString, "127.0.0.1:9644", kNode, kWorks, "HOST:PORT of /metrics and health; empty: none."},
+  {"millrace.http.listener", kString, "127.0.0.1:9644", kNode, kWorks, "HOST:PORT of the console, /metrics and health; empty: none."},
+  {"millrace.http.tls.enable", kBool, "false", kNode, kWorks, "Whether that port also speaks TLS, with the ssl.* settings; those that begin with listener.name.http. go first."},
+  {"millrace.http.public.paths", kList, "/healthz,/readyz,/metrics,/debug/state", kNode, kWorks, "The paths that need no login; /metrics includes those below it. The last two show the names of all topics and groups.", kAny, "/healthz|/readyz|/metrics|/debug/state"},
   {"millrace.peer.tls.certificate.file", kString, "", kNode, kWorks, "This node's certificate for other nodes, PEM, as millrace tls issue writes it. Read again when it changes, as are the next two."},
   {"millrace.peer.tls.key.file", kString, "", kNode, kWorks, "The key of that certificate, PEM."},
   {"millrace.peer.tls.ca.file", kString, "", kNode, kWorks, "The CA that has issued the certificates of all nodes, PEM."},

@@ -118,14 +118,22 @@ void ActiveGroupCoordinator::request_lags() {
 }
 
 void ActiveGroupCoordinator::add_stats(std::vector<GroupStats>& into) const {
-  const std::size_t first = into.size();
-  add_group_stats(coordinator_.context(), into);
-  for (GroupStats& group : std::span(into).subspan(first)) {
-    for (auto& committed : group.offsets) {
-      if (const auto* const topic =
-              shard_.metadata.image().topic(std::string_view(committed.topic)))
-        committed.lag = lags_.lag(group.id, {topic->id, committed.partition}, shard_.now.mono);
-    }
+  for (const auto& [id, group] : groups().all())
+    add_lags(into.emplace_back(stats_of_group(coordinator_.context(), group)));
+}
+
+std::optional<GroupDetails> ActiveGroupCoordinator::details(const std::string& group_id) const {
+  const auto found = groups().all().find(group_id);
+  if (found == groups().all().end()) return std::nullopt;
+  GroupDetails details = details_of_group(coordinator_.context(), found->second);
+  add_lags(details.stats);
+  return details;
+}
+
+void ActiveGroupCoordinator::add_lags(GroupStats& group) const {
+  for (auto& committed : group.offsets) {
+    if (const auto* const topic = shard_.metadata.image().topic(std::string_view(committed.topic)))
+      committed.lag = lags_.lag(group.id, {topic->id, committed.partition}, shard_.now.mono);
   }
 }
 

@@ -6,6 +6,7 @@
 
 #include "broker/coordination/coordinator_log.h"
 #include "broker/groups/group_coordinator.h"
+#include "broker/groups/group_details.h"
 #include "broker/groups/lag_tracker.h"
 #include "broker/groups/messages.h"
 #include "broker/groups/offset_cleaner.h"
@@ -52,8 +53,11 @@ class ActiveGroupCoordinator final : public Coordinator {
 
   [[nodiscard]] const GroupTable& groups() const { return coordinator_.context().groups; }
   void add_stats(std::vector<GroupStats>& into) const;
+  /// Returns nothing if the coordinator has no such group.
+  [[nodiscard]] std::optional<GroupDetails> details(const std::string& group_id) const;
 
  private:
+  void add_lags(GroupStats& group) const;
   /// Appends the records and sends the responses that the GroupCoordinator has queued in
   /// GroupActions.
   void flush();

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "broker/groups/consumer/consumer_description.h"
+#include "broker/groups/consumer/conversion.h"
+#include "broker/groups/consumer/target_assignment.h"
 #include "broker/groups/offset_expiry.h"
 
 namespace millrace::broker {
@@ -85,25 +87,46 @@ void list_groups(const GroupTable& groups, const std::vector<std::string>& state
   }
 }
 
-void add_group_stats(const GroupContext& context, std::vector<GroupStats>& into) {
-  for (const auto& [id, group] : context.groups.all()) {
-    GroupStats& stats = into.emplace_back();
-    stats.id = id;
-    stats.state = group.state_name();
-    stats.members = group.member_count();
-    const OffsetExpiry expiry(group, context.actions.config.retention);
-    for (const auto& [partition, committed] : group.offsets) {
-      auto& row = stats.offsets.emplace_back();
-      row.topic = partition.first;
-      row.partition = partition.second;
-      row.offset = committed.offset;
-      const auto end = expiry.expiry_time(partition.first, committed);
-      if (!end) continue;
-      const auto left =
-          std::chrono::milliseconds(std::max<std::int64_t>(0, *end - context.actions.now.wall));
-      row.until_expiry = left;
-    }
+GroupStats stats_of_group(const GroupContext& context, const Group& group) {
+  GroupStats stats{group.id, group.state_name(), group.member_count()};
+  const OffsetExpiry expiry(group, context.actions.config.retention);
+  for (const auto& [partition, committed] : group.offsets) {
+    auto& row = stats.offsets.emplace_back();
+    row.topic = partition.first;
+    row.partition = partition.second;
+    row.offset = committed.offset;
+    const auto end = expiry.expiry_time(partition.first, committed);
+    if (!end) continue;
+    row.until_expiry =
+        std::chrono::milliseconds(std::max<std::int64_t>(0, *end - context.actions.now.wall));
   }
+  return stats;
+}
+
+GroupDetails details_of_group(const GroupContext& context, const Group& group) {
+  GroupDetails details{stats_of_group(context, group), group.consumer ? "consumer" : "classic"};
+  const auto assigned = [&](const SharedBytes& bytes) {
+    const auto assignment =
+        group.consumer || group.has_consumers() ? kafka::decode_assignment(bytes) : std::nullopt;
+    return assignment.value_or(kafka::ConsumerAssignment()).topics;
+  };
+  if (!group.consumer) {
+    details.assignor = group.protocol;
+    for (const auto& [id, member] : group.members) {
+      details.members.push_back({id, member.instance_id.value_or(""), member.client.id,
+                                 member.client.host, assigned(member.assignment)});
+    }
+    return details;
+  }
+  if (!group.consumer->members().empty())
+    details.assignor = chosen_assignor(*group.consumer, context.actions.config.assignors);
+  for (const auto& [id, member] : group.consumer->members()) {
+    const MemberProfile& profile = member.profile;
+    details.members.push_back({id, profile.instance_id.value_or(""), profile.client_id,
+                               profile.client_host,
+                               assigned(classic_assignment(member, context.topics.image()))});
+  }
+  return details;
 }
 
 }  // namespace millrace::broker

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "broker/groups/group_context.h"
+#include "broker/groups/group_details.h"
 #include "broker/shard_config.h"
 
 /// How a coordinator describes its groups to admin clients and in metrics.
@@ -18,7 +19,8 @@ kafka::ConsumerGroupDescribeResponse::DescribedGroup describe_group(
 /// Appends the groups that are in one of `states`, or all groups if `states` is empty.
 void list_groups(const GroupTable& groups, const std::vector<std::string>& states,
                  std::vector<kafka::ListGroupsResponse::ListedGroup>& into);
-/// Appends the metrics of all groups, without their lag.
-void add_group_stats(const GroupContext& context, std::vector<GroupStats>& into);
+/// Both leave out the group's lag.
+GroupStats stats_of_group(const GroupContext& context, const Group& group);
+GroupDetails details_of_group(const GroupContext& context, const Group& group);
 
 }  // namespace millrace::broker

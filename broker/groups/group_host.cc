@@ -147,6 +147,14 @@ std::vector<GroupStats> GroupHost::stats() const {
   return stats;
 }
 
+std::optional<GroupDetails> GroupHost::details(const std::string& group_id) const {
+  std::optional<GroupDetails> details;
+  runtime_.for_each_loaded([&](const auto& coordinator) {
+    if (!details) details = coordinator.details(group_id);
+  });
+  return details;
+}
+
 std::string GroupHost::describe() const {
   return fmt::format("{} groups in {} partitions, {} of them loading", group_count(),
                      runtime_.size(), runtime_.loading_count());

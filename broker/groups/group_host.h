@@ -40,6 +40,7 @@ class GroupHost {
 
   void add_counters(ShardCounters& counters) const;
   [[nodiscard]] std::vector<GroupStats> stats() const;
+  [[nodiscard]] std::optional<GroupDetails> details(const std::string& group_id) const;
   [[nodiscard]] std::string describe() const;
 
  private:

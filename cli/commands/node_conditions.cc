@@ -37,10 +37,6 @@ std::vector<LateTransaction> read_late_transactions(Client& client,
                                                     const kafka::MetadataResponse& metadata,
                                                     const std::map<NodeId, NodeCondition>& nodes) {
   std::vector<LateTransaction> late;
-  const auto is_of_transactions = [](const auto& topic) {
-    return topic.name == "__transaction_state";
-  };
-  if (std::ranges::none_of(metadata.topics, is_of_transactions)) return late;
   for (const auto& each : nodes) {
     const auto node = client.advertised_node(metadata, each.first);
     if (!node) continue;

@@ -19,8 +19,7 @@ using health::NodeCondition;
 std::map<NodeId, NodeCondition> read_node_conditions(Client& client,
                                                      const kafka::MetadataResponse& metadata);
 
-/// Requests the late transactions from the leaders among `nodes`. Sends no request if the cluster
-/// has never had a transaction.
+/// Requests the late transactions from the leaders among `nodes`.
 std::vector<LateTransaction> read_late_transactions(Client& client,
                                                     const kafka::MetadataResponse& metadata,
                                                     const std::map<NodeId, NodeCondition>& nodes);

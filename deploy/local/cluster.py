@@ -284,6 +284,8 @@ def print_tour(nodes):
     directory = nodes[0].directory.parent
     where = "" if directory == DIRECTORY else f" --dir {directory}"
     print(f"""
+The console: http://{nodes[0].http}/
+
 Try:
   export MILLRACE_BOOTSTRAP_SERVERS={",".join(node.kafka for node in nodes)} PATH="{BIN}:$PATH"
   millrace topic create orders --partitions 3

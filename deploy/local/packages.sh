@@ -9,7 +9,7 @@ build_packages=(
   libzstd-dev liblz4-dev libsnappy-dev zlib1g-dev libxxhash-dev
   libprotobuf-dev protobuf-compiler libgrpc++-dev
   prometheus-cpp-dev libssl-dev librdkafka-dev librocksdb-dev
-  libcli11-dev libspdlog-dev nlohmann-json3-dev
+  libcli11-dev libspdlog-dev nlohmann-json3-dev libjs-chart.js
   catch2 libbenchmark-dev libfuse3-dev
 )
 
@@ -21,11 +21,15 @@ bench_commands=(java:default-jre-headless mvn:maven)
 # Needed by all presets but release.
 clang_packages=(clang-19 libclang-rt-19-dev)
 
+# Needed by the tests and the benchmark of the console.
+browser_packages=(chromium chromium-driver python3-selenium fonts-dejavu-core)
+
 # Needed by ./dev test, check and soak, beside those. The upgrade tests build old releases, which use gRPC's compiler.
 test_packages=(
   "${clang_packages[@]}" clang-format-19 clang-tidy-19 shellcheck protobuf-compiler-grpc
   kcat python3-kafka python3-snappy python3-lz4 python3-zstandard python3-pip python3-yaml
   debhelper mandoc systemd btrfs-progs openssl prometheus e2fsprogs iproute2 jq
+  "${browser_packages[@]}"
 )
 # Needed by ./dev soak as well: the test against moto runs the real aws command.
 soak_packages=(awscli)

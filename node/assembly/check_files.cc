@@ -23,26 +23,21 @@ std::optional<Uuid> recorded_cluster_id(const NodeConfig& config) {
   return id ? std::optional(id->uuid) : std::nullopt;
 }
 
-/// Checks the certificates of the client listeners.
-Status check_listeners(const ListenerMap& listeners) {
-  for (const auto& each : listeners.clients) {
-    if (!each.tls) continue;
-    ASSIGN_OR_RETURN(const auto bytes, read_tls_bytes(*each.tls));
-    ASSIGN_OR_RETURN(const auto server, make_tls_server(*each.tls, bytes));
-    if (server->expires_at <= SystemClock().wall_now()) {
-      return fail(
-          ErrorCode::kInvalidConfig,
-          each.tls->key_store.setting +
-              ": the certificate has expired, or one in its chain has; clients will refuse it");
-    }
-  }
-  return {};
+Status check_certificates(const std::optional<TlsOptions>& tls) {
+  if (!tls) return {};
+  ASSIGN_OR_RETURN(const auto bytes, read_tls_bytes(*tls));
+  ASSIGN_OR_RETURN(const auto server, make_tls_server(*tls, bytes));
+  if (server->expires_at > SystemClock().wall_now()) return {};
+  return fail(ErrorCode::kInvalidConfig,
+              tls->key_store.setting +
+                  ": the certificate has expired, or one in its chain has; clients will refuse it");
 }
 
 }  // namespace
 
 Status check_files(NodeConfig config) {
-  RETURN_IF_ERROR(check_listeners(config.listeners));
+  for (const auto& each : config.listeners.clients) RETURN_IF_ERROR(check_certificates(each.tls));
+  RETURN_IF_ERROR(check_certificates(config.http_tls));
   const auto files = storage::make_posix_file_system();
   config.data_directory = storage::configured_directory(*files, config.data_directory);
   if (recorded_cluster_id(config))

@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "controller/metadata/codec.h"
+#include "node/console/report_codec.h"
 #include "node/log/log.h"
 #include "node/metadata_log/recorded_cluster.h"
 
@@ -68,10 +69,7 @@ ClusterMember::ClusterMember(Loop& loop, const Clock& clock, Readiness& readines
                 {.ask =
                      [this](NodeId node, SharedBytes bytes, Duration timeout,
                             RequestRouter::Answer answer) {
-                       if (others_)
-                         return peers_->ask(node, std::move(bytes), timeout, std::move(answer));
-                       std::move(answer)(fail(ErrorCode::kWouldBlock,
-                                              "this node has no listener for other nodes"));
+                       ask(node, std::move(bytes), timeout, std::move(answer));
                      },
                  .standing = [this] { return millrace::node::describe(standing()); },
                  .image =
@@ -150,14 +148,24 @@ Status ClusterMember::start_peers() {
 }
 
 Peers::Handlers ClusterMember::peer_handlers() {
-  return {
-      .admit = [this](const PeerIdentity& peer) { return others_->admit(peer); },
-      .connected = [this](const PeerIdentity& peer) { others_->on_connected(peer); },
-      .lost = [this](const PeerIdentity& peer) { others_->on_lost(peer); },
-      .message = [this](const raft::Message& message) { quorum_.receive(message); },
-      .request = [this](const PeerIdentity&, const SharedBytes& request,
-                        Peers::Answer answer) { metadata_.on_request(request, std::move(answer)); },
-      .refused = [this](const Endpoint&, const Error& why) { on_refused(why); }};
+  return {.admit = [this](const PeerIdentity& peer) { return others_->admit(peer); },
+          .connected = [this](const PeerIdentity& peer) { others_->on_connected(peer); },
+          .lost = [this](const PeerIdentity& peer) { others_->on_lost(peer); },
+          .message = [this](const raft::Message& message) { quorum_.receive(message); },
+          .request = [this](const PeerIdentity&, const SharedBytes& request,
+                            Peers::Answer answer) { on_peer_request(request, std::move(answer)); },
+          .refused = [this](const Endpoint&, const Error& why) { on_refused(why); }};
+}
+
+void ClusterMember::on_peer_request(const SharedBytes& request, Peers::Answer answer) {
+  if (!is_report_request(request.view())) return metadata_.on_request(request, std::move(answer));
+  if (report_handler_) return report_handler_(request, std::move(answer));
+  std::move(answer)(fail(ErrorCode::kNotFound, "it is starting"));
+}
+
+void ClusterMember::ask(NodeId node, SharedBytes request, Duration timeout, Peers::Answer done) {
+  if (others_) return peers_->ask(node, std::move(request), timeout, std::move(done));
+  std::move(done)(fail(ErrorCode::kWouldBlock, "this node has no listener for other nodes"));
 }
 
 void ClusterMember::start_quorum() {
@@ -333,6 +341,19 @@ void ClusterMember::stop_peers() {
 std::optional<PeerSample> ClusterMember::peer_sample() const {
   if (!peers_) return std::nullopt;
   return PeerSample{peers_->counters(), peers_->certificate()};
+}
+
+ClusterView ClusterMember::view() const {
+  const auto leader = quorum_.core().leader();
+  ClusterView view{metadata_.image(), leader ? leader->id : kNoNode, sample().voters};
+  if (!std::holds_alternative<raft::Leader>(quorum_.core().state().role)) return view;
+  for (const controller::QuorumReplica& voter : quorum_.describe_quorum().voters) {
+    VoterContact& contact = view.voter_contacts.emplace_back(VoterContact{voter.id});
+    if (voter.log_end != kNoOffset) contact.log_end_offset = voter.log_end.value();
+    if (voter.last_fetch != kNoTimestamp)
+      contact.last_fetch_ms_ago = std::max<std::int64_t>(0, clock_.wall_now() - voter.last_fetch);
+  }
+  return view;
 }
 
 std::string ClusterMember::describe() const {

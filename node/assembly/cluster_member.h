@@ -14,6 +14,7 @@
 #include "node/assembly/readiness.h"
 #include "node/assembly/stop_signal.h"
 #include "node/config/node_config.h"
+#include "node/console/cluster_link.h"
 #include "node/metadata/metadata_host.h"
 #include "node/metadata_log/first_users.h"
 #include "node/metrics/node_metrics.h"
@@ -93,6 +94,12 @@ class ClusterMember {
   [[nodiscard]] std::optional<PeerSample> peer_sample() const;
 
   // On the loop.
+  /// Requests of other nodes for reports go to `handler` from now on.
+  using ReportHandler = absl::AnyInvocable<void(SharedBytes, Peers::Answer)>;
+  void set_report_handler(ReportHandler handler) { report_handler_ = std::move(handler); }
+  /// See Peers::ask.
+  void ask(NodeId node, SharedBytes request, Duration timeout, Peers::Answer done);
+  [[nodiscard]] ClusterView view() const;
   [[nodiscard]] ControllerSample sample() const { return metadata_.sample(); }
   [[nodiscard]] QuorumSample quorum_sample() const { return quorum_.sample(); }
   [[nodiscard]] std::string describe() const;
@@ -107,6 +114,7 @@ class ClusterMember {
   Status start_peers();
   void start_quorum();
   Peers::Handlers peer_handlers();
+  void on_peer_request(const SharedBytes& request, Peers::Answer answer);
   void on_failed(const Error& error);
   void on_refused(const Error& why);
   [[nodiscard]] QuorumStanding standing() const;
@@ -132,6 +140,7 @@ class ClusterMember {
   MembershipReadiness membership_;
   std::unique_ptr<OtherNodes> others_;  // on the loop, while the peers are used
   std::unique_ptr<Peers> peers_;        // null: a cluster of its own
+  ReportHandler report_handler_;
   std::unique_ptr<Timer> timer_;
   MonotonicTime next_vote_request_;
   bool started_ = false;

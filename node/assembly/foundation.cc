@@ -44,6 +44,11 @@ Result<Sockets> open_sockets(const NodeConfig& config) {
     if (!socket) return fail_in("millrace.http.listener", socket.error());
     sockets.http = std::move(*socket);
   }
+  if (config.http_tls) {
+    ASSIGN_OR_RETURN(sockets.http_tls,
+                     ListenerTls::open(*config.http_tls, sockets.advertised.front().host));
+    sockets.tls.push_back(sockets.http_tls);
+  }
   return sockets;
 }
 

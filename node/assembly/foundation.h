@@ -18,7 +18,8 @@ struct Sockets {
   std::vector<BoundListener> clients;
   std::optional<ListeningSocket> http;
   std::vector<controller::Endpoint> advertised;
-  std::vector<std::shared_ptr<ListenerTls>> tls;  // of the client listeners that have it
+  std::vector<std::shared_ptr<ListenerTls>> tls;  // of all listeners that have it
+  std::shared_ptr<ListenerTls> http_tls;          // one of those, or null
 };
 
 /// Binds every address of the configuration, reads the certificates of its listeners, and decides

@@ -76,8 +76,8 @@ struct Node::Impl {
   Loop metadata_loop{"metadata"};
 
   std::unique_ptr<TlsRefresh> tls_refresh;  // null where no listener has TLS
-  std::unique_ptr<NodePages> pages;         // null without an HTTP listener
-  std::unique_ptr<PartitionStore> store;    // until the service takes it over
+  std::unique_ptr<NodePages> pages;
+  std::unique_ptr<PartitionStore> store;  // until the service takes it over
   std::string cluster_id;
   DirectoryId directory_id;
   std::unique_ptr<ClusterMember> member;
@@ -159,11 +159,9 @@ Status Node::Impl::open_member() {
 
 /// From here on /readyz says what the node is waiting for.
 Status Node::Impl::serve_pages() {
-  if (!sockets.http) return {};
-  pages = std::make_unique<NodePages>(NodePages::Ground{readiness, *files, config.data_directory,
-                                                        started_wall, sockets.tls, config.node_id,
-                                                        config.settings, clock});
-  return pages->start(std::move(*sockets.http));
+  pages = std::make_unique<NodePages>(
+      NodePages::Ground{readiness, *files, started_wall, sockets.tls, config, clock, *pool});
+  return pages->start(std::move(sockets.http), sockets.http_tls);
 }
 
 /// The new incarnation; it leads nothing until it is unfenced. From here on the quorum's log and
@@ -172,10 +170,10 @@ Status Node::Impl::join() {
   RETURN_IF_ERROR(store->release_reserve());
   metadata_loop.start([] { raise_priority_of_this_thread(); });
   RETURN_IF_ERROR(member->start());
-  if (pages) pages->show(*member, metadata_loop);
+  pages->show(*member, metadata_loop);
   service_manager.status(
       "waiting for the metadata quorum" +
-      (pages ? fmt::format("; http://{}/readyz has details", pages->address()) : ""));
+      (config.http ? fmt::format("; http://{}/readyz has details", pages->address()) : ""));
   ASSIGN_OR_RETURN(first_image, member->join());
   return {};
 }
@@ -217,7 +215,7 @@ Status Node::Impl::serve() {
     member->create_again();
   }
   service->accept(std::move(sockets.clients));
-  if (pages) pages->show(service->parts());
+  pages->show(service->parts());
   readiness.set_done(kRegistration);
   return {};
 }
@@ -231,7 +229,7 @@ void Node::Impl::report_ready() {
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(clock.now() - started);
   log_info("ready", {{"node", config.node_id.value()},
                      {"kafka", kafka},
-                     {"http", pages ? pages->address() : "none"},
+                     {"http", config.http ? pages->address() : "none"},
                      {"cluster", cluster_id},
                      {"directory", config.data_directory},
                      {"partitions", log_count},

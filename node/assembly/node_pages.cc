@@ -1,7 +1,11 @@
 #include "node/assembly/node_pages.h"
 
+#include <algorithm>
+
 #include "controller/metadata/effective_settings.h"
-#include "node/assembly/gather.h"
+#include "node/assembly/foundation.h"
+#include "node/console/console.h"
+#include "node/loops/gather.h"
 #include "node/loops/threads.h"
 #include "node/metrics/group_metrics.h"
 #include "node/metrics/partition_metrics.h"
@@ -16,17 +20,40 @@ HttpResponse still_starting() {
   return {.status = 503, .body = "the node is starting\n"};
 }
 
+HttpAccess::Options access_options_of(const NodeConfig& config) {
+  const auto authenticates = [](const ListenerSpec& listener) {
+    return listener.has_sasl() ||
+           (listener.tls && listener.tls->client_auth == ClientAuth::kRequired);
+  };
+  return {config.access, std::ranges::any_of(config.listeners.clients, authenticates),
+          config.http_tls.has_value()};
+}
+
 }  // namespace
 
 NodePages::NodePages(Ground ground) : ground_(std::move(ground)) {
+  const NodeConfig& config = ground_.config;
+  console_ = std::make_unique<Console>(Console::Context{
+      config.node_id, loop_, ground_.pool, ground_.clock, access_options_of(config),
+      random_secret(), config.sasl.failed_authentication_delay});
   add_routes();
+  console_->add_routes(router_);
+}
+
+NodePages::~NodePages() = default;
+
+void NodePages::add_route(const std::string& path, HttpServer::Handler handler) {
+  const bool is_public =
+      std::ranges::any_of(ground_.config.settings.get_list("millrace.http.public.paths"),
+                          [&](const std::string& each) { return path.starts_with(each); });
+  router_.add(path, is_public ? std::move(handler) : console_->require_login(std::move(handler)));
 }
 
 void NodePages::add_routes() {
-  router_.add("/healthz", [](const HttpRequest&, HttpServer::Respond respond) {
+  add_route("/healthz", [](const HttpRequest&, HttpServer::Respond respond) {
     std::move(respond)({.body = "ok\n"});
   });
-  router_.add("/readyz", [this](const HttpRequest&, HttpServer::Respond respond) {
+  add_route("/readyz", [this](const HttpRequest&, HttpServer::Respond respond) {
     std::move(respond)({.status = ground_.readiness.is_ready() ? 200 : 503,
                         .content_type = "application/json",
                         .body = ground_.readiness.to_json()});
@@ -34,7 +61,7 @@ void NodePages::add_routes() {
   add_metrics_route("/metrics", &render_metrics, /*with_groups=*/false);
   add_metrics_route("/metrics/partitions", &render_partition_metrics, /*with_groups=*/false);
   add_metrics_route("/metrics/groups", &render_group_metrics, /*with_groups=*/true);
-  router_.add("/debug/state", [this](const HttpRequest&, HttpServer::Respond respond) {
+  add_route("/debug/state", [this](const HttpRequest&, HttpServer::Respond respond) {
     if (!quorum_) return std::move(respond)(still_starting());
     describe([respond = std::move(respond)](std::string text) mutable {
       std::move(respond)({.body = std::move(text)});
@@ -44,7 +71,7 @@ void NodePages::add_routes() {
 
 void NodePages::add_metrics_route(const std::string& path, std::string (*render)(const NodeSample&),
                                   bool with_groups) {
-  router_.add(path, [this, render, with_groups](const HttpRequest&, HttpServer::Respond respond) {
+  add_route(path, [this, render, with_groups](const HttpRequest&, HttpServer::Respond respond) {
     if (!quorum_) return std::move(respond)(still_starting());
     sample(with_groups, [render, respond = std::move(respond)](const NodeSample& all) mutable {
       std::move(respond)({.content_type = kMetricsContentType, .body = render(all)});
@@ -52,24 +79,42 @@ void NodePages::add_metrics_route(const std::string& path, std::string (*render)
   });
 }
 
-Status NodePages::start(ListeningSocket socket) {
-  RETURN_IF_ERROR(socket.listen());
-  address_ = to_string(socket.local());
-  server_ = std::make_unique<HttpServer>(
-      loop_, std::move(socket), [this](const HttpRequest& request, HttpServer::Respond respond) {
-        router_.handle(request, std::move(respond));
-      });
-  server_->start();
+Status NodePages::start(std::optional<ListeningSocket> socket, std::shared_ptr<ListenerTls> tls) {
+  if (socket) {
+    RETURN_IF_ERROR(socket->listen());
+    address_ = to_string(socket->local());
+    server_ = std::make_unique<HttpServer>(
+        loop_, std::move(*socket), std::bind_front(&HttpRouter::handle, &router_), std::move(tls));
+    server_->start();
+  }
   loop_.start();
   return {};
 }
 
 void NodePages::show(ClusterMember& member, Loop& loop) {
-  loop_.post([this, &member, &loop] { quorum_.emplace(Quorum{member, loop}); });
+  loop_.post([this, &member, &loop] {
+    quorum_.emplace(Quorum{member, loop});
+    link_.emplace(member, loop, loop_);
+  });
+  loop.post([this, &member] {
+    member.set_report_handler([this](SharedBytes request, Peers::Answer answer) {
+      loop_.post([this, request = std::move(request), answer = std::move(answer)]() mutable {
+        console_->on_report_request(request.view(), std::move(answer));
+      });
+    });
+  });
 }
 
 void NodePages::show(Service service) {
-  loop_.post([this, service = std::move(service)]() mutable { service_ = std::move(service); });
+  loop_.post([this, service = std::move(service)]() mutable {
+    service_ = std::move(service);
+    CHECK(link_.has_value());
+    const auto disk_space = [this] {
+      return ground_.files.space(ground_.config.data_directory).value_or(storage::Space());
+    };
+    console_->start({ground_.config.node_id, ground_.started, loop_, ground_.clock, *link_,
+                     service_.shards, *service_.listener, disk_space});
+  });
 }
 
 void NodePages::stop() {
@@ -113,7 +158,7 @@ void NodePages::sample(bool with_groups, absl::AnyInvocable<void(NodeSample) &&>
 }
 
 void NodePages::add_node(NodeSample& sample) {
-  sample.node_id = ground_.node_id;
+  sample.node_id = ground_.config.node_id;
   sample.now = {ground_.clock.now(), ground_.clock.wall_now()};
   sample.is_ready = ground_.readiness.is_ready();
   if (service_.listener != nullptr) sample.listener = service_.listener->stats();
@@ -125,13 +170,14 @@ void NodePages::add_node(NodeSample& sample) {
   sample.peers = quorum_->member.peer_sample();
   if (sample.peers && service_.replication != nullptr)
     sample.replication = service_.replication->counters();
-  if (const auto space = ground_.files.space(ground_.log_directory)) sample.disk = *space;
+  if (const auto space = ground_.files.space(ground_.config.data_directory)) sample.disk = *space;
   for (const auto& each : ground_.tls) sample.certificates.push_back(each->expiry());
+  sample.http_logins = console_->login_counters();
   sample.start_time_seconds = static_cast<double>(ground_.started.value()) / 1000;
   sample.disk_traffic = read_disk_traffic();
   sample.rates = load_.observe(sample);
-  const Settings settings =
-      controller::effective_settings(ground_.settings, *sample.controller.image, ground_.node_id);
+  const Settings settings = controller::effective_settings(
+      ground_.config.settings, *sample.controller.image, ground_.config.node_id);
   sample.disk_bytes_per_second_max = settings.get_long("millrace.capacity.disk.bytes.per.second");
   sample.network_bytes_per_second_max =
       settings.get_long("millrace.capacity.network.bytes.per.second");

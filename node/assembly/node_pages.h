@@ -9,7 +9,9 @@
 #include <vector>
 
 #include "node/assembly/cluster_member.h"
+#include "node/assembly/member_link.h"
 #include "node/assembly/readiness.h"
+#include "node/config/node_config.h"
 #include "node/http/router.h"
 #include "node/kafka_listener/kafka_listener.h"
 #include "node/metrics/load_meter.h"
@@ -19,9 +21,12 @@
 
 namespace millrace::node {
 
+class Console;
+
 /// The HTTP side of a node. It is there as soon as the node listens, and shows the parts of the
 /// node as they come: health at once, the quorum while the node may still wait for a majority, the
-/// partitions and clients when it serves. What is not there yet counts nothing.
+/// partitions and clients when it serves. What is not there yet counts nothing. Without an HTTP
+/// listener, only the Console runs, for the other nodes.
 ///
 /// Owner: the assembly, whose thread calls it. The parts are given by reference and are used on
 /// their own loops until stop().
@@ -31,12 +36,11 @@ class NodePages {
   struct Ground {
     const Readiness& readiness;
     storage::FileSystem& files;
-    std::string log_directory;
     TimestampMs started;
     std::vector<std::shared_ptr<ListenerTls>> tls;
-    NodeId node_id;
-    const Settings& settings;
+    const NodeConfig& config;
     const Clock& clock;
+    Executor& pool;
   };
   /// What it serves clients with.
   struct Service {
@@ -49,16 +53,17 @@ class NodePages {
   };
 
   explicit NodePages(Ground ground);
+  ~NodePages();
 
-  /// Listens when it returns.
-  Status start(ListeningSocket socket);
+  /// Listens when it returns, if there is a socket. `tls` may be null.
+  Status start(std::optional<ListeningSocket> socket, std::shared_ptr<ListenerTls> tls);
   /// Requires: the member has been started, and `loop` is its own.
   void show(ClusterMember& member, Loop& loop);
   void show(Service service);
   /// Nothing is looked at from now on.
   void stop();
 
-  /// Where it listens.
+  /// Where it listens; empty without a socket.
   [[nodiscard]] const std::string& address() const { return address_; }
 
  private:
@@ -68,6 +73,7 @@ class NodePages {
   };
 
   void add_routes();
+  void add_route(const std::string& path, HttpServer::Handler handler);
   void add_metrics_route(const std::string& path, std::string (*render)(const NodeSample&),
                          bool with_groups);
   void sample(bool with_groups, absl::AnyInvocable<void(NodeSample) &&> done);
@@ -80,6 +86,8 @@ class NodePages {
   Service service_;
   LoadMeter load_{ground_.clock.now()};
   Loop loop_{"http"};
+  std::optional<MemberLink> link_;  // this and the next one on the loop, too
+  std::unique_ptr<Console> console_;
   std::unique_ptr<HttpServer> server_;
   std::string address_;
 };

@@ -107,24 +107,32 @@ Result<ListenerMap> listeners_of(const Settings& settings, const Sources& source
   return located(sources, std::move(map));
 }
 
+/// The HTTP port takes its TLS settings as a listener of this name does.
+ListenerSpec http_listener_spec() {
+  return {"HTTP", "SSL"};
+}
+
 /// A node without TLS and SASL starts whatever their settings say, as it did in earlier releases.
 void check_security(const std::vector<Property>& properties,
                     const std::vector<std::string>& wrong_values, NodeConfig& config,
                     Problems& problems) {
-  if (std::ranges::none_of(config.listeners.clients,
+  ListenerMap listeners = config.listeners;
+  if (config.settings.get_bool("millrace.http.tls.enable"))
+    listeners.clients.push_back(http_listener_spec());
+  if (std::ranges::none_of(listeners.clients,
                            [](const auto& each) { return each.has_tls() || each.has_sasl(); })) {
     config.warnings.insert(config.warnings.end(), wrong_values.begin(), wrong_values.end());
     return;
   }
   for (const auto& each : wrong_values) problems.add(each);
   for (const auto& each : properties) {
-    if (const auto checked = check_security_name(each, config.listeners); !checked)
+    if (const auto checked = check_security_name(each, listeners); !checked)
       problems.add(each.source + ": " + checked.error().message);
-    if (auto warning = why_never_read(each, config.listeners))
+    if (auto warning = why_never_read(each, listeners))
       config.warnings.push_back(std::move(*warning));
   }
   if (config.settings.text("ssl.client.auth") == "none") return;
-  for (const auto& each : config.listeners.clients) {
+  for (const auto& each : listeners.clients) {
     const auto own =
         fmt::format("listener.name.{}.ssl.client.auth", absl::AsciiStrToLower(each.name));
     if (each.has_tls() && each.has_sasl() && !config.settings.is_set(own))
@@ -149,6 +157,23 @@ Result<std::optional<Endpoint>> http_of(const Settings& settings, const Sources&
   auto endpoint = parse_host_port(text);
   if (!endpoint) return fail_in(at(sources, kName) + kName, endpoint.error());
   return std::optional<Endpoint>(std::move(*endpoint));
+}
+
+/// A certificate is one of two ways to log in there, so only the port's own setting can require
+/// one.
+Result<std::optional<TlsOptions>> http_tls_of(const Settings& settings, const Sources& sources) {
+  constexpr const char* kName = "millrace.http.tls.enable";
+  if (!settings.get_bool(kName)) return std::optional<TlsOptions>();
+  if (settings.text("millrace.http.listener").empty()) {
+    return fail(ErrorCode::kInvalidConfig,
+                at(sources, kName) + kName + ": there is no HTTP port; set millrace.http.listener");
+  }
+  ASSIGN_OR_RETURN(TlsOptions tls,
+                   located(sources, make_tls_options(settings, http_listener_spec())));
+  if (tls.client_auth == ClientAuth::kRequired &&
+      !settings.is_set("listener.name.http.ssl.client.auth"))
+    tls.client_auth = ClientAuth::kRequested;
+  return std::optional(std::move(tls));
 }
 
 /// Every client is told the rack: the quorum takes none that is longer.
@@ -206,6 +231,7 @@ Result<NodeConfig> make_node_config(const std::vector<Property>& properties) {
   problems.take(check_roles(config.settings, sources));
   problems.take(data_directory_of(config.settings, sources), config.data_directory);
   problems.take(http_of(config.settings, sources), config.http);
+  problems.take(http_tls_of(config.settings, sources), config.http_tls);
   problems.take(check_rack(config.settings, sources));
   problems.take(located(sources, access_policy_of(config.settings)), config.access);
   const bool is_of_file = std::any_of(properties.begin(), properties.end(),

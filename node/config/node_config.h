@@ -30,6 +30,7 @@ struct NodeConfig {
   std::optional<controller::AccessPolicy> access;  // nothing: no authorizer
   QuorumConfig quorum;
   std::optional<Endpoint> http;
+  std::optional<TlsOptions> http_tls;
   std::string data_directory;
   std::size_t loops = 1;
   std::size_t io_threads = 4;

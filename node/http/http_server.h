@@ -3,22 +3,19 @@
 #include <absl/functional/any_invocable.h>
 
 #include <memory>
-#include <string>
 
 #include "node/http/http_request.h"
+#include "node/http/http_response.h"
 #include "node/loops/loop.h"
 #include "node/net/endpoint.h"
 
 namespace millrace::node {
 
-struct HttpResponse {
-  int status = 200;
-  std::string content_type = "text/plain; charset=utf-8";
-  std::string body;
-};
+class ListenerTls;
 
-/// A small read-only HTTP/1.1 server for metrics, health and introspection: GET and HEAD only, no
-/// request bodies, few connections, short time limits.
+/// A small HTTP/1.1 server for the console, metrics and health: no request bodies, few connections,
+/// short time limits. With TLS, the port still serves plain HTTP, so that probes and Prometheus
+/// need no change, unless client certificates are required.
 ///
 /// Owner: the assembly; lives on `loop`. Create and destroy while the loop does not run.
 class HttpServer {
@@ -31,7 +28,8 @@ class HttpServer {
   /// uncalled closes the connection.
   using Handler = absl::AnyInvocable<void(const HttpRequest& request, Respond respond)>;
 
-  HttpServer(Loop& loop, ListeningSocket socket, Handler handler);
+  HttpServer(Loop& loop, ListeningSocket socket, Handler handler,
+             std::shared_ptr<ListenerTls> tls = nullptr);
   ~HttpServer();
 
   /// Any thread.

@@ -1,6 +1,5 @@
 #include "node/kafka_listener/tls_stream.h"
 
-#include <fmt/format.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <openssl/err.h>
@@ -16,7 +15,6 @@
 #include "node/kafka_listener/iovec_cursor.h"
 #include "node/kafka_listener/ready_socket.h"
 #include "node/tls/handshake_problem.h"
-#include "node/tls/subject_name.h"
 
 namespace millrace::node {
 namespace {
@@ -151,20 +149,9 @@ IoOutcome TlsStream::continue_handshake() {
 }
 
 IoOutcome TlsStream::finish_handshake() {
-  const Certificate certificate(SSL_get1_peer_certificate(ssl_.get()));
-  // A resumed session is not verified again.
-  if (certificate && X509_cmp_current_time(X509_get0_notAfter(certificate.get())) <= 0)
-    return refuse(
-        fmt::format("the client's certificate has expired, at '{}'", subject_name(*certificate)));
-  if (server_->principal_rules && certificate) {
-    const auto subject = subject_name(*certificate);
-    const auto name = server_->principal_rules->name_of(subject);
-    if (!name) {
-      return refuse(fmt::format(
-          "no rule in ssl.principal.mapping.rules matches the client's certificate '{}'", subject));
-    }
-    principal_ = "User:" + *name;
-  }
+  auto principal = client_principal(*server_, *ssl_);
+  if (!principal) return refuse(principal.error().message);
+  principal_ = std::move(*principal);
   leave_handshakes();
   phase_ = Phase::kOpen;
   // From here on, fewer and larger reads.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <limits>
 
+#include "node/metrics/disk_forecast.h"
+
 namespace millrace::node {
 namespace {
 
@@ -32,28 +34,12 @@ void add_disk(MetricsText& text, const NodeSample& sample) {
                number(sample.writer.checkpoints));
 }
 
-/// Each log grows at its present rate until its retention stops it.
 double seconds_until_full(const NodeSample& sample) {
-  constexpr double kIdleBytesPerSecond = 1;
-  std::vector<std::pair<double, double>> growing;  // for how many seconds, how fast
-  double rate = 0;
+  DiskForecast forecast;
   for (const auto& shard : sample.shards) {
-    for (const auto& each : shard.partitions) {
-      const double own_rate = each.retention.bytes_per_second;
-      const double room = each.retention.steady_bytes - number(each.bytes);
-      if (own_rate < kIdleBytesPerSecond || room <= 0) continue;
-      growing.emplace_back(room / own_rate, own_rate);
-      rate += own_rate;
-    }
+    for (const auto& each : shard.partitions) forecast.add(each);
   }
-  std::sort(growing.begin(), growing.end());
-  double free_bytes = number(sample.disk.free_bytes);
-  for (const auto& [seconds, own_rate] : growing) {
-    if (free_bytes <= rate * seconds) return free_bytes / rate;
-    free_bytes -= own_rate * seconds;
-    rate -= own_rate;
-  }
-  return std::numeric_limits<double>::infinity();
+  return forecast.seconds_until_full(sample.disk.free_bytes);
 }
 
 /// Over the replicas of one topic on this node.

@@ -99,12 +99,14 @@ void add_requests(MetricsText& text, const NodeSample& sample) {
 
 void add_logins(MetricsText& text, const NodeSample& sample) {
   using broker::AuthenticationCounters;
-  const auto authentications =
+  auto authentications =
       sum_over_shards(sample, &broker::ShardCounters::authentications,
                       [](AuthenticationCounters& sum, const AuthenticationCounters& one) {
                         sum.accepted += one.accepted;
                         sum.refused += one.refused;
                       });
+  if (sample.http_logins.accepted + sample.http_logins.refused > 0)
+    authentications["HTTP"] = sample.http_logins;
   for (const auto& [mechanism, counters] : authentications) {
     text.counter("millrace_logins_total", "Successful client authentications.",
                  number(counters.accepted), {{"mechanism", mechanism}});

@@ -62,6 +62,7 @@ struct NodeSample {
   std::optional<ReplicationCounters> replication;
   KafkaListener::Stats listener{};
   std::vector<CertificateExpiry> certificates;  // of listeners with TLS
+  broker::AuthenticationCounters http_logins;
   storage::WriterCounters writer;
   bool is_log_directory_offline = false;
   storage::Space disk{};
@@ -74,7 +75,7 @@ struct NodeSample {
 };
 
 /// Renders /metrics: the node-wide and per-topic metrics. Their names follow the style of Kafka's
-/// metrics as exported with Strimzi's rules (docs/operations/metrics.md).
+/// metrics as exported with Strimzi's rules (docs/reference/metrics.md).
 std::string render_metrics(const NodeSample& sample);
 
 }  // namespace millrace::node

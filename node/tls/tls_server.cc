@@ -10,6 +10,7 @@
 
 #include "node/tls/handshake_problem.h"
 #include "node/tls/stores.h"
+#include "node/tls/subject_name.h"
 #include "security/trust_store.h"
 
 namespace millrace::node {
@@ -133,6 +134,24 @@ Result<std::shared_ptr<const TlsServer>> make_tls_server(const TlsOptions& optio
                     .first(pair.chain.size() - (server->ends_in_outdated_certificate ? 1 : 0)));
   server->certificate = std::move(pair.chain[0]);
   return std::shared_ptr<const TlsServer>(std::move(server));
+}
+
+Result<std::optional<std::string>> client_principal(const TlsServer& server,
+                                                    const SSL& connection) {
+  const Certificate certificate(SSL_get1_peer_certificate(&connection));
+  // A resumed session is not verified again.
+  if (certificate && X509_cmp_current_time(X509_get0_notAfter(certificate.get())) <= 0) {
+    return fail(ErrorCode::kPermission, fmt::format("the client's certificate has expired, at '{}'",
+                                                    subject_name(*certificate)));
+  }
+  if (!server.principal_rules || !certificate) return std::optional<std::string>();
+  const auto subject = subject_name(*certificate);
+  if (const auto name = server.principal_rules->name_of(subject))
+    return std::optional("User:" + *name);
+  return fail(
+      ErrorCode::kPermission,
+      fmt::format("no rule in ssl.principal.mapping.rules matches the client's certificate '{}'",
+                  subject));
 }
 
 bool is_certified_for(const X509& certificate, const std::string& host) {

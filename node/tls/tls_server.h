@@ -39,6 +39,10 @@ Result<TlsBytes> read_tls_bytes(const TlsOptions& options);
 Result<std::shared_ptr<const TlsServer>> make_tls_server(const TlsOptions& options,
                                                          const TlsBytes& bytes);
 
+/// Returns the principal of the client's certificate after a handshake, or nothing if the client
+/// has no certificate or SASL authenticates it. Errors: kPermission; close the connection.
+Result<std::optional<std::string>> client_principal(const TlsServer& server, const SSL& connection);
+
 /// Whether clients that check the name of the host accept the certificate for it.
 bool is_certified_for(const X509& certificate, const std::string& host);
 

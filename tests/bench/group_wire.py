@@ -57,15 +57,15 @@ def locate(addresses: list[str], groups: list[str]) -> dict[str, str]:
     return found
 
 
-def commit_body(group: str, offsets: dict[int, int]) -> bytes:
+def commit_body(group: str, offsets: dict[int, int], topic: str = TOPIC) -> bytes:
     partitions = b"".join(struct.pack(">iq", partition, offset) + wire.text("") for partition, offset in offsets.items())
-    return (wire.text(group) + struct.pack(">i", -1) + wire.text("") + struct.pack(">qi", -1, 1) + wire.text(TOPIC)
+    return (wire.text(group) + struct.pack(">i", -1) + wire.text("") + struct.pack(">qi", -1, 1) + wire.text(topic)
             + struct.pack(">i", len(offsets)) + partitions)
 
 
-def commit(connection: wire.Connection, group: str, offsets: dict[int, int]) -> None:
+def commit(connection: wire.Connection, group: str, offsets: dict[int, int], topic: str = TOPIC) -> None:
     """Commits offsets without being a member of the group."""
-    read_commit(connection.ask(OFFSET_COMMIT, commit_body(group, offsets), 2))
+    read_commit(connection.ask(OFFSET_COMMIT, commit_body(group, offsets, topic), 2))
 
 
 def read_commit(answer: wire.Reader) -> None:

@@ -17,3 +17,5 @@ millrace_fuzzer(fuzz_sasl_token sasl_token_fuzz.cc ${top}/broker/sasl/plain_toke
   RUNS 20000 DEPS millrace_controller millrace_security)
 millrace_fuzzer(fuzz_mirror_source mirror_source_fuzz.cc ${top}/broker/mirror/source_batches.cc ${top}/node/mirror/source_file.cc
   RUNS 5000 DEPS millrace_records_test_support millrace_storage)
+millrace_fuzzer(fuzz_report_codec report_codec_fuzz.cc ${top}/node/console/history.cc ${top}/node/console/report_codec.cc
+  RUNS 5000 DEPS millrace_base millrace_console_proto)

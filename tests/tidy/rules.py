@@ -51,6 +51,7 @@ EXCEPTIONS = {
     "health/image_snapshot.cc": ["controller/metadata/image.h"],
     "controller/metadata/codec.cc": ["proto/metadata.pb.h"],
     "controller/metadata/command_codec.cc": ["proto/command.pb.h"],
+    "node/console/report_codec.cc": ["proto/console.pb.h"],
 }
 
 # Headers of libraries, by the folders and files that may include them. What is not named here is
@@ -60,7 +61,7 @@ LIBRARIES = {
     r"openssl/.*": ["security", "node", "cli/client", "cli/tls", "base/cluster_id.cc", "tests"],
     r"google/protobuf/.*|.*\.pb\.h": ["controller/metadata/codec.cc", "controller/metadata/command_codec.cc",
                                        "controller/metadata/commands", "controller/metadata/entries", "node/peer",
-                                       "node/replication/frame_codec.cc"],
+                                       "node/replication/frame_codec.cc", "node/console/report_codec.cc"],
     r"grpc(pp)?/.*": ["node/peer", "tests/unit/node/peer"],
     r"re2/.*": ["node/tls", "cli/commands/topic_choice.cc", "broker/handlers/66_list_transactions.cc",
                 "broker/groups/consumer/topic_catalog.cc", "broker/mirror/name_patterns.cc"],

@@ -8,8 +8,9 @@ namespace millrace::node {
 class ManualClock final : public Clock {
  public:
   [[nodiscard]] MonotonicTime now() const override { return MonotonicTime(elapsed); }
-  [[nodiscard]] TimestampMs wall_now() const override { return TimestampMs(0); }
+  [[nodiscard]] TimestampMs wall_now() const override { return wall; }
   Duration elapsed = std::chrono::hours(1);
+  TimestampMs wall{0};
 };
 
 }  // namespace millrace::node

@@ -18,6 +18,12 @@ struct Bench {
           if (request.query.contains("echo"))
             return std::move(respond)({.body = request.query.at("echo")});
           if (path == "/silent") return;
+          if (path == "/who") {
+            return std::move(respond)({.body = request.method + " " +
+                                               std::string(request.header("x-name")) + " " +
+                                               request.client.host,
+                                       .yields_connection = true});
+          }
           std::move(respond)({path == "/missing" ? 404 : 200, "text/plain", "path " + path});
         });
     loop.start();
@@ -43,7 +49,7 @@ bool has(const std::string& text, std::string_view part) {
 
 }  // namespace
 
-TEST_CASE("the server answers GET and HEAD, and nothing else") {
+TEST_CASE("the server passes on the method and the headers, and takes no body") {
   const Bench bench;
   const auto got = bench.ask("GET /metrics?x=1 HTTP/1.1\r\nConnection: close\r\n\r\n");
   REQUIRE(has(got, "HTTP/1.1 200 OK"));
@@ -52,7 +58,7 @@ TEST_CASE("the server answers GET and HEAD, and nothing else") {
   REQUIRE(has(head, "Content-Length: 13"));
   REQUIRE_FALSE(has(head, "path /metrics"));
   REQUIRE(has(bench.ask("GET /missing HTTP/1.0\r\n\r\n"), "404 Not Found"));
-  REQUIRE(has(bench.ask("DELETE /x HTTP/1.0\r\n\r\n"), "405 Method Not Allowed"));
+  REQUIRE(has(bench.ask("DELETE /who HTTP/1.0\r\nX-Name: Ann\r\n\r\n"), "DELETE Ann 127.0.0.1"));
   REQUIRE(has(bench.ask("POST /x HTTP/1.1\r\nContent-Length: 5\r\n\r\nhello"), "413"));
 }
 
@@ -79,6 +85,17 @@ TEST_CASE("what is not HTTP or too large ends the connection") {
   REQUIRE_FALSE(has(bench.ask("\x16\x03\x01 garbage\r\n\r\n"), "200"));
   REQUIRE(has(bench.ask("GET /" + std::string(20'000, 'a')), "431"));
   REQUIRE(bench.ask("GET /silent HTTP/1.1\r\n\r\n").empty());
+}
+
+TEST_CASE("browsers keep at most half of the connections") {
+  const Bench bench;
+  std::vector<std::unique_ptr<NetClient>> clients;
+  for (std::size_t i = 0; i < HttpServer::kConnectionsMax / 2; ++i) {
+    clients.push_back(std::make_unique<NetClient>(bench.port));
+    clients.back()->send("GET /who HTTP/1.1\r\n\r\n");
+    REQUIRE_FALSE(clients.back()->receive(1).empty());
+  }
+  REQUIRE(has(bench.ask("GET /who HTTP/1.1\r\n\r\n"), "Connection: close"));
 }
 
 TEST_CASE("above the limit of connections the next one is closed") {

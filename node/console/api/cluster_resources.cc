@@ -1,0 +1,128 @@
+#include <algorithm>
+
+#include "node/console/api/resources.h"
+
+namespace millrace::node {
+namespace {
+
+/// The message of a reason about a topic names that topic.
+Json reasons_json(const health::HealthReasons& reasons, const Viewer& viewer) {
+  constexpr std::string_view kTopicPrefix = "topic ";
+  constexpr std::size_t kListedReasonsMax = 100;
+  Json listed = Json::array();
+  std::set<std::string> hidden_kinds;
+  for (const health::HealthReason& reason : reasons) {
+    if (reason.subject.starts_with(kTopicPrefix) &&
+        !viewer.may_describe_topic(reason.subject.substr(kTopicPrefix.size()))) {
+      hidden_kinds.insert(reason.kind);
+    } else if (listed.size() < kListedReasonsMax) {
+      listed.push_back(
+          {{"kind", reason.kind}, {"subject", reason.subject}, {"message", reason.message}});
+    }
+  }
+  for (const std::string& kind : hidden_kinds) {
+    listed.push_back({{"kind", kind},
+                      {"subject", "hidden topics"},
+                      {"message", "a topic that you may not describe has a fault (" + kind +
+                                      "); a user with Describe on all topics sees which"}});
+  }
+  return listed;
+}
+
+Json hundredths_or_null(const std::optional<double>& value) {
+  return value ? Json(std::round(*value * 100) / 100) : Json();
+}
+
+void add_traffic(const Traffic& traffic, bool is_known, Json& to) {
+  to["bytes_in"] = json_of(number_if(is_known, traffic.bytes_in));
+  to["bytes_out"] = json_of(number_if(is_known, traffic.bytes_out));
+  to["messages_in"] = json_of(number_if(is_known, traffic.messages_in));
+}
+
+Json disk_json(const NodeSummary& summary) {
+  if (summary.disk_total_bytes == 0) return nullptr;
+  return {{"total_bytes", summary.disk_total_bytes},
+          {"free_bytes", summary.disk_free_bytes},
+          {"log_bytes", summary.log_bytes},
+          {"seconds_until_full", json_of(number_if(summary.seconds_until_full.has_value(),
+                                                   summary.seconds_until_full.value_or(0)))},
+          {"growth_in_15_minutes", std::llround(summary.growth_in_15_minutes)},
+          {"growth_in_6_hours", std::llround(summary.growth_in_6_hours)}};
+}
+
+const char* quorum_role(const ClusterView& view, NodeId node) {
+  if (node == view.quorum_leader) return "leader";
+  return std::ranges::count(view.voters, node) > 0 ? "voter" : "observer";
+}
+
+Json node_json(const ApiCall& call, const controller::Broker& broker) {
+  const TopicIndex::NodeCounts counts = call.index.counts_of(broker.id);
+  const ReportPtr& report = call.reports.at(broker.id).report;
+  const NodeSummary none;
+  const NodeSummary& summary = report ? report->summary : none;
+  Json listeners = Json::array();
+  for (const controller::Endpoint& each : broker.endpoints)
+    listeners.push_back({{"name", each.listener}, {"host", each.host}, {"port", each.port}});
+  Json node{{"node_id", broker.id.value()},
+            {"rack", json_of(text_if_any(broker.rack))},
+            {"listeners", std::move(listeners)},
+            {"fenced", broker.fenced},
+            {"quorum_role", quorum_role(call.view, broker.id)},
+            {"leaders", counts.leaders},
+            {"replicas", counts.replicas},
+            {"version", json_of(text_if_any(summary.version))},
+            {"started_at", json_of(number_if(report != nullptr, summary.started_at.value()))},
+            {"connections", json_of(number_if(report != nullptr, summary.connections))},
+            {"ack_p99_ms", hundredths_or_null(summary.ack_p99_ms)},
+            {"disk", disk_json(summary)}};
+  add_traffic(summary.traffic, report != nullptr, node);
+  return node;
+}
+
+Json totals_json(const ApiCall& call) {
+  Traffic traffic;
+  std::optional<double> ack_p99_ms;
+  std::uint64_t groups = 0;
+  std::size_t late_transactions = 0;
+  for (const auto& [node, collected] : call.reports) {
+    if (!collected.report) continue;
+    const NodeSummary& summary = collected.report->summary;
+    traffic.add(summary.traffic);
+    ack_p99_ms = std::max(ack_p99_ms, summary.ack_p99_ms);
+    groups += summary.groups;
+    for (const ReplicaReport& replica : summary.faulty_replicas)
+      late_transactions += replica.late_transaction ? 1 : 0;
+  }
+  const controller::MetadataImage& image = *call.view.image;
+  Json totals{{"topics", image.topic_count()},
+              {"partitions", image.partition_count()},
+              {"groups", groups},
+              {"reassignments", call.index.reassigning().size()},
+              {"mirrors", image.mirrors()->size()},
+              {"late_transactions", late_transactions},
+              {"ack_p99_ms", hundredths_or_null(ack_p99_ms)}};
+  add_traffic(traffic, true, totals);
+  return totals;
+}
+
+}  // namespace
+
+Result<Json> render_cluster(const ApiCall& call) {
+  const health::HealthReport& health = call.health.evaluate(call.view, call.reports, call.now);
+  Json racks = Json::array();
+  for (const health::RackSafety& rack : health.racks)
+    racks.push_back(
+        {{"rack", rack.rack}, {"can_be_lost", rack.can_be_lost}, {"message", rack.message}});
+  Json nodes = Json::array();
+  for (const auto& [id, broker] : call.view.image->brokers())
+    nodes.push_back(node_json(call, broker));
+  return Json{{"cluster_id", call.view.image->full_cluster_id().to_string()},
+              {"healthy", health.reasons.empty()},
+              {"reasons", reasons_json(health.reasons, call.viewer)},
+              {"warnings", reasons_json(health.warnings, call.viewer)},
+              {"racks", std::move(racks)},
+              {"nodes", std::move(nodes)},
+              {"totals", totals_json(call)}};
+}
+
+}  // namespace millrace::node

@@ -1,0 +1,124 @@
+#include "node/console/api/console_api.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "node/console/api/json_response.h"
+#include "node/console/api/resources.h"
+
+namespace millrace::node {
+namespace {
+
+using std::chrono::seconds;
+
+/// The resource whose Describe right a path needs. Lists need none, because they are filtered.
+enum class Guard : std::uint8_t { kNone, kCluster, kTopic, kGroup };
+
+struct ApiResource {
+  std::string_view path;
+  Guard guard;
+  std::optional<ReportKind> report;
+  Duration report_age_max;
+  Result<Json> (*render)(const ApiCall&);
+};
+
+// The reports on all topics and groups are large, and their numbers change only every 5 s.
+constexpr std::array<ApiResource, 10> kApiResources{{
+    {"/api/v1/cluster", Guard::kCluster, ReportKind::kSummary, seconds(1), render_cluster},
+    {"/api/v1/history", Guard::kCluster, std::nullopt, {}, render_history},
+    {"/api/v1/topics", Guard::kNone, ReportKind::kTopics, seconds(5), render_topics},
+    {"/api/v1/partitions", Guard::kTopic, ReportKind::kReplicasOfTopic, seconds(1),
+     render_partitions},
+    {"/api/v1/groups", Guard::kNone, ReportKind::kGroups, seconds(5), render_groups},
+    {"/api/v1/offsets", Guard::kGroup, ReportKind::kGroup, seconds(1), render_group_offsets},
+    {"/api/v1/members", Guard::kGroup, ReportKind::kGroup, seconds(1), render_group_members},
+    {"/api/v1/reassignments", Guard::kCluster, ReportKind::kReassigningReplicas, seconds(1),
+     render_reassignments},
+    {"/api/v1/mirrors", Guard::kCluster, ReportKind::kMirrors, seconds(1), render_mirrors},
+    {"/api/v1/late-transactions", Guard::kCluster, ReportKind::kSummary, seconds(1),
+     render_late_transactions},
+}};
+
+/// Checks the viewer's right, and returns the request for the nodes. A topic or group that the
+/// viewer may not describe gives the same error whether it exists or not.
+Result<ReportRequest> authorize_request(const ApiResource& resource, const HttpQuery& query,
+                                        const Viewer& viewer,
+                                        const controller::MetadataImage& image) {
+  ReportRequest request{resource.report.value_or(ReportKind::kSummary)};
+  const auto denied = [&](const std::string& what) {
+    return fail(ErrorCode::kPermission,
+                fmt::format("{} may not describe {}; that needs an ACL with the operation Describe",
+                            viewer.principal, what));
+  };
+  if (resource.guard == Guard::kCluster && !viewer.may_describe_cluster())
+    return denied("the cluster");
+  if (resource.guard == Guard::kNone || resource.guard == Guard::kCluster) return request;
+  const std::string kind = resource.guard == Guard::kTopic ? "topic" : "group";
+  if (!query.contains(kind))
+    return fail(ErrorCode::kInvalidArgument, fmt::format("this path needs ?{}=NAME", kind));
+  const std::string& name = query.at(kind);
+  if (!(resource.guard == Guard::kTopic ? viewer.may_describe_topic(name)
+                                        : viewer.may_describe_group(name)))
+    return denied(fmt::format("the {} '{}'", kind, name));
+  if (resource.guard == Guard::kGroup) {
+    request.group = name;
+  } else if (const controller::Topic* const topic = image.topic(name)) {
+    request.topic = topic->id;
+  } else {
+    return fail(ErrorCode::kNotFound, fmt::format("there is no topic '{}'", name));
+  }
+  return request;
+}
+
+HttpResponse response_for(const Error& error) {
+  const int status = error.code == ErrorCode::kPermission ? 403
+                     : error.code == ErrorCode::kNotFound ? 404
+                                                          : 400;
+  return error_response(status, error.message);
+}
+
+HttpResponse render_resource(const ApiResource& resource, const ApiCall& call) {
+  Result<Json> body = resource.render(call);
+  if (!body) return response_for(body.error());
+  Json& missing = (*body)["missing"] = Json::array();
+  for (const auto& [node, collected] : call.reports) {
+    if (!collected.problem.empty())
+      missing.push_back({{"node_id", node.value()}, {"reason", collected.problem}});
+  }
+  return json_response(*body);
+}
+
+}  // namespace
+
+std::vector<std::string> ConsoleApi::paths() {
+  std::vector<std::string> paths;
+  paths.reserve(kApiResources.size());
+  for (const ApiResource& resource : kApiResources) paths.emplace_back(resource.path);
+  return paths;
+}
+
+void ConsoleApi::handle(HttpRequest request, Viewer viewer, ClusterView view,
+                        HttpServer::Respond respond) {
+  const ApiResource& resource = *std::ranges::find(kApiResources, request.path, &ApiResource::path);
+  const Result<ReportRequest> wanted =
+      authorize_request(resource, request.query, viewer, *view.image);
+  if (!wanted) return std::move(respond)(response_for(wanted.error()));
+  if (!index_ || !index_->is_valid_for(view.image))
+    index_ = std::make_shared<TopicIndex>(view.image);
+  std::vector<NodeId> nodes;
+  const bool has_nothing_to_report =
+      resource.report == ReportKind::kReassigningReplicas && index_->reassigning().empty();
+  if (resource.report && !has_nothing_to_report) {
+    for (const auto& [id, broker] : view.image->brokers()) nodes.push_back(id);
+  }
+  auto render = [this, &resource, query = std::move(request.query), viewer = std::move(viewer),
+                 view = std::move(view), index = index_,
+                 respond = std::move(respond)](const CollectedReports& reports) mutable {
+    std::move(respond)(render_resource(resource, {query, viewer, view, *index, reports, history_,
+                                                  health_, clock_.now(), clock_.wall_now()}));
+  };
+  collector_.collect(nodes, *wanted, resource.report_age_max, std::move(render));
+}
+
+}  // namespace millrace::node

@@ -1,0 +1,173 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "node/console/api/resources.h"
+
+namespace millrace::node {
+namespace {
+
+/// A group with its lag in the topics that the viewer may describe.
+struct GroupRow {
+  const GroupReport* group;
+  LagReport sum{};
+  std::int64_t topics = 0;
+  bool is_measured = false;  // some of the lag is known
+};
+
+/// If `only_topic` is not empty, the row counts no other topic.
+GroupRow group_row(const GroupReport& group, const Viewer& viewer, std::string_view only_topic) {
+  GroupRow row{&group};
+  std::string_view last_topic;
+  for (const LagReport& lag : group.lags) {
+    if ((!only_topic.empty() && lag.topic != only_topic) || !viewer.may_describe_topic(lag.topic))
+      continue;
+    if (std::exchange(last_topic, lag.topic) != lag.topic) ++row.topics;
+    row.is_measured = row.is_measured || lag.is_known || lag.records > 0;
+    row.sum.is_known = row.sum.is_known && lag.is_known;
+    row.sum.records += lag.records;
+    row.sum.deleted_records += lag.deleted_records;
+    row.sum.age_ms = std::max(row.sum.age_ms, lag.age_ms);
+  }
+  return row;
+}
+
+List list_of_groups(const std::vector<GroupRow>& rows) {
+  const auto lag = [&rows](std::int64_t LagReport::* value) {
+    return [&rows, value](std::size_t row) {
+      return number_if(rows[row].is_measured, rows[row].sum.*value);
+    };
+  };
+  return {rows.size(),
+          {{"id", [&](auto row) { return Cell(rows[row].group->id); }, true},
+           {"state", [&](auto row) { return Cell(rows[row].group->state); }},
+           {"members", [&](auto row) { return number_if(true, rows[row].group->member_count); }},
+           {"topics", [&](auto row) { return Cell(rows[row].topics); }},
+           {"lag_ms", lag(&LagReport::age_ms)},
+           {"lag", lag(&LagReport::records)},
+           {"deleted_unread", lag(&LagReport::deleted_records)},
+           {"complete", [&](auto row) { return Cell(rows[row].sum.is_known); }}}};
+}
+
+Result<const GroupReport*> requested_group(const ApiCall& call) {
+  const GroupReport* found = nullptr;
+  bool have_all_reported = true;
+  for (const auto& [node, collected] : call.reports) {
+    have_all_reported = have_all_reported && collected.problem.empty();
+    // A late node may have been the coordinator before the current one.
+    if (collected.report && !collected.report->groups.empty() &&
+        (found == nullptr || collected.problem.empty()))
+      found = &collected.report->groups.front();
+  }
+  if (found != nullptr) return found;
+  return fail(
+      ErrorCode::kNotFound,
+      fmt::format(
+          "no node reports a group '{}'{}", parameter(call.query, "group"),
+          have_all_reported ? "" : "; its coordinator may be a node that does not respond"));
+}
+
+Result<Json> page_with_group(const List& list, const GroupReport& group, const ApiCall& call) {
+  const std::vector<GroupRow> rows{group_row(group, call.viewer, "")};
+  ASSIGN_OR_RETURN(Json page, page_of(list, call.query));
+  Json& summary = page["group"];
+  for (const List::Column& column : list_of_groups(rows).columns)
+    summary[column.name] = json_of(column.cell(0));
+  summary["type"] = group.type;
+  summary["assignor"] = json_of(text_if_any(group.assignor));
+  return page;
+}
+
+/// A partition for which the group has a committed offset or a member.
+struct OffsetRow {
+  const LagReport* lag = nullptr;
+  const broker::MemberDetails* member = nullptr;
+};
+using PartitionName = std::pair<std::string_view, PartitionIndex>;
+
+std::vector<std::pair<PartitionName, OffsetRow>> offset_rows(const GroupReport& group) {
+  std::map<PartitionName, OffsetRow> rows;
+  for (const LagReport& lag : group.lags) rows[{lag.topic, lag.partition}].lag = &lag;
+  for (const broker::MemberDetails& member : group.members) {
+    for (const auto& [topic, partitions] : member.assignment) {
+      for (const PartitionIndex index : partitions) rows[{topic, index}].member = &member;
+    }
+  }
+  return {rows.begin(), rows.end()};
+}
+
+}  // namespace
+
+Result<Json> render_groups(const ApiCall& call) {
+  const std::string_view topic = parameter(call.query, "topic");
+  // After a change of the coordinator, two nodes report a group for a few seconds.
+  std::map<std::string_view, const GroupReport*> groups;
+  for (const auto& [node, collected] : call.reports) {
+    if (!collected.report) continue;
+    for (const GroupReport& group : collected.report->groups) {
+      if (const auto [known, is_new] = groups.emplace(group.id, &group); collected.problem.empty())
+        known->second = &group;
+    }
+  }
+  std::vector<GroupRow> rows;
+  for (const auto& [id, group] : groups) {
+    if (!call.viewer.may_describe_group(id)) continue;
+    GroupRow row = group_row(*group, call.viewer, topic);
+    if (topic.empty() || row.topics > 0) rows.push_back(std::move(row));
+  }
+  return page_of(list_of_groups(rows), call.query);
+}
+
+Result<Json> render_group_offsets(const ApiCall& call) {
+  ASSIGN_OR_RETURN(const GroupReport* const group, requested_group(call));
+  const auto rows = offset_rows(*group);
+  const auto lag = [&](std::int64_t LagReport::* value) {
+    return [&, value](std::size_t row) {
+      const LagReport* const found = rows[row].second.lag;
+      return found != nullptr && found->is_known ? Cell(found->*value) : Cell();
+    };
+  };
+  const auto member = [&](std::string broker::MemberDetails::* text) {
+    return [&, text](std::size_t row) {
+      const broker::MemberDetails* const found = rows[row].second.member;
+      return found != nullptr ? Cell(found->*text) : Cell();
+    };
+  };
+  const List list{
+      rows.size(),
+      {{"topic", [&](auto row) { return Cell(rows[row].first.first); }, true},
+       {"partition", [&](auto row) { return number_if(true, rows[row].first.second.value()); }},
+       {"committed",
+        [&](auto row) {
+          const LagReport* const found = rows[row].second.lag;
+          return found != nullptr ? Cell(found->committed.value()) : Cell();
+        }},
+       {"lag_ms", lag(&LagReport::age_ms)},
+       {"lag", lag(&LagReport::records)},
+       {"deleted_unread", lag(&LagReport::deleted_records)},
+       {"member_id", member(&broker::MemberDetails::id)},
+       {"client_id", member(&broker::MemberDetails::client_id), true}},
+      [&](std::size_t row) { return call.viewer.may_describe_topic(rows[row].first.first); }};
+  return page_with_group(list, *group, call);
+}
+
+Result<Json> render_group_members(const ApiCall& call) {
+  ASSIGN_OR_RETURN(const GroupReport* const group, requested_group(call));
+  const std::vector<broker::MemberDetails>& members = group->members;
+  const auto partition_count = [&](std::size_t row) {
+    std::size_t count = 0;
+    for (const auto& [topic, partitions] : members[row].assignment)
+      count += call.viewer.may_describe_topic(topic) ? partitions.size() : 0;
+    return number_if(true, count);
+  };
+  const List list{
+      members.size(),
+      {{"client_id", [&](auto row) { return Cell(members[row].client_id); }, true},
+       {"member_id", [&](auto row) { return Cell(members[row].id); }, true},
+       {"instance_id", [&](auto row) { return text_if_any(members[row].instance_id); }, true},
+       {"host", [&](auto row) { return Cell(members[row].host); }, true},
+       {"partitions", partition_count}}};
+  return page_with_group(list, *group, call);
+}
+
+}  // namespace millrace::node

@@ -1,0 +1,118 @@
+#include <algorithm>
+
+#include "broker/topic_traits.h"
+#include "node/console/api/replica_table.h"
+#include "node/console/api/resources.h"
+
+namespace millrace::node {
+namespace {
+
+Json replicas_json(const controller::Partition& partition, const TopicPartitionId& id,
+                   const ReplicaTable& reported) {
+  Json replicas = Json::array();
+  for (std::size_t place = 0; place < partition.replicas.size(); ++place) {
+    const NodeId node = partition.replicas[place];
+    const ReplicaReport* const found = reported.find(id, node);
+    const ReplicaReport replica = found != nullptr ? *found : ReplicaReport();
+    const bool has_log = found != nullptr && !replica.is_offline;
+    const bool is_added = (partition.adding >> place & 1U) != 0;
+    const bool is_removed = (partition.removing >> place & 1U) != 0;
+    replicas.push_back(
+        {{"node_id", node.value()},
+         {"in_sync", std::count(partition.isr.begin(), partition.isr.end(), node) > 0},
+         {"reassignment", json_of(text_if_any(is_added     ? "adding"
+                                              : is_removed ? "removing"
+                                                           : ""))},
+         {"log_end", json_of(number_if(has_log, replica.log_end.value()))},
+         {"size_bytes", json_of(number_if(has_log, replica.bytes))},
+         {"offline", found != nullptr ? Json(replica.is_offline) : Json()},
+         {"corruption", json_of(text_if_any(replica.corruption))}});
+  }
+  return replicas;
+}
+
+Json topic_json(const controller::Topic& topic, const Viewer& viewer) {
+  const bool may_see_configs = viewer.may(controller::Operation::kDescribeConfigs,
+                                          controller::ResourceType::kTopic, topic.name);
+  Json configs = may_see_configs ? Json::object() : Json();
+  if (may_see_configs) {
+    for (const auto& [name, value] : topic.configs) configs[name] = value;
+  }
+  return {{"name", topic.name}, {"id", topic.id.to_string()}, {"configs", std::move(configs)}};
+}
+
+}  // namespace
+
+Result<Json> render_topics(const ApiCall& call) {
+  const std::vector<TopicIndex::Entry>& topics = call.index.topics();
+  std::vector<TopicUsage> sums(topics.size());
+  for (const auto& [node, collected] : call.reports) {
+    if (collected.report) call.index.add_usages(collected.report->topics, sums);
+  }
+  const auto name = [&](std::size_t row) -> const std::string& { return topics[row].topic->name; };
+  const auto partitions = [&](std::size_t row) {
+    return static_cast<std::int64_t>(topics[row].topic->partitions.size());
+  };
+  const auto measured = [&](std::size_t row, auto value) {
+    return number_if(sums[row].led_partitions > 0, value);
+  };
+  const std::string_view only = parameter(call.query, "topic");
+  const List list{
+      topics.size(),
+      {{"name", [&](auto row) { return Cell(name(row)); }, true},
+       {"internal", [&](auto row) { return Cell(broker::is_internal_topic(name(row))); }},
+       {"mirrored", [&](auto row) { return Cell(topics[row].topic->is_read_only()); }},
+       {"partitions", [&](auto row) { return Cell(partitions(row)); }},
+       {"replication_factor", [&](auto row) { return Cell(topics[row].replication_factor); }},
+       {"under_replicated", [&](auto row) { return Cell(topics[row].under_replicated); }},
+       {"offline", [&](auto row) { return Cell(topics[row].offline); }},
+       {"size_bytes", [&](auto row) { return measured(row, sums[row].leader_bytes); }},
+       {"disk_bytes", [&](auto row) { return measured(row, sums[row].disk_bytes); }},
+       {"offsets", [&](auto row) { return measured(row, sums[row].offsets); }},
+       {"bytes_in", [&](auto row) { return measured(row, sums[row].traffic.bytes_in); }},
+       {"bytes_out", [&](auto row) { return measured(row, sums[row].traffic.bytes_out); }},
+       {"messages_in", [&](auto row) { return measured(row, sums[row].traffic.messages_in); }},
+       {"complete", [&](auto row) { return Cell(sums[row].led_partitions >= partitions(row)); }}},
+      [&](std::size_t row) {
+        return (only.empty() || name(row) == only) && call.viewer.may_describe_topic(name(row));
+      }};
+  return page_of(list, call.query);
+}
+
+Result<Json> render_partitions(const ApiCall& call) {
+  const controller::Topic& topic = *call.view.image->topic(parameter(call.query, "topic"));
+  const ReplicaTable reported(call.reports);
+  const auto id = [&](std::size_t row) {
+    return TopicPartitionId{topic.id, PartitionIndex(static_cast<std::int32_t>(row))};
+  };
+  const auto of_leader = [&](auto value) {
+    return [&, value](std::size_t row) {
+      const ReplicaReport* const leader = reported.find(id(row), topic.partitions[row].leader);
+      return leader == nullptr || leader->is_offline ? Cell() : number_if(true, value(*leader));
+    };
+  };
+  const List list{
+      topic.partitions.size(),
+      {{"partition", [](auto row) { return number_if(true, row); }, true},
+       {"leader",
+        [&](auto row) {
+          const NodeId leader = topic.partitions[row].leader;
+          return number_if(leader != kNoNode, leader.value());
+        }},
+       {"in_sync", [&](auto row) { return number_if(true, topic.partitions[row].isr.size()); }},
+       {"min_insync_replicas",
+        [&](auto row) { return number_if(true, topic.partitions[row].min_isr); }},
+       {"log_start", of_leader([](const auto& leader) { return leader.log_start.value(); })},
+       {"high_watermark",
+        of_leader([](const auto& leader) { return leader.high_watermark.value(); })},
+       {"size_bytes", of_leader([](const auto& leader) { return leader.bytes; })}},
+      nullptr,
+      [&](std::size_t row, Json& item) {
+        item["replicas"] = replicas_json(topic.partitions[row], id(row), reported);
+      }};
+  ASSIGN_OR_RETURN(Json page, page_of(list, call.query));
+  page["topic"] = topic_json(topic, call.viewer);
+  return page;
+}
+
+}  // namespace millrace::node

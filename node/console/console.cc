@@ -1,0 +1,122 @@
+#include "node/console/console.h"
+
+#include "node/console/api/json_response.h"
+#include "node/console/console_files.h"
+#include "node/console/report_codec.h"
+#include "node/loops/post_after.h"
+
+namespace millrace::node {
+namespace {
+
+constexpr std::chrono::seconds kReportTimeout{5};
+
+}  // namespace
+
+Console::Console(Context context)
+    : node_id_(context.node_id),
+      loop_(context.loop),
+      collector_(context.clock, {std::bind_front(&Console::request_report, this),
+                                 std::bind_front(post_after, std::ref(loop_))}),
+      exchange_(node_id_, context.clock, history_, std::bind_front(&Console::request_report, this)),
+      access_(std::move(context.access),
+              {context.clock, loop_, context.pool, std::bind_front(post_after, std::ref(loop_)),
+               std::move(context.secret), context.failed_login_delay}),
+      api_(context.clock, collector_, history_) {}
+
+void Console::start(NodeReporter::Context node) {
+  link_ = &node.link;
+  reporter_.emplace(std::move(node), history_);
+  post_after(loop_, kMeasuringInterval, [this] { tick(); });
+}
+
+void Console::tick() {
+  post_after(loop_, kMeasuringInterval, [this] { tick(); });
+  if (reporter_) reporter_->measure_traffic();
+  collector_.expire();
+  link_->view([this](const ClusterView& view) {
+    image_ = view.image;
+    std::vector<NodeId> nodes;
+    for (const auto& [id, broker] : image_->brokers()) nodes.push_back(id);
+    exchange_.refresh(nodes);
+  });
+}
+
+// --- HTTP ---
+
+void Console::add_routes(HttpRouter& router) {
+  add_console_files(router);
+  router.add_unlisted("/api/v1/session",
+                      with_view([this](const HttpRequest& request, const ClusterView& view,
+                                       HttpServer::Respond respond) {
+                        access_.handle_session(request, *view.image, std::move(respond));
+                      }),
+                      {"POST", "DELETE"});
+  const auto serve = [this](const HttpRequest& request, const ClusterView& view,
+                            HttpServer::Respond respond) {
+    access_.authenticate(request, *view.image, access_.is_secured(*view.image), std::move(respond),
+                         [this, request, view](Viewer viewer, HttpServer::Respond later) {
+                           api_.handle(request, std::move(viewer), view, std::move(later));
+                         });
+  };
+  for (const std::string& path : ConsoleApi::paths()) router.add_unlisted(path, with_view(serve));
+}
+
+/// A starting node does not know the cluster's users yet, so it shows nothing.
+HttpServer::Handler Console::with_view(WithView handler) {
+  return [this, handler = std::make_shared<WithView>(std::move(handler))](
+             const HttpRequest& request, HttpServer::Respond respond) {
+    if (link_ == nullptr)
+      return std::move(respond)(
+          error_response(503, "the node is starting; /readyz says what it waits for"));
+    link_->view([this, handler, request, respond = std::move(respond)](ClusterView view) mutable {
+      image_ = view.image;
+      (*handler)(request, std::move(view), std::move(respond));
+    });
+  };
+}
+
+HttpServer::Handler Console::require_login(HttpServer::Handler handler) {
+  return with_view(
+      [this, handler = std::make_shared<HttpServer::Handler>(std::move(handler))](
+          const HttpRequest& request, const ClusterView& view, HttpServer::Respond respond) {
+        access_.authenticate(
+            request, *view.image, /*needs_login=*/true, std::move(respond),
+            [handler, request](const Viewer& viewer, HttpServer::Respond later) {
+              if (viewer.may_describe_cluster()) return (*handler)(request, std::move(later));
+              std::move(later)(error_response(
+                  403, viewer.principal + " needs Describe on the cluster for this path"));
+            });
+      });
+}
+
+// --- Reports ---
+
+void Console::request_report(NodeId node, const ReportRequest& request,
+                             ReportCollector::OnReport done) {
+  if (node == node_id_ && reporter_) return reporter_->report(request, std::move(done));
+  const controller::Broker* const broker = image_->broker(node);
+  if (broker != nullptr && broker->versions.max < kReportsVersion) {
+    return loop_.post([done = std::move(done)]() mutable {
+      std::move(done)(
+          fail(ErrorCode::kUnsupportedVersion, "it runs an older release, which sends no reports"));
+    });
+  }
+  link_->send(node, encode_report_request(request), kReportTimeout,
+              [done = std::move(done)](const Result<SharedBytes>& bytes) mutable {
+                if (!bytes) return std::move(done)(fail(bytes.error()));
+                Result<NodeReport> report = decode_report(bytes->view());
+                if (!report) return std::move(done)(fail(report.error()));
+                std::move(done)(std::make_shared<const NodeReport>(std::move(*report)));
+              });
+}
+
+void Console::on_report_request(ByteView bytes, OnReport respond) {
+  if (!reporter_) return std::move(respond)(fail(ErrorCode::kNotFound, "it is starting"));
+  const Result<ReportRequest> request = decode_report_request(bytes);
+  if (!request) return std::move(respond)(fail(request.error()));
+  reporter_->report(*request, [respond = std::move(respond)](const ReportPtr& report) mutable {
+    std::move(respond)(encode_report(*report));
+  });
+}
+
+}  // namespace millrace::node

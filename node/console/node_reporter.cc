@@ -1,0 +1,192 @@
+#include "node/console/node_reporter.h"
+
+#include <algorithm>
+#include <cmath>
+#include <iterator>
+
+#include "base/version.h"
+#include "controller/metadata/reassignment.h"
+#include "node/loops/gather.h"
+
+namespace millrace::node {
+namespace {
+
+constexpr std::int16_t kProduceApiKey = 0;
+
+std::set<TopicPartitionId> reassigning_partitions(const controller::MetadataImage& image) {
+  std::set<TopicPartitionId> ids;
+  for (const controller::Topic* topic : image.topics()) {
+    for (std::size_t index = 0; index < topic->partitions.size(); ++index) {
+      if (controller::is_reassigning(topic->partitions[index]))
+        ids.insert({topic->id, PartitionIndex(static_cast<std::int32_t>(index))});
+    }
+  }
+  return ids;
+}
+
+ReportPtr shared_report(NodeReport report) {
+  return std::make_shared<const NodeReport>(std::move(report));
+}
+
+}  // namespace
+
+template <class Value>
+void NodeReporter::on_all_shards(std::function<Value(const broker::Shard&, std::size_t index)> read,
+                                 absl::AnyInvocable<void(std::vector<Value>) &&> done) {
+  std::vector<Loop*> loops;
+  std::vector<absl::AnyInvocable<Value()>> reads;
+  for (ShardHost* const host : context_.shards) {
+    reads.push_back([read, host, index = loops.size()] { return read(host->shard(), index); });
+    loops.push_back(&host->loop());
+  }
+  gather<Value>(context_.loop, loops, std::move(reads), std::move(done));
+}
+
+void NodeReporter::measure_traffic() {
+  if (std::exchange(is_measuring_, true)) return;
+  const auto read = [listener = &context_.listener](const broker::Shard& shard, std::size_t index) {
+    const broker::ShardCounters& counters = shard.counters();
+    return ShardTraffic{counters.topics, listener->sample(index).times[kProduceApiKey].total,
+                        counters.groups};
+  };
+  on_all_shards<ShardTraffic>(read, [this](std::vector<ShardTraffic> shards) {
+    is_measuring_ = false;
+    HistoryPoint point = meter_.observe(std::move(shards), context_.clock.now());
+    point.start = context_.clock.wall_now();
+    if (const storage::Space disk = context_.disk_space(); disk.total_bytes > 0) {
+      point.disk_used_ratio =
+          1 - static_cast<double>(disk.free_bytes) / static_cast<double>(disk.total_bytes);
+    }
+    history_[context_.node_id].add(point);
+  });
+}
+
+void NodeReporter::report(const ReportRequest& request, Done done) {
+  context_.link.view([this, request, done = std::move(done)](const ClusterView& view) mutable {
+    report_with_view(request, view, std::move(done));
+  });
+}
+
+void NodeReporter::report_with_view(const ReportRequest& request, const ClusterView& view,
+                                    Done done) {
+  switch (request.kind) {
+    case ReportKind::kSummary:
+      return with_survey([this, view, done = std::move(done)]() mutable {
+        report_summary(view, std::move(done));
+      });
+    case ReportKind::kTopics:
+      return with_survey([this, image = view.image, done = std::move(done)]() mutable {
+        std::move(done)(shared_report(topics_report(*image)));
+      });
+    case ReportKind::kReplicasOfTopic:
+      return report_from_shards(
+          [topic = request.topic](const auto& shard) {
+            return report_replicas_of_topic(shard, topic);
+          },
+          std::move(done));
+    case ReportKind::kReassigningReplicas:
+      return report_from_shards([ids = reassigning_partitions(*view.image)](
+                                    const auto& shard) { return report_replicas(shard, ids); },
+                                std::move(done));
+    case ReportKind::kGroups:
+      return report_from_shards(report_groups, std::move(done));
+    case ReportKind::kGroup:
+      return report_from_shards(
+          [id = request.group](const auto& shard) { return report_group(shard, id); },
+          std::move(done));
+    case ReportKind::kMirrors:
+      return report_from_shards(report_mirrors, std::move(done));
+    case ReportKind::kHistory:
+      return std::move(done)(shared_report(history_report(request)));
+  }
+}
+
+void NodeReporter::report_from_shards(std::function<NodeReport(const broker::Shard&)> read,
+                                      Done done) {
+  on_all_shards<NodeReport>(
+      [read = std::move(read)](const broker::Shard& shard, std::size_t) { return read(shard); },
+      [done = std::move(done)](std::vector<NodeReport> parts) mutable {
+        NodeReport all;
+        for (NodeReport& part : parts) {
+          std::ranges::move(part.replicas, std::back_inserter(all.replicas));
+          std::ranges::move(part.groups, std::back_inserter(all.groups));
+          std::ranges::move(part.mirrors, std::back_inserter(all.mirrors));
+        }
+        std::move(done)(shared_report(std::move(all)));
+      });
+}
+
+/// The pass over all replicas is the costliest part of a report, so all requests share one.
+void NodeReporter::with_survey(Task then) {
+  if (surveyed_at_ && context_.clock.now() - *surveyed_at_ < kMeasuringInterval)
+    return std::move(then)();
+  waiting_for_survey_.push_back(std::move(then));
+  if (waiting_for_survey_.size() > 1) return;
+  on_all_shards<ReplicaSurvey>(
+      [](const broker::Shard& shard, std::size_t) { return survey_replicas(shard); },
+      [this](std::vector<ReplicaSurvey> parts) {
+        survey_ = std::move(parts.front());
+        for (const ReplicaSurvey& part : std::span(parts).subspan(1)) survey_.merge(part);
+        surveyed_at_ = context_.clock.now();
+        for (Task& waiting : std::exchange(waiting_for_survey_, {})) std::move(waiting)();
+      });
+}
+
+void NodeReporter::report_summary(const ClusterView& view, Done done) {
+  on_all_shards<broker::NodeStatus>(
+      [](const broker::Shard& shard, std::size_t index) {
+        return index == 0 ? shard.node_status() : broker::NodeStatus();
+      },
+      [this, view, done = std::move(done)](const std::vector<broker::NodeStatus>& status) mutable {
+        std::move(done)(shared_report({.summary = summary_of(view, status.front())}));
+      });
+}
+
+NodeSummary NodeReporter::summary_of(const ClusterView& view,
+                                     const broker::NodeStatus& status) const {
+  using Seconds = std::chrono::duration<double>;
+  NodeSummary summary;
+  summary.version = program_version();
+  summary.started_at = context_.started_at;
+  summary.condition = {status.is_disk_full,
+                       static_cast<health::CertificateCondition>(status.certificate.state),
+                       status.certificate.problem, status.has_authorizer, status.slow_disk};
+  const storage::Space disk = context_.disk_space();
+  summary.disk_total_bytes = disk.total_bytes;
+  summary.disk_free_bytes = disk.free_bytes;
+  for (const TopicUsage& topic : survey_.topics) summary.log_bytes += topic.disk_bytes;
+  const double seconds = survey_.forecast.seconds_until_full(disk.free_bytes);
+  if (disk.total_bytes > 0 && std::isfinite(seconds)) summary.seconds_until_full = seconds;
+  summary.growth_in_15_minutes =
+      survey_.forecast.growth_within(Seconds(std::chrono::minutes(15)).count());
+  summary.growth_in_6_hours =
+      survey_.forecast.growth_within(Seconds(std::chrono::hours(6)).count());
+  summary.traffic = meter_.total();
+  summary.ack_p99_ms = meter_.ack_p99_ms();
+  summary.connections = context_.listener.stats().connections;
+  summary.groups = meter_.groups();
+  summary.voters = view.voter_contacts;
+  summary.faulty_replicas = survey_.faulty;
+  return summary;
+}
+
+NodeReport NodeReporter::topics_report(const controller::MetadataImage& image) const {
+  std::vector<TopicUsage> busy;
+  for (const auto& [name, traffic] : meter_.by_topic()) {
+    if (const controller::Topic* const topic = image.topic(name))
+      busy.push_back({.id = topic->id, .traffic = traffic});
+  }
+  std::ranges::sort(busy, {}, &TopicUsage::id);
+  return {.topics = merge_topic_usages(survey_.topics, busy)};
+}
+
+NodeReport NodeReporter::history_report(const ReportRequest& request) const {
+  NodeReport report;
+  for (const auto& [node, history] : history_) {
+    if (node == context_.node_id || (node == request.requester && request.since == TimestampMs(0)))
+      report.histories.push_back(history.excerpt(node, request.since));
+  }
+  return report;
+}
+
+}  // namespace millrace::node

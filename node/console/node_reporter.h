@@ -1,0 +1,69 @@
+#pragma once
+
+#include <absl/functional/any_invocable.h>
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "node/console/cluster_link.h"
+#include "node/console/shard_reports.h"
+#include "node/console/traffic_meter.h"
+#include "node/kafka_listener/kafka_listener.h"
+#include "node/shard/shard_host.h"
+
+namespace millrace::node {
+
+/// How often a node measures its traffic, and how long it reuses a pass over all its replicas.
+inline constexpr std::chrono::seconds kMeasuringInterval{5};
+
+/// Makes this node's reports, for its own console and for those of other nodes. It collects their
+/// parts from the shards. Owned by the Console, on the HTTP loop.
+class NodeReporter {
+ public:
+  using Done = absl::AnyInvocable<void(ReportPtr) &&>;
+  /// All outlive the reporter.
+  struct Context {
+    NodeId node_id;
+    TimestampMs started_at;
+    Loop& loop;
+    const Clock& clock;
+    ClusterLink& link;
+    std::vector<ShardHost*> shards;
+    const KafkaListener& listener;
+    /// Returns zeros if the disk does not respond.
+    std::function<storage::Space()> disk_space;
+  };
+
+  /// The reporter adds this node's points to `history`, which outlives it.
+  NodeReporter(Context context, ClusterHistory& history)
+      : context_(std::move(context)), history_(history), meter_(context_.clock.now()) {}
+
+  /// To be called every kMeasuringInterval.
+  void measure_traffic();
+  /// `done` is called later, or never if a shard hangs.
+  void report(const ReportRequest& request, Done done);
+
+ private:
+  template <class Value>
+  void on_all_shards(std::function<Value(const broker::Shard&, std::size_t index)> read,
+                     absl::AnyInvocable<void(std::vector<Value>) &&> done);
+  void report_from_shards(std::function<NodeReport(const broker::Shard&)> read, Done done);
+  void with_survey(Task then);
+  void report_summary(const ClusterView& view, Done done);
+  [[nodiscard]] NodeSummary summary_of(const ClusterView& view,
+                                       const broker::NodeStatus& status) const;
+  [[nodiscard]] NodeReport topics_report(const controller::MetadataImage& image) const;
+  [[nodiscard]] NodeReport history_report(const ReportRequest& request) const;
+  void report_with_view(const ReportRequest& request, const ClusterView& view, Done done);
+
+  const Context context_;
+  ClusterHistory& history_;
+  TrafficMeter meter_;
+  bool is_measuring_ = false;
+  ReplicaSurvey survey_;
+  std::optional<MonotonicTime> surveyed_at_;
+  std::vector<Task> waiting_for_survey_;
+};
+
+}  // namespace millrace::node

@@ -1,0 +1,323 @@
+#include "node/console/report_codec.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "proto/console.pb.h"
+
+namespace millrace::node {
+namespace {
+
+namespace wire = millrace::console::v1;
+
+/// No protobuf message begins with this byte, so no command does.
+constexpr std::uint8_t kReportRequestMark = 0;
+
+SharedBytes serialize_after(std::vector<std::uint8_t> bytes,
+                            const google::protobuf::MessageLite& message) {
+  const std::size_t start = bytes.size();
+  bytes.resize(start + message.ByteSizeLong());
+  message.SerializeWithCachedSizesToArray(bytes.data() + start);
+  return SharedBytes::own(std::move(bytes));
+}
+
+std::string bytes_of_id(const TopicId& id) {
+  return std::string(as_text(id.uuid().bytes()));
+}
+
+/// Returns the zero id, which no topic has, unless there are 16 bytes.
+TopicId topic_id_from(std::string_view bytes) {
+  std::array<std::uint8_t, Uuid::kBytes> id{};
+  if (bytes.size() == id.size()) std::memcpy(id.data(), bytes.data(), id.size());
+  return TopicId(Uuid(id));
+}
+
+template <class Value>
+std::optional<Value> if_present(bool is_present, Value value) {
+  return is_present ? std::optional(value) : std::nullopt;
+}
+
+void write_replica(const ReplicaReport& from, wire::Replica& to) {
+  to.set_topic_id(bytes_of_id(from.id.topic_id));
+  to.set_partition(from.id.partition.value());
+  to.set_log_start(from.log_start.value());
+  to.set_log_end(from.log_end.value());
+  to.set_high_watermark(from.high_watermark.value());
+  to.set_bytes(from.bytes);
+  to.set_is_offline(from.is_offline);
+  to.set_corruption(from.corruption);
+  to.set_waits_for_repair(from.waits_for_repair);
+  if (const auto& late = from.late_transaction) {
+    to.mutable_late_transaction()->set_producer(late->producer.value());
+    to.mutable_late_transaction()->set_first_offset(late->first_offset.value());
+    to.mutable_late_transaction()->set_since(late->since.value());
+  }
+}
+
+ReplicaReport read_replica(const wire::Replica& from) {
+  const wire::LateTransaction& late = from.late_transaction();
+  return {{topic_id_from(from.topic_id()), PartitionIndex(from.partition())},
+          Offset(from.log_start()),
+          Offset(from.log_end()),
+          Offset(from.high_watermark()),
+          from.bytes(),
+          from.is_offline(),
+          from.corruption(),
+          from.waits_for_repair(),
+          if_present(from.has_late_transaction(),
+                     ReplicaReport::LateTransaction{ProducerId(late.producer()),
+                                                    Offset(late.first_offset()),
+                                                    TimestampMs(late.since())})};
+}
+
+void write_summary(const NodeSummary& from, wire::Summary& to) {
+  to.set_version(from.version);
+  to.set_started_at(from.started_at.value());
+  to.set_is_disk_full(from.condition.is_disk_full);
+  to.set_slow_disk(from.condition.slow_disk);
+  to.set_certificate_state(static_cast<std::uint32_t>(from.condition.certificate));
+  to.set_certificate_problem(from.condition.certificate_problem);
+  to.set_has_authorizer(from.condition.has_authorizer);
+  to.set_disk_total_bytes(from.disk_total_bytes);
+  to.set_disk_free_bytes(from.disk_free_bytes);
+  to.set_log_bytes(from.log_bytes);
+  if (from.seconds_until_full) to.set_seconds_until_full(*from.seconds_until_full);
+  to.set_growth_in_15_minutes(from.growth_in_15_minutes);
+  to.set_growth_in_6_hours(from.growth_in_6_hours);
+  to.set_bytes_in(from.traffic.bytes_in);
+  to.set_bytes_out(from.traffic.bytes_out);
+  to.set_messages_in(from.traffic.messages_in);
+  if (from.ack_p99_ms) to.set_ack_p99_ms(*from.ack_p99_ms);
+  to.set_connections(from.connections);
+  to.set_groups(from.groups);
+  for (const VoterContact& contact : from.voters) {
+    wire::Voter& voter = *to.add_voters();
+    voter.set_node(contact.node.value());
+    if (contact.log_end_offset) voter.set_log_end_offset(*contact.log_end_offset);
+    if (contact.last_fetch_ms_ago) voter.set_last_fetch_ms_ago(*contact.last_fetch_ms_ago);
+  }
+  for (const ReplicaReport& replica : from.faulty_replicas)
+    write_replica(replica, *to.add_faulty_replicas());
+}
+
+NodeSummary read_summary(const wire::Summary& from) {
+  constexpr auto kWorst = static_cast<std::uint32_t>(health::CertificateCondition::kExpired);
+  NodeSummary to;
+  to.version = from.version();
+  to.started_at = TimestampMs(from.started_at());
+  to.condition = {
+      from.is_disk_full(),
+      static_cast<health::CertificateCondition>(std::min(from.certificate_state(), kWorst)),
+      from.certificate_problem(), from.has_authorizer(), from.slow_disk()};
+  to.disk_total_bytes = from.disk_total_bytes();
+  to.disk_free_bytes = from.disk_free_bytes();
+  to.log_bytes = from.log_bytes();
+  to.seconds_until_full = if_present(from.has_seconds_until_full(), from.seconds_until_full());
+  to.growth_in_15_minutes = from.growth_in_15_minutes();
+  to.growth_in_6_hours = from.growth_in_6_hours();
+  to.traffic = {from.bytes_in(), from.bytes_out(), from.messages_in()};
+  to.ack_p99_ms = if_present(from.has_ack_p99_ms(), from.ack_p99_ms());
+  to.connections = from.connections();
+  to.groups = from.groups();
+  for (const wire::Voter& voter : from.voters()) {
+    to.voters.push_back({NodeId(voter.node()),
+                         if_present(voter.has_log_end_offset(), voter.log_end_offset()),
+                         if_present(voter.has_last_fetch_ms_ago(), voter.last_fetch_ms_ago())});
+  }
+  for (const wire::Replica& replica : from.faulty_replicas())
+    to.faulty_replicas.push_back(read_replica(replica));
+  return to;
+}
+
+void write_topic_usages(const std::vector<TopicUsage>& from, wire::TopicUsages& to) {
+  for (const TopicUsage& topic : from) {
+    to.mutable_ids()->append(as_text(topic.id.uuid().bytes()));
+    to.add_disk_bytes(topic.disk_bytes);
+    to.add_leader_bytes(topic.leader_bytes);
+    to.add_offsets(topic.offsets);
+    to.add_led_partitions(topic.led_partitions);
+    to.add_bytes_in(static_cast<float>(topic.traffic.bytes_in));
+    to.add_bytes_out(static_cast<float>(topic.traffic.bytes_out));
+    to.add_messages_in(static_cast<float>(topic.traffic.messages_in));
+  }
+}
+
+Result<std::vector<TopicUsage>> read_topic_usages(const wire::TopicUsages& from) {
+  const int count = static_cast<int>(from.ids().size() / Uuid::kBytes);
+  for (const int size : {from.disk_bytes_size(), from.leader_bytes_size(), from.offsets_size(),
+                         from.led_partitions_size(), from.bytes_in_size(), from.bytes_out_size(),
+                         from.messages_in_size()}) {
+    if (size != count) return fail(ErrorCode::kMalformed, "its columns differ in length");
+  }
+  std::vector<TopicUsage> to;
+  to.reserve(static_cast<std::size_t>(count));
+  std::string_view ids = from.ids();
+  for (int i = 0; i < count; ++i, ids.remove_prefix(Uuid::kBytes)) {
+    to.push_back({topic_id_from(ids.substr(0, Uuid::kBytes)),
+                  from.disk_bytes(i),
+                  from.leader_bytes(i),
+                  from.offsets(i),
+                  from.led_partitions(i),
+                  {from.bytes_in(i), from.bytes_out(i), from.messages_in(i)}});
+  }
+  return to;
+}
+
+void write_group(const GroupReport& from, wire::Group& to) {
+  to.set_id(from.id);
+  to.set_state(from.state);
+  to.set_member_count(from.member_count);
+  to.set_type(from.type);
+  to.set_assignor(from.assignor);
+  for (const LagReport& each : from.lags) {
+    wire::Lag& lag = *to.add_lags();
+    lag.set_topic(each.topic);
+    lag.set_partition(each.partition.value());
+    lag.set_committed(each.committed.value());
+    lag.set_is_known(each.is_known);
+    lag.set_records(each.records);
+    lag.set_age_ms(each.age_ms);
+    lag.set_deleted_records(each.deleted_records);
+  }
+  for (const broker::MemberDetails& each : from.members) {
+    wire::Member& member = *to.add_members();
+    member.set_id(each.id);
+    member.set_instance_id(each.instance_id);
+    member.set_client_id(each.client_id);
+    member.set_host(each.host);
+    for (const auto& [topic, partitions] : each.assignment) {
+      wire::Assignment& assignment = *member.add_assignment();
+      assignment.set_topic(topic);
+      for (const PartitionIndex index : partitions) assignment.add_partitions(index.value());
+    }
+  }
+}
+
+GroupReport read_group(const wire::Group& from) {
+  GroupReport to{from.id(), from.state(), from.member_count(), {}, from.type(), from.assignor()};
+  for (const wire::Lag& lag : from.lags()) {
+    to.lags.push_back({lag.topic(), PartitionIndex(lag.partition()), Offset(lag.committed()),
+                       lag.is_known(), lag.records(), lag.age_ms(), lag.deleted_records()});
+  }
+  for (const wire::Member& member : from.members()) {
+    to.members.push_back({member.id(), member.instance_id(), member.client_id(), member.host()});
+    for (const wire::Assignment& assignment : member.assignment()) {
+      auto& assigned = to.members.back().assignment.emplace_back();
+      assigned.topic = assignment.topic();
+      for (const std::int32_t index : assignment.partitions())
+        assigned.partitions.emplace_back(index);
+    }
+  }
+  return to;
+}
+
+void write_mirror(const MirrorReport& from, wire::Mirror& to) {
+  to.set_name(from.name);
+  for (const std::string& problem : from.problems) to.add_problems(problem);
+  for (const MirroredTopicReport& each : from.topics) {
+    wire::MirroredTopic& topic = *to.add_topics();
+    topic.set_topic(each.topic);
+    topic.set_known_partitions(each.known_partitions);
+    topic.set_lag(each.lag);
+    topic.set_behind_ms(each.behind_ms);
+    topic.set_problem(each.problem);
+  }
+}
+
+MirrorReport read_mirror(const wire::Mirror& from) {
+  MirrorReport to{from.name(), {from.problems().begin(), from.problems().end()}};
+  for (const wire::MirroredTopic& topic : from.topics()) {
+    to.topics.push_back(
+        {topic.topic(), topic.known_partitions(), topic.lag(), topic.behind_ms(), topic.problem()});
+  }
+  return to;
+}
+
+using WirePoints = google::protobuf::RepeatedPtrField<wire::Point>;
+
+void write_points(const std::vector<HistoryPoint>& from, WirePoints& to) {
+  for (const HistoryPoint& each : from) {
+    wire::Point& point = *to.Add();
+    point.set_start(each.start.value());
+    point.set_seconds(each.seconds);
+    point.set_bytes_in(each.bytes_in);
+    point.set_bytes_out(each.bytes_out);
+    point.set_messages_in(each.messages_in);
+    point.set_acks(each.acks);
+    point.set_ack_sum_ms(each.ack_sum_ms);
+    point.set_ack_p99_ms(each.ack_p99_ms);
+    point.set_disk_used_ratio(each.disk_used_ratio);
+  }
+}
+
+std::vector<HistoryPoint> read_points(const WirePoints& from) {
+  std::vector<HistoryPoint> to;
+  for (const wire::Point& point : from) {
+    to.push_back({TimestampMs(point.start()), point.seconds(), point.bytes_in(), point.bytes_out(),
+                  point.messages_in(), point.acks(), point.ack_sum_ms(), point.ack_p99_ms(),
+                  point.disk_used_ratio()});
+  }
+  return to;
+}
+
+}  // namespace
+
+bool is_report_request(ByteView bytes) {
+  return !bytes.empty() && bytes.front() == kReportRequestMark;
+}
+
+SharedBytes encode_report_request(const ReportRequest& request) {
+  wire::Request message;
+  message.set_kind(static_cast<std::uint32_t>(request.kind));
+  if (!request.topic.is_zero()) message.set_topic_id(bytes_of_id(request.topic));
+  message.set_group(request.group);
+  message.set_since(request.since.value());
+  message.set_requester(request.requester.value());
+  return serialize_after({kReportRequestMark}, message);
+}
+
+Result<ReportRequest> decode_report_request(ByteView bytes) {
+  wire::Request message;
+  if (!is_report_request(bytes) ||
+      !message.ParseFromArray(bytes.data() + 1, static_cast<int>(bytes.size() - 1)))
+    return fail(ErrorCode::kMalformed, "the request for a report cannot be parsed");
+  if (message.kind() == 0 || message.kind() > static_cast<std::uint32_t>(ReportKind::kHistory))
+    return fail(ErrorCode::kUnsupportedVersion, "its release does not have this report");
+  return ReportRequest{static_cast<ReportKind>(message.kind()), topic_id_from(message.topic_id()),
+                       message.group(), TimestampMs(message.since()), NodeId(message.requester())};
+}
+
+SharedBytes encode_report(const NodeReport& report) {
+  wire::Report message;
+  write_summary(report.summary, *message.mutable_summary());
+  write_topic_usages(report.topics, *message.mutable_topics());
+  for (const ReplicaReport& each : report.replicas) write_replica(each, *message.add_replicas());
+  for (const GroupReport& each : report.groups) write_group(each, *message.add_groups());
+  for (const MirrorReport& each : report.mirrors) write_mirror(each, *message.add_mirrors());
+  for (const HistoryExcerpt& each : report.histories) {
+    wire::History& history = *message.add_histories();
+    history.set_node(each.node.value());
+    write_points(each.points[0], *history.mutable_hour());
+    write_points(each.points[1], *history.mutable_day());
+  }
+  return serialize_after({}, message);
+}
+
+Result<NodeReport> decode_report(ByteView bytes) {
+  wire::Report message;
+  if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
+    return fail(ErrorCode::kMalformed, "its report cannot be parsed");
+  NodeReport report;
+  report.summary = read_summary(message.summary());
+  ASSIGN_OR_RETURN(report.topics, read_topic_usages(message.topics()));
+  for (const wire::Replica& each : message.replicas())
+    report.replicas.push_back(read_replica(each));
+  for (const wire::Group& each : message.groups()) report.groups.push_back(read_group(each));
+  for (const wire::Mirror& each : message.mirrors()) report.mirrors.push_back(read_mirror(each));
+  for (const wire::History& each : message.histories())
+    report.histories.push_back(
+        {NodeId(each.node()), {read_points(each.hour()), read_points(each.day())}});
+  return report;
+}
+
+}  // namespace millrace::node

@@ -1,0 +1,95 @@
+// The list of consumer groups, and the page of one group with its members and offsets.
+import { addressOf } from './address.js';
+import { badge, facts, h, userText } from './dom.js';
+import { atLeastUnless, count, duration, sentence, UNKNOWN } from './format.js';
+import { listCard, listQuery } from './table.js';
+
+/** Clients commit every 5 s by default, so a shorter lag is normal. */
+const NOTABLE_LAG_MS = 30_000;
+
+/** @param {string} name */
+export const topicLink = (name) => h('a.name', { href: addressOf('topic', { name }) }, userText(name));
+
+/** @param {{lag_ms: ?number, complete?: boolean}} row */
+export const lagTime = (row) => h(row.lag_ms >= NOTABLE_LAG_MS ? 'span.behind' : 'span', {}, atLeastUnless(row.complete ?? true, duration(row.lag_ms)));
+
+const deletedBadge = (row) => row.deleted_unread > 0 && badge('bad', `${count(row.deleted_unread)} deleted unread`);
+const stateBadge = (group) => badge(group.state === 'Stable' ? 'good' : group.state === 'Empty' ? 'plain' : 'warn', group.state);
+
+/** @type {Record<string, import('./table.js').Column>} */
+export const groupColumns = {
+  id: { title: 'Group', sort: 'id', cell: (group) => [h('a.name', { href: addressOf('group', { id: group.id }) }, userText(group.id || '(no name)')), deletedBadge(group)] },
+  state: { title: 'State', sort: 'state', isMinor: true, cell: stateBadge },
+  members: { title: 'Members', sort: 'members', isNumber: true, isMinor: true, cell: (group) => count(group.members) },
+  topics: { title: 'Topics', sort: 'topics', isNumber: true, isMinor: true, cell: (group) => count(group.topics) },
+  lagTime: { title: 'Behind by', sort: 'lag_ms', isNumber: true, cell: lagTime },
+  lag: { title: 'Unread records', sort: 'lag', isNumber: true, cell: (group) => atLeastUnless(group.complete ?? true, count(group.lag)) },
+};
+
+/** @type {import('./table.js').List} */
+const groupList = {
+  noun: 'groups', sort: 'lag_ms', order: 'desc', columns: Object.values(groupColumns), empty: 'There are no consumer groups that you may describe.',
+};
+
+/** @type {import('./app.js').Page} */
+export const groupsPage = {
+  tab: 'groups',
+  title: () => 'Groups',
+  requests: (params) => ({ groups: ['groups', listQuery(groupList, params)] }),
+  render: ({ groups }, params) => [
+    listCard('Consumer groups', groupList, groups, params),
+    h('p.footnote', {}, '“Behind by” is the age of the oldest record after the committed offsets. A dash means that the lag is not known.'),
+  ],
+};
+
+const optionalText = (text) => (text === null ? UNKNOWN : userText(text));
+
+/** @type {import('./table.js').List} */
+const memberList = {
+  noun: 'members', prefix: 'members.', sort: 'client_id', empty: 'The group has no members now.',
+  columns: [
+    { title: 'Client', sort: 'client_id', cell: (member) => userText(member.client_id) },
+    { title: 'Host', sort: 'host', cell: (member) => member.host },
+    { title: 'Member id', sort: 'member_id', isMinor: true, cell: (member) => userText(member.member_id) },
+    { title: 'Instance id', sort: 'instance_id', isMinor: true, cell: (member) => optionalText(member.instance_id) },
+    { title: 'Partitions', sort: 'partitions', isNumber: true, cell: (member) => count(member.partitions) },
+  ],
+};
+
+/** @type {import('./table.js').List} */
+const offsetList = {
+  noun: 'partitions', sort: 'lag_ms', order: 'desc', empty: 'The group has neither offsets nor assigned partitions.',
+  columns: [
+    { title: 'Topic', sort: 'topic', cell: (row) => [topicLink(row.topic), deletedBadge(row)] },
+    { title: 'Partition', sort: 'partition', isNumber: true, cell: (row) => row.partition },
+    { title: 'Client', sort: 'client_id', isMinor: true, cell: (row) => h('span', { title: row.member_id }, optionalText(row.client_id)) },
+    { title: 'Committed offset', sort: 'committed', isNumber: true, isMinor: true, cell: (row) => count(row.committed) },
+    groupColumns.lagTime,
+    groupColumns.lag,
+  ],
+};
+
+/** @type {import('./app.js').Page} */
+export const groupPage = {
+  tab: 'groups',
+  title: (params) => `Group ${params.id ?? ''}`,
+  requests: (params) => ({
+    offsets: ['offsets', { group: params.id ?? '', ...listQuery(offsetList, params) }],
+    members: ['members', { group: params.id ?? '', ...listQuery(memberList, params) }],
+  }),
+  render: ({ offsets, members }, params) => {
+    const group = offsets.data?.group;
+    const heading = h('div.title', {}, h('a', { href: addressOf('groups') }, 'Groups'), h('h1', {}, userText(params.id ?? UNKNOWN), group && stateBadge(group)));
+    if (!group) return [heading, h('p.empty', {}, sentence(offsets.error))];
+    const { lagTime: time, lag, members: memberCount, topics } = groupColumns;
+    return [
+      heading,
+      h('section.card.figures', {}, facts([
+        ...[time, lag, memberCount, topics].map((column) => [column.title, column.cell(group)]),
+        ['Protocol', group.type], ['Assignor', optionalText(group.assignor)],
+      ])),
+      listCard('Members', memberList, members, params),
+      listCard('Partitions', offsetList, offsets, params),
+    ];
+  },
+};

@@ -1,0 +1,60 @@
+// The first page: is the cluster healthy, may a zone be lost, who is behind, what is busy.
+import { addressOf } from './address.js';
+import { chartCards, drawCharts } from './charts.js';
+import { card, h } from './dom.js';
+import { counted, sentence } from './format.js';
+import { groupColumns } from './groups.js';
+import { table } from './table.js';
+import { topicColumns } from './topics.js';
+import { zoneCards, zoneVerdict } from './zones.js';
+
+const TOP_ROWS = 5;
+
+/** A message says after its last semicolon what to do. */
+function reasonItem(reason, tone) {
+  const split = reason.message.lastIndexOf('; ');
+  const [fault, advice] = split < 0 ? [reason.message] : [reason.message.slice(0, split), reason.message.slice(split + 2)];
+  return h(`li.${tone}`, {}, h('strong', {}, sentence(fault)), advice && ` ${advice.startsWith('millrace') ? `${advice}.` : sentence(advice)}`);
+}
+
+function verdict(reply) {
+  if (!reply?.data) {
+    return h('section.verdict.plain', {}, h('div', {}, h('h1', {}, 'The health is not shown'),
+      h('p', {}, reply ? sentence(reply.error) : 'Health, nodes and charts need Describe on the cluster. Below are the topics and groups that you may describe.')));
+  }
+  const { healthy, reasons, warnings, nodes, totals, cluster_id: id } = reply.data;
+  const sizes = [counted(nodes.length, 'node'), counted(totals.topics, 'topic'), counted(totals.partitions, 'partition'), counted(totals.groups, 'group')];
+  return h(`section.verdict.${healthy ? 'good' : 'bad'}`, {},
+    h('span.sign', { 'aria-hidden': 'true' }, healthy ? '✓' : '!'),
+    h('div', {},
+      h('h1', { 'aria-live': 'polite' }, healthy ? 'The cluster is healthy' : 'The cluster is not healthy'),
+      h('p', {}, zoneVerdict(reply.data)),
+      h('ul.reasons', {}, reasons.map((each) => reasonItem(each, 'bad')), warnings.map((each) => reasonItem(each, 'warn')))),
+    h('p.identity', {}, sizes.join(' · '), h('br'), h('code', {}, id)));
+}
+
+function topCard(title, all, columns, reply, empty) {
+  return card(title, h('a', { href: all }, 'Show all'), table(columns, reply, empty));
+}
+
+/** @type {import('./app.js').Page} */
+export const overviewPage = {
+  tab: '',
+  title: () => 'Overview',
+  requests: (params, session) => ({
+    groups: ['groups', { sort: 'lag_ms', order: 'desc', limit: TOP_ROWS }],
+    topics: ['topics', { sort: 'bytes_in', order: 'desc', limit: TOP_ROWS }],
+    ...(session.may_describe_cluster && { history: ['history', { range: params.range === 'day' ? 'day' : 'hour' }] }),
+  }),
+  render: ({ cluster, history, groups, topics }, params) => [
+    verdict(cluster),
+    cluster?.data && zoneCards(cluster.data),
+    h('div.columns', {},
+      topCard('Groups furthest behind', addressOf('groups'),
+        [groupColumns.id, groupColumns.state, groupColumns.lagTime, groupColumns.lag], groups, 'There are no consumer groups.'),
+      topCard('Busiest topics', addressOf('topics', { sort: 'bytes_in', order: 'desc' }),
+        [topicColumns.name, topicColumns.written, { ...topicColumns.read, isMinor: true }, topicColumns.size], topics, 'There are no topics.')),
+    cluster?.data && history?.data && chartCards(cluster.data, history.data, params.range === 'day'),
+  ],
+  afterRender: ({ cluster, history }) => cluster?.data && history?.data && drawCharts(cluster.data, history.data),
+};

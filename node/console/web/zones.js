@@ -1,0 +1,53 @@
+// The zones (Kafka's racks) with their nodes.
+import { badge, bar, card, h, userText } from './dom.js';
+import { byteRate, bytes, count, duration, sentence } from './format.js';
+
+const DISK_WARNING_SHARE = 0.85;
+const DISK_WARNING_SECONDS = 86400;
+
+/** @param {object} cluster */
+export function zoneVerdict({ racks }) {
+  if (racks.length === 0) return 'No node names its zone in broker.rack, so the loss of a zone cannot be assessed.';
+  const unsafe = racks.filter((rack) => !rack.can_be_lost);
+  if (unsafe.length === 0) return 'It is safe to lose any one zone: all partitions would still take writes.';
+  return unsafe.length === racks.length ? 'No zone is safe to lose now.' : `These zones are not safe to lose now: ${unsafe.map((rack) => rack.rack).join(', ')}.`;
+}
+
+/** @param {?object} disk */
+export const usedShare = (disk) => 1 - disk.free_bytes / disk.total_bytes;
+
+function diskLine(disk) {
+  if (!disk) return h('div.disk', {}, bar(0), h('span', {}, 'Disk use unknown'));
+  const isTight = usedShare(disk) > DISK_WARNING_SHARE || (disk.seconds_until_full ?? Infinity) < DISK_WARNING_SECONDS;
+  const forecast = disk.seconds_until_full === null ? '' : `, full in ${duration(1000 * disk.seconds_until_full)}`;
+  return h('div.disk', {}, bar(usedShare(disk), isTight ? 'warn' : 'plain'), h('span', {}, `${bytes(disk.free_bytes)} free${forecast}`));
+}
+
+function nodeItem(node, missing) {
+  const state = node.fenced ? badge('bad', 'fenced') : missing ? badge('warn', 'no report') : null;
+  const [listener] = node.listeners;
+  const started = node.started_at && `Version ${node.version}, up for ${duration(Date.now() - node.started_at)}, ${count(node.connections)} connections`;
+  return h('li.node', {},
+    h('div.node-head', {},
+      h(`span.dot.${node.fenced ? 'bad' : missing ? 'warn' : 'good'}`, { 'aria-hidden': 'true' }),
+      h('strong', { title: started }, `Node ${node.node_id}`), state,
+      node.quorum_role === 'leader' && badge('plain', 'controller'),
+      h('span.address', {}, listener && userText(`${listener.host}:${listener.port}`))),
+    h('div.node-figures', {},
+      h('span', {}, `Leads ${count(node.leaders)} of ${count(node.replicas)}`),
+      h('span', {}, `In ${byteRate(node.bytes_in)}`), h('span', {}, `Out ${byteRate(node.bytes_out)}`)),
+    diskLine(node.disk));
+}
+
+/** @param {object} cluster */
+export function zoneCards({ racks, nodes, missing }) {
+  const nodeList = (rack) => h('ul.nodes', {}, nodes.filter((node) => node.rack === rack)
+    .map((node) => nodeItem(node, missing.some((each) => each.node_id === node.node_id))));
+  const zoneBadge = (rack) => {
+    if (nodes.every((node) => node.rack !== rack.rack || node.fenced)) return badge('bad', 'down');
+    return rack.can_be_lost ? badge('good', 'safe to lose') : badge('warn', 'not safe to lose');
+  };
+  const zone = (rack) => card(userText(rack.rack), zoneBadge(rack),
+    nodeList(rack.rack), !rack.can_be_lost && h('p.zone-reason', {}, sentence(rack.message.replace('cannot be lost now:', 'without it,'))));
+  return h('div.zones', {}, racks.map(zone), nodes.some((node) => node.rack === null) && card('Without a zone', null, nodeList(null)));
+}

@@ -1,0 +1,105 @@
+"""./dev bench console: the console of three nodes with many topics and groups.
+
+The first view is the time from the start of the navigation until the overview shows its verdict and both tables, in Chromium with an
+empty cache, on a node whose reports have expired. The cost of a refresh is the CPU time of all threads of the serving node while it
+serves the overview's requests, less the time that the idle node uses in as long.
+"""
+
+import argparse
+import contextlib
+import http.client
+import os
+import pathlib
+import statistics
+import sys
+import time
+import unittest
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
+
+import confluent_kafka
+import group_wire
+import harness
+import wire
+from quorum_cluster import QuorumCluster
+
+OVERVIEW = ("session", "cluster", "history?range=hour", "groups?sort=lag_ms&order=desc&limit=5", "topics?sort=bytes_in&order=desc&limit=5")
+REFRESH_SECONDS = 2
+REPORTS_EXPIRE_SECONDS = 6
+WATCH_FIRST_VIEW = """
+new MutationObserver(() => {
+  if (!window.shownAfter && document.querySelectorAll('.columns tbody').length === 2) requestAnimationFrame(() => { window.shownAfter ??= performance.now(); });
+}).observe(document, {subtree: true, childList: true});
+"""
+
+
+def cpu_ms(node: harness.Node) -> float:
+    return sum(int(path.read_text().split()[0]) for path in pathlib.Path(f"/proc/{node.process.pid}/task").glob("*/schedstat")) / 1e6
+
+
+def fill(cluster: QuorumCluster, topics: int, groups: int) -> None:
+    """Each topic has one partition with three replicas and a record; each group has offsets in five topics."""
+    names = [f"team-{number % 40}.service-events-{number}" for number in range(topics)]
+    for first in range(0, topics, 500):
+        cluster.millrace(cluster.address, "--timeout", "2m", "topic", "create", *names[first:first + 500], "-p", "1")
+    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.address, "message.timeout.ms": 600_000})
+    producer.list_topics(timeout=60)
+    for name in names:
+        producer.produce(name, bytes(100), partition=0)
+    assert producer.flush(600) == 0
+    coordinators = group_wire.locate(cluster.address.split(","), [f"group-{number}" for number in range(groups)])
+    for number, (group, address) in enumerate(coordinators.items()):
+        with wire.Connection(address) as connection:
+            for each in range(5):
+                group_wire.commit(connection, group, {0: 0}, names[(5 * number + each) % topics])
+    cluster.millrace(cluster.address, "cluster", "health", "--wait", "5m")
+
+
+def first_view_ms(node: harness.Node) -> float:
+    from browser import Browser
+    with contextlib.closing(Browser()) as browser:
+        browser.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": WATCH_FIRST_VIEW})
+        time.sleep(REPORTS_EXPIRE_SECONDS)
+        browser.open(f"http://{node.http}")
+        shown_after = float(harness.wait_until(lambda: browser.driver.execute_script("return window.shownAfter"), "the overview", pause=1))
+        assert browser.text("#notices") == "", browser.text("#notices")
+        return shown_after
+
+
+def refresh_costs_ms(node: harness.Node, count: int) -> list[float]:
+    connection = http.client.HTTPConnection(node.http)
+    costs = []
+    for _ in range(count):
+        began, before = time.monotonic(), cpu_ms(node)
+        for path in OVERVIEW:
+            connection.request("GET", f"/api/v1/{path}")
+            response = connection.getresponse()
+            assert response.status == 200 and response.read()
+        took, used = time.monotonic() - began, cpu_ms(node) - before
+        before = cpu_ms(node)
+        time.sleep(REFRESH_SECONDS)
+        costs.append(used - (cpu_ms(node) - before) * took / REFRESH_SECONDS)
+    return costs
+
+
+def main(arguments: list[str]) -> None:
+    parser = argparse.ArgumentParser(prog="./dev bench console", description=__doc__)
+    parser.add_argument("--topics", type=int, default=10_000)
+    parser.add_argument("--groups", type=int, default=2_000)
+    options = parser.parse_args(arguments)
+    if os.environ.get("MILLRACE_OPTIONS_ONLY"):  # ./dev checks the options before it builds
+        return
+    owner = unittest.TestCase()
+    try:
+        cluster = QuorumCluster(owner, 3)
+        for node in cluster.nodes:
+            node.settings["millrace.partitions.max"] = str(options.topics + 1_000)
+        cluster.start()
+        fill(cluster, options.topics, options.groups)
+        node = cluster.nodes[0]
+        views = [first_view_ms(node) for _ in range(5)]
+        print(f"first view: median {statistics.median(views):.0f} ms ({min(views):.0f} to {max(views):.0f})")
+        costs = refresh_costs_ms(node, 30)
+        print(f"CPU of a refresh: mean {statistics.mean(costs):.1f} ms, median {statistics.median(costs):.1f}, highest {max(costs):.1f}")
+    finally:
+        owner.doCleanups()
