@@ -104,15 +104,14 @@ class Shard::Impl {
     return counters_;
   }
 
-  void visit_partitions(const std::optional<TopicId>& topic,
-                        const std::function<void(const PartitionStats&)>& visit) const {
+  void visit_partitions(const TopicPartitionId& from,
+                        const std::function<bool(const PartitionStats&)>& visit) const {
     const auto& partitions = host_.partitions();
-    for (auto next = partitions.lower_bound({topic.value_or(TopicId()), PartitionIndex(0)});
-         next != partitions.end() && (!topic || next->first.topic_id == *topic); ++next) {
+    for (auto next = partitions.lower_bound(from); next != partitions.end(); ++next) {
       PartitionStats stats = next->second->stats();
       stats.has_late_transaction =
           is_late(stats.oldest_transaction, context_.metadata.settings(), context_.now.wall);
-      visit(stats);
+      if (!visit(stats)) return;
     }
   }
 
@@ -390,16 +389,19 @@ const ShardCounters& Shard::counters() const {
 
 std::vector<PartitionStats> Shard::partition_stats() const {
   std::vector<PartitionStats> stats;
-  visit_partitions(std::nullopt, [&](const PartitionStats& each) { stats.push_back(each); });
+  visit_partitions({}, [&](const PartitionStats& each) {
+    stats.push_back(each);
+    return true;
+  });
   std::sort(stats.begin(), stats.end(), [](const auto& a, const auto& b) {
     return std::tie(a.topic, a.id.partition) < std::tie(b.topic, b.id.partition);
   });
   return stats;
 }
 
-void Shard::visit_partitions(const std::optional<TopicId>& topic,
-                             const std::function<void(const PartitionStats&)>& visit) const {
-  impl_->visit_partitions(topic, visit);
+void Shard::visit_partitions(const TopicPartitionId& from,
+                             const std::function<bool(const PartitionStats&)>& visit) const {
+  impl_->visit_partitions(from, visit);
 }
 
 std::optional<GroupDetails> Shard::group_details(const std::string& id) const {

@@ -53,9 +53,9 @@ class Shard {
   [[nodiscard]] const ShardCounters& counters() const;
   /// Per partition, for /metrics; sorted by topic and partition.
   [[nodiscard]] std::vector<PartitionStats> partition_stats() const;
-  /// Visits the partitions of one topic, or all, in the order of their ids.
-  void visit_partitions(const std::optional<TopicId>& topic,
-                        const std::function<void(const PartitionStats&)>& visit) const;
+  /// Visits the partitions from this id on, in the order of their ids, until `visit` returns false.
+  void visit_partitions(const TopicPartitionId& from,
+                        const std::function<bool(const PartitionStats&)>& visit) const;
   /// Returns the statistics of the groups that this shard coordinates, sorted by partition and
   /// name.
   [[nodiscard]] std::vector<GroupStats> group_stats() const;

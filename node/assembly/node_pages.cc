@@ -173,6 +173,7 @@ void NodePages::add_node(NodeSample& sample) {
   if (const auto space = ground_.files.space(ground_.config.data_directory)) sample.disk = *space;
   for (const auto& each : ground_.tls) sample.certificates.push_back(each->expiry());
   sample.http_logins = console_->login_counters();
+  sample.console_cpu_seconds = console_->shard_cpu_seconds();
   sample.start_time_seconds = static_cast<double>(ground_.started.value()) / 1000;
   sample.disk_traffic = read_disk_traffic();
   sample.rates = load_.observe(sample);

@@ -9,6 +9,9 @@ namespace millrace::node {
 namespace {
 
 constexpr std::chrono::seconds kReportTimeout{5};
+constexpr std::chrono::seconds kFirstMeasurementDelay{1};
+/// The reports for other nodes that may wait for a shard that hangs.
+constexpr std::size_t kPendingReportsMax = 1'024;
 
 }  // namespace
 
@@ -26,12 +29,12 @@ Console::Console(Context context)
 void Console::start(NodeReporter::Context node) {
   link_ = &node.link;
   reporter_.emplace(std::move(node), history_);
-  post_after(loop_, kMeasuringInterval, [this] { tick(); });
+  post_after(loop_, kFirstMeasurementDelay, [this] { tick(); });
 }
 
 void Console::tick() {
   post_after(loop_, kMeasuringInterval, [this] { tick(); });
-  if (reporter_) reporter_->measure_traffic();
+  if (reporter_) reporter_->measure();
   collector_.expire();
   link_->view([this](const ClusterView& view) {
     image_ = view.image;
@@ -114,9 +117,14 @@ void Console::on_report_request(ByteView bytes, OnReport respond) {
   if (!reporter_) return std::move(respond)(fail(ErrorCode::kNotFound, "it is starting"));
   const Result<ReportRequest> request = decode_report_request(bytes);
   if (!request) return std::move(respond)(fail(request.error()));
-  reporter_->report(*request, [respond = std::move(respond)](const ReportPtr& report) mutable {
-    std::move(respond)(encode_report(*report));
-  });
+  if (pending_reports_ >= kPendingReportsMax)
+    return std::move(respond)(fail(ErrorCode::kLimitReached, "too many requests wait for it"));
+  ++pending_reports_;
+  reporter_->report(*request,
+                    [this, respond = std::move(respond)](const ReportPtr& report) mutable {
+                      --pending_reports_;
+                      std::move(respond)(encode_report(*report));
+                    });
 }
 
 }  // namespace millrace::node

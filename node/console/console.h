@@ -45,6 +45,9 @@ class Console {
   [[nodiscard]] const broker::AuthenticationCounters& login_counters() const {
     return access_.counters();
   }
+  [[nodiscard]] double shard_cpu_seconds() const {
+    return reporter_ ? reporter_->shard_cpu_seconds() : 0;
+  }
 
  private:
   using WithView = absl::AnyInvocable<void(const HttpRequest&, ClusterView, HttpServer::Respond)>;
@@ -55,8 +58,9 @@ class Console {
 
   const NodeId node_id_;
   Loop& loop_;
-  ClusterLink* link_ = nullptr;  // null until start()
-  controller::ImagePtr image_;   // of the last view
+  ClusterLink* link_ = nullptr;      // null until start()
+  controller::ImagePtr image_;       // of the last view
+  std::size_t pending_reports_ = 0;  // for other nodes
   ClusterHistory history_;
   std::optional<NodeReporter> reporter_;
   ReportCollector collector_;

@@ -6,7 +6,10 @@
 
 #include "base/version.h"
 #include "controller/metadata/reassignment.h"
+#include "node/console/shard_reports.h"
 #include "node/loops/gather.h"
+#include "node/loops/post_after.h"
+#include "node/loops/threads.h"
 
 namespace millrace::node {
 namespace {
@@ -33,13 +36,54 @@ ReportPtr shared_report(NodeReport report) {
 template <class Value>
 void NodeReporter::on_all_shards(std::function<Value(const broker::Shard&, std::size_t index)> read,
                                  absl::AnyInvocable<void(std::vector<Value>) &&> done) {
+  using Timed = std::pair<Value, double>;  // with the CPU seconds that it took
   std::vector<Loop*> loops;
-  std::vector<absl::AnyInvocable<Value()>> reads;
+  std::vector<absl::AnyInvocable<Timed()>> reads;
   for (ShardHost* const host : context_.shards) {
-    reads.push_back([read, host, index = loops.size()] { return read(host->shard(), index); });
+    reads.push_back([read, host, index = loops.size()] {
+      const double before = cpu_seconds_of_this_thread();
+      Value value = read(host->shard(), index);
+      return Timed(std::move(value), cpu_seconds_of_this_thread() - before);
+    });
     loops.push_back(&host->loop());
   }
-  gather<Value>(context_.loop, loops, std::move(reads), std::move(done));
+  gather<Timed>(context_.loop, loops, std::move(reads),
+                [this, done = std::move(done)](std::vector<Timed> results) mutable {
+                  std::vector<Value> values;
+                  for (auto& [value, cpu_seconds] : results) {
+                    values.push_back(std::move(value));
+                    shard_cpu_seconds_ += cpu_seconds;
+                  }
+                  std::move(done)(std::move(values));
+                });
+}
+
+void NodeReporter::measure() {
+  measure_traffic();
+  if (std::exchange(is_surveying_, true)) return;
+  continue_survey(std::vector(context_.shards.size(), std::optional(TopicPartitionId())));
+}
+
+/// A shard without a position has finished.
+void NodeReporter::continue_survey(std::vector<std::optional<TopicPartitionId>> positions) {
+  const auto read = [positions = std::move(positions)](const broker::Shard& shard,
+                                                       std::size_t index) {
+    const std::optional<TopicPartitionId>& from = positions[index];
+    return from ? survey_slice(shard, *from) : SurveySlice();
+  };
+  on_all_shards<SurveySlice>(read, [this](const std::vector<SurveySlice>& slices) {
+    ReplicaSurvey added;
+    std::vector<std::optional<TopicPartitionId>> next;
+    for (const SurveySlice& slice : slices) {
+      added.merge(slice.survey);
+      next.push_back(slice.next);
+    }
+    running_survey_.merge(added);
+    if (std::ranges::any_of(next, [](const auto& position) { return position.has_value(); }))
+      return post_after(context_.loop, kSurveySlicePause, [this, next] { continue_survey(next); });
+    survey_ = std::exchange(running_survey_, {});
+    is_surveying_ = false;
+  });
 }
 
 void NodeReporter::measure_traffic() {
@@ -71,13 +115,9 @@ void NodeReporter::report_with_view(const ReportRequest& request, const ClusterV
                                     Done done) {
   switch (request.kind) {
     case ReportKind::kSummary:
-      return with_survey([this, view, done = std::move(done)]() mutable {
-        report_summary(view, std::move(done));
-      });
+      return report_summary(view, std::move(done));
     case ReportKind::kTopics:
-      return with_survey([this, image = view.image, done = std::move(done)]() mutable {
-        std::move(done)(shared_report(topics_report(*image)));
-      });
+      return std::move(done)(shared_report(topics_report(*view.image)));
     case ReportKind::kReplicasOfTopic:
       return report_from_shards(
           [topic = request.topic](const auto& shard) {
@@ -113,22 +153,6 @@ void NodeReporter::report_from_shards(std::function<NodeReport(const broker::Sha
           std::ranges::move(part.mirrors, std::back_inserter(all.mirrors));
         }
         std::move(done)(shared_report(std::move(all)));
-      });
-}
-
-/// The pass over all replicas is the costliest part of a report, so all requests share one.
-void NodeReporter::with_survey(Task then) {
-  if (surveyed_at_ && context_.clock.now() - *surveyed_at_ < kMeasuringInterval)
-    return std::move(then)();
-  waiting_for_survey_.push_back(std::move(then));
-  if (waiting_for_survey_.size() > 1) return;
-  on_all_shards<ReplicaSurvey>(
-      [](const broker::Shard& shard, std::size_t) { return survey_replicas(shard); },
-      [this](std::vector<ReplicaSurvey> parts) {
-        survey_ = std::move(parts.front());
-        for (const ReplicaSurvey& part : std::span(parts).subspan(1)) survey_.merge(part);
-        surveyed_at_ = context_.clock.now();
-        for (Task& waiting : std::exchange(waiting_for_survey_, {})) std::move(waiting)();
       });
 }
 

@@ -7,18 +7,21 @@
 #include <vector>
 
 #include "node/console/cluster_link.h"
-#include "node/console/shard_reports.h"
+#include "node/console/replica_survey.h"
 #include "node/console/traffic_meter.h"
 #include "node/kafka_listener/kafka_listener.h"
 #include "node/shard/shard_host.h"
 
 namespace millrace::node {
 
-/// How often a node measures its traffic, and how long it reuses a pass over all its replicas.
+/// How often a node measures its traffic, and begins a survey of its replicas if none is running.
 inline constexpr std::chrono::seconds kMeasuringInterval{5};
+/// The pause between two slices of a survey.
+inline constexpr std::chrono::milliseconds kSurveySlicePause{900};
 
 /// Makes this node's reports, for its own console and for those of other nodes. It collects their
-/// parts from the shards. Owned by the Console, on the HTTP loop.
+/// parts from the shards. Sizes and faults come from a survey in the background, because a visit to
+/// all replicas at once would hold up the shards. Owned by the Console, on the HTTP loop.
 class NodeReporter {
  public:
   using Done = absl::AnyInvocable<void(ReportPtr) &&>;
@@ -40,16 +43,19 @@ class NodeReporter {
       : context_(std::move(context)), history_(history), meter_(context_.clock.now()) {}
 
   /// To be called every kMeasuringInterval.
-  void measure_traffic();
+  void measure();
   /// `done` is called later, or never if a shard hangs.
   void report(const ReportRequest& request, Done done);
+  /// The CPU time that the shards have spent on measurements and reports.
+  [[nodiscard]] double shard_cpu_seconds() const { return shard_cpu_seconds_; }
 
  private:
   template <class Value>
   void on_all_shards(std::function<Value(const broker::Shard&, std::size_t index)> read,
                      absl::AnyInvocable<void(std::vector<Value>) &&> done);
   void report_from_shards(std::function<NodeReport(const broker::Shard&)> read, Done done);
-  void with_survey(Task then);
+  void measure_traffic();
+  void continue_survey(std::vector<std::optional<TopicPartitionId>> positions);
   void report_summary(const ClusterView& view, Done done);
   [[nodiscard]] NodeSummary summary_of(const ClusterView& view,
                                        const broker::NodeStatus& status) const;
@@ -61,9 +67,10 @@ class NodeReporter {
   ClusterHistory& history_;
   TrafficMeter meter_;
   bool is_measuring_ = false;
-  ReplicaSurvey survey_;
-  std::optional<MonotonicTime> surveyed_at_;
-  std::vector<Task> waiting_for_survey_;
+  ReplicaSurvey survey_;  // the last complete one
+  ReplicaSurvey running_survey_;
+  bool is_surveying_ = false;
+  double shard_cpu_seconds_ = 0;
 };
 
 }  // namespace millrace::node

@@ -7,16 +7,6 @@
 namespace millrace::node {
 namespace {
 
-ReplicaReport replica_report_of(const broker::PartitionStats& stats) {
-  ReplicaReport report{
-      stats.id,    stats.log_start,  stats.log_end,      stats.high_watermark,
-      stats.bytes, stats.is_offline, stats.scrub.damage, stats.scrub.waits_for_repair};
-  if (const auto& open = stats.oldest_transaction;
-      open && stats.is_leader && stats.has_late_transaction)
-    report.late_transaction = {open->producer, open->first_offset, open->since};
-  return report;
-}
-
 /// `is_by_partition` keeps a row for each partition, instead of their sum for each topic.
 GroupReport group_report_of(const broker::GroupStats& stats, bool is_by_partition) {
   GroupReport report{stats.id, stats.state, stats.members};
@@ -39,63 +29,32 @@ GroupReport group_report_of(const broker::GroupStats& stats, bool is_by_partitio
 
 }  // namespace
 
-void ReplicaSurvey::merge(const ReplicaSurvey& other) {
-  topics = merge_topic_usages(topics, other.topics);
-  faulty.insert(faulty.end(), other.faulty.begin(), other.faulty.end());
-  faulty.resize(std::min(faulty.size(), kFaultyReplicasMax));
-  forecast.merge(other.forecast);
-}
-
-ReplicaSurvey survey_replicas(const broker::Shard& shard) {
-  ReplicaSurvey survey;
-  shard.visit_partitions(std::nullopt, [&](const broker::PartitionStats& stats) {
-    if (survey.topics.empty() || survey.topics.back().id != stats.id.topic_id)
-      survey.topics.push_back({stats.id.topic_id});
-    TopicUsage& topic = survey.topics.back();
-    topic.disk_bytes += stats.bytes;
-    if (stats.is_leader && !stats.is_offline) {
-      topic.leader_bytes += stats.bytes;
-      topic.offsets += std::max<std::int64_t>(0, stats.high_watermark - stats.log_start);
-      ++topic.led_partitions;
-    }
-    survey.forecast.add(stats);
-    const bool is_faulty = stats.is_offline || !stats.scrub.damage.empty() ||
-                           (stats.is_leader && stats.has_late_transaction);
-    if (is_faulty && survey.faulty.size() < kFaultyReplicasMax)
-      survey.faulty.push_back(replica_report_of(stats));
-  });
-  return survey;
-}
-
-std::vector<TopicUsage> merge_topic_usages(const std::vector<TopicUsage>& a,
-                                           const std::vector<TopicUsage>& b) {
-  std::vector<TopicUsage> sums;
-  sums.reserve(a.size() + b.size());
-  auto next = b.begin();
-  for (const TopicUsage& topic : a) {
-    for (; next != b.end() && next->id < topic.id; ++next) sums.push_back(*next);
-    sums.push_back(topic);
-    if (next != b.end() && next->id == topic.id) sums.back().add(*next++);
-  }
-  sums.insert(sums.end(), next, b.end());
-  return sums;
+ReplicaReport replica_report_of(const broker::PartitionStats& stats) {
+  ReplicaReport report{
+      stats.id,    stats.log_start,  stats.log_end,      stats.high_watermark,
+      stats.bytes, stats.is_offline, stats.scrub.damage, stats.scrub.waits_for_repair};
+  if (const auto& open = stats.oldest_transaction;
+      open && stats.is_leader && stats.has_late_transaction)
+    report.late_transaction = {open->producer, open->first_offset, open->since};
+  return report;
 }
 
 NodeReport report_replicas_of_topic(const broker::Shard& shard, TopicId topic) {
   NodeReport report;
-  shard.visit_partitions(topic, [&](const broker::PartitionStats& stats) {
+  shard.visit_partitions({topic, PartitionIndex(0)}, [&](const broker::PartitionStats& stats) {
+    if (stats.id.topic_id != topic) return false;
     report.replicas.push_back(replica_report_of(stats));
+    return true;
   });
   return report;
 }
 
 NodeReport report_replicas(const broker::Shard& shard, const std::set<TopicPartitionId>& ids) {
   NodeReport report;
-  std::optional<TopicId> visited;
   for (const TopicPartitionId& id : ids) {
-    if (std::exchange(visited, id.topic_id) == id.topic_id) continue;
-    shard.visit_partitions(id.topic_id, [&](const broker::PartitionStats& stats) {
-      if (ids.contains(stats.id)) report.replicas.push_back(replica_report_of(stats));
+    shard.visit_partitions(id, [&](const broker::PartitionStats& stats) {
+      if (stats.id == id) report.replicas.push_back(replica_report_of(stats));
+      return false;
     });
   }
   return report;

@@ -10,7 +10,7 @@ namespace millrace::node {
 TopicIndex::TopicIndex(controller::ImagePtr image) : image_(std::move(image)) {
   for (const controller::Topic* topic : image_->topics()) {
     by_id_.emplace_back(topic->id, topics_.size());
-    Entry& entry = topics_.emplace_back(Entry{topic});
+    Entry& entry = topics_.emplace_back(Entry{topic, topic->name});
     for (std::size_t index = 0; index < topic->partitions.size(); ++index) {
       const controller::Partition& partition = topic->partitions[index];
       const auto replicas = static_cast<std::int64_t>(partition.replicas.size());
@@ -39,12 +39,23 @@ TopicIndex::NodeCounts TopicIndex::counts_of(NodeId node) const {
   return found == nodes_.end() ? NodeCounts() : found->second;
 }
 
-void TopicIndex::add_usages(const std::vector<TopicUsage>& reported,
-                            std::vector<TopicUsage>& sums) const {
+const std::vector<TopicUsage>& TopicIndex::usages(const CollectedReports& reports) {
+  std::vector<ReportPtr> current;
+  for (const auto& [node, collected] : reports) {
+    if (collected.report) current.push_back(collected.report);
+  }
+  if (current == summed_reports_ && usages_.size() == topics_.size()) return usages_;
+  summed_reports_ = std::move(current);
+  usages_.assign(topics_.size(), {});
+  for (const ReportPtr& report : summed_reports_) add_usages(report->topics);
+  return usages_;
+}
+
+void TopicIndex::add_usages(const std::vector<TopicUsage>& reported) {
   auto known = by_id_.begin();
   for (const TopicUsage& usage : reported) {
     while (known != by_id_.end() && known->first < usage.id) ++known;
-    if (known != by_id_.end() && known->first == usage.id) sums[known->second].add(usage);
+    if (known != by_id_.end() && known->first == usage.id) usages_[known->second].add(usage);
   }
 }
 

@@ -2,20 +2,23 @@
 
 #include <cstdint>
 #include <map>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "controller/metadata/image.h"
-#include "node/console/node_report.h"
+#include "node/console/report_collector.h"
 
 namespace millrace::node {
 
 /// The topics of one image in the orders and with the counts that the console needs, so that a
-/// refresh neither sorts names nor visits partitions. Immutable.
+/// refresh neither sorts names nor visits partitions. Owned by the ConsoleApi and its requests in
+/// flight.
 class TopicIndex {
  public:
   struct Entry {
     const controller::Topic* topic;
+    std::string name;                     // a copy, so that a search reads memory in sequence
     std::int64_t replication_factor = 0;  // of the first partition, after its reassignment
     std::int64_t offline = 0;             // partitions without a leader
     std::int64_t under_replicated = 0;    // the others whose ISR is smaller than that factor
@@ -35,16 +38,20 @@ class TopicIndex {
   [[nodiscard]] const std::vector<Entry>& topics() const { return topics_; }
   [[nodiscard]] const std::vector<PartitionOfTopic>& reassigning() const { return reassigning_; }
   [[nodiscard]] NodeCounts counts_of(NodeId node) const;
-  /// Adds one node's report to `sums`, which has an element for each of topics(). Skips topics that
-  /// the image lacks.
-  void add_usages(const std::vector<TopicUsage>& reported, std::vector<TopicUsage>& sums) const;
+  /// Returns the sum of the reports for each of topics(). Skips topics that the image lacks. The
+  /// result is computed again only for other reports, and is valid until then.
+  const std::vector<TopicUsage>& usages(const CollectedReports& reports);
 
  private:
+  void add_usages(const std::vector<TopicUsage>& reported);
+
   controller::ImagePtr image_;
   std::vector<Entry> topics_;
   std::vector<std::pair<TopicId, std::size_t>> by_id_;  // with the position in topics_
   std::vector<PartitionOfTopic> reassigning_;
   std::map<NodeId, NodeCounts> nodes_;
+  std::vector<ReportPtr> summed_reports_;
+  std::vector<TopicUsage> usages_;
 };
 
 }  // namespace millrace::node

@@ -107,6 +107,9 @@ void add_load(MetricsText& text, const NodeSample& sample) {
     text.gauge("millrace_capacity_used_ratio", "Share of what the resource can sustain.",
                used / number(limit), {{"resource", resource}});
   };
+  text.counter("millrace_console_loop_cpu_seconds_total",
+               "CPU time that the event loops have spent on figures for the console.",
+               sample.console_cpu_seconds);
   add("loops", busy, 1);
   add("disk", sample.rates.disk_bytes, sample.disk_bytes_per_second_max);
   add("network_in", sample.rates.network_in_bytes, sample.network_bytes_per_second_max);

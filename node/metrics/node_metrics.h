@@ -63,6 +63,7 @@ struct NodeSample {
   KafkaListener::Stats listener{};
   std::vector<CertificateExpiry> certificates;  // of listeners with TLS
   broker::AuthenticationCounters http_logins;
+  double console_cpu_seconds = 0;  // on the event loops
   storage::WriterCounters writer;
   bool is_log_directory_offline = false;
   storage::Space disk{};

@@ -1,8 +1,8 @@
 """./dev bench console: the console of three nodes with many topics and groups.
 
 The first view is the time from the start of the navigation until the overview shows its verdict and both tables, in Chromium with an
-empty cache, on a node whose reports have expired. The cost of a refresh is the CPU time of all threads of the serving node while it
-serves the overview's requests, less the time that the idle node uses in as long.
+empty cache, on a node whose reports have expired. The cost of a refresh is the CPU time that the serving node uses for the overview's
+requests, beyond what it uses when idle. The event loops of an idle node work in bursts, so their share comes from a metric.
 """
 
 import argparse
@@ -10,6 +10,7 @@ import contextlib
 import http.client
 import os
 import pathlib
+import re
 import statistics
 import sys
 import time
@@ -25,6 +26,8 @@ from quorum_cluster import QuorumCluster
 
 OVERVIEW = ("session", "cluster", "history?range=hour", "groups?sort=lag_ms&order=desc&limit=5", "topics?sort=bytes_in&order=desc&limit=5")
 REFRESH_SECONDS = 2
+REFRESHES = 21
+IDLE_SECONDS = 30
 REPORTS_EXPIRE_SECONDS = 6
 WATCH_FIRST_VIEW = """
 new MutationObserver(() => {
@@ -34,7 +37,13 @@ new MutationObserver(() => {
 
 
 def cpu_ms(node: harness.Node) -> float:
-    return sum(int(path.read_text().split()[0]) for path in pathlib.Path(f"/proc/{node.process.pid}/task").glob("*/schedstat")) / 1e6
+    """Of all threads except the event loops."""
+    threads = [each for each in pathlib.Path(f"/proc/{node.process.pid}/task").iterdir() if not (each / "comm").read_text().startswith("loop-")]
+    return sum(int((each / "schedstat").read_text().split()[0]) for each in threads) / 1e6
+
+
+def loop_cpu_ms(node: harness.Node) -> float:
+    return 1000 * float(re.findall(r"^millrace_console_loop_cpu_seconds_total (.*)", node.metrics(), re.MULTILINE)[0])
 
 
 def fill(cluster: QuorumCluster, topics: int, groups: int) -> None:
@@ -82,6 +91,18 @@ def refresh_costs_ms(node: harness.Node, count: int) -> list[float]:
     return costs
 
 
+def print_refresh_cost(node: harness.Node) -> None:
+    began, before = time.monotonic(), loop_cpu_ms(node)
+    time.sleep(IDLE_SECONDS)
+    idle_ended, after_idle = time.monotonic(), loop_cpu_ms(node)
+    costs = refresh_costs_ms(node, REFRESHES)
+    idle_rate = (after_idle - before) / (idle_ended - began)
+    loops = (loop_cpu_ms(node) - after_idle - idle_rate * (time.monotonic() - idle_ended)) / REFRESHES
+    print(f"CPU of a refresh: mean {statistics.mean(costs) + loops:.1f} ms, of which {loops:.1f} on the event loops; "
+          f"the other threads: median {statistics.median(costs):.1f}, highest {max(costs):.1f}")
+    print(f"without a viewer, the event loops measure for {idle_rate:.1f} ms a second")
+
+
 def main(arguments: list[str]) -> None:
     parser = argparse.ArgumentParser(prog="./dev bench console", description=__doc__)
     parser.add_argument("--topics", type=int, default=10_000)
@@ -99,7 +120,6 @@ def main(arguments: list[str]) -> None:
         node = cluster.nodes[0]
         views = [first_view_ms(node) for _ in range(5)]
         print(f"first view: median {statistics.median(views):.0f} ms ({min(views):.0f} to {max(views):.0f})")
-        costs = refresh_costs_ms(node, 30)
-        print(f"CPU of a refresh: mean {statistics.mean(costs):.1f} ms, median {statistics.median(costs):.1f}, highest {max(costs):.1f}")
+        print_refresh_cost(node)
     finally:
         owner.doCleanups()

@@ -31,7 +31,7 @@ class ConsoleApi {
   ReportCollector& collector_;
   const ClusterHistory& history_;
   HealthMonitor health_;
-  std::shared_ptr<const TopicIndex> index_;
+  std::shared_ptr<TopicIndex> index_;
 };
 
 }  // namespace millrace::node

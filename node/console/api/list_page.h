@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <variant>
 #include <vector>
 
@@ -27,8 +28,9 @@ using Cell = std::variant<std::monostate, bool, std::int64_t, std::string_view>;
 /// Returns the number, rounded, if it is known.
 template <class Number>
 Cell number_if(bool is_known, Number number) {
-  return is_known ? Cell(static_cast<std::int64_t>(std::llround(static_cast<long double>(number))))
-                  : Cell();
+  if (!is_known) return {};
+  if constexpr (std::is_floating_point_v<Number>) number = std::round(number);
+  return static_cast<std::int64_t>(number);
 }
 /// Returns the text, unless it is empty.
 inline Cell text_if_any(std::string_view text) {

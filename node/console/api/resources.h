@@ -17,7 +17,7 @@ struct ApiCall {
   const HttpQuery& query;
   const Viewer& viewer;
   const ClusterView& view;
-  const TopicIndex& index;
+  TopicIndex& index;
   const CollectedReports& reports;
   const ClusterHistory& history;
   HealthMonitor& health;

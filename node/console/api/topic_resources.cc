@@ -45,11 +45,8 @@ Json topic_json(const controller::Topic& topic, const Viewer& viewer) {
 
 Result<Json> render_topics(const ApiCall& call) {
   const std::vector<TopicIndex::Entry>& topics = call.index.topics();
-  std::vector<TopicUsage> sums(topics.size());
-  for (const auto& [node, collected] : call.reports) {
-    if (collected.report) call.index.add_usages(collected.report->topics, sums);
-  }
-  const auto name = [&](std::size_t row) -> const std::string& { return topics[row].topic->name; };
+  const std::vector<TopicUsage>& sums = call.index.usages(call.reports);
+  const auto name = [&](std::size_t row) -> const std::string& { return topics[row].name; };
   const auto partitions = [&](std::size_t row) {
     return static_cast<std::int64_t>(topics[row].topic->partitions.size());
   };

@@ -11,7 +11,7 @@ namespace {
 /// Three nodes with the topic "t". Only node 2, which leads t-1, has a report.
 struct ResourceFixture {
   Json get(Result<Json> (*render)(const ApiCall&), const HttpQuery& query = {}) {
-    const TopicIndex index(view.image);
+    TopicIndex index(view.image);
     return render({query, viewer, view, index, reports, history, health, {}, TimestampMs(100'000)})
         .value();
   }
