@@ -16,6 +16,13 @@ millrace_library(millrace_node
   PRIVATE_DEPS absl::flat_hash_map absl::strings fmt::fmt spdlog::spdlog Boost::boost CLI11::CLI11
                prometheus-cpp::core nlohmann_json::nlohmann_json millrace_console_proto)
 
+# The console compiles in groups of its own, so that a change there leaves the rest of the node alone.
+foreach(folder console console/api)
+  file(GLOB console_sources ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.cc)
+  string(REPLACE "/" "_" group ${folder})
+  set_source_files_properties(${console_sources} PROPERTIES UNITY_GROUP ${group})
+endforeach()
+
 # The files of the console: node/console/web_files.h.
 file(GLOB web_names CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/console/web console/web/*)
 list(TRANSFORM web_names PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/console/web/ OUTPUT_VARIABLE web_paths)

@@ -80,7 +80,8 @@ struct Subject {
 };
 std::vector<Subject> reference_subjects() {
   return {
-      {"Node and quorum", {"process.", "node.id", "broker.", "controller.", ".fence."}},
+      {"Node and quorum",
+       {"process.", "node.id", "broker.", "controller.", ".fence.", ".loops", ".threads"}},
       {"Console, metrics and log lines", {"millrace.http.", "millrace.log.", "millrace.capacity."}},
       {"Security",
        {"ssl.", "sasl.", "peer.", "authoriz", "super.", "acl.", "reauth", "authentication"}},

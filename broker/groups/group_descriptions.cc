@@ -104,7 +104,8 @@ GroupStats stats_of_group(const GroupContext& context, const Group& group) {
 }
 
 GroupDetails details_of_group(const GroupContext& context, const Group& group) {
-  GroupDetails details{stats_of_group(context, group), group.consumer ? "consumer" : "classic"};
+  GroupDetails details{stats_of_group(context, group), group.consumer ? "consumer" : "classic",
+                       group.protocol_type};
   const auto assigned = [&](const SharedBytes& bytes) {
     const auto assignment =
         group.consumer || group.has_consumers() ? kafka::decode_assignment(bytes) : std::nullopt;

@@ -21,7 +21,8 @@ struct MemberDetails {
 
 struct GroupDetails {
   GroupStats stats;
-  const char* type = "";  // Kafka's name: classic or consumer
+  const char* type = "";        // Kafka's name: classic or consumer
+  std::string protocol_type{};  // such as consumer or connect
   std::string assignor{};
   std::vector<MemberDetails> members{};
 };

@@ -76,11 +76,11 @@ struct Node::Impl {
   Loop metadata_loop{"metadata"};
 
   std::unique_ptr<TlsRefresh> tls_refresh;  // null where no listener has TLS
-  std::unique_ptr<NodePages> pages;
-  std::unique_ptr<PartitionStore> store;  // until the service takes it over
+  std::unique_ptr<PartitionStore> store;    // until the service takes it over
   std::string cluster_id;
   DirectoryId directory_id;
   std::unique_ptr<ClusterMember> member;
+  std::unique_ptr<NodePages> pages;  // may hold calls of other nodes, which have to end before gRPC
   controller::ImagePtr first_image;  // by which partitions are recovered
   LogsByShard first_logs;
   std::size_t log_count = 0;

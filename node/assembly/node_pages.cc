@@ -20,12 +20,21 @@ HttpResponse still_starting() {
   return {.status = 503, .body = "the node is starting\n"};
 }
 
+bool is_public_path(const NodeConfig& config, std::string_view path) {
+  return std::ranges::any_of(config.settings.get_list("millrace.http.public.paths"),
+                             [&](const std::string& each) { return path.starts_with(each); });
+}
+
 HttpAccess::Options access_options_of(const NodeConfig& config) {
   const auto authenticates = [](const ListenerSpec& listener) {
     return listener.has_sasl() ||
            (listener.tls && listener.tls->client_auth == ClientAuth::kRequired);
   };
-  return {config.access, std::ranges::any_of(config.listeners.clients, authenticates),
+  // The console shows the same names as these paths.
+  const bool hides_names =
+      !is_public_path(config, "/metrics") || !is_public_path(config, "/debug/state");
+  return {config.access,
+          hides_names || std::ranges::any_of(config.listeners.clients, authenticates),
           config.http_tls.has_value()};
 }
 
@@ -43,9 +52,7 @@ NodePages::NodePages(Ground ground) : ground_(std::move(ground)) {
 NodePages::~NodePages() = default;
 
 void NodePages::add_route(const std::string& path, HttpServer::Handler handler) {
-  const bool is_public =
-      std::ranges::any_of(ground_.config.settings.get_list("millrace.http.public.paths"),
-                          [&](const std::string& each) { return path.starts_with(each); });
+  const bool is_public = is_public_path(ground_.config, path);
   router_.add(path, is_public ? std::move(handler) : console_->require_login(std::move(handler)));
 }
 

@@ -150,6 +150,25 @@ Status take_tls(const Settings& settings, const Sources& sources, ListenerMap& l
   return {};
 }
 
+/// Otherwise a required client certificate would silently leave the port open.
+Status check_http_tls_is_enabled(const std::vector<Property>& properties,
+                                 const NodeConfig& config) {
+  const auto is_named_http = [](const ListenerSpec& each) {
+    return absl::AsciiStrToLower(each.name) == "http";
+  };
+  if (config.settings.get_bool("millrace.http.tls.enable") ||
+      std::ranges::any_of(config.listeners.clients, is_named_http) ||
+      std::ranges::any_of(config.listeners.controllers, is_named_http))
+    return {};
+  for (const Property& each : properties) {
+    if (!each.key.starts_with("listener.name.http.ssl.")) continue;
+    return fail(ErrorCode::kInvalidConfig,
+                fmt::format("{}: {} needs millrace.http.tls.enable=true; set that, or remove it",
+                            each.source, each.key));
+  }
+  return {};
+}
+
 Result<std::optional<Endpoint>> http_of(const Settings& settings, const Sources& sources) {
   constexpr const char* kName = "millrace.http.listener";
   const auto text = settings.text(kName);
@@ -248,6 +267,7 @@ Result<NodeConfig> make_node_config(const std::vector<Property>& properties) {
       problems.take(located(sources, make_quorum_config(config.settings, config.listeners)),
                     config.quorum))
     problems.take(check_ports(config));
+  problems.take(check_http_tls_is_enabled(properties, config));
   check_security(properties, wrong_security_values, config, problems);
   RETURN_IF_ERROR(problems.status());
   for (auto& warning : sasl_warnings(config.sasl, config.listeners.clients))

@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::chrono::seconds kReportTimeout{5};
 constexpr std::chrono::seconds kFirstMeasurementDelay{1};
-/// The reports for other nodes that may wait for a shard that hangs.
+/// The reports that may wait for a shard that hangs.
 constexpr std::size_t kPendingReportsMax = 1'024;
 
 }  // namespace
@@ -96,7 +96,7 @@ HttpServer::Handler Console::require_login(HttpServer::Handler handler) {
 
 void Console::request_report(NodeId node, const ReportRequest& request,
                              ReportCollector::OnReport done) {
-  if (node == node_id_ && reporter_) return reporter_->report(request, std::move(done));
+  if (node == node_id_) return make_report(request, std::move(done));
   const controller::Broker* const broker = image_->broker(node);
   if (broker != nullptr && broker->versions.max < kReportsVersion) {
     return loop_.post([done = std::move(done)]() mutable {
@@ -113,18 +113,31 @@ void Console::request_report(NodeId node, const ReportRequest& request,
               });
 }
 
+/// Calls `done` later and once, at the latest after kReportTimeout.
+void Console::make_report(const ReportRequest& request, ReportCollector::OnReport done) {
+  auto finish = [waiting = std::make_shared<ReportCollector::OnReport>(std::move(done))](
+                    Result<ReportPtr> report) {
+    if (*waiting) std::exchange(*waiting, nullptr)(std::move(report));
+  };
+  if (!reporter_)
+    return loop_.post([finish] { finish(fail(ErrorCode::kNotFound, "it is starting")); });
+  post_after(loop_, kReportTimeout,
+             [finish] { finish(fail(ErrorCode::kTimedOut, "an event loop hangs")); });
+  if (pending_reports_ >= kPendingReportsMax) return;
+  ++pending_reports_;
+  reporter_->report(request, [this, finish](ReportPtr report) {
+    --pending_reports_;
+    finish(std::move(report));
+  });
+}
+
 void Console::on_report_request(ByteView bytes, OnReport respond) {
-  if (!reporter_) return std::move(respond)(fail(ErrorCode::kNotFound, "it is starting"));
   const Result<ReportRequest> request = decode_report_request(bytes);
   if (!request) return std::move(respond)(fail(request.error()));
-  if (pending_reports_ >= kPendingReportsMax)
-    return std::move(respond)(fail(ErrorCode::kLimitReached, "too many requests wait for it"));
-  ++pending_reports_;
-  reporter_->report(*request,
-                    [this, respond = std::move(respond)](const ReportPtr& report) mutable {
-                      --pending_reports_;
-                      std::move(respond)(encode_report(*report));
-                    });
+  make_report(*request, [respond = std::move(respond)](const Result<ReportPtr>& report) mutable {
+    if (!report) return std::move(respond)(fail(report.error()));
+    std::move(respond)(encode_report(**report));
+  });
 }
 
 }  // namespace millrace::node

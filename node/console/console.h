@@ -54,13 +54,14 @@ class Console {
 
   HttpServer::Handler with_view(WithView handler);
   void tick();
+  void make_report(const ReportRequest& request, ReportCollector::OnReport done);
   void request_report(NodeId node, const ReportRequest& request, ReportCollector::OnReport done);
 
   const NodeId node_id_;
   Loop& loop_;
-  ClusterLink* link_ = nullptr;      // null until start()
-  controller::ImagePtr image_;       // of the last view
-  std::size_t pending_reports_ = 0;  // for other nodes
+  ClusterLink* link_ = nullptr;  // null until start()
+  controller::ImagePtr image_;   // of the last view
+  std::size_t pending_reports_ = 0;
   ClusterHistory history_;
   std::optional<NodeReporter> reporter_;
   ReportCollector collector_;

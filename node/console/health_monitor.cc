@@ -1,6 +1,9 @@
 #include "node/console/health_monitor.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <iterator>
 
 #include "base/ip_address.h"
 #include "health/causes.h"
@@ -18,6 +21,34 @@ std::vector<health::NetworkAcl> unenforced_acls_in(const controller::MetadataIma
   return acls;
 }
 
+bool leads_partitions(const health::ClusterSnapshot& cluster, NodeId node) {
+  return std::ranges::any_of(cluster.topics, [&](const health::TopicState& topic) {
+    return std::ranges::count(topic.partitions, node, &health::PartitionState::leader) > 0;
+  });
+}
+
+/// Without a quorum no ISR can shrink, so the metadata does not show that writes fail.
+health::HealthReasons stuck_partitions(const health::ClusterSnapshot& cluster,
+                                       const CollectedReports& summaries) {
+  if (cluster.quorum.leader != kNoNode) return {};
+  const auto is_unreachable = [&](NodeId node) {
+    const auto found = summaries.find(node);
+    return found != summaries.end() && found->second.is_unreachable;
+  };
+  std::size_t count = 0;
+  for (const health::TopicState& topic : cluster.topics) {
+    for (const health::PartitionState& partition : topic.partitions)
+      count += std::ranges::any_of(partition.isr, is_unreachable) ? 1 : 0;
+  }
+  if (count == 0) return {};
+  return {{"writes_refused", "quorum",
+           fmt::format("writes with acks=all are failing in {} partition{}, because an in-sync "
+                       "replica does not respond "
+                       "and the quorum cannot remove it; start the nodes that are down",
+                       count, count == 1 ? "" : "s"),
+           count}};
+}
+
 }  // namespace
 
 const health::HealthReport& HealthMonitor::evaluate(const ClusterView& view,
@@ -31,12 +62,14 @@ const health::HealthReport& HealthMonitor::evaluate(const ClusterView& view,
   }
   set_quorum(view, summaries);
   set_node_reports(summaries);
-  Fingerprint current = fingerprint();
+  Fingerprint current = fingerprint(summaries);
   if (evaluated_ == current && now - evaluated_at_ < kResultAgeMax) return result_;
   evaluated_ = std::move(current);
   evaluated_at_ = now;
   result_ = health::evaluate_health(snapshot_);
-  result_.reasons = health::merge_by_cause(result_.reasons);
+  health::HealthReasons reasons = stuck_partitions(snapshot_, summaries);
+  std::ranges::move(health::merge_by_cause(result_.reasons), std::back_inserter(reasons));
+  result_.reasons = std::move(reasons);
   return result_;
 }
 
@@ -66,9 +99,8 @@ void HealthMonitor::set_node_reports(const CollectedReports& summaries) {
   snapshot_.damaged_replicas.clear();
   snapshot_.late_transactions.clear();
   for (const auto& [node, collected] : summaries) {
-    const controller::Broker* const broker = image_->broker(node);
-    if (collected.is_unreachable && broker != nullptr && !broker->fenced)
-      snapshot_.unreachable_leaders[node] = collected.problem;
+    if (collected.is_unreachable && leads_partitions(snapshot_, node))
+      snapshot_.unreachable_leaders[node] = collected.problem + "; see its log and /readyz";
     if (!collected.report) continue;
     snapshot_.conditions[node] = collected.report->summary.condition;
     for (const ReplicaReport& replica : collected.report->summary.faulty_replicas)
@@ -92,13 +124,14 @@ void HealthMonitor::add_fault(NodeId node, const ReplicaReport& replica) {
     snapshot_.late_transactions.push_back({topic, index, late->producer, late->first_offset});
 }
 
-HealthMonitor::Fingerprint HealthMonitor::fingerprint() const {
-  Fingerprint print{snapshot_.quorum.leader,
-                    {},
-                    snapshot_.conditions,
-                    snapshot_.unreachable_leaders,
-                    {snapshot_.offline_logs.size(), snapshot_.damaged_replicas.size(),
-                     snapshot_.late_transactions.size()}};
+HealthMonitor::Fingerprint HealthMonitor::fingerprint(const CollectedReports& summaries) const {
+  Fingerprint print{snapshot_.quorum.leader, {}, snapshot_.conditions};
+  for (const auto& [node, collected] : summaries) {
+    if (collected.is_unreachable) print.unreachable.insert(node);
+    if (!collected.report) continue;
+    for (const ReplicaReport& replica : collected.report->summary.faulty_replicas)
+      print.faults.emplace_back(node, replica);
+  }
   for (const health::QuorumReplica& voter : snapshot_.quorum.voters) {
     print.active_voters.emplace_back(
         voter.node, !snapshot_.quorum.has_fetch_times || health::is_active_voter(voter));

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 
 #include "health/report.h"
 #include "node/console/cluster_link.h"
@@ -25,8 +26,8 @@ class HealthMonitor {
     NodeId quorum_leader;
     std::vector<std::pair<NodeId, bool>> active_voters;
     std::map<NodeId, health::NodeCondition> conditions;
-    std::map<NodeId, std::string> unreachable;
-    std::array<std::size_t, 3> fault_counts;
+    std::set<NodeId> unreachable{};
+    std::vector<std::pair<NodeId, ReplicaReport>> faults{};
 
     friend bool operator==(const Fingerprint&, const Fingerprint&) = default;
   };
@@ -34,7 +35,7 @@ class HealthMonitor {
   void set_quorum(const ClusterView& view, const CollectedReports& summaries);
   void set_node_reports(const CollectedReports& summaries);
   void add_fault(NodeId node, const ReplicaReport& replica);
-  [[nodiscard]] Fingerprint fingerprint() const;
+  [[nodiscard]] Fingerprint fingerprint(const CollectedReports& summaries) const;
 
   controller::ImagePtr image_;
   health::ClusterSnapshot snapshot_;

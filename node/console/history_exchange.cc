@@ -25,7 +25,6 @@ void HistoryExchange::on_report(NodeId node, const Result<ReportPtr>& report) {
   peer.is_in_flight = false;
   if (!report) return;
   for (const HistoryExcerpt& excerpt : (*report)->histories) {
-    if (excerpt.node != node && excerpt.node != self_) continue;
     history_[excerpt.node].merge(excerpt, clock_.wall_now());
     if (excerpt.node == node && !excerpt.points.front().empty())
       peer.since = excerpt.points.front().back().start;

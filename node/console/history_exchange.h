@@ -10,8 +10,8 @@
 namespace millrace::node {
 
 /// Keeps the histories of the other nodes up to date in this node's ClusterHistory. The first
-/// response of each node also returns what that node has kept of this one, from before its restart.
-/// Owned by the Console, on the HTTP loop.
+/// response of each node also returns what that node has kept of this one, and of nodes that are
+/// lost. Owned by the Console, on the HTTP loop.
 class HistoryExchange {
  public:
   using Request = std::function<void(NodeId, const ReportRequest&, ReportCollector::OnReport)>;

@@ -47,7 +47,7 @@ HttpAccess::HttpAccess(Options options, PasswordLogins::Context logins)
       logins_(std::move(logins)) {}
 
 bool HttpAccess::is_secured(const controller::MetadataImage& image) const {
-  return options_.policy || options_.authenticates_clients || !image.scram_credentials()->empty();
+  return options_.policy || options_.requires_login || !image.scram_credentials()->empty();
 }
 
 void HttpAccess::update_rules(const controller::MetadataImage& image) {

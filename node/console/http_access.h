@@ -20,14 +20,14 @@ class HttpAccess {
  public:
   struct Options {
     std::optional<controller::AccessPolicy> policy;  // not set without an authorizer
-    bool authenticates_clients = false;              // a Kafka listener does
+    bool requires_login = false;                     // also without users and an authorizer
     bool has_tls = false;                            // the HTTP port has
   };
   using OnViewer = absl::AnyInvocable<void(Viewer, HttpServer::Respond) &&>;
 
   HttpAccess(Options options, PasswordLogins::Context logins);
 
-  /// Whether the cluster has users or an authorizer.
+  /// Whether the console and its API need a login.
   [[nodiscard]] bool is_secured(const controller::MetadataImage& image) const;
   /// Calls `then`, or responds with an error. Without `needs_login`, everybody sees everything.
   void authenticate(const HttpRequest& request, const controller::MetadataImage& image,

@@ -35,7 +35,7 @@ struct ReportRequest {
   ReportKind kind = ReportKind::kSummary;
   TopicId topic{};       // of kReplicasOfTopic
   std::string group{};   // of kGroup
-  TimestampMs since{0};  // of kHistory; with 0, the report includes the history of `requester`
+  TimestampMs since{0};  // of kHistory; 0 also requests that of `requester` and of lost nodes
   NodeId requester{0};
 
   friend auto operator<=>(const ReportRequest&, const ReportRequest&) = default;
@@ -102,6 +102,9 @@ struct NodeSummary {
   std::uint64_t groups = 0;
   std::vector<VoterContact> voters;            // empty unless the node leads the quorum
   std::vector<ReplicaReport> faulty_replicas;  // offline, corrupt, or with a late transaction
+  /// False until the node has visited all its replicas once; their faults and sizes are unknown
+  /// then.
+  bool has_survey = true;
 
   friend bool operator==(const NodeSummary&, const NodeSummary&) = default;
 };
@@ -147,6 +150,7 @@ struct GroupReport {
   std::string type{};
   std::string assignor{};
   std::vector<broker::MemberDetails> members{};
+  std::string protocol_type{};
 
   friend bool operator==(const GroupReport&, const GroupReport&) = default;
 };

@@ -34,8 +34,9 @@ ReportPtr shared_report(NodeReport report) {
 }  // namespace
 
 template <class Value>
-void NodeReporter::on_all_shards(std::function<Value(const broker::Shard&, std::size_t index)> read,
-                                 absl::AnyInvocable<void(std::vector<Value>) &&> done) {
+void NodeReporter::on_all_shards(
+    const std::function<Value(const broker::Shard&, std::size_t index)>& read,
+    absl::AnyInvocable<void(std::vector<Value>) &&> done) {
   using Timed = std::pair<Value, double>;  // with the CPU seconds that it took
   std::vector<Loop*> loops;
   std::vector<absl::AnyInvocable<Timed()>> reads;
@@ -83,6 +84,7 @@ void NodeReporter::continue_survey(std::vector<std::optional<TopicPartitionId>> 
       return post_after(context_.loop, kSurveySlicePause, [this, next] { continue_survey(next); });
     survey_ = std::exchange(running_survey_, {});
     is_surveying_ = false;
+    has_survey_ = true;
   });
 }
 
@@ -137,7 +139,7 @@ void NodeReporter::report_with_view(const ReportRequest& request, const ClusterV
     case ReportKind::kMirrors:
       return report_from_shards(report_mirrors, std::move(done));
     case ReportKind::kHistory:
-      return std::move(done)(shared_report(history_report(request)));
+      return std::move(done)(shared_report(history_report(request, *view.image)));
   }
 }
 
@@ -156,6 +158,7 @@ void NodeReporter::report_from_shards(std::function<NodeReport(const broker::Sha
       });
 }
 
+/// One shard would do, but a summary shall be late if any shard hangs.
 void NodeReporter::report_summary(const ClusterView& view, Done done) {
   on_all_shards<broker::NodeStatus>(
       [](const broker::Shard& shard, std::size_t index) {
@@ -189,6 +192,7 @@ NodeSummary NodeReporter::summary_of(const ClusterView& view,
   summary.ack_p99_ms = meter_.ack_p99_ms();
   summary.connections = context_.listener.stats().connections;
   summary.groups = meter_.groups();
+  summary.has_survey = has_survey_;
   summary.voters = view.voter_contacts;
   summary.faulty_replicas = survey_.faulty;
   return summary;
@@ -204,10 +208,14 @@ NodeReport NodeReporter::topics_report(const controller::MetadataImage& image) c
   return {.topics = merge_topic_usages(survey_.topics, busy)};
 }
 
-NodeReport NodeReporter::history_report(const ReportRequest& request) const {
+NodeReport NodeReporter::history_report(const ReportRequest& request,
+                                        const controller::MetadataImage& image) const {
   NodeReport report;
   for (const auto& [node, history] : history_) {
-    if (node == context_.node_id || (node == request.requester && request.since == TimestampMs(0)))
+    const controller::Broker* const broker = image.broker(node);
+    const bool has_no_other_source =
+        node == request.requester || broker == nullptr || broker->fenced;
+    if (node == context_.node_id || (request.since == TimestampMs(0) && has_no_other_source))
       report.histories.push_back(history.excerpt(node, request.since));
   }
   return report;

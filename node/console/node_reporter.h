@@ -34,7 +34,7 @@ class NodeReporter {
     ClusterLink& link;
     std::vector<ShardHost*> shards;
     const KafkaListener& listener;
-    /// Returns zeros if the disk does not respond.
+    /// Returns zeros after an error.
     std::function<storage::Space()> disk_space;
   };
 
@@ -51,7 +51,7 @@ class NodeReporter {
 
  private:
   template <class Value>
-  void on_all_shards(std::function<Value(const broker::Shard&, std::size_t index)> read,
+  void on_all_shards(const std::function<Value(const broker::Shard&, std::size_t index)>& read,
                      absl::AnyInvocable<void(std::vector<Value>) &&> done);
   void report_from_shards(std::function<NodeReport(const broker::Shard&)> read, Done done);
   void measure_traffic();
@@ -60,7 +60,8 @@ class NodeReporter {
   [[nodiscard]] NodeSummary summary_of(const ClusterView& view,
                                        const broker::NodeStatus& status) const;
   [[nodiscard]] NodeReport topics_report(const controller::MetadataImage& image) const;
-  [[nodiscard]] NodeReport history_report(const ReportRequest& request) const;
+  [[nodiscard]] NodeReport history_report(const ReportRequest& request,
+                                          const controller::MetadataImage& image) const;
   void report_with_view(const ReportRequest& request, const ClusterView& view, Done done);
 
   const Context context_;
@@ -70,6 +71,7 @@ class NodeReporter {
   ReplicaSurvey survey_;  // the last complete one
   ReplicaSurvey running_survey_;
   bool is_surveying_ = false;
+  bool has_survey_ = false;
   double shard_cpu_seconds_ = 0;
 };
 

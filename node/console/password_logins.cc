@@ -6,10 +6,11 @@ namespace millrace::node {
 
 void PasswordLogins::check(std::string_view encoded, const std::string& host,
                            const controller::ScramCredentials& credentials, Done done) {
-  if (pending_ >= kPendingLoginsMax)
+  if (pending_hosts_.size() >= kPendingLoginsMax ||
+      pending_hosts_.count(host) >= kPendingLoginsPerHostMax)
     return std::move(done)(
         fail(ErrorCode::kLimitReached, "too many logins are being checked; try again"));
-  ++pending_;
+  pending_hosts_.insert(host);
   std::string token = from_base64(encoded).value_or("");
   const std::size_t colon = token.find(':');
   if (colon == std::string::npos)
@@ -43,7 +44,7 @@ void PasswordLogins::finish(const broker::SaslStep& step, const std::string& hos
                  context_.clock.now());
   };
   if (const auto* const success = std::get_if<broker::SaslSuccess>(&step)) {
-    --pending_;
+    pending_hosts_.extract(host);
     ++counters_.accepted;
     audit(success->login.user, "");
     return std::move(done)(success->login);
@@ -51,8 +52,8 @@ void PasswordLogins::finish(const broker::SaslStep& step, const std::string& hos
   const auto& failure = std::get<broker::SaslFailure>(step);
   ++counters_.refused;
   audit(failure.user, failure.reason);
-  context_.after(context_.failure_delay, [this, done = std::move(done)]() mutable {
-    --pending_;
+  context_.after(context_.failure_delay, [this, host, done = std::move(done)]() mutable {
+    pending_hosts_.extract(host);
     std::move(done)(fail(ErrorCode::kPermission, "the user name or the password is wrong"));
   });
 }

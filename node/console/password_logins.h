@@ -4,6 +4,7 @@
 
 #include <deque>
 #include <functional>
+#include <set>
 #include <string>
 
 #include "base/executor.h"
@@ -13,8 +14,10 @@
 
 namespace millrace::node {
 
-/// The passwords that may wait for their check, or for the delay after it.
-inline constexpr std::size_t kPendingLoginsMax = 16;
+/// The passwords that may wait for their check, or for the delay after it: in all, and of one
+/// address, so that one client cannot lock the others out.
+inline constexpr std::size_t kPendingLoginsMax = 32;
+inline constexpr std::size_t kPendingLoginsPerHostMax = 8;
 
 /// Checks the passwords that arrive on the HTTP port as a Kafka listener checks those of PLAIN: one
 /// at a time on the I/O pool, with a delay after a failure, and with a line in the audit log. Owned
@@ -52,7 +55,7 @@ class PasswordLogins {
 
   const Context context_;
   std::deque<Login> waiting_;  // the first is being checked
-  std::size_t pending_ = 0;
+  std::multiset<std::string> pending_hosts_;
   AuditLog audit_;
   broker::AuthenticationCounters counters_;
 };

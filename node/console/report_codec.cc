@@ -90,6 +90,7 @@ void write_summary(const NodeSummary& from, wire::Summary& to) {
   if (from.ack_p99_ms) to.set_ack_p99_ms(*from.ack_p99_ms);
   to.set_connections(from.connections);
   to.set_groups(from.groups);
+  to.set_has_survey(from.has_survey);
   for (const VoterContact& contact : from.voters) {
     wire::Voter& voter = *to.add_voters();
     voter.set_node(contact.node.value());
@@ -119,6 +120,7 @@ NodeSummary read_summary(const wire::Summary& from) {
   to.ack_p99_ms = if_present(from.has_ack_p99_ms(), from.ack_p99_ms());
   to.connections = from.connections();
   to.groups = from.groups();
+  to.has_survey = from.has_survey();
   for (const wire::Voter& voter : from.voters()) {
     to.voters.push_back({NodeId(voter.node()),
                          if_present(voter.has_log_end_offset(), voter.log_end_offset()),
@@ -168,6 +170,7 @@ void write_group(const GroupReport& from, wire::Group& to) {
   to.set_state(from.state);
   to.set_member_count(from.member_count);
   to.set_type(from.type);
+  to.set_protocol_type(from.protocol_type);
   to.set_assignor(from.assignor);
   for (const LagReport& each : from.lags) {
     wire::Lag& lag = *to.add_lags();
@@ -195,6 +198,7 @@ void write_group(const GroupReport& from, wire::Group& to) {
 
 GroupReport read_group(const wire::Group& from) {
   GroupReport to{from.id(), from.state(), from.member_count(), {}, from.type(), from.assignor()};
+  to.protocol_type = from.protocol_type();
   for (const wire::Lag& lag : from.lags()) {
     to.lags.push_back({lag.topic(), PartitionIndex(lag.partition()), Offset(lag.committed()),
                        lag.is_known(), lag.records(), lag.age_ms(), lag.deleted_records()});

@@ -74,6 +74,7 @@ NodeReport report_group(const broker::Shard& shard, const std::string& id) {
   GroupReport& group =
       report.groups.emplace_back(group_report_of(details->stats, /*is_by_partition=*/true));
   group.type = details->type;
+  group.protocol_type = std::move(details->protocol_type);
   group.assignor = std::move(details->assignor);
   group.members = std::move(details->members);
   return report;

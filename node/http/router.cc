@@ -22,7 +22,8 @@ void HttpRouter::handle(const HttpRequest& request, HttpServer::Respond respond)
   const bool is_allowed = request.method == "GET" || request.method == "HEAD" ||
                           (found != routes_.end() &&
                            std::ranges::count(found->second.further_methods, request.method) > 0);
-  if (!is_allowed) return std::move(respond)({405, "text/plain", "only GET and HEAD\n"});
+  if (!is_allowed)
+    return std::move(respond)({405, "text/plain", "this path does not have that method\n"});
   if (found != routes_.end()) return found->second.handler(request, std::move(respond));
   if (request.path != "/")
     return std::move(respond)({.status = 404, .body = "there is no such page; try\n" + index_});

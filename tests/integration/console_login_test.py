@@ -123,7 +123,10 @@ class ConsoleLoginTest(unittest.TestCase):
     def test_another_machine_needs_tls_for_a_password(self):
         subprocess.run(["ip", "address", "add", f"{OTHER_ADDRESS}/32", "dev", "lo"], check=True)
         self.node.http = self.node.http.replace("127.0.0.1", OTHER_ADDRESS)
-        self.restart({"millrace.http.listener": self.node.http, "millrace.http.tls.enable": "false"})
+        self.node.settings |= {"millrace.http.listener": self.node.http, "millrace.http.tls.enable": "false"}
+        self.assertIn("needs millrace.http.tls.enable=true", harness.run(self.node.command(), check=False).stderr)
+        self.node.settings = {name: value for name, value in self.node.settings.items() if not name.startswith("listener.name.http.")}
+        self.restart({})
         harness.wait_until(self.node.is_ready, "the node")
         refused = http_request(f"http://{self.node.http}/api/v1/topics", ADMIN)
         self.assertEqual(refused.status, 403)
@@ -133,6 +136,13 @@ class ConsoleLoginTest(unittest.TestCase):
         browser.wait_for_text("millrace.http.tls.enable=true")
         self.assertEqual(browser.texts("input"), [])
         self.assertEqual(browser.errors(), [])
+
+
+class ClosedMetricsTest(harness.NodeTest):
+    settings = {"millrace.http.public.paths": "/healthz,/readyz"}
+
+    def test_the_console_is_closed_too_although_the_cluster_has_no_user(self):
+        self.assertEqual([http_request(f"http://{self.node.http}{path}").status for path in ("/metrics", "/api/v1/topics")], [401, 401])
 
 
 if __name__ == "__main__":

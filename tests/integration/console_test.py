@@ -16,19 +16,27 @@ from quorum_cluster import QuorumCluster
 from selenium.webdriver.common.keys import Keys
 
 MARKUP = "<img src=x onerror=alert(1)>"
-# Notes how long the page takes to name a node, in milliseconds and in refreshes.
+# Notes how long the page takes to name a node, in milliseconds.
 WATCH_FOR_NODE = """
 const [text, began] = [arguments[0], performance.now()];
-performance.clearResourceTimings();
 window.noticed = null;
 const check = () => {
   if (window.noticed || !document.body.innerText.toLowerCase().includes(text)) return;
-  const refreshes = performance.getEntriesByType('resource').filter(each => each.name.endsWith('/cluster') && each.startTime > began);
-  window.noticed = {ms: performance.now() - began, refreshes: refreshes.length};
+  window.noticed = {ms: performance.now() - began};
 };
 new MutationObserver(check).observe(document.body, {subtree: true, childList: true, characterData: true});
 check();
 """
+
+
+class ManyReplicasTest(harness.NodeTest):
+    settings = {"millrace.loops": "1"}
+
+    def test_a_survey_of_several_slices_counts_each_replica_once(self):
+        self.node.create_topic("wide", 600)
+        self.node.millrace("produce", "wide", "--key-delimiter", ":", stdin="".join(f"{key}:value\n" for key in range(2000)))
+        url = f"http://{self.node.http}/api/v1/topics"
+        harness.wait_until(lambda: [(each["offsets"], each["complete"]) for each in http_request(url).json["items"]] == [(2000, True)], "all records")
 
 
 class ConsoleTest(unittest.TestCase):
@@ -130,7 +138,7 @@ class ConsoleTest(unittest.TestCase):
         self.producer.commit_transaction(60)
         self.browser.open(self.base, "mirrors")
         self.browser.wait_for(lambda: re.match(r"copied\s+old\s+copying\s.*\s0$", self.browser.text("tbody").strip(), re.DOTALL), "the mirror")
-        self.browser.wait_for_text("Healthy", "header")
+        self.browser.wait_for_text("Healthy", "#health")
         self.source.kill()
         self.browser.wait_for_text("stalled", "tbody")
 
@@ -166,7 +174,7 @@ class ConsoleTest(unittest.TestCase):
         for path in ("cluster", "history", "session", "topics", "partitions?topic=orders", "groups", "offsets?group=readers", "members?group=readers", "mirrors"):
             self.assert_documented(path.partition("?")[0], self.api(path))
         self.assert_documented("late-transactions", self.late_transactions)
-        for path, status in (("topics?limit=1001", 400), ("topics?sort=x", 400), ("partitions", 400), ("history?range=week", 400),
+        for path, status in (("topics?limit=1001", 400), ("topics?sort=x", 400), ("topics?serach=x", 400), ("partitions", 400), ("history?range=week", 400),
                              ("partitions?topic=none", 404), ("members?group=%ff", 404)):
             reply = http_request(f"{self.base}/api/v1/{path}")
             self.assertEqual((reply.status, list(reply.json)), (status, ["error"]), path)
@@ -190,8 +198,7 @@ class ConsoleTest(unittest.TestCase):
         self.browser.driver.execute_script(WATCH_FOR_NODE, "node 3:")
         noticed = harness.wait_until(lambda: self.browser.driver.execute_script("return window.noticed"), "the page to name node 3")
         print(f"the page named the killed node after {noticed['ms']:.0f} ms")
-        # Refreshes are 2 s apart. Counting them does not depend on how busy the machine is.
-        self.assertLessEqual(noticed["refreshes"], 2)
+        self.assertLess(noticed["ms"], 5000)
         self.browser.wait_for_text("The cluster is not healthy", "h1")
         self.browser.wait_for_text("These zones are not safe to lose now: az-a, az-b.")
         self.assertIn("Start it, or see its log", self.browser.text(".reasons"))
@@ -201,7 +208,7 @@ class ConsoleTest(unittest.TestCase):
         self.browser.wait_for(lambda: self.browser.text("tbody").split()[:6] == ["moving", "0", "1", "2", "1", "3"], "the reassignment")
         self.assert_documented("reassignments", {**self.api("reassignments"), "missing": []})
         self.browser.find("tbody a").click()
-        self.browser.wait_for_text("3 · adding, out of sync", ".replicas")
+        self.browser.wait_for_text("3 · adding, no report, out of sync", ".replicas")
         self.cluster.node(3).start()
         self.browser.wait_for(lambda: self.browser.texts(".replicas .badge") == ["1 · leader", "3"], "the new replicas")
 

@@ -16,6 +16,7 @@ import harness
 import mirrors
 import released
 from acked_writers import AckedWriters
+from browser import http_request
 from copiers import Copiers
 from members import Load, Members
 from quorum_cluster import QuorumCluster
@@ -42,11 +43,20 @@ class UpgradeTest(unittest.TestCase):
     def millrace(self, *arguments: str, check: bool = True):
         return harness.run([harness.BIN / "millrace", "-b", self.cluster.addresses(), *arguments], check=check)
 
+    def check_console(self, node: harness.Node) -> None:
+        """The console has reports of the upgraded nodes, and names the others."""
+        def missing() -> list[tuple[int, bool]]:
+            cluster = http_request(f"http://{node.http}/api/v1/cluster", "viewer:password").json
+            return [(each["node_id"], "older release" in each["reason"]) for each in cluster["missing"]]
+        old = [(each.number, True) for each in self.cluster.nodes if each.programs != harness.BIN]
+        harness.wait_until(lambda: missing() == old, "reports of all upgraded nodes")
+
     def test_a_cluster_is_upgraded_node_by_node(self) -> None:
         for topic in ("old", "closed"):
             self.millrace("topic", "create", topic, "-p", "3", "-r", "3")
         self.millrace("acl", "create", "--allow-principal", "*", "--topic", "closed", "--operation", "all")
         self.millrace(*NETWORK_ACL)  # which that release stores without effect
+        self.cluster.nodes[0].millrace("user", "create", "viewer", "--password-file", "-", stdin="password")
         writers = AckedWriters(self, self.cluster, "old", 3, [acked_writers.librdkafka, acked_writers.java])
         topics = TopicWriter(self, self.cluster)
         copiers = Copiers(self, self.cluster, ("java", "confluent-newest"))
@@ -70,6 +80,7 @@ class UpgradeTest(unittest.TestCase):
             mirrors.allow_mirrors([node], pathlib.Path(self.cluster.directory))
             node.start()
             self.millrace("cluster", "health", "--wait", "80s")
+            self.check_console(node)
         self.assertIn("from 127.0.0.0/8", self.millrace("cluster", "health", "--wait", "80s").stderr)
         self.assertIn("needs millrace.version 4", self.millrace(*NETWORK_ACL[:-1], "other", check=False).stderr)
         self.millrace("topic", "describe", "closed")

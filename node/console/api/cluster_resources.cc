@@ -40,7 +40,7 @@ void add_traffic(const Traffic& traffic, bool is_known, Json& to) {
 }
 
 Json disk_json(const NodeSummary& summary) {
-  if (summary.disk_total_bytes == 0) return nullptr;
+  if (summary.disk_total_bytes == 0 || !summary.has_survey) return nullptr;
   return {{"total_bytes", summary.disk_total_bytes},
           {"free_bytes", summary.disk_free_bytes},
           {"log_bytes", summary.log_bytes},
@@ -105,19 +105,40 @@ Json totals_json(const ApiCall& call) {
   return totals;
 }
 
+/// Without a reason, the cluster is known to be healthy only if all nodes have reported their
+/// faults.
+Json healthy_json(const ApiCall& call, const health::HealthReport& health) {
+  if (!health.reasons.empty()) return false;
+  const bool have_all_reported = std::ranges::all_of(call.reports, [](const auto& each) {
+    return each.second.report && each.second.report->summary.has_survey;
+  });
+  return have_all_reported ? Json(true) : Json();
+}
+
+/// A node that does not respond still counts as in sync until it is fenced.
+Json rack_json(const ApiCall& call, const health::RackSafety& rack) {
+  Json json{{"rack", rack.rack}, {"can_be_lost", rack.can_be_lost}, {"message", rack.message}};
+  for (const auto& [id, broker] : call.view.image->brokers()) {
+    if (!rack.can_be_lost || broker.fenced || broker.rack == rack.rack ||
+        !call.reports.at(id).is_unreachable)
+      continue;
+    json["can_be_lost"] = nullptr;
+    json["message"] = "not known: node " + to_string(id) + " does not respond";
+  }
+  return json;
+}
+
 }  // namespace
 
 Result<Json> render_cluster(const ApiCall& call) {
   const health::HealthReport& health = call.health.evaluate(call.view, call.reports, call.now);
   Json racks = Json::array();
-  for (const health::RackSafety& rack : health.racks)
-    racks.push_back(
-        {{"rack", rack.rack}, {"can_be_lost", rack.can_be_lost}, {"message", rack.message}});
+  for (const health::RackSafety& rack : health.racks) racks.push_back(rack_json(call, rack));
   Json nodes = Json::array();
   for (const auto& [id, broker] : call.view.image->brokers())
     nodes.push_back(node_json(call, broker));
   return Json{{"cluster_id", call.view.image->full_cluster_id().to_string()},
-              {"healthy", health.reasons.empty()},
+              {"healthy", healthy_json(call, health)},
               {"reasons", reasons_json(health.reasons, call.viewer)},
               {"warnings", reasons_json(health.warnings, call.viewer)},
               {"racks", std::move(racks)},

@@ -1,6 +1,7 @@
 #include "node/console/api/console_api.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -40,11 +41,24 @@ constexpr std::array<ApiResource, 10> kApiResources{{
      render_late_transactions},
 }};
 
+Status check_parameter_names(const HttpQuery& query) {
+  constexpr std::array<std::string_view, 8> kNames{"search", "sort",  "order", "offset",
+                                                   "limit",  "topic", "group", "range"};
+  for (const auto& [name, value] : query) {
+    if (std::ranges::count(kNames, name) > 0) continue;
+    return fail(
+        ErrorCode::kInvalidArgument,
+        fmt::format("there is no parameter '{}'; the API has {}", name, fmt::join(kNames, ", ")));
+  }
+  return {};
+}
+
 /// Checks the viewer's right, and returns the request for the nodes. A topic or group that the
 /// viewer may not describe gives the same error whether it exists or not.
 Result<ReportRequest> authorize_request(const ApiResource& resource, const HttpQuery& query,
                                         const Viewer& viewer,
                                         const controller::MetadataImage& image) {
+  RETURN_IF_ERROR(check_parameter_names(query));
   ReportRequest request{resource.report.value_or(ReportKind::kSummary)};
   const auto denied = [&](const std::string& what) {
     return fail(ErrorCode::kPermission,
@@ -72,10 +86,16 @@ Result<ReportRequest> authorize_request(const ApiResource& resource, const HttpQ
 }
 
 HttpResponse response_for(const Error& error) {
-  const int status = error.code == ErrorCode::kPermission ? 403
-                     : error.code == ErrorCode::kNotFound ? 404
-                                                          : 400;
-  return error_response(status, error.message);
+  switch (error.code) {
+    case ErrorCode::kPermission:
+      return error_response(403, error.message);
+    case ErrorCode::kNotFound:
+      return error_response(404, error.message);
+    case ErrorCode::kTimedOut:
+      return error_response(503, error.message);
+    default:
+      return error_response(400, error.message);
+  }
 }
 
 HttpResponse render_resource(const ApiResource& resource, const ApiCall& call) {
@@ -83,8 +103,9 @@ HttpResponse render_resource(const ApiResource& resource, const ApiCall& call) {
   if (!body) return response_for(body.error());
   Json& missing = (*body)["missing"] = Json::array();
   for (const auto& [node, collected] : call.reports) {
-    if (!collected.problem.empty())
-      missing.push_back({{"node_id", node.value()}, {"reason", collected.problem}});
+    const bool lacks_survey = collected.report && !collected.report->summary.has_survey;
+    const std::string reason = lacks_survey ? "it has just started" : collected.problem;
+    if (!reason.empty()) missing.push_back({{"node_id", node.value()}, {"reason", reason}});
   }
   return json_response(*body);
 }

@@ -46,14 +46,16 @@ List list_of_groups(const std::vector<GroupRow>& rows) {
            {"lag_ms", lag(&LagReport::age_ms)},
            {"lag", lag(&LagReport::records)},
            {"deleted_unread", lag(&LagReport::deleted_records)},
-           {"complete", [&](auto row) { return Cell(rows[row].sum.is_known); }}}};
+           {"complete",
+            [&](auto row) { return Cell(rows[row].is_measured && rows[row].sum.is_known); }}}};
 }
 
 Result<const GroupReport*> requested_group(const ApiCall& call) {
   const GroupReport* found = nullptr;
   bool have_all_reported = true;
   for (const auto& [node, collected] : call.reports) {
-    have_all_reported = have_all_reported && collected.problem.empty();
+    if (!collected.problem.empty() && !call.view.image->broker(node)->fenced)
+      have_all_reported = false;
     // A late node may have been the coordinator before the current one.
     if (collected.report && !collected.report->groups.empty() &&
         (found == nullptr || collected.problem.empty()))
@@ -61,10 +63,10 @@ Result<const GroupReport*> requested_group(const ApiCall& call) {
   }
   if (found != nullptr) return found;
   return fail(
-      ErrorCode::kNotFound,
+      have_all_reported ? ErrorCode::kNotFound : ErrorCode::kTimedOut,
       fmt::format(
           "no node reports a group '{}'{}", parameter(call.query, "group"),
-          have_all_reported ? "" : "; its coordinator may be a node that does not respond"));
+          have_all_reported ? "" : "; its coordinator may be a node that has not reported"));
 }
 
 Result<Json> page_with_group(const List& list, const GroupReport& group, const ApiCall& call) {
@@ -74,6 +76,7 @@ Result<Json> page_with_group(const List& list, const GroupReport& group, const A
   for (const List::Column& column : list_of_groups(rows).columns)
     summary[column.name] = json_of(column.cell(0));
   summary["type"] = group.type;
+  summary["protocol_type"] = json_of(text_if_any(group.protocol_type));
   summary["assignor"] = json_of(text_if_any(group.assignor));
   return page;
 }

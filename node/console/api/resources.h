@@ -8,7 +8,8 @@
 #include "node/console/viewer.h"
 
 /// The resources of the JSON API: docs/reference/http-api.md. Each function renders one response
-/// from data that is already collected. Errors: kInvalidArgument for a bad parameter, kNotFound.
+/// from data that is already collected. Errors: kInvalidArgument for a bad parameter, kNotFound,
+/// and kTimedOut if a node that has not reported may have the resource.
 namespace millrace::node {
 
 /// The viewer has the right for the resource itself; the functions leave out the topics and groups

@@ -53,6 +53,10 @@ Result<Json> render_topics(const ApiCall& call) {
   const auto measured = [&](std::size_t row, auto value) {
     return number_if(sums[row].led_partitions > 0, value);
   };
+  // For a few seconds after an election, both the old and the new leader may count a partition.
+  const auto of_leaders = [&](std::size_t row, auto value) {
+    return sums[row].led_partitions > partitions(row) ? Cell() : measured(row, value);
+  };
   const std::string_view only = parameter(call.query, "topic");
   const List list{
       topics.size(),
@@ -63,13 +67,13 @@ Result<Json> render_topics(const ApiCall& call) {
        {"replication_factor", [&](auto row) { return Cell(topics[row].replication_factor); }},
        {"under_replicated", [&](auto row) { return Cell(topics[row].under_replicated); }},
        {"offline", [&](auto row) { return Cell(topics[row].offline); }},
-       {"size_bytes", [&](auto row) { return measured(row, sums[row].leader_bytes); }},
+       {"size_bytes", [&](auto row) { return of_leaders(row, sums[row].leader_bytes); }},
        {"disk_bytes", [&](auto row) { return measured(row, sums[row].disk_bytes); }},
-       {"offsets", [&](auto row) { return measured(row, sums[row].offsets); }},
+       {"offsets", [&](auto row) { return of_leaders(row, sums[row].offsets); }},
        {"bytes_in", [&](auto row) { return measured(row, sums[row].traffic.bytes_in); }},
        {"bytes_out", [&](auto row) { return measured(row, sums[row].traffic.bytes_out); }},
        {"messages_in", [&](auto row) { return measured(row, sums[row].traffic.messages_in); }},
-       {"complete", [&](auto row) { return Cell(sums[row].led_partitions >= partitions(row)); }}},
+       {"complete", [&](auto row) { return Cell(sums[row].led_partitions == partitions(row)); }}},
       [&](std::size_t row) {
         return (only.empty() || name(row) == only) && call.viewer.may_describe_topic(name(row));
       }};

@@ -25,7 +25,8 @@ async function send(method, path, authorization = storage[TOKEN_KEY] && `Bearer 
     const headers = authorization ? { Authorization: authorization } : {};
     const response = await fetch(`api/v1/${path}`, { method, headers, signal: AbortSignal.timeout(TIMEOUT_MS) });
     const isJson = response.headers.get('Content-Type') === 'application/json';
-    const body = isJson ? await response.json() : { error: `the response has the status ${response.status}` };
+    const error = response.status === 431 ? 'the name is too long for an address; use the millrace command' : `the response has the status ${response.status}`;
+    const body = isJson ? await response.json() : { error };
     return response.ok && isJson ? { status: response.status, data: body } : { status: response.status, error: body.error };
   } catch {
     return { status: 0, error: 'this node does not respond' };

@@ -3,7 +3,7 @@ import { mirrorsPage, reassignmentsPage, transactionsPage } from './activity.js'
 import { addressWith, currentAddress } from './address.js';
 import * as api from './api.js';
 import { h, update } from './dom.js';
-import { canSee, failureNotice, header, missingNotices } from './frame.js';
+import { canSee, failureNotice, header, missingNotices, quorumNotice } from './frame.js';
 import { groupPage, groupsPage } from './groups.js';
 import { loginPage } from './login.js';
 import { overviewPage } from './overview.js';
@@ -60,7 +60,7 @@ function draw(page, params, replies) {
   state.session = replies.session.data ?? state.session;
   main.classList.toggle('outdated', Boolean(failure));
   update(headerArea, header(state.session, failure ? null : replies.cluster?.data, page.tab));
-  update(notices, failure ? failureNotice(failure.error, state.updatedAt) : missingNotices(Object.values(replies)));
+  update(notices, failure ? failureNotice(failure.error, state.updatedAt) : [quorumNotice(replies.cluster?.data), missingNotices(Object.values(replies))]);
   if (failure) return;
   if (!canSee(state.session)) {
     state.updatedAt = null;
@@ -103,6 +103,7 @@ async function onLogin(form) {
 }
 
 window.addEventListener('hashchange', refresh);
+matchMedia('(prefers-color-scheme: dark)').addEventListener('change', refresh);
 document.addEventListener('visibilitychange', () => document.hidden || refresh());
 document.addEventListener('input', (event) => event.target.type === 'search' && onSearch(event.target));
 document.addEventListener('submit', (event) => {

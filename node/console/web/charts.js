@@ -41,7 +41,7 @@ export function chartCards({ totals, nodes }, history, isDay) {
   return [
     h('div.section-head', {}, h('h2', {}, 'History'), h('nav.switch', { 'aria-label': 'Time range' }, range('Last hour', null, !isDay), range('Last day', 'day', isDay))),
     h('div.charts', {},
-      chartCard('traffic', 'Traffic', `${byteRate(totals.bytes_in)} in · ${byteRate(totals.bytes_out)} out`, isEmpty),
+      chartCard('traffic', 'Traffic', `${byteRate(totals.bytes_in)} written · ${byteRate(totals.bytes_out)} read`, isEmpty),
       chartCard('acks', 'Acknowledgement time', totals.ack_p99_ms === null ? 'no writes' : `p99 ${latency(totals.ack_p99_ms)}`, isEmpty),
       chartCard('disks', 'Disk use and forecast', `fullest ${percent(shares.length > 0 ? Math.round(100 * Math.max(...shares)) : null)}`, isEmpty)),
   ];

@@ -60,8 +60,19 @@ function updateElement(current, wanted) {
   update(current, ...wanted.childNodes);
 }
 
-/** A name that a user has chosen. It may be long, or written from right to left. */
-export const userText = (text) => h('bdi', {}, text);
+/** Longer than any topic's name. */
+const SHOWN_CHARACTERS_MAX = 250;
+
+/**
+ * A name that a user has chosen. It may be very long, or written from right to left. It is quoted if it is empty, or has
+ * white space that would not be seen.
+ * @param {string} text
+ */
+export function userText(text) {
+  const shown = /^$|^\s|\s$|\s\s|[\0-\x1f]/.test(text) ? JSON.stringify(text) : text;
+  const characters = [...shown];
+  return h('bdi', {}, characters.length > SHOWN_CHARACTERS_MAX ? `${characters.slice(0, SHOWN_CHARACTERS_MAX).join('')}…` : shown);
+}
 
 /**
  * @param {'good' | 'warn' | 'bad' | 'plain'} tone

@@ -28,7 +28,7 @@ function navigation(session, cluster, currentTab) {
  * @param {string} currentTab
  */
 export function header(session, cluster, currentTab) {
-  const health = !cluster ? badge('plain', 'Health unknown') : cluster.healthy ? badge('good', 'Healthy') : badge('bad', 'Not healthy');
+  const health = (cluster?.healthy ?? null) === null ? badge('plain', 'Health unknown') : cluster.healthy ? badge('good', 'Healthy') : badge('bad', 'Not healthy');
   return [
     h('a.brand', { href: addressOf('') }, h('img', { src: 'console/icon.svg', alt: '', width: 26, height: 26 }), 'Millrace'),
     canSee(session) && navigation(session, cluster, currentTab),
@@ -48,8 +48,14 @@ export function missingNotices(replies) {
   return [...new Set(reasons.values())].map((reason) => {
     const nodes = [...reasons.keys()].filter((node) => reasons.get(node) === reason).sort((a, b) => a - b);
     return h('p.notice.warn', {},
-      h('strong', {}, `No current report from node ${nodes.join(', ')}: `), `${reason}. Sizes, traffic and groups may be incomplete.`);
+      h('strong', {}, `No current report from node ${nodes.join(' and node ')}: `), `${nodes.length > 1 ? 'for each, ' : ''}${reason}. Faults, sizes, traffic and groups may be missing.`);
   });
+}
+
+/** @param {?object} cluster */
+export function quorumNotice(cluster) {
+  return cluster?.reasons.some((reason) => reason.kind === 'no_quorum_leader') && h('p.notice.bad', {},
+    h('strong', {}, 'The metadata quorum has no leader. '), 'The leaders and in-sync replicas that are shown are the last known ones.');
 }
 
 /**

@@ -18,12 +18,12 @@ const stateBadge = (group) => badge(group.state === 'Stable' ? 'good' : group.st
 
 /** @type {Record<string, import('./table.js').Column>} */
 export const groupColumns = {
-  id: { title: 'Group', sort: 'id', cell: (group) => [h('a.name', { href: addressOf('group', { id: group.id }) }, userText(group.id || '(no name)')), deletedBadge(group)] },
-  state: { title: 'State', sort: 'state', isMinor: true, cell: stateBadge },
+  id: { title: 'Group', sort: 'id', cell: (group) => [h('a.name', { href: addressOf('group', { id: group.id }) }, userText(group.id)), deletedBadge(group)] },
+  state: { title: 'State', sort: 'state', cell: stateBadge },
   members: { title: 'Members', sort: 'members', isNumber: true, isMinor: true, cell: (group) => count(group.members) },
   topics: { title: 'Topics', sort: 'topics', isNumber: true, isMinor: true, cell: (group) => count(group.topics) },
   lagTime: { title: 'Behind by', sort: 'lag_ms', isNumber: true, cell: lagTime },
-  lag: { title: 'Unread records', sort: 'lag', isNumber: true, cell: (group) => atLeastUnless(group.complete ?? true, count(group.lag)) },
+  lag: { title: 'Unread records', sort: 'lag', isNumber: true, isMinor: true, cell: (group) => atLeastUnless(group.complete ?? true, count(group.lag)) },
 };
 
 /** @type {import('./table.js').List} */
@@ -86,7 +86,7 @@ export const groupPage = {
       heading,
       h('section.card.figures', {}, facts([
         ...[time, lag, memberCount, topics].map((column) => [column.title, column.cell(group)]),
-        ['Protocol', group.type], ['Assignor', optionalText(group.assignor)],
+        ['Type', group.type], ['Protocol type', optionalText(group.protocol_type)], ['Assignor', optionalText(group.assignor)],
       ])),
       listCard('Members', memberList, members, params),
       listCard('Partitions', offsetList, offsets, params),

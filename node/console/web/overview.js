@@ -2,13 +2,18 @@
 import { addressOf } from './address.js';
 import { chartCards, drawCharts } from './charts.js';
 import { card, h } from './dom.js';
-import { counted, sentence } from './format.js';
+import { atLeastUnless, counted, sentence } from './format.js';
 import { groupColumns } from './groups.js';
 import { table } from './table.js';
 import { topicColumns } from './topics.js';
 import { zoneCards, zoneVerdict } from './zones.js';
 
 const TOP_ROWS = 5;
+const VERDICTS = new Map([
+  [true, ['good', '✓', 'The cluster is healthy']],
+  [false, ['bad', '!', 'The cluster is not healthy']],
+  [null, ['plain', '?', 'No fault is known, but not all nodes have reported']],
+]);
 
 /** A message says after its last semicolon what to do. */
 function reasonItem(reason, tone) {
@@ -22,12 +27,14 @@ function verdict(reply) {
     return h('section.verdict.plain', {}, h('div', {}, h('h1', {}, 'The health is not shown'),
       h('p', {}, reply ? sentence(reply.error) : 'Health, nodes and charts need Describe on the cluster. Below are the topics and groups that you may describe.')));
   }
-  const { healthy, reasons, warnings, nodes, totals, cluster_id: id } = reply.data;
-  const sizes = [counted(nodes.length, 'node'), counted(totals.topics, 'topic'), counted(totals.partitions, 'partition'), counted(totals.groups, 'group')];
-  return h(`section.verdict.${healthy ? 'good' : 'bad'}`, {},
-    h('span.sign', { 'aria-hidden': 'true' }, healthy ? '✓' : '!'),
+  const { healthy, reasons, warnings, nodes, totals, missing, cluster_id: id } = reply.data;
+  const sizes = [counted(nodes.length, 'node'), counted(totals.topics, 'topic'), counted(totals.partitions, 'partition'),
+    atLeastUnless(missing.length === 0, counted(totals.groups, 'group'))];
+  const [tone, sign, title] = VERDICTS.get(healthy);
+  return h(`section.verdict.${tone}`, {},
+    h('span.sign', { 'aria-hidden': 'true' }, sign),
     h('div', {},
-      h('h1', { 'aria-live': 'polite' }, healthy ? 'The cluster is healthy' : 'The cluster is not healthy'),
+      h('h1', { 'aria-live': 'polite' }, title),
       h('p', {}, zoneVerdict(reply.data)),
       h('ul.reasons', {}, reasons.map((each) => reasonItem(each, 'bad')), warnings.map((each) => reasonItem(each, 'warn')))),
     h('p.identity', {}, sizes.join(' · '), h('br'), h('code', {}, id)));
@@ -53,7 +60,7 @@ export const overviewPage = {
       topCard('Groups furthest behind', addressOf('groups'),
         [groupColumns.id, groupColumns.state, groupColumns.lagTime, groupColumns.lag], groups, 'There are no consumer groups.'),
       topCard('Busiest topics', addressOf('topics', { sort: 'bytes_in', order: 'desc' }),
-        [topicColumns.name, topicColumns.written, { ...topicColumns.read, isMinor: true }, topicColumns.size], topics, 'There are no topics.')),
+        [topicColumns.name, topicColumns.written, topicColumns.read, topicColumns.size], topics, 'There are no topics.')),
     cluster?.data && history?.data && chartCards(cluster.data, history.data, params.range === 'day'),
   ],
   afterRender: ({ cluster, history }) => cluster?.data && history?.data && drawCharts(cluster.data, history.data),

@@ -53,7 +53,7 @@ const classesOf = (column) => `${column.isNumber ? '.number' : ''}${column.isMin
  */
 export function table(columns, reply, empty, heading = (column) => h(`th${classesOf(column)}`, { scope: 'col' }, column.title)) {
   if (reply.error) return h('p.empty', {}, sentence(reply.error));
-  if (reply.data.items.length === 0) return h('p.empty', {}, empty);
+  if (reply.data.items.length === 0) return h('p.empty', {}, reply.data.missing.length > 0 ? 'None is known, but not all nodes have reported.' : empty);
   const row = (item) => h('tr', {}, columns.map((column) => h(`td${classesOf(column)}`, {}, column.cell(item))));
   return h('div.scroll', {}, h('table', {}, h('thead', {}, h('tr', {}, columns.map(heading))), h('tbody', {}, reply.data.items.map(row))));
 }
@@ -88,7 +88,7 @@ export function listCard(title, list, reply, params) {
   const prefix = list.prefix ?? '';
   const total = reply.data?.total;
   const search = h('input', {
-    type: 'search', value: query.search ?? '', placeholder: `Search ${list.noun}`, 'aria-label': `Search ${list.noun}`,
+    type: 'search', value: query.search ?? '', placeholder: 'Search', 'aria-label': `Search ${list.noun}`,
     'data-prefix': prefix, maxlength: 250, autocomplete: 'off', spellcheck: 'false',
   });
   const empty = total > 0 ? 'The list is shorter than this.' : query.search ? `No ${list.noun} match the search.` : list.empty;

@@ -17,9 +17,9 @@ export const topicColumns = {
   name: { title: 'Topic', sort: 'name', cell: (topic) => [topicLink(topic.name), topicBadges(topic)] },
   partitions: { title: 'Partitions', sort: 'partitions', isNumber: true, isMinor: true, cell: (topic) => count(topic.partitions) },
   replicas: { title: 'Replicas', sort: 'replication_factor', isNumber: true, isMinor: true, cell: (topic) => count(topic.replication_factor) },
-  records: { title: 'Records/s', sort: 'messages_in', isNumber: true, isMinor: true, cell: (topic) => count(topic.messages_in) },
-  written: { title: 'Written', sort: 'bytes_in', isNumber: true, cell: (topic) => byteRate(topic.bytes_in) },
-  read: { title: 'Read', sort: 'bytes_out', isNumber: true, cell: (topic) => byteRate(topic.bytes_out) },
+  records: { title: 'Records/s', sort: 'messages_in', isNumber: true, isMinor: true, cell: (topic) => atLeastUnless(topic.complete, count(topic.messages_in)) },
+  written: { title: 'Written', sort: 'bytes_in', isNumber: true, cell: (topic) => atLeastUnless(topic.complete, byteRate(topic.bytes_in)) },
+  read: { title: 'Read', sort: 'bytes_out', isNumber: true, isMinor: true, cell: (topic) => atLeastUnless(topic.complete, byteRate(topic.bytes_out)) },
   size: { title: 'Size', sort: 'size_bytes', isNumber: true, cell: (topic) => atLeastUnless(topic.complete, bytes(topic.size_bytes)) },
 };
 
@@ -41,9 +41,10 @@ function replicaBadge(replica, partition) {
   const behind = partition.high_watermark !== null && replica.log_end !== null ? partition.high_watermark - replica.log_end : 0;
   const notes = [
     replica.node_id === partition.leader && 'leader', replica.reassignment, replica.offline && 'offline', replica.corruption && 'corrupt',
+    replica.offline === null && 'no report',
     !replica.in_sync && (behind > 0 ? `${count(behind)} behind` : 'out of sync'),
   ].filter(Boolean);
-  const tone = replica.offline || replica.corruption ? 'bad' : !replica.in_sync ? 'warn' : replica.node_id === partition.leader ? 'good' : 'plain';
+  const tone = replica.offline || replica.corruption ? 'bad' : !replica.in_sync || replica.offline === null ? 'warn' : replica.node_id === partition.leader ? 'good' : 'plain';
   const title = replica.corruption ?? `Log end offset ${count(replica.log_end)}, ${bytes(replica.size_bytes)}`;
   return h('span', { title }, badge(tone, [replica.node_id, notes.length > 0 && ` · ${notes.join(', ')}`]));
 }
@@ -91,11 +92,11 @@ export const topicPage = {
       heading,
       h('section.card.figures', {}, facts([
         ...[size, written, read, records, partitionCount, replicas].map((column) => [column.title, column.cell(topic)]),
-        ['On all disks', bytes(topic.disk_bytes)],
+        ['On all disks', atLeastUnless(topic.complete, bytes(topic.disk_bytes))],
       ])),
       listCard('Partitions', partitionList, partitions, params),
       listCard('Groups', readerList, groups, params),
-      card('Settings of its own', null, settings(partitions.data.topic.configs)),
+      card('Overridden settings', null, settings(partitions.data.topic.configs)),
     ];
   },
 };

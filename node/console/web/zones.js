@@ -1,13 +1,17 @@
 // The zones (Kafka's racks) with their nodes.
 import { badge, bar, card, h, userText } from './dom.js';
-import { byteRate, bytes, count, duration, sentence } from './format.js';
+import { byteRate, bytes, count, counted, duration, sentence } from './format.js';
 
 const DISK_WARNING_SHARE = 0.85;
 const DISK_WARNING_SECONDS = 86400;
+const FORECAST_SECONDS_MAX = 365 * 86400;
+/** Right after a start, the rates say little. */
+const FORECAST_WARM_UP_MS = 120_000;
 
 /** @param {object} cluster */
 export function zoneVerdict({ racks }) {
   if (racks.length === 0) return 'No node names its zone in broker.rack, so the loss of a zone cannot be assessed.';
+  if (racks.some((rack) => rack.can_be_lost === null)) return 'While a node does not respond, it is not known whether a zone is safe to lose.';
   const unsafe = racks.filter((rack) => !rack.can_be_lost);
   if (unsafe.length === 0) return 'It is safe to lose any one zone: all partitions would still take writes.';
   return unsafe.length === racks.length ? 'No zone is safe to lose now.' : `These zones are not safe to lose now: ${unsafe.map((rack) => rack.rack).join(', ')}.`;
@@ -16,38 +20,45 @@ export function zoneVerdict({ racks }) {
 /** @param {?object} disk */
 export const usedShare = (disk) => 1 - disk.free_bytes / disk.total_bytes;
 
-function diskLine(disk) {
+function diskLine({ disk, started_at: startedAt }) {
   if (!disk) return h('div.disk', {}, bar(0), h('span', {}, 'Disk use unknown'));
-  const isTight = usedShare(disk) > DISK_WARNING_SHARE || (disk.seconds_until_full ?? Infinity) < DISK_WARNING_SECONDS;
-  const forecast = disk.seconds_until_full === null ? '' : `, full in ${duration(1000 * disk.seconds_until_full)}`;
+  const hasRates = Date.now() - startedAt > FORECAST_WARM_UP_MS;
+  const secondsLeft = hasRates ? disk.seconds_until_full ?? Infinity : Infinity;
+  const isTight = usedShare(disk) > DISK_WARNING_SHARE || secondsLeft < DISK_WARNING_SECONDS;
+  const forecast = secondsLeft > FORECAST_SECONDS_MAX ? '' : `, full in ${duration(1000 * secondsLeft)}`;
   return h('div.disk', {}, bar(usedShare(disk), isTight ? 'warn' : 'plain'), h('span', {}, `${bytes(disk.free_bytes)} free${forecast}`));
 }
 
 function nodeItem(node, missing) {
   const state = node.fenced ? badge('bad', 'fenced') : missing ? badge('warn', 'no report') : null;
   const [listener] = node.listeners;
-  const started = node.started_at && `Version ${node.version}, up for ${duration(Date.now() - node.started_at)}, ${count(node.connections)} connections`;
+  const started = node.started_at && `Version ${node.version} · up ${duration(Date.now() - node.started_at)} · ${counted(node.connections, 'connection')}`;
   return h('li.node', {},
     h('div.node-head', {},
       h(`span.dot.${node.fenced ? 'bad' : missing ? 'warn' : 'good'}`, { 'aria-hidden': 'true' }),
-      h('strong', { title: started }, `Node ${node.node_id}`), state,
+      h('strong', {}, `Node ${node.node_id}`), state,
       node.quorum_role === 'leader' && badge('plain', 'controller'),
       h('span.address', {}, listener && userText(`${listener.host}:${listener.port}`))),
     h('div.node-figures', {},
       h('span', {}, `Leads ${count(node.leaders)} of ${count(node.replicas)}`),
-      h('span', {}, `In ${byteRate(node.bytes_in)}`), h('span', {}, `Out ${byteRate(node.bytes_out)}`)),
-    diskLine(node.disk));
+      h('span', {}, `Written ${byteRate(node.bytes_in)}`), h('span', {}, `Read ${byteRate(node.bytes_out)}`)),
+    diskLine(node),
+    h('div.node-figures', {}, started));
 }
 
 /** @param {object} cluster */
 export function zoneCards({ racks, nodes, missing }) {
   const nodeList = (rack) => h('ul.nodes', {}, nodes.filter((node) => node.rack === rack)
     .map((node) => nodeItem(node, missing.some((each) => each.node_id === node.node_id))));
+  const isSilent = (rack) => nodes.every((node) => node.rack !== rack.rack || node.version === null);
+  const reason = (rack) => sentence(rack.message.replace('cannot be lost now: ', rack.message.includes(' would ') ? 'without it, ' : ''));
   const zoneBadge = (rack) => {
     if (nodes.every((node) => node.rack !== rack.rack || node.fenced)) return badge('bad', 'down');
+    if (isSilent(rack) && !rack.can_be_lost) return badge('bad', 'no report');
+    if (rack.can_be_lost === null) return badge('plain', 'unknown');
     return rack.can_be_lost ? badge('good', 'safe to lose') : badge('warn', 'not safe to lose');
   };
   const zone = (rack) => card(userText(rack.rack), zoneBadge(rack),
-    nodeList(rack.rack), !rack.can_be_lost && h('p.zone-reason', {}, sentence(rack.message.replace('cannot be lost now:', 'without it,'))));
+    nodeList(rack.rack), !rack.can_be_lost && !isSilent(rack) && h('p.zone-reason', {}, reason(rack)));
   return h('div.zones', {}, racks.map(zone), nodes.some((node) => node.rack === null) && card('Without a zone', null, nodeList(null)));
 }

@@ -68,7 +68,7 @@ TEST_CASE("history exchange: a node gets its own past back, and then requests on
   for (const int node : {1, 2, 3})
     report.histories.push_back(kept.excerpt(NodeId(node), TimestampMs(0)));
   std::move(sent[0].second)(std::make_shared<const NodeReport>(report));
-  REQUIRE(history.size() == 2);
+  REQUIRE(history.size() == 3);
   REQUIRE(history.at(NodeId(1)).points(0) == kept.points(0));
   exchange.refresh({NodeId(1), NodeId(2)});
   REQUIRE(sent.at(1).first.since == measured_at(10).start);

@@ -28,14 +28,15 @@ TEST_CASE("password logins: checks run one at a time, failures wait, and the que
                          },
                          "secret", failure_delay});
   std::vector<ErrorCode> errors;
-  const auto log_in = [&](const std::string& encoded) {
-    logins.check(encoded, "10.0.0.1", {},
-                 [&](const auto& user) { errors.push_back(user.error().code); });
+  const auto log_in = [&](const std::string& encoded, const std::string& host = "10.0.0.1") {
+    logins.check(encoded, host, {}, [&](const auto& user) { errors.push_back(user.error().code); });
   };
   for (std::size_t i = 0; i < 2; ++i) log_in(to_base64("ann:wrong"));
-  for (std::size_t i = 2; i <= kPendingLoginsMax; ++i)
-    log_in(i % 2 == 0 ? "not base64!" : to_base64(":"));
+  for (std::size_t i = 2; i <= kPendingLoginsPerHostMax; ++i) log_in("not base64!");
   REQUIRE(errors == std::vector{ErrorCode::kLimitReached});
+  for (std::size_t i = kPendingLoginsPerHostMax; i <= kPendingLoginsMax; ++i)
+    log_in(to_base64(":"), "10.0.1." + std::to_string(i));
+  REQUIRE(errors == std::vector(2, ErrorCode::kLimitReached));
   for (int i = 0; i < 2; ++i) {
     REQUIRE(pool.tasks.size() == 1);
     pool.run();

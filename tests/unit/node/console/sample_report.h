@@ -41,7 +41,8 @@ inline NodeReport sample_report() {
             {{"t", PartitionIndex(2), Offset(3), false, 4, 5, 6}, {"u"}},
             "classic",
             "range",
-            {{"member", "instance", "client", "host", {{"t", {PartitionIndex(2)}}}}}}},
+            {{"member", "instance", "client", "host", {{"t", {PartitionIndex(2)}}}}},
+            "consumer"}},
           {{"old", {"a problem"}, {{"t", 1, 2, 3, "stalled"}}}},
           {{NodeId(2), {{{point, point}, {point}}}}}};
 }

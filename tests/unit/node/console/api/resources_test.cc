@@ -1,6 +1,7 @@
 #include "node/console/api/resources.h"
 
 #include "node/console/api/json_response.h"
+#include "node/console/replica_survey.h"
 #include "tests/support/catch.h"
 #include "tests/unit/controller/ops/three_brokers.h"
 #include "tests/unit/node/console/sample_report.h"
@@ -39,10 +40,44 @@ TEST_CASE("console API: the health has what the nodes report, and follows change
                                 "late_transaction", "log_offline", "node_unreachable"});
   for (auto& [node, collected] : f.reports) collected = {std::make_shared<const NodeReport>()};
   REQUIRE(f.get(render_cluster)["healthy"] == true);
+  f.reports[NodeId(3)] = {nullptr, "it runs an older release"};
+  REQUIRE(f.get(render_cluster)["healthy"].is_null());
+  f.reports[NodeId(3)] = {
+      std::make_shared<const NodeReport>(NodeReport{.summary = {.has_survey = false}})};
+  REQUIRE(f.get(render_cluster)["healthy"].is_null());
   NodeReport of_leader;
   of_leader.summary.voters = {{NodeId(1), 5, 0}, {NodeId(2), 5, 0}, {NodeId(3), 5, 11'000}};
   f.reports[NodeId(2)] = {std::make_shared<const NodeReport>(of_leader)};
   REQUIRE(reason_kinds(f.get(render_cluster)) == std::set<std::string>{"voter_missing"});
+}
+
+TEST_CASE("console API: no zone is called safe to lose while a node in another one is silent") {
+  ResourceFixture f;
+  const Json racks = f.get(render_cluster)["racks"];
+  REQUIRE(racks.at(0)["can_be_lost"] == true);
+  REQUIRE(racks.at(1)["can_be_lost"].is_null());
+}
+
+TEST_CASE("console API: without a quorum, the first reason says that writes fail") {
+  ResourceFixture f;
+  f.view.quorum_leader = kNoNode;
+  REQUIRE(f.get(render_cluster)["reasons"][0]["message"].get<std::string>().starts_with(
+      "writes with acks=all are failing in 3 partitions"));
+}
+
+TEST_CASE("console API: the faults of a survey and the listed reasons are bounded") {
+  ReplicaSurvey survey;
+  for (int i = 0; i < 2; ++i)
+    survey.merge({sample_report().topics,
+                  std::vector(kFaultyReplicasMax, sample_report().replicas.front())});
+  REQUIRE(survey.faulty.size() == kFaultyReplicasMax);
+  ResourceFixture f;
+  NodeReport report{.summary = {.faulty_replicas = survey.faulty}, .topics = survey.topics};
+  f.reports[NodeId(2)] = {std::make_shared<const NodeReport>(std::move(report))};
+  REQUIRE(f.get(render_cluster)["reasons"].size() == 100);
+  const Json topic = f.get(render_topics)["items"][0];
+  REQUIRE(topic["disk_bytes"] == 2);
+  REQUIRE(topic["size_bytes"].is_null());  // more leaders have reported than there are partitions
 }
 
 TEST_CASE("console API: Describe on the cluster shows faults, but not the names of hidden topics") {
