@@ -37,11 +37,13 @@ struct Story {
 
   void compact(const JournalCompaction& compaction) {
     log.compaction.raise(compaction.marks);
-    if (compaction.segment_base == compaction.end) return;
+    if (compaction.segment_base != compaction.end) compactions.push_back(compaction);
+  }
+
+  void forget_replaced_bytes(const JournalCompaction& compaction) {
     extents.erase(extents.lower_bound(compaction.segment_base),
                   extents.lower_bound(compaction.end));
     sums.erase(sums.lower_bound(compaction.segment_base), sums.lower_bound(compaction.end));
-    compactions.push_back(compaction);
   }
 
   void cut(const JournalCut& cut) {
@@ -80,6 +82,9 @@ std::map<Id, Story> tell(const std::vector<JournalRecord>& records) {
       auto& into = stories[sums.id].sums[sums.segment_base];
       for (const SumEntry& entry : sums.entries) into[entry.position] = entry.crc;
     }
+    // Appends to the replaced segments may have waited for the same commit round.
+    for (const auto& compaction : record.compactions)
+      stories[compaction.id].forget_replaced_bytes(compaction);
     for (const auto& end : record.ends) {
       auto& known = stories[end.id].log.recorded_end;
       known = std::max(known.value_or(end.end), end.end);
