@@ -68,6 +68,7 @@ def first_view_ms(node: harness.Node) -> float:
     from browser import Browser
     with contextlib.closing(Browser()) as browser:
         browser.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": WATCH_FIRST_VIEW})
+        # The first view must find no cached report, and a request that checked for one would fill the cache again.
         time.sleep(REPORTS_EXPIRE_SECONDS)
         browser.open(f"http://{node.http}")
         shown_after = float(harness.wait_until(lambda: browser.driver.execute_script("return window.shownAfter"), "the overview", pause=1))
@@ -86,6 +87,7 @@ def refresh_costs_ms(node: harness.Node, count: int) -> list[float]:
             assert response.status == 200 and response.read()
         took, used = time.monotonic() - began, cpu_ms(node) - before
         before = cpu_ms(node)
+        # The page pauses this long between refreshes. The pause also measures the idle CPU use that is subtracted.
         time.sleep(REFRESH_SECONDS)
         costs.append(used - (cpu_ms(node) - before) * took / REFRESH_SECONDS)
     return costs
@@ -93,6 +95,7 @@ def refresh_costs_ms(node: harness.Node, count: int) -> list[float]:
 
 def print_refresh_cost(node: harness.Node) -> None:
     began, before = time.monotonic(), loop_cpu_ms(node)
+    # This is the interval over which the benchmark measures the idle event loops.
     time.sleep(IDLE_SECONDS)
     idle_ended, after_idle = time.monotonic(), loop_cpu_ms(node)
     costs = refresh_costs_ms(node, REFRESHES)
