@@ -271,10 +271,17 @@ bool ClusterWorld::has_lack() {
   return false;
 }
 
+/// Partitions get a lower min.insync.replicas some time after their topic. With the value 1 the
+/// controller empties the ELR, and only an unclean election makes up for the leader's disk.
+bool ClusterWorld::may_lower_min_isr_to_one() const {
+  if (!plan_.has(ClusterTrouble::kMinIsr)) return false;
+  return commands_under_way_ > 0 || topic()->configs.at("min.insync.replicas") == "1";
+}
+
 /// Whether this broker's disk may lose its data: every acknowledged record is on another disk, and
 /// no other broker lacks records. If so, marks the broker as lacking records.
 bool ClusterWorld::may_lack(const Broker& broker) {
-  if (has_lack()) return false;
+  if (has_lack() || may_lower_min_isr_to_one()) return false;
   const NodeId self = broker.machine.id;
   for (const auto& state : all_states()) {
     const auto is_other = [&](NodeId id) { return id != self; };

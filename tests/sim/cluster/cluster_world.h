@@ -121,6 +121,7 @@ class ClusterWorld {
   void cut_from_quorum(Broker& broker);
   void isolate(Broker& broker);
   void alter_min_isr();
+  [[nodiscard]] bool may_lower_min_isr_to_one() const;
   void delete_records();
   void move_partition();
   void submit_move(controller::MovePartition move);
