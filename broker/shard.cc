@@ -116,12 +116,7 @@ class Shard::Impl {
   }
 
   [[nodiscard]] NodeStatus node_status() const {
-    const ShardConfig& config = context_.config;
-    const DiskSlowness& disk = context_.metadata.disk();
-    return {config.is_disk_full && config.is_disk_full(),
-            disk.hang.empty() ? disk.reason : disk.hang,
-            config.certificate ? config.certificate() : NodeCertificate(),
-            config.authorizer != nullptr};
+    return node_status_of(context_.config, context_.metadata.disk());
   }
 
   std::string describe() {
@@ -385,6 +380,14 @@ bool Shard::awaits_followers() const {
 
 const ShardCounters& Shard::counters() const {
   return impl_->counters();
+}
+
+const std::map<std::string, TopicCounters>& Shard::topic_counters() const {
+  return impl_->dispatcher().topic_counters();
+}
+
+std::size_t Shard::group_count() const {
+  return impl_->groups().group_count();
 }
 
 std::vector<PartitionStats> Shard::partition_stats() const {

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -9,19 +10,12 @@
 
 #include "broker/groups/group_details.h"
 #include "broker/mirror/mirror_stats.h"
+#include "broker/node_status.h"
 #include "broker/ports.h"
 #include "broker/shard_config.h"
 #include "broker/shard_message.h"
 
 namespace millrace::broker {
-
-/// What a shard knows about the condition of its node.
-struct NodeStatus {
-  bool is_disk_full = false;
-  std::string slow_disk{};  // why the disk counts as slow or hung; empty if it does not
-  NodeCertificate certificate{};
-  bool has_authorizer = false;
-};
 
 /// The part of a broker that one event loop owns: some partitions, and the fetch sessions and
 /// requests of some connections. A shard is a core: it acts only through ShardPorts and gets the
@@ -51,6 +45,9 @@ class Shard {
   void close(Now now);
 
   [[nodiscard]] const ShardCounters& counters() const;
+  /// Parts of counters(), for a caller that needs no copy of the rest.
+  [[nodiscard]] const std::map<std::string, TopicCounters>& topic_counters() const;
+  [[nodiscard]] std::size_t group_count() const;
   /// Per partition, for /metrics; sorted by topic and partition.
   [[nodiscard]] std::vector<PartitionStats> partition_stats() const;
   /// Visits the partitions from this id on, in the order of their ids, until `visit` returns false.

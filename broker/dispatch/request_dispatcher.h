@@ -35,6 +35,9 @@ class RequestDispatcher {
   }
   /// Returns the counters that request handling maintains. The Shard fills in the other fields.
   [[nodiscard]] ShardCounters counters();
+  [[nodiscard]] const std::map<std::string, TopicCounters>& topic_counters() {
+    return handlers_.counters().topics;
+  }
   [[nodiscard]] std::string describe();
 
  private:

@@ -107,8 +107,7 @@ GroupDetails details_of_group(const GroupContext& context, const Group& group) {
   GroupDetails details{stats_of_group(context, group), group.consumer ? "consumer" : "classic",
                        group.protocol_type};
   const auto assigned = [&](const SharedBytes& bytes) {
-    const auto assignment =
-        group.consumer || group.has_consumers() ? kafka::decode_assignment(bytes) : std::nullopt;
+    const auto assignment = group.has_consumers() ? kafka::decode_assignment(bytes) : std::nullopt;
     return assignment.value_or(kafka::ConsumerAssignment()).topics;
   };
   if (!group.consumer) {
@@ -123,9 +122,9 @@ GroupDetails details_of_group(const GroupContext& context, const Group& group) {
     details.assignor = chosen_assignor(*group.consumer, context.actions.config.assignors);
   for (const auto& [id, member] : group.consumer->members()) {
     const MemberProfile& profile = member.profile;
-    details.members.push_back({id, profile.instance_id.value_or(""), profile.client_id,
-                               profile.client_host,
-                               assigned(classic_assignment(member, context.topics.image()))});
+    details.members.push_back(
+        {id, profile.instance_id.value_or(""), profile.client_id, profile.client_host,
+         partitions_by_name(partitions_in(member.assignment.assigned), context.topics.image())});
   }
   return details;
 }

@@ -38,6 +38,7 @@ class GroupHost {
   void on_marker(const TopicPartitionId& id, LeaderEpoch epoch,
                  const kafka::TransactionMarker& marker);
 
+  [[nodiscard]] std::size_t group_count() const;
   void add_counters(ShardCounters& counters) const;
   [[nodiscard]] std::vector<GroupStats> stats() const;
   [[nodiscard]] std::optional<GroupDetails> details(const std::string& group_id) const;
@@ -49,7 +50,6 @@ class GroupHost {
   void handle(const LagResponse& response);
   void report_progress();
   void request_lags();
-  [[nodiscard]] std::size_t group_count() const;
 
   ShardContext& shard_;
   const GroupConfig config_;

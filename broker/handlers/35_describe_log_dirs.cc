@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "broker/node_status.h"
 #include "broker/requests/error_map.h"
 #include "broker/requests/fan_out_request.h"
 #include "broker/transactions/late_transaction.h"
@@ -41,7 +42,8 @@ class PendingDescribeLogDirs final : public FanOutRequest<ReplicaInfoResponse> {
 
   void finish(HandlerContext& context) override {
     DescribeLogDirsResponse response;
-    response.has_authorizer = context.config().authorizer != nullptr;
+    const NodeStatus status = node_status_of(context.config(), context.metadata().disk());
+    response.has_authorizer = status.has_authorizer;
     response.hides_topics = response.has_authorizer && hides_topics(context, call_);
     auto& directory = response.results.emplace_back();
     directory.log_dir = context.config().log_directory;
@@ -51,15 +53,10 @@ class PendingDescribeLogDirs final : public FanOutRequest<ReplicaInfoResponse> {
         directory.usable_bytes = static_cast<std::int64_t>(space->free_bytes);
       }
     }
-    const auto& is_full = context.config().is_disk_full;
-    directory.is_full = is_full && is_full();
-    const DiskSlowness& disk = context.metadata().disk();
-    directory.slow_reason = disk.hang.empty() ? disk.reason : disk.hang;
-    if (const auto& certificate_of = context.config().certificate) {
-      auto certificate = certificate_of();
-      response.certificate_state = certificate.state;
-      response.certificate_problem = std::move(certificate.problem);
-    }
+    directory.is_full = status.is_disk_full;
+    directory.slow_reason = status.slow_disk;
+    response.certificate_state = status.certificate.state;
+    response.certificate_problem = status.certificate.problem;
     for (std::size_t slot = 0; slot < parts_.size(); ++slot) {
       if (responses_[slot].error && responses_[slot].error->code == ErrorCode::kStorageError) {
         directory.error_code = KafkaError::kKafkaStorageError;  // out of use as a whole

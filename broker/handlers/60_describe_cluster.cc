@@ -22,16 +22,14 @@ void refuse(HandlerContext& context, const Call& call, KafkaError error, std::st
 void add_brokers(HandlerContext& context, const Call& call, bool with_fenced,
                  DescribeClusterResponse& response) {
   for (const auto& [id, broker] : context.metadata().image().brokers()) {
-    if (broker.fenced && !with_fenced) continue;
-    for (const controller::Endpoint& endpoint : broker.endpoints) {
-      if (endpoint.listener != call.context.listener) continue;
-      auto& row = response.brokers.emplace_back();
-      row.broker_id = id;
-      row.host = endpoint.host;
-      row.port = endpoint.port;
-      if (!broker.rack.empty()) row.rack = as_utf8(broker.rack);
-      row.is_fenced = broker.fenced;
-    }
+    const controller::Endpoint* const endpoint = find_endpoint(broker, call.context.listener);
+    if (endpoint == nullptr || (broker.fenced && !with_fenced)) continue;
+    auto& row = response.brokers.emplace_back();
+    row.broker_id = id;
+    row.host = endpoint->host;
+    row.port = endpoint->port;
+    if (!broker.rack.empty()) row.rack = as_utf8(broker.rack);
+    row.is_fenced = broker.fenced;
   }
 }
 

@@ -41,7 +41,7 @@ struct PeerContext {
   /// Of the PeerServer, for all calls. There once the node listens.
   grpc::CompletionQueue* queue = nullptr;
 
-  /// A channel of its own, never shared: with the constants of decision 4.
+  /// Returns a new channel, which shares its connection with no other.
   [[nodiscard]] std::shared_ptr<grpc::Channel> open_channel(
       const Route& route, StreamKind kind = StreamKind::kQuorum) const;
 };

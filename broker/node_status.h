@@ -1,0 +1,24 @@
+#pragma once
+
+#include <string>
+
+#include "broker/shard_config.h"
+#include "broker/shard_events.h"
+
+namespace millrace::broker {
+
+/// What a shard knows about the condition of its node.
+struct NodeStatus {
+  bool is_disk_full = false;
+  std::string slow_disk{};  // why the disk counts as slow or hung; empty if it does not
+  NodeCertificate certificate{};
+  bool has_authorizer = false;
+};
+
+inline NodeStatus node_status_of(const ShardConfig& config, const DiskSlowness& disk) {
+  return {config.is_disk_full && config.is_disk_full(), disk.hang.empty() ? disk.reason : disk.hang,
+          config.certificate ? config.certificate() : NodeCertificate(),
+          config.authorizer != nullptr};
+}
+
+}  // namespace millrace::broker
