@@ -419,6 +419,10 @@ std::vector<GroupStats> Shard::group_stats() const {
   return impl_->groups().stats();
 }
 
+std::vector<GroupSummary> Shard::group_summaries() const {
+  return impl_->groups().summaries();
+}
+
 std::vector<MirrorStats> Shard::mirror_stats() const {
   return impl_->mirrors().stats();
 }

@@ -56,6 +56,7 @@ class Shard {
   /// Returns the statistics of the groups that this shard coordinates, sorted by partition and
   /// name.
   [[nodiscard]] std::vector<GroupStats> group_stats() const;
+  [[nodiscard]] std::vector<GroupSummary> group_summaries() const;
   /// Returns nothing unless this shard coordinates the group.
   [[nodiscard]] std::optional<GroupDetails> group_details(const std::string& id) const;
   [[nodiscard]] NodeStatus node_status() const;

@@ -7,8 +7,6 @@
 
 namespace millrace::health {
 
-namespace {
-
 TopicState topic_state_of(const controller::Topic& topic) {
   TopicState state{.name = topic.name};
   state.partitions.reserve(topic.partitions.size());
@@ -26,13 +24,17 @@ TopicState topic_state_of(const controller::Topic& topic) {
   return state;
 }
 
-}  // namespace
+std::vector<BrokerState> brokers_of_image(const controller::MetadataImage& image) {
+  std::vector<BrokerState> brokers;
+  for (const auto& [id, broker] : image.brokers())
+    brokers.push_back({id, broker.rack, broker.fenced});
+  return brokers;
+}
 
 ClusterSnapshot snapshot_of_image(const controller::MetadataImage& image,
                                   const std::vector<NodeId>& voters, NodeId quorum_leader) {
   ClusterSnapshot cluster;
-  for (const auto& [id, broker] : image.brokers())
-    cluster.brokers.push_back({id, broker.rack, broker.fenced});
+  cluster.brokers = brokers_of_image(image);
   cluster.quorum.leader = quorum_leader;
   cluster.quorum.has_fetch_times = false;
   for (const NodeId voter : voters)

@@ -6,7 +6,8 @@
 
 namespace millrace::controller {
 class MetadataImage;
-}
+struct Topic;
+}  // namespace millrace::controller
 
 namespace millrace::health {
 
@@ -18,5 +19,9 @@ namespace millrace::health {
 /// which is at most the number of replicas.
 ClusterSnapshot snapshot_of_image(const controller::MetadataImage& image,
                                   const std::vector<NodeId>& voters, NodeId quorum_leader);
+
+/// The parts of that snapshot, for a caller that keeps one up to date.
+std::vector<BrokerState> brokers_of_image(const controller::MetadataImage& image);
+TopicState topic_state_of(const controller::Topic& topic);
 
 }  // namespace millrace::health

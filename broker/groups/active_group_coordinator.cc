@@ -122,6 +122,12 @@ void ActiveGroupCoordinator::add_stats(std::vector<GroupStats>& into) const {
     add_lags(into.emplace_back(stats_of_group(coordinator_.context(), group)));
 }
 
+void ActiveGroupCoordinator::add_summaries(std::vector<GroupSummary>& into) const {
+  for (const auto& [id, group] : groups().all())
+    into.push_back({id, group.state_name(), group.member_count()});
+  lags_.add_lags(std::span(into).last(groups().all().size()), shard_.now.mono);
+}
+
 std::optional<GroupDetails> ActiveGroupCoordinator::details(const std::string& group_id) const {
   const auto found = groups().all().find(group_id);
   if (found == groups().all().end()) return std::nullopt;

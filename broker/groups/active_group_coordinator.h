@@ -53,6 +53,7 @@ class ActiveGroupCoordinator final : public Coordinator {
 
   [[nodiscard]] const GroupTable& groups() const { return coordinator_.context().groups; }
   void add_stats(std::vector<GroupStats>& into) const;
+  void add_summaries(std::vector<GroupSummary>& into) const;
   /// Returns nothing if the coordinator has no such group.
   [[nodiscard]] std::optional<GroupDetails> details(const std::string& group_id) const;
 

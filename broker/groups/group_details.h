@@ -27,4 +27,26 @@ struct GroupDetails {
   std::vector<MemberDetails> members{};
 };
 
+/// A group as the console lists it. A summary is much cheaper than GroupStats, because it holds no
+/// names of topics. It includes a new committed offset only after the next round of LagRequests.
+struct GroupSummary {
+  /// The sum over the partitions of a topic.
+  struct TopicLag {
+    TopicId topic;
+    bool is_known = true;  // false if a leader has not responded; the numbers then lack its part
+    std::int64_t records = 0;
+    std::int64_t age_ms = 0;           // of the oldest unread record
+    std::int64_t deleted_records = 0;  // of `records`
+
+    friend bool operator==(const TopicLag&, const TopicLag&) = default;
+  };
+
+  std::string id;
+  std::string state;
+  std::uint64_t member_count = 0;
+  std::vector<TopicLag> lags{};
+
+  friend bool operator==(const GroupSummary&, const GroupSummary&) = default;
+};
+
 }  // namespace millrace::broker

@@ -147,6 +147,13 @@ std::vector<GroupStats> GroupHost::stats() const {
   return stats;
 }
 
+std::vector<GroupSummary> GroupHost::summaries() const {
+  std::vector<GroupSummary> summaries;
+  summaries.reserve(group_count());
+  runtime_.for_each_loaded([&](const auto& coordinator) { coordinator.add_summaries(summaries); });
+  return summaries;
+}
+
 std::optional<GroupDetails> GroupHost::details(const std::string& group_id) const {
   std::optional<GroupDetails> details;
   runtime_.for_each_loaded([&](const auto& coordinator) {

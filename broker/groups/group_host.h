@@ -41,6 +41,7 @@ class GroupHost {
   [[nodiscard]] std::size_t group_count() const;
   void add_counters(ShardCounters& counters) const;
   [[nodiscard]] std::vector<GroupStats> stats() const;
+  [[nodiscard]] std::vector<GroupSummary> summaries() const;
   [[nodiscard]] std::optional<GroupDetails> details(const std::string& group_id) const;
   [[nodiscard]] std::string describe() const;
 

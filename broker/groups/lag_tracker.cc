@@ -8,6 +8,10 @@
 
 namespace millrace::broker {
 
+bool LagTracker::Position::is_current(MonotonicTime now) const {
+  return answered_at && now - *answered_at <= kLagAgeMax;
+}
+
 void LagTracker::track(const std::string& group, const TopicPartitionId& id, Offset committed) {
   if (committed < Offset(0)) return;  // clients commit -1 for "no position"
   Position& position = positions_[id][group];
@@ -88,9 +92,26 @@ std::optional<GroupLag> LagTracker::lag(const std::string& group, const TopicPar
   if (groups == positions_.end()) return std::nullopt;
   const auto found = groups->second.find(group);
   if (found == groups->second.end()) return std::nullopt;
-  const Position& position = found->second;
-  if (!position.answered_at || now - *position.answered_at > kLagAgeMax) return std::nullopt;
-  return position.lag;
+  return found->second.is_current(now) ? std::optional(found->second.lag) : std::nullopt;
+}
+
+void LagTracker::add_lags(std::span<GroupSummary> groups, MonotonicTime now) const {
+  for (const auto& [id, positions] : positions_) {
+    for (const auto& [group_id, position] : positions) {
+      const auto group = std::ranges::lower_bound(groups, group_id, {}, &GroupSummary::id);
+      if (group == groups.end() || group->id != group_id) continue;
+      if (group->lags.empty() || group->lags.back().topic != id.topic_id)
+        group->lags.push_back({id.topic_id});
+      GroupSummary::TopicLag& sum = group->lags.back();
+      if (!position.is_current(now)) {
+        sum.is_known = false;
+        continue;
+      }
+      sum.records += position.lag.records;
+      sum.deleted_records += position.lag.lost_records;
+      sum.age_ms = std::max(sum.age_ms, position.lag.age_ms);
+    }
+  }
 }
 
 bool LagTracker::is_at_end_or_out_of_range(const std::string& group, const TopicPartitionId& id,

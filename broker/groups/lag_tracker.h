@@ -2,9 +2,11 @@
 
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
+#include "broker/groups/group_details.h"
 #include "broker/ports.h"
 #include "broker/shard_config.h"
 
@@ -27,6 +29,8 @@ class LagTracker {
   /// the last kLagAgeMax.
   [[nodiscard]] std::optional<GroupLag> lag(const std::string& group, const TopicPartitionId& id,
                                             MonotonicTime now) const;
+  /// Adds the lag of each group, by topic. Requires: the groups are sorted by id.
+  void add_lags(std::span<GroupSummary> groups, MonotonicTime now) const;
   /// Returns whether the leader has recently reported that no record follows `committed`, or that
   /// the next record has been deleted.
   [[nodiscard]] bool is_at_end_or_out_of_range(const std::string& group, const TopicPartitionId& id,
@@ -45,6 +49,8 @@ class LagTracker {
     Offset first_unread = kNoOffset;  // the record that `lag` describes
     Offset counted_start{0};          // lost_records_total covers offsets below this
     GroupLag lag;
+
+    [[nodiscard]] bool is_current(MonotonicTime now) const;
   };
   static void update(Position& position, const LagResponse& response,
                      const LagResponse::Unread& unread, Now now);

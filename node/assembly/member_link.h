@@ -28,6 +28,12 @@ class MemberLink final : public ClusterLink {
     };
     member_loop_.post([this, to, request = std::move(request), timeout,
                        done = std::move(return_to_http)]() mutable {
+      const controller::ImagePtr image = member_.view().image;
+      const controller::Broker* const broker = image->broker(to);
+      if (broker != nullptr && broker->versions.max < kReportsVersion) {
+        return std::move(done)(fail(ErrorCode::kUnsupportedVersion,
+                                    "it runs an older release, which sends no reports"));
+      }
       member_.ask(to, std::move(request), timeout, std::move(done));
     });
   }

@@ -29,7 +29,8 @@ class ClusterLink {
 
   virtual ~ClusterLink() = default;
   virtual void view(OnView done) = 0;
-  /// See Peers::ask.
+  /// Sends a request for a report; see Peers::ask. Fails with kUnsupportedVersion if the node's
+  /// release makes no reports.
   virtual void send(NodeId to, SharedBytes request, Duration timeout, OnResponse done) = 0;
 };
 

@@ -1,5 +1,8 @@
 #include "node/console/console.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include "node/console/api/json_response.h"
 #include "node/console/console_files.h"
 #include "node/console/report_codec.h"
@@ -8,16 +11,17 @@
 namespace millrace::node {
 namespace {
 
-constexpr std::chrono::seconds kReportTimeout{5};
 constexpr std::chrono::seconds kFirstMeasurementDelay{1};
-/// The reports that may wait for a shard that hangs.
-constexpr std::size_t kPendingReportsMax = 1'024;
 
 }  // namespace
 
 Console::Console(Context context)
     : node_id_(context.node_id),
       loop_(context.loop),
+      pending_({[this](const ReportRequest& request, PendingReports::OnMade made) {
+                  if (reporter_) reporter_->report(request, std::move(made));
+                },
+                std::bind_front(post_after, std::ref(loop_))}),
       collector_(context.clock, {std::bind_front(&Console::request_report, this),
                                  std::bind_front(post_after, std::ref(loop_))}),
       exchange_(node_id_, context.clock, history_, std::bind_front(&Console::request_report, this)),
@@ -37,9 +41,8 @@ void Console::tick() {
   if (reporter_) reporter_->measure();
   collector_.expire();
   link_->view([this](const ClusterView& view) {
-    image_ = view.image;
     std::vector<NodeId> nodes;
-    for (const auto& [id, broker] : image_->brokers()) nodes.push_back(id);
+    for (const auto& [id, broker] : view.image->brokers()) nodes.push_back(id);
     exchange_.refresh(nodes);
   });
 }
@@ -56,12 +59,17 @@ void Console::add_routes(HttpRouter& router) {
                       {"POST", "DELETE"});
   const auto serve = [this](const HttpRequest& request, const ClusterView& view,
                             HttpServer::Respond respond) {
-    access_.authenticate(request, *view.image, access_.is_secured(*view.image), std::move(respond),
+    access_.authenticate(request, *view.image, access_.needs_login(*view.image), std::move(respond),
                          [this, request, view](Viewer viewer, HttpServer::Respond later) {
                            api_.handle(request, std::move(viewer), view, std::move(later));
                          });
   };
   for (const std::string& path : ConsoleApi::paths()) router.add_unlisted(path, with_view(serve));
+  router.set_not_found_below("/api/", [](const HttpRequest&, HttpServer::Respond respond) {
+    std::move(respond)(
+        error_response(404, fmt::format("the API has no such path; it has /api/v1/session, {}",
+                                        fmt::join(ConsoleApi::paths(), ", "))));
+  });
 }
 
 /// A starting node does not know the cluster's users yet, so it shows nothing.
@@ -71,8 +79,7 @@ HttpServer::Handler Console::with_view(WithView handler) {
     if (link_ == nullptr)
       return std::move(respond)(
           error_response(503, "the node is starting; /readyz says what it waits for"));
-    link_->view([this, handler, request, respond = std::move(respond)](ClusterView view) mutable {
-      image_ = view.image;
+    link_->view([handler, request, respond = std::move(respond)](ClusterView view) mutable {
       (*handler)(request, std::move(view), std::move(respond));
     });
   };
@@ -97,13 +104,6 @@ HttpServer::Handler Console::require_login(HttpServer::Handler handler) {
 void Console::request_report(NodeId node, const ReportRequest& request,
                              ReportCollector::OnReport done) {
   if (node == node_id_) return make_report(request, std::move(done));
-  const controller::Broker* const broker = image_->broker(node);
-  if (broker != nullptr && broker->versions.max < kReportsVersion) {
-    return loop_.post([done = std::move(done)]() mutable {
-      std::move(done)(
-          fail(ErrorCode::kUnsupportedVersion, "it runs an older release, which sends no reports"));
-    });
-  }
   link_->send(node, encode_report_request(request), kReportTimeout,
               [done = std::move(done)](const Result<SharedBytes>& bytes) mutable {
                 if (!bytes) return std::move(done)(fail(bytes.error()));
@@ -113,21 +113,10 @@ void Console::request_report(NodeId node, const ReportRequest& request,
               });
 }
 
-/// Calls `done` later and once, at the latest after kReportTimeout.
 void Console::make_report(const ReportRequest& request, ReportCollector::OnReport done) {
-  auto finish = [waiting = std::make_shared<ReportCollector::OnReport>(std::move(done))](
-                    Result<ReportPtr> report) {
-    if (*waiting) std::exchange(*waiting, nullptr)(std::move(report));
-  };
-  if (!reporter_)
-    return loop_.post([finish] { finish(fail(ErrorCode::kNotFound, "it is starting")); });
-  post_after(loop_, kReportTimeout,
-             [finish] { finish(fail(ErrorCode::kTimedOut, "an event loop hangs")); });
-  if (pending_reports_ >= kPendingReportsMax) return;
-  ++pending_reports_;
-  reporter_->report(request, [this, finish](ReportPtr report) {
-    --pending_reports_;
-    finish(std::move(report));
+  if (reporter_) return pending_.start(request, std::move(done));
+  loop_.post([done = std::move(done)]() mutable {
+    std::move(done)(fail(ErrorCode::kNotFound, "it is starting"));
   });
 }
 

@@ -7,6 +7,7 @@
 #include "node/console/history_exchange.h"
 #include "node/console/http_access.h"
 #include "node/console/node_reporter.h"
+#include "node/console/pending_reports.h"
 #include "node/http/router.h"
 
 namespace millrace::node {
@@ -60,10 +61,9 @@ class Console {
   const NodeId node_id_;
   Loop& loop_;
   ClusterLink* link_ = nullptr;  // null until start()
-  controller::ImagePtr image_;   // of the last view
-  std::size_t pending_reports_ = 0;
   ClusterHistory history_;
   std::optional<NodeReporter> reporter_;
+  PendingReports pending_;
   ReportCollector collector_;
   HistoryExchange exchange_;
   HttpAccess access_;

@@ -8,6 +8,7 @@
 #include "base/ip_address.h"
 #include "health/causes.h"
 #include "health/image_snapshot.h"
+#include "node/console/topic_changes.h"
 
 namespace millrace::node {
 namespace {
@@ -55,8 +56,10 @@ const health::HealthReport& HealthMonitor::evaluate(const ClusterView& view,
                                                     const CollectedReports& summaries,
                                                     MonotonicTime now) {
   if (image_ != view.image) {
-    image_ = view.image;
-    snapshot_ = health::snapshot_of_image(*image_, view.voters, view.quorum_leader);
+    const controller::ImagePtr previous = std::exchange(image_, view.image);
+    snapshot_.brokers = health::brokers_of_image(*image_);
+    apply_topic_changes(image_->topics_changed_since(*previous), health::topic_state_of,
+                        snapshot_.topics);
     snapshot_.unenforced_acls = unenforced_acls_in(*image_);
     evaluated_.reset();
   }

@@ -37,7 +37,7 @@ class HealthMonitor {
   void add_fault(NodeId node, const ReplicaReport& replica);
   [[nodiscard]] Fingerprint fingerprint(const CollectedReports& summaries) const;
 
-  controller::ImagePtr image_;
+  controller::ImagePtr image_ = controller::MetadataImage::empty();
   health::ClusterSnapshot snapshot_;
   std::optional<Fingerprint> evaluated_;
   MonotonicTime evaluated_at_;

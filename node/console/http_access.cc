@@ -46,7 +46,7 @@ HttpAccess::HttpAccess(Options options, PasswordLogins::Context logins)
       sessions_(logins.secret),
       logins_(std::move(logins)) {}
 
-bool HttpAccess::is_secured(const controller::MetadataImage& image) const {
+bool HttpAccess::needs_login(const controller::MetadataImage& image) const {
   return options_.policy || options_.requires_login || !image.scram_credentials()->empty();
 }
 
@@ -135,12 +135,12 @@ void HttpAccess::handle_session(const HttpRequest& request, const controller::Me
 
 HttpResponse HttpAccess::describe_session(const HttpRequest& request,
                                           const controller::MetadataImage& image) const {
-  const bool needs_login = is_secured(image);
-  const auto viewer = needs_login ? viewer_without_password(request, image) : std::nullopt;
+  const bool is_login_required = needs_login(image);
+  const auto viewer = is_login_required ? viewer_without_password(request, image) : std::nullopt;
   return json_response(
-      {{"login_required", needs_login},
+      {{"login_required", is_login_required},
        {"principal", viewer ? Json(viewer->principal) : Json()},
-       {"may_describe_cluster", !needs_login || (viewer && viewer->may_describe_cluster())},
+       {"may_describe_cluster", !is_login_required || (viewer && viewer->may_describe_cluster())},
        {"accepts_password", accepts_password(request)},
        {"has_tls", options_.has_tls}});
 }

@@ -28,7 +28,7 @@ class HttpAccess {
   HttpAccess(Options options, PasswordLogins::Context logins);
 
   /// Whether the console and its API need a login.
-  [[nodiscard]] bool is_secured(const controller::MetadataImage& image) const;
+  [[nodiscard]] bool needs_login(const controller::MetadataImage& image) const;
   /// Calls `then`, or responds with an error. Without `needs_login`, everybody sees everything.
   void authenticate(const HttpRequest& request, const controller::MetadataImage& image,
                     bool needs_login, HttpServer::Respond respond, OnViewer then);

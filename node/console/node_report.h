@@ -18,14 +18,16 @@ namespace millrace::node {
 inline constexpr std::int16_t kReportsVersion = 4;
 /// The most replicas with a fault that one summary lists.
 inline constexpr std::size_t kFaultyReplicasMax = 1'000;
+/// The most partitions that one request names.
+inline constexpr std::size_t kRequestedPartitionsMax = 10'000;
 
 /// The numbers are sent to other nodes.
 enum class ReportKind : std::uint8_t {
   kSummary = 1,
   kTopics = 2,
   kReplicasOfTopic = 3,
-  kReassigningReplicas = 4,
-  kGroups = 5,  // with the lag by topic
+  kReplicas = 4,
+  kGroups = 5,  // their summaries
   kGroup = 6,   // one group, with its members and the lag by partition
   kMirrors = 7,
   kHistory = 8,
@@ -37,6 +39,7 @@ struct ReportRequest {
   std::string group{};   // of kGroup
   TimestampMs since{0};  // of kHistory; 0 also requests that of `requester` and of lost nodes
   NodeId requester{0};
+  std::vector<TopicPartitionId> partitions{};  // of kReplicas
 
   friend auto operator<=>(const ReportRequest&, const ReportRequest&) = default;
 };
@@ -128,12 +131,12 @@ struct TopicUsage {
   friend bool operator==(const TopicUsage&, const TopicUsage&) = default;
 };
 
-/// A group's lag in one partition, or in all partitions of a topic.
+/// A group's lag in one partition.
 struct LagReport {
   std::string topic;
-  PartitionIndex partition{-1};  // this and the next one are -1 for a whole topic
+  PartitionIndex partition{0};
   Offset committed = kNoOffset;
-  bool is_known = true;  // false if a leader has not responded; the numbers then lack its part
+  bool is_known = true;  // false if the leader has not responded
   std::int64_t records = 0;
   std::int64_t age_ms = 0;           // of the oldest unread record
   std::int64_t deleted_records = 0;  // of `records`
@@ -146,7 +149,6 @@ struct GroupReport {
   std::string state;
   std::uint64_t member_count = 0;
   std::vector<LagReport> lags{};  // sorted by topic and partition
-  // Only for ReportKind::kGroup.
   std::string type{};
   std::string assignor{};
   std::vector<broker::MemberDetails> members{};
@@ -178,7 +180,8 @@ struct NodeReport {
   NodeSummary summary;
   std::vector<TopicUsage> topics;  // sorted by id
   std::vector<ReplicaReport> replicas;
-  std::vector<GroupReport> groups;
+  std::vector<broker::GroupSummary> groups;
+  std::optional<GroupReport> group;
   std::vector<MirrorReport> mirrors;  // a mirror may appear several times
   std::vector<HistoryExcerpt> histories;
 

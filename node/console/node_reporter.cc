@@ -5,7 +5,6 @@
 #include <iterator>
 
 #include "base/version.h"
-#include "controller/metadata/reassignment.h"
 #include "node/console/shard_reports.h"
 #include "node/loops/gather.h"
 #include "node/loops/post_after.h"
@@ -14,21 +13,20 @@
 namespace millrace::node {
 namespace {
 
-constexpr std::int16_t kProduceApiKey = 0;
-
-std::set<TopicPartitionId> reassigning_partitions(const controller::MetadataImage& image) {
-  std::set<TopicPartitionId> ids;
-  for (const controller::Topic* topic : image.topics()) {
-    for (std::size_t index = 0; index < topic->partitions.size(); ++index) {
-      if (controller::is_reassigning(topic->partitions[index]))
-        ids.insert({topic->id, PartitionIndex(static_cast<std::int32_t>(index))});
-    }
-  }
-  return ids;
-}
-
 ReportPtr shared_report(NodeReport report) {
   return std::make_shared<const NodeReport>(std::move(report));
+}
+
+/// Requires: the summary has the disk's size.
+void add_survey(const ReplicaSurvey& survey, NodeSummary& summary) {
+  using Seconds = std::chrono::duration<double>;
+  summary.log_bytes = survey.log_bytes;
+  const double seconds = survey.forecast.seconds_until_full(summary.disk_free_bytes);
+  if (summary.disk_total_bytes > 0 && std::isfinite(seconds)) summary.seconds_until_full = seconds;
+  summary.growth_in_15_minutes =
+      survey.forecast.growth_within(Seconds(std::chrono::minutes(15)).count());
+  summary.growth_in_6_hours = survey.forecast.growth_within(Seconds(std::chrono::hours(6)).count());
+  summary.faulty_replicas = survey.faulty;
 }
 
 }  // namespace
@@ -62,38 +60,43 @@ void NodeReporter::on_all_shards(
 void NodeReporter::measure() {
   measure_traffic();
   if (std::exchange(is_surveying_, true)) return;
-  continue_survey(std::vector(context_.shards.size(), std::optional(TopicPartitionId())));
+  continue_survey({}, std::vector(context_.shards.size(), std::optional(TopicPartitionId())));
 }
 
 /// A shard without a position has finished.
-void NodeReporter::continue_survey(std::vector<std::optional<TopicPartitionId>> positions) {
+void NodeReporter::continue_survey(std::vector<ReplicaSurvey> parts,
+                                   std::vector<std::optional<TopicPartitionId>> positions) {
   const auto read = [positions = std::move(positions)](const broker::Shard& shard,
                                                        std::size_t index) {
     const std::optional<TopicPartitionId>& from = positions[index];
     return from ? survey_slice(shard, *from) : SurveySlice();
   };
-  on_all_shards<SurveySlice>(read, [this](const std::vector<SurveySlice>& slices) {
-    ReplicaSurvey added;
+  auto on_slices = [this,
+                    parts = std::move(parts)](const std::vector<SurveySlice>& slices) mutable {
+    parts.resize(slices.size());
     std::vector<std::optional<TopicPartitionId>> next;
     for (const SurveySlice& slice : slices) {
-      added.merge(slice.survey);
+      parts[next.size()].merge(slice.survey);
       next.push_back(slice.next);
     }
-    running_survey_.merge(added);
-    if (std::ranges::any_of(next, [](const auto& position) { return position.has_value(); }))
-      return post_after(context_.loop, kSurveySlicePause, [this, next] { continue_survey(next); });
-    survey_ = std::exchange(running_survey_, {});
+    if (std::ranges::any_of(next, [](const auto& position) { return position.has_value(); })) {
+      return post_after(context_.loop, kSurveySlicePause,
+                        [this, parts = std::move(parts), next]() mutable {
+                          continue_survey(std::move(parts), next);
+                        });
+    }
+    survey_.emplace();
+    for (const ReplicaSurvey& part : parts) survey_->merge(part);
     is_surveying_ = false;
-    has_survey_ = true;
-  });
+  };
+  on_all_shards<SurveySlice>(read, std::move(on_slices));
 }
 
 void NodeReporter::measure_traffic() {
   if (std::exchange(is_measuring_, true)) return;
   const auto read = [listener = &context_.listener](const broker::Shard& shard, std::size_t index) {
-    const broker::ShardCounters& counters = shard.counters();
-    return ShardTraffic{counters.topics, listener->sample(index).times[kProduceApiKey].total,
-                        counters.groups};
+    return ShardTraffic{shard.topic_counters(),
+                        listener->total_times(index, kafka::ApiKey::kProduce), shard.group_count()};
   };
   on_all_shards<ShardTraffic>(read, [this](std::vector<ShardTraffic> shards) {
     is_measuring_ = false;
@@ -108,28 +111,25 @@ void NodeReporter::measure_traffic() {
 }
 
 void NodeReporter::report(const ReportRequest& request, Done done) {
-  context_.link.view([this, request, done = std::move(done)](const ClusterView& view) mutable {
-    report_with_view(request, view, std::move(done));
-  });
-}
-
-void NodeReporter::report_with_view(const ReportRequest& request, const ClusterView& view,
-                                    Done done) {
   switch (request.kind) {
     case ReportKind::kSummary:
-      return report_summary(view, std::move(done));
+      return context_.link.view([this, done = std::move(done)](const ClusterView& view) mutable {
+        report_summary(view, std::move(done));
+      });
     case ReportKind::kTopics:
-      return std::move(done)(shared_report(topics_report(*view.image)));
+      return context_.link.view([this, done = std::move(done)](const ClusterView& view) mutable {
+        std::move(done)(shared_report(topics_report(*view.image)));
+      });
     case ReportKind::kReplicasOfTopic:
       return report_from_shards(
           [topic = request.topic](const auto& shard) {
             return report_replicas_of_topic(shard, topic);
           },
           std::move(done));
-    case ReportKind::kReassigningReplicas:
-      return report_from_shards([ids = reassigning_partitions(*view.image)](
-                                    const auto& shard) { return report_replicas(shard, ids); },
-                                std::move(done));
+    case ReportKind::kReplicas:
+      return report_from_shards(
+          [ids = request.partitions](const auto& shard) { return report_replicas(shard, ids); },
+          std::move(done));
     case ReportKind::kGroups:
       return report_from_shards(report_groups, std::move(done));
     case ReportKind::kGroup:
@@ -139,7 +139,10 @@ void NodeReporter::report_with_view(const ReportRequest& request, const ClusterV
     case ReportKind::kMirrors:
       return report_from_shards(report_mirrors, std::move(done));
     case ReportKind::kHistory:
-      return std::move(done)(shared_report(history_report(request, *view.image)));
+      return context_.link.view(
+          [this, request, done = std::move(done)](const ClusterView& view) mutable {
+            std::move(done)(shared_report(history_report(request, *view.image)));
+          });
   }
 }
 
@@ -153,6 +156,7 @@ void NodeReporter::report_from_shards(std::function<NodeReport(const broker::Sha
           std::ranges::move(part.replicas, std::back_inserter(all.replicas));
           std::ranges::move(part.groups, std::back_inserter(all.groups));
           std::ranges::move(part.mirrors, std::back_inserter(all.mirrors));
+          if (part.group) all.group = std::move(part.group);
         }
         std::move(done)(shared_report(std::move(all)));
       });
@@ -171,7 +175,6 @@ void NodeReporter::report_summary(const ClusterView& view, Done done) {
 
 NodeSummary NodeReporter::summary_of(const ClusterView& view,
                                      const broker::NodeStatus& status) const {
-  using Seconds = std::chrono::duration<double>;
   NodeSummary summary;
   summary.version = program_version();
   summary.started_at = context_.started_at;
@@ -181,20 +184,13 @@ NodeSummary NodeReporter::summary_of(const ClusterView& view,
   const storage::Space disk = context_.disk_space();
   summary.disk_total_bytes = disk.total_bytes;
   summary.disk_free_bytes = disk.free_bytes;
-  for (const TopicUsage& topic : survey_.topics) summary.log_bytes += topic.disk_bytes;
-  const double seconds = survey_.forecast.seconds_until_full(disk.free_bytes);
-  if (disk.total_bytes > 0 && std::isfinite(seconds)) summary.seconds_until_full = seconds;
-  summary.growth_in_15_minutes =
-      survey_.forecast.growth_within(Seconds(std::chrono::minutes(15)).count());
-  summary.growth_in_6_hours =
-      survey_.forecast.growth_within(Seconds(std::chrono::hours(6)).count());
   summary.traffic = meter_.total();
   summary.ack_p99_ms = meter_.ack_p99_ms();
   summary.connections = context_.listener.stats().connections;
   summary.groups = meter_.groups();
-  summary.has_survey = has_survey_;
   summary.voters = view.voter_contacts;
-  summary.faulty_replicas = survey_.faulty;
+  summary.has_survey = survey_.has_value();
+  if (survey_) add_survey(*survey_, summary);
   return summary;
 }
 
@@ -205,7 +201,7 @@ NodeReport NodeReporter::topics_report(const controller::MetadataImage& image) c
       busy.push_back({.id = topic->id, .traffic = traffic});
   }
   std::ranges::sort(busy, {}, &TopicUsage::id);
-  return {.topics = merge_topic_usages(survey_.topics, busy)};
+  return {.topics = survey_ ? merge_topic_usages(survey_->topics, busy) : busy};
 }
 
 NodeReport NodeReporter::history_report(const ReportRequest& request,

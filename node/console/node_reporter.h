@@ -55,23 +55,22 @@ class NodeReporter {
                      absl::AnyInvocable<void(std::vector<Value>) &&> done);
   void report_from_shards(std::function<NodeReport(const broker::Shard&)> read, Done done);
   void measure_traffic();
-  void continue_survey(std::vector<std::optional<TopicPartitionId>> positions);
+  /// Both arguments have an element for each shard.
+  void continue_survey(std::vector<ReplicaSurvey> parts,
+                       std::vector<std::optional<TopicPartitionId>> positions);
   void report_summary(const ClusterView& view, Done done);
   [[nodiscard]] NodeSummary summary_of(const ClusterView& view,
                                        const broker::NodeStatus& status) const;
   [[nodiscard]] NodeReport topics_report(const controller::MetadataImage& image) const;
   [[nodiscard]] NodeReport history_report(const ReportRequest& request,
                                           const controller::MetadataImage& image) const;
-  void report_with_view(const ReportRequest& request, const ClusterView& view, Done done);
 
   const Context context_;
   ClusterHistory& history_;
   TrafficMeter meter_;
   bool is_measuring_ = false;
-  ReplicaSurvey survey_;  // the last complete one
-  ReplicaSurvey running_survey_;
   bool is_surveying_ = false;
-  bool has_survey_ = false;
+  std::optional<ReplicaSurvey> survey_;  // the last complete one
   double shard_cpu_seconds_ = 0;
 };
 

@@ -13,6 +13,7 @@ void add_to_survey(const broker::PartitionStats& stats, ReplicaSurvey& survey) {
     survey.topics.push_back({stats.id.topic_id});
   TopicUsage& topic = survey.topics.back();
   topic.disk_bytes += stats.bytes;
+  survey.log_bytes += stats.bytes;
   if (stats.is_leader && !stats.is_offline) {
     topic.leader_bytes += stats.bytes;
     topic.offsets += std::max<std::int64_t>(0, stats.high_watermark - stats.log_start);
@@ -27,7 +28,12 @@ void add_to_survey(const broker::PartitionStats& stats, ReplicaSurvey& survey) {
 }  // namespace
 
 void ReplicaSurvey::merge(const ReplicaSurvey& other) {
-  topics = merge_topic_usages(topics, other.topics);
+  if (topics.empty() || other.topics.empty() || topics.back().id < other.topics.front().id) {
+    topics.insert(topics.end(), other.topics.begin(), other.topics.end());  // a shard's next slice
+  } else {
+    topics = merge_topic_usages(topics, other.topics);
+  }
+  log_bytes += other.log_bytes;
   faulty.insert(faulty.end(), other.faulty.begin(), other.faulty.end());
   faulty.resize(std::min(faulty.size(), kFaultyReplicasMax));
   forecast.merge(other.forecast);

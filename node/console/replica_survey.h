@@ -17,6 +17,7 @@ struct ReplicaSurvey {
   std::vector<TopicUsage> topics;  // sorted by id; without traffic
   std::vector<ReplicaReport> faulty;
   DiskForecast forecast;
+  std::uint64_t log_bytes = 0;
 
   void merge(const ReplicaSurvey& other);
 };

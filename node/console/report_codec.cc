@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <numeric>
 
 #include "proto/console.pb.h"
 
@@ -131,6 +132,11 @@ NodeSummary read_summary(const wire::Summary& from) {
   return to;
 }
 
+Status check_column_sizes(std::int64_t rows, std::initializer_list<int> sizes) {
+  if (std::ranges::all_of(sizes, [&](int size) { return size == rows; })) return {};
+  return fail(ErrorCode::kMalformed, "its columns differ in length");
+}
+
 void write_topic_usages(const std::vector<TopicUsage>& from, wire::TopicUsages& to) {
   for (const TopicUsage& topic : from) {
     to.mutable_ids()->append(as_text(topic.id.uuid().bytes()));
@@ -146,11 +152,10 @@ void write_topic_usages(const std::vector<TopicUsage>& from, wire::TopicUsages& 
 
 Result<std::vector<TopicUsage>> read_topic_usages(const wire::TopicUsages& from) {
   const int count = static_cast<int>(from.ids().size() / Uuid::kBytes);
-  for (const int size : {from.disk_bytes_size(), from.leader_bytes_size(), from.offsets_size(),
-                         from.led_partitions_size(), from.bytes_in_size(), from.bytes_out_size(),
-                         from.messages_in_size()}) {
-    if (size != count) return fail(ErrorCode::kMalformed, "its columns differ in length");
-  }
+  RETURN_IF_ERROR(check_column_sizes(
+      count, {from.disk_bytes_size(), from.leader_bytes_size(), from.offsets_size(),
+              from.led_partitions_size(), from.bytes_in_size(), from.bytes_out_size(),
+              from.messages_in_size()}));
   std::vector<TopicUsage> to;
   to.reserve(static_cast<std::size_t>(count));
   std::string_view ids = from.ids();
@@ -161,6 +166,47 @@ Result<std::vector<TopicUsage>> read_topic_usages(const wire::TopicUsages& from)
                   from.offsets(i),
                   from.led_partitions(i),
                   {from.bytes_in(i), from.bytes_out(i), from.messages_in(i)}});
+  }
+  return to;
+}
+
+void write_group_summaries(const std::vector<broker::GroupSummary>& from,
+                           wire::GroupSummaries& to) {
+  for (const broker::GroupSummary& group : from) {
+    to.add_ids(group.id);
+    to.add_states(group.state);
+    to.add_member_counts(group.member_count);
+    to.add_lag_counts(static_cast<std::uint32_t>(group.lags.size()));
+    for (const broker::GroupSummary::TopicLag& lag : group.lags) {
+      to.mutable_topic_ids()->append(as_text(lag.topic.uuid().bytes()));
+      to.add_is_known(lag.is_known);
+      to.add_records(lag.records);
+      to.add_age_ms(lag.age_ms);
+      to.add_deleted_records(lag.deleted_records);
+    }
+  }
+}
+
+Result<std::vector<broker::GroupSummary>> read_group_summaries(const wire::GroupSummaries& from) {
+  RETURN_IF_ERROR(check_column_sizes(
+      from.ids_size(), {from.states_size(), from.member_counts_size(), from.lag_counts_size()}));
+  RETURN_IF_ERROR(check_column_sizes(
+      std::accumulate(from.lag_counts().begin(), from.lag_counts().end(), std::int64_t{0}),
+      {static_cast<int>(from.topic_ids().size() / Uuid::kBytes), from.is_known_size(),
+       from.records_size(), from.age_ms_size(), from.deleted_records_size()}));
+  std::vector<broker::GroupSummary> to;
+  to.reserve(static_cast<std::size_t>(from.ids_size()));
+  std::string_view topic_ids = from.topic_ids();
+  int row = 0;
+  for (int i = 0; i < from.ids_size(); ++i) {
+    to.push_back({from.ids(i), from.states(i), from.member_counts(i)});
+    to.back().lags.resize(from.lag_counts(i));
+    for (broker::GroupSummary::TopicLag& lag : to.back().lags) {
+      lag = {topic_id_from(topic_ids.substr(0, Uuid::kBytes)), from.is_known(row),
+             from.records(row), from.age_ms(row), from.deleted_records(row)};
+      topic_ids.remove_prefix(Uuid::kBytes);
+      ++row;
+    }
   }
   return to;
 }
@@ -277,6 +323,11 @@ SharedBytes encode_report_request(const ReportRequest& request) {
   message.set_group(request.group);
   message.set_since(request.since.value());
   message.set_requester(request.requester.value());
+  for (const TopicPartitionId& id : request.partitions) {
+    wire::Partition& partition = *message.add_partitions();
+    partition.set_topic_id(bytes_of_id(id.topic_id));
+    partition.set_index(id.partition.value());
+  }
   return serialize_after({kReportRequestMark}, message);
 }
 
@@ -287,8 +338,13 @@ Result<ReportRequest> decode_report_request(ByteView bytes) {
     return fail(ErrorCode::kMalformed, "the request for a report cannot be parsed");
   if (message.kind() == 0 || message.kind() > static_cast<std::uint32_t>(ReportKind::kHistory))
     return fail(ErrorCode::kUnsupportedVersion, "its release does not have this report");
-  return ReportRequest{static_cast<ReportKind>(message.kind()), topic_id_from(message.topic_id()),
-                       message.group(), TimestampMs(message.since()), NodeId(message.requester())};
+  if (std::cmp_greater(message.partitions_size(), kRequestedPartitionsMax))
+    return fail(ErrorCode::kLimitReached, "the request for a report names too many partitions");
+  ReportRequest request{static_cast<ReportKind>(message.kind()), topic_id_from(message.topic_id()),
+                        message.group(), TimestampMs(message.since()), NodeId(message.requester())};
+  for (const wire::Partition& each : message.partitions())
+    request.partitions.push_back({topic_id_from(each.topic_id()), PartitionIndex(each.index())});
+  return request;
 }
 
 SharedBytes encode_report(const NodeReport& report) {
@@ -296,7 +352,8 @@ SharedBytes encode_report(const NodeReport& report) {
   write_summary(report.summary, *message.mutable_summary());
   write_topic_usages(report.topics, *message.mutable_topics());
   for (const ReplicaReport& each : report.replicas) write_replica(each, *message.add_replicas());
-  for (const GroupReport& each : report.groups) write_group(each, *message.add_groups());
+  write_group_summaries(report.groups, *message.mutable_groups());
+  if (report.group) write_group(*report.group, *message.mutable_group());
   for (const MirrorReport& each : report.mirrors) write_mirror(each, *message.add_mirrors());
   for (const HistoryExcerpt& each : report.histories) {
     wire::History& history = *message.add_histories();
@@ -316,7 +373,8 @@ Result<NodeReport> decode_report(ByteView bytes) {
   ASSIGN_OR_RETURN(report.topics, read_topic_usages(message.topics()));
   for (const wire::Replica& each : message.replicas())
     report.replicas.push_back(read_replica(each));
-  for (const wire::Group& each : message.groups()) report.groups.push_back(read_group(each));
+  ASSIGN_OR_RETURN(report.groups, read_group_summaries(message.groups()));
+  if (message.has_group()) report.group = read_group(message.group());
   for (const wire::Mirror& each : message.mirrors()) report.mirrors.push_back(read_mirror(each));
   for (const wire::History& each : message.histories())
     report.histories.push_back(

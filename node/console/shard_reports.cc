@@ -5,29 +5,6 @@
 #include <algorithm>
 
 namespace millrace::node {
-namespace {
-
-/// `is_by_partition` keeps a row for each partition, instead of their sum for each topic.
-GroupReport group_report_of(const broker::GroupStats& stats, bool is_by_partition) {
-  GroupReport report{stats.id, stats.state, stats.members};
-  for (const broker::GroupStats::Committed& committed : stats.offsets) {
-    if (committed.offset < Offset(0)) continue;  // clients commit -1 for "no position"
-    if (is_by_partition) {
-      report.lags.push_back({committed.topic, committed.partition, committed.offset});
-    } else if (report.lags.empty() || report.lags.back().topic != committed.topic) {
-      report.lags.push_back({committed.topic});
-    }
-    LagReport& lag = report.lags.back();
-    lag.is_known = lag.is_known && committed.lag.has_value();
-    if (!committed.lag) continue;
-    lag.records += committed.lag->records;
-    lag.deleted_records += committed.lag->lost_records;
-    lag.age_ms = std::max(lag.age_ms, committed.lag->age_ms);
-  }
-  return report;
-}
-
-}  // namespace
 
 ReplicaReport replica_report_of(const broker::PartitionStats& stats) {
   ReplicaReport report{
@@ -49,7 +26,7 @@ NodeReport report_replicas_of_topic(const broker::Shard& shard, TopicId topic) {
   return report;
 }
 
-NodeReport report_replicas(const broker::Shard& shard, const std::set<TopicPartitionId>& ids) {
+NodeReport report_replicas(const broker::Shard& shard, const std::vector<TopicPartitionId>& ids) {
   NodeReport report;
   for (const TopicPartitionId& id : ids) {
     shard.visit_partitions(id, [&](const broker::PartitionStats& stats) {
@@ -61,23 +38,26 @@ NodeReport report_replicas(const broker::Shard& shard, const std::set<TopicParti
 }
 
 NodeReport report_groups(const broker::Shard& shard) {
-  NodeReport report;
-  for (const broker::GroupStats& stats : shard.group_stats())
-    report.groups.push_back(group_report_of(stats, /*is_by_partition=*/false));
-  return report;
+  return {.groups = shard.group_summaries()};
 }
 
 NodeReport report_group(const broker::Shard& shard, const std::string& id) {
-  NodeReport report;
   std::optional<broker::GroupDetails> details = shard.group_details(id);
-  if (!details) return report;
-  GroupReport& group =
-      report.groups.emplace_back(group_report_of(details->stats, /*is_by_partition=*/true));
-  group.type = details->type;
-  group.protocol_type = std::move(details->protocol_type);
-  group.assignor = std::move(details->assignor);
-  group.members = std::move(details->members);
-  return report;
+  if (!details) return {};
+  GroupReport group{.id = id,
+                    .state = details->stats.state,
+                    .member_count = details->stats.members,
+                    .type = details->type,
+                    .assignor = std::move(details->assignor),
+                    .members = std::move(details->members),
+                    .protocol_type = std::move(details->protocol_type)};
+  for (const broker::GroupStats::Committed& committed : details->stats.offsets) {
+    if (committed.offset < Offset(0)) continue;  // clients commit -1 for "no position"
+    const broker::GroupLag lag = committed.lag.value_or(broker::GroupLag());
+    group.lags.push_back({committed.topic, committed.partition, committed.offset,
+                          committed.lag.has_value(), lag.records, lag.age_ms, lag.lost_records});
+  }
+  return {.group = std::move(group)};
 }
 
 NodeReport report_mirrors(const broker::Shard& shard) {

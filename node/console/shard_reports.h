@@ -1,7 +1,7 @@
 #pragma once
 
-#include <set>
 #include <string>
+#include <vector>
 
 #include "broker/shard.h"
 #include "node/console/node_report.h"
@@ -13,7 +13,7 @@ namespace millrace::node {
 ReplicaReport replica_report_of(const broker::PartitionStats& stats);
 
 NodeReport report_replicas_of_topic(const broker::Shard& shard, TopicId topic);
-NodeReport report_replicas(const broker::Shard& shard, const std::set<TopicPartitionId>& ids);
+NodeReport report_replicas(const broker::Shard& shard, const std::vector<TopicPartitionId>& ids);
 NodeReport report_groups(const broker::Shard& shard);
 NodeReport report_group(const broker::Shard& shard, const std::string& id);
 NodeReport report_mirrors(const broker::Shard& shard);

@@ -4,34 +4,64 @@
 #include <bit>
 
 #include "controller/metadata/reassignment.h"
+#include "node/console/topic_changes.h"
 
 namespace millrace::node {
+namespace {
 
-TopicIndex::TopicIndex(controller::ImagePtr image) : image_(std::move(image)) {
-  for (const controller::Topic* topic : image_->topics()) {
-    by_id_.emplace_back(topic->id, topics_.size());
-    Entry& entry = topics_.emplace_back(Entry{topic, topic->name});
-    for (std::size_t index = 0; index < topic->partitions.size(); ++index) {
-      const controller::Partition& partition = topic->partitions[index];
-      const auto replicas = static_cast<std::int64_t>(partition.replicas.size());
-      if (index == 0) entry.replication_factor = replicas - std::popcount(partition.removing);
-      for (const NodeId node : partition.replicas) ++nodes_[node].replicas;
-      if (partition.leader == kNoNode) {
-        ++entry.offline;
-      } else {
-        ++nodes_[partition.leader].leaders;
-        if (std::cmp_less(partition.isr.size(), replicas - std::popcount(partition.adding)))
-          ++entry.under_replicated;
-      }
-      if (controller::is_reassigning(partition))
-        reassigning_.emplace_back(topic, PartitionIndex(static_cast<std::int32_t>(index)));
+TopicIndex::Entry entry_of(const controller::Topic& topic) {
+  TopicIndex::Entry entry{&topic, topic.id, topic.name};
+  for (const controller::Partition& partition : topic.partitions) {
+    const auto replicas = std::ssize(partition.replicas);
+    if (&partition == &topic.partitions.front())
+      entry.replication_factor = replicas - std::popcount(partition.removing);
+    if (partition.leader == kNoNode) {
+      ++entry.offline;
+    } else if (std::cmp_less(partition.isr.size(), replicas - std::popcount(partition.adding))) {
+      ++entry.under_replicated;
     }
+    entry.is_reassigning = entry.is_reassigning || controller::is_reassigning(partition);
   }
-  std::ranges::sort(by_id_);
+  return entry;
 }
 
-bool TopicIndex::is_valid_for(const controller::ImagePtr& image) const {
-  return image == image_ || image->topics_changed_since(*image_).empty();
+std::vector<TopicIndex::PartitionOfTopic> reassigning_in(
+    const std::vector<TopicIndex::Entry>& topics) {
+  std::vector<TopicIndex::PartitionOfTopic> found;
+  for (const TopicIndex::Entry& entry : topics) {
+    if (!entry.is_reassigning) continue;
+    for (std::size_t index = 0; index < entry.topic->partitions.size(); ++index) {
+      if (controller::is_reassigning(entry.topic->partitions[index]))
+        found.emplace_back(entry.topic, PartitionIndex(static_cast<std::int32_t>(index)));
+    }
+  }
+  return found;
+}
+
+}  // namespace
+
+void TopicIndex::update(controller::ImagePtr image) {
+  if (image == image_) return;
+  const controller::ImagePtr previous = std::exchange(image_, std::move(image));
+  const std::vector<controller::TopicChange> changes = image_->topics_changed_since(*previous);
+  for (const auto& [before, after] : changes) {
+    if (before != nullptr) count_replicas(*before, -1);
+    if (after != nullptr) count_replicas(*after, 1);
+  }
+  if (apply_topic_changes(changes, entry_of, topics_)) {
+    by_id_.clear();
+    for (const Entry& entry : topics_) by_id_.emplace_back(entry.id, by_id_.size());
+    std::ranges::sort(by_id_);
+    usages_.clear();
+  }
+  reassigning_ = reassigning_in(topics_);
+}
+
+void TopicIndex::count_replicas(const controller::Topic& topic, std::int64_t sign) {
+  for (const controller::Partition& partition : topic.partitions) {
+    for (const NodeId node : partition.replicas) nodes_[node].replicas += sign;
+    if (partition.leader != kNoNode) nodes_[partition.leader].leaders += sign;
+  }
 }
 
 TopicIndex::NodeCounts TopicIndex::counts_of(NodeId node) const {

@@ -11,17 +11,18 @@
 
 namespace millrace::node {
 
-/// The topics of one image in the orders and with the counts that the console needs, so that a
-/// refresh neither sorts names nor visits partitions. Owned by the ConsoleApi and its requests in
-/// flight.
+/// The topics of the newest image in the orders and with the counts that the console needs, so that
+/// a refresh neither sorts names nor visits partitions. Owned by the ConsoleApi.
 class TopicIndex {
  public:
   struct Entry {
     const controller::Topic* topic;
-    std::string name;                     // a copy, so that a search reads memory in sequence
+    TopicId id;
+    std::string name;                     // copies, so that a search reads memory in sequence
     std::int64_t replication_factor = 0;  // of the first partition, after its reassignment
     std::int64_t offline = 0;             // partitions without a leader
     std::int64_t under_replicated = 0;    // the others whose ISR is smaller than that factor
+    bool is_reassigning = false;
   };
   struct NodeCounts {
     std::int64_t leaders = 0;
@@ -29,10 +30,8 @@ class TopicIndex {
   };
   using PartitionOfTopic = std::pair<const controller::Topic*, PartitionIndex>;
 
-  explicit TopicIndex(controller::ImagePtr image);
-
-  /// Whether `image` has the same topics and partitions.
-  [[nodiscard]] bool is_valid_for(const controller::ImagePtr& image) const;
+  /// Visits only the topics that differ from those of the last image.
+  void update(controller::ImagePtr image);
 
   /// Sorted by name.
   [[nodiscard]] const std::vector<Entry>& topics() const { return topics_; }
@@ -43,9 +42,11 @@ class TopicIndex {
   const std::vector<TopicUsage>& usages(const CollectedReports& reports);
 
  private:
+  /// `sign` is -1 to subtract.
+  void count_replicas(const controller::Topic& topic, std::int64_t sign);
   void add_usages(const std::vector<TopicUsage>& reported);
 
-  controller::ImagePtr image_;
+  controller::ImagePtr image_ = controller::MetadataImage::empty();
   std::vector<Entry> topics_;
   std::vector<std::pair<TopicId, std::size_t>> by_id_;  // with the position in topics_
   std::vector<PartitionOfTopic> reassigning_;

@@ -13,9 +13,10 @@ struct Viewer {
   std::string host;
   const controller::AclRules* rules = nullptr;  // null without an authorizer
 
+  [[nodiscard]] bool sees_everything() const { return rules == nullptr; }
   [[nodiscard]] bool may(controller::Operation operation, controller::ResourceType type,
                          std::string_view name) const {
-    return rules == nullptr || rules->decide(principal, host, operation, type, name).is_allowed;
+    return sees_everything() || rules->decide(principal, host, operation, type, name).is_allowed;
   }
   [[nodiscard]] bool may_describe_cluster() const {
     return may(controller::Operation::kDescribe, controller::ResourceType::kCluster,

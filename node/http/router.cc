@@ -25,6 +25,9 @@ void HttpRouter::handle(const HttpRequest& request, HttpServer::Respond respond)
   if (!is_allowed)
     return std::move(respond)({405, "text/plain", "this path does not have that method\n"});
   if (found != routes_.end()) return found->second.handler(request, std::move(respond));
+  for (auto& [prefix, handler] : not_found_below_) {
+    if (request.path.starts_with(prefix)) return handler(request, std::move(respond));
+  }
   if (request.path != "/")
     return std::move(respond)({.status = 404, .body = "there is no such page; try\n" + index_});
   if (home_page_ && request.header("accept").find("text/html") != std::string_view::npos)

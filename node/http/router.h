@@ -22,6 +22,10 @@ class HttpRouter {
                     std::vector<std::string> further_methods = {});
   /// Clients that accept HTML get this page for "/", instead of the list.
   void set_home_page(HttpServer::Handler handler) { home_page_ = std::move(handler); }
+  /// Unknown paths that begin with `prefix` go to this handler, instead of getting the list.
+  void set_not_found_below(std::string prefix, HttpServer::Handler handler) {
+    not_found_below_[std::move(prefix)] = std::move(handler);
+  }
 
   void handle(const HttpRequest& request, HttpServer::Respond respond);
 
@@ -33,6 +37,7 @@ class HttpRouter {
 
   std::map<std::string, Route> routes_;
   HttpServer::Handler home_page_;
+  std::map<std::string, HttpServer::Handler> not_found_below_;
   std::string index_;  // the paths, one on each line
 };
 

@@ -50,6 +50,7 @@ class ConnectionSet final : private ConnectionHost {
   void drain();
   void close_all();
   [[nodiscard]] ConnectionSample sample() const;
+  [[nodiscard]] const RequestTimes& request_times() const { return times_; }
 
   [[nodiscard]] std::size_t connection_count() const { return count_.load(); }
   /// Closed for an error since the start.

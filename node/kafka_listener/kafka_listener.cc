@@ -155,6 +155,12 @@ ConnectionSample KafkaListener::sample(std::size_t part) const {
   return parts_[part]->connections.sample();
 }
 
+DurationHistogram KafkaListener::total_times(std::size_t part, kafka::ApiKey api) const {
+  const RequestTimes& times = parts_[part]->connections.request_times();
+  const auto found = times.find(static_cast<std::int16_t>(api));
+  return found == times.end() ? DurationHistogram() : found->second.total;
+}
+
 KafkaListener::Stats KafkaListener::stats() const {
   Stats stats{0, connections_created_.load(), 0, budget_->used()};
   for (const auto& part : parts_) {

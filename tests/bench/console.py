@@ -2,19 +2,23 @@
 
 The first view is the time from the start of the navigation until the overview shows its verdict and both tables, in Chromium with an
 empty cache, on a node whose reports have expired. The cost of a refresh is the CPU time that the serving node uses for the overview's
-requests, beyond what it uses when idle. The event loops of an idle node work in bursts, so their share comes from a metric.
+requests, beyond what it uses between refreshes. The event loops work in bursts, so their share comes from a metric. A producer writes
+to some topics all the time.
 """
 
 import argparse
 import contextlib
 import http.client
+import itertools
 import os
 import pathlib
 import re
 import statistics
 import sys
+import threading
 import time
 import unittest
+from collections.abc import Iterator
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
 
@@ -29,6 +33,10 @@ REFRESH_SECONDS = 2
 REFRESHES = 21
 IDLE_SECONDS = 30
 REPORTS_EXPIRE_SECONDS = 6
+BUSY_TOPICS = 200
+RECORDS_PER_SECOND = 200
+# The threads that work for the console. Those that write the producer's records would only add noise.
+CONSOLE_THREADS = ("http", "metadata", "grpc")
 WATCH_FIRST_VIEW = """
 new MutationObserver(() => {
   if (!window.shownAfter && document.querySelectorAll('.columns tbody').length === 2) requestAnimationFrame(() => { window.shownAfter ??= performance.now(); });
@@ -37,8 +45,7 @@ new MutationObserver(() => {
 
 
 def cpu_ms(node: harness.Node) -> float:
-    """Of all threads except the event loops."""
-    threads = [each for each in pathlib.Path(f"/proc/{node.process.pid}/task").iterdir() if not (each / "comm").read_text().startswith("loop-")]
+    threads = [each for each in pathlib.Path(f"/proc/{node.process.pid}/task").iterdir() if (each / "comm").read_text().startswith(CONSOLE_THREADS)]
     return sum(int((each / "schedstat").read_text().split()[0]) for each in threads) / 1e6
 
 
@@ -46,9 +53,34 @@ def loop_cpu_ms(node: harness.Node) -> float:
     return 1000 * float(re.findall(r"^millrace_console_loop_cpu_seconds_total (.*)", node.metrics(), re.MULTILINE)[0])
 
 
+def topic_name(number: int) -> str:
+    return f"team-{number % 40}.service-events-{number}"
+
+
+@contextlib.contextmanager
+def traffic(cluster: QuorumCluster, topics: int) -> Iterator[None]:
+    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.address})
+    has_ended = threading.Event()
+
+    def produce() -> None:
+        for number in itertools.count():
+            if has_ended.wait(1 / RECORDS_PER_SECOND):
+                return
+            producer.produce(topic_name(number % min(topics, BUSY_TOPICS)), bytes(1_000), partition=0)
+
+    thread = threading.Thread(target=produce)
+    thread.start()
+    try:
+        yield
+    finally:
+        has_ended.set()
+        thread.join()
+    assert producer.flush(60) == 0
+
+
 def fill(cluster: QuorumCluster, topics: int, groups: int) -> None:
     """Each topic has one partition with three replicas and a record; each group has offsets in five topics."""
-    names = [f"team-{number % 40}.service-events-{number}" for number in range(topics)]
+    names = [topic_name(number) for number in range(topics)]
     for first in range(0, topics, 500):
         cluster.millrace(cluster.address, "--timeout", "2m", "topic", "create", *names[first:first + 500], "-p", "1")
     producer = confluent_kafka.Producer({"bootstrap.servers": cluster.address, "message.timeout.ms": 600_000})
@@ -121,8 +153,9 @@ def main(arguments: list[str]) -> None:
         cluster.start()
         fill(cluster, options.topics, options.groups)
         node = cluster.nodes[0]
-        views = [first_view_ms(node) for _ in range(5)]
-        print(f"first view: median {statistics.median(views):.0f} ms ({min(views):.0f} to {max(views):.0f})")
-        print_refresh_cost(node)
+        with traffic(cluster, options.topics):
+            views = [first_view_ms(node) for _ in range(5)]
+            print(f"first view: median {statistics.median(views):.0f} ms ({min(views):.0f} to {max(views):.0f})")
+            print_refresh_cost(node)
     finally:
         owner.doCleanups()

@@ -175,7 +175,7 @@ class ConsoleTest(unittest.TestCase):
             self.assert_documented(path.partition("?")[0], self.api(path))
         self.assert_documented("late-transactions", self.late_transactions)
         for path, status in (("topics?limit=1001", 400), ("topics?sort=x", 400), ("topics?serach=x", 400), ("partitions", 400), ("history?range=week", 400),
-                             ("partitions?topic=none", 404), ("members?group=%ff", 404)):
+                             ("nothing", 404), ("partitions?topic=none", 404), ("members?group=%ff", 404)):
             reply = http_request(f"{self.base}/api/v1/{path}")
             self.assertEqual((reply.status, list(reply.json)), (status, ["error"]), path)
 

@@ -29,10 +29,6 @@ Json reasons_json(const health::HealthReasons& reasons, const Viewer& viewer) {
   return listed;
 }
 
-Json hundredths_or_null(const std::optional<double>& value) {
-  return value ? Json(std::round(*value * 100) / 100) : Json();
-}
-
 void add_traffic(const Traffic& traffic, bool is_known, Json& to) {
   to["bytes_in"] = json_of(number_if(is_known, traffic.bytes_in));
   to["bytes_out"] = json_of(number_if(is_known, traffic.bytes_out));
@@ -73,7 +69,8 @@ Json node_json(const ApiCall& call, const controller::Broker& broker) {
             {"version", json_of(text_if_any(summary.version))},
             {"started_at", json_of(number_if(report != nullptr, summary.started_at.value()))},
             {"connections", json_of(number_if(report != nullptr, summary.connections))},
-            {"ack_p99_ms", hundredths_or_null(summary.ack_p99_ms)},
+            {"ack_p99_ms",
+             rounded_if(summary.ack_p99_ms.has_value(), summary.ack_p99_ms.value_or(0), 100)},
             {"disk", disk_json(summary)}};
   add_traffic(summary.traffic, report != nullptr, node);
   return node;
@@ -100,7 +97,7 @@ Json totals_json(const ApiCall& call) {
               {"reassignments", call.index.reassigning().size()},
               {"mirrors", image.mirrors()->size()},
               {"late_transactions", late_transactions},
-              {"ack_p99_ms", hundredths_or_null(ack_p99_ms)}};
+              {"ack_p99_ms", rounded_if(ack_p99_ms.has_value(), ack_p99_ms.value_or(0), 100)}};
   add_traffic(traffic, true, totals);
   return totals;
 }

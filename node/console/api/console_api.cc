@@ -34,7 +34,7 @@ constexpr std::array<ApiResource, 10> kApiResources{{
     {"/api/v1/groups", Guard::kNone, ReportKind::kGroups, seconds(5), render_groups},
     {"/api/v1/offsets", Guard::kGroup, ReportKind::kGroup, seconds(1), render_group_offsets},
     {"/api/v1/members", Guard::kGroup, ReportKind::kGroup, seconds(1), render_group_members},
-    {"/api/v1/reassignments", Guard::kCluster, ReportKind::kReassigningReplicas, seconds(1),
+    {"/api/v1/reassignments", Guard::kCluster, ReportKind::kReplicas, seconds(1),
      render_reassignments},
     {"/api/v1/mirrors", Guard::kCluster, ReportKind::kMirrors, seconds(1), render_mirrors},
     {"/api/v1/late-transactions", Guard::kCluster, ReportKind::kSummary, seconds(1),
@@ -85,6 +85,15 @@ Result<ReportRequest> authorize_request(const ApiResource& resource, const HttpQ
   return request;
 }
 
+/// The progress of further reassignments is shown as unknown.
+std::vector<TopicPartitionId> reassigning_ids(const TopicIndex& index) {
+  std::vector<TopicPartitionId> ids;
+  for (const auto& [topic, partition] : index.reassigning()) {
+    if (ids.size() < kRequestedPartitionsMax) ids.push_back({topic->id, partition});
+  }
+  return ids;
+}
+
 HttpResponse response_for(const Error& error) {
   switch (error.code) {
     case ErrorCode::kPermission:
@@ -122,21 +131,20 @@ std::vector<std::string> ConsoleApi::paths() {
 void ConsoleApi::handle(HttpRequest request, Viewer viewer, ClusterView view,
                         HttpServer::Respond respond) {
   const ApiResource& resource = *std::ranges::find(kApiResources, request.path, &ApiResource::path);
-  const Result<ReportRequest> wanted =
-      authorize_request(resource, request.query, viewer, *view.image);
+  Result<ReportRequest> wanted = authorize_request(resource, request.query, viewer, *view.image);
   if (!wanted) return std::move(respond)(response_for(wanted.error()));
-  if (!index_ || !index_->is_valid_for(view.image))
-    index_ = std::make_shared<TopicIndex>(view.image);
+  index_.update(view.image);
+  if (wanted->kind == ReportKind::kReplicas) wanted->partitions = reassigning_ids(index_);
   std::vector<NodeId> nodes;
   const bool has_nothing_to_report =
-      resource.report == ReportKind::kReassigningReplicas && index_->reassigning().empty();
+      wanted->kind == ReportKind::kReplicas && wanted->partitions.empty();
   if (resource.report && !has_nothing_to_report) {
     for (const auto& [id, broker] : view.image->brokers()) nodes.push_back(id);
   }
   auto render = [this, &resource, query = std::move(request.query), viewer = std::move(viewer),
-                 view = std::move(view), index = index_,
+                 view = std::move(view),
                  respond = std::move(respond)](const CollectedReports& reports) mutable {
-    std::move(respond)(render_resource(resource, {query, viewer, view, *index, reports, history_,
+    std::move(respond)(render_resource(resource, {query, viewer, view, index_, reports, history_,
                                                   health_, clock_.now(), clock_.wall_now()}));
   };
   collector_.collect(nodes, *wanted, resource.report_age_max, std::move(render));

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -31,7 +30,7 @@ class ConsoleApi {
   ReportCollector& collector_;
   const ClusterHistory& history_;
   HealthMonitor health_;
-  std::shared_ptr<TopicIndex> index_;
+  TopicIndex index_;
 };
 
 }  // namespace millrace::node

@@ -9,43 +9,81 @@ namespace {
 
 /// A group with its lag in the topics that the viewer may describe.
 struct GroupRow {
-  const GroupReport* group;
-  LagReport sum{};
+  std::string_view id;
+  std::string_view state;
+  std::uint64_t member_count = 0;
+  broker::GroupSummary::TopicLag sum{};
   std::int64_t topics = 0;
   bool is_measured = false;  // some of the lag is known
+
+  template <class Lag>
+  void add(const Lag& lag) {
+    is_measured = is_measured || lag.is_known || lag.records > 0;
+    sum.is_known = sum.is_known && lag.is_known;
+    sum.records += lag.records;
+    sum.deleted_records += lag.deleted_records;
+    sum.age_ms = std::max(sum.age_ms, lag.age_ms);
+  }
 };
 
-/// If `only_topic` is not empty, the row counts no other topic.
-GroupRow group_row(const GroupReport& group, const Viewer& viewer, std::string_view only_topic) {
-  GroupRow row{&group};
+GroupRow group_row(const GroupReport& group, const Viewer& viewer) {
+  GroupRow row{group.id, group.state, group.member_count};
   std::string_view last_topic;
   for (const LagReport& lag : group.lags) {
-    if ((!only_topic.empty() && lag.topic != only_topic) || !viewer.may_describe_topic(lag.topic))
-      continue;
+    if (!viewer.may_describe_topic(lag.topic)) continue;
     if (std::exchange(last_topic, lag.topic) != lag.topic) ++row.topics;
-    row.is_measured = row.is_measured || lag.is_known || lag.records > 0;
-    row.sum.is_known = row.sum.is_known && lag.is_known;
-    row.sum.records += lag.records;
-    row.sum.deleted_records += lag.deleted_records;
-    row.sum.age_ms = std::max(row.sum.age_ms, lag.age_ms);
+    row.add(lag);
   }
   return row;
 }
 
+/// If `only_topic` is set, the row counts no other topic.
+GroupRow group_row(const broker::GroupSummary& group, const ApiCall& call,
+                   const std::optional<TopicId>& only_topic) {
+  const auto is_visible = [&](TopicId id) {
+    if (call.viewer.sees_everything()) return true;
+    const controller::Topic* const topic = call.view.image->topic(id);
+    return topic != nullptr && call.viewer.may_describe_topic(topic->name);
+  };
+  GroupRow row{group.id, group.state, group.member_count};
+  for (const broker::GroupSummary::TopicLag& lag : group.lags) {
+    if ((only_topic && lag.topic != *only_topic) || !is_visible(lag.topic)) continue;
+    ++row.topics;
+    row.add(lag);
+  }
+  return row;
+}
+
+/// Returns each group once, sorted by id. After a change of the coordinator, two nodes report a
+/// group for a few seconds; a node that is not late is preferred.
+std::vector<const broker::GroupSummary*> reported_groups(const CollectedReports& reports) {
+  std::vector<const broker::GroupSummary*> groups;
+  for (const bool is_late : {false, true}) {
+    for (const auto& [node, collected] : reports) {
+      if (!collected.report || collected.problem.empty() == is_late) continue;
+      for (const broker::GroupSummary& group : collected.report->groups) groups.push_back(&group);
+    }
+  }
+  std::ranges::stable_sort(groups, {}, &broker::GroupSummary::id);
+  groups.erase(std::ranges::unique(groups, {}, &broker::GroupSummary::id).begin(), groups.end());
+  return groups;
+}
+
 List list_of_groups(const std::vector<GroupRow>& rows) {
-  const auto lag = [&rows](std::int64_t LagReport::* value) {
+  using TopicLag = broker::GroupSummary::TopicLag;
+  const auto lag = [&rows](std::int64_t TopicLag::* value) {
     return [&rows, value](std::size_t row) {
       return number_if(rows[row].is_measured, rows[row].sum.*value);
     };
   };
   return {rows.size(),
-          {{"id", [&](auto row) { return Cell(rows[row].group->id); }, true},
-           {"state", [&](auto row) { return Cell(rows[row].group->state); }},
-           {"members", [&](auto row) { return number_if(true, rows[row].group->member_count); }},
+          {{"id", [&](auto row) { return Cell(rows[row].id); }, true},
+           {"state", [&](auto row) { return Cell(rows[row].state); }},
+           {"members", [&](auto row) { return number_if(true, rows[row].member_count); }},
            {"topics", [&](auto row) { return Cell(rows[row].topics); }},
-           {"lag_ms", lag(&LagReport::age_ms)},
-           {"lag", lag(&LagReport::records)},
-           {"deleted_unread", lag(&LagReport::deleted_records)},
+           {"lag_ms", lag(&TopicLag::age_ms)},
+           {"lag", lag(&TopicLag::records)},
+           {"deleted_unread", lag(&TopicLag::deleted_records)},
            {"complete",
             [&](auto row) { return Cell(rows[row].is_measured && rows[row].sum.is_known); }}}};
 }
@@ -57,9 +95,9 @@ Result<const GroupReport*> requested_group(const ApiCall& call) {
     if (!collected.problem.empty() && !call.view.image->broker(node)->fenced)
       have_all_reported = false;
     // A late node may have been the coordinator before the current one.
-    if (collected.report && !collected.report->groups.empty() &&
+    if (collected.report && collected.report->group &&
         (found == nullptr || collected.problem.empty()))
-      found = &collected.report->groups.front();
+      found = &*collected.report->group;
   }
   if (found != nullptr) return found;
   return fail(
@@ -70,7 +108,7 @@ Result<const GroupReport*> requested_group(const ApiCall& call) {
 }
 
 Result<Json> page_with_group(const List& list, const GroupReport& group, const ApiCall& call) {
-  const std::vector<GroupRow> rows{group_row(group, call.viewer, "")};
+  const std::vector<GroupRow> rows{group_row(group, call.viewer)};
   ASSIGN_OR_RETURN(Json page, page_of(list, call.query));
   Json& summary = page["group"];
   for (const List::Column& column : list_of_groups(rows).columns)
@@ -102,21 +140,16 @@ std::vector<std::pair<PartitionName, OffsetRow>> offset_rows(const GroupReport& 
 }  // namespace
 
 Result<Json> render_groups(const ApiCall& call) {
-  const std::string_view topic = parameter(call.query, "topic");
-  // After a change of the coordinator, two nodes report a group for a few seconds.
-  std::map<std::string_view, const GroupReport*> groups;
-  for (const auto& [node, collected] : call.reports) {
-    if (!collected.report) continue;
-    for (const GroupReport& group : collected.report->groups) {
-      if (const auto [known, is_new] = groups.emplace(group.id, &group); collected.problem.empty())
-        known->second = &group;
-    }
+  std::optional<TopicId> only_topic;
+  if (const std::string_view name = parameter(call.query, "topic"); !name.empty()) {
+    const controller::Topic* const topic = call.view.image->topic(name);
+    only_topic = topic != nullptr ? topic->id : TopicId();
   }
   std::vector<GroupRow> rows;
-  for (const auto& [id, group] : groups) {
-    if (!call.viewer.may_describe_group(id)) continue;
-    GroupRow row = group_row(*group, call.viewer, topic);
-    if (topic.empty() || row.topics > 0) rows.push_back(std::move(row));
+  for (const broker::GroupSummary* const group : reported_groups(call.reports)) {
+    if (!call.viewer.may_describe_group(group->id)) continue;
+    const GroupRow row = group_row(*group, call, only_topic);
+    if (!only_topic || row.topics > 0) rows.push_back(row);
   }
   return page_of(list_of_groups(rows), call.query);
 }

@@ -45,10 +45,6 @@ struct ClusterPoint {
   }
 };
 
-Json rounded_if(bool is_known, double value, double scale) {
-  return is_known ? Json(std::round(value * scale) / scale) : Json();
-}
-
 Json history_json(const ApiCall& call, std::size_t range) {
   const auto [first, last] = shown_periods(call, range);
   const std::int64_t step_ms = kHistoryRanges[range].step_ms;

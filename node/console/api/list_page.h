@@ -37,6 +37,10 @@ inline Cell text_if_any(std::string_view text) {
   return text.empty() ? Cell() : Cell(text);
 }
 Json json_of(const Cell& cell);
+/// Returns the value, rounded to a multiple of 1 / `scale`, if it is known.
+inline Json rounded_if(bool is_known, double value, double scale) {
+  return is_known ? Json(std::round(value * scale) / scale) : Json();
+}
 
 /// A list whose rows are numbered from 0. Its cells are computed only as needed, so that a page of
 /// a long list is cheap.

@@ -6,7 +6,7 @@ function tlsAdvice(session) {
   const secure = `https://${location.host}${location.pathname}${location.hash}`;
   return [
     h('h1', {}, 'The login needs TLS'),
-    h('p', {}, 'This cluster has users or an authorizer. A password is accepted only over TLS or from the node’s own machine, so this page shows no names.'),
+    h('p', {}, 'This console needs a login. A password is accepted only over TLS or from the node’s own machine, so this page shows no names.'),
     session.has_tls
       ? h('a.button.primary', { href: secure }, 'Continue with TLS')
       : [

@@ -33,6 +33,32 @@ struct Rounds {
 
 }  // namespace
 
+TEST_CASE("a group's summary adds the partitions of a topic, and says if one is unknown") {
+  const TopicId first(Uuid({1}));
+  const TopicId second(Uuid({2}));
+  const std::vector<TopicPartitionId> ids{
+      {first, PartitionIndex(0)}, {first, PartitionIndex(1)}, {second, PartitionIndex(0)}};
+  LagTracker tracker;
+  for (const TopicPartitionId& id : ids) {
+    tracker.track("g", id, Offset(10));
+    tracker.track("deleted", id, Offset(10));
+  }
+  tracker.take_requests();
+  for (std::size_t i = 0; i < 2; ++i) {
+    const storage::RecordForecast forecast{TimestampMs(i == 0 ? 1'000 : 4'000)};
+    tracker.on_response({.id = ids[i],
+                         .log_start = Offset(12),
+                         .high_watermark = Offset(100),
+                         .unread = {{Offset(10), forecast, 0}}},
+                        {{}, TimestampMs(5'000)});
+  }
+  std::vector<GroupSummary> groups{{"f", "Empty"}, {"g", "Empty"}};
+  tracker.add_lags(groups, {});
+  REQUIRE(groups[0].lags.empty());
+  REQUIRE(groups[1].lags ==
+          std::vector<GroupSummary::TopicLag>{{first, true, 180, 4'000, 4}, {second, false}});
+}
+
 TEST_CASE("an offset may expire when it is at the log end or its next record is deleted") {
   Rounds rounds;
   const auto may_expire = [&](int committed) {

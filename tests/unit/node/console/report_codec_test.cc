@@ -8,8 +8,9 @@ namespace millrace::node {
 
 TEST_CASE("report codec: reports and requests are decoded as they were encoded") {
   REQUIRE(decode_report(encode_report(sample_report()).view()).value() == sample_report());
-  const ReportRequest request{ReportKind::kGroup, TopicId(Uuid({7})), "g\xff", TimestampMs(5),
-                              NodeId(2)};
+  const ReportRequest request{
+      ReportKind::kGroup, TopicId(Uuid({7})), "g\xff",
+      TimestampMs(5),     NodeId(2),          {{TopicId(Uuid({8})), PartitionIndex(3)}}};
   REQUIRE(decode_report_request(encode_report_request(request).view()).value() == request);
 }
 
@@ -23,6 +24,12 @@ TEST_CASE("report codec: a request is never taken for a command, and an unknown 
                 ErrorCode::kUnsupportedVersion);
   REQUIRE_ERROR(decode_report(as_bytes("\x12\x02\x10\x01")),
                 ErrorCode::kMalformed);  // a size without an id
+  REQUIRE_ERROR(decode_report(as_bytes(std::string_view("\x3a\x08\x0a\0\x12\0\x18\0\x20\x01", 10))),
+                ErrorCode::kMalformed);  // a group without its lag
+  const ReportRequest large{.partitions =
+                                std::vector<TopicPartitionId>(kRequestedPartitionsMax + 1)};
+  REQUIRE_ERROR(decode_report_request(encode_report_request(large).view()),
+                ErrorCode::kLimitReached);
 }
 
 }  // namespace millrace::node

@@ -12,7 +12,7 @@ namespace {
 /// Three nodes with the topic "t". Only node 2, which leads t-1, has a report.
 struct ResourceFixture {
   Json get(Result<Json> (*render)(const ApiCall&), const HttpQuery& query = {}) {
-    TopicIndex index(view.image);
+    index.update(view.image);
     return render({query, viewer, view, index, reports, history, health, {}, TimestampMs(100'000)})
         .value();
   }
@@ -25,6 +25,7 @@ struct ResourceFixture {
   Viewer viewer{"User:ann", "10.0.0.1"};
   ClusterHistory history;
   HealthMonitor health;
+  TopicIndex index;
 };
 
 std::set<std::string> reason_kinds(const Json& cluster) {
@@ -101,6 +102,19 @@ TEST_CASE("console API: what no node has reported is null, and names need not be
   f.reports[NodeId(2)] = {};
   const Json topic = f.get(render_topics)["items"][0];
   REQUIRE((topic["size_bytes"].is_null() && topic["complete"] == false));
+}
+
+TEST_CASE("console API: a group that two nodes report is listed once, as the timely node has it") {
+  ResourceFixture f;
+  const TopicId topic = f.view.image->topic("t")->id;
+  const auto report = [&](std::int64_t lag) {
+    return std::make_shared<const NodeReport>(
+        NodeReport{.groups = {{"g", "Stable", 1, {{topic, true, lag}, {TopicId(), true, 100}}}}});
+  };
+  f.reports = {{NodeId(1), {report(1), "it responds late"}}, {NodeId(2), {report(2)}}};
+  const Json groups = f.get(render_groups);
+  REQUIRE((groups["total"] == 1 && groups["items"][0]["lag"] == 102));
+  REQUIRE(f.get(render_groups, {{"topic", "t"}})["items"][0]["lag"] == 2);
 }
 
 TEST_CASE("console API: the history ends where all live nodes have points, and has gaps as null") {
