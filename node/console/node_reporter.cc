@@ -95,8 +95,8 @@ void NodeReporter::continue_survey(std::vector<ReplicaSurvey> parts,
 void NodeReporter::measure_traffic() {
   if (std::exchange(is_measuring_, true)) return;
   const auto read = [listener = &context_.listener](const broker::Shard& shard, std::size_t index) {
-    return ShardTraffic{shard.topic_counters(),
-                        listener->total_times(index, kafka::ApiKey::kProduce), shard.group_count()};
+    return ShardTraffic{shard.topic_counters(), listener->produce_times(index),
+                        shard.group_count()};
   };
   on_all_shards<ShardTraffic>(read, [this](std::vector<ShardTraffic> shards) {
     is_measuring_ = false;

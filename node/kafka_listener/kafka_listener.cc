@@ -4,6 +4,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 
+#include "broker/dispatch/api_table.h"
 #include "node/kafka_listener/tcp_stream.h"
 #include "node/kafka_listener/tls_stream.h"
 #include "node/log/log.h"
@@ -155,9 +156,9 @@ ConnectionSample KafkaListener::sample(std::size_t part) const {
   return parts_[part]->connections.sample();
 }
 
-DurationHistogram KafkaListener::total_times(std::size_t part, kafka::ApiKey api) const {
+DurationHistogram KafkaListener::produce_times(std::size_t part) const {
   const RequestTimes& times = parts_[part]->connections.request_times();
-  const auto found = times.find(static_cast<std::int16_t>(api));
+  const auto found = times.find(static_cast<std::int16_t>(kafka::ApiKey::kProduce));
   return found == times.end() ? DurationHistogram() : found->second.total;
 }
 

@@ -7,7 +7,6 @@
 
 #include "node/kafka_listener/acceptor.h"
 #include "node/kafka_listener/connection_set.h"
-#include "proto/kafka/codec/api.h"
 
 namespace millrace::node {
 
@@ -67,8 +66,8 @@ class KafkaListener {
   [[nodiscard]] Stats stats() const;
   /// Only on the loop of `part`.
   [[nodiscard]] ConnectionSample sample(std::size_t part) const;
-  /// Returns the part of sample() that has the total times of one API.
-  [[nodiscard]] DurationHistogram total_times(std::size_t part, kafka::ApiKey api) const;
+  /// Returns the part of sample() that has the total times of Produce requests.
+  [[nodiscard]] DurationHistogram produce_times(std::size_t part) const;
 
  private:
   struct LoopPart;
