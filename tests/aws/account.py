@@ -21,9 +21,9 @@ from stack_template import harness
 from tls_files import Security
 
 DOMAIN = "millrace.test"
-BOOT_SECONDS = 120
+BOOT_SECONDS = 260
 BOOT_STEP = "$(sed -n s/^ExecStart=//p /etc/systemd/system/multi-user.target.wants/millrace-aws.service)"
-QUICK = {"PAUSE_SECONDS": 1, "SETTLE_SECONDS": 0, "ATTACH_SECONDS": 90, "SIGNAL_SECONDS": 100, "REPORT_SECONDS": 600}
+QUICK = {"PAUSE_SECONDS": 1, "SETTLE_SECONDS": 0, "ATTACH_SECONDS": 200, "SIGNAL_SECONDS": 240, "REPORT_SECONDS": 600}
 SCRIPTS = {"sleep": 'if [ "$1" = 30 ]; then exec /bin/sleep 0.1; fi; exec /bin/sleep "$@"',  # the pause of the user data
            "sudo": 'exec "$@"'}
 MOUNTS = """

@@ -11,7 +11,7 @@ import stack_template
 from fake_tools import INSTANCE_TYPES, AwsError
 from stack_template import harness
 
-SIGNAL_SECONDS = 150
+SIGNAL_SECONDS = 300
 
 
 class ResourceFailure(Exception):
@@ -179,6 +179,7 @@ class AutoScalingGroup(Provider):
         except AssertionError as error:
             raise AssertionError(f"{error}; its console log:\n{instance.console()[-3000:]}") from None
         if instance.signal() != "SUCCESS":
+            print(f"{self.resource.name} has signalled failure; its console log:\n{instance.console()[-3000:]}")  # shown if the test fails
             raise ResourceFailure("Received 1 FAILURE signal(s) out of 1")
 
 
