@@ -33,11 +33,17 @@ bool apply_topic_changes(const std::vector<controller::TopicChange>& changes, Ro
       return is_deleted[static_cast<std::size_t>(&row - rows.data())];
     });
   }
+  if (created.empty()) return !is_deleted.empty();
   std::ranges::sort(created, {}, &Row::name);
-  const auto first_created = rows.insert(rows.end(), std::make_move_iterator(created.begin()),
-                                         std::make_move_iterator(created.end()));
-  std::ranges::inplace_merge(rows, first_created, {}, &Row::name);
-  return !is_deleted.empty() || !created.empty();
+  // Not inplace_merge: Clang 19 reports a deprecated call in that of libstdc++ 12.
+  std::vector<Row> merged;
+  merged.reserve(rows.size() + created.size());
+  std::merge(std::make_move_iterator(rows.begin()), std::make_move_iterator(rows.end()),
+             std::make_move_iterator(created.begin()), std::make_move_iterator(created.end()),
+             std::back_inserter(merged),
+             [](const Row& left, const Row& right) { return left.name < right.name; });
+  rows = std::move(merged);
+  return true;
 }
 
 }  // namespace millrace::node

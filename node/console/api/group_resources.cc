@@ -57,15 +57,24 @@ GroupRow group_row(const broker::GroupSummary& group, const ApiCall& call,
 /// Returns each group once, sorted by id. After a change of the coordinator, two nodes report a
 /// group for a few seconds; a node that is not late is preferred.
 std::vector<const broker::GroupSummary*> reported_groups(const CollectedReports& reports) {
-  std::vector<const broker::GroupSummary*> groups;
-  for (const bool is_late : {false, true}) {
-    for (const auto& [node, collected] : reports) {
-      if (!collected.report || collected.problem.empty() == is_late) continue;
-      for (const broker::GroupSummary& group : collected.report->groups) groups.push_back(&group);
-    }
+  struct Reported {
+    const broker::GroupSummary* group;
+    bool is_late;
+  };
+  std::vector<Reported> reported;
+  for (const auto& [node, collected] : reports) {
+    if (!collected.report) continue;
+    for (const broker::GroupSummary& group : collected.report->groups)
+      reported.push_back({&group, !collected.problem.empty()});
   }
-  std::ranges::stable_sort(groups, {}, &broker::GroupSummary::id);
-  groups.erase(std::ranges::unique(groups, {}, &broker::GroupSummary::id).begin(), groups.end());
+  std::ranges::sort(reported, [](const Reported& left, const Reported& right) {
+    const int order = left.group->id.compare(right.group->id);
+    return order != 0 ? order < 0 : !left.is_late && right.is_late;
+  });
+  std::vector<const broker::GroupSummary*> groups;
+  for (const Reported& each : reported) {
+    if (groups.empty() || groups.back()->id != each.group->id) groups.push_back(each.group);
+  }
   return groups;
 }
 
