@@ -139,7 +139,15 @@ class QuorumCluster:
         return json.loads(self.millrace(bootstrap, *arguments, "-o", "json").stdout)["items"]
 
     def describe(self):
-        [item] = self.items(self.addresses(), "quorum", "describe")
+        """Waits for the end of an election, which a transfer or a loaded machine may have begun."""
+        def described():
+            try:
+                return self.items(self.addresses(), "quorum", "describe")
+            except AssertionError as error:
+                if "NOT_LEADER_OR_FOLLOWER" not in str(error):
+                    raise
+                return None
+        [item] = harness.wait_until(described, "the quorum to have a leader", 10)
         return item
 
     def leader(self):

@@ -15,7 +15,10 @@ async function main() {
       eachMessage: async ({ partition, message }) => {
         if (left === 0) return
         console.log(message.value.toString())
-        await consumer.commitOffsets([{ topic, partition, offset: String(Number(message.offset) + 1) }])
+        await consumer.commitOffsets([{ topic, partition, offset: String(Number(message.offset) + 1) }]).catch(error => {
+          // kafkajs would stop for good. Its next heartbeat joins the group again.
+          if (!error.message.includes('generation id is not valid')) throw error
+        })
         if (--left === 0) resolve()
       },
     })
