@@ -175,6 +175,40 @@ inline constexpr std::chrono::minutes kWriteRateMemory{10};
 /// partition removes at a time.
 inline constexpr std::size_t kOldOffsetsMax = 10'000;
 
+/// The maximum length of a share group's member id, as in Kafka, and the topics that one member may
+/// subscribe to.
+inline constexpr std::size_t kShareMemberIdBytesMax = 36;
+inline constexpr std::size_t kShareSubscribedTopicsMax = 1'000;
+/// Partitions in one share session, and in all share sessions of a node.
+inline constexpr std::size_t kShareSessionPartitionsMax = 20'000;
+inline constexpr std::size_t kAllShareSessionsPartitionsMax = 500'000;
+/// The share-partitions that one shard serves, and the states in one partition of
+/// __share_group_state. Further groups get no records.
+inline constexpr std::size_t kSharePartitionsMax = 20'000;
+inline constexpr std::size_t kShareStatesMax = 100'000;
+/// The unfinished records of a share-partition. A fetch may exceed share.partition.max.record.locks
+/// by the rest of a batch, but not this.
+inline constexpr std::int64_t kShareWindowRecordsMax = 20'000;
+/// The reads of one fetch in one share-partition.
+inline constexpr int kShareReadsPerFetchMax = 8;
+/// The dead letters in one batch. A record is not copied into its letter if its own batch is larger
+/// than kDeadLetterSourceBytesMax when decompressed, because the event loop decompresses it.
+inline constexpr std::int64_t kDeadLettersPerBatchMax = 500;
+inline constexpr std::size_t kDeadLetterSourceBytesMax = 32 << 20;
+/// How long an acknowledgement waits to be stored, and a request between leaders for its response.
+inline constexpr std::chrono::seconds kShareRequestTimeout{5};
+inline constexpr std::chrono::milliseconds kShareRetry{50};
+/// How often the leader of a share-partition sends its start offset to the group's coordinator.
+inline constexpr std::chrono::seconds kShareLocateInterval{10};
+/// A leader drops a share-partition from memory when nobody has used it for this long, or sooner if
+/// the group has no state in it.
+inline constexpr std::chrono::seconds kShareIdleTime{60};
+inline constexpr std::chrono::seconds kShareUnknownIdleTime{2};
+/// The home of a state that is unchanged for kShareStateCheckAge asks whether its group still names
+/// it, and repeats that every kShareStateCheckInterval.
+inline constexpr std::chrono::hours kShareStateCheckAge{24};
+inline constexpr std::chrono::hours kShareStateCheckInterval{1};
+
 /// The maximum length of a transactional id. It has to fit into a string field of a
 /// __transaction_state record.
 inline constexpr std::size_t kTransactionalIdBytesMax = 32'000;

@@ -62,6 +62,20 @@ enum class Bug {
   kCopyOverwritesCommit,         // a copied offset replaces one that a client has committed here
   kCopiedProducerDeduplicates,   // a local batch counts as a duplicate of a copied one
   kStartFollowedOnlyWithData,    // the log start offset of an idle partition stays behind
+  // Of share groups:
+  kAcceptanceToldTooEarly,    // an acknowledgement is answered before it is stored
+  kRetryNotAwaited,           // a repeated acknowledgement is answered at once
+  kOldLeaderStores,           // the home takes a snapshot of a fenced leader
+  kExpiredLockAcknowledges,   // a member acknowledges records that another one holds
+  kAcquiredStoredAsFinished,  // a snapshot lacks the acquired records
+  kStartNotStored,            // the coordinator does not commit a new start offset
+  kWindowNotTruncated,        // a window is kept after its log was truncated
+  kDeliveryCountLost,         // a snapshot lacks the delivery counts
+  kAbortedAcquired,           // read_committed gets aborted records
+  kCompactedRunKept,          // available records that no longer exist stay unfinished
+  kWakeUpLost,                // waiting fetches are not woken by new records
+  kOldWindowReused,           // a leader keeps its window after a reset
+  kArchivedBeforeLetter,      // a rejected record is finished without its dead letter
 };
 
 struct NamedBug {
@@ -122,6 +136,21 @@ inline constexpr std::array kMirrorBugs{
     NamedBug{Bug::kCopyOverwritesCommit, "copy-overwrites-commit"},
     NamedBug{Bug::kCopiedProducerDeduplicates, "copied-producer-deduplicates"},
     NamedBug{Bug::kStartFollowedOnlyWithData, "start-followed-only-with-data"},
+};
+inline constexpr std::array kShareBugs{
+    NamedBug{Bug::kAcceptanceToldTooEarly, "acceptance-told-too-early"},
+    NamedBug{Bug::kRetryNotAwaited, "retry-not-awaited"},
+    NamedBug{Bug::kOldLeaderStores, "old-leader-stores"},
+    NamedBug{Bug::kExpiredLockAcknowledges, "expired-lock-acknowledges"},
+    NamedBug{Bug::kAcquiredStoredAsFinished, "acquired-stored-as-finished"},
+    NamedBug{Bug::kStartNotStored, "start-not-stored"},
+    NamedBug{Bug::kWindowNotTruncated, "window-not-truncated"},
+    NamedBug{Bug::kDeliveryCountLost, "delivery-count-lost"},
+    NamedBug{Bug::kAbortedAcquired, "aborted-acquired"},
+    NamedBug{Bug::kCompactedRunKept, "compacted-run-kept"},
+    NamedBug{Bug::kWakeUpLost, "wake-up-lost"},
+    NamedBug{Bug::kOldWindowReused, "old-window-reused"},
+    NamedBug{Bug::kArchivedBeforeLetter, "archived-before-letter"},
 };
 
 #ifdef MILLRACE_PLANTED_BUGS

@@ -28,6 +28,8 @@ enum class TokenOwner : std::uint8_t {
   kTransactionCoordinators,
   kMarkerWriter,
   kMirrors,
+  kShareGroups,
+  kShareHomes,
 };
 
 inline constexpr int kTokenOwnerShift = 56;

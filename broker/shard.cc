@@ -11,6 +11,7 @@
 #include "broker/metadata_view.h"
 #include "broker/mirror/mirror_host.h"
 #include "broker/partition/partition_host.h"
+#include "broker/share/share_host.h"
 #include "broker/transactions/late_transaction.h"
 #include "broker/transactions/transaction_host.h"
 #include "controller/metadata/codec.h"
@@ -29,9 +30,9 @@ void drain(std::vector<Item>& items, Action action) {
 }  // namespace
 
 /// Joins the request side (RequestDispatcher), the partitions (PartitionHost), the coordinators
-/// of groups and transactions, and the mirrors. Their messages to each other on this shard go
-/// through `mail_`, which is empty whenever a call returns, so no call reenters an object that is
-/// still busy.
+/// of groups and transactions, the mirrors and the share groups. Their messages to each other on
+/// this shard go through `mail_`, which is empty whenever a call returns, so no call reenters an
+/// object that is still busy.
 class Shard::Impl {
  public:
   Impl(ShardIndex index, ShardConfig config, ShardPorts& ports)
@@ -45,7 +46,8 @@ class Shard::Impl {
               CompactionLimits::from(*context_.config.settings)),
         groups_(context_),
         transactions_(context_, groups_),
-        mirrors_(context_, host_.partitions(), offsets_topic) {}
+        mirrors_(context_, host_.partitions(), offsets_topic),
+        shares_(context_, [this](const TopicPartitionId& id) { return high_watermark_of(id); }) {}
 
   template <class Action>
   void handle(Now now, Action action) {
@@ -81,6 +83,7 @@ class Shard::Impl {
   GroupHost& groups() { return groups_; }
   TransactionHost& transactions() { return transactions_; }
   MirrorHost& mirrors() { return mirrors_; }
+  ShareHost& shares() { return shares_; }
   void close() {
     mirrors_.close();
     host_.close();
@@ -101,6 +104,7 @@ class Shard::Impl {
     counters_.is_disk_hung = !context_.metadata.disk().hang.empty();
     groups_.add_counters(counters_);
     transactions_.add_counters(counters_);
+    counters_.share_sessions = shares_.session_count();
     return counters_;
   }
 
@@ -120,8 +124,9 @@ class Shard::Impl {
   }
 
   std::string describe() {
-    return fmt::format("shard {}: {}, {}, {}\n{}", context_.index.value(), dispatcher_.describe(),
-                       groups_.describe(), transactions_.describe(), host_.describe());
+    return fmt::format("shard {}: {}, {}, {}, {}\n{}", context_.index.value(),
+                       dispatcher_.describe(), groups_.describe(), transactions_.describe(),
+                       shares_.describe(), host_.describe());
   }
 
  private:
@@ -137,6 +142,9 @@ class Shard::Impl {
   }
   void deliver(MirrorMessage& message) {
     if (!deliver_response(message)) mirrors_.on_message(std::move(message));
+  }
+  void deliver(ShareHostMessage& message) {
+    if (!deliver_response(message)) shares_.on_message(std::move(message));
   }
   void deliver(ShardEvent& event) {
     std::visit([this](auto& body) { this->on(body); }, event);
@@ -166,6 +174,9 @@ class Shard::Impl {
         return transactions_.on_response(token, response);
       case TokenOwner::kMirrors:
         return mirrors_.on_response(token, response);
+      case TokenOwner::kShareGroups:
+      case TokenOwner::kShareHomes:
+        return shares_.on_response(token, response);
     }
   }
 
@@ -174,6 +185,8 @@ class Shard::Impl {
     for (auto& message : received.messages) {
       if (const auto* const transaction = std::get_if<TransactionMessage>(&message))
         transactions_.on_leader_message(received.from, *transaction);
+      if (auto* const share = std::get_if<ShareMessage>(&message))
+        shares_.on_leader_message(received.from, std::move(*share));
       auto* const response = std::get_if<LagResponse>(&message);
       // A response to an earlier process of this node may name a shard that does not exist.
       if (response == nullptr || response->session.value() >= context_.config.shard_count) continue;
@@ -184,6 +197,7 @@ class Shard::Impl {
   void on(ReplicaStreamChanged& changed) {
     host_.on_stream(changed);
     transactions_.on_stream_changed(changed);
+    shares_.on_stream_changed(changed);
     update_isolation();
   }
 
@@ -192,6 +206,8 @@ class Shard::Impl {
       host_.on_isr_done(*done.result);
     } else if (owner_of_token(done.token) == TokenOwner::kMirrors) {
       mirrors_.on_response(done.token, AnyResponse::of(done));
+    } else if (owner_of_token(done.token) == TokenOwner::kShareGroups) {
+      shares_.on_response(done.token, AnyResponse::of(done));
     } else if (done.token != kCorruptionReportToken) {
       dispatcher_.on_command_done(done);
     }
@@ -240,7 +256,16 @@ class Shard::Impl {
     groups_.on_metadata();
     transactions_.on_metadata();
     mirrors_.on_metadata();
+    shares_.on_metadata();
     dispatcher_.on_metadata();
+  }
+
+  [[nodiscard]] std::optional<Offset> high_watermark_of(const TopicPartitionId& id) const {
+    const auto found = host_.partitions().find(id);
+    if (found == host_.partitions().end()) return std::nullopt;
+    const LocalReplica& replica = found->second->replica();
+    if (!replica.has_usable_log() || !replica.is_high_watermark_current()) return std::nullopt;
+    return replica.high_watermark;
   }
 
   [[nodiscard]] LeaderAndIsr role_elsewhere(const TopicPartitionId& id) const {
@@ -331,6 +356,7 @@ class Shard::Impl {
   GroupHost groups_;
   TransactionHost transactions_;
   MirrorHost mirrors_;
+  ShareHost shares_;
   std::deque<ShardMessage> mail_;
   bool is_handling_ = false;
   bool is_controller_silent_ = false;
@@ -362,6 +388,7 @@ void Shard::on_tick(Now now) {
     impl_->groups().on_tick();
     impl_->transactions().on_tick();
     impl_->mirrors().on_tick();
+    impl_->shares().on_tick();
     impl_->dispatcher().on_tick();
   });
 }
@@ -425,6 +452,10 @@ std::vector<GroupSummary> Shard::group_summaries() const {
 
 std::vector<MirrorStats> Shard::mirror_stats() const {
   return impl_->mirrors().stats();
+}
+
+std::vector<SharePartitionStats> Shard::share_stats(const std::string* only_group) const {
+  return impl_->shares().stats(only_group);
 }
 
 std::string Shard::describe() const {

@@ -14,6 +14,7 @@
 #include "broker/ports.h"
 #include "broker/shard_config.h"
 #include "broker/shard_message.h"
+#include "broker/share/share_stats.h"
 
 namespace millrace::broker {
 
@@ -61,6 +62,9 @@ class Shard {
   [[nodiscard]] std::optional<GroupDetails> group_details(const std::string& id) const;
   [[nodiscard]] NodeStatus node_status() const;
   [[nodiscard]] std::vector<MirrorStats> mirror_stats() const;
+  /// Returns the share-partitions that this shard serves, sorted by group.
+  [[nodiscard]] std::vector<SharePartitionStats> share_stats(
+      const std::string* only_group = nullptr) const;
   [[nodiscard]] std::string describe() const;
 
  private:

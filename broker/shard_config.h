@@ -105,6 +105,7 @@ struct ShardCounters {
   std::uint64_t pending_fetch = 0;
   std::uint64_t groups = 0;  // a gauge: that are coordinated here
   std::uint64_t rebalances = 0;
+  std::uint64_t share_sessions = 0;
   double transactional_ids_used = 0;  // a gauge: share of the limit, in the fullest partition
   std::uint64_t transactional_ids_evicted = 0;
   std::uint64_t isr_shrinks = 0;  // of partitions that are led here
@@ -189,6 +190,7 @@ struct PartitionStats {
   bool has_late_transaction = false;  // that one is open for longer than any may be
   ScrubStats scrub{};
   std::int64_t markers_at_end = 0;  // offsets directly below the high watermark that hold no record
+  LeaderEpoch leader_epoch = kNoLeaderEpoch;
 };
 
 }  // namespace millrace::broker

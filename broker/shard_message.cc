@@ -29,6 +29,10 @@ void ShardOutput::send(ShardIndex to, MirrorMessage&& message) {
   messages.emplace_back(to, std::move(message));
 }
 
+void ShardOutput::send(ShardIndex to, ShareHostMessage&& message) {
+  messages.emplace_back(to, std::move(message));
+}
+
 void ShardOutput::send(ShardIndex to, ShardEvent&& message) {
   messages.emplace_back(to, std::move(message));
 }

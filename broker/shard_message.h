@@ -7,16 +7,17 @@
 #include "broker/mirror/messages.h"
 #include "broker/partition/messages.h"
 #include "broker/shard_events.h"
+#include "broker/share/messages.h"
 #include "broker/transactions/messages.h"
 
 namespace millrace::broker {
 
 /// Any message that can arrive in a shard's mailbox: for the partitions, the group coordinators,
-/// the transaction coordinators, the mirrors or the shard as a whole. Each of these defines its own
-/// messages.
+/// the transaction coordinators, the mirrors, the share groups or the shard as a whole. Each of
+/// these defines its own messages.
 struct ShardMessage {
   std::variant<PartitionMessage, GroupCoordinatorMessage, TransactionCoordinatorMessage,
-               MirrorMessage, ShardEvent>
+               MirrorMessage, ShareHostMessage, ShardEvent>
       body;
 };
 

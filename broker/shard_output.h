@@ -15,6 +15,7 @@ struct GroupCoordinatorMessage;
 struct MirrorMessage;
 struct OutgoingMessage;
 struct PartitionMessage;
+struct ShareHostMessage;
 struct TransactionCoordinatorMessage;
 
 /// The token of the ISR change command, of which one at most is in flight. The tokens of client
@@ -36,6 +37,7 @@ struct ShardOutput {
   void send(ShardIndex to, GroupCoordinatorMessage&& message);
   void send(ShardIndex to, TransactionCoordinatorMessage&& message);
   void send(ShardIndex to, MirrorMessage&& message);
+  void send(ShardIndex to, ShareHostMessage&& message);
   void send(ShardIndex to, ShardEvent&& message);
 
   std::vector<storage::WriteOp> writes;

@@ -94,26 +94,17 @@ constexpr SettingFamily kFamilies[] = {
    "offsets.topic.compression.codec",
    kNoEffect, "group coordinators work differently here, and there are no Streams groups"},
   {
-   "group.share.assignment.interval.ms group.share.assignors group.share.delivery.count.limit "
-   "group.share.enable group.share.heartbeat.interval.ms group.share.initialize.retry.interval.ms "
-   "group.share.max.assignment.interval.ms group.share.max.delivery.count.limit "
-   "group.share.max.groups group.share.max.heartbeat.interval.ms "
-   "group.share.max.partition.max.record.locks group.share.max.record.lock.duration.ms "
-   "group.share.max.session.timeout.ms group.share.max.share.sessions group.share.max.size "
-   "group.share.min.assignment.interval.ms group.share.min.delivery.count.limit "
-   "group.share.min.heartbeat.interval.ms group.share.min.partition.max.record.locks "
-   "group.share.min.record.lock.duration.ms group.share.min.session.timeout.ms "
-   "group.share.partition.max.record.locks group.share.persister.class.name "
-   "group.share.record.lock.duration.ms group.share.session.timeout.ms "
-   "share.coordinator.append.linger.ms share.coordinator.cached.buffer.max.bytes "
+   "group.share.assignment.interval.ms group.share.assignors group.share.enable "
+   "group.share.initialize.retry.interval.ms group.share.max.assignment.interval.ms "
+   "group.share.max.groups group.share.min.assignment.interval.ms "
+   "group.share.persister.class.name share.coordinator.append.linger.ms "
+   "share.coordinator.cached.buffer.max.bytes "
    "share.coordinator.cold.partition.snapshot.interval.ms share.coordinator.load.buffer.size "
    "share.coordinator.snapshot.update.records.per.snapshot "
-   "share.coordinator.state.topic.compression.codec share.coordinator.state.topic.min.isr "
-   "share.coordinator.state.topic.num.partitions share.coordinator.state.topic.prune.interval.ms "
-   "share.coordinator.state.topic.replication.factor share.coordinator.state.topic.segment.bytes "
-   "share.coordinator.threads share.coordinator.write.timeout.ms "
-   "share.fetch.purgatory.purge.interval.requests",
-   kNoEffect, "share groups do not exist yet"},
+   "share.coordinator.state.topic.compression.codec "
+   "share.coordinator.state.topic.prune.interval.ms share.coordinator.threads "
+   "share.coordinator.write.timeout.ms share.fetch.purgatory.purge.interval.requests",
+   kNoEffect, "share groups assign partitions and store their state differently here"},
   {
    "add.partitions.to.txn.retry.backoff.max.ms add.partitions.to.txn.retry.backoff.ms "
    "transaction.abort.timed.out.transaction.cleanup.interval.ms "

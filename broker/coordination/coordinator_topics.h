@@ -9,6 +9,7 @@ namespace millrace::broker {
 
 inline constexpr const char* kOffsetsTopic = "__consumer_offsets";
 inline constexpr const char* kTransactionsTopic = "__transaction_state";
+inline constexpr const char* kShareStateTopic = "__share_group_state";
 
 /// Returns the partition of __consumer_offsets that stores the group, as Kafka computes it.
 /// Requires: partitions > 0.

@@ -61,8 +61,15 @@
 #include "broker/handlers/69_consumer_group_describe.h"
 #include "broker/handlers/74_list_config_resources.h"
 #include "broker/handlers/75_describe_topic_partitions.h"
+#include "broker/handlers/76_share_group_heartbeat.h"
+#include "broker/handlers/77_share_group_describe.h"
+#include "broker/handlers/78_share_fetch.h"
+#include "broker/handlers/79_share_acknowledge.h"
 #include "broker/handlers/80_add_raft_voter.h"
 #include "broker/handlers/81_remove_raft_voter.h"
+#include "broker/handlers/90_describe_share_group_offsets.h"
+#include "broker/handlers/91_alter_share_group_offsets.h"
+#include "broker/handlers/92_delete_share_group_offsets.h"
 
 namespace millrace::broker {
 
@@ -107,7 +114,8 @@ constexpr std::array kTable{
     entry<kafka::OffsetCommitRequest, start_offset_commit>(kGroupsAndTopics),
     entry<kafka::OffsetFetchRequest, start_offset_fetch>(kGroupsAndTopics),
     entry<kafka::FindCoordinatorRequest, start_find_coordinator>(
-        kCoordinatorKeys, "rejects share groups, which are not supported yet"),
+        kCoordinatorKeys,
+        "rejects the key type for the state of share groups, which only Kafka's brokers use"),
     entry<kafka::JoinGroupRequest, start_join_group>(kGroups),
     entry<kafka::HeartbeatRequest, start_heartbeat>(kGroups),
     entry<kafka::LeaveGroupRequest, start_leave_group>(kGroups),
@@ -170,11 +178,23 @@ constexpr std::array kTable{
     entry<kafka::ConsumerGroupDescribeRequest, start_consumer_group_describe>(kGroupsAndTopics),
     entry<kafka::ListConfigResourcesRequest, start_list_config_resources>(kCluster),
     entry<kafka::DescribeTopicPartitionsRequest, start_describe_topic_partitions>(kTopics),
+    entry<kafka::ShareGroupHeartbeatRequest, start_share_group_heartbeat>(
+        kGroupsAndTopics, "needs the feature share.version"),
+    entry<kafka::ShareGroupDescribeRequest, start_share_group_describe>(kGroupsAndTopics),
+    entry<kafka::ShareFetchRequest, start_share_fetch>(
+        kGroupsAndTopics,
+        "returns as soon as it has any records, whatever MinBytes and BatchSize say"),
+    entry<kafka::ShareAcknowledgeRequest, start_share_acknowledge>(kGroupsAndTopics),
     entry<kafka::AddRaftVoterRequest, start_add_raft_voter>(
         kCluster,
         "nodes find each other by id: the voter's listeners are compared with what it has "
         "registered, and not kept"),
     entry<kafka::RemoveRaftVoterRequest, start_remove_raft_voter>(kCluster),
+    entry<kafka::DescribeShareGroupOffsetsRequest, start_describe_share_group_offsets>(
+        kGroupsAndTopics),
+    entry<kafka::AlterShareGroupOffsetsRequest, start_alter_share_group_offsets>(kGroupsAndTopics),
+    entry<kafka::DeleteShareGroupOffsetsRequest, start_delete_share_group_offsets>(
+        kGroupsAndTopics),
     entry<kafka::TransferQuorumLeadershipRequest, start_transfer_quorum_leadership>(
         kCluster,
         "Millrace's own, advertised only to the millrace command: the quorum's leader hands over "

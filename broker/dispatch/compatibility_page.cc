@@ -51,8 +51,8 @@ std::string compatibility_page() {
   }
   page +=
       "\nA request of another API, or of a version outside its range, closes the connection; only\n"
-      "ApiVersions responds, with the list above and UNSUPPORTED_VERSION. Share groups\n"
-      "and Streams groups are not supported yet.\n";
+      "ApiVersions responds, with the list above and UNSUPPORTED_VERSION. Streams groups\n"
+      "are not supported yet.\n";
   return page;
 }
 

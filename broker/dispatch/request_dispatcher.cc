@@ -6,6 +6,7 @@
 #include "broker/dispatch/api_table.h"
 #include "broker/handlers/18_api_versions.h"
 #include "broker/handlers/36_sasl_authenticate.h"
+#include "broker/share/messages.h"
 
 namespace millrace::broker {
 
@@ -84,6 +85,8 @@ void RequestDispatcher::on_connection_closed(ConnectionId connection) {
   handlers_.clients().on_connection_closed(connection);
   for (const Token token : handlers_.pending().on_connection_closed(connection))
     handlers_.producer_ids().cancel(token);
+  if (handlers_.share_connections().erase(connection) > 0)
+    shard_.output.send(kShareSessionShard, ShareConnectionClosed{{shard_.index, connection}});
 }
 
 void RequestDispatcher::on_command_done(CommandDone& done) {

@@ -44,6 +44,9 @@ void Group::extend_deadlines(Duration pause) {
   }
   if (phase == Phase::kPreparingRebalance) phase_end += pause;
   extend(first_join_end);
+  if (share) {
+    for (auto& [member_id, each] : share->members) each.session_end += pause;
+  }
   if (!consumer) return;
   for (const auto& [member_id, each] : consumer->members()) {
     MemberSession& session = consumer->session(member_id);
@@ -144,6 +147,7 @@ bool Group::is_idle() const {
 
 const char* Group::state_name() const {
   if (consumer) return consumer->state_name();
+  if (share) return share->members.empty() ? "Empty" : "Stable";
   switch (phase) {
     case Phase::kEmpty:
       return "Empty";

@@ -14,6 +14,7 @@
 #include "broker/groups/group_records.h"
 #include "broker/groups/group_requests.h"
 #include "broker/groups/pending_offsets.h"
+#include "broker/groups/share/share_group.h"
 
 namespace millrace::broker {
 
@@ -55,7 +56,8 @@ struct GroupMember {
 ///  1. The generation grows with every rebalance and never falls, even across a change of the
 ///     coordinator.
 ///  2. `instances` names exactly the static members.
-///  3. If `consumer` is set, `phase` is kEmpty, `members` is empty and `generation` is 0.
+///  3. If `consumer` or `share` is set, `phase` is kEmpty, `members` is empty and `generation` is
+///  0.
 struct Group {
   enum class Phase {
     kEmpty,
@@ -65,7 +67,8 @@ struct Group {
   };
 
   std::string id;
-  std::unique_ptr<ConsumerGroup> consumer;  // null: a classic group
+  std::unique_ptr<ConsumerGroup> consumer;  // of a group of KIP-848
+  std::unique_ptr<ShareGroup> share;        // of a share group; a classic group has neither
   Phase phase = Phase::kEmpty;
   std::int32_t generation = 0;
   std::string protocol_type;
@@ -93,6 +96,7 @@ struct Group {
 
   [[nodiscard]] GroupMember* member(const std::string& member_id);
   [[nodiscard]] std::size_t member_count() const {
+    if (share) return share->members.size();
     return consumer ? consumer->members().size() : members.size();
   }
   /// Replaces the classic members with `converted`. Requires: no classic member waits for a
@@ -121,6 +125,11 @@ struct Group {
   [[nodiscard]] bool is_idle() const;
   /// Returns Kafka's name for the group's state.
   [[nodiscard]] const char* state_name() const;
+  /// Returns Kafka's name for the kind of group.
+  [[nodiscard]] const char* type_name() const {
+    if (share) return kShareProtocolType;
+    return consumer ? "consumer" : "classic";
+  }
 };
 
 }  // namespace millrace::broker

@@ -58,6 +58,7 @@ class GroupActions {
   void fail_all(kafka::KafkaError error);
 
   void report_rebalance(GroupRebalance rebalance) { rebalances_.push_back(std::move(rebalance)); }
+  std::uint64_t random_number() { return random_.next(); }
   /// Returns "<prefix>-<uuid>", the format of Kafka's member ids.
   std::string new_member_id(const std::string& prefix) {
     return prefix + "-" + Uuid::random(random_).to_string();

@@ -43,6 +43,15 @@ ConsumerTimes GroupConfig::times_of(const SettingMap& of_group) const {
           own_or_usual(controller::kGroupAssignmentInterval, &ConsumerTimes::assignment)};
 }
 
+ConsumerTimes GroupConfig::share_times_of(const SettingMap& of_group) const {
+  const auto duration = [&](std::string_view name) -> Duration {
+    return std::chrono::milliseconds(
+        controller::number_of_group_setting(*settings, of_group, name));
+  };
+  const Duration timeout = duration(controller::kShareSessionTimeout);
+  return {timeout, std::min(duration(controller::kShareHeartbeatInterval), timeout / 2)};
+}
+
 GroupConfig GroupConfig::from(const Settings& settings) {
   const auto ms = [&](const char* name, std::int64_t unit = 1) {
     const std::int64_t most = kGroupTimeMax.count() / unit;
@@ -76,7 +85,9 @@ GroupConfig GroupConfig::from(const Settings& settings) {
       count("group.consumer.max.size"),
       assignors_named(settings.get_list("group.consumer.assignors")),
       allows("upgrade", "UPGRADE"),
-      allows("downgrade", "DOWNGRADE")};
+      allows("downgrade", "DOWNGRADE"),
+      count("group.share.max.size"),
+      &settings};
 }
 
 }  // namespace millrace::broker

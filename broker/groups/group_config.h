@@ -51,9 +51,16 @@ struct GroupConfig {
   bool may_upgrade = false;              // whether a classic group with members may convert
   bool may_downgrade = false;
 
+  // Of share groups:
+  std::size_t share_members_max = 0;
+  const Settings* settings = nullptr;  // of the node
+
+  /// Like times_of(), without an assignment interval.
+  [[nodiscard]] ConsumerTimes share_times_of(const SettingMap& of_group) const;
   /// Returns a group's timeout and intervals: the node's values, overridden by the group's own
   /// settings. The heartbeat interval is at most half the session timeout.
   [[nodiscard]] ConsumerTimes times_of(const SettingMap& of_group) const;
+  /// `settings` outlives the result.
   static GroupConfig from(const Settings& settings);
 };
 

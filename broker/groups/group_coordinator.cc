@@ -15,6 +15,9 @@ namespace {
 using kafka::KafkaError;
 using Phase = Group::Phase;
 
+template <class Type, class... Candidates>
+constexpr bool kIsOneOf = (std::is_same_v<Type, Candidates> || ...);
+
 }  // namespace
 
 template <class Action>
@@ -38,9 +41,21 @@ Status GroupCoordinator::replay(ByteView key, std::optional<ByteView> value, Pro
       // Offsets are deleted by tombstones of their own.
       const auto left = groups_.all().find(group->group_id);
       if (left != groups_.all().end() && left->second.offsets.empty() &&
-          left->second.pending.empty())
+          left->second.pending.empty() && !left->second.share)
         groups_.erase(group->group_id);
     }
+  } else {
+    return replay_other(key, value);
+  }
+  return {};
+}
+
+Status GroupCoordinator::replay_other(ByteView key, std::optional<ByteView> value) {
+  ASSIGN_OR_RETURN(const auto record, decode_share_group_record(key, value));
+  if (const auto* const epoch = std::get_if<ShareEpochRecord>(&record)) {
+    share_members_.replay(*epoch);
+  } else if (const auto* const member = std::get_if<ShareMemberRecord>(&record)) {
+    share_members_.replay(*member);
   } else {
     return replay_consumer_record(key, value, restored_consumers_);
   }
@@ -60,17 +75,43 @@ void GroupCoordinator::on_loaded() {
   // Drop the groups that only had offsets, all of which were deleted.
   for (auto next = groups_.all().begin(); next != groups_.all().end();) {
     const Group& group = (next++)->second;
-    if (!group.consumer && group.generation == 0 && group.is_idle()) groups_.erase(group.id);
+    if (group.share) {
+      share_members_.start_sessions(*groups_.find(group.id));
+    } else if (!group.consumer && group.generation == 0 && group.is_idle()) {
+      groups_.erase(group.id);
+    }
   }
 }
 
-// --- Requests of the classic protocol ---
+// --- Requests of any kind ---
+
+bool GroupCoordinator::is_refused_by_share_group(const GroupRequest& request) const {
+  return std::visit(
+      [this]<class Request>(const Request& one) {
+        if (!kIsOneOf<Request, kafka::JoinGroupRequest, kafka::SyncGroupRequest,
+                      kafka::HeartbeatRequest, kafka::LeaveGroupRequest,
+                      kafka::ConsumerGroupHeartbeatRequest, CommitOffsets, CopyOffsets,
+                      DeleteOffsets>)
+          return false;
+        const auto group = groups_.all().find(one.group_id);
+        return group != groups_.all().end() && group->second.share != nullptr;
+      },
+      request);
+}
 
 void GroupCoordinator::on_request(const GroupReplyAddress& from, const GroupClient& client,
                                   std::int16_t version, const GroupRequest& request) {
+  if (is_refused_by_share_group(request))
+    return actions_.reply(from, error_response(request, KafkaError::kGroupIdNotFound));
   std::visit(
       [&](const auto& one) {
-        if constexpr (requires { handle(from, client, version, one); }) {
+        if constexpr (requires { share_members_.handle(from, client, one); }) {
+          share_members_.handle(from, client, one);
+        } else if constexpr (requires { share_members_.handle(from, one); }) {
+          share_members_.handle(from, one);
+        } else if constexpr (requires { share_offsets_.handle(from, one); }) {
+          share_offsets_.handle(from, one);
+        } else if constexpr (requires { handle(from, client, version, one); }) {
           handle(from, client, version, one);
         } else if constexpr (requires { handle(from, version, one); }) {
           handle(from, version, one);
@@ -80,6 +121,8 @@ void GroupCoordinator::on_request(const GroupReplyAddress& from, const GroupClie
       },
       request);
 }
+
+// --- Requests of the classic protocol ---
 
 void GroupCoordinator::handle(const GroupReplyAddress& from, const GroupClient& client,
                               std::int16_t version, const kafka::JoinGroupRequest& request) {
@@ -227,8 +270,15 @@ void GroupCoordinator::handle(const GroupReplyAddress& from, const DeleteGroup& 
   if (group == nullptr) return actions_.reply(from, KafkaError::kGroupIdNotFound);
   if (group->member_count() > 0) return actions_.reply(from, KafkaError::kNonEmptyGroup);
   if (group->consumer) return handle_as_classic(*group, from, {}, 0, request);
-  offsets_.delete_group(request.group_id,
-                        [this, from](KafkaError stored) { actions_.reply(from, stored); });
+  const auto reply = [this, from](KafkaError stored) { actions_.reply(from, stored); };
+  if (group->share) return share_members_.delete_group(*group, reply);
+  offsets_.delete_group(request.group_id, reply);
+}
+
+void GroupCoordinator::delete_if_idle(const std::string& id) {
+  Group* const group = groups_.find(id);
+  if (group == nullptr || !group->share) return offsets_.delete_if_idle(id);
+  if (group->is_idle()) share_members_.delete_group(*group, [](KafkaError) {});
 }
 
 // --- Time ---
@@ -239,6 +289,7 @@ void GroupCoordinator::on_tick() {
 }
 
 bool GroupCoordinator::tick(Group& group) {
+  if (group.share) return share_members_.tick(group);
   if (!group.consumer) {
     const auto is_waiting = [&] {
       return !group.members.empty() || !group.pending_members.empty() ||

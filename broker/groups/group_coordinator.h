@@ -8,6 +8,7 @@
 #include "broker/groups/consumer/consumer_writer.h"
 #include "broker/groups/group_context.h"
 #include "broker/groups/offset_manager.h"
+#include "broker/groups/share/share_offsets.h"
 
 namespace millrace::broker {
 
@@ -44,8 +45,13 @@ class GroupCoordinator {
 
   [[nodiscard]] const GroupContext& context() const { return context_; }
   [[nodiscard]] OffsetManager& offsets() { return offsets_; }
+  /// Deletes the group if it has neither members nor offsets.
+  void delete_if_idle(const std::string& id);
 
  private:
+  Status replay_other(ByteView key, std::optional<ByteView> value);
+  /// Returns whether the request is one that only consumers send, and names a share group.
+  [[nodiscard]] bool is_refused_by_share_group(const GroupRequest& request) const;
   /// Returns whether the group needs further ticks.
   bool tick(Group& group);
   /// Calls `action` with the group's handler of classic requests: a ClassicMembers for a consumer
@@ -83,6 +89,8 @@ class GroupCoordinator {
   GroupTable groups_;
   const GroupContext context_;
   OffsetManager offsets_{context_};
+  ShareMembers share_members_{context_, offsets_};
+  ShareOffsets share_offsets_{context_, share_members_, offsets_};
   // The newest records of each group, while the partition is being loaded.
   std::map<std::string, GroupState> restored_;
   StoredConsumerGroups restored_consumers_;

@@ -1,11 +1,14 @@
 #include "broker/groups/group_descriptions.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "broker/groups/consumer/consumer_description.h"
 #include "broker/groups/consumer/conversion.h"
 #include "broker/groups/consumer/target_assignment.h"
 #include "broker/groups/offset_expiry.h"
+#include "broker/groups/share/share_assignor.h"
 
 namespace millrace::broker {
 
@@ -18,6 +21,19 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(begin, text.find_last_not_of(' ') + 1 - begin);
 }
 
+void add_share_members(const ShareGroup& group, const controller::MetadataImage& image,
+                       GroupDetails& details) {
+  details.protocol_type = kShareProtocolType;
+  details.assignor = kShareAssignor;
+  auto assignments = assign_share_group(group, image);
+  for (const auto& [id, member] : group.members) {
+    details.members.push_back({id, "", member.profile.client_id, member.profile.client_host});
+    for (auto& [topic, partitions] : assignments.at(id))
+      details.members.back().assignment.push_back(
+          {image.topic(topic)->name, std::move(partitions)});
+  }
+}
+
 }  // namespace
 
 kafka::DescribeGroupsResponse::DescribedGroup describe_group(const GroupContext& context,
@@ -28,11 +44,12 @@ kafka::DescribeGroupsResponse::DescribedGroup describe_group(const GroupContext&
   kafka::DescribeGroupsResponse::DescribedGroup described;
   described.group_id = request.group_id;
   const Group* const group = context.groups.find(request.group_id);
-  if (group == nullptr) {
+  if (group == nullptr || group->share) {
     described.group_state = "Dead";
     if (version >= kFirstWithNotFound) {
       described.error_code = KafkaError::kGroupIdNotFound;
-      described.error_message = "Group " + request.group_id + " not found.";
+      described.error_message =
+          "Group " + request.group_id + (group == nullptr ? " not found." : " is a share group.");
     }
     return described;
   }
@@ -67,7 +84,8 @@ kafka::ConsumerGroupDescribeResponse::DescribedGroup describe_group(
   missing.group_id = request.group_id;
   missing.error_code = KafkaError::kGroupIdNotFound;
   missing.error_message =
-      "Group " + request.group_id + (group == nullptr ? " not found." : " is a classic group.");
+      "Group " + request.group_id +
+      (group == nullptr ? " not found." : fmt::format(" is a {} group.", group->type_name()));
   return missing;
 }
 
@@ -83,7 +101,11 @@ void list_groups(const GroupTable& groups, const std::vector<std::string>& state
   for (const auto& [id, group] : groups.all()) {
     const char* const state = group.state_name();
     if (is_wanted(state))
-      into.push_back({id, group.protocol_type, state, group.consumer ? "consumer" : "classic", {}});
+      into.push_back({id,
+                      group.share ? kShareProtocolType : group.protocol_type,
+                      state,
+                      group.type_name(),
+                      {}});
   }
 }
 
@@ -104,8 +126,11 @@ GroupStats stats_of_group(const GroupContext& context, const Group& group) {
 }
 
 GroupDetails details_of_group(const GroupContext& context, const Group& group) {
-  GroupDetails details{stats_of_group(context, group), group.consumer ? "consumer" : "classic",
-                       group.protocol_type};
+  GroupDetails details{stats_of_group(context, group), group.type_name(), group.protocol_type};
+  if (group.share) {
+    add_share_members(*group.share, context.topics.image(), details);
+    return details;
+  }
   const auto assigned = [&](const SharedBytes& bytes) {
     const auto assignment = group.has_consumers() ? kafka::decode_assignment(bytes) : std::nullopt;
     return assignment.value_or(kafka::ConsumerAssignment()).topics;

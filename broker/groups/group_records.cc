@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/coordination/record_bytes.h"
 #include "broker/limits.h"
 #include "proto/kafka/codec/reader.h"
 #include "proto/kafka/codec/writer.h"
@@ -25,11 +26,6 @@ constexpr std::int16_t kOffsetValue = 3;
 constexpr std::int16_t kOffsetValueWithExpiry = 1;
 constexpr std::int16_t kGroupValue = 3;
 constexpr std::int8_t kCopiedOffsetFlag = 1;
-
-SharedBytes finish(Writer& writer) {
-  CHECK_MSG(writer.ok(), writer.status().error().message);
-  return SharedBytes::own(writer.take().flatten());
-}
 
 CommittedOffset read_offset(Reader& reader) {
   CommittedOffset committed;
@@ -109,7 +105,7 @@ KeyedRecord encode(const OffsetRecord& record) {
   key.string(kFixed, record.group_id, "group");
   key.string(kFixed, record.partition.first, "topic");
   key.int32(record.partition.second.value());
-  KeyedRecord encoded{finish(key), std::nullopt};
+  KeyedRecord encoded{take_bytes(key), std::nullopt};
   if (!record.committed) return encoded;
   const CommittedOffset& committed = *record.committed;
   Writer value;
@@ -124,7 +120,7 @@ KeyedRecord encode(const OffsetRecord& record) {
   // A Millrace extension, after the last field that Kafka's readers decode.
   if (!committed.topic_id.is_zero()) value.uuid(committed.topic_id.uuid());
   if (!committed.topic_id.is_zero() && committed.is_copy) value.int8(kCopiedOffsetFlag);
-  encoded.value = finish(value);
+  encoded.value = take_bytes(value);
   return encoded;
 }
 
@@ -132,7 +128,7 @@ KeyedRecord encode(const GroupStateRecord& record) {
   Writer key;
   key.int16(kGroupKey);
   key.string(kFixed, record.group_id, "group");
-  KeyedRecord encoded{finish(key), std::nullopt};
+  KeyedRecord encoded{take_bytes(key), std::nullopt};
   if (!record.state) return encoded;
   const GroupState& state = *record.state;
   Writer value;
@@ -144,7 +140,7 @@ KeyedRecord encode(const GroupStateRecord& record) {
   value.int64(state.changed_at.value());
   value.array_count(kFixed, state.members.size(), "members");
   for (const MemberRecord& member : state.members) write_member(value, member);
-  encoded.value = finish(value);
+  encoded.value = take_bytes(value);
   return encoded;
 }
 

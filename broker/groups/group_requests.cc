@@ -60,6 +60,27 @@ GroupResponse make_error_response(const DescribeConsumerGroup& request, KafkaErr
 GroupResponse make_error_response(const DeleteGroup& /*request*/, KafkaError error) {
   return error;
 }
+GroupResponse make_error_response(const kafka::ShareGroupHeartbeatRequest& /*request*/,
+                                  KafkaError error) {
+  kafka::ShareGroupHeartbeatResponse response;
+  response.error_code = error;
+  return response;
+}
+GroupResponse make_error_response(const DescribeShareGroup& request, KafkaError error) {
+  kafka::ShareGroupDescribeResponse::DescribedGroup group;
+  group.error_code = error;
+  group.group_id = request.group_id;
+  return group;
+}
+GroupResponse make_error_response(const LocateShareOffset& /*request*/, KafkaError error) {
+  return ShareStateLocated{error};
+}
+GroupResponse make_error_response(const AlterShareOffsets& /*request*/, KafkaError error) {
+  return error;
+}
+GroupResponse make_error_response(const DeleteShareOffsets& /*request*/, KafkaError error) {
+  return OffsetErrors{error, {}};
+}
 
 }  // namespace
 

@@ -12,6 +12,7 @@
 
 #include "base/ids.h"
 #include "broker/partition/transaction_claim.h"
+#include "broker/replication/share_messages.h"
 #include "proto/kafka/messages/consumer_group_describe.h"
 #include "proto/kafka/messages/consumer_group_heartbeat.h"
 #include "proto/kafka/messages/describe_groups.h"
@@ -19,6 +20,8 @@
 #include "proto/kafka/messages/join_group.h"
 #include "proto/kafka/messages/leave_group.h"
 #include "proto/kafka/messages/list_groups.h"
+#include "proto/kafka/messages/share_group_describe.h"
+#include "proto/kafka/messages/share_group_heartbeat.h"
 #include "proto/kafka/messages/sync_group.h"
 
 /// The requests that handlers send to the coordinator of one group, and their responses. Offset
@@ -89,6 +92,7 @@ struct FetchedOffsets {
   std::vector<std::pair<NamedPartition, CommittedOffset>> offsets;
   /// With requires_stable: the partitions whose offsets an open transaction may change.
   std::set<NamedPartition> unstable{};
+  bool is_share_group = false;
 };
 
 struct DeleteOffsets {
@@ -105,17 +109,40 @@ struct DeleteGroup {
   std::string group_id;
 };
 
+struct DescribeShareGroup {
+  std::string group_id;
+};
+/// From the leader of `partition`. The response is ShareStateLocated.
+struct LocateShareOffset {
+  std::string group_id;
+  TopicPartitionId partition;
+  LocateShareState locate;
+};
+/// Gives each partition a new state that begins at its offset. The response is an error code.
+struct AlterShareOffsets {
+  std::string group_id;
+  std::map<TopicPartitionId, Offset> starts{};
+};
+/// The response is OffsetErrors, with an error for each topic.
+struct DeleteShareOffsets {
+  std::string group_id;
+  std::vector<std::string> topics{};
+};
+
 using GroupRequest =
     std::variant<kafka::JoinGroupRequest, kafka::SyncGroupRequest, kafka::HeartbeatRequest,
                  kafka::LeaveGroupRequest, CommitOffsets, FetchOffsets, DeleteOffsets,
                  DescribeGroup, DeleteGroup, kafka::ConsumerGroupHeartbeatRequest,
-                 DescribeConsumerGroup, CopyOffsets>;
+                 DescribeConsumerGroup, CopyOffsets, kafka::ShareGroupHeartbeatRequest,
+                 DescribeShareGroup, LocateShareOffset, AlterShareOffsets, DeleteShareOffsets>;
 using GroupResponse =
     std::variant<kafka::JoinGroupResponse, kafka::SyncGroupResponse, kafka::HeartbeatResponse,
                  kafka::LeaveGroupResponse, OffsetErrors, FetchedOffsets,
                  kafka::DescribeGroupsResponse::DescribedGroup, kafka::KafkaError,
                  kafka::ConsumerGroupHeartbeatResponse,
-                 kafka::ConsumerGroupDescribeResponse::DescribedGroup>;
+                 kafka::ConsumerGroupDescribeResponse::DescribedGroup,
+                 kafka::ShareGroupHeartbeatResponse,
+                 kafka::ShareGroupDescribeResponse::DescribedGroup, ShareStateLocated>;
 
 /// Returns a response of the request's type that carries only the error.
 GroupResponse error_response(const GroupRequest& request, kafka::KafkaError error);

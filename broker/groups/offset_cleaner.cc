@@ -153,7 +153,7 @@ void OffsetCleaner::delete_idle_groups() {
   for (const auto& [id, group] : groups_.all()) {
     if (group.is_idle()) ids.push_back(id);
   }
-  for (const std::string& id : ids) offsets_.delete_if_idle(id);
+  for (const std::string& id : ids) coordinator_.delete_if_idle(id);
 }
 
 void OffsetCleaner::expire(const std::vector<OldOffset>& old) {

@@ -25,6 +25,7 @@ class OffsetCleaner {
                 const LagTracker& lags, std::function<void()> flush)
       : shard_(shard),
         log_(log),
+        coordinator_(coordinator),
         actions_(coordinator.context().actions),
         groups_(coordinator.context().groups),
         offsets_(coordinator.offsets()),
@@ -58,6 +59,7 @@ class OffsetCleaner {
 
   ShardContext& shard_;
   CoordinatorLog& log_;
+  GroupCoordinator& coordinator_;
   GroupActions& actions_;
   GroupTable& groups_;
   OffsetManager& offsets_;

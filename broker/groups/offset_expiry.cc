@@ -21,6 +21,7 @@ std::optional<TimestampMs> OffsetExpiry::expiry_time(const std::string& topic,
 
 std::optional<TimestampMs> OffsetExpiry::unused_since(const std::string& topic,
                                                       const CommittedOffset& committed) const {
+  if (group_.share) return std::nullopt;
   if (group_.phase == Group::Phase::kEmpty && group_.member_count() == 0) {
     const TimestampMs emptied_at =
         group_.consumer ? group_.consumer->epochs().target_at : group_.changed_at;

@@ -1,6 +1,7 @@
 #include "broker/groups/offset_manager.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "broker/coordination/java_text.h"
 #include "broker/groups/classic_rebalance.h"
@@ -104,6 +105,20 @@ void OffsetManager::commit(const GroupReplyAddress& from, std::int16_t version,
       request.transaction);
 }
 
+void OffsetManager::store(const std::string& group_id, Offsets offsets,
+                          GroupActions::Completion completion) {
+  std::vector<KeyedRecord> records;
+  for (auto& [partition, offset] : offsets) {
+    offset.committed_at = actions_.now.wall;
+    records.push_back(encode(OffsetRecord{group_id, partition, offset}));
+    groups_.at(group_id).begin_storing(partition);
+  }
+  actions_.store(std::move(records), std::move(completion),
+                 [this, group_id, offsets = std::move(offsets)](bool is_stored) mutable {
+                   end_commit(group_id, std::move(offsets), kNoProducerId, is_stored);
+                 });
+}
+
 void OffsetManager::copy(const GroupReplyAddress& from, const CopyOffsets& request) {
   const Group* const group = groups_.find(request.group_id);
   if (group != nullptr && group->member_count() > 0)
@@ -159,6 +174,7 @@ void OffsetManager::on_marker(const kafka::TransactionMarker& marker) {
 void OffsetManager::fetch(const GroupReplyAddress& from, const FetchOffsets& request) {
   const Group* const group = groups_.find(request.group_id);
   FetchedOffsets fetched;
+  fetched.is_share_group = group != nullptr && group->share;
   if (group != nullptr && group->consumer)
     fetched.error = check_member_fetch(*group->consumer, request);
   if (fetched.error != KafkaError::kNone) return actions_.reply(from, std::move(fetched));
@@ -237,7 +253,9 @@ void OffsetManager::delete_offsets(const std::string& group_id,
                  });
 }
 
-void OffsetManager::delete_group(const std::string& id, GroupActions::Completion completion) {
+void OffsetManager::delete_group(const std::string& id, GroupActions::Completion completion,
+                                 std::vector<KeyedRecord> records,
+                                 GroupActions::ApplyOutcome apply_outcome) {
   Group& group = groups_.at(id);
   // Include the offsets of commits in flight, which precede the deletion in the log.
   std::vector<NamedPartition> partitions = group.pending.partitions();
@@ -245,22 +263,25 @@ void OffsetManager::delete_group(const std::string& id, GroupActions::Completion
   for (const auto& [partition, count] : group.storing) partitions.push_back(partition);
   std::ranges::sort(partitions);
   partitions.erase(std::unique(partitions.begin(), partitions.end()), partitions.end());
-  std::vector<KeyedRecord> records = begin_deletion(group, partitions);
+  std::ranges::move(begin_deletion(group, partitions), std::back_inserter(records));
   records.push_back(encode(GroupStateRecord{id, std::nullopt}));
   actions_.store(std::move(records), std::move(completion),
-                 [this, id, partitions = std::move(partitions)](bool is_committed) {
+                 [this, id, partitions = std::move(partitions),
+                  apply_outcome = std::move(apply_outcome)](bool is_committed) mutable {
+                   if (apply_outcome) std::move(apply_outcome)(is_committed);
                    Group* const left = groups_.find(id);
                    if (left == nullptr) return;  // deleted twice, and without offsets
                    end_deletion(*left, partitions, is_committed);
                    // A client may have joined or committed meanwhile; those records follow the
                    // deletion in the log.
-                   if (is_committed && left->is_idle() && !left->consumer) groups_.erase(id);
+                   if (is_committed && left->is_idle() && !left->consumer && !left->share)
+                     groups_.erase(id);
                  });
 }
 
 void OffsetManager::delete_if_idle(const std::string& id) {
   Group* const group = groups_.find(id);
-  if (group == nullptr || !group->is_idle()) return;
+  if (group == nullptr || !group->is_idle() || group->share) return;
   if (group->consumer) {
     return ConsumerWriter(*group, context_).convert_to_classic([this, id](KafkaError error) {
       if (error == KafkaError::kNone) delete_if_idle(id);

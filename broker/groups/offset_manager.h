@@ -15,6 +15,8 @@ namespace millrace::broker {
 /// GroupCoordinator.
 class OffsetManager {
  public:
+  using Offsets = std::vector<std::pair<NamedPartition, CommittedOffset>>;
+
   /// `context` outlives the manager.
   explicit OffsetManager(const GroupContext& context)
       : context_(context), actions_(context.actions), groups_(context.groups) {}
@@ -32,17 +34,21 @@ class OffsetManager {
   void fetch(const GroupReplyAddress& from, const FetchOffsets& request);
   void on_offset_delete(const GroupReplyAddress& from, const DeleteOffsets& request);
 
+  /// Commits offsets that the coordinator has made itself. Requires: the group exists.
+  void store(const std::string& group_id, Offsets offsets, GroupActions::Completion completion);
   /// Writes tombstones for these offsets. Requires: the group exists.
   void delete_offsets(const std::string& group_id, const std::vector<NamedPartition>& partitions,
                       GroupActions::Completion completion);
-  /// Writes tombstones for a group and all its offsets. Requires: the group exists and is classic.
-  void delete_group(const std::string& id, GroupActions::Completion completion);
-  /// Deletes the group if it has neither members nor offsets.
+  /// Writes tombstones for a group and all its offsets. A share group adds its own `records` to the
+  /// batch, and `apply_outcome` is called first. Requires: the group exists and is not one of
+  /// KIP-848.
+  void delete_group(const std::string& id, GroupActions::Completion completion,
+                    std::vector<KeyedRecord> records = {},
+                    GroupActions::ApplyOutcome apply_outcome = nullptr);
+  /// Deletes the group if it has neither members nor offsets, and is not a share group.
   void delete_if_idle(const std::string& id);
 
  private:
-  using Offsets = std::vector<std::pair<NamedPartition, CommittedOffset>>;
-
   [[nodiscard]] kafka::KafkaError check_commit(const CommitOffsets& request, std::int16_t version);
   void end_commit(const std::string& group_id, Offsets offsets, ProducerId producer,
                   bool is_stored);

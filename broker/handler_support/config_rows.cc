@@ -84,7 +84,9 @@ std::vector<ConfigRow> group_config_rows(const Settings& settings, const Setting
   std::vector<ConfigRow> rows;
   for (const std::string_view name : controller::kGroupSettings) {
     const SettingSpec& spec = *controller::default_of_group_setting(name);
-    auto values = settings.values(spec.name);
+    auto values = name == controller::kDeadLetterTopic
+                      ? std::vector<SettingValue>{{"", SettingSource::kDefault, name}}
+                      : settings.values(spec.name);
     if (const auto own = overrides.find(name); own != overrides.end())
       values.insert(values.begin(), {own->second, SettingSource::kGroup, name});
     ConfigRow& row = rows.emplace_back(make_row(spec, std::move(values)));

@@ -28,6 +28,14 @@ controller::CreateTopics coordinator_topic(const MetadataView& metadata, const c
   return create;
 }
 
+controller::CreateTopics topic_with_min_isr(const MetadataView& metadata, const char* name,
+                                            const std::string& prefix) {
+  auto create = coordinator_topic(metadata, name, prefix);
+  create.topics.front().configs.emplace_back("min.insync.replicas",
+                                             metadata.settings().text(prefix + "min.isr"));
+  return create;
+}
+
 }  // namespace
 
 controller::CreateTopics offsets_topic(const MetadataView& metadata) {
@@ -35,10 +43,11 @@ controller::CreateTopics offsets_topic(const MetadataView& metadata) {
 }
 
 controller::CreateTopics transactions_topic(const MetadataView& metadata) {
-  auto create = coordinator_topic(metadata, kTransactionsTopic, "transaction.state.log.");
-  create.topics.front().configs.emplace_back(
-      "min.insync.replicas", metadata.settings().text("transaction.state.log.min.isr"));
-  return create;
+  return topic_with_min_isr(metadata, kTransactionsTopic, "transaction.state.log.");
+}
+
+controller::CreateTopics share_state_topic(const MetadataView& metadata) {
+  return topic_with_min_isr(metadata, kShareStateTopic, "share.coordinator.state.topic.");
 }
 
 }  // namespace millrace::broker

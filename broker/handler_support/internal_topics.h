@@ -8,5 +8,6 @@ namespace millrace::broker {
 
 controller::CreateTopics offsets_topic(const MetadataView& metadata);
 controller::CreateTopics transactions_topic(const MetadataView& metadata);
+controller::CreateTopics share_state_topic(const MetadataView& metadata);
 
 }  // namespace millrace::broker

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <memory>
 #include <string>
@@ -12,7 +13,25 @@
 
 namespace millrace::broker {
 
-/// A DescribeGroups or ConsumerGroupDescribe request that waits for the groups' coordinators.
+/// Returns whether the client may not describe one of the topics of an assignment.
+template <class Topics>
+bool has_denied_topic(const Access& access, const Topics& topics) {
+  return std::ranges::any_of(topics, [&](const auto& topic) {
+    return !access.unaudited().topic(Operation::kDescribe, topic.topic_name);
+  });
+}
+
+/// Replaces the description of a group that reads such a topic with an error.
+template <class DescribedGroup>
+void hide_group(DescribedGroup& group) {
+  DescribedGroup hidden;
+  hidden.group_id = group.group_id;
+  hidden.error_code = kafka::KafkaError::kTopicAuthorizationFailed;
+  hidden.error_message = "the group reads a topic that this client may not describe";
+  group = std::move(hidden);
+}
+
+/// A request to describe groups of any kind, which waits for the groups' coordinators.
 template <class Response>
 class PendingDescribeGroups final : public PendingRequestFor<GroupCoordinatorResponse> {
  public:

@@ -8,8 +8,8 @@
 #include "broker/requests/controller_request.h"
 
 /// FindCoordinator: the node that leads the key's partition of __consumer_offsets or
-/// __transaction_state. The first who asks makes the topic. There are no share groups yet, and the
-/// answer is final, or clients would ask for ever.
+/// __transaction_state. The first who asks makes the topic. Members of share groups look for a
+/// group coordinator too; only Kafka's brokers use the key type for the state of share groups.
 namespace millrace::broker {
 
 namespace {
@@ -101,7 +101,7 @@ Coordinator find(HandlerContext& context, const Call& call, std::int8_t key_type
       if (!access.cluster(Operation::kClusterAction))
         return refused(KafkaError::kClusterAuthorizationFailed, "not allowed to act as a broker");
       return refused(KafkaError::kInvalidRequest,
-                     "share groups are not supported yet in this version of Millrace");
+                     "the state of share groups has no coordinator that clients can use");
     default:
       if (!access.cluster(Operation::kDescribe)) {
         return refused(KafkaError::kClusterAuthorizationFailed,

@@ -34,7 +34,7 @@ kafka::ApiVersionsResponse list_apis(std::span<const ApiEntry> apis,
 }
 
 /// Java clients cannot read a minimum of 0 in version 3 (KAFKA-17011), so they are not told what
-/// group.version and transaction.version may be there; they act on the finalised level alone.
+/// group.version and the other features may be there; they act on the finalised level alone.
 void add_features(const MetadataView& metadata, std::int16_t version,
                   kafka::ApiVersionsResponse& response) {
   constexpr std::int16_t kFirstWithLevelZero = 4;
@@ -45,6 +45,8 @@ void add_features(const MetadataView& metadata, std::int16_t version,
   if (version >= kFirstWithLevelZero) {
     response.supported_features.push_back(
         {std::string(controller::kGroupFeature), 0, controller::kGroupLevelMax, {}});
+    response.supported_features.push_back(
+        {std::string(controller::kShareFeature), 0, controller::kShareLevelMax, {}});
     response.supported_features.push_back(
         {std::string(controller::kTransactionFeature), 0, controller::kTransactionLevelMax, {}});
   }

@@ -14,21 +14,12 @@ using kafka::ConsumerGroupDescribeResponse;
 /// not.
 void hide_if_topic_denied(const Access& access,
                           ConsumerGroupDescribeResponse::DescribedGroup& group) {
-  const auto has_denied = [&](const auto& topics) {
-    return std::ranges::any_of(topics, [&](const auto& topic) {
-      return !access.unaudited().topic(Operation::kDescribe, topic.topic_name);
-    });
-  };
+  const auto has_denied = [&](const auto& topics) { return has_denied_topic(access, topics); };
   const bool is_denied = std::ranges::any_of(group.members, [&](const auto& member) {
     return has_denied(member.assignment.topic_partitions) ||
            has_denied(member.target_assignment.topic_partitions) || has_denied(member.revoking);
   });
-  if (!is_denied) return;
-  ConsumerGroupDescribeResponse::DescribedGroup hidden;
-  hidden.group_id = group.group_id;
-  hidden.error_code = kafka::KafkaError::kTopicAuthorizationFailed;
-  hidden.error_message = "the group reads a topic that this client may not describe";
-  group = std::move(hidden);
+  if (is_denied) hide_group(group);
 }
 
 }  // namespace

@@ -133,6 +133,7 @@ void GroupSync::on_groups(const HostPort& broker, const kafka::ListGroupsRespons
   }
   const bool has_offsets_topic = context_.image().topic(std::string_view(kOffsetsTopic)) != nullptr;
   for (const auto& listed : response.groups) {
+    if (listed.protocol_type == "share") continue;  // an offset is not the state of a share group
     const std::string& id = listed.group_id;
     if (id.size() > kGroupNameBytesMax || !is_utf8(id) || !patterns_.matches(id)) continue;
     lacks_offsets_topic_ = !has_offsets_topic;

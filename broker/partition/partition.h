@@ -113,6 +113,7 @@ class Partition {
   void handle(NodeId from, const LagRequest& request);
   void handle(NodeId /*from*/, const LagResponse& /*response*/) {}  // for group coordinators
   void handle(NodeId from, const TransactionMessage& message);
+  void handle(NodeId /*from*/, const ShareMessage& /*message*/) {}
   void handle(NodeId from, const ScrubRequest& request) { repair_.on_scrub_request(from, request); }
   void handle(NodeId from, const ScrubResponse& response) {
     repair_.on_scrub_response(from, response);

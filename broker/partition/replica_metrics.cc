@@ -67,6 +67,7 @@ PartitionStats ReplicaMetrics::stats() const {
     stats.retention = retention_stats(*replica_.log, write_rate_.per_second());
   }
   stats.is_leader = replica_.is_leader();
+  stats.leader_epoch = replica_.leadership.leader_epoch;
   stats.is_in_sync = replica_.is_in_isr();
   stats.is_offline = replica_.is_offline();
   stats.replica_count = replica_.leadership.replicas.size();

@@ -29,7 +29,9 @@ void ShardReads::cancel_fetch(const ReplyAddress& reply_to) {
 }
 
 ColdReads& ShardReads::queue_for(const FetchJob& job, bool has_read_disk) {
-  if (owner_of_token(job.reply_to().token) != TokenOwner::kClientRequests) return undelayed_reads_;
+  const TokenOwner owner = owner_of_token(job.reply_to().token);
+  if (owner != TokenOwner::kClientRequests && owner != TokenOwner::kShareGroups)
+    return undelayed_reads_;
   // Only the first read of a fetch may be delayed, or the delays could add up to a timeout.
   const bool may_be_delayed = !has_read_disk && job.response_bytes() <= kDelayedFetchBytesMax;
   return may_be_delayed ? consumer_reads_ : undelayed_consumer_reads_;

@@ -22,7 +22,8 @@ void ShardReplication::take_credit(NodeId from, const ReplicaMessage& message) {
 
 void ShardReplication::on_received(const ReplicaMessages& received) {
   for (const ReplicaMessage& message : received.messages) {
-    if (std::holds_alternative<LagResponse>(message)) continue;  // for group coordinators
+    if (std::holds_alternative<LagResponse>(message)) continue;   // for group coordinators
+    if (std::holds_alternative<ShareMessage>(message)) continue;  // for the ShareHost
     take_credit(received.from, message);
     if (Partition* const partition =
             find_(std::visit([](const auto& body) { return body.id; }, message))) {

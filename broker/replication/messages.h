@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/ids.h"
+#include "broker/replication/share_messages.h"
 #include "broker/replication/transaction_messages.h"
 #include "storage/retention_forecast.h"
 #include "storage/write_op.h"
@@ -198,9 +199,24 @@ struct TransactionMessage {
   friend bool operator==(const TransactionMessage&, const TransactionMessage&) = default;
 };
 
+/// A request about one share-partition for the leader of partition `id`, or its response. They
+/// travel like a TransactionMessage. A response repeats the fields of its request, except `group`.
+/// `session` identifies the requesting process, and `leader_epoch` is unused.
+struct ShareMessage {
+  TopicPartitionId id;
+  LeaderEpoch leader_epoch;
+  SessionNumber session;
+  std::uint16_t reply_shard = 0;
+  std::uint64_t reply_token = 0;
+  std::string group;
+  TopicPartitionId partition;
+  ShareBody body;
+  friend bool operator==(const ShareMessage&, const ShareMessage&) = default;
+};
+
 using ReplicaMessage =
     std::variant<AttachRequest, ReplicaAck, AttachResponse, ReplicaData, GroupProgress, LagRequest,
-                 LagResponse, TransactionMessage, ScrubRequest, ScrubResponse>;
+                 LagResponse, TransactionMessage, ScrubRequest, ScrubResponse, ShareMessage>;
 
 /// Messages from one node for partitions of one shard, in order.
 struct ReplicaMessages {
@@ -226,7 +242,8 @@ struct ReplicaStreamChanged {
          std::holds_alternative<GroupProgress>(message) ||
          std::holds_alternative<LagRequest>(message) ||
          std::holds_alternative<ScrubRequest>(message) ||
-         std::holds_alternative<TransactionMessage>(message);
+         std::holds_alternative<TransactionMessage>(message) ||
+         std::holds_alternative<ShareMessage>(message);
 }
 
 }  // namespace millrace::broker

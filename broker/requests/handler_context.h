@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <set>
 #include <span>
 #include <string>
 #include <utility>
@@ -46,6 +47,8 @@ class HandlerContext {
   [[nodiscard]] AuditTrail& audit() { return audit_; }
   [[nodiscard]] ClientSessions& clients() { return clients_; }
   [[nodiscard]] SessionCache& fetch_sessions() { return fetch_sessions_; }
+  /// The open connections that have tried to open a share session.
+  [[nodiscard]] std::set<ConnectionId>& share_connections() { return share_connections_; }
   [[nodiscard]] PendingRequests& pending() { return pending_; }
   [[nodiscard]] ProducerIdManager& producer_ids() { return producer_ids_; }
   [[nodiscard]] RecordCheckQueue& record_checks() { return record_checks_; }
@@ -97,6 +100,7 @@ class HandlerContext {
   AuditTrail audit_;
   ClientSessions clients_{shard_, counters_};
   SessionCache fetch_sessions_;
+  std::set<ConnectionId> share_connections_;
   PendingRequests pending_{*this};
   ProducerIdManager producer_ids_{shard_, pending_};
   RecordCheckQueue record_checks_;

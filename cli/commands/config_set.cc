@@ -81,9 +81,7 @@ Answer<Outcome> unset_settings(Context& context) {
 
 std::vector<Option> config_change_options() {
   return {node_option("for this node alone, not for the cluster"),
-          {.names = "--group",
-           .value = "GROUP",
-           .text = "for this consumer group, not for the cluster"},
+          {.names = "--group", .value = "GROUP", .text = "for this group, not for the cluster"},
           {.names = "--dry-run",
            .text = "let the cluster check everything, change nothing",
            .kind = ValueKind::kFlag}};

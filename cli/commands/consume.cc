@@ -4,9 +4,11 @@
 #include <ostream>
 
 #include "cli/commands/commands.h"
+#include "cli/commands/share_member.h"
 #include "cli/context.h"
 #include "cli/offline/machine.h"
 #include "cli/output/rows.h"
+#include "cli/output/table.h"
 #include "cli/output/yaml.h"
 #include "cli/records/consumer.h"
 #include "cli/records/group_member.h"
@@ -112,8 +114,31 @@ Answer<std::unique_ptr<RecordSource>> open_member(Context& context, const Offset
   return join_group(context.globals(), std::move(options));
 }
 
+Answer<std::unique_ptr<RecordSource>> open_share_member(Context& context) {
+  const auto& invocation = context.invocation();
+  ShareMemberOptions options{
+      invocation.arguments().front(), invocation.text_or("--share-group", ""),
+      invocation.integer("--num").value_or(std::numeric_limits<long long>::max()),
+      invocation.has("--exit-at-end"), [&context](const Problem& refusal) {
+        context.io().err << "warning: " << printable(refusal.message)
+                         << "; they may be printed again\n";
+      }};
+  if (options.group.empty())
+    return problem(usage_problem("--share-group", "--share-group needs a name"));
+  for (const char* other : {"--group", "--partition", "--offset"}) {
+    if (!invocation.has(other)) continue;
+    return problem(usage_problem(
+        other, fmt::format("{} does not go with --share-group", other),
+        "a new share group starts at its share.auto.offset.reset; millrace group seek resets one"));
+  }
+  CLI_TRY(check_topic_is_usable(context, options.topic, {}));
+  CLI_LET(client, context.client());
+  return join_share_group(*client, std::move(options));
+}
+
 Answer<std::unique_ptr<RecordSource>> open_consumer(Context& context) {
   const auto& invocation = context.invocation();
+  if (invocation.has("--share-group")) return open_share_member(context);
   const auto& topic = invocation.arguments().front();
   const auto offset = parse_offset_spec(invocation.text_or("--offset", "start"), wall_now());
   if (!offset) return problem(offset.error());
@@ -193,6 +218,9 @@ std::vector<Option> consume_options() {
        .text =
            "read as a member of this consumer group, from its committed offsets, and commit what "
            "was printed. --offset start or end applies to partitions without a committed offset"},
+      {.names = "--share-group",
+       .value = "GROUP",
+       .text = "read as a member of this share group, and accept what was printed"},
       {.names = "-f,--format",
        .value = "FORMAT",
        .text = "output format of a record: %s value (%v too), %S its length, %R the same as 4 "

@@ -40,7 +40,8 @@ Outcome delete_groups(Context& context) {
   if (!is_dry && !invocation.has("--yes")) {
     return Outcome::failed(
         usage_problem("--yes", "not deleting without --yes",
-                      "consumers of a deleted group restart at auto.offset.reset; millrace group "
+                      "consumers of a deleted group restart at auto.offset.reset, or "
+                      "share.auto.offset.reset; millrace group "
                       "describe shows its committed offsets"));
   }
   auto client = context.client();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cli/commands/commands.h"
+#include "cli/commands/share_view.h"
 #include "cli/commands/topic_choice.h"
 #include "cli/confirmation.h"
 #include "proto/kafka/messages/offset_delete.h"
@@ -59,6 +60,12 @@ Answer<Outcome> delete_offsets(Context& context) {
          fmt::format("group {} has no committed offset in these partitions of {}", group, topic),
          "millrace group describe " + group + " shows its committed offsets"});
   }
+  CLI_LET(share, describe_share_group(*coordinator.session, group));
+  if (share && invocation.has("--partition")) {
+    return problem(usage_problem("--partition",
+                                 "the offsets of a share group are deleted for a whole topic",
+                                 "leave --partition out"));
+  }
   Outcome outcome;
   const bool is_dry = invocation.has("--dry-run");
   if (is_dry) {
@@ -71,8 +78,12 @@ Answer<Outcome> delete_offsets(Context& context) {
     }
   } else {
     CLI_TRY(confirm_deletion(context, fmt::format("offsets of group {} in {}", group, topic)));
-    CLI_LET(problems, delete_committed(*coordinator.session, group, offsets));
-    outcome.errors = std::move(problems);
+    if (share) {
+      CLI_TRY(delete_share_offsets(*coordinator.session, group, topic));
+    } else {
+      CLI_LET(problems, delete_committed(*coordinator.session, group, offsets));
+      outcome.errors = std::move(problems);
+    }
   }
   for (const auto& [id, offset] : offsets)
     outcome.items.push_back({{"topic", topic},

@@ -1,11 +1,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "cli/commands/commands.h"
 #include "cli/commands/group_choice.h"
 #include "cli/commands/group_epochs.h"
 #include "cli/commands/group_view.h"
+#include "cli/commands/share_view.h"
 
 namespace millrace::cli {
 namespace {
@@ -29,7 +31,58 @@ Json partition_json(const GroupPartition& id, const GroupOffsets& committed, con
       has_offset && end != ends.end() ? Json(end->second.records_behind(offset->second)) : Json();
   row["member_id"] = reader != readers.end() ? Json(reader->second.member_id) : Json();
   row["client_id"] = reader != readers.end() ? Json(reader->second.client_id) : Json();
+  row["in_flight"] = row["redelivered"] = Json();
+  row["pending_dead_letters"] = row["at_lock_limit"] = Json();
   return row;
+}
+
+/// Returns the client ids of the members of a share group that read each partition.
+std::map<GroupPartition, std::set<std::string>> share_clients(const DescribedGroup& group) {
+  std::map<GroupPartition, std::set<std::string>> clients;
+  for (const auto& member : group.members) {
+    for (const auto& partition : assigned_partitions(member.member_assignment))
+      clients[partition].insert(member.client_id);
+  }
+  return clients;
+}
+
+Json client_list(const std::set<std::string>& clients) {
+  if (clients.empty()) return {};
+  if (clients.size() == 1) return *clients.begin();
+  return fmt::format("{} and {} more", *clients.begin(), clients.size() - 1);
+}
+
+/// The leaders know more than the committed offsets say. No member owns a partition.
+Answer<void> add_share_progress(const GroupCoordinator& coordinator, const DescribedGroup& group,
+                                Json& item) {
+  CLI_LET(progress, share_progress(*coordinator.session, group.group_id));
+  auto clients = share_clients(group);
+  const auto if_known = [](std::int64_t number) { return number < 0 ? Json() : Json(number); };
+  item["type"] = "share";
+  for (Json& member : item["members"]) member["type"] = "share";
+  for (Json& row : item["partitions"]) {
+    const GroupPartition id{row["topic"].get<std::string>(),
+                            PartitionIndex(row["partition"].get<int>())};
+    row["member_id"] = Json();
+    row["client_id"] = client_list(clients[id]);
+    const auto found = progress.find(id);
+    if (found == progress.end()) continue;
+    row["committed_offset"] = if_known(found->second.start.value());
+    row["lag"] = if_known(found->second.lag);
+    row["in_flight"] = if_known(found->second.in_flight);
+    row["redelivered"] = if_known(found->second.redelivered);
+    row["pending_dead_letters"] = if_known(found->second.pending_dead_letters);
+    if (found->second.pending_dead_letters >= 0)
+      row["at_lock_limit"] = found->second.is_at_lock_limit;
+  }
+  return {};
+}
+
+std::int64_t sum_of_partitions(const Json& group, const char* field) {
+  std::int64_t sum = 0;
+  for (const Json& row : group["partitions"])
+    sum += row[field].is_null() ? 0 : row[field].get<std::int64_t>();
+  return sum;
 }
 
 Answer<Json> described(Client& client, const std::string& name) {
@@ -81,6 +134,7 @@ Answer<Json> described(Client& client, const std::string& name) {
             {"members", std::move(members)},
             {"partitions", std::move(rows)}};
   add_epochs(*consumers, item);
+  if (is_share_group(*group)) CLI_TRY(add_share_progress(*coordinator, *group, item));
   return item;
 }
 
@@ -88,6 +142,11 @@ std::string summary_line(const std::string& name, const Json& group) {
   const std::size_t members = group["members"].size();
   std::string line = fmt::format("{}: {}, {} member{}", name, group["state"].get<std::string>(),
                                  members, members == 1 ? "" : "s");
+  if (group["type"] == "share") {
+    return line + fmt::format("; a share group, in flight: {}, redelivered: {}",
+                              sum_of_partitions(group, "in_flight"),
+                              sum_of_partitions(group, "redelivered"));
+  }
   if (group["group_epoch"].is_null()) return line;
   const auto classic = std::count_if(group["members"].begin(), group["members"].end(),
                                      [](const Json& each) { return each["type"] == "classic"; });
@@ -95,6 +154,23 @@ std::string summary_line(const std::string& name, const Json& group) {
   line += fmt::format(", group epoch {}, target epoch {}", group["group_epoch"].get<int>(),
                       group["target_epoch"].get<int>());
   return members == 0 ? line : line + ", assignor " + group["protocol"].get<std::string>();
+}
+
+/// Says why partitions of a share group deliver no new records.
+std::vector<std::string> lock_limit_lines(const Json& group) {
+  std::vector<std::string> lines;
+  for (const Json& row : group["partitions"]) {
+    if (row["at_lock_limit"] != true) continue;
+    const auto letters = row["pending_dead_letters"].get<std::int64_t>();
+    lines.push_back(fmt::format(
+        "  {}-{} delivers no new records: it has reached share.partition.max.record.locks{}",
+        row["topic"].get<std::string>(), row["partition"].get<int>(),
+        letters == 0
+            ? ""
+            : fmt::format("; {} records wait for their dead letters, and its leader logs why",
+                          letters)));
+  }
+  return lines;
 }
 
 Outcome describe_groups(Context& context) {
@@ -110,21 +186,32 @@ Outcome describe_groups(Context& context) {
     outcome.table_footer.push_back(summary_line(name, *group));
     for (std::string& line : reconciling_member_lines(*group))
       outcome.table_footer.push_back(std::move(line));
+    for (std::string& line : lock_limit_lines(*group))
+      outcome.table_footer.push_back(std::move(line));
     outcome.items.push_back(std::move(*group));
   }
   return outcome;
 }
 
 std::vector<Field> group_partition_fields() {
-  return {{"topic", FieldType::kString, "topic"},
-          {"partition", FieldType::kInteger, "partition"},
-          {"committed_offset", FieldType::kInteger, "next record that the group reads", true},
-          {"log_end", FieldType::kInteger, "end of what consumers may read", true},
-          {"lag", FieldType::kInteger,
-           "offsets between the two; 0 if only markers and aborted records are left", true},
-          {"member_id", FieldType::kString, "member that owns the partition", true},
-          {"client_id", FieldType::kString, "its client.id", true},
-          {"target_member_id", FieldType::kString, "its owner in the target assignment", true}};
+  return {
+      {"topic", FieldType::kString, "topic"},
+      {"partition", FieldType::kInteger, "partition"},
+      {"committed_offset", FieldType::kInteger, "next record that the group reads", true},
+      {"log_end", FieldType::kInteger, "end of what consumers may read", true},
+      {"lag", FieldType::kInteger,
+       "offsets between the two; 0 if only markers and aborted records are left", true},
+      {"member_id", FieldType::kString, "member that owns the partition", true},
+      {"client_id", FieldType::kString,
+       "its client.id; in a share group the first one, and how many others", true},
+      {"target_member_id", FieldType::kString, "its owner in the target assignment", true},
+      {"in_flight", FieldType::kInteger, "records that the members of a share group hold", true},
+      {"redelivered", FieldType::kInteger,
+       "records that a share group has got again from the current leader", true},
+      {"pending_dead_letters", FieldType::kInteger,
+       "records whose dead letters are not written yet", true},
+      {"at_lock_limit", FieldType::kBoolean,
+       "whether share.partition.max.record.locks holds records back", true}};
 }
 
 std::vector<Field> group_member_fields() {
@@ -147,7 +234,8 @@ Command group_describe_command() {
           "The lag of a partition without a leader or without a committed offset is shown as "
           "unknown, not as 0. Groups of type consumer also have epochs and a target assignment; "
           "lines below the table show the partitions that each member still has to revoke or to "
-          "receive.",
+          "receive. For a share group, COMMITTED is the first unfinished record, and the lag "
+          "counts only unfinished ones.",
       .argument = {.name = "GROUP", .text = "groups to show", .max = -1},
       .options = {all_groups_option()},
       .shape = {.fields = {{"name", FieldType::kString, "id of the group"},
@@ -161,7 +249,7 @@ Command group_describe_command() {
                            {"partitions", FieldType::kObjects, "partitions that the group reads",
                             false, group_partition_fields()},
                            {"type", FieldType::kString,
-                            "classic, or consumer for the protocol of KIP-848"},
+                            "classic, consumer for the protocol of KIP-848, or share"},
                            {"group_epoch", FieldType::kInteger,
                             "grows with every change of members or topics", true},
                            {"target_epoch", FieldType::kInteger,
@@ -174,7 +262,9 @@ Command group_describe_command() {
                             {"LAG", "partitions.lag"},
                             {"CLIENT", "partitions.client_id"},
                             {"MEMBER", "partitions.member_id", true},
-                            {"TARGET", "partitions.target_member_id", true}},
+                            {"TARGET", "partitions.target_member_id", true},
+                            {"IN-FLIGHT", "partitions.in_flight", true},
+                            {"REDELIVERED", "partitions.redelivered", true}},
                 .rows = "partitions",
                 .name = "name"},
       .examples =

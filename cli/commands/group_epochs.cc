@@ -130,7 +130,7 @@ std::vector<Field> member_epoch_fields() {
   const std::vector<Field> partition{{"topic", FieldType::kString, "topic"},
                                      {"partition", FieldType::kInteger, "partition"}};
   return {
-      {"type", FieldType::kString, "its protocol: classic or consumer"},
+      {"type", FieldType::kString, "its protocol: classic, consumer or share"},
       {"member_epoch", FieldType::kInteger,
        "epoch of the last target assignment that the member has reached; -2 while a static member "
        "restarts",

@@ -6,7 +6,7 @@ namespace millrace::cli {
 Command group_list_command() {
   return {
       .path = "group list",
-      .summary = "List consumer groups",
+      .summary = "List consumer groups and share groups",
       .details = "Asks every node for the groups that it coordinates.",
       .shape = {.fields = {{"name", FieldType::kString, "id of the group"},
                            {"state", FieldType::kString,
@@ -16,7 +16,7 @@ Command group_list_command() {
                             "consumer, connect or another; empty for offsets without members"},
                            {"coordinator_id", FieldType::kInteger, "node that coordinates it"},
                            {"type", FieldType::kString,
-                            "classic, or consumer for the protocol of KIP-848"}},
+                            "classic, consumer for the protocol of KIP-848, or share"}},
                 .columns = {{"GROUP", "name"},
                             {"STATE", "state"},
                             {"COORDINATOR", "coordinator_id"},

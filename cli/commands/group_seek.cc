@@ -8,6 +8,7 @@
 #include "cli/commands/commands.h"
 #include "cli/commands/group_choice.h"
 #include "cli/commands/group_view.h"
+#include "cli/commands/share_view.h"
 #include "cli/offline/machine.h"
 #include "cli/records/line_reader.h"
 #include "cli/text/encoding.h"
@@ -205,8 +206,9 @@ std::string new_group_warning(const std::string& group, const Outcome& listed, b
     if (item["name"] != group) names.push_back(item["name"].get<std::string>());
   }
   const std::string hint = did_you_mean(group, names);
-  return escape_cell(fmt::format("warning: group {} did not exist, and {} created{}{}", group,
-                                 is_dry ? "would be" : "was", hint.empty() ? "" : "; ", hint));
+  return escape_cell(
+      fmt::format("warning: group {} did not exist, and {} created as a consumer group{}{}", group,
+                  is_dry ? "would be" : "was", hint.empty() ? "" : "; ", hint));
 }
 
 Outcome seek(Context& context) {
@@ -228,8 +230,10 @@ Outcome seek(Context& context) {
   if (!offsets) return Outcome::failed(offsets.error());
   const bool is_dry = invocation.has("--dry-run");
   if (!is_dry) {
-    if (auto done = commit(**client, *coordinator, group, *offsets); !done)
-      return Outcome::failed(done.error());
+    const auto done = seen && is_share_group(*seen)
+                          ? reset_share_offsets(*coordinator->session, group, *offsets)
+                          : commit(**client, *coordinator, group, *offsets);
+    if (!done) return Outcome::failed(done.error());
   }
   Outcome outcome;
   const bool is_new =

@@ -10,6 +10,7 @@
 #include <tuple>
 
 #include "cli/commands/coordinator_lookup.h"
+#include "cli/commands/share_view.h"
 #include "proto/kafka/codec/consumer_protocol.h"
 #include "proto/kafka/messages/list_offsets.h"
 #include "proto/kafka/messages/offset_fetch.h"
@@ -164,6 +165,10 @@ Answer<kafka::DescribeGroupsResponse::DescribedGroup> describe_group(
   });
   if (!response) return problem(std::move(response).error());
   auto& described = response->groups.at(0);
+  if (described.error_code == KafkaError::kGroupIdNotFound) {
+    CLI_LET(share, describe_share_group(*coordinator.session, group));
+    if (share) return std::move(*share);
+  }
   if (described.error_code != KafkaError::kNone) {
     return problem(refused_by_node(described.error_code, described.error_message.value_or(""),
                                    group, attempt(group)));
@@ -173,6 +178,13 @@ Answer<kafka::DescribeGroupsResponse::DescribedGroup> describe_group(
 
 Answer<GroupOffsets> committed_offsets(Client& client, const GroupCoordinator& coordinator,
                                        const std::string& group) {
+  // The committed offsets of a share group follow its start offsets only every few seconds.
+  if (const auto share = describe_share_group(*coordinator.session, group); share && *share) {
+    CLI_LET(progress, share_progress(*coordinator.session, group));
+    GroupOffsets starts;
+    for (const auto& [partition, each] : progress) starts[partition] = each.start;
+    return starts;
+  }
   auto response = coordinator.session->ask<kafka::OffsetFetchResponse>([&](std::int16_t version) {
     kafka::OffsetFetchRequest request;
     if (version >= kFirstWithManyGroups) {

@@ -146,9 +146,14 @@ class GroupMember final : public RecordSource, public RdTrouble {
 
   [[nodiscard]] Answer<void> check(rd_kafka_resp_err_t error, std::string_view attempt) const {
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return {};
-    return problem(rd_problem(
-        error, options_.topic,
-        fmt::format("cannot {} {} as group {}", attempt, options_.topic, options_.group)));
+    const std::string attempted =
+        fmt::format("cannot {} {} as group {}", attempt, options_.topic, options_.group);
+    Problem refusal = rd_problem(error, options_.topic, attempted);
+    if (error == RD_KAFKA_RESP_ERR_GROUP_ID_NOT_FOUND) {  // a join would create a missing group
+      refusal.message = attempted + ": it is not a consumer group";
+      refusal.hint = "read a share group with --share-group; millrace group list shows the type";
+    }
+    return problem(std::move(refusal));
   }
 
   const MemberOptions options_;

@@ -31,6 +31,8 @@ inline constexpr std::int16_t kDiskFaultsVersion = 3;
 inline constexpr std::int16_t kTextClusterIdVersion = 4;
 /// From this level on producer snapshots say which offsets are transaction markers.
 inline constexpr std::int16_t kRecentMarkersVersion = 4;
+/// From this level on there are share groups, and their settings.
+inline constexpr std::int16_t kShareGroupsVersion = 4;
 
 /// Kafka's feature by which clients choose their protocol of transactions: at level 2 each
 /// transaction has a producer epoch of its own (KIP-890). Nodes serve both at any level.
@@ -39,6 +41,11 @@ inline constexpr std::int16_t kTransactionLevelMax = 2;
 /// Kafka's feature that allows the group protocol of KIP-848, at level 1.
 inline constexpr std::string_view kGroupFeature = "group.version";
 inline constexpr std::int16_t kGroupLevelMax = 1;
+/// Kafka's feature that allows share groups (KIP-932) at level 1, and their dead letters at
+/// level 2.
+inline constexpr std::string_view kShareFeature = "share.version";
+inline constexpr std::int16_t kDeadLetterLevel = 2;
+inline constexpr std::int16_t kShareLevelMax = 2;
 
 /// The value of one entry's record. The same records give the same bytes, in every process.
 std::vector<std::uint8_t> encode(const MetadataTransaction& records);

@@ -119,7 +119,8 @@ Plan plan(const Context& context, const FormCluster& command) {
   return {{ClusterRecord{command.cluster_id, command.text},
            FeatureRecord{std::string(kVersionFeature), std::int16_t{kMetadataVersion}},
            FeatureRecord{std::string(kTransactionFeature), kTransactionLevelMax},
-           FeatureRecord{std::string(kGroupFeature), kGroupLevelMax}},
+           FeatureRecord{std::string(kGroupFeature), kGroupLevelMax},
+           FeatureRecord{std::string(kShareFeature), kShareLevelMax}},
           {}};
 }
 

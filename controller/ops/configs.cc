@@ -47,6 +47,10 @@ Result<const SettingSpec*> alterable(bool topic, const std::string& name) {
     return fail(ErrorCode::kInvalidConfig,
                 fmt::format("{} cannot be altered: {}", name, family->why));
   }
+  if (spec == nullptr && default_of_group_setting(name) != nullptr) {
+    return fail(ErrorCode::kInvalidConfig,
+                fmt::format("{} is a setting of a group: set it with --group GROUP", name));
+  }
   if (spec == nullptr) {
     return fail(unknown_setting(name, topic ? SettingScope::kTopic : SettingScope::kCluster));
   }
@@ -171,9 +175,8 @@ Status check_named_once(const std::string& name, std::set<std::string>& earlier)
   return fail(ErrorCode::kInvalidRequest, name + " is named twice");
 }
 
-Status change_of_group(const Settings& settings, const ConfigChange& change, SettingMap& configs) {
-  const SettingSpec* const spec = default_of_group_setting(change.name);
-  if (spec == nullptr) {
+Status change_of_group(const Context& context, const ConfigChange& change, SettingMap& configs) {
+  if (default_of_group_setting(change.name) == nullptr) {
     return fail(ErrorCode::kInvalidConfig,
                 fmt::format("groups have no setting '{}'; they have {}", change.name,
                             fmt::join(kGroupSettings, ", ")));
@@ -183,17 +186,26 @@ Status change_of_group(const Settings& settings, const ConfigChange& change, Set
     return {};
   }
   if (change.operation != ConfigOperation::kSet || !change.value)
-    return fail(ErrorCode::kInvalidConfig, change.name + " can be set to a number, or deleted");
-  SettingSpec of_group = *spec;
-  of_group.name = change.name;
-  ASSIGN_OR_RETURN(configs[change.name], check_setting(of_group, *change.value));
-  const std::string min = bound_of_group_setting(change.name, "min");
-  const std::string max = bound_of_group_setting(change.name, "max");
-  const std::int64_t value = std::stoll(configs[change.name]);
-  if (value >= settings.get_long(min) && value <= settings.get_long(max)) return {};
-  return fail(ErrorCode::kInvalidConfig,
-              fmt::format("{} must be from {} ({}) to {} ({})", change.name, settings.get_long(min),
-                          min, settings.get_long(max), max));
+    return fail(ErrorCode::kInvalidConfig, change.name + " can be set to a value, or deleted");
+  const auto share_level = context.image.features().find(kShareFeature);
+  if (change.name.starts_with("errors.") &&
+      (share_level == context.image.features().end() || share_level->second < kDeadLetterLevel)) {
+    return fail(ErrorCode::kUnsupportedVersion,
+                fmt::format("{} needs {} {}; run: millrace feature raise {}", change.name,
+                            kShareFeature, kDeadLetterLevel, kShareFeature));
+  }
+  if (change.name.starts_with("share.") && context.image.version_level() < kShareGroupsVersion) {
+    return fail(ErrorCode::kUnsupportedVersion,
+                fmt::format("{} needs {} {}; raise that first", change.name, kVersionFeature,
+                            kShareGroupsVersion));
+  }
+  ASSIGN_OR_RETURN(configs[change.name],
+                   check_group_setting(context.settings, change.name, *change.value));
+  if (change.name != kDeadLetterTopic || configs[change.name].empty()) return {};
+  if (const Status named = check_topic_name(configs[change.name]); !named)
+    return fail(ErrorCode::kInvalidConfig,
+                fmt::format("{}: {}", change.name, named.error().message));
+  return {};
 }
 
 /// `new_groups`: those that have got their first settings earlier in this command.
@@ -215,7 +227,7 @@ Result<MetadataTransaction> alter_group(const Context& context, const AlterConfi
   std::set<std::string> names;
   for (const auto& change : group.changes) {
     RETURN_IF_ERROR(check_named_once(change.name, names));
-    RETURN_IF_ERROR(change_of_group(context.settings, change, after));
+    RETURN_IF_ERROR(change_of_group(context, change, after));
   }
   if (before.empty() && !after.empty() &&
       image.group_configs().size() + ++new_groups > kGroupsWithSettingsMax) {

@@ -24,13 +24,16 @@ Status check_version_reached(const MetadataImage& image, const std::string& feat
               fmt::format("{} needs {} {}; raise that first", feature, kVersionFeature, version));
 }
 
-Status check_group_feature(const MetadataImage& image, const FeatureChange& change) {
-  if (change.level == finalised_level(image, change.name)) return {};
-  RETURN_IF_ERROR(check_version_reached(image, change.name, kConsumerGroupsVersion));
-  if (change.level == kGroupLevelMax) return {};
+/// Checks a feature that needs `version`, and cannot be lowered.
+Status check_group_feature(const MetadataImage& image, const FeatureChange& change,
+                           std::int16_t version, std::int16_t level_max) {
+  const std::int16_t now = finalised_level(image, change.name);
+  if (change.level == now) return {};
+  RETURN_IF_ERROR(check_version_reached(image, change.name, version));
+  if (change.level > now && change.level <= level_max) return {};
   return fail(ErrorCode::kUnsupportedVersion,
               fmt::format("{} can be raised to {} and not lowered again; it cannot be set to {}",
-                          change.name, kGroupLevelMax, change.level));
+                          change.name, level_max, change.level));
 }
 
 Status check_transaction_feature(const MetadataImage& image, const FeatureChange& change) {
@@ -52,11 +55,14 @@ Status check_transaction_feature(const MetadataImage& image, const FeatureChange
 
 Status check_feature(const MetadataImage& image, const FeatureChange& change, std::int16_t newest) {
   if (change.name == kTransactionFeature) return check_transaction_feature(image, change);
-  if (change.name == kGroupFeature) return check_group_feature(image, change);
+  if (change.name == kGroupFeature)
+    return check_group_feature(image, change, kConsumerGroupsVersion, kGroupLevelMax);
+  if (change.name == kShareFeature)
+    return check_group_feature(image, change, kShareGroupsVersion, kShareLevelMax);
   if (change.name != kVersionFeature) {
     return fail(ErrorCode::kInvalidRequest,
-                fmt::format("there is no feature '{}'; there are {}, {} and {}", change.name,
-                            kVersionFeature, kGroupFeature, kTransactionFeature));
+                fmt::format("there is no feature '{}'; there are {}, {}, {} and {}", change.name,
+                            kVersionFeature, kGroupFeature, kShareFeature, kTransactionFeature));
   }
   const auto now = image.version_level();
   if (change.level < now) {

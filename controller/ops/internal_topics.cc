@@ -22,6 +22,8 @@ constexpr InternalTopic kInternalTopics[] = {
      "what consumer groups have committed"},
     {"__transaction_state", "transaction.state.log.replication.factor",
      "the state of transactions"},
+    {"__share_group_state", "share.coordinator.state.topic.replication.factor",
+     "what share groups have acknowledged"},
 };
 
 bool is_short_of(const Partition& partition, std::size_t factor) {

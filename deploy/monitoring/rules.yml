@@ -286,6 +286,18 @@ groups:
           summary: "{{ $labels.instance }} cannot compact some partitions"
           runbook: docs/operations/alerts.md#compactionfails
 
+  - name: millrace-share-groups
+    rules:
+      - alert: DeadLettersNotWritten
+        expr: |
+          sum by (cluster, consumergroup, topic) (millrace_share_pending_dead_letters) > 0
+          unless sum by (cluster, consumergroup, topic) (increase(millrace_share_records_total{event="dead_letter"}[5m])) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Share group {{ $labels.consumergroup }} cannot write its dead letters for {{ $labels.topic }}"
+          runbook: docs/operations/alerts.md#deadlettersnotwritten
+
   - name: millrace-mirrors
     rules:
       - alert: MirrorBehind

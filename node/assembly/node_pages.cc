@@ -143,7 +143,9 @@ void NodePages::sample(bool with_groups, absl::AnyInvocable<void(NodeSample) &&>
                              listener->sample(index),
                              cpu_seconds_of_this_thread(),
                              shard->mirror_stats()});
-      if (with_groups) part.shards.back().groups = shard->group_stats();
+      if (!with_groups) return part;
+      part.shards.back().groups = shard->group_stats();
+      part.shards.back().share_partitions = shard->share_stats();
       return part;
     });
   }

@@ -31,12 +31,13 @@ enum class ReportKind : std::uint8_t {
   kGroup = 6,   // one group, with its members and the lag by partition
   kMirrors = 7,
   kHistory = 8,
+  kSharePartitions = 9,  // of one group, which the node leads
 };
 
 struct ReportRequest {
   ReportKind kind = ReportKind::kSummary;
   TopicId topic{};       // of kReplicasOfTopic
-  std::string group{};   // of kGroup
+  std::string group{};   // of kGroup and kSharePartitions
   TimestampMs since{0};  // of kHistory; 0 also requests that of `requester` and of lost nodes
   NodeId requester{0};
   std::vector<TopicPartitionId> partitions{};  // of kReplicas
@@ -157,6 +158,18 @@ struct GroupReport {
   friend bool operator==(const GroupReport&, const GroupReport&) = default;
 };
 
+struct SharePartitionReport {
+  std::string topic;
+  PartitionIndex partition;
+  std::int64_t lag = -1;  // -1: not known
+  std::int64_t in_flight = 0;
+  std::int64_t redelivered = 0;
+  std::int64_t pending_dead_letters = 0;
+  bool is_full = false;
+
+  friend bool operator==(const SharePartitionReport&, const SharePartitionReport&) = default;
+};
+
 /// The partitions of a mirrored topic that the node leads.
 struct MirroredTopicReport {
   std::string topic;
@@ -184,6 +197,7 @@ struct NodeReport {
   std::optional<GroupReport> group;
   std::vector<MirrorReport> mirrors;  // a mirror may appear several times
   std::vector<HistoryExcerpt> histories;
+  std::vector<SharePartitionReport> share_partitions;
 
   friend bool operator==(const NodeReport&, const NodeReport&) = default;
 };

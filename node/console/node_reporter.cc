@@ -136,6 +136,10 @@ void NodeReporter::report(const ReportRequest& request, Done done) {
       return report_from_shards(
           [id = request.group](const auto& shard) { return report_group(shard, id); },
           std::move(done));
+    case ReportKind::kSharePartitions:
+      return report_from_shards(
+          [id = request.group](const auto& shard) { return report_share_partitions(shard, id); },
+          std::move(done));
     case ReportKind::kMirrors:
       return report_from_shards(report_mirrors, std::move(done));
     case ReportKind::kHistory:
@@ -156,6 +160,7 @@ void NodeReporter::report_from_shards(std::function<NodeReport(const broker::Sha
           std::ranges::move(part.replicas, std::back_inserter(all.replicas));
           std::ranges::move(part.groups, std::back_inserter(all.groups));
           std::ranges::move(part.mirrors, std::back_inserter(all.mirrors));
+          std::ranges::move(part.share_partitions, std::back_inserter(all.share_partitions));
           if (part.group) all.group = std::move(part.group);
         }
         std::move(done)(shared_report(std::move(all)));

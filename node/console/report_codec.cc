@@ -261,6 +261,21 @@ GroupReport read_group(const wire::Group& from) {
   return to;
 }
 
+void write_share_partition(const SharePartitionReport& from, wire::SharePartition& to) {
+  to.set_topic(from.topic);
+  to.set_partition(from.partition.value());
+  to.set_lag(from.lag);
+  to.set_in_flight(from.in_flight);
+  to.set_redelivered(from.redelivered);
+  to.set_pending_dead_letters(from.pending_dead_letters);
+  to.set_is_full(from.is_full);
+}
+
+SharePartitionReport read_share_partition(const wire::SharePartition& from) {
+  return {from.topic(),       PartitionIndex(from.partition()), from.lag(),    from.in_flight(),
+          from.redelivered(), from.pending_dead_letters(),      from.is_full()};
+}
+
 void write_mirror(const MirrorReport& from, wire::Mirror& to) {
   to.set_name(from.name);
   for (const std::string& problem : from.problems) to.add_problems(problem);
@@ -336,7 +351,8 @@ Result<ReportRequest> decode_report_request(ByteView bytes) {
   if (!is_report_request(bytes) ||
       !message.ParseFromArray(bytes.data() + 1, static_cast<int>(bytes.size() - 1)))
     return fail(ErrorCode::kMalformed, "the request for a report cannot be parsed");
-  if (message.kind() == 0 || message.kind() > static_cast<std::uint32_t>(ReportKind::kHistory))
+  if (message.kind() == 0 ||
+      message.kind() > static_cast<std::uint32_t>(ReportKind::kSharePartitions))
     return fail(ErrorCode::kUnsupportedVersion, "its release does not have this report");
   if (std::cmp_greater(message.partitions_size(), kRequestedPartitionsMax))
     return fail(ErrorCode::kLimitReached, "the request for a report names too many partitions");
@@ -361,6 +377,8 @@ SharedBytes encode_report(const NodeReport& report) {
     write_points(each.points[0], *history.mutable_hour());
     write_points(each.points[1], *history.mutable_day());
   }
+  for (const SharePartitionReport& each : report.share_partitions)
+    write_share_partition(each, *message.add_share_partitions());
   return serialize_after({}, message);
 }
 
@@ -376,6 +394,8 @@ Result<NodeReport> decode_report(ByteView bytes) {
   ASSIGN_OR_RETURN(report.groups, read_group_summaries(message.groups()));
   if (message.has_group()) report.group = read_group(message.group());
   for (const wire::Mirror& each : message.mirrors()) report.mirrors.push_back(read_mirror(each));
+  for (const wire::SharePartition& each : message.share_partitions())
+    report.share_partitions.push_back(read_share_partition(each));
   for (const wire::History& each : message.histories())
     report.histories.push_back(
         {NodeId(each.node()), {read_points(each.hour()), read_points(each.day())}});

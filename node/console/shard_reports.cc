@@ -60,6 +60,15 @@ NodeReport report_group(const broker::Shard& shard, const std::string& id) {
   return {.group = std::move(group)};
 }
 
+NodeReport report_share_partitions(const broker::Shard& shard, const std::string& group) {
+  NodeReport report;
+  for (const broker::SharePartitionStats& stats : shard.share_stats(&group)) {
+    report.share_partitions.push_back({stats.topic, stats.id.partition, stats.lag, stats.in_flight,
+                                       stats.counters.redelivered, stats.archiving, stats.is_full});
+  }
+  return report;
+}
+
 NodeReport report_mirrors(const broker::Shard& shard) {
   NodeReport report;
   for (const broker::MirrorStats& stats : shard.mirror_stats()) {

@@ -122,7 +122,8 @@ bool Connection::may_dispatch(const SharedBytes& frame) const {
   const auto api = api_of(frame);
   if (replies_.unanswered() > 0 && (api != last_api_ || !overlaps_with_itself(api))) return false;
   const auto& limits = host_.limits();
-  return api != kafka::ApiKey::kFetch && replies_.in_flight() < limits.in_flight_requests_max &&
+  return api != kafka::ApiKey::kFetch && api != kafka::ApiKey::kShareFetch &&
+         replies_.in_flight() < limits.in_flight_requests_max &&
          replies_.request_bytes() + frame.size() <= limits.in_flight_bytes_max &&
          replies_.unwritten_bytes() < limits.in_flight_bytes_max;
 }

@@ -7,6 +7,7 @@
 
 #include "health/cluster_snapshot.h"
 #include "node/metrics/metrics_text.h"
+#include "node/metrics/share_metrics.h"
 
 namespace millrace::node {
 namespace {
@@ -141,6 +142,7 @@ std::string render_group_metrics(const NodeSample& sample) {
       add_offset_expiry(text, group, ends);
     }
   }
+  add_share_metrics(text, sample);
   return text.render();
 }
 

@@ -8,6 +8,7 @@
 
 #include "broker/mirror/mirror_stats.h"
 #include "broker/shard_config.h"
+#include "broker/share/share_stats.h"
 #include "node/kafka_listener/kafka_listener.h"
 #include "node/metadata/controller_sample.h"
 #include "node/peer/peer_counters.h"
@@ -27,6 +28,7 @@ struct ShardSample {
   ConnectionSample connections;
   double cpu_seconds = 0;  // of its loop
   std::vector<broker::MirrorStats> mirrors{};
+  std::vector<broker::SharePartitionStats> share_partitions{};  // only with the groups
 };
 
 /// The metrics of the connections to other nodes, for one scrape.

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "broker/limits.h"
+#include "node/replication/share_codec.h"
 #include "proto/replication.pb.h"
 
 namespace millrace::node {
@@ -112,6 +113,7 @@ struct PutBody {
     into->set_sender_epoch(from.sender_epoch.value());
     std::visit(PutTransactionBody{into}, from.body);
   }
+  void operator()(const broker::ShareMessage& from) const { put_share(from, *to->mutable_share()); }
   void operator()(const broker::AttachResponse& from) const {
     auto* into = to->mutable_attach_response();
     into->set_outcome(static_cast<std::uint32_t>(from.outcome));
@@ -157,41 +159,7 @@ SharedBytes prefix_and(const wire::Header& header) {
 
 // --- Reading ---
 
-/// Checks the range of each number in a part; one that is out of range makes the part invalid.
-class Reader {
- public:
-  Offset offset(std::int64_t value) {
-    ok_ = ok_ && value >= kNoOffset.value();
-    return Offset(value);
-  }
-  LeaderEpoch epoch(std::int32_t value) {
-    ok_ = ok_ && value >= kNoLeaderEpoch.value();
-    return LeaderEpoch(value);
-  }
-  TopicPartitionId partition(const std::string& topic_id, std::int32_t index) {
-    std::array<std::uint8_t, Uuid::kBytes> topic{};
-    require(topic_id.size() == topic.size() && index >= 0);
-    if (ok_) std::copy(topic_id.begin(), topic_id.end(), topic.begin());
-    return {TopicId(Uuid(topic)), PartitionIndex(index)};
-  }
-  kafka::ProducerIdAndEpoch producer(std::int64_t id, std::int32_t epoch) {
-    require(id >= 0 && epoch >= 0 && epoch <= INT16_MAX);
-    return {ProducerId(id), ProducerEpoch(static_cast<std::int16_t>(epoch))};
-  }
-  template <class Enum>
-  Enum one_of(std::uint32_t value, Enum last) {
-    ok_ = ok_ && value <= static_cast<std::uint32_t>(last);
-    return static_cast<Enum>(value);
-  }
-  DataClass data_class(std::uint32_t value) { return one_of(value, DataClass::kCatchUp); }
-  void require(bool condition) { ok_ = ok_ && condition; }
-  [[nodiscard]] bool ok() const { return ok_; }
-
- private:
-  bool ok_ = true;
-};
-
-broker::AttachRequest body_of(const wire::Attach& from, Reader& read) {
+broker::AttachRequest body_of(const wire::Attach& from, PartReader& read) {
   broker::AttachRequest attach;
   attach.broker_epoch = BrokerEpoch(from.broker_epoch());
   read.require(from.broker_epoch() >= kNoBrokerEpoch.value());
@@ -207,7 +175,7 @@ broker::AttachRequest body_of(const wire::Attach& from, Reader& read) {
   return attach;
 }
 
-broker::ReplicaAck body_of(const wire::Ack& from, Reader& read) {
+broker::ReplicaAck body_of(const wire::Ack& from, PartReader& read) {
   broker::ReplicaAck ack;
   ack.acked_end = read.offset(from.acked_end());
   ack.data_class = read.data_class(from.data_class());
@@ -217,29 +185,29 @@ broker::ReplicaAck body_of(const wire::Ack& from, Reader& read) {
   return ack;
 }
 
-broker::ScrubRequest body_of(const wire::ScrubRequest& /*from*/, Reader& /*read*/) {
+broker::ScrubRequest body_of(const wire::ScrubRequest& /*from*/, PartReader& /*read*/) {
   return {};
 }
 
-broker::ScrubResponse body_of(const wire::ScrubResponse& /*from*/, Reader& /*read*/) {
+broker::ScrubResponse body_of(const wire::ScrubResponse& /*from*/, PartReader& /*read*/) {
   return {};
 }
 
-broker::GroupProgress body_of(const wire::GroupProgress& from, Reader& read) {
+broker::GroupProgress body_of(const wire::GroupProgress& from, PartReader& read) {
   broker::GroupProgress progress;
   progress.group = from.group();
   progress.committed = read.offset(from.committed());
   return progress;
 }
 
-broker::LagRequest body_of(const wire::LagRequest& from, Reader& read) {
+broker::LagRequest body_of(const wire::LagRequest& from, PartReader& read) {
   broker::LagRequest ask;
   for (const auto each : from.committed()) ask.committed.push_back(read.offset(each));
   read.require(ask.committed.size() <= broker::kLagOffsetsMax);
   return ask;
 }
 
-broker::LagResponse body_of(const wire::LagResponse& from, Reader& read) {
+broker::LagResponse body_of(const wire::LagResponse& from, PartReader& read) {
   broker::LagResponse answer;
   answer.log_start = read.offset(from.log_start());
   answer.high_watermark = read.offset(from.high_watermark());
@@ -259,7 +227,7 @@ broker::LagResponse body_of(const wire::LagResponse& from, Reader& read) {
   return answer;
 }
 
-broker::AttachResponse body_of(const wire::AttachResponse& from, Reader& read) {
+broker::AttachResponse body_of(const wire::AttachResponse& from, PartReader& read) {
   broker::AttachResponse answer;
   answer.outcome = read.one_of(from.outcome(), broker::AttachOutcome::kNotHere);
   answer.offset = read.offset(from.offset());
@@ -270,7 +238,7 @@ broker::AttachResponse body_of(const wire::AttachResponse& from, Reader& read) {
   return answer;
 }
 
-broker::ReplicaData body_of(const wire::Data& from, Reader& read) {
+broker::ReplicaData body_of(const wire::Data& from, PartReader& read) {
   broker::ReplicaData data;
   data.from = read.offset(from.from());
   data.high_watermark = read.offset(from.high_watermark());
@@ -281,7 +249,7 @@ broker::ReplicaData body_of(const wire::Data& from, Reader& read) {
   return data;
 }
 
-broker::TransactionBody transaction_body_of(const wire::Transaction& from, Reader& read) {
+broker::TransactionBody transaction_body_of(const wire::Transaction& from, PartReader& read) {
   switch (from.body_case()) {
     case wire::Transaction::kWriteMarker: {
       const auto& write = from.write_marker();
@@ -299,8 +267,7 @@ broker::TransactionBody transaction_body_of(const wire::Transaction& from, Reade
                                      verify.adds()};
     }
     case wire::Transaction::kPartitionVerified:
-      read.require(from.partition_verified() >= -1 && from.partition_verified() <= INT16_MAX);
-      return broker::PartitionVerified{static_cast<kafka::KafkaError>(from.partition_verified())};
+      return broker::PartitionVerified{read.error(from.partition_verified())};
     case wire::Transaction::BODY_NOT_SET:
       break;
   }
@@ -308,7 +275,7 @@ broker::TransactionBody transaction_body_of(const wire::Transaction& from, Reade
   return {};
 }
 
-broker::TransactionMessage body_of(const wire::Transaction& from, Reader& read) {
+broker::TransactionMessage body_of(const wire::Transaction& from, PartReader& read) {
   broker::TransactionMessage message;
   message.sender = read.partition(from.sender_topic_id(), from.sender_partition());
   message.sender_epoch = read.epoch(from.sender_epoch());
@@ -316,8 +283,12 @@ broker::TransactionMessage body_of(const wire::Transaction& from, Reader& read) 
   return message;
 }
 
+broker::ShareMessage body_of(const wire::Share& from, PartReader& read) {
+  return share_message_of(from, read);
+}
+
 template <class Body>
-broker::ReplicaMessage message_of(const wire::Part& part, const Body& from, Reader& read) {
+broker::ReplicaMessage message_of(const wire::Part& part, const Body& from, PartReader& read) {
   auto message = body_of(from, read);
   message.id = read.partition(part.topic_id(), part.partition());
   message.leader_epoch = read.epoch(part.leader_epoch());
@@ -327,7 +298,7 @@ broker::ReplicaMessage message_of(const wire::Part& part, const Body& from, Read
 
 /// Takes the records of a part off the front of `records`.
 Result<broker::ReplicaMessage> take_part(const wire::Part& part, SharedBytes& records) {
-  Reader read;
+  PartReader read;
   broker::ReplicaMessage message;
   switch (part.body_case()) {
     case wire::Part::kAttach:
@@ -365,6 +336,16 @@ Result<broker::ReplicaMessage> take_part(const wire::Part& part, SharedBytes& re
     case wire::Part::kScrubResponse:
       message = message_of(part, part.scrub_response(), read);
       break;
+    case wire::Part::kShare: {
+      message = message_of(part, part.share(), read);
+      if (!part.share().has_write_dead_letters()) break;
+      const std::size_t size = part.share().write_dead_letters();
+      if (size > records.size()) return malformed("records are missing");
+      std::get<broker::ShareMessage>(message).body =
+          broker::WriteDeadLetters{records.slice(0, size)};
+      records = records.slice(size);
+      break;
+    }
     case wire::Part::BODY_NOT_SET:
       return malformed("a part of no kind that this version knows");
   }
@@ -384,6 +365,9 @@ BytesChain encode(const ReplicaFrame& frame) {
   BytesChain bytes(prefix_and(*header));
   for (const auto& message : frame.messages) {
     if (const auto* data = std::get_if<broker::ReplicaData>(&message)) bytes.append(data->batches);
+    const auto* share = std::get_if<broker::ShareMessage>(&message);
+    if (share != nullptr && std::holds_alternative<broker::WriteDeadLetters>(share->body))
+      bytes.append(std::get<broker::WriteDeadLetters>(share->body).batch);
   }
   return bytes;
 }
@@ -405,7 +389,7 @@ Result<ReplicaFrame> decode_replica_frame(const SharedBytes& bytes) {
   if (static_cast<std::size_t>(header->parts_size()) > kPartsPerFrameMax) {
     return malformed("too many parts");
   }
-  Reader read;
+  PartReader read;
   ReplicaFrame frame{read.data_class(header->data_class()), {}};
   if (!read.ok()) return malformed("a class that this version does not know");
   auto records = bytes.slice(kPrefixBytes + size);

@@ -21,6 +21,14 @@ std::size_t cost_of(const broker::ReplicaMessage& message) {
     const auto* verify = std::get_if<broker::VerifyPartition>(&transaction->body);
     return sizeof message + (verify == nullptr ? 0 : verify->transactional_id.size());
   }
+  if (const auto* share = std::get_if<broker::ShareMessage>(&message)) {
+    const auto body_bytes = [](const auto& body) -> std::size_t {
+      if constexpr (requires { body.snapshot; }) return body.snapshot.size();
+      if constexpr (requires { body.batch; }) return body.batch.size();
+      return 0;
+    };
+    return sizeof message + share->group.size() + std::visit(body_bytes, share->body);
+  }
   constexpr std::size_t kLagBytesPerOffset = 48;
   if (const auto* ask = std::get_if<broker::LagRequest>(&message))
     return sizeof message + ask->committed.size() * kLagBytesPerOffset;

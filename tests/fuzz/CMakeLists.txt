@@ -12,6 +12,7 @@ millrace_fuzzer(fuzz_peer_codec peer_codec_fuzz.cc ${top}/tests/unit/node/peer/r
   ${top}/node/peer/convert.cc ${top}/node/peer/decode_message.cc ${top}/node/peer/encode_message.cc
   RUNS 20000 DEPS millrace_raft millrace_peer_proto)
 millrace_fuzzer(fuzz_replication_codec replication_codec_fuzz.cc ${top}/node/replication/frame_codec.cc
+  ${top}/node/replication/share_codec.cc
   RUNS 20000 DEPS millrace_storage millrace_replication_proto)
 millrace_fuzzer(fuzz_sasl_token sasl_token_fuzz.cc ${top}/broker/sasl/plain_token.cc ${top}/broker/sasl/scram_server.cc
   RUNS 20000 DEPS millrace_controller millrace_security)
@@ -19,3 +20,5 @@ millrace_fuzzer(fuzz_mirror_source mirror_source_fuzz.cc ${top}/broker/mirror/so
   RUNS 5000 DEPS millrace_records_test_support millrace_storage)
 millrace_fuzzer(fuzz_report_codec report_codec_fuzz.cc ${top}/node/console/history.cc ${top}/node/console/report_codec.cc
   RUNS 5000 DEPS millrace_base millrace_console_proto)
+millrace_fuzzer(fuzz_share_snapshot share_snapshot_fuzz.cc ${top}/broker/share/share_snapshot.cc ${top}/broker/share/share_window.cc
+  RUNS 20000 DEPS millrace_kafka millrace_storage)

@@ -142,7 +142,7 @@ class ConsumerGroupsTest(unittest.TestCase):
                 return "holder (bench): epoch 1; has to revoke offsets-of-1" in describe()
             harness.wait_until(holder_is_told, "a partition to be revoked")
             holder_is_told()
-            self.assertRegex(describe("-o", "wide"), r"offsets-of +1 .* holder +waiter\n")
+            self.assertRegex(describe("-o", "wide"), r"offsets-of +1 .* holder +waiter +- +-\n")
             self.assertRegex(describe(), r"(?s)Reconciling, 2 members, group epoch 2, .*waiter \(bench\): epoch 2; will be assigned offsets-of-1")
 
     def test_commands_describe_reset_and_delete(self):

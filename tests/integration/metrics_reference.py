@@ -87,6 +87,9 @@ NOTES = {
     "millrace_replication_messages_dropped_total": "Its replicas attach again.",
     "millrace_replication_streams": "`other` is `leader` or `follower`.",
     "millrace_scrub_timestamp_seconds": "The time at which that pass began.",
+    "millrace_share_(lag|pending.*|records_in_flight|window_full)": "On the partition's leader, until a minute after the group's last fetch.",
+    "millrace_share_records_total": "`event` is `delivered`, `redelivered`, `accepted`, `released`, `rejected`, `lock_expired`, `exhausted` "
+                                    "(at the delivery limit), `dead_letter` or `lost` (to retention).",
     "millrace_tls_certificate_expiry_seconds": "Only for listeners with TLS.",
     "millrace_topic_az_loss_unsafe_partitions": "`reason` is `one_replica` or `too_few_in_sync`. Only on the active controller.",
     "millrace_topic_isr_margin": "Negative: `acks=all` is refused now. Where the replicas equal `min.insync.replicas`, it exists only when negative.",

@@ -9,6 +9,7 @@ import json
 import os
 import pathlib
 import re
+import subprocess
 import time
 import unittest
 
@@ -46,6 +47,7 @@ class MonitoringTest(unittest.TestCase):
         self.check_sums()
         self.check_unread_records()
         self.check_mirror()
+        self.check_share_group()
         self.check_names()
         self.check_dashboards()
         self.check_reference()
@@ -92,6 +94,15 @@ class MonitoringTest(unittest.TestCase):
         self.prometheus.wait_for("sum(millrace_mirror_skipped_offsets_total) == 7 and sum(millrace_mirror_offsets_after_promotion) == 3")
         source.kill()
         self.prometheus.wait_for('sum(millrace_mirror_stalled_partitions{topic="copied"}) == 1')
+
+    def check_share_group(self):
+        self.millrace("config", "set", "share.auto.offset.reset=earliest", "--group", "workers")
+        member = subprocess.Popen([harness.BIN / "millrace", "-b", self.cluster.address, "consume", "orders", "--share-group", "workers"],
+                                  stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
+        self.addCleanup(member.wait)
+        self.addCleanup(member.kill)
+        self.prometheus.wait_for('sum(millrace_share_records_total{event="accepted"}) == 500 and sum(millrace_share_lag) == 0')
+        self.prometheus.wait_for("rate(millrace_share_records_total[1m])")  # needs two samples
 
     def check_names(self):
         """Checks the metric names in the rules, the dashboard and the page about alerts."""

@@ -3,7 +3,7 @@
 
 Meanwhile producers write, programs copy in transactions, a group of each protocol reads, and topics are created and
 altered. No acknowledged record, committed offset or topic is lost, and each record is copied exactly once. At the new
-version a mirror copies from another cluster of that release, while the nodes restart.
+version a mirror copies from another cluster of that release and a share group works, while the nodes restart.
 
 MILLRACE_OLD_BIN is a folder with the programs of that release. Without it the test builds them.
 """
@@ -20,6 +20,7 @@ from browser import http_request
 from copiers import Copiers
 from members import Load, Members
 from quorum_cluster import QuorumCluster
+from share_workers import Jobs, Workers
 from topic_writer import TopicWriter
 
 RECORDS = 500  # for the copiers, at each step
@@ -52,13 +53,14 @@ class UpgradeTest(unittest.TestCase):
         harness.wait_until(lambda: missing() == old, "reports of all upgraded nodes")
 
     def test_a_cluster_is_upgraded_node_by_node(self) -> None:
-        for topic in ("old", "closed"):
+        for topic in ("old", "closed", "jobs"):
             self.millrace("topic", "create", topic, "-p", "3", "-r", "3")
         self.millrace("acl", "create", "--allow-principal", "*", "--topic", "closed", "--operation", "all")
         self.millrace(*NETWORK_ACL)  # which that release stores without effect
         self.cluster.nodes[0].millrace("user", "create", "viewer", "--password-file", "-", stdin="password")
         writers = AckedWriters(self, self.cluster, "old", 3, [acked_writers.librdkafka, acked_writers.java])
         topics = TopicWriter(self, self.cluster)
+        jobs = Jobs(self, self.cluster, "jobs")
         copiers = Copiers(self, self.cluster, ("java", "confluent-newest"))
         load = Load(self, self.cluster, "shared", 4)
         groups = [Members(self, self.cluster, "confluent-kafka", protocol, load) for protocol in ("classic", "consumer")]
@@ -87,19 +89,28 @@ class UpgradeTest(unittest.TestCase):
         self.source.nodes[0].create_topic("mirrored", mirrors.PARTITIONS)
         source_writer = mirrors.Writer(self, {"bootstrap.servers": self.source.address, "transactional.id": "shop"}, "mirrored")
         self.assertIn("millrace.version 4", self.millrace(*CREATE_MIRROR, check=False).stderr)
+        self.assertIn("millrace.version 4", self.millrace("feature", "raise", "share.version", check=False).stderr)
 
         wait_for_progress()
         self.millrace("feature", "raise", "millrace.version")
         harness.wait_until(lambda: self.millrace("topic", "describe", "closed", check=False).returncode == 1, "the network to be denied")
         self.millrace("acl", "delete", *NETWORK_ACL[2:], "--yes")
         self.millrace(*CREATE_MIRROR)
+        self.assertIn("feature raise share.version", self.millrace("consume", "jobs", "--share-group", "early", check=False).stderr)
+        self.millrace("feature", "raise", "share.version")
+        workers = Workers(self, self.cluster, "franz-go", "jobs")
+        self.millrace("config", "set", "share.auto.offset.reset=earliest", "share.record.lock.duration.ms=5000", "--group", workers.group)
+        workers.start()
         for node in self.cluster.nodes:  # each reads what it has written at the new version
             wait_for_progress()
+            workers.wait_for_acceptances()
             self.assertEqual(node.stop(), 0, node.log_tail())
             node.start()
             self.millrace("cluster", "health", "--wait", "80s")
         wait_for_progress()
 
+        jobs.finish()
+        workers.check(jobs.values, crashes=len(self.cluster.nodes))
         source_writer.stop()
         self.millrace("mirror", "promote", "source")
         copied, original = (mirrors.read_all({"bootstrap.servers": cluster.address}, "mirrored", "read_committed")

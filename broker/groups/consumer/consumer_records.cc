@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "broker/coordination/record_bytes.h"
 #include "broker/groups/consumer/partition_rows.h"
 #include "proto/kafka/codec/reader.h"
 #include "proto/kafka/codec/writer.h"
@@ -35,11 +36,6 @@ struct StoredTopic {
 
 // --- Writing ---
 
-SharedBytes bytes_written(Writer& writer) {
-  CHECK_MSG(writer.ok(), writer.status().error().message);
-  return SharedBytes::own(writer.take().flatten());
-}
-
 /// `name`: the member or pattern, if the kind has one.
 template <class Value>
 KeyedRecord consumer_record(ConsumerKey kind, const std::string& group_id, const std::string* name,
@@ -48,11 +44,11 @@ KeyedRecord consumer_record(ConsumerKey kind, const std::string& group_id, const
   writer.int16(static_cast<std::int16_t>(kind));
   writer.string(kafka::Lengths::kFixed, group_id, "group");
   if (name != nullptr) writer.string(kafka::Lengths::kFixed, *name, "name");
-  KeyedRecord record{bytes_written(writer), std::nullopt};
+  KeyedRecord record{take_bytes(writer), std::nullopt};
   if (value == nullptr) return record;
   writer.int16(0);
   write(writer, *value);
-  record.value = bytes_written(writer);
+  record.value = take_bytes(writer);
   return record;
 }
 

@@ -215,4 +215,31 @@ Result<Json> render_group_members(const ApiCall& call) {
   return page_with_group(list, *group, call);
 }
 
+Result<Json> render_share_partitions(const ApiCall& call) {
+  std::vector<const SharePartitionReport*> rows;
+  for (const auto& [node, collected] : call.reports) {
+    if (!collected.report) continue;
+    for (const SharePartitionReport& each : collected.report->share_partitions) {
+      // The report of a former leader may not have expired yet.
+      const controller::Topic* const topic = call.view.image->topic(std::string_view(each.topic));
+      const auto* const state =
+          topic != nullptr ? call.view.image->partition({topic->id, each.partition}) : nullptr;
+      if (state != nullptr && state->leader == node) rows.push_back(&each);
+    }
+  }
+  std::ranges::sort(rows, {},
+                    [](const auto* row) { return PartitionName(row->topic, row->partition); });
+  const List list{
+      rows.size(),
+      {{"topic", [&](auto row) { return Cell(rows[row]->topic); }, true},
+       {"partition", [&](auto row) { return number_if(true, rows[row]->partition.value()); }},
+       {"lag", [&](auto row) { return number_if(rows[row]->lag >= 0, rows[row]->lag); }},
+       {"in_flight", [&](auto row) { return Cell(rows[row]->in_flight); }},
+       {"redelivered", [&](auto row) { return Cell(rows[row]->redelivered); }},
+       {"pending_dead_letters", [&](auto row) { return Cell(rows[row]->pending_dead_letters); }},
+       {"full", [&](auto row) { return Cell(rows[row]->is_full); }}},
+      [&](std::size_t row) { return call.viewer.may_describe_topic(rows[row]->topic); }};
+  return page_of(list, call.query);
+}
+
 }  // namespace millrace::node

@@ -69,6 +69,19 @@ const offsetList = {
   ],
 };
 
+/** @type {import('./table.js').List} */
+const queueList = {
+  noun: 'partitions', prefix: 'queues.', sort: 'lag', order: 'desc', empty: 'No member has fetched records in the last minute.',
+  columns: [
+    { title: 'Topic', sort: 'topic', cell: (row) => [topicLink(row.topic), row.full && badge('warn', 'at its limit of locks')] },
+    { title: 'Partition', sort: 'partition', isNumber: true, cell: (row) => row.partition },
+    { title: 'Unfinished records', sort: 'lag', isNumber: true, cell: (row) => count(row.lag) },
+    { title: 'In flight', sort: 'in_flight', isNumber: true, cell: (row) => count(row.in_flight) },
+    { title: 'Redeliveries', sort: 'redelivered', isNumber: true, isMinor: true, cell: (row) => count(row.redelivered) },
+    { title: 'Pending dead letters', sort: 'pending_dead_letters', isNumber: true, isMinor: true, cell: (row) => count(row.pending_dead_letters) },
+  ],
+};
+
 /** @type {import('./app.js').Page} */
 export const groupPage = {
   tab: 'groups',
@@ -76,8 +89,9 @@ export const groupPage = {
   requests: (params) => ({
     offsets: ['offsets', { group: params.id ?? '', ...listQuery(offsetList, params) }],
     members: ['members', { group: params.id ?? '', ...listQuery(memberList, params) }],
+    queues: ['share-partitions', { group: params.id ?? '', ...listQuery(queueList, params) }],
   }),
-  render: ({ offsets, members }, params) => {
+  render: ({ offsets, members, queues }, params) => {
     const group = offsets.data?.group;
     const heading = h('div.title', {}, h('a', { href: addressOf('groups') }, 'Groups'), h('h1', {}, userText(params.id ?? UNKNOWN), group && stateBadge(group)));
     if (!group) return [heading, h('p.empty', {}, sentence(offsets.error))];
@@ -88,6 +102,7 @@ export const groupPage = {
         ...[time, lag, memberCount, topics].map((column) => [column.title, column.cell(group)]),
         ['Type', group.type], ['Protocol type', optionalText(group.protocol_type)], ['Assignor', optionalText(group.assignor)],
       ])),
+      group.type === 'share' && listCard('Queues', queueList, queues, params),
       listCard('Members', memberList, members, params),
       listCard('Partitions', offsetList, offsets, params),
     ];

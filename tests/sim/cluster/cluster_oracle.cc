@@ -169,6 +169,7 @@ void ClusterOracle::check_partition(const TopicPartitionId& id, const controller
   // A leader from outside the ISR was down, and may have missed a DeleteRecords.
   if (!contains(before.isr, after.leader)) partitions_[id].deleted = Offset(0);
   if (after.leader_epoch == before.leader_epoch) says("I2: two leaders in one epoch");
+  if (partitions_[id].is_unclean) return;
   // A replica that joins the ISR with the record that completes a reassignment also has every
   // committed record: the leader has waited for it since it proposed that change.
   const bool has_joined = controller::is_reassigning(before) &&

@@ -59,6 +59,9 @@ class ClusterOracle {
   /// From now on, only the last record of each key has to survive.
   void allow_compaction(const TopicPartitionId& id) { partitions_[id].is_compacted = true; }
 
+  /// From now on, any replica may become the leader.
+  void allow_unclean_election(const TopicPartitionId& id) { partitions_[id].is_unclean = true; }
+
   // The cluster.
 
   void on_image(const controller::MetadataImage& before, const controller::MetadataImage& after);
@@ -125,6 +128,7 @@ class ClusterOracle {
     Offset deleted{0};                   // DeleteRecords has succeeded up to this offset
     bool is_producer_forgotten = false;  // a producer's state was deleted with its records
     bool is_compacted = false;
+    bool is_unclean = false;
   };
 
   [[nodiscard]] const Batch& batch(BatchNumber number) const {

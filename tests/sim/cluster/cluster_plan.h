@@ -75,6 +75,9 @@ using TroubleCounts = std::array<std::uint64_t, kClusterTroubles.size()>;
 /// Names from kClusterTroubles.
 using TroubleNames = std::vector<std::string>;
 
+/// What runs on the cluster beside the clients that the seed selects.
+enum class Scenario { kNone, kMirror, kShareGroups };
+
 /// The cluster, workload and faults that a seed selects. Not every run has every kind of fault.
 struct ClusterPlan {
   int brokers = 3;

@@ -38,17 +38,20 @@ constexpr int kEventsPerLook = 64;
 
 Settings broker_settings() {
   Settings settings;
-  for (const auto& [name, value] : {std::pair("offsets.topic.num.partitions", "1"),
-                                    std::pair("offsets.topic.segment.bytes", "5000"),
-                                    std::pair("transaction.state.log.num.partitions", "1"),
-                                    std::pair("transaction.state.log.segment.bytes", "5000"),
-                                    std::pair("log.cleaner.backoff.ms", "200"),
-                                    std::pair("millrace.scrub.interval.ms", "16000"),
-                                    std::pair("log.cleaner.min.cleanable.ratio", "0.1"),
-                                    std::pair("log.cleaner.delete.retention.ms", "1500"),
-                                    std::pair("group.consumer.heartbeat.interval.ms", "300"),
-                                    std::pair("group.consumer.assignment.interval.ms", "200"),
-                                    std::pair("group.min.session.timeout.ms", "1000")})
+  for (const auto& [name, value] :
+       {std::pair("offsets.topic.num.partitions", "1"),
+        std::pair("offsets.topic.segment.bytes", "5000"),
+        std::pair("transaction.state.log.num.partitions", "1"),
+        std::pair("transaction.state.log.segment.bytes", "5000"),
+        std::pair("share.coordinator.state.topic.num.partitions", "2"),
+        std::pair("share.coordinator.state.topic.segment.bytes", "20000"),
+        std::pair("log.cleaner.backoff.ms", "200"),
+        std::pair("millrace.scrub.interval.ms", "16000"),
+        std::pair("log.cleaner.min.cleanable.ratio", "0.1"),
+        std::pair("log.cleaner.delete.retention.ms", "1500"),
+        std::pair("group.consumer.heartbeat.interval.ms", "300"),
+        std::pair("group.consumer.assignment.interval.ms", "200"),
+        std::pair("group.min.session.timeout.ms", "1000")})
     CHECK(settings.set(name, value));
   CHECK(settings.set("group.consumer.session.timeout.ms", std::to_string(MixedMember::kSessionMs)));
   return settings;
@@ -56,11 +59,11 @@ Settings broker_settings() {
 
 }  // namespace
 
-ClusterWorld::ClusterWorld(std::uint64_t seed, const TroubleNames& without, bool has_mirror,
+ClusterWorld::ClusterWorld(std::uint64_t seed, const TroubleNames& without, Scenario scenario,
                            ClusterOracle::OnViolation on_violation)
     : random_(seed),
       plan_(ClusterPlan::draw(random_).without(without)),
-      has_mirror_(has_mirror),
+      scenario_(scenario),
       settings_(broker_settings()),
       cluster_id_(Uuid::random(random_).to_string()),
       oracle_(std::move(on_violation), [this](const auto& id) { return log_start(id); }),
@@ -267,6 +270,16 @@ void ClusterWorld::start_mirror() {
   mirror_->start();
 }
 
+void ClusterWorld::start_share_groups() {
+  share_groups_ = std::make_unique<ShareScenario>(
+      ShareScenario::Context{*clients_, *quorum_, transaction_oracle_,
+                             std::bind_front(&ClusterWorld::run_until, this),
+                             [this](NodeId id) { crash(brokers_.at(id), Death::kKilled); },
+                             [this](NodeId id) { start(brokers_.at(id)); }},
+      random_.fork());
+  share_groups_->start();
+}
+
 bool ClusterWorld::is_compacted(const std::string& name) const {
   if (name == kMirroredTopic) return mirror_->is_compacted();
   return name == kTopic || name == kTransactionalTopic ? plan_.is_compacted
@@ -284,7 +297,8 @@ void ClusterWorld::compare_replicas_later() {
 ClusterRun ClusterWorld::run() {
   form();
   start_clients();
-  if (has_mirror_) start_mirror();
+  if (scenario_ == Scenario::kMirror) start_mirror();
+  if (scenario_ == Scenario::kShareGroups) start_share_groups();
   compare_replicas_later();
   network_.set_delay(plan_.delay_max);
   quorum_->set_lost(plan_.lost);
@@ -306,7 +320,9 @@ ClusterRun ClusterWorld::run() {
   check_transactions();
   check_reads();
   check_offsets();
+  if (share_groups_) run_.shared_records = share_groups_->finish();
   if (plan_.has_two_replicas) check_both_damaged();
+  if (share_groups_ && !plan_.has_two_replicas) share_groups_->check_truncation();
   run_.commits = group_oracle_.commits() + mixed_oracle_.commits();
   run_.events = scheduler_.count();
   run_.simulated = scheduler_.now() - Scheduler::kBegin;
@@ -427,6 +443,7 @@ std::string ClusterWorld::describe() const {
   for (const auto& each : members_) text += each->describe() + "\n";
   for (const auto& each : mixed_members_) text += each->describe() + "\n";
   if (mirror_) text += mirror_->describe();
+  if (share_groups_) text += share_groups_->describe();
   return text;
 }
 

@@ -25,6 +25,7 @@
 #include "tests/sim/cluster/producers.h"
 #include "tests/sim/cluster/replica_network.h"
 #include "tests/sim/cluster/scheduler.h"
+#include "tests/sim/cluster/share_scenario.h"
 #include "tests/sim/cluster/transactional_producer.h"
 
 namespace millrace::sim {
@@ -35,8 +36,9 @@ struct ClusterRun {
   Duration simulated{};
   std::uint64_t acked_records = 0;
   std::uint64_t leader_changes = 0;
-  std::uint64_t commits = 0;       // offset commits of the group
-  std::uint64_t transactions = 0;  // that were committed
+  std::uint64_t commits = 0;         // offset commits of the group
+  std::uint64_t transactions = 0;    // that were committed
+  std::uint64_t shared_records = 0;  // whose acknowledgements were confirmed to share groups
   MirrorCounts mirror{};
   TroubleCounts troubles{};
   std::array<std::uint64_t, kRotNames.size()> rots{};
@@ -52,9 +54,8 @@ struct ClusterRun {
 /// Finally, all records are read once more.
 class ClusterWorld {
  public:
-  /// `on_violation` is called with what is wrong, and does not return. With `has_mirror`, the
-  /// cluster also mirrors a topic, and promotes it in the end.
-  ClusterWorld(std::uint64_t seed, const TroubleNames& without, bool has_mirror,
+  /// `on_violation` is called with what is wrong, and does not return.
+  ClusterWorld(std::uint64_t seed, const TroubleNames& without, Scenario scenario,
                ClusterOracle::OnViolation on_violation);
   ~ClusterWorld();
 
@@ -80,6 +81,7 @@ class ClusterWorld {
   void form();
   void start_clients();
   void start_mirror();
+  void start_share_groups();
   bool run_until(Duration most, const std::function<bool()>& done);
   void command(controller::Command command);
   void start(Broker& broker);
@@ -161,7 +163,7 @@ class ClusterWorld {
 
   Random random_;
   const ClusterPlan plan_;
-  const bool has_mirror_;
+  const Scenario scenario_;
   ScriptedSource source_;
   Settings settings_;
   std::string cluster_id_;
@@ -185,6 +187,7 @@ class ClusterWorld {
   std::vector<std::unique_ptr<CommittedReader>> committed_readers_;
   std::vector<std::unique_ptr<Consumer>> past_consumers_;  // responses may still arrive
   std::unique_ptr<MirrorScenario> mirror_;
+  std::unique_ptr<ShareScenario> share_groups_;
   ClusterRun run_;
   bool has_trouble_ = false;
   bool has_rot_ = false;  // the files of replicas may differ

@@ -25,6 +25,7 @@ GroupOffsets stored_offsets(SimFileSystem& disk, Offset end) {
     CHECK_MSG(decoded, to_string(decoded.error()));
     const auto* const record = std::get_if<broker::OffsetRecord>(&*decoded);
     if (record == nullptr || record->partition.first == kTransactionalTopic) return;
+    if (record->group_id == kWorkersGroup) return;  // its start offsets still change
     if (record->committed) {
       offsets[record->group_id][record->partition] = record->committed->offset;
     } else {

@@ -26,11 +26,12 @@ constexpr std::uint64_t kReplayEvery = 50;
 
 /// The kinds of fault that are disabled.
 TroubleNames without;
-/// Whether every run has a mirror.
-bool has_mirror = false;
+Scenario scenario = Scenario::kNone;
 
 std::string replay_command(std::uint64_t seed) {
-  return fmt::format("./dev sim --cluster {}--seed {}", has_mirror ? "--mirror " : "", seed);
+  constexpr std::array kFlags{"", "--mirror ", "--share "};
+  return fmt::format("./dev sim --cluster {}--seed {}",
+                     kFlags.at(static_cast<std::size_t>(scenario)), seed);
 }
 
 struct Violation {
@@ -49,7 +50,7 @@ ClusterRun run_seed(std::uint64_t seed, bool is_traced) {
       fmt::format("sim: seed {}: a check failed\nreplay: {}\n", seed, replay_command(seed));
   words.copy(last_words, sizeof last_words - 1);
   const ClusterWorld* shown = nullptr;
-  ClusterWorld world(seed, without, has_mirror, [&shown](const std::string& what) {
+  ClusterWorld world(seed, without, scenario, [&shown](const std::string& what) {
     throw Violation{what + "\n" + (shown == nullptr ? "" : shown->describe())};
   });
   shown = &world;
@@ -131,8 +132,10 @@ bool tell_kinds(const ClusterRun& runs) {
   for (std::size_t i = 0; i < runs.troubles.size(); ++i)
     tell(kClusterTroubles[i].name, runs.troubles[i]);
   for (std::size_t i = 0; i < runs.rots.size(); ++i) tell(kRotNames[i], runs.rots[i]);
-  for (std::size_t i = 0; has_mirror && i < runs.mirror.size(); ++i)
+  for (std::size_t i = 0; scenario == Scenario::kMirror && i < runs.mirror.size(); ++i)
     tell(kMirrorEventNames[i], runs.mirror[i]);
+  if (scenario == Scenario::kShareGroups)
+    tell("records finished by share groups", runs.shared_records);
   return all;
 }
 
@@ -142,6 +145,7 @@ void add(ClusterRun& all, const ClusterRun& run) {
   all.acked_records += run.acked_records;
   all.leader_changes += run.leader_changes;
   all.commits += run.commits;
+  all.shared_records += run.shared_records;
   all.transactions += run.transactions;
   for (std::size_t i = 0; i < run.troubles.size(); ++i) all.troubles[i] += run.troubles[i];
   for (std::size_t i = 0; i < run.rots.size(); ++i) all.rots[i] += run.rots[i];
@@ -197,8 +201,12 @@ int main_of(int argc, char** argv) {
   app.add_flag("--rot", wanted.rot_only,
                "skip seeds that have no rounds of damage for the scrubber");
   app.add_flag("--transactions", wanted.transactions_only, "skip seeds that have no transactions");
-  app.add_flag("--mirror", has_mirror,
-               "also mirror a topic from a scripted source, and promote it");
+  auto* const mirror = app.add_flag_callback(
+      "--mirror", [] { scenario = Scenario::kMirror; },
+      "also mirror a topic from a scripted source, and promote it");
+  app.add_flag_callback(
+         "--share", [] { scenario = Scenario::kShareGroups; }, "also run share groups")
+      ->excludes(mirror);
   app.add_option("--without", without, "kinds of trouble that do not happen, by name");
   app.add_option("--list", list, "replay the seeds in this file");
   app.add_flag("--mutants", mutants, "which planted bugs ordinary seeds find");
@@ -206,7 +214,7 @@ int main_of(int argc, char** argv) {
   CLI11_PARSE(app, argc, argv);
   std::signal(SIGABRT, say_last_words);
   if (mutants || !mutant.empty())
-    return find_mutants(wanted.from, mutant, has_mirror, [&](std::uint64_t one) {
+    return find_mutants(wanted.from, mutant, scenario, [&](std::uint64_t one) {
       return wanted.next(one) != one || try_seed(one).has_value();
     });
   if (seed) return replay(*seed, is_traced);

@@ -93,6 +93,15 @@ std::vector<Mutant> mirror_mutants() {
   return mutants;
 }
 
+std::vector<Mutant> mutants_of(Scenario scenario) {
+  if (scenario == Scenario::kNone) return all_mutants();
+  if (scenario == Scenario::kMirror) return mirror_mutants();
+  std::vector<Mutant> mutants;
+  mutants.reserve(broker::kShareBugs.size());
+  for (const auto& [bug, name] : broker::kShareBugs) mutants.push_back({name, bug});
+  return mutants;
+}
+
 /// Runs the seed in a child process, because failed checks abort. The child exits with 0 if the
 /// seed passes.
 pid_t begin_to_try(const Mutant& mutant, std::uint64_t seed,
@@ -140,10 +149,10 @@ std::optional<std::uint64_t> seed_that_finds(const Mutant& mutant, std::uint64_t
 
 }  // namespace
 
-int find_mutants(std::uint64_t from, const std::string& name, bool of_mirrors,
+int find_mutants(std::uint64_t from, const std::string& name, Scenario scenario,
                  const std::function<bool(std::uint64_t)>& is_well) {
   std::size_t found = 0;
-  auto mutants = of_mirrors ? mirror_mutants() : all_mutants();
+  auto mutants = mutants_of(scenario);
   std::erase_if(mutants, [&](const auto& each) { return !name.empty() && each.name != name; });
   for (const auto& mutant : mutants) {
     const auto seed = seed_that_finds(mutant, from, is_well);
@@ -156,7 +165,7 @@ int find_mutants(std::uint64_t from, const std::string& name, bool of_mirrors,
   return found == mutants.size() && !mutants.empty() ? 0 : 1;
 }
 #else
-int find_mutants(std::uint64_t, const std::string&, bool,
+int find_mutants(std::uint64_t, const std::string&, Scenario,
                  const std::function<bool(std::uint64_t)>&) {
   fmt::print("this build has no planted bugs; sim_cluster_planted has\n");
   return 2;

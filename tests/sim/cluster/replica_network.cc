@@ -42,6 +42,19 @@ std::string describe(const broker::TransactionMessage& message) {
                      message.session.value(), message.leader_epoch.value(),
                      message.sender_epoch.value());
 }
+std::string describe(const broker::ShareMessage& message) {
+  constexpr std::array kBodies{"locate",
+                               "located",
+                               "open",
+                               "store",
+                               "stored",
+                               "describe",
+                               "described",
+                               "write dead letters",
+                               "dead letters written"};
+  return fmt::format("share {} of partition {}", kBodies.at(message.body.index()),
+                     message.partition.partition.value());
+}
 std::string describe(const broker::ReplicaAck& ack) {
   return fmt::format("ack epoch={} session={} acked={}", ack.leader_epoch.value(),
                      ack.session.value(), ack.acked_end.value());

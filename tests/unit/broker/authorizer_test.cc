@@ -11,6 +11,7 @@
 #include "proto/kafka/messages/alter_mirror.h"
 #include "proto/kafka/messages/alter_partition_reassignments.h"
 #include "proto/kafka/messages/alter_replica_log_dirs.h"
+#include "proto/kafka/messages/alter_share_group_offsets.h"
 #include "proto/kafka/messages/alter_user_scram_credentials.h"
 #include "proto/kafka/messages/api_versions.h"
 #include "proto/kafka/messages/create_acls.h"
@@ -19,6 +20,7 @@
 #include "proto/kafka/messages/delete_acls.h"
 #include "proto/kafka/messages/delete_groups.h"
 #include "proto/kafka/messages/delete_records.h"
+#include "proto/kafka/messages/delete_share_group_offsets.h"
 #include "proto/kafka/messages/delete_topics.h"
 #include "proto/kafka/messages/describe_acls.h"
 #include "proto/kafka/messages/describe_client_quotas.h"
@@ -28,6 +30,7 @@
 #include "proto/kafka/messages/describe_mirrors.h"
 #include "proto/kafka/messages/describe_producers.h"
 #include "proto/kafka/messages/describe_quorum.h"
+#include "proto/kafka/messages/describe_share_group_offsets.h"
 #include "proto/kafka/messages/describe_topic_partitions.h"
 #include "proto/kafka/messages/describe_transactions.h"
 #include "proto/kafka/messages/describe_user_scram_credentials.h"
@@ -47,6 +50,8 @@
 #include "proto/kafka/messages/remove_raft_voter.h"
 #include "proto/kafka/messages/sasl_authenticate.h"
 #include "proto/kafka/messages/sasl_handshake.h"
+#include "proto/kafka/messages/share_acknowledge.h"
+#include "proto/kafka/messages/share_fetch.h"
 #include "proto/kafka/messages/transfer_quorum_leadership.h"
 #include "proto/kafka/messages/txn_offset_commit.h"
 #include "proto/kafka/messages/unregister_broker.h"
@@ -581,10 +586,18 @@ void begin_transactional_id(GuardedNode& node) {
   node.rules.asked.clear();
 }
 
-void deny_describe_consumer_groups(GuardedNode& node) {
-  kafka::ConsumerGroupDescribeRequest request;
+void deny_describe_share_offsets(GuardedNode& node) {
+  kafka::DescribeShareGroupOffsetsRequest request;
+  request.groups.emplace_back().group_id = "mine";
+  node.ask_all<kafka::DescribeShareGroupOffsetsResponse>(
+      request, [](const auto& response) { REQUIRE(response.groups.at(0).error_code == kNoGroup); });
+}
+
+template <class Request, class Response>
+void deny_describe_group_ids(GuardedNode& node) {
+  Request request;
   request.group_ids = {"mine"};
-  node.ask_all<kafka::ConsumerGroupDescribeResponse>(
+  node.ask_all<Response>(
       request, [](const auto& response) { REQUIRE(response.groups.at(0).error_code == kNoGroup); });
 }
 
@@ -647,7 +660,27 @@ const std::map<ApiKey, Case> kCases{
     {ApiKey::kConsumerGroupHeartbeat,
      {about_group(kRead),
       deny_group<kafka::ConsumerGroupHeartbeatRequest, kafka::ConsumerGroupHeartbeatResponse>}},
-    {ApiKey::kConsumerGroupDescribe, {about_group(kDescribe), deny_describe_consumer_groups}},
+    {ApiKey::kConsumerGroupDescribe,
+     {about_group(kDescribe), deny_describe_group_ids<kafka::ConsumerGroupDescribeRequest,
+                                                      kafka::ConsumerGroupDescribeResponse>}},
+    {ApiKey::kShareGroupDescribe,
+     {about_group(kDescribe), deny_describe_group_ids<kafka::ShareGroupDescribeRequest,
+                                                      kafka::ShareGroupDescribeResponse>}},
+    {ApiKey::kDescribeShareGroupOffsets, {about_group(kDescribe), deny_describe_share_offsets}},
+    {ApiKey::kShareGroupHeartbeat,
+     {about_group(kRead),
+      deny_group<kafka::ShareGroupHeartbeatRequest, kafka::ShareGroupHeartbeatResponse>}},
+    {ApiKey::kShareFetch,
+     {about_group(kRead), deny_group<kafka::ShareFetchRequest, kafka::ShareFetchResponse>}},
+    {ApiKey::kShareAcknowledge,
+     {about_group(kRead),
+      deny_group<kafka::ShareAcknowledgeRequest, kafka::ShareAcknowledgeResponse>}},
+    {ApiKey::kAlterShareGroupOffsets,
+     {about_group(kRead),
+      deny_group<kafka::AlterShareGroupOffsetsRequest, kafka::AlterShareGroupOffsetsResponse>}},
+    {ApiKey::kDeleteShareGroupOffsets,
+     {about_group(kDelete),
+      deny_group<kafka::DeleteShareGroupOffsetsRequest, kafka::DeleteShareGroupOffsetsResponse>}},
     {ApiKey::kHeartbeat,
      {about_group(kRead), deny_group<kafka::HeartbeatRequest, kafka::HeartbeatResponse>}},
     {ApiKey::kLeaveGroup,

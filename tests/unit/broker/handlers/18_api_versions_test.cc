@@ -56,7 +56,8 @@ const std::map<std::int16_t, Range> kRanges{
     {80, {0, 1}}, {81, {0, 0}}, {29, {1, 3}}, {30, {1, 3}}, {31, {1, 3}}, {34, {1, 2}},
     {48, {0, 1}}, {49, {0, 1}}, {61, {0, 0}}, {50, {0, 0}}, {51, {0, 0}}, {36, {0, 2}},
     {24, {0, 3}}, {25, {0, 4}}, {26, {0, 5}}, {27, {1, 2}}, {28, {0, 5}}, {65, {0, 0}},
-    {66, {0, 2}}, {68, {0, 1}}, {69, {0, 1}}};
+    {66, {0, 2}}, {68, {0, 1}}, {69, {0, 1}}, {76, {1, 1}}, {77, {1, 1}}, {78, {1, 2}},
+    {79, {1, 2}}, {90, {0, 1}}, {91, {0, 0}}, {92, {0, 0}}};
 
 TEST_CASE("api versions: the same list in every version") {
   BrokerHarness broker;
@@ -126,21 +127,23 @@ TEST_CASE("api versions: the response's header never has tags") {
   }
 }
 
-TEST_CASE("api versions: all three features are supported and finalised") {
+TEST_CASE("api versions: all features are supported and finalised") {
   BrokerHarness broker;
   for (const std::int16_t version : {3, 4}) {
     const auto response = broker.ask<ApiVersionsResponse>(version, request_of());
     // A minimum of 0, as transaction.version has it, is left out of version 3.
-    REQUIRE(response.supported_features.size() == (version == 3 ? 1 : 3));
+    REQUIRE(response.supported_features.size() == (version == 3 ? 1 : 4));
     const auto& supported = response.supported_features[0];
     REQUIRE(supported.name == "millrace.version");
     REQUIRE(supported.min_version == 1);  // never 0: KAFKA-17011
     REQUIRE(supported.max_version == static_cast<std::int16_t>(controller::kMetadataVersion));
-    REQUIRE(response.finalized_features.size() == 3);
+    REQUIRE(response.finalized_features.size() == 4);
     REQUIRE(response.finalized_features[0].name == "group.version");
     REQUIRE(response.finalized_features[0].max_version_level == 1);
-    REQUIRE(response.finalized_features[2].name == "transaction.version");
+    REQUIRE(response.finalized_features[2].name == "share.version");
     REQUIRE(response.finalized_features[2].max_version_level == 2);
+    REQUIRE(response.finalized_features[3].name == "transaction.version");
+    REQUIRE(response.finalized_features[3].max_version_level == 2);
     const auto& finalized = response.finalized_features[1];
     REQUIRE(finalized.name == "millrace.version");
     REQUIRE(finalized.min_version_level == broker.image().version_level());

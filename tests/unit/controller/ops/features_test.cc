@@ -51,6 +51,19 @@ TEST_CASE("group.version is raised to 1 once the version allows it, and never lo
   REQUIRE_ERROR(check_feature(*raised, group_level(0), 3), ErrorCode::kUnsupportedVersion);
 }
 
+TEST_CASE("share.version needs millrace.version 4, and is never lowered") {
+  const auto share_level = [](std::int16_t level) {
+    return FeatureChange{"share.version", level, FeatureUpgrade::kSafeDowngrade};
+  };
+  REQUIRE_ERROR(check_feature(*at_level(3, {}, {}), share_level(1), 4),
+                ErrorCode::kUnsupportedVersion);
+  const auto ready = at_level(4, {}, {});
+  REQUIRE_OK(check_feature(*ready, share_level(1), 4));
+  REQUIRE_ERROR(check_feature(*ready, share_level(3), 4), ErrorCode::kUnsupportedVersion);
+  const auto raised = apply_records(*ready, {FeatureRecord{"share.version", 2}}).value();
+  REQUIRE_ERROR(check_feature(*raised, share_level(1), 4), ErrorCode::kUnsupportedVersion);
+}
+
 TEST_CASE("a log that says nothing of it is at version 1") {
   REQUIRE(MetadataImage::empty()->version_level() == 1);
   REQUIRE(at_level(3, {}, {})->version_level() == 3);

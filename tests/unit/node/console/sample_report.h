@@ -45,7 +45,8 @@ inline NodeReport sample_report() {
                       {{"member", "instance", "client", "host", {{"t", {PartitionIndex(2)}}}}},
                       "consumer"},
           {{"old", {"a problem"}, {{"t", 1, 2, 3, "stalled"}}}},
-          {{NodeId(2), {{{point, point}, {point}}}}}};
+          {{NodeId(2), {{{point, point}, {point}}}}},
+          {{"t", PartitionIndex(1), 2, 3, 4, 5, true}}};
 }
 
 }  // namespace millrace::node

@@ -27,7 +27,33 @@ inline broker::ReplicaMessage random_replica_message(Random& random) {
   const TopicPartitionId id{TopicId(Uuid::random(random)),
                             PartitionIndex(static_cast<std::int32_t>(random.below(100)))};
   const broker::SessionNumber session(random.next());
-  switch (random.below(10)) {
+  switch (random.below(11)) {
+    case 10: {
+      const broker::ShareStateId state(random.next());
+      const broker::SharePosition start{Offset(number()), epoch()};
+      const auto error = kafka::KafkaError::kNotCoordinator;
+      const std::array<broker::ShareBody, 11> bodies{
+          broker::LocateShareState{state},
+          broker::LocateShareState{state, start},
+          broker::ShareStateLocated{error, std::nullopt, true},
+          broker::ShareStateLocated{.location = {{state, PartitionIndex(4), start}}},
+          broker::OpenShareState{state, epoch()},
+          broker::StoreShareState{state, epoch(), random.next(), random_records(random)},
+          broker::ShareStateStored{error, random.next(), random_records(random)},
+          broker::DescribeShareState{state},
+          broker::ShareStateDescribed{error, offset(), offset().value(), number(), number(),
+                                      number(), number() % 2 == 0},
+          broker::WriteDeadLetters{random_records(random)},
+          broker::DeadLettersWritten{error}};
+      return broker::ShareMessage{id,
+                                  epoch(),
+                                  session,
+                                  7,
+                                  random.next(),
+                                  "g\xff",
+                                  {TopicId(Uuid({3})), PartitionIndex(9)},
+                                  bodies.at(random.below(bodies.size()))};
+    }
     case 9:
       return broker::ScrubResponse{id, epoch(), session};
     case 8:

@@ -66,8 +66,15 @@ TEST_CASE("the table has what Kafka 4.3 offers and our own, in the order of the 
                                      {69, "ConsumerGroupDescribe", 0, 0, 1},
                                      {74, "ListConfigResources", 0, 0, 1},
                                      {75, "DescribeTopicPartitions", 0, 0, 0},
+                                     {76, "ShareGroupHeartbeat", 1, 1, 1},
+                                     {77, "ShareGroupDescribe", 1, 1, 1},
+                                     {78, "ShareFetch", 1, 1, 2},
+                                     {79, "ShareAcknowledge", 1, 1, 2},
                                      {80, "AddRaftVoter", 0, 0, 1},
                                      {81, "RemoveRaftVoter", 0, 0, 0},
+                                     {90, "DescribeShareGroupOffsets", 0, 0, 1},
+                                     {91, "AlterShareGroupOffsets", 0, 0, 0},
+                                     {92, "DeleteShareGroupOffsets", 0, 0, 0},
                                      {10'000, "TransferQuorumLeadership", 0, 0, 0},
                                      {10'001, "AlterMirror", 0, 0, 0},
                                      {10'002, "DescribeMirrors", 0, 0, 0}};
@@ -86,7 +93,7 @@ TEST_CASE("the table has what Kafka 4.3 offers and our own, in the order of the 
 TEST_CASE("look-up by key") {
   REQUIRE(api_info(ApiKey::kFetch).name == "Fetch");
   REQUIRE(api_info(std::int16_t{75})->name == "DescribeTopicPartitions");
-  for (const std::int16_t key : {-1, 4, 7, 76, 9'999, 10'003, 32'767})
+  for (const std::int16_t key : {-1, 4, 7, 83, 9'999, 10'003, 32'767})
     REQUIRE(api_info(key) == nullptr);
 }
 

@@ -151,6 +151,12 @@ INTENDED_DIFFERENCES = [
     "ListTransactionsResponse.TransactionStates: the list of fields is ['transactional_id', 'producer_id', 'transaction_state'] upstream,"
     " ['transactional_id', 'producer_id', 'transaction_state', 'open_ms'] here",
     f"ConsumerGroupDescribeResponse.Groups.Members: the list of fields is {DESCRIBED_MEMBER} upstream, {[*DESCRIBED_MEMBER, 'revoking']} here",
+    # The schema language has only nullable records. A node never sends null here.
+    "ShareFetchResponse.Responses.Partitions.Records: nullable versions is none upstream, 1-2 here",
+    "DescribeShareGroupOffsetsResponse.Groups.Topics.Partitions: the list of fields is"
+    " ['partition_index', 'start_offset', 'leader_epoch', 'lag', 'error_code', 'error_message'] upstream,"
+    " ['partition_index', 'start_offset', 'leader_epoch', 'lag', 'error_code', 'error_message', 'in_flight', 'redelivered',"
+    " 'pending_dead_letters', 'is_at_lock_limit'] here",
 ]
 
 
@@ -202,6 +208,8 @@ class UpstreamTest(unittest.TestCase):
                 for what, change in changes.items():
                     if what == "versions" and original.versions.first < message.versions.first:
                         continue  # the changed range may still be the same where it counts
+                    if (what, message.name, original.name) == ("nullable", "ShareFetchResponse", "records"):
+                        continue  # the change removes an intended difference
                     changed = copy.deepcopy(message)
                     change(list(fields_below(changed.root))[index])
                     found = Comparison(upstream, changed, api.key).differences

@@ -1,0 +1,70 @@
+#include "broker/handlers/78_share_fetch.h"
+
+#include <algorithm>
+
+#include "broker/handler_support/pending_share_request.h"
+
+namespace millrace::broker {
+
+namespace {
+
+using kafka::KafkaError;
+using kafka::ShareFetchResponse;
+
+constexpr std::int8_t kRecordLimitMode = 1;
+
+class PendingShareFetch final : public PendingShareRequest {
+ public:
+  using PendingShareRequest::PendingShareRequest;
+
+ private:
+  void reply(HandlerContext& context) override {
+    const auto fill = [&](const TopicPartitionId& id, PartitionResult& result,
+                          ShareFetchResponse::PartitionData& row) {
+      AcquiredPartition& acquired = result.acquired;
+      row.error_code = acquired.outcome.error;
+      if (acquired.outcome.is_error()) row.error_message = acquired.outcome.message;
+      row.acknowledge_error_code = result.acknowledged.error;
+      if (result.acknowledged.is_error())
+        row.acknowledge_error_message = result.acknowledged.message;
+      for (const AcquiredRange& range : acquired.ranges)
+        row.acquired_records.push_back({range.first, range.end - 1, range.delivery_count, {}});
+      if (!acquired.ranges.empty()) count(context, id, acquired.batches.size());
+      row.records = std::move(acquired.batches);
+      return row.error_code != KafkaError::kNone ? row.error_code : row.acknowledge_error_code;
+    };
+    context.reply(call_, make_response<ShareFetchResponse>(context, fill));
+  }
+
+  static void count(HandlerContext& context, const TopicPartitionId& id, std::size_t bytes) {
+    const controller::Topic* const topic = context.metadata().image().topic(id.topic_id);
+    if (topic == nullptr) return;
+    TopicCounters& counters = context.topic_counters(topic->name);
+    ++counters.fetch_requests;
+    counters.bytes_out += bytes;
+    context.counters().fetched_bytes.unknown += bytes;
+  }
+};
+
+}  // namespace
+
+void start_share_fetch(HandlerContext& context, Call call, kafka::ShareFetchRequest request) {
+  ShareRequest fetch = share_request_of(request);
+  for (const auto& topic : request.topics) {
+    for (const auto& partition : topic.partitions)
+      fetch.added.push_back({topic.topic_id, partition.partition_index});
+  }
+  for (const auto& topic : request.forgotten_topics_data) {
+    for (const PartitionIndex index : topic.partitions)
+      fetch.forgotten.push_back({topic.topic_id, index});
+  }
+  fetch.budget = {request.max_records,
+                  std::min<std::int64_t>(request.max_bytes,
+                                         context.metadata().settings().get_long("fetch.max.bytes")),
+                  request.share_acquire_mode == kRecordLimitMode};
+  fetch.wait = std::min<Duration>(std::chrono::milliseconds(request.max_wait_ms), kFetchWaitMax);
+  PendingShareRequest::start(
+      context, std::make_unique<PendingShareFetch>(std::move(call), std::move(fetch)));
+}
+
+}  // namespace millrace::broker

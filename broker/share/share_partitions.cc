@@ -1,0 +1,185 @@
+#include "broker/share/share_partitions.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "broker/coordination/coordinator_runtime.h"
+#include "broker/limits.h"
+
+namespace millrace::broker {
+
+namespace {
+
+using kafka::KafkaError;
+
+ShareOutcome not_leader() {
+  return {KafkaError::kNotLeaderOrFollower, "this node does not lead the partition"};
+}
+
+}  // namespace
+
+const ShareConfig& SharePartitions::config_of(const std::string& group) {
+  const SettingMap& own = shard_.metadata.image().configs_of_group(group);
+  const auto [config, is_new] = configs_.try_emplace(own.empty() ? "" : group);
+  if (is_new) config->second = ShareConfig::from(shard_.metadata.settings(), own);
+  return config->second;
+}
+
+SharePartition* SharePartitions::find(const SharePartitionId& id) {
+  const auto found = partitions_.find(id);
+  return found == partitions_.end() ? nullptr : found->second.get();
+}
+
+SharePartition* SharePartitions::find_or_create(const SharePartitionId& id) {
+  if (SharePartition* const known = find(id)) return known;
+  const std::optional<LeaderEpoch> epoch = own_leader_epoch(shard_, id.partition);
+  if (!epoch) return nullptr;
+  if (partitions_.size() < kSharePartitionsMax) {
+    auto made = std::make_unique<SharePartition>(shard_, client_, id, *epoch, config_of(id.group));
+    return partitions_.emplace(id, std::move(made)).first->second.get();
+  }
+  if (!std::exchange(has_warned_of_limit_, true)) {
+    shard_.output.warnings.push_back(
+        {shard_.metadata.image().topic(id.partition.topic_id)->name, id.partition.partition,
+         "further share groups get no records from this event loop until others stop; add nodes or "
+         "cores",
+         fmt::format("it serves {} share-partitions", kSharePartitionsMax)});
+  }
+  return nullptr;
+}
+
+void SharePartitions::on_metadata() {
+  configs_.clear();
+  std::vector<std::unique_ptr<SharePartition>> resigned;
+  for (auto each = partitions_.begin(); each != partitions_.end();) {
+    if (own_leader_epoch(shard_, each->first.partition) == each->second->leader_epoch()) {
+      each->second->set_config(config_of(each->first.group));
+      ++each;
+    } else {
+      resigned.push_back(std::move(each->second));
+      each = partitions_.erase(each);
+    }
+  }
+  for (const auto& partition : resigned) partition->resign();
+}
+
+void SharePartitions::on_tick() {
+  for (const auto& [id, partition] : partitions_) partition->on_tick();
+  std::erase_if(partitions_, [](const auto& each) { return each.second->is_idle(); });
+}
+
+// --- Fetches ---
+
+void SharePartitions::handle(AcquireRequest request) {
+  const std::uint64_t fetch_id = fetch_id_of(request.reply_to);
+  AcquireResponse response{.token = request.reply_to.token, .budget = request.budget};
+  const auto [round, is_new] =
+      rounds_.emplace(fetch_id, Round{std::move(request), std::move(response)});
+  CHECK(is_new);
+  run(round->second);
+}
+
+void SharePartitions::run(Round& round) {
+  round.is_running = true;
+  while (!round.is_awaiting && !round.end && !round.response.budget.is_spent() &&
+         round.next < round.request.partitions.size())
+    acquire_next(round);
+  round.is_running = false;
+  if (round.is_awaiting) return;
+  auto ended = rounds_.extract(fetch_id_of(round.request.reply_to));
+  if (round.end) return handle(*round.end);
+  shard_.output.send(round.request.reply_to.shard, std::move(round.response));
+}
+
+void SharePartitions::acquire_next(Round& round) {
+  const AcquireRequest& request = round.request;
+  const TopicPartitionId& id = request.partitions[round.next++];
+  SharePartition* const partition = find_or_create({request.who.group, id});
+  if (partition == nullptr) {
+    if (!own_leader_epoch(shard_, id)) round.response.partitions.push_back({id, not_leader()});
+    return;
+  }
+  round.is_awaiting = true;
+  partition->acquire(request.reply_to, request.who.member, round.response.budget,
+                     [this, &round](AcquiredPartition result, ShareFetchBudget left) {
+                       round.response.budget = left;
+                       if (!result.ranges.empty() || result.outcome.is_error())
+                         round.response.partitions.push_back(std::move(result));
+                       round.is_awaiting = false;
+                       if (!round.is_running) run(round);
+                     });
+}
+
+void SharePartitions::handle(const EndShareFetch& request) {
+  if (const auto round = rounds_.find(fetch_id_of(request.reply_to)); round != rounds_.end()) {
+    round->second.end = request;
+    return;
+  }
+  SharePartitionId id{request.group, {}};
+  for (const TopicPartitionId& each : request.partitions) {
+    id.partition = each;
+    if (SharePartition* const partition = find(id))
+      partition->end_fetch(request.reply_to, request.is_abandoned);
+  }
+}
+
+void SharePartitions::handle(const SharePartitionAdded& added) {
+  if (SharePartition* const partition = find({added.who.group, added.id}))
+    partition->on_added_to_session(added.who.member);
+}
+
+// --- Acknowledgements ---
+
+void SharePartitions::handle(const AcknowledgeRequest& request) {
+  auto respond = [this, reply_to = request.reply_to, id = request.id](ShareOutcome outcome) {
+    shard_.output.send(reply_to.shard, AcknowledgeResponse{reply_to.token, id, std::move(outcome)});
+  };
+  if (SharePartition* const partition = find({request.who.group, request.id}))
+    return partition->acknowledge(request.who.member, request.acknowledgements, respond);
+  respond(own_leader_epoch(shard_, request.id)
+              ? ShareOutcome{KafkaError::kInvalidRecordState, kNoRecordsHeld}
+              : not_leader());
+}
+
+void SharePartitions::handle(const ReleaseShareRecords& request) {
+  if (SharePartition* const partition = find({request.who.group, request.id}))
+    partition->release(request.who.member);
+}
+
+// --- Descriptions ---
+
+std::int64_t SharePartitions::lag_of(const TopicPartitionId& id, const ShareWindow& window) const {
+  const std::optional<Offset> high_watermark = high_watermark_of_(id);
+  if (!high_watermark) return -1;
+  return std::max<std::int64_t>(0, *high_watermark - window.end().offset) + window.unfinished();
+}
+
+void SharePartitions::describe(const SharePartitionId& id, ShareStateId state_id,
+                               OnDescribed done) {
+  SharePartition* const partition = find_or_create(id);
+  if (partition == nullptr) return std::move(done)({KafkaError::kNotLeaderOrFollower});
+  partition->load(state_id, [this, id = id.partition,
+                             done = std::move(done)](const ShareWindow* window) mutable {
+    if (window == nullptr) return std::move(done)({KafkaError::kCoordinatorNotAvailable});
+    std::move(done)({KafkaError::kNone, window->start(), lag_of(id, *window), window->in_flight(),
+                     window->counters().redelivered, window->archiving(), window->is_full()});
+  });
+}
+
+std::vector<SharePartitionStats> SharePartitions::stats(const std::string* group) const {
+  std::vector<SharePartitionStats> stats;
+  for (auto each = partitions_.lower_bound({group != nullptr ? *group : "", {}});
+       each != partitions_.end(); ++each) {
+    const auto& [id, partition] = *each;
+    if (group != nullptr && id.group != *group) break;
+    const ShareWindow* const window = partition->window();
+    if (window == nullptr) continue;
+    stats.push_back({id.group, shard_.metadata.image().topic(id.partition.topic_id)->name,
+                     id.partition, lag_of(id.partition, *window), window->in_flight(),
+                     window->archiving(), window->is_full(), window->counters()});
+  }
+  return stats;
+}
+
+}  // namespace millrace::broker

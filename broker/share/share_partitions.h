@@ -1,0 +1,69 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "broker/share/share_partition.h"
+#include "broker/share/share_stats.h"
+
+namespace millrace::broker {
+
+/// The share-partitions that one shard serves as their leader. It creates one for its first
+/// request, and drops it when the leader epoch ends or nobody uses it. Owned by the ShareHost.
+class SharePartitions {
+ public:
+  /// Returns nothing while this node does not know a partition's high watermark.
+  using HighWatermarkOf = std::function<std::optional<Offset>(const TopicPartitionId&)>;
+  using OnDescribed = absl::AnyInvocable<void(ShareStateDescribed) &&>;
+
+  /// The references outlive this object.
+  SharePartitions(ShardContext& shard, ShareClient& client, HighWatermarkOf high_watermark_of)
+      : shard_(shard), client_(client), high_watermark_of_(std::move(high_watermark_of)) {}
+
+  void handle(AcquireRequest request);
+  void handle(const EndShareFetch& request);
+  void handle(const AcknowledgeRequest& request);
+  void handle(const ReleaseShareRecords& request);
+  void handle(const SharePartitionAdded& added);
+  void describe(const SharePartitionId& id, ShareStateId state_id, OnDescribed done);
+  void on_metadata();
+  void on_tick();
+
+  /// Returns the group's settings. The result is valid until the next call or image.
+  const ShareConfig& config_of(const std::string& group);
+  /// Of one group, or of all if `group` is null.
+  [[nodiscard]] std::vector<SharePartitionStats> stats(const std::string* group) const;
+  [[nodiscard]] std::size_t size() const { return partitions_.size(); }
+
+ private:
+  /// An AcquireRequest on its way through its partitions.
+  struct Round {
+    AcquireRequest request;
+    AcquireResponse response;
+    std::size_t next = 0;
+    bool is_running = false;             // run() is on the stack
+    bool is_awaiting = false;            // a partition has not responded yet
+    std::optional<EndShareFetch> end{};  // that has arrived meanwhile
+  };
+
+  SharePartition* find(const SharePartitionId& id);
+  /// Returns null if this node does not lead the partition, or has too many share-partitions.
+  SharePartition* find_or_create(const SharePartitionId& id);
+  void run(Round& round);
+  void acquire_next(Round& round);
+  [[nodiscard]] std::int64_t lag_of(const TopicPartitionId& id, const ShareWindow& window) const;
+
+  ShardContext& shard_;
+  ShareClient& client_;
+  const HighWatermarkOf high_watermark_of_;
+  std::map<SharePartitionId, std::unique_ptr<SharePartition>> partitions_;
+  std::map<std::uint64_t, Round> rounds_;  // by fetch id
+  /// By group, for those with settings of their own; the empty id stands for all others.
+  std::map<std::string, ShareConfig> configs_;
+  bool has_warned_of_limit_ = false;
+};
+
+}  // namespace millrace::broker

@@ -1,0 +1,317 @@
+#include "tests/sim/cluster/share_scenario.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "broker/coordination/coordinator_topics.h"
+#include "broker/coordination/log_records.h"
+#include "proto/kafka/messages/alter_share_group_offsets.h"
+#include "proto/kafka/messages/describe_share_group_offsets.h"
+#include "proto/kafka/messages/fetch.h"
+#include "proto/kafka/messages/find_coordinator.h"
+#include "proto/kafka/messages/produce.h"
+#include "proto/kafka/records/batch_builder.h"
+#include "proto/kafka/records/record_reader.h"
+#include "tests/sim/cluster/transactional_producer.h"
+
+namespace millrace::sim {
+namespace {
+
+using kafka::KafkaError;
+using std::chrono::milliseconds;
+
+constexpr const char* kCommittedWorkersGroup = "committed-workers";
+constexpr const char* kDeadLetterTopic = "dlq.t";
+constexpr const char* kTruncatedTopic = "truncated";
+constexpr Duration kShareStepTime = std::chrono::seconds(90);
+constexpr std::int16_t kLowDeliveryLimit = 4;
+constexpr std::int16_t kUnreachedDeliveryLimit = 1'000;
+
+}  // namespace
+
+ShareScenario::ShareScenario(Context context, Random random)
+    : context_(std::move(context)),
+      random_(random),
+      client_(context_.clients, random_.fork()),
+      has_delivery_limit_(random_.chance(1, 3)),
+      starts_at_latest_(random_.chance(1, 3)),
+      has_dead_letters_(random_.chance(1, 2)) {}
+
+template <class Response, class Request>
+void ShareScenario::await(const char* violation, std::int16_t version, const Request& request,
+                          const std::function<bool(const Response&)>& accepts) {
+  const MonotonicTime end = context_.clients.scheduler.now() + kShareStepTime;
+  for (std::size_t turn = 0; context_.clients.scheduler.now() < end; ++turn) {
+    const auto& brokers = context_.clients.brokers;
+    std::optional<bool> is_accepted;
+    client_.ask<Response>(brokers[turn % brokers.size()], version, request,
+                          [&](auto response) { is_accepted = response && accepts(*response); });
+    CHECK(context_.run_until(kShareStepTime, [&] { return is_accepted.has_value(); }));
+    if (*is_accepted) return;
+    context_.run_until(milliseconds(50), [] { return false; });
+  }
+  context_.clients.oracle.violate(violation);
+}
+
+std::optional<broker::PartitionStats> ShareScenario::stats_on(NodeId node,
+                                                              const TopicPartitionId& id) const {
+  const BrokerProcess* const process = node == kNoNode ? nullptr : context_.clients.process(node);
+  if (process == nullptr) return std::nullopt;
+  for (const broker::PartitionStats& stats : process->partition_stats()) {
+    if (stats.id == id) return stats;
+  }
+  return std::nullopt;
+}
+
+// --- The start ---
+
+/// A topic that is created during the faults may get one in-sync replica only, and lose it.
+void ShareScenario::start() {
+  kafka::FindCoordinatorRequest find;
+  find.key = kWorkersGroup;
+  await<kafka::FindCoordinatorResponse>(
+      "L1: no coordinator is found before the faults", 3, find,
+      [](const auto& response) { return response.error_code == KafkaError::kNone; });
+  if (has_dead_letters_) create_dead_letter_topic();
+  configure(kWorkersGroup, false);
+  configure(kCommittedWorkersGroup, true);
+  context_.run_until(milliseconds(200), [] { return false; });
+  add_queues(kWorkersGroup, context_.clients.topic);
+  add_queues(kCommittedWorkersGroup, kTransactionalTopic);
+  for (const auto& queue : queues_) {
+    for (auto count = random_.between(2, 3); count > 0; --count) add_member(*queue);
+  }
+  CHECK(context_.run_until(kShareStepTime, [&] {
+    return context_.quorum.committed()->topic(std::string_view(broker::kShareStateTopic)) !=
+           nullptr;
+  }));
+}
+
+void ShareScenario::create_dead_letter_topic() {
+  controller::NewTopic topic{
+      kDeadLetterTopic,
+      1,
+      3,
+      {},
+      {{"errors.deadletterqueue.group.enable", "true"}, {"retention.ms", "-1"}}};
+  context_.quorum.submit(kNoNode, {controller::CreateTopics{{std::move(topic)}}},
+                         [](const controller::CommandResult& result) { CHECK(!result.error); });
+}
+
+void ShareScenario::configure(const std::string& group, bool is_read_committed) {
+  controller::AlterConfig alter{controller::ConfigResource::kGroup, group, {}};
+  const auto set = [&](const char* name, std::string value) {
+    alter.changes.push_back({name, controller::ConfigOperation::kSet, std::move(value)});
+  };
+  set("share.auto.offset.reset", starts_at_latest_ ? "latest" : "earliest");
+  set("share.isolation.level", is_read_committed ? "read_committed" : "read_uncommitted");
+  set("share.delivery.count.limit",
+      std::to_string(has_delivery_limit_ ? kLowDeliveryLimit : kUnreachedDeliveryLimit));
+  set("share.partition.max.record.locks", std::to_string(random_.between(20, 300)));
+  set("share.session.timeout.ms", "3000");
+  if (has_dead_letters_ && !is_read_committed) {
+    set("errors.deadletterqueue.topic.name", kDeadLetterTopic);
+    set("errors.deadletterqueue.copy.record.enable", random_.chance(1, 2) ? "true" : "false");
+  }
+  set("share.record.lock.duration.ms",
+      std::to_string(std::chrono::floor<milliseconds>(SimShareMember::kLockDuration).count()));
+  context_.quorum.submit(kNoNode, {controller::AlterConfigs{{std::move(alter)}}},
+                         [](const controller::CommandResult& result) {
+                           CHECK(!result.error && !result.items.at(0).error);
+                         });
+}
+
+void ShareScenario::add_queues(const std::string& group, const std::string& name) {
+  const controller::Topic* const topic = context_.quorum.committed()->topic(std::string_view(name));
+  for (std::size_t i = 0; topic != nullptr && i < topic->partitions.size(); ++i) {
+    const TopicPartitionId id{topic->id, PartitionIndex(static_cast<std::int32_t>(i))};
+    const auto current_epoch_on = [this, id](NodeId node) -> std::optional<LeaderEpoch> {
+      const controller::Partition& state = *context_.quorum.committed()->partition(id);
+      const auto stats = state.leader == node ? stats_on(node, id) : std::nullopt;
+      if (!stats || stats->leader_epoch != state.leader_epoch) return std::nullopt;
+      return state.leader_epoch;
+    };
+    queues_.push_back(std::make_unique<SharedQueue>(
+        SharedQueue{group, name, id,
+                    ShareOracle(context_.clients.oracle, fmt::format("{} in {}-{}", group, name, i),
+                                has_delivery_limit_ ? kLowDeliveryLimit : kUnreachedDeliveryLimit),
+                    current_epoch_on}));
+    if (name != kTransactionalTopic) continue;
+    queues_.back()->on_record = [this](ByteView value) {
+      context_.transactions.on_seen(std::stoll(std::string(as_text(value))));
+    };
+  }
+}
+
+void ShareScenario::add_member(SharedQueue& queue) {
+  members_.push_back(std::make_unique<SimShareMember>(context_.clients, random_.fork(), queue,
+                                                      fmt::format("worker-{}", members_.size())));
+}
+
+// --- The end ---
+
+std::uint64_t ShareScenario::finish() {
+  for (const auto& member : members_) member->calm();
+  std::uint64_t confirmed = 0;
+  for (const auto& queue : queues_) {
+    await_no_lag(*queue);
+    check_none_skipped(*queue);
+    confirmed += queue->oracle.confirmed_records();
+  }
+  for (const auto& member : members_) member->vanish();
+  check_reset(*queues_.front());
+  return confirmed;
+}
+
+void ShareScenario::await_no_lag(const SharedQueue& queue) {
+  kafka::DescribeShareGroupOffsetsRequest request;
+  request.groups.emplace_back().group_id = queue.group;
+  request.groups[0].topics = {{queue.topic, {queue.id.partition}, {}}};
+  await<kafka::DescribeShareGroupOffsetsResponse>(
+      "Q6: the lag of a share group does not reach 0", 1, request, [](const auto& response) {
+        const auto& topics = response.groups.at(0).topics;
+        return !topics.empty() && topics[0].partitions.at(0).lag == 0;
+      });
+}
+
+/// The oracle cannot tell which records compaction, transactions or lost responses have finished.
+void ShareScenario::check_none_skipped(const SharedQueue& queue) {
+  if (has_delivery_limit_ || context_.clients.is_compacted || queue.on_record) return;
+  const Offset first = starts_at_latest_ ? queue.oracle.first_delivered() : Offset(0);
+  if (first == kNoOffset) return;
+  Offset log_start(0);
+  Offset end(0);
+  for (const NodeId node : context_.clients.brokers) {
+    const auto stats = stats_on(node, queue.id);
+    if (!stats) continue;
+    log_start = std::max(log_start, stats->log_start);
+    end = std::max(end, stats->high_watermark);
+  }
+  queue.oracle.check_finished(std::max(first, log_start), end);
+  if (has_dead_letters_) queue.oracle.check_dead_letters(read_dead_letters(queue), log_start);
+}
+
+std::set<Offset> ShareScenario::read_dead_letters(const SharedQueue& queue) {
+  std::set<Offset> offsets;
+  const auto add_letters = [&](const kafka::BatchHeader& header, ByteView batch) {
+    kafka::RecordReader reader(header, batch.subspan(kafka::kBatchHeaderBytes));
+    for (kafka::RecordView record; reader.next(record).value();) {
+      std::map<std::string_view, std::string> headers;
+      for (const auto& each : record.headers) headers[each.key] = as_text(*each.value);
+      if (headers.at("__dlq.errors.partition") == to_string(queue.id.partition))
+        offsets.emplace(std::stoll(headers.at("__dlq.errors.offset")));
+    }
+    return Status();
+  };
+  kafka::FetchRequest request;
+  request.topics.emplace_back().topic = kDeadLetterTopic;
+  auto& asked = request.topics[0].partitions.emplace_back();
+  asked.partition_max_bytes = 1 << 20;
+  await<kafka::FetchResponse>(
+      "L1: the dead letters cannot be read", 12, request, [&](const auto& response) {
+        const auto& data = response.responses.at(0).partitions.at(0);
+        if (data.error_code != KafkaError::kNone) return false;
+        asked.fetch_offset =
+            broker::visit_batches(*data.records, asked.fetch_offset, add_letters)->end;
+        return asked.fetch_offset == data.high_watermark;
+      });
+  return offsets;
+}
+
+void ShareScenario::check_reset(SharedQueue& queue) {
+  const auto stats = stats_on(context_.quorum.committed()->partition(queue.id)->leader, queue.id);
+  if (context_.clients.is_compacted || !stats || stats->high_watermark <= stats->log_start) return;
+  const Offset last = stats->high_watermark - 1;
+  const kafka::AlterShareGroupOffsetsRequest request{
+      queue.group, {{queue.topic, {{queue.id.partition, last, {}}}, {}}}, {}};
+  await<kafka::AlterShareGroupOffsetsResponse>(
+      "Q7: a share group whose members are gone cannot be reset", 0, request,
+      [](const auto& response) { return response.error_code == KafkaError::kNone; });
+  queue.oracle.on_reset();
+  add_member(queue);
+  members_.back()->calm();
+  if (!context_.run_until(kShareStepTime, [&] { return queue.oracle.was_delivered(last); }) ||
+      queue.oracle.first_delivered() != last)
+    queue.oracle.violate("Q7: the next member does not begin at the offset of the reset");
+  members_.back()->vanish();
+}
+
+// --- An unclean election ---
+
+bool ShareScenario::survives_loss_of_a_broker() const {
+  const auto is_up = [&](NodeId node) { return context_.clients.process(node) != nullptr; };
+  const auto has_spare_replica = [&](std::string_view topic) {
+    return std::ranges::all_of(
+        context_.quorum.committed()->topic(topic)->partitions,
+        [](const auto& each) { return std::ssize(each.isr) > std::max(2, each.min_isr); });
+  };
+  return std::ranges::all_of(context_.clients.brokers, is_up) &&
+         has_spare_replica(broker::kOffsetsTopic) && has_spare_replica(broker::kShareStateTopic);
+}
+
+Offset ShareScenario::produce(const SharedQueue& queue, std::int64_t records) {
+  kafka::BatchBuilder builder;
+  for (; records > 0; --records) builder.add(ClusterOracle::kFirstTimestamp, {}, as_bytes("job"));
+  kafka::ProduceRequest request;
+  request.acks = -1;
+  request.timeout_ms = 2'000;
+  request.topic_data.emplace_back().topic_id = queue.id.topic_id;
+  request.topic_data[0].partition_data.emplace_back().records = BytesChain(builder.build());
+  Offset first;
+  await<kafka::ProduceResponse>("L1: a new topic takes no writes", 13, request,
+                                [&](const auto& response) {
+                                  const auto& row = response.responses.at(0).partition_responses[0];
+                                  first = row.base_offset;
+                                  return row.error_code == KafkaError::kNone;
+                                });
+  return first;
+}
+
+void ShareScenario::check_truncation() {
+  if (!survives_loss_of_a_broker()) return;
+  const std::vector<NodeId>& brokers = context_.clients.brokers;
+  const std::size_t first = random_.below(brokers.size());
+  const NodeId leader = brokers[first];
+  const NodeId follower = brokers[(first + 1) % brokers.size()];
+  controller::NewTopic topic{kTruncatedTopic};
+  topic.assignments = {{PartitionIndex(0), {leader, follower}}};
+  topic.configs = {{"min.insync.replicas", "1"}, {"retention.ms", "-1"}};
+  context_.quorum.submit(kNoNode, {controller::CreateTopics{{std::move(topic)}}}, [](auto) {});
+  CHECK(context_.run_until(kShareStepTime, [&] {
+    return context_.quorum.committed()->topic(std::string_view(kTruncatedTopic)) != nullptr;
+  }));
+  add_queues(kWorkersGroup, kTruncatedTopic);
+  SharedQueue& queue = *queues_.back();
+  context_.clients.oracle.allow_unclean_election(queue.id);
+  add_member(queue);
+  members_.back()->calm();
+  await_no_lag(queue);
+
+  produce(queue, random_.between(1, 5));
+  context_.kill(follower);
+  produce(queue, random_.between(1, 10));
+  await_no_lag(queue);
+  context_.kill(leader);
+  context_.start(follower);
+  for (int turn = 0; context_.quorum.committed()->partition(queue.id)->leader != follower; ++turn) {
+    if (turn == 200) queue.oracle.violate("L1: an unclean election finds no leader");
+    context_.quorum.submit(kNoNode,
+                           {controller::ElectLeaders{{{kTruncatedTopic, PartitionIndex(0)}}, true}},
+                           [](auto) {});
+    context_.run_until(milliseconds(200), [] { return false; });
+  }
+  queue.oracle.on_reset();
+  const std::int64_t records = random_.between(1, 20);
+  const Offset replacement = produce(queue, records);
+  await_no_lag(queue);
+  queue.oracle.check_finished(replacement, replacement + records);
+}
+
+std::string ShareScenario::describe() const {
+  std::string text;
+  for (const auto& member : members_) text += member->describe() + "\n";
+  return text;
+}
+
+}  // namespace millrace::sim

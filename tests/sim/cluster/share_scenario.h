@@ -1,0 +1,73 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "tests/sim/cluster/metadata_quorum.h"
+#include "tests/sim/cluster/share_member.h"
+#include "tests/sim/cluster/transaction_oracle.h"
+
+namespace millrace::sim {
+
+inline constexpr const char* kWorkersGroup = "workers";
+
+/// Runs share groups while the cluster suffers its faults: one on the cluster's topic, and one with
+/// read_committed on the transactional topic if there is one. In the end it checks that they have
+/// finished every record, and resets the first. Owner: the ClusterWorld.
+class ShareScenario {
+ public:
+  struct Context {
+    const ClientSurroundings& clients;
+    MetadataQuorum& quorum;
+    TransactionOracle& transactions;
+    /// Runs events until `done` returns true. Returns false if that takes longer than `most`.
+    std::function<bool(Duration most, const std::function<bool()>& done)> run_until;
+    std::function<void(NodeId)> kill;
+    std::function<void(NodeId)> start;
+  };
+
+  ShareScenario(Context context, Random random);
+
+  /// Starts the members, and runs events until the internal topics exist.
+  void start();
+  /// Returns the number of confirmed records. Requires: the faults are healed, and the producers
+  /// have stopped.
+  std::uint64_t finish();
+  /// Checks that a group gets the records that replace those which an unclean election has lost.
+  /// One broker stays down afterwards. Requires: finish().
+  void check_truncation();
+  [[nodiscard]] std::string describe() const;
+
+ private:
+  void configure(const std::string& group, bool is_read_committed);
+  void add_queues(const std::string& group, const std::string& topic);
+  void add_member(SharedQueue& queue);
+  void await_no_lag(const SharedQueue& queue);
+  void check_none_skipped(const SharedQueue& queue);
+  void create_dead_letter_topic();
+  std::set<Offset> read_dead_letters(const SharedQueue& queue);
+  void check_reset(SharedQueue& queue);
+  [[nodiscard]] bool survives_loss_of_a_broker() const;
+  /// Returns the offset of the first record.
+  Offset produce(const SharedQueue& queue, std::int64_t records);
+  /// Sends the request to one broker after the other, and runs events until `accepts` returns true
+  /// for a response.
+  template <class Response, class Request>
+  void await(const char* violation, std::int16_t version, const Request& request,
+             const std::function<bool(const Response&)>& accepts);
+  [[nodiscard]] std::optional<broker::PartitionStats> stats_on(NodeId node,
+                                                               const TopicPartitionId& id) const;
+
+  const Context context_;
+  Random random_;
+  ClusterClient client_;
+  const bool has_delivery_limit_;  // otherwise only an acknowledgement finishes a record
+  const bool starts_at_latest_;
+  const bool has_dead_letters_;
+  std::vector<std::unique_ptr<SharedQueue>> queues_;
+  std::vector<std::unique_ptr<SimShareMember>> members_;
+};
+
+}  // namespace millrace::sim
