@@ -118,9 +118,11 @@ void ShareState::end_locate(Duration pause) {
 void ShareState::forget_window() {
   if (home_request_) client_.cancel(*home_request_);
   home_request_.reset();
+  home_retry_at_ = {};
   window_.reset();
   unconfirmed_since_.reset();
   is_open_ = false;
+  has_warned_ = false;
   durable_version_ = 0;
 }
 

@@ -32,6 +32,16 @@ struct ShareFixture : Fixture {
     sim::produce(broker, {.id = topic, .partition = partition},
                  {.records = records, .timestamp = broker.now().wall.value()});
   }
+  /// Appends to partition 0 of __share_group_state behind the back of its home.
+  void append_to_home(const SharedBytes& batch) {
+    AppendRequest append;
+    append.id = {broker.topic(kShareStateTopic).id, PartitionIndex(0)};
+    append.batch = {kafka::read_batch_header(batch.view()), batch};
+    append.deadline = MonotonicTime::max();
+    broker.shard(shard_of(append.id, 2).value())
+        .on_message(broker.now(), {PartitionMessage(append)});
+    broker.settle();
+  }
   void fail_over() {
     broker.restart(true);
     broker.settle();

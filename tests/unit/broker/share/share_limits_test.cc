@@ -2,6 +2,7 @@
 #include "broker/share/state_record.h"
 #include "proto/kafka/records/batch_builder.h"
 #include "tests/unit/broker/share/share_fixture.h"
+#include "tests/unit/broker/transactions/transactor.h"
 
 namespace millrace::broker {
 namespace {
@@ -40,14 +41,7 @@ TEST_CASE("share limits: a home with kShareStatesMax states serves those, and op
                                 ShareStateValue{LeaderEpoch(0), 0, f.broker.now().wall}});
     builder.add(f.broker.now().wall, record.key.view(), record.value->view());
   }
-  const SharedBytes batch = builder.build();
-  AppendRequest append;
-  append.id = {f.broker.topic(kShareStateTopic).id, PartitionIndex(0)};
-  append.batch = {kafka::read_batch_header(batch.view()), batch};
-  append.deadline = MonotonicTime::max();
-  f.broker.shard(shard_of(append.id, 2).value())
-      .on_message(f.broker.now(), {PartitionMessage(append)});
-  f.broker.settle();
+  f.append_to_home(builder.build());
   f.fail_over();
   a.reconnect();
   REQUIRE(a.poll() == Delivered{{0, 0, 1}});
@@ -57,6 +51,24 @@ TEST_CASE("share limits: a home with kShareStatesMax states serves those, and op
   Worker b(f, "b");
   REQUIRE(b.poll().empty());
   REQUIRE(f.broker.warnings.back().reason == "it has 100000 states");
+}
+
+TEST_CASE("share limits: aborted records beyond kShareReadsPerFetchMax reads wait for a tick") {
+  ShareFixture f;
+  REQUIRE(f.set("share.isolation.level", "read_committed") == kOk);
+  Worker a(f, "a");
+  a.poll();
+  Transactor producer(f, true);
+  for (int i = 0; i < kShareReadsPerFetchMax; ++i) producer.write();
+  REQUIRE(producer.end(false) == kOk);
+  f.produce(1);
+  kafka::ShareFetchRequest request = a.fetch_request(500, 60'000);
+  request.max_bytes = 1;  // each read returns one batch
+  const RequestId waiting = a.send(request);
+  REQUIRE_FALSE(a.take(waiting));
+  f.broker.pass(std::chrono::milliseconds(100));
+  constexpr std::int64_t kAfterMarker = kShareReadsPerFetchMax + 1;
+  REQUIRE(a.take(waiting) == Delivered{{kAfterMarker, kAfterMarker, 1}});
 }
 
 }  // namespace

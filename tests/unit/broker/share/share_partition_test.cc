@@ -1,4 +1,6 @@
+#include "broker/coordination/log_records.h"
 #include "broker/limits.h"
+#include "broker/share/state_record.h"
 #include "proto/kafka/messages/delete_records.h"
 #include "tests/unit/broker/share/share_fixture.h"
 #include "tests/unit/broker/transactions/transactor.h"
@@ -42,6 +44,33 @@ TEST_CASE("share-partition: a new leader delivers what was not accepted, and kee
   a.reconnect();
   REQUIRE(a.heartbeat().assignment.has_value());
   REQUIRE(a.poll() == Delivered{{0, 9, 1}, {20, 24, 2}, {25, 29, 1}});
+}
+
+TEST_CASE("share-partition: a state that cannot be decoded serves nothing until a reset") {
+  ShareFixture f(
+      ShareFixture::SettingValues{{"share.coordinator.state.topic.num.partitions", "1"}});
+  f.produce(2);
+  Worker a(f, "a");
+  REQUIRE(a.poll() == Delivered{{0, 1, 1}});
+  REQUIRE(a.acknowledge(0, 0) == kOk);
+  kafka::BatchBuilder builder;
+  const auto add_damaged = [&](ByteView key, std::optional<ByteView> value) {
+    ShareStateRecord record = decode_share_state_record(key, value).value();
+    record.value->snapshot = SharedBytes::copy_of(as_bytes("not a snapshot"));
+    builder.add(f.broker.now().wall, key, encode(record).value->view());
+  };
+  const auto stored = sim::fetch(f.broker, {.id = f.broker.topic(kShareStateTopic).id});
+  REQUIRE(visit_records(*stored.records, Offset(0), add_damaged));
+  f.append_to_home(builder.build());
+  f.fail_over();
+  a.reconnect();
+  REQUIRE(a.poll().empty());
+  REQUIRE(f.broker.warnings.back().reason.find("version") != std::string::npos);
+  a.leave();
+  // The harness repeats its random numbers after a restart, so the first reset keeps the state id.
+  for (int i = 0; i < 2; ++i) REQUIRE(f.reset(1) == kOk);
+  Worker b(f, "b");
+  REQUIRE(b.poll() == Delivered{{1, 1, 1}});
 }
 
 TEST_CASE("share-partition: records return when their lock or their session ends") {
