@@ -164,15 +164,21 @@ std::uint64_t ShareScenario::finish() {
   return confirmed;
 }
 
+/// The time limit applies to each decrease of the lag, because a backlog may be of any size.
 void ShareScenario::await_no_lag(const SharedQueue& queue) {
   kafka::DescribeShareGroupOffsetsRequest request;
   request.groups.emplace_back().group_id = queue.group;
   request.groups[0].topics = {{queue.topic, {queue.id.partition}, {}}};
-  await<kafka::DescribeShareGroupOffsetsResponse>(
-      "Q6: the lag of a share group does not reach 0", 1, request, [](const auto& response) {
-        const auto& topics = response.groups.at(0).topics;
-        return !topics.empty() && topics[0].partitions.at(0).lag == 0;
-      });
+  for (std::int64_t lowest_lag = INT64_MAX; lowest_lag > 0;) {
+    await<kafka::DescribeShareGroupOffsetsResponse>(
+        "Q6: the lag of a share group does not reach 0", 1, request, [&](const auto& response) {
+          const auto& topics = response.groups.at(0).topics;
+          const std::int64_t lag = topics.empty() ? -1 : topics[0].partitions.at(0).lag;
+          if (lag < 0 || lag >= lowest_lag) return false;
+          lowest_lag = lag;
+          return true;
+        });
+  }
 }
 
 /// The oracle cannot tell which records compaction, transactions or lost responses have finished.
