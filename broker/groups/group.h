@@ -56,8 +56,8 @@ struct GroupMember {
 ///  1. The generation grows with every rebalance and never falls, even across a change of the
 ///     coordinator.
 ///  2. `instances` names exactly the static members.
-///  3. If `consumer` or `share` is set, `phase` is kEmpty, `members` is empty and `generation` is
-///  0.
+///  3. If `consumer` or `share` is set, `phase` is kEmpty, `members` is empty, and the
+///     `generation` is 0.
 struct Group {
   enum class Phase {
     kEmpty,

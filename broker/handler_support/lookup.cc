@@ -22,7 +22,6 @@ Lookup find_partition(HandlerContext& context, const Access& access, Operation o
 }
 
 bool is_topic_name(std::string_view name) {
-  constexpr std::size_t kTopicNameMax = 249;
   if (name.empty() || name.size() > kTopicNameMax || name == "." || name == "..") return false;
   return std::all_of(name.begin(), name.end(), [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' ||

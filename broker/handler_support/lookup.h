@@ -19,6 +19,8 @@ struct Lookup {
 Lookup find_partition(HandlerContext& context, const Access& access, Operation operation,
                       const std::string& topic, PartitionIndex index);
 
+inline constexpr std::size_t kTopicNameMax = 249;
+
 /// Returns whether `name` is a valid topic name: 1 to 249 letters, digits, '.', '_' or '-', and
 /// neither "." nor "..".
 bool is_topic_name(std::string_view name);

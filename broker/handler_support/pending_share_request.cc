@@ -85,8 +85,6 @@ void PendingShareRequest::on_session(HandlerContext& context, ShareSessionRespon
   has_session_ = true;
   outcome_ = std::move(session.outcome);
   lock_duration_ = session.lock_duration;
-  // Clients try again at once.
-  is_idle_fetch_ = outcome_.error == KafkaError::kShareSessionLimitReached;
   if (outcome_.is_error()) return;
   for (const TopicPartitionId& id : session.added)
     context.send_to_shard(context.owner_of(id), SharePartitionAdded{request_.who, id});
@@ -134,9 +132,11 @@ void PendingShareRequest::on_abandoned(HandlerContext& context) {
 }
 
 bool PendingShareRequest::try_finish(HandlerContext& context) {
-  if (!has_session_ || outstanding_acknowledgements_ > 0 || (is_idle_fetch_ && !has_waited_) ||
+  if (!has_session_ || outstanding_acknowledgements_ > 0 ||
       (acquisition_ && !acquisition_->has_ended()))
     return false;
+  // Clients retry this error at once, so its response waits for the deadline.
+  if (outcome_.error == KafkaError::kShareSessionLimitReached && !has_waited_) return false;
   const bool has_records = std::ranges::any_of(
       results_, [](const auto& each) { return !each.second.acquired.ranges.empty(); });
   const bool is_misdirected = std::ranges::any_of(results_, [&](const auto& each) {

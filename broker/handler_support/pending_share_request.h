@@ -84,8 +84,7 @@ class PendingShareRequest : public PendingRequest {
   Duration lock_duration_{0};
   std::map<TopicId, bool> may_read_;
   bool has_session_ = false;
-  bool has_waited_ = false;     // the deadline has passed
-  bool is_idle_fetch_ = false;  // it acquires nothing, but its response waits for the deadline
+  bool has_waited_ = false;  // the deadline has passed
   std::size_t outstanding_acknowledgements_ = 0;
   std::optional<ShareAcquisition> acquisition_;
 };

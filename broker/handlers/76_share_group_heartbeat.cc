@@ -4,6 +4,7 @@
 
 #include "base/utf8.h"
 #include "broker/handler_support/group_forwarding.h"
+#include "broker/handler_support/lookup.h"
 #include "broker/handler_support/share_forwarding.h"
 
 namespace millrace::broker {
@@ -12,8 +13,6 @@ namespace {
 
 using kafka::KafkaError;
 using kafka::ShareGroupHeartbeatRequest;
-
-constexpr std::size_t kTopicNameBytesMax = 249;
 
 ShareOutcome check_share_heartbeat(HandlerContext& context, const Call& call,
                                    const ShareGroupHeartbeatRequest& request) {
@@ -34,9 +33,8 @@ ShareOutcome check_share_heartbeat(HandlerContext& context, const Call& call,
         fmt::format("a subscription may name at most {} topics", kShareSubscribedTopicsMax));
   const Access access = context.access(call);
   for (const std::string& name : *names) {
-    if (name.size() > kTopicNameBytesMax || !is_utf8(name))
-      return invalid(
-          fmt::format("a topic's name has at most {} bytes of UTF-8", kTopicNameBytesMax));
+    if (name.size() > kTopicNameMax || !is_utf8(name))
+      return invalid(fmt::format("a topic's name has at most {} bytes of UTF-8", kTopicNameMax));
     if (!access.topic(Operation::kDescribe, name))
       return {KafkaError::kTopicAuthorizationFailed, "not allowed to describe a subscribed topic"};
   }

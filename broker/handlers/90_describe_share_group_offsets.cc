@@ -93,7 +93,6 @@ class PendingShareGroupOffsets final : public PendingRequest {
       const auto offset = topic != nullptr && fetched.is_share_group
                               ? share_offset_in(committed, topic->id)
                               : std::nullopt;
-
       if (!offset && is_for_all_topics_[slot]) continue;
       if (group.topics.empty() || group.topics.back().topic_name != name)
         group.topics.push_back({name, topic != nullptr ? topic->id : TopicId(), {}, {}});

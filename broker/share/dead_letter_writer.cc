@@ -41,13 +41,13 @@ DeadLetterWriter::~DeadLetterWriter() {
 
 void DeadLetterWriter::advance() {
   const ShareWindow* const window = state_.window();
-  if (window == nullptr || window->archiving() == 0 || state_.id() != state_id_) {
+  const bool has_letters = window != nullptr && window->archiving() > 0;
+  if (!has_letters || state_.id() != state_id_) {
     if (request_) client_.cancel(*std::exchange(request_, std::nullopt));
     runs_.clear();
     state_id_ = state_.id();
   }
-  if (window == nullptr || window->archiving() == 0 || request_ || shard_.now.mono < retry_at_)
-    return;
+  if (!has_letters || request_ || shard_.now.mono < retry_at_) return;
   if (runs_.empty()) {
     runs_ = window->next_dead_letters(kDeadLettersPerBatchMax);
     version_ = window->version();

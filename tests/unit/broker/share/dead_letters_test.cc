@@ -2,8 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
+#include "base/random.h"
 #include "broker/coordination/log_records.h"
 #include "broker/limits.h"
+#include "proto/kafka/records/batch_builder.h"
 #include "proto/kafka/records/record_reader.h"
 #include "tests/unit/broker/share/share_fixture.h"
 
@@ -102,6 +106,21 @@ TEST_CASE("dead letters: a batch keeps to the topic's size, and a larger record 
   };
   REQUIRE((letters(3'000).size() == 2 && letters(3'000)[1].starts_with("1000|")));
   REQUIRE((letters(1'000).size() == 3 && letters(1'000)[0].starts_with("-1|")));
+}
+
+TEST_CASE("dead letters: a batch beyond kDeadLetterSourceBytesMax is not decompressed") {
+  const bool is_beyond = GENERATE(false, true);
+  kafka::BatchBuilder builder({.compression = kafka::Compression::kZstd});
+  builder.add(TimestampMs(1), std::nullopt, as_bytes("job"));
+  std::string large(kDeadLetterSourceBytesMax - (is_beyond ? 0 : 100), 'x');
+  Random random(1);  // keeps the batch within the limit on the compression ratio
+  std::generate_n(large.begin(), 1 << 20, [&] { return static_cast<char>(random.next()); });
+  builder.add(TimestampMs(1), std::nullopt, as_bytes(large));
+  const BytesChain originals(builder.build());
+  const std::vector<ShareSnapshot::Run> runs{{Offset(0), Offset(1), 1, DeadLetterCause::kRejected}};
+  const DeadLetterBatch batch =
+      make_dead_letters({"g", "t", {}}, runs, &originals, 1'000, TimestampMs(1));
+  REQUIRE(letters_in(BytesChain(batch.bytes)).at(0).starts_with(is_beyond ? "-1|" : "3|"));
 }
 
 }  // namespace

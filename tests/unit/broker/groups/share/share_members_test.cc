@@ -87,6 +87,33 @@ TEST_CASE("share group: members have partitions at once, survive a failover, and
   REQUIRE(b.heartbeat().error_code == KafkaError::kUnknownMemberId);
 }
 
+TEST_CASE("share group: a malformed heartbeat is refused with its reason") {
+  using Request = kafka::ShareGroupHeartbeatRequest;
+  ShareFixture f;
+  const auto heartbeat = [&](const std::function<void(Request&)>& change) {
+    Request request{kGroup, "a", 0, std::nullopt, {{"orders"}}};
+    change(request);
+    return f.broker.ask<kafka::ShareGroupHeartbeatResponse>(1, request);
+  };
+  const std::vector<std::pair<std::function<void(Request&)>, std::string>> cases{
+      {[](auto& r) { r.member_epoch = -2; }, "below -1"},
+      {[](auto& r) { r.member_id.clear(); }, "a member id has 1 to 36 bytes"},
+      {[](auto& r) { r.rack_id = "\xff"; }, "the rack"},
+      {[](auto& r) { r.subscribed_topic_names.reset(); }, "must send a subscription"},
+      {[](auto& r) { r.subscribed_topic_names->emplace_back(250, 't'); }, "at most 249 bytes"},
+      {[](auto& r) { r.subscribed_topic_names->resize(kShareSubscribedTopicsMax + 1, "t"); },
+       "at most 1000 topics"}};
+  for (const auto& [change, reason] : cases) {
+    CAPTURE(reason);
+    const auto response = heartbeat(change);
+    REQUIRE(response.error_code == KafkaError::kInvalidRequest);
+    REQUIRE(response.error_message->find(reason) != std::string::npos);
+  }
+  REQUIRE(heartbeat([](auto& r) {
+            r.subscribed_topic_names->resize(kShareSubscribedTopicsMax, "t");
+          }).error_code == KafkaError::kNone);
+}
+
 TEST_CASE("share group: its id is not that of a consumer group") {
   ShareFixture f;
   Worker a(f, "a");
