@@ -322,7 +322,7 @@ ClusterRun ClusterWorld::run() {
   check_offsets();
   if (share_groups_) run_.shared_records = share_groups_->finish();
   if (plan_.has_two_replicas) check_both_damaged();
-  if (share_groups_ && !plan_.has_two_replicas) share_groups_->check_truncation();
+  if (share_groups_ && !plan_.has_two_replicas) share_groups_->check_failover();
   run_.commits = group_oracle_.commits() + mixed_oracle_.commits();
   run_.events = scheduler_.count();
   run_.simulated = scheduler_.now() - Scheduler::kBegin;

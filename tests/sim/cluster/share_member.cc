@@ -28,12 +28,13 @@ bool is_safe_for_java(KafkaError error) {
 }  // namespace
 
 SimShareMember::SimShareMember(const ClientSurroundings& around, Random random, SharedQueue& queue,
-                               std::string id)
+                               std::string id, NodeId first_node)
     : heartbeats_(around, random.fork()),
       fetcher_(around, random.fork()),
       random_(random),
       queue_(queue),
-      id_(std::move(id)) {
+      id_(std::move(id)),
+      node_(first_node) {
   heartbeat();
   next();
 }

@@ -30,8 +30,9 @@ class SimShareMember {
  public:
   static constexpr Duration kLockDuration = std::chrono::milliseconds(1'500);
 
+  /// Without `first_node`, the member begins to fetch at any broker.
   SimShareMember(const ClientSurroundings& around, Random random, SharedQueue& queue,
-                 std::string id);
+                 std::string id, NodeId first_node);
 
   /// From now on the member accepts every record at once.
   void calm() { is_restless_ = false; }
@@ -75,7 +76,7 @@ class SimShareMember {
   bool is_gone_ = false;
   NodeId coordinator_ = kNoNode;
   std::int32_t member_epoch_ = 0;
-  NodeId node_ = kNoNode;
+  NodeId node_;
   std::int32_t session_epoch_ = 0;
   std::vector<Held> held_;  // ascending
   std::optional<Tenure> tenure_;

@@ -23,7 +23,7 @@ using std::chrono::milliseconds;
 
 constexpr const char* kCommittedWorkersGroup = "committed-workers";
 constexpr const char* kDeadLetterTopic = "dlq.t";
-constexpr const char* kTruncatedTopic = "truncated";
+constexpr const char* kFailoverTopic = "failover";
 constexpr Duration kShareStepTime = std::chrono::seconds(90);
 constexpr std::int16_t kLowDeliveryLimit = 4;
 constexpr std::int16_t kUnreachedDeliveryLimit = 1'000;
@@ -144,9 +144,10 @@ void ShareScenario::add_queues(const std::string& group, const std::string& name
   }
 }
 
-void ShareScenario::add_member(SharedQueue& queue) {
+void ShareScenario::add_member(SharedQueue& queue, NodeId first_node) {
   members_.push_back(std::make_unique<SimShareMember>(context_.clients, random_.fork(), queue,
-                                                      fmt::format("worker-{}", members_.size())));
+                                                      fmt::format("worker-{}", members_.size()),
+                                                      first_node));
 }
 
 // --- The end ---
@@ -164,21 +165,23 @@ std::uint64_t ShareScenario::finish() {
   return confirmed;
 }
 
-/// The time limit applies to each decrease of the lag, because a backlog may be of any size.
-void ShareScenario::await_no_lag(const SharedQueue& queue) {
+std::int64_t ShareScenario::await_lag_below(const SharedQueue& queue, std::int64_t limit) {
   kafka::DescribeShareGroupOffsetsRequest request;
   request.groups.emplace_back().group_id = queue.group;
   request.groups[0].topics = {{queue.topic, {queue.id.partition}, {}}};
-  for (std::int64_t lowest_lag = INT64_MAX; lowest_lag > 0;) {
-    await<kafka::DescribeShareGroupOffsetsResponse>(
-        "Q6: the lag of a share group does not reach 0", 1, request, [&](const auto& response) {
-          const auto& topics = response.groups.at(0).topics;
-          const std::int64_t lag = topics.empty() ? -1 : topics[0].partitions.at(0).lag;
-          if (lag < 0 || lag >= lowest_lag) return false;
-          lowest_lag = lag;
-          return true;
-        });
-  }
+  std::int64_t lag = -1;
+  await<kafka::DescribeShareGroupOffsetsResponse>(
+      "Q6: the lag of a share group does not reach 0", 1, request, [&](const auto& response) {
+        const auto& topics = response.groups.at(0).topics;
+        lag = topics.empty() ? -1 : topics[0].partitions.at(0).lag;
+        return lag >= 0 && lag < limit;
+      });
+  return lag;
+}
+
+/// The time limit applies to each decrease of the lag, because a backlog may be of any size.
+void ShareScenario::await_no_lag(const SharedQueue& queue) {
+  for (std::int64_t lowest = INT64_MAX; lowest > 0;) lowest = await_lag_below(queue, lowest);
 }
 
 /// The oracle cannot tell which records compaction, transactions or lost responses have finished.
@@ -243,7 +246,7 @@ void ShareScenario::check_reset(SharedQueue& queue) {
   members_.back()->vanish();
 }
 
-// --- An unclean election ---
+// --- Scripted failovers ---
 
 bool ShareScenario::survives_loss_of_a_broker() const {
   const auto is_up = [&](NodeId node) { return context_.clients.process(node) != nullptr; };
@@ -274,26 +277,69 @@ Offset ShareScenario::produce(const SharedQueue& queue, std::int64_t records) {
   return first;
 }
 
-void ShareScenario::check_truncation() {
+void ShareScenario::check_failover() {
   if (!survives_loss_of_a_broker()) return;
-  const std::vector<NodeId>& brokers = context_.clients.brokers;
-  const std::size_t first = random_.below(brokers.size());
-  const NodeId leader = brokers[first];
-  const NodeId follower = brokers[(first + 1) % brokers.size()];
-  controller::NewTopic topic{kTruncatedTopic};
+  random_.chance(1, 2) ? check_truncation() : check_former_leader();
+}
+
+SharedQueue& ShareScenario::add_failover_queue(NodeId leader, NodeId follower) {
+  controller::NewTopic topic{kFailoverTopic};
   topic.assignments = {{PartitionIndex(0), {leader, follower}}};
   topic.configs = {{"min.insync.replicas", "1"}, {"retention.ms", "-1"}};
   context_.quorum.submit(kNoNode, {controller::CreateTopics{{std::move(topic)}}}, [](auto) {});
   CHECK(context_.run_until(kShareStepTime, [&] {
-    return context_.quorum.committed()->topic(std::string_view(kTruncatedTopic)) != nullptr;
+    return context_.quorum.committed()->topic(std::string_view(kFailoverTopic)) != nullptr;
   }));
-  add_queues(kWorkersGroup, kTruncatedTopic);
+  add_queues(kWorkersGroup, kFailoverTopic);
   SharedQueue& queue = *queues_.back();
-  context_.clients.oracle.allow_unclean_election(queue.id);
   add_member(queue);
   members_.back()->calm();
   await_no_lag(queue);
+  return queue;
+}
 
+/// The former leader must not lead the home, which could not commit anything then.
+void ShareScenario::check_former_leader() {
+  const std::vector<NodeId>& brokers = context_.clients.brokers;
+  const auto leader = std::ranges::find_if(brokers, [&](NodeId node) {
+    const auto* const homes =
+        context_.quorum.committed()->topic(std::string_view(broker::kShareStateTopic));
+    return std::ranges::none_of(homes->partitions,
+                                [&](const auto& home) { return home.leader == node; });
+  });
+  CHECK(leader != brokers.end());
+  const NodeId follower = leader == brokers.begin() ? brokers.back() : *std::prev(leader);
+  SharedQueue& queue = add_failover_queue(*leader, follower);
+  members_.back()->vanish();
+  const auto pause = [&] {
+    context_.run_until(SimShareMember::kLockDuration, [] { return false; });
+  };
+  pause();
+  const std::int64_t records = random_.between(1, 20);
+  const Offset first = produce(queue, records);
+  context_.quorum.cut(*leader, true, true);
+  context_.run_until(kShareStepTime, [&] {
+    return context_.quorum.committed()->partition(queue.id)->leader != *leader;
+  });
+  // A description makes the new leader load the state.
+  await_lag_below(queue, INT64_MAX);
+  for (const NodeId node : {*leader, follower}) {
+    add_member(queue, node);
+    members_.back()->calm();
+    pause();
+  }
+  context_.quorum.heal();
+  await_no_lag(queue);
+  queue.oracle.check_finished(first, first + records);
+}
+
+void ShareScenario::check_truncation() {
+  const std::vector<NodeId>& brokers = context_.clients.brokers;
+  const std::size_t first = random_.below(brokers.size());
+  const NodeId leader = brokers[first];
+  const NodeId follower = brokers[(first + 1) % brokers.size()];
+  SharedQueue& queue = add_failover_queue(leader, follower);
+  context_.clients.oracle.allow_unclean_election(queue.id);
   produce(queue, random_.between(1, 5));
   context_.kill(follower);
   produce(queue, random_.between(1, 10));
@@ -303,7 +349,7 @@ void ShareScenario::check_truncation() {
   for (int turn = 0; context_.quorum.committed()->partition(queue.id)->leader != follower; ++turn) {
     if (turn == 200) queue.oracle.violate("L1: an unclean election finds no leader");
     context_.quorum.submit(kNoNode,
-                           {controller::ElectLeaders{{{kTruncatedTopic, PartitionIndex(0)}}, true}},
+                           {controller::ElectLeaders{{{kFailoverTopic, PartitionIndex(0)}}, true}},
                            [](auto) {});
     context_.run_until(milliseconds(200), [] { return false; });
   }

@@ -35,21 +35,29 @@ class ShareScenario {
   /// Returns the number of confirmed records. Requires: the faults are healed, and the producers
   /// have stopped.
   std::uint64_t finish();
-  /// Checks that a group gets the records that replace those which an unclean election has lost.
-  /// One broker stays down afterwards. Requires: finish().
-  void check_truncation();
+  /// Runs one of two failovers that random faults rarely bring about. One broker may stay down
+  /// afterwards. Requires: finish().
+  void check_failover();
   [[nodiscard]] std::string describe() const;
 
  private:
   void configure(const std::string& group, bool is_read_committed);
   void add_queues(const std::string& group, const std::string& topic);
-  void add_member(SharedQueue& queue);
+  void add_member(SharedQueue& queue, NodeId first_node = kNoNode);
+  /// Returns the lag.
+  std::int64_t await_lag_below(const SharedQueue& queue, std::int64_t limit);
   void await_no_lag(const SharedQueue& queue);
   void check_none_skipped(const SharedQueue& queue);
   void create_dead_letter_topic();
   std::set<Offset> read_dead_letters(const SharedQueue& queue);
   void check_reset(SharedQueue& queue);
   [[nodiscard]] bool survives_loss_of_a_broker() const;
+  /// Creates a topic with these replicas, and starts a member on it.
+  SharedQueue& add_failover_queue(NodeId leader, NodeId follower);
+  /// Checks that a leader that has not learnt of its successor confirms no acknowledgement.
+  void check_former_leader();
+  /// Checks that a group gets the records that replace those which an unclean election has lost.
+  void check_truncation();
   /// Returns the offset of the first record.
   Offset produce(const SharedQueue& queue, std::int64_t records);
   /// Sends the request to one broker after the other, and runs events until `accepts` returns true
