@@ -1,5 +1,7 @@
 #include "base/ip_address.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <charconv>
 
@@ -125,6 +127,18 @@ std::optional<IpAddress> parse_ip_address(std::string_view text) {
   if (percent != std::string_view::npos) address.zone = text.substr(percent + 1);
   if (!read_ipv6(text.substr(0, percent), address.bytes)) return std::nullopt;
   return address;
+}
+
+std::optional<std::string> canonical_ip_address(std::string_view text) {
+  const auto address = parse_ip_address(text);
+  if (!address) return std::nullopt;
+  const auto& bytes = address->bytes;
+  if (is_ipv4(*address))
+    return fmt::format("{}.{}.{}.{}", bytes[12], bytes[13], bytes[14], bytes[15]);
+  std::string groups;
+  for (std::size_t i = 0; i < kBytes; i += 2)
+    groups += fmt::format("{}{:x}", i == 0 ? "" : ":", bytes.at(i) * 256 + bytes.at(i + 1));
+  return groups;
 }
 
 }  // namespace millrace

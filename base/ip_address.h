@@ -19,6 +19,9 @@ struct IpAddress {
 
 /// Returns nothing if the text is not an IP address: host names are never looked up.
 std::optional<IpAddress> parse_ip_address(std::string_view text);
+/// Returns one spelling for all texts of the same address, without a zone: 10.0.0.1, or
+/// 2001:db8:0:0:0:0:0:1 as Java writes it. Returns nothing if the text is not an IP address.
+std::optional<std::string> canonical_ip_address(std::string_view text);
 
 /// Such as 10.0.0.0/8 or 2001:db8::/32.
 struct IpNetwork {

@@ -38,6 +38,7 @@ struct GroupRebalance {
   std::string reason;
 };
 
+class ClientQuota;    // broker/client_quota.h
 struct ShardMessage;  // broker/shard_message.h
 
 using ShardIndex = Strong<struct ShardIndexTag, std::uint16_t>;
@@ -70,6 +71,8 @@ struct RequestContext {
   /// False on a listener that requires authentication until SASL has succeeded. Until then only
   /// ApiVersions and SASL requests are served.
   bool is_authenticated = true;
+  /// Valid until the shard learns that the connection has closed. Null: nothing is charged.
+  ClientQuota* quota = nullptr;
 };
 
 /// In place of a request's sequence, in a reply that closes the whole connection.
@@ -174,6 +177,7 @@ struct ColdDone;        // broker/partition/messages.h
 struct GroupStoreJob;   // broker/groups/group_store.h
 struct RecordCheckJob;  // broker/record_check.h
 struct PasswordJob;     // broker/sasl/password_check.h
+struct BearerTokenJob;  // broker/sasl/bearer_token.h
 /// Performs the disk reads of a ColdJob. Blocks; may be called from any thread.
 ColdDone run_cold(storage::FileSystem& files, const ColdJob& job, storage::ReadMemory& memory);
 
@@ -238,6 +242,8 @@ class ShardPorts {
   virtual void run_store(GroupStoreJob job) = 0;
   /// For the I/O pool; answered by PasswordChecked. One at a time.
   virtual void check_password(PasswordJob job) = 0;
+  /// Answered by BearerTokenChecked.
+  virtual void check_bearer_token(BearerTokenJob job) = 0;
   /// For the I/O pool; answered by RecordsChecked. One at a time.
   virtual void check_records(RecordCheckJob job) = 0;
   /// Answered by SourceResponse, unless the connection is closed first.

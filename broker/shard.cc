@@ -44,6 +44,8 @@ class Shard::Impl {
               std::chrono::milliseconds(
                   context_.config.settings->get_long("replica.lag.time.max.ms")),
               CompactionLimits::from(*context_.config.settings)),
+        throttles_(context_.config.node_id, index, context_.config.shard_count,
+                   *context_.config.settings),
         groups_(context_),
         transactions_(context_, groups_),
         mirrors_(context_, host_.partitions(), offsets_topic),
@@ -215,6 +217,9 @@ class Shard::Impl {
 
   void on(SourceResponse& response) { mirrors_.on_source_response(std::move(response)); }
   void on(PasswordChecked& checked) { dispatcher_.on_password_checked(checked); }
+  void on(BearerTokenChecked& checked) {
+    dispatcher_.on_response(checked.token, AnyResponse::of(checked));
+  }
   void on(RecordsChecked& checked) { dispatcher_.on_records_checked(std::move(checked)); }
 
   void on(OfflineChanged& changed) { context_.metadata.take_offline(changed); }
@@ -251,6 +256,9 @@ class Shard::Impl {
                                       controller::kDiskFaultsVersion);
     const HostedPartitions hosted = context_.metadata.hosted_by(
         context_.index, context_.config.shard_count, published.made_end, published.opened);
+    // First, so that a replica that has just left the ISR is not sent its backlog at full speed.
+    host_.set_throttles(
+        throttles_.plan(context_.metadata.image(), context_.metadata.topic_changes()));
     host_.on_metadata(hosted, std::move(published.opened), context_.metadata.broker_states(),
                       [this](const TopicPartitionId& id) { return role_elsewhere(id); });
     groups_.on_metadata();
@@ -301,6 +309,8 @@ class Shard::Impl {
     drain(context_.output.group_store_jobs, [&](auto& job) { ports_.run_store(std::move(job)); });
     if (context_.output.password_check)
       ports_.check_password(*std::exchange(context_.output.password_check, {}));
+    drain(context_.output.bearer_token_checks,
+          [&](auto& job) { ports_.check_bearer_token(std::move(job)); });
     if (context_.output.record_check)
       ports_.check_records(*std::exchange(context_.output.record_check, {}));
     drain(context_.output.messages, [&](auto& each) { send(each.to, std::move(each.message)); });
@@ -353,6 +363,7 @@ class Shard::Impl {
   ShardPorts& ports_;
   RequestDispatcher dispatcher_;
   PartitionHost host_;
+  ThrottlePlanner throttles_;
   GroupHost groups_;
   TransactionHost transactions_;
   MirrorHost mirrors_;

@@ -23,6 +23,7 @@ namespace millrace::broker {
 
 class Authorizer;
 class Loggers;
+struct ClientUsage;
 struct SaslConfig;
 
 /// A shard looks at its timeouts at least this often.
@@ -53,6 +54,8 @@ struct ShardConfig {
   /// Returns the current status of the node's certificate. Does not block.
   std::function<NodeCertificate()> certificate = nullptr;
   const SaslConfig* sasl = nullptr;  // outlives the shard; null: no listener has SASL
+  /// Returns at most so many of the node's clients: the throttled ones, then the busiest.
+  std::function<std::vector<ClientUsage>(std::size_t)> top_clients = nullptr;
 };
 
 /// Counted since the start, by topic name where it says so. Read by node for /metrics.

@@ -9,6 +9,7 @@
 
 #include "broker/ports.h"
 #include "broker/record_check.h"
+#include "broker/sasl/bearer_token.h"
 #include "broker/sasl/password_check.h"
 #include "storage/log.h"
 
@@ -74,8 +75,8 @@ struct SourceResponse {
 };
 
 /// An event that concerns the whole shard. The Shard passes it to the parts that need it.
-struct ShardEvent : std::variant<OfflineChanged, CommandDone, PasswordChecked, RecordsChecked,
-                                 MetadataPublished, ControllerSilence, DiskSlowness,
+struct ShardEvent : std::variant<OfflineChanged, CommandDone, PasswordChecked, BearerTokenChecked,
+                                 RecordsChecked, MetadataPublished, ControllerSilence, DiskSlowness,
                                  ReplicaMessages, ReplicaStreamChanged, SourceResponse> {
   using variant::variant;
 };

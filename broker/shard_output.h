@@ -6,6 +6,7 @@
 
 #include "broker/ports.h"
 #include "broker/reply_address.h"
+#include "broker/sasl/bearer_token.h"
 #include "broker/shard_events.h"
 #include "controller/metadata/command.h"
 
@@ -45,6 +46,7 @@ struct ShardOutput {
   std::vector<CompactionJob> compactions;
   std::vector<GroupStoreJob> group_store_jobs;
   std::optional<PasswordJob> password_check;
+  std::vector<BearerTokenJob> bearer_token_checks;
   std::optional<RecordCheckJob> record_check;
   std::vector<OutgoingMessage> messages;
   std::vector<std::pair<NodeId, ReplicaMessage>> replica_messages;

@@ -1,5 +1,6 @@
 millrace_library(millrace_cli
-  DEPS millrace_base millrace_health millrace_kafka millrace_metadata_log millrace_security nlohmann_json::nlohmann_json
+  DEPS millrace_base millrace_health millrace_kafka millrace_metadata_log millrace_oauth millrace_security
+    nlohmann_json::nlohmann_json
   PRIVATE_DEPS CLI11::CLI11 millrace::rdkafka Boost::headers OpenSSL::SSL absl::time millrace::re2 Threads::Threads)
 
 # main.cc is the process around the library.

@@ -34,6 +34,8 @@ millrace_import(lz4 lz4frame.h lz4)
 millrace_import(snappy snappy-c.h snappy)
 millrace_import(rdkafka librdkafka/rdkafka.h rdkafka)
 millrace_import(rocksdb rocksdb/db.h rocksdb)
+millrace_import(cjose cjose/cjose.h cjose)
+millrace_import(curl curl/curl.h curl)
 
 # A package that gRPC's needs.
 millrace_import(re2 re2/re2.h re2)

@@ -1,1 +1,3 @@
-millrace_library(millrace_security DEPS millrace_base OpenSSL::SSL)
+millrace_library(millrace_security EXCLUDE oauth DEPS millrace_base OpenSSL::SSL)
+
+add_subdirectory(oauth)

@@ -16,8 +16,8 @@ constexpr SettingFamily kFamilies[] = {
    kNoEffect, "TLS comes from OpenSSL, which does not need it"},
   {"ssl.*", kNoEffect, "it is not a known TLS setting"},
   {"sasl.mechanism.inter.broker.protocol sasl.mechanism.controller.protocol", kNoEffect, "nodes authenticate each other with certificates"},
-  {"sasl.*", kNoEffect, "it belongs to GSSAPI, OAUTHBEARER or clients"},
-  {"listener.name.*", kNoEffect, "only TLS and SASL settings can be set per listener"},
+  {"sasl.*", kNoEffect, "it belongs to GSSAPI, to clients, or to a check of tokens that does not exist here"},
+  {"listener.name.*", kNoEffect, "only TLS and SASL settings and connection limits can be set per listener"},
   {
    "zookeeper.connect", kRefused, "there is no ZooKeeper here, the nodes keep the metadata themselves",
    "nothing for a single node, for a cluster controller.quorum.bootstrap.servers=HOST:9093,HOST:9093,HOST:9093"},
@@ -124,10 +124,8 @@ constexpr SettingFamily kFamilies[] = {
    "replica.socket.timeout.ms replication.quota.window.num replication.quota.window.size.seconds "
    "unclean.leader.election.interval.ms",
    kNoEffect, "replication needs no such setting"},
-  {
-   "controller.quota.window.num controller.quota.window.size.seconds quota.window.num "
-   "quota.consumer.default quota.producer.default quota.window.size.seconds",
-   kNoEffect, "quotas do not exist yet"},
+  {"quota.window.num", kNoEffect, "a quota is a token bucket here, whose size is quota.window.size.seconds"},
+  {"quota.consumer.default quota.producer.default", kNoEffect, "Kafka 3 has dropped it too; see millrace quota set --default-client-id"},
   {
    "auto.include.jmx.reporter "
    "kafka.metrics.polling.interval.secs kafka.metrics.reporters metric.reporters metrics.num.samples "

@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/nearest.h"
 #include "base/settings/setting_unit.h"
+#include "base/settings/throttled_replicas.h"
 #include "base/utf8.h"
 
 namespace millrace {
@@ -164,6 +165,7 @@ Result<std::string> check_setting(const SettingSpec& spec, std::string_view valu
     case SettingType::kList:
       return check_choices(spec, split(value, ','));
     case SettingType::kString:
+      if (value == spec.fallback) break;
       return check_choices(spec, {std::string(value)});
     case SettingType::kPassword:
       break;
@@ -198,6 +200,9 @@ Result<std::string> check_topic_setting(std::string_view name, std::string_view 
   if (spec->effect == SettingEffect::kRefused && text != spec->fallback) {
     return fail(refused(name, "it does not exist yet"));
   }
+  if ((name == kLeaderThrottledReplicas || name == kFollowerThrottledReplicas) &&
+      !parse_throttled_replicas(text))
+    return invalid(*spec, text, "pairs of PARTITION:NODE with commas between, or * for all");
   return text;
 }
 

@@ -43,10 +43,13 @@ constexpr SettingSpec kSettings[] = {
   {"socket.listen.backlog.size", kInt, "50", kNode, kNoEffect, "Connections that wait to be accepted.", kFromOne},
   {"queued.max.requests", kInt, "500", kNode, kNoEffect, "Requests that wait; here bytes bound them, see millrace.inflight.bytes.", kFromOne},
   {"queued.max.request.bytes", kLong, "-1", kNode, kNoEffect, "Bytes of requests that wait; see millrace.inflight.bytes.", kFromMinusOne},
-  {"max.connections", kInt, "0", kCluster, kWorks, "Connections at a time; 0: as many as the limit of open files allows.", kFromZero, "", "2147483647"},
-  {"max.connections.per.ip", kInt, "2147483647", kCluster, kWorks, "Connections at a time from one address.", kFromOne},
-  {"max.connections.per.ip.overrides", kString, "", kCluster, kNoEffect, "Limits for single addresses."},
-  {"max.connection.creation.rate", kInt, "2147483647", kCluster, kNoEffect, "New connections a second.", kFromZero},
+  {"max.connections", kInt, "0", kCluster, kWorks, "Connections at a time; 0: as many as the limit of open files allows. Can begin with listener.name.NAME. to limit one listener.", kFromZero, "", "2147483647"},
+  {"max.connections.per.ip", kInt, "2147483647", kCluster, kWorks, "Connections at a time from one address. With 0 in the node's file, only the addresses in max.connections.per.ip.overrides can connect.", kFromZero},
+  {"max.connections.per.ip.overrides", kString, "", kCluster, kWorks, "Other values of max.connections.per.ip for single addresses: ADDRESS:COUNT,... An entry with a host name is skipped with a warning."},
+  {"max.connection.creation.rate", kInt, "2147483647", kCluster, kWorks, "New connections per second; further ones wait to be accepted. Can begin with listener.name.NAME. to limit one listener.", kFromZero},
+  {"quota.window.size.seconds", kInt, "1", kNode, kWorks, "A client that was idle may use this many seconds of its quota at once.", {1, 300}},
+  {"controller.quota.window.num", kInt, "11", kNode, kWorks, "With controller.quota.window.size.seconds: a client that was idle may use their product in seconds of its controller_mutation_rate at once.", {1, 100000}},
+  {"controller.quota.window.size.seconds", kInt, "1", kNode, kWorks, "See controller.quota.window.num.", {1, 3600}},
   {"connections.max.idle.ms", kLong, "600000", kNode, kWorks, "A connection without requests is closed after this long; negative: never."},
   // Log
   {"log.dirs", kList, "./millrace-data", kNode, kWorks, "Directory of the data. One only so far.", kAny, "", "none"},
@@ -104,8 +107,8 @@ constexpr SettingSpec kSettings[] = {
   {"replica.lag.time.max.ms", kLong, "5000", kNode, kWorks, "A replica that lags this long leaves the ISR; after only 1.5 s if min.insync.replicas remain without it.", kFromOne, "", "30000"},
   {"num.replica.fetchers", kInt, "1", kCluster, kNoEffect, "Streams of replication.", kFromOne},
   {"unclean.leader.election.enable", kBool, "false", kCluster, kNoEffect, "Whether a replica that misses records may be elected automatically. It never is: an operator has to elect it, see millrace partition elect."},
-  {"leader.replication.throttled.rate", kLong, "9223372036854775807", kCluster, kNoEffect, "Limit for what leaders send to replicas that catch up. Here in-sync replicas and clients go first.", kFromZero},
-  {"follower.replication.throttled.rate", kLong, "9223372036854775807", kCluster, kNoEffect, "Limit for what replicas that catch up receive.", kFromZero},
+  {"leader.replication.throttled.rate", kLong, "9223372036854775807", kCluster, kWorks, "Bytes per second that a node sends to replicas outside the ISR, for the partitions in leader.replication.throttled.replicas.", kFromZero},
+  {"follower.replication.throttled.rate", kLong, "9223372036854775807", kCluster, kWorks, "Bytes per second that a node receives for its replicas in follower.replication.throttled.replicas while they are outside the ISR. The leaders apply it, so a value in a file has to be the same on all nodes.", kFromZero},
   {"replica.alter.log.dirs.io.max.bytes.per.second", kLong, "9223372036854775807", kCluster, kNoEffect, "Limit for moves between directories of one broker.", kFromZero},
   {"auto.leader.rebalance.enable", kBool, "true", kNode, kNoEffect, "Whether leadership goes back to the first replica; here it does."},
   {"replica.selector.class", kString, "", kCluster, kWorks, "Which replica consumers read from: the leader, or with org.apache.kafka.common.replica.RackAwareReplicaSelector an in-sync one in the rack that they name in client.rack."},
@@ -193,10 +196,21 @@ constexpr SettingSpec kSettings[] = {
   {"ssl.cipher.suites", kList, "", kNode, kWorks, "Cipher suites that clients may use, by their standard or OpenSSL names; empty: what OpenSSL considers safe."},
   {"ssl.principal.mapping.rules", kString, "DEFAULT", kNode, kWorks, "How the subject of a client's certificate becomes the name of a user: RULE:PATTERN/REPLACEMENT/[LU] or DEFAULT, with commas between; the first rule that matches applies. A client that matches none is disconnected."},
   {"ssl.engine.factory.class", kString, "", kNode, kNoEffect, "Java code that speaks TLS. Refused where a listener has TLS."},
-  // SASL. The first two and connections.max.reauth.ms can begin with listener.name.NAME., too.
-  {"sasl.enabled.mechanisms", kList, "SCRAM-SHA-256,SCRAM-SHA-512,PLAIN", kNode, kWorks, "Mechanisms that clients can authenticate with at SASL listeners; some or all of the default.", kAny, "", "GSSAPI"},
+  // SASL. Those that begin with sasl., and connections.max.reauth.ms, can begin with listener.name.NAME., too.
+  {"sasl.enabled.mechanisms", kList, "SCRAM-SHA-256,SCRAM-SHA-512,PLAIN", kNode, kWorks, "Mechanisms that clients can authenticate with at SASL listeners: those of the default, and OAUTHBEARER.", kAny, "", "GSSAPI"},
   {"sasl.jaas.config", kPassword, "", kNode, kWorks, "More users for PLAIN, user_NAME=\"PASSWORD\" each, as Kafka has them. The cluster's own users can use PLAIN in any case."},
-  {"sasl.server.callback.handler.class", kString, "", kNode, kRefused, "Java code that authenticates clients."},
+  {"sasl.server.callback.handler.class", kString, "", kNode, kWorks, "Only the name of Kafka's own OAuthBearerValidatorCallbackHandler is accepted, whose checks always apply here. Other Java code is refused.", kAny,
+   "org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler|org.apache.kafka.common.security.oauthbearer.secured.OAuthBearerValidatorCallbackHandler"},
+  {"sasl.oauthbearer.jwks.endpoint.url", kString, "", kNode, kWorks, "Where the identity provider's public keys are, as a JSON Web Key Set: an https, http or file URL. Required for OAUTHBEARER."},
+  {"sasl.oauthbearer.jwks.endpoint.refresh.ms", kLong, "3600000", kNode, kWorks, "How often the keys are fetched again. A token with an unknown key id makes the node fetch them at once.", {1000, 31536000000}},
+  {"sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", kLong, "100", kNode, kWorks, "The wait after a failed fetch of the keys. It doubles with each failure, and is at least 1 s here.", {0, 86400000}},
+  {"sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", kLong, "10000", kNode, kWorks, "The longest wait after a failed fetch of the keys.", {0, 86400000}},
+  {"sasl.oauthbearer.expected.issuer", kString, "", kNode, kWorks, "The iss claim that a token must have. Required for OAUTHBEARER."},
+  {"sasl.oauthbearer.expected.audience", kList, "", kNode, kWorks, "A token must have one of these in its aud claim. Required for OAUTHBEARER."},
+  {"sasl.oauthbearer.jwt.validator.class", kString, "", kNode, kWorks, "A listener with OAUTHBEARER accepts only Kafka's own DefaultJwtValidator and BrokerJwtValidator, whose checks always apply here."},
+  {"sasl.oauthbearer.sub.claim.name", kString, "sub", kNode, kWorks, "The claim with the user's name: the principal is User:NAME."},
+  {"sasl.oauthbearer.clock.skew.seconds", kInt, "30", kNode, kWorks, "By how much the identity provider's clock may differ from the node's.", {0, 86400}},
+  {"sasl.oauthbearer.jwks.endpoint.ca.location", kString, "", kNode, kWorks, "Millrace's own: a PEM file with the CAs to trust for an https URL of the keys, instead of the system's."},
   {"connections.max.reauth.ms", kLong, "0", kNode, kWorks, "How long an authenticated session lasts; 0: as long as the connection. Clients can reauthenticate on the same connection. With listener.name.NAME.MECHANISM. in front it applies to one mechanism."},
   {"connection.failed.authentication.delay.ms", kInt, "100", kNode, kWorks, "Delay before the response to a failed authentication.", kFromZero},
   // Ours
@@ -258,8 +272,8 @@ constexpr SettingSpec kSettings[] = {
   {"remote.log.delete.on.disable", kBool, "false", kTopic, kNoEffect, "Whether remote segments are deleted when remote storage is disabled."},
   {"local.retention.ms", kLong, "-2", kTopic, kNoEffect, "How long segments also stay on the local disk; -2: as retention.ms.", {-2, kInfinite}},
   {"local.retention.bytes", kLong, "-2", kTopic, kNoEffect, "Bytes that also stay on the local disk; -2: as retention.bytes.", {-2, kInfinite}},
-  {"leader.replication.throttled.replicas", kList, "", kTopic, kNoEffect, "Replicas whose sending is throttled."},
-  {"follower.replication.throttled.replicas", kList, "", kTopic, kNoEffect, "Replicas whose receiving is throttled."},
+  {"leader.replication.throttled.replicas", kList, "", kTopic, kWorks, "Replicas to which leader.replication.throttled.rate applies while they lead: PARTITION:NODE,... or * for all."},
+  {"follower.replication.throttled.replicas", kList, "", kTopic, kWorks, "Replicas to which follower.replication.throttled.rate applies: PARTITION:NODE,... or * for all."},
   {"millrace.retention.groups", kList, "", kTopic, kWorks, "Consumer groups that retention waits for: records that one of them has not read are kept. While the offset of a group is unknown, no record counts as read."},
   {"millrace.retention.groups.max.ms", kLong, "2592000000", kTopic, kWorks, "Retention does not wait for groups with records older than this; -1: no limit.", kFromMinusOne},
   {"millrace.retention.groups.max.bytes", kLong, "-1", kTopic, kWorks, "Retention does not wait for groups where the partition has this many bytes of newer records; -1: no limit.", kFromMinusOne},
@@ -289,7 +303,8 @@ const SettingSpec* find_listener_setting(std::string_view name) {
   for (auto dot = name.find('.'); dot != std::string_view::npos; dot = name.find('.')) {
     name.remove_prefix(dot + 1);
     const bool is_of_listeners = name.starts_with("ssl.") || name.starts_with("sasl.") ||
-                                 name == "connections.max.reauth.ms";
+                                 name == "connections.max.reauth.ms" || name == "max.connections" ||
+                                 name == "max.connection.creation.rate";
     if (!is_of_listeners) continue;
     if (const auto* spec = find_setting(name, SettingScope::kNode)) return spec;
   }

@@ -12,6 +12,7 @@
 #include "broker/handlers/10000_transfer_quorum_leadership.h"
 #include "broker/handlers/10001_alter_mirror.h"
 #include "broker/handlers/10002_describe_mirrors.h"
+#include "broker/handlers/10003_describe_client_usage.h"
 #include "broker/handlers/10_find_coordinator.h"
 #include "broker/handlers/11_join_group.h"
 #include "broker/handlers/12_heartbeat.h"
@@ -124,7 +125,7 @@ constexpr std::array kTable{
         kGroups, "also describes groups of KIP-848, as classic ones"),
     entry<kafka::ListGroupsRequest, start_list_groups>(kGroups),
     entry<kafka::SaslHandshakeRequest, start_sasl_handshake>(
-        kNothing, "SCRAM-SHA-256, SCRAM-SHA-512 and PLAIN", true),
+        kNothing, "SCRAM-SHA-256, SCRAM-SHA-512, PLAIN and OAUTHBEARER", true),
     entry<kafka::ApiVersionsRequest, start_api_versions>(kNothing, "", true),
     entry<kafka::CreateTopicsRequest, start_create_topics>(kTopicsOrCluster),
     entry<kafka::DeleteTopicsRequest, start_delete_topics>(kTopicsOrCluster),
@@ -149,7 +150,10 @@ constexpr std::array kTable{
         kCluster, "a node has one log directory: nothing moves"),
     entry<kafka::DescribeLogDirsRequest, start_describe_log_dirs>(kCluster),
     entry<kafka::SaslAuthenticateRequest, start_sasl_authenticate>(
-        kNothing, "tokens are limited to 4 KiB", true),
+        kNothing,
+        "tokens are limited to 4 KiB, those of OAUTHBEARER to 60 KiB. An invalid access token gets "
+        "SASL_AUTHENTICATION_FAILED with the reason at once, without a challenge before",
+        true),
     entry<kafka::CreatePartitionsRequest, start_create_partitions>(kTopics),
     entry<kafka::DeleteGroupsRequest, start_delete_groups>(kGroups),
     entry<kafka::ElectLeadersRequest, start_elect_leaders>(kCluster),
@@ -157,10 +161,9 @@ constexpr std::array kTable{
     entry<kafka::AlterPartitionReassignmentsRequest, start_alter_partition_reassignments>(kCluster),
     entry<kafka::ListPartitionReassignmentsRequest, start_list_partition_reassignments>(kCluster),
     entry<kafka::OffsetDeleteRequest, start_offset_delete>(kGroupsAndTopics),
-    entry<kafka::DescribeClientQuotasRequest, start_describe_client_quotas>(
-        kCluster, "quotas are not supported yet"),
+    entry<kafka::DescribeClientQuotasRequest, start_describe_client_quotas>(kCluster),
     entry<kafka::AlterClientQuotasRequest, start_alter_client_quotas>(
-        kCluster, "rejected: quotas are not supported yet"),
+        kCluster, "at most 1,000 entities in one request; an ip is an address, not a host name"),
     entry<kafka::DescribeUserScramCredentialsRequest, start_describe_user_scram_credentials>(
         kCluster),
     entry<kafka::AlterUserScramCredentialsRequest, start_alter_user_scram_credentials>(
@@ -203,6 +206,8 @@ constexpr std::array kTable{
         kCluster, "Millrace's own: creates, pauses, promotes and deletes mirrors"),
     entry<kafka::DescribeMirrorsRequest, start_describe_mirrors>(
         kCluster, "Millrace's own: the state of mirrors on this node"),
+    entry<kafka::DescribeClientUsageRequest, start_describe_client_usage>(
+        kCluster, "Millrace's own: what the clients of this node use, and their quotas"),
 };
 
 }  // namespace

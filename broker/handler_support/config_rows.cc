@@ -1,6 +1,9 @@
 #include "broker/handler_support/config_rows.h"
 
+#include <absl/strings/ascii.h>
+
 #include <algorithm>
+#include <set>
 
 #include "controller/metadata/group_settings.h"
 #include "controller/metadata/replication.h"
@@ -47,6 +50,20 @@ ConfigRow make_row(const SettingSpec& spec, std::vector<SettingValue> values) {
   return row;
 }
 
+/// The names of the connection limits that are set for single listeners.
+std::set<std::string> listener_limit_names(const Settings& settings,
+                                           const controller::MetadataImage& image) {
+  std::set<std::string> names;
+  for (const auto& [id, broker] : image.brokers()) {
+    for (const controller::Endpoint& endpoint : broker.endpoints) {
+      for (const char* key : {".max.connections", ".max.connection.creation.rate"})
+        names.insert("listener.name." + absl::AsciiStrToLower(endpoint.listener) + key);
+    }
+  }
+  std::erase_if(names, [&](const std::string& name) { return !settings.is_set(name); });
+  return names;
+}
+
 }  // namespace
 
 std::vector<ConfigRow> topic_config_rows(const Settings& settings, const SettingMap& overrides,
@@ -77,6 +94,8 @@ std::vector<ConfigRow> broker_config_rows(const Settings& settings,
       values.front().text = std::to_string(*in_force);
     rows.push_back(make_row(spec, std::move(values)));
   }
+  for (const std::string& name : listener_limit_names(settings, image))
+    rows.emplace_back(make_row(*find_listener_setting(name), settings.values(name))).name = name;
   return rows;
 }
 
@@ -112,9 +131,11 @@ std::vector<ConfigRow> logger_rows(const Loggers& loggers) {
 std::vector<ConfigRow> cluster_config_rows(const SettingMap& altered) {
   std::vector<ConfigRow> rows;
   for (const auto& [name, value] : altered) {
-    const SettingSpec* const spec = find_setting(name, SettingScope::kCluster);
+    const SettingSpec* spec = find_setting(name, SettingScope::kCluster);
+    if (spec == nullptr) spec = find_listener_setting(name);
     if (spec == nullptr) continue;
     rows.push_back(make_row(*spec, {{value, SettingSource::kDynamicCluster, spec->name}}));
+    rows.back().name = name;
   }
   return rows;
 }

@@ -4,6 +4,7 @@
 #include <numeric>
 #include <set>
 
+#include "broker/handler_support/fetch_quota.h"
 #include "broker/handler_support/fetch_scope.h"
 #include "broker/handler_support/leader_hints.h"
 #include "broker/limits.h"
@@ -46,6 +47,7 @@ class PendingFetch final : public PendingRequest {
                                          static_cast<std::size_t>(std::max(0, request.max_bytes)))),
         bytes_min_(std::min<std::uint64_t>(
             bytes_max_, static_cast<std::uint64_t>(std::max(0, request.min_bytes)))),
+        has_small_client_limit_(std::cmp_less_equal(request.max_bytes, kFetchResponseBytes)),
         read_committed_(request.isolation_level == kReadCommitted),
         rack_(request.rack_id) {}
 
@@ -161,7 +163,7 @@ class PendingFetch final : public PendingRequest {
   /// A session sees to it by its own order.
   [[nodiscard]] std::size_t first_slot() const {
     constexpr std::uint64_t kSpread = 0x9E3779B97F4A7C15;  // 2^64 by the golden ratio
-    const bool is_cut_by_client = bytes_min_ > 1 || bytes_max_ <= kFetchResponseBytes;
+    const bool is_cut_by_client = bytes_min_ > 1 || has_small_client_limit_;
     if (scope_.session_id != 0 || is_cut_by_client) return 0;
     return static_cast<std::size_t>((token_ * kSpread >> 32) % scope_.slots.size());
   }
@@ -240,6 +242,7 @@ class PendingFetch final : public PendingRequest {
   std::vector<PartitionFetchResult> responses_;  // by slot
   const std::size_t bytes_max_;
   const std::uint64_t bytes_min_;
+  const bool has_small_client_limit_;
   const bool read_committed_;
   const std::string rack_;  // of the client; empty: it does not say
   State state_ = State::kReading;
@@ -302,9 +305,11 @@ void PendingFetch::reply(HandlerContext& context) {
   FetchSession* const session = context.fetch_sessions().find(scope_.session_id);
   const bool has_records = std::any_of(responses_.begin(), responses_.end(),
                                        [](const auto& part) { return !part.records.empty(); });
+  std::size_t record_bytes = 0;
   for (std::size_t slot = 0; slot < responses_.size(); ++slot) {
     const FetchSlot& one = scope_.slots[slot];
     FetchResponse::PartitionData data = answer_of(slot);
+    record_bytes += data.records->size();
     count(context, one, data);
     if (!has_records && has_to_ask_elsewhere(context.metadata(), one.id, data.error_code))
       return context.close(call_, kAskElsewhere);
@@ -323,6 +328,7 @@ void PendingFetch::reply(HandlerContext& context) {
     }
     response.responses.back().partitions.push_back(std::move(data));
   }
+  charge_fetched_bytes(context, call_, record_bytes);
   context.reply(call_, response);
 }
 
@@ -354,8 +360,7 @@ void start_fetch(HandlerContext& context, Call call, FetchRequest request) {
       context.now().mono +
       std::min<Duration>(std::chrono::milliseconds(std::max(0, request.max_wait_ms)),
                          kFetchWaitMax);
-  const auto bytes_max =
-      static_cast<std::size_t>(context.metadata().settings().get_long("fetch.max.bytes"));
+  const std::size_t bytes_max = fetch_bytes_max(context, call);
   auto fetching = std::make_unique<PendingFetch>(std::move(call), token, request, std::move(scope),
                                                  bytes_max, deadline);
   if (fetching->read(context)) {

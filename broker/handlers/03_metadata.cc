@@ -6,6 +6,7 @@
 
 #include "base/utf8.h"
 #include "broker/handler_support/lookup.h"
+#include "broker/handler_support/mutation_quota.h"
 #include "broker/requests/controller_request.h"
 
 /// Metadata: brokers, topics, partitions. Any shard answers from its image. Unknown topics are
@@ -180,6 +181,8 @@ class PendingAutoCreate final : public ControllerRequest {
         request_(std::move(request)),
         denied_(std::move(denied)) {}
 
+  std::optional<MutationQuota> quota;  // set if the request creates topics
+
   void finish(HandlerContext& context, const controller::CommandResult& result) override {
     MetadataResponse response = Answering(context, call_, request_).answer();
     std::map<std::string_view, KafkaError> errors;
@@ -195,6 +198,7 @@ class PendingAutoCreate final : public ControllerRequest {
       if (const auto error = errors.find(*topic.name); error != errors.end())
         topic.error_code = error->second;
     }
+    if (quota) quota->settle(context, result);
     context.reply(call_, response);
   }
 
@@ -241,7 +245,14 @@ void start_metadata(HandlerContext& context, Call call, MetadataRequest request)
     return;
   }
   controller::CreateTopics command;
-  for (std::string& name : to_create.names) command.topics.emplace_back().name = std::move(name);
+  // A topic that the quota refuses stays unknown, so that the client requests it again.
+  MutationQuota& quota =
+      creating->quota.emplace(creating->call(), MutationQuota::Enforcement::kRefuse);
+  const std::int64_t partitions = context.metadata().settings().get_long("num.partitions");
+  for (std::string& name : to_create.names) {
+    if (quota.admit(context, partitions)) command.topics.emplace_back().name = std::move(name);
+  }
+  if (command.topics.empty()) return creating->finish(context, {});
   submit_and_wait(context, std::move(creating), controller::Command{std::move(command)},
                   kCommandTimeoutMs);
 }

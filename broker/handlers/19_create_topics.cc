@@ -1,6 +1,7 @@
 #include "broker/handlers/19_create_topics.h"
 
 #include "broker/handler_support/config_rows.h"
+#include "broker/handler_support/mutation_quota.h"
 #include "broker/requests/controller_request.h"
 
 namespace millrace::broker {
@@ -23,10 +24,22 @@ controller::NewTopic to_new_topic(const CreateTopicsRequest::CreatableTopic& top
   return made;
 }
 
+/// What the topic counts towards controller_mutation_rate. Applications create their topics at
+/// every start, so an existing topic must not be refused for the quota.
+std::int64_t partitions_to_create(MetadataView& metadata,
+                                  const CreateTopicsRequest::CreatableTopic& topic) {
+  if (metadata.image().topic(topic.name) != nullptr) return 0;
+  if (!topic.assignments.empty()) return std::ssize(topic.assignments);
+  return topic.num_partitions == -1 ? metadata.settings().get_long("num.partitions")
+                                    : topic.num_partitions;
+}
+
 class PendingCreateTopics final : public ControllerRequest {
  public:
-  using ControllerRequest::ControllerRequest;
+  explicit PendingCreateTopics(const Call& call)
+      : ControllerRequest(call), quota(call, /*first_with_error=*/6) {}
 
+  MutationQuota quota;
   CreateTopicsResponse response;
   std::vector<std::size_t> places;  // in the response, by item of the command
 
@@ -41,6 +54,7 @@ class PendingCreateTopics final : public ControllerRequest {
         describe(context, access, result.items[item], topic);
       }
     }
+    quota.settle(context, result);
     context.reply(call_, response);
   }
 
@@ -88,13 +102,16 @@ void start_create_topics(HandlerContext& context, Call call, CreateTopicsRequest
       result.error_message = "not allowed to create the topic";
       continue;
     }
+    if (!creating->quota.admit(
+            context, request.validate_only ? 0 : partitions_to_create(context.metadata(), topic))) {
+      result.error_code = KafkaError::kThrottlingQuotaExceeded;
+      result.error_message = MutationQuota::kRefusal;
+      continue;
+    }
     creating->places.push_back(creating->response.topics.size() - 1);
     command.topics.push_back(to_new_topic(topic));
   }
-  if (command.topics.empty()) {
-    context.reply(call, creating->response);
-    return;
-  }
+  if (command.topics.empty()) return creating->finish(context, {});
   submit_and_wait(context, std::move(creating), controller::Command{std::move(command)},
                   request.timeout_ms);
 }

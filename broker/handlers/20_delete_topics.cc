@@ -2,6 +2,7 @@
 
 #include <map>
 
+#include "broker/handler_support/mutation_quota.h"
 #include "broker/requests/controller_request.h"
 
 namespace millrace::broker {
@@ -13,8 +14,10 @@ using kafka::KafkaError;
 
 class PendingDeleteTopics final : public ControllerRequest {
  public:
-  using ControllerRequest::ControllerRequest;
+  explicit PendingDeleteTopics(const Call& call)
+      : ControllerRequest(call), quota(call, /*first_with_error=*/5) {}
 
+  MutationQuota quota;
   DeleteTopicsResponse response;
   std::vector<std::size_t> places;  // in the response, by item of the command
 
@@ -26,6 +29,7 @@ class PendingDeleteTopics final : public ControllerRequest {
         topic.error_message = error->message;
       }
     }
+    quota.settle(context, result);
     context.reply(call_, response);
   }
 
@@ -140,13 +144,15 @@ void start_delete_topics(HandlerContext& context, Call call, kafka::DeleteTopics
       refuse(answer, KafkaError::kInvalidRequest, "the request names the topic more than once");
       continue;
     }
+    const controller::Topic* const topic = context.metadata().image().topic(answer.topic_id);
+    if (!deleting->quota.admit(context, topic == nullptr ? 0 : std::ssize(topic->partitions))) {
+      refuse(answer, KafkaError::kThrottlingQuotaExceeded, MutationQuota::kRefusal);
+      continue;
+    }
     deleting->places.push_back(place);
     command.topics.push_back(std::move(asked[place]));
   }
-  if (command.topics.empty()) {
-    context.reply(call, deleting->response);
-    return;
-  }
+  if (command.topics.empty()) return deleting->finish(context, {});
   submit_and_wait(context, std::move(deleting), controller::Command{std::move(command)},
                   request.timeout_ms);
 }

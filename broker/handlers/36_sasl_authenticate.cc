@@ -14,17 +14,23 @@ BytesChain chain_of(std::string_view text) {
   return BytesChain(SharedBytes::copy_of(as_bytes(text)));
 }
 
-/// Handles one SASL token. The request is pending only while a password is checked.
-class PendingSaslAuthenticate final : public PendingRequestFor<PasswordChecked> {
+/// Handles one SASL token. The request is pending only while a password or an access token is
+/// checked.
+class PendingSaslAuthenticate final : public PendingRequest {
  public:
   PendingSaslAuthenticate(Call call, Token token)
-      : PendingRequestFor(std::move(call)), token_(token) {}
+      : PendingRequest(std::move(call)), token_(token) {}
 
-  /// Replies to the client and returns true, or queues a password check and returns false.
+  /// Replies to the client and returns true, or starts a check and returns false.
   bool take(HandlerContext& context, SaslStep step) {
     if (auto* const job = std::get_if<PasswordJob>(&step)) {
       job->token = token_;
       context.clients().password_checks().add(std::move(*job));
+      return false;
+    }
+    if (auto* const job = std::get_if<BearerTokenJob>(&step)) {
+      context.clients().check_bearer_token(
+          {token_, call_.context.listener, std::move(job->access_token)});
       return false;
     }
     if (const auto* const challenge = std::get_if<SaslChallenge>(&step)) {
@@ -37,9 +43,12 @@ class PendingSaslAuthenticate final : public PendingRequestFor<PasswordChecked> 
     return true;
   }
 
-  bool on_response(HandlerContext& context, PasswordChecked& checked) override {
+  bool on_any_response(HandlerContext& context, AnyResponse response) override {
     SaslSession& login = *context.clients().sasl(call_);
-    return take(context, login.on_checked(checked, context.clients().sasl_users(login)));
+    const SaslUsers users = context.clients().sasl_users(login);
+    if (const auto* const checked = response.get_if<PasswordChecked>())
+      return take(context, login.on_checked(*checked, users));
+    return take(context, login.on_checked(response.get<BearerTokenChecked>(), users));
   }
   void on_abandoned(HandlerContext& context) override {
     context.clients().password_checks().drop(token_);
@@ -75,7 +84,7 @@ class PendingSaslAuthenticate final : public PendingRequestFor<PasswordChecked> 
   void refuse(HandlerContext& context, const SaslFailure& refusal) {
     const auto mechanism = context.clients().sasl(call_)->mechanism();
     BytesChain told;
-    if (call_.version != kBareTokens) {
+    if (call_.version != kBareTokens && !refusal.is_temporary) {
       SaslAuthenticateResponse response;
       response.error_code = KafkaError::kSaslAuthenticationFailed;
       response.error_message = fmt::format(

@@ -1,5 +1,6 @@
 #include "broker/handlers/37_create_partitions.h"
 
+#include "broker/handler_support/mutation_quota.h"
 #include "broker/requests/controller_request.h"
 
 namespace millrace::broker {
@@ -10,19 +11,16 @@ using kafka::KafkaError;
 
 class PendingCreatePartitions final : public ControllerRequest {
  public:
-  using ControllerRequest::ControllerRequest;
+  explicit PendingCreatePartitions(const Call& call)
+      : ControllerRequest(call), quota(call, /*first_with_error=*/3) {}
 
+  MutationQuota quota;
   kafka::CreatePartitionsResponse response;
   std::vector<std::size_t> places;  // in the response, by item of the command
 
   void finish(HandlerContext& context, const controller::CommandResult& result) override {
-    for (std::size_t item = 0; item < places.size(); ++item) {
-      if (const Error* const error = error_of(result, item)) {
-        auto& topic = response.results[places[item]];
-        topic.error_code = to_kafka(error->code);
-        topic.error_message = error->message;
-      }
-    }
+    copy_item_errors(result, places, response.results);
+    quota.settle(context, result);
     context.reply(call_, response);
   }
 };
@@ -49,6 +47,14 @@ void start_create_partitions(HandlerContext& context, Call call,
           topic.name + " cannot get more partitions: groups would lose their offsets";
       continue;
     }
+    const controller::Topic* const existing = context.metadata().image().topic(topic.name);
+    const bool is_free = existing == nullptr || request.validate_only;
+    if (!adding->quota.admit(context,
+                             is_free ? 0 : topic.count - std::ssize(existing->partitions))) {
+      result.error_code = KafkaError::kThrottlingQuotaExceeded;
+      result.error_message = MutationQuota::kRefusal;
+      continue;
+    }
     adding->places.push_back(adding->response.results.size() - 1);
     auto& more = command.topics.emplace_back();
     more.topic = topic.name;
@@ -58,10 +64,7 @@ void start_create_partitions(HandlerContext& context, Call call,
       more.assignments.push_back(assignment.broker_ids);
     }
   }
-  if (command.topics.empty()) {
-    context.reply(call, adding->response);
-    return;
-  }
+  if (command.topics.empty()) return adding->finish(context, {});
   submit_and_wait(context, std::move(adding), controller::Command{std::move(command)},
                   request.timeout_ms);
 }

@@ -5,7 +5,6 @@
 
 namespace millrace::broker {
 
-/// Responds with an empty list: quotas are not supported yet.
 void start_describe_client_quotas(HandlerContext& context, Call call,
                                   kafka::DescribeClientQuotasRequest request);
 

@@ -5,7 +5,6 @@
 
 namespace millrace::broker {
 
-/// Rejects every entry: quotas are not supported yet.
 void start_alter_client_quotas(HandlerContext& context, Call call,
                                kafka::AlterClientQuotasRequest request);
 

@@ -38,13 +38,7 @@ class PendingAlterScramCredentials final : public ControllerRequest {
   std::vector<std::size_t> places;
 
   void finish(HandlerContext& context, const controller::CommandResult& result) override {
-    for (std::size_t item = 0; item < places.size(); ++item) {
-      const Error* const error = error_of(result, item);
-      if (error == nullptr) continue;
-      auto& row = response.results[places[item]];
-      row.error_code = to_kafka(error->code);
-      row.error_message = error->message;
-    }
+    copy_item_errors(result, places, response.results);
     context.reply(call_, response);
   }
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/handler_support/fetch_quota.h"
 #include "broker/handler_support/pending_share_request.h"
 
 namespace millrace::broker {
@@ -19,6 +20,7 @@ class PendingShareFetch final : public PendingShareRequest {
 
  private:
   void reply(HandlerContext& context) override {
+    std::size_t record_bytes = 0;
     const auto fill = [&](const TopicPartitionId& id, PartitionResult& result,
                           ShareFetchResponse::PartitionData& row) {
       AcquiredPartition& acquired = result.acquired;
@@ -30,10 +32,13 @@ class PendingShareFetch final : public PendingShareRequest {
       for (const AcquiredRange& range : acquired.ranges)
         row.acquired_records.push_back({range.first, range.end - 1, range.delivery_count, {}});
       if (!acquired.ranges.empty()) count(context, id, acquired.batches.size());
+      record_bytes += acquired.batches.size();
       row.records = std::move(acquired.batches);
       return row.error_code != KafkaError::kNone ? row.error_code : row.acknowledge_error_code;
     };
-    context.reply(call_, make_response<ShareFetchResponse>(context, fill));
+    const auto response = make_response<ShareFetchResponse>(context, fill);
+    charge_fetched_bytes(context, call_, record_bytes);
+    context.reply(call_, response);
   }
 
   static void count(HandlerContext& context, const TopicPartitionId& id, std::size_t bytes) {
@@ -60,7 +65,7 @@ void start_share_fetch(HandlerContext& context, Call call, kafka::ShareFetchRequ
   }
   fetch.budget = {request.max_records,
                   std::min<std::int64_t>(request.max_bytes,
-                                         context.metadata().settings().get_long("fetch.max.bytes")),
+                                         static_cast<std::int64_t>(fetch_bytes_max(context, call))),
                   request.share_acquire_mode == kRecordLimitMode};
   fetch.wait = std::min<Duration>(std::chrono::milliseconds(request.max_wait_ms), kFetchWaitMax);
   PendingShareRequest::start(

@@ -64,6 +64,8 @@ class PartitionHost {
   void on_metadata(const HostedPartitions& hosted, std::vector<OpenedLog> opened,
                    BrokerStates brokers, const RoleElsewhere& role_elsewhere);
 
+  void set_throttles(ThrottlePlan plan) { replication_.feed().set_throttles(std::move(plan)); }
+
   /// Sets PartitionContext::is_isolated.
   void set_isolated(bool is_isolated);
   void set_disk_slow(bool is_slow, bool is_stepping_down);

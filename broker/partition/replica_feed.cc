@@ -28,8 +28,13 @@ void ReplicaFeed::feed_one(Partition& partition, NodeId follower, LastRead& last
   LeaderReplication& leader = partition.leader()->replication();
   const DataClass data_class = leader.followers().class_of(follower);
   Node& node = nodes_[follower];
+  FeedThrottles::Throttle* const throttle = data_class == DataClass::kCatchUp
+                                                ? throttles_.find(partition.replica().id, follower)
+                                                : nullptr;
+  const std::size_t bytes_max = throttle != nullptr ? throttle->message_bytes() : kReplicaDataBytes;
   while (!reading_.contains({partition.replica().id, follower})) {
-    auto plan = leader.plan_send(follower, kReplicaDataBytes);
+    if (throttle != nullptr && !throttle->admit(partition.replica().id, context_.now.mono)) return;
+    auto plan = leader.plan_send(follower, bytes_max);
     if (!plan) return;
     if (!has_room(follower, data_class)) {
       Lane& lane = node.lane(data_class);
@@ -42,7 +47,10 @@ void ReplicaFeed::feed_one(Partition& partition, NodeId follower, LastRead& last
       if (!read && read.error().code == ErrorCode::kWouldBlock) {
         reading_.emplace(Feed(partition.replica().id, follower), Duration(0));
         if (data_class == DataClass::kCatchUp) ++catch_up_reads_[follower];
-        cold_.push_back({partition.replica().id, follower, data_class, std::move(*plan)});
+        if (throttle != nullptr)
+          throttle->charge(static_cast<double>(bytes_max), context_.now.mono);
+        cold_.push_back({partition.replica().id, follower, data_class, std::move(*plan),
+                         throttle != nullptr ? bytes_max : 0});
         return;
       }
       if (!read) {
@@ -53,19 +61,39 @@ void ReplicaFeed::feed_one(Partition& partition, NodeId follower, LastRead& last
       last = {plan->from, std::move(*read)};
     }
     if (last.result.bytes.empty()) return;
-    send(leader, follower, last.result);
+    send(partition, follower, last.result);
   }
 }
 
-void ReplicaFeed::send(LeaderReplication& leader, NodeId follower,
-                       const storage::ReadResult& read) {
-  if (leader.send_records(follower, read))
-    nodes_[follower].lane(leader.followers().class_of(follower)).in_flight += read.bytes.size();
+void ReplicaFeed::send(Partition& partition, NodeId follower, const storage::ReadResult& read) {
+  LeaderReplication& leader = partition.leader()->replication();
+  if (!leader.send_records(follower, read)) return;
+  const DataClass data_class = leader.followers().class_of(follower);
+  nodes_[follower].lane(data_class).in_flight += read.bytes.size();
+  if (data_class != DataClass::kCatchUp) return;
+  if (auto* const throttle = throttles_.find(partition.replica().id, follower))
+    throttle->charge(static_cast<double>(read.bytes.size()), context_.now.mono);
+}
+
+void ReplicaFeed::set_throttles(ThrottlePlan plan) {
+  throttles_.set_plan(std::move(plan), context_.now.mono,
+                      std::bind_front(&ReplicaFeed::resume, this));
+}
+
+void ReplicaFeed::on_tick() {
+  throttles_.resume(context_.now.mono, std::bind_front(&ReplicaFeed::resume, this));
+}
+
+void ReplicaFeed::resume(const TopicPartitionId& id, NodeId follower) {
+  LastRead none;
+  if (Partition* const partition = find_(id)) feed_one(*partition, follower, none);
 }
 
 void ReplicaFeed::on_read(const ColdFeed& cold, Result<storage::ReadResult> read) {
   reading_.erase({cold.id, cold.follower});
   if (cold.data_class == DataClass::kCatchUp) --catch_up_reads_[cold.follower];
+  if (auto* const throttle = throttles_.find(cold.id, cold.follower))
+    throttle->charge(-static_cast<double>(cold.prepaid_bytes), context_.now.mono);
   send_cold(cold, std::move(read));
   feed_queued(cold.follower, cold.data_class);
 }
@@ -84,7 +112,7 @@ void ReplicaFeed::send_cold(const ColdFeed& cold, Result<storage::ReadResult> re
     return;
   }
   if (is_current && read->loaded) partition->replica().log->install(cold.plan, read->loaded);
-  if (is_current && !read->bytes.empty()) send(leader, cold.follower, *read);
+  if (is_current && !read->bytes.empty()) send(*partition, cold.follower, *read);
   LastRead none;
   feed_one(*partition, cold.follower, none);
 }
@@ -114,8 +142,7 @@ void ReplicaFeed::feed_queued(NodeId follower, DataClass data_class) {
     const TopicPartitionId id = lane.queue.front();
     lane.queue.pop_front();
     lane.queued.erase(id);
-    LastRead none;
-    if (Partition* const partition = find_(id)) feed_one(*partition, follower, none);
+    resume(id, follower);
   }
 }
 

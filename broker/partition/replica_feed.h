@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/partition/feed_throttles.h"
 #include "broker/partition/partition.h"
 #include "broker/replication/messages.h"
 #include "storage/read_plan.h"
@@ -19,7 +20,7 @@ namespace millrace::broker {
 /// Sends the records of one shard's partitions to the followers on other nodes. Each node announces
 /// a window, a limit on the bytes in flight to it, for each DataClass (in-sync and catch-up). Data
 /// for in-sync replicas goes first, so that a replica that catches up does not delay
-/// acknowledgements. Owned by the PartitionHost.
+/// acknowledgements. Catch-up data may also be throttled. Owned by the PartitionHost.
 ///
 /// Invariants:
 ///  1. No read begins while the window of its DataClass is full. So the bytes in flight to a node
@@ -40,6 +41,7 @@ class ReplicaFeed {
     NodeId follower;
     DataClass data_class;
     storage::ReadPlan plan;
+    std::size_t prepaid_bytes = 0;  // charged to the feed's throttle until the read completes
   };
 
   ReplicaFeed(PartitionContext& context, Find find, storage::ReadMemory& memory)
@@ -53,6 +55,9 @@ class ReplicaFeed {
   /// Called when the stream from `node` is lost. Forgets the node's window, queues and bytes in
   /// flight: that data is lost, and the node's followers are no longer attached.
   void on_stream_lost(NodeId node) { nodes_.erase(node); }
+  void set_throttles(ThrottlePlan plan);
+  /// Resumes the partitions that wait for their throttle.
+  void on_tick();
   /// Sends the records that the partition's followers lack. Requires: the replica is the leader.
   void feed(Partition& partition);
   void on_read(const ColdFeed& cold, Result<storage::ReadResult> read);
@@ -83,10 +88,11 @@ class ReplicaFeed {
   };
 
   [[nodiscard]] bool has_room(NodeId follower, DataClass data_class);
+  void resume(const TopicPartitionId& id, NodeId follower);
   void feed_queued(NodeId follower, DataClass data_class);
   void send_cold(const ColdFeed& cold, Result<storage::ReadResult> read);
   void feed_one(Partition& partition, NodeId follower, LastRead& last);
-  void send(LeaderReplication& leader, NodeId follower, const storage::ReadResult& read);
+  void send(Partition& partition, NodeId follower, const storage::ReadResult& read);
 
   PartitionContext& context_;
   const Find find_;
@@ -95,6 +101,7 @@ class ReplicaFeed {
   std::map<Feed, Duration> reading_;  // the disk reads in flight, and their duration so far
   std::map<NodeId, std::size_t> catch_up_reads_;  // how many of them are for catch-up data
   std::vector<ColdFeed> cold_;
+  FeedThrottles throttles_;
 };
 
 }  // namespace millrace::broker

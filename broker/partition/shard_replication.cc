@@ -80,6 +80,7 @@ void ShardReplication::forget(const TopicPartitionId& id) {
 }
 
 void ShardReplication::on_tick() {
+  feed_.on_tick();
   for (const TopicPartitionId& id : std::exchange(changed_offsets_, {})) {
     if (LeaderReplication* const leader = find_leader(id)) leader->send_offsets();
   }

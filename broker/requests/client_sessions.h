@@ -50,6 +50,10 @@ class ClientSessions {
   /// Returns an unpredictable nonce that is never repeated. Requires: a listener uses SASL.
   std::string next_nonce();
   PasswordCheckQueue& password_checks() { return password_checks_; }
+  /// The pending request with the job's token receives a BearerTokenChecked.
+  void check_bearer_token(BearerTokenJob job) {
+    shard_.output.bearer_token_checks.push_back(std::move(job));
+  }
   /// Counts an authentication attempt, and reports it for the log.
   void report_authentication(AuthenticationReport report);
 

@@ -54,6 +54,19 @@ inline const Error* error_of(const controller::CommandResult& result, std::size_
   return result.items[item].error ? &*result.items[item].error : nullptr;
 }
 
+/// Writes the error of each item that has failed to its row of a response. `places` has the index
+/// in `rows` for each item of the command.
+template <class Row>
+void copy_item_errors(const controller::CommandResult& result,
+                      const std::vector<std::size_t>& places, std::vector<Row>& rows) {
+  for (std::size_t item = 0; item < places.size(); ++item) {
+    const Error* const error = error_of(result, item);
+    if (error == nullptr) continue;
+    rows[places[item]].error_code = to_kafka(error->code);
+    rows[places[item]].error_message = error->message;
+  }
+}
+
 /// Submits a command, and keeps the request pending until the command is done or times out.
 inline void submit_and_wait(HandlerContext& context, std::unique_ptr<ControllerRequest> running,
                             controller::Request command, std::int32_t timeout_ms) {

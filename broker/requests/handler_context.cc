@@ -1,5 +1,7 @@
 #include "broker/requests/handler_context.h"
 
+#include "broker/client_quota.h"
+
 namespace millrace::broker {
 
 HandlerContext::HandlerContext(ShardContext& shard, std::span<const ApiEntry> apis)
@@ -17,6 +19,11 @@ TopicCounters& HandlerContext::topic_counters(const std::string& topic) {
 void HandlerContext::close(const Call& call, std::string reason) {
   ++counters_.requests[std::string(call.api->info().name)].errors;
   send_reply(call, {Reply::Kind::kClose, {}, std::move(reason)});
+}
+
+std::int32_t HandlerContext::throttle_time_ms(const ClientQuota& quota) const {
+  return static_cast<std::int32_t>(
+      std::chrono::ceil<std::chrono::milliseconds>(quota.throttle_time(now().mono)).count());
 }
 
 void HandlerContext::send_frame(const Call& call, Result<BytesChain> frame, bool is_last) {

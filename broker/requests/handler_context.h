@@ -70,8 +70,18 @@ class HandlerContext {
 
   // Replies to the client.
 
+  /// Sets the response's throttle_time_ms if the client is throttled.
   template <class Response>
   void reply(const Call& call, const Response& response) {
+    if constexpr (requires { response.throttle_time_ms; }) {
+      if (call.context.quota != nullptr) {
+        if (const std::int32_t delay_ms = throttle_time_ms(*call.context.quota); delay_ms > 0) {
+          Response throttled = response;
+          throttled.throttle_time_ms = delay_ms;
+          return reply_in_version(call, call.version, throttled);
+        }
+      }
+    }
     reply_in_version(call, call.version, response);
   }
   /// Replies in `version` instead of the request's version, as ApiVersions does when the request's
@@ -92,6 +102,7 @@ class HandlerContext {
   void send_reply(const Call& call, Reply reply);
 
  private:
+  [[nodiscard]] std::int32_t throttle_time_ms(const ClientQuota& quota) const;
   void send_frame(const Call& call, Result<BytesChain> frame, bool is_last);
 
   ShardContext& shard_;

@@ -7,7 +7,7 @@ namespace millrace::broker {
 namespace {
 
 constexpr std::array kSaslMechanisms{SaslMechanism::kScramSha256, SaslMechanism::kScramSha512,
-                                     SaslMechanism::kPlain};
+                                     SaslMechanism::kPlain, SaslMechanism::kOauthBearer};
 
 }  // namespace
 
@@ -19,6 +19,8 @@ std::string_view name_of(SaslMechanism mechanism) {
       return "SCRAM-SHA-512";
     case SaslMechanism::kPlain:
       return "PLAIN";
+    case SaslMechanism::kOauthBearer:
+      return "OAUTHBEARER";
   }
   return "";
 }

@@ -10,7 +10,7 @@
 namespace millrace::broker {
 
 /// The supported SASL mechanisms.
-enum class SaslMechanism : std::uint8_t { kScramSha256, kScramSha512, kPlain };
+enum class SaslMechanism : std::uint8_t { kScramSha256, kScramSha512, kPlain, kOauthBearer };
 
 /// Returns the name that clients and settings use, e.g. SCRAM-SHA-256.
 std::string_view name_of(SaslMechanism mechanism);

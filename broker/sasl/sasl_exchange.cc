@@ -9,11 +9,32 @@ namespace millrace::broker {
 SaslStep SaslExchange::on_token(std::string_view token, const SaslUsers& users) {
   // Limits the memory of an unfinished exchange, which is a few times the size of its token.
   constexpr std::size_t kTokenBytesMax = 4096;
-  if (token.size() > kTokenBytesMax)
-    return SaslFailure{user_, fmt::format("the token has more than {} bytes", kTokenBytesMax),
-                       true};
+  const bool is_bearer = mechanism_ == SaslMechanism::kOauthBearer;
+  const std::size_t bytes_max = is_bearer ? kBearerMessageBytesMax : kTokenBytesMax;
+  if (token.size() > bytes_max)
+    return SaslFailure{user_, fmt::format("the token has more than {} bytes", bytes_max), true};
+  if (is_bearer) return on_bearer_message(token);
   if (mechanism_ == SaslMechanism::kPlain) return on_plain_token(token, users);
   return scram_ ? on_last_message(token) : on_first_message(token, users);
+}
+
+SaslStep SaslExchange::on_bearer_message(std::string_view message) {
+  auto parsed = parse_bearer_message(message);
+  if (!parsed) return SaslFailure{"", parsed.error().message, true};
+  user_ = std::move(parsed->authorization_id);
+  return BearerTokenJob{0, "", std::move(parsed->token)};
+}
+
+SaslStep SaslExchange::on_checked(const BearerTokenChecked& checked) const {
+  if (!checked.identity) {
+    const Error& error = checked.identity.error();
+    return SaslFailure{user_, error.message, true,
+                       error.code == ErrorCode::kIo || error.code == ErrorCode::kLimitReached};
+  }
+  const auto& [user, lifetime] = *checked.identity;
+  if (!user_.empty() && user_ != user)
+    return SaslFailure{user, "the authorization id is not the user of the token", true};
+  return SaslSuccess{"", {user, {}, lifetime}};
 }
 
 SaslStep SaslExchange::on_plain_token(std::string_view token, const SaslUsers& users) {

@@ -32,8 +32,11 @@ class SaslExchange {
   /// Continues with the result of the password check. Requires: the previous step was a
   /// PasswordJob.
   [[nodiscard]] SaslStep on_checked(const PasswordChecked& checked) const;
+  /// Requires: the previous step was a BearerTokenJob.
+  [[nodiscard]] SaslStep on_checked(const BearerTokenChecked& checked) const;
 
  private:
+  SaslStep on_bearer_message(std::string_view message);
   SaslStep on_plain_token(std::string_view token, const SaslUsers& users);
   SaslStep on_first_message(std::string_view token, const SaslUsers& users);
   [[nodiscard]] SaslStep on_last_message(std::string_view token) const;

@@ -17,8 +17,10 @@ std::optional<std::string> SaslSession::check_request(ApiKey key, MonotonicTime 
   if (exchange_ && key != ApiKey::kSaslAuthenticate)
     return fmt::format("{} in the middle of a SASL exchange", kafka::api_info(key).name);
   if (!exchange_ && session_expires_at_ && now > *session_expires_at_) {
-    return "the SASL session has expired after connections.max.reauth.ms, and the client did not "
-           "re-authenticate";
+    return fmt::format(
+        "the SASL session has expired after {}, and the client did not re-authenticate",
+        session_lifetime_max() == authenticated_user_->lifetime ? "the lifetime of its token"
+                                                                : "connections.max.reauth.ms");
   }
   return std::nullopt;
 }
@@ -59,16 +61,12 @@ SaslStep SaslSession::on_token(std::string_view token, const SaslUsers& users) {
   return take(exchange_->on_token(token, users), users);
 }
 
-SaslStep SaslSession::on_checked(const PasswordChecked& checked, const SaslUsers& users) {
-  return take(exchange_->on_checked(checked), users);
-}
-
 SaslStep SaslSession::take(SaslStep step, const SaslUsers& users) {
   if (const auto* const done = std::get_if<SaslSuccess>(&step)) {
     if (auto refusal = check_authenticated_user(done->login, users)) step = std::move(*refusal);
   }
   blocks_requests_ =
-      std::holds_alternative<PasswordJob>(step) || std::holds_alternative<SaslFailure>(step);
+      !std::holds_alternative<SaslChallenge>(step) && !std::holds_alternative<SaslSuccess>(step);
   return step;
 }
 
@@ -86,6 +84,13 @@ std::optional<SaslFailure> SaslSession::check_authenticated_user(const Authentic
 std::string_view SaslSession::mechanism() const {
   if (exchange_) return name_of(exchange_->mechanism());
   return mechanism_ ? name_of(*mechanism_) : "";
+}
+
+std::optional<Duration> SaslSession::session_lifetime_max() const {
+  const auto configured = listener_.session_lifetime_max(*mechanism_);
+  const auto& of_token = authenticated_user_->lifetime;
+  if (configured && of_token) return std::min(*configured, *of_token);
+  return configured ? configured : of_token;
 }
 
 void SaslSession::complete_authentication(AuthenticatedUser login, MonotonicTime now) {

@@ -48,7 +48,10 @@ class SaslSession {
   [[nodiscard]] bool is_in_exchange() const { return exchange_.has_value(); }
   /// on_token() and on_checked() advance the SaslExchange. Both require is_in_exchange().
   SaslStep on_token(std::string_view token, const SaslUsers& users);
-  SaslStep on_checked(const PasswordChecked& checked, const SaslUsers& users);
+  template <class Checked>
+  SaslStep on_checked(const Checked& checked, const SaslUsers& users) {
+    return take(exchange_->on_checked(checked), users);
+  }
 
   /// Returns the mechanism of the current exchange or, if none is in progress, of the last
   /// successful exchange. Returns an empty string if there is neither.
@@ -57,10 +60,9 @@ class SaslSession {
   [[nodiscard]] const std::optional<AuthenticatedUser>& login() const {
     return authenticated_user_;
   }
+  /// Returns connections.max.reauth.ms or the lifetime of the access token, whichever is less.
   /// Requires: the client has authenticated.
-  [[nodiscard]] std::optional<Duration> session_lifetime_max() const {
-    return listener_.session_lifetime_max(*mechanism_);
-  }
+  [[nodiscard]] std::optional<Duration> session_lifetime_max() const;
   /// Ends a successful exchange, and starts the session's lifetime.
   void complete_authentication(AuthenticatedUser login, MonotonicTime now);
   /// The session's credential was changed or deleted: check_request() rejects all further requests.

@@ -1,9 +1,11 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
+#include "broker/sasl/bearer_token.h"
 #include "broker/sasl/credential_lookup.h"
 #include "broker/sasl/password_check.h"
 
@@ -16,6 +18,8 @@ struct AuthenticatedUser {
   /// hashes, none for a user from the configuration. The session is revoked when any of them
   /// changes.
   std::vector<UsedCredential> credentials;
+  /// How long an access token stays valid. Not set for a password.
+  std::optional<Duration> lifetime{};
 };
 
 /// Why authentication has failed, for the operator's log. Contains no secrets.
@@ -25,6 +29,9 @@ struct SaslFailure {
   /// Whether the client may see the reason: true for a fault in its token, false if the reason
   /// would reveal which users exist.
   bool is_visible_to_client = false;
+  /// The node could not check the credentials. It closes the connection without an error, because
+  /// clients give up after an error.
+  bool is_temporary = false;
 };
 
 /// The exchange continues: the client has to respond to this token.
@@ -36,8 +43,8 @@ struct SaslSuccess {
   std::string token;
   AuthenticatedUser login;
 };
-/// The result of processing a client's token. A PasswordJob means that a password has to be checked
-/// first, outside the event loop.
-using SaslStep = std::variant<SaslChallenge, SaslSuccess, SaslFailure, PasswordJob>;
+/// The result of processing a client's token. A job means that the node has to check a password or
+/// an access token first.
+using SaslStep = std::variant<SaslChallenge, SaslSuccess, SaslFailure, PasswordJob, BearerTokenJob>;
 
 }  // namespace millrace::broker

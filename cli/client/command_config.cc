@@ -178,6 +178,10 @@ class Translation {
       add("ssl.endpoint.identification.algorithm", algorithm.empty() ? "none" : algorithm);
     }
     CLI_TRY(log_in());
+    copy("sasl.oauthbearer.client.id",
+         value_of(values_, "sasl.oauthbearer.client.credentials.client.id"));
+    copy("sasl.oauthbearer.client.secret",
+         value_of(values_, "sasl.oauthbearer.client.credentials.client.secret"));
     CLI_TRY(trust());
     CLI_TRY(identify());
     copy("ssl.key.password", value_of(values_, "ssl.key.password"));
@@ -203,6 +207,12 @@ class Translation {
     if (text.empty()) return {};
     const auto login = parse_jaas(text, file_);
     if (!login) return problem(login.error());
+    if (login->module == "OAuthBearerLoginModule") {
+      copy("sasl.oauthbearer.client.id", login->username);
+      copy("sasl.oauthbearer.client.secret", login->password);
+      copy("sasl.oauthbearer.scope", login->scope);
+      return {};
+    }
     if (login->module == "PlainLoginModule" && !values_.contains("sasl.mechanism"))
       add("sasl.mechanism", "PLAIN");
     add("sasl.username", login->username);

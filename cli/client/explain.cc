@@ -59,7 +59,8 @@ std::string next_step(const ConnectionError& error, const AddressOrigin& origin)
     case Kind::kUnresolved:
       return "check the spelling; name other servers with -b HOST:PORT";
     case Kind::kClosed:
-      return "is that a Kafka port? If it expects TLS, try -X security.protocol=ssl";
+      return "is that a Kafka port? If it expects TLS, try -X security.protocol=ssl. A node also "
+             "closes connections above its limits, and logs that";
     case Kind::kFrame:
       return "that does not look like a Kafka port; check -b HOST:PORT";
     case Kind::kRefused:
@@ -86,6 +87,8 @@ std::string hint_for(KafkaError error) {
     case KafkaError::kDuplicateVoter:
     case KafkaError::kVoterNotFound:
       return "millrace quorum describe shows the voters";
+    case KafkaError::kThrottlingQuotaExceeded:
+      return "millrace quota top shows the quota of this client";
     case KafkaError::kRequestTimedOut:
       return "try again, or with a longer --timeout";
     default:
@@ -167,6 +170,11 @@ Problem no_login(KafkaError error, const Endpoint& endpoint, const std::string& 
 
 Problem login_refused(KafkaError error, const Endpoint& endpoint, const std::string& user,
                       const std::string& said) {
+  if (user.empty()) {
+    return {ExitCode::kFailed, std::string(kafka::name_of(error)), endpoint.text(),
+            fmt::format("{} refused the token: {}", endpoint.text(), reason(error, said)),
+            "compare the token's claims with the node's sasl.oauthbearer settings"};
+  }
   return {
       ExitCode::kFailed, std::string(kafka::name_of(error)), endpoint.text(),
       fmt::format("{} refused to authenticate {}: {}", endpoint.text(), user, reason(error, said)),

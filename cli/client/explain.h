@@ -33,7 +33,8 @@ Problem not_answered(const std::string& step, const Endpoint& endpoint,
 Problem no_login(kafka::KafkaError error, const Endpoint& endpoint, const std::string& mechanism,
                  const std::vector<std::string>& offered);
 
-/// A node did not let the user in. `said` is its own message, which may be empty.
+/// A node did not let the user in; `user` is empty for a token. `said` is its own message, which
+/// may be empty.
 Problem login_refused(kafka::KafkaError error, const Endpoint& endpoint, const std::string& user,
                       const std::string& said);
 

@@ -9,9 +9,10 @@ namespace millrace::cli {
 
 /// The credentials in sasl.jaas.config: `MODULE required username="..." password="...";`
 struct JaasLogin {
-  std::string module;  // ScramLoginModule or PlainLoginModule, without its package
-  std::string username;
-  std::string password;
+  std::string module;    // without its package
+  std::string username;  // of OAuthBearerLoginModule: clientId, if there is one
+  std::string password;  // ... and clientSecret
+  std::string scope{};
 };
 
 /// Reads the entry as Java does: values may be quoted, with escapes after backslashes. Problems

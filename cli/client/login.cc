@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "cli/client/scram_mechanism.h"
+#include "cli/client/token_source.h"
 #include "security/base64.h"
 #include "security/scram_client.h"
 
@@ -30,9 +31,18 @@ Answer<void> log_in_by_scram(ScramClient client, const std::string& node, const 
   return {};
 }
 
+Answer<void> authenticate_by_token(TokenSource& tokens, const SendToken& send) {
+  CLI_LET(token, tokens.token());
+  CLI_LET(challenge, send(fmt::format("n,,{0}auth=Bearer {1}{0}{0}", '\x01', token.text)));
+  // Kafka refuses a token with a challenge, and sends the error after the client's response.
+  if (!challenge.empty()) CLI_TRY(send("\x01"));
+  return {};
+}
+
 }  // namespace
 
 Answer<void> log_in(const SaslOptions& options, const std::string& node, const SendToken& send) {
+  if (options.tokens) return authenticate_by_token(*options.tokens, send);
   if (const auto* mechanism = scram_mechanism_named(options.mechanism)) {
     return log_in_by_scram(ScramClient(mechanism->hash, options.user, options.password,
                                        to_base64(random_bytes(kNonceBytes))),

@@ -75,6 +75,8 @@ Answer<SharedBytes> NodeSession::exchange_token(const std::string& token, Deadli
         return request;
       },
       false, deadline);
+  if (!answered && settings_.sasl->tokens && answered.error().code == "CONNECTION_LOST")
+    answered.error().hint = "the node may lack the identity provider's keys; its log says why";
   if (!answered) return problem(std::move(answered).error());
   if (answered->error_code != kafka::KafkaError::kNone) {
     return problem(login_refused(answered->error_code, endpoint_, settings_.sasl->user,

@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 #include "cli/client/scram_mechanism.h"
+#include "cli/client/token_source.h"
 
 namespace millrace::cli {
 namespace {
@@ -54,9 +56,29 @@ constexpr const char* kLoginHint =
     "--command-config FILE takes it from a file; or give -X sasl.mechanism=SCRAM-SHA-256 -X "
     "sasl.username=NAME -X sasl.password=SECRET";
 
+constexpr std::array<std::pair<const char*, std::string TokenOptions::*>, 5> kTokenProperties{{
+    {"sasl.oauthbearer.token.endpoint.url", &TokenOptions::url},
+    {"sasl.oauthbearer.client.id", &TokenOptions::client_id},
+    {"sasl.oauthbearer.client.secret", &TokenOptions::client_secret},
+    {"sasl.oauthbearer.scope", &TokenOptions::scope},
+    {"https.ca.location", &TokenOptions::ca_file},
+}};
+
+TokenOptions token_options(const Properties& properties) {
+  TokenOptions options;
+  for (const auto& [name, member] : kTokenProperties)
+    options.*member = last_value(properties, name);
+  return options;
+}
+
 Answer<SaslOptions> sasl_options(const Properties& properties) {
   SaslOptions sasl;
   sasl.mechanism = mechanism_in(properties);
+  if (sasl.mechanism == "OAUTHBEARER") {
+    CLI_TRY(TokenSource::check(token_options(properties)));
+    sasl.tokens = std::make_shared<TokenSource>(token_options(properties));
+    return sasl;
+  }
   sasl.user = last_value(properties, "sasl.username");
   sasl.password = last_value(properties, "sasl.password");
   if (sasl.mechanism.empty()) {
@@ -98,9 +120,17 @@ const std::vector<PropertySpec>& client_properties() {
       {"client.id", "text", "the name that nodes see in their logs and quotas"},
       {"security.protocol", "plaintext, ssl, sasl_plaintext or sasl_ssl",
        "how connections are secured"},
-      {"sasl.mechanism", "SCRAM-SHA-256, SCRAM-SHA-512 or PLAIN", "the SASL mechanism"},
+      {"sasl.mechanism", "SCRAM-SHA-256, SCRAM-SHA-512, PLAIN or OAUTHBEARER",
+       "the SASL mechanism"},
       {"sasl.username", "text", "the user to authenticate as"},
       {"sasl.password", "text", "its password; better in the file of --command-config"},
+      {"sasl.oauthbearer.token.endpoint.url", "a URL",
+       "the identity provider's token endpoint, or file:///PATH of a token"},
+      {"sasl.oauthbearer.client.id", "text", "the client id at the identity provider"},
+      {"sasl.oauthbearer.client.secret", "text",
+       "its secret; better in the file of --command-config"},
+      {"sasl.oauthbearer.scope", "text", "the scope to request"},
+      {"https.ca.location", "a PEM file", "certificates to trust for the token endpoint"},
       {"ssl.ca.location", "a PEM file", "certificates to trust instead of the system's"},
       {"ssl.certificate.location", "a PEM file", "the client certificate"},
       {"ssl.key.location", "a PEM file", "its private key"},
@@ -130,7 +160,14 @@ bool is_login_of_librdkafka(const Properties& properties) {
   const auto mechanism = mechanism_in(properties);
   // GSSAPI is librdkafka's default, and takes no user name.
   if (mechanism.empty()) return last_value(properties, "sasl.username").empty();
-  return mechanism == "GSSAPI" || mechanism == "OAUTHBEARER";
+  if (mechanism != "OAUTHBEARER") return mechanism == "GSSAPI";
+  return token_options(properties).url.empty() ||
+         lowered(last_value(properties, "sasl.oauthbearer.method")) == "oidc";
+}
+
+bool is_token_property(const std::string& name) {
+  return std::ranges::any_of(kTokenProperties,
+                             [&](const auto& each) { return name == each.first; });
 }
 
 bool is_secret_property(const std::string& name) {

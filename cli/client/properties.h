@@ -30,9 +30,12 @@ struct ConnectionSettings {
   std::optional<SaslOptions> sasl;
 };
 
-/// Whether the login is by GSSAPI or OAUTHBEARER, which only produce and consume speak, through
-/// librdkafka.
+/// Whether produce and consume leave the authentication to librdkafka: GSSAPI, and OAUTHBEARER with
+/// sasl.oauthbearer.method=oidc or without a token endpoint.
 bool is_login_of_librdkafka(const Properties& properties);
+
+/// Whether the property says where this command gets its access tokens.
+bool is_token_property(const std::string& name);
 
 /// Whether a property's value is never to be shown.
 bool is_secret_property(const std::string& name);

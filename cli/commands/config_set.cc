@@ -28,6 +28,7 @@ Answer<void> check_unset_names(NodeSession& node, const ConfigResource& resource
 bool has_no_effect(const std::string& name) {
   if (const auto* spec = find_setting(name, SettingScope::kCluster))
     return spec->effect == SettingEffect::kNoEffect;
+  if (find_listener_setting(name) != nullptr) return false;
   const auto* family = find_family(name);
   return family != nullptr && family->effect == SettingEffect::kNoEffect;
 }

@@ -132,6 +132,14 @@ Json json_of(const ScramRecord& record) {
   return json;
 }
 
+Json json_of(const QuotaRecord& record) {
+  Json json{{"type", record.value ? "quota" : "remove_quota"},
+            {"entity", describe(record.id.entity)},
+            {"key", name_of(record.id.key)}};
+  if (record.value) json["value"] = *record.value;
+  return json;
+}
+
 Json json_of(const MirrorRecord& record) {
   if (!record.mirror) return {{"type", "remove_mirror"}, {"name", record.name}};
   const Mirror& mirror = *record.mirror;

@@ -13,6 +13,8 @@ Json type_of(const Field& field) {
       return string_type();
     case FieldType::kInteger:
       return {{"type", "integer"}};
+    case FieldType::kNumber:
+      return {{"type", "number"}};
     case FieldType::kBoolean:
       return {{"type", "boolean"}};
     case FieldType::kIntegers:

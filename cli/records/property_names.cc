@@ -36,7 +36,7 @@ bool librdkafka_knows(const std::string& name, const std::string& value) {
 
 Answer<void> check_property_names(const Properties& properties) {
   for (const auto& [name, value] : properties) {
-    if (librdkafka_knows(name, value)) continue;
+    if (is_token_property(name) || librdkafka_knows(name, value)) continue;
     const auto near = did_you_mean(name, known_names());
     return problem(
         usage_problem("-X", fmt::format("-X {}: there is no such property", without_password(name)),

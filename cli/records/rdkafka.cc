@@ -6,6 +6,7 @@
 #include <array>
 
 #include "cli/client/endpoint.h"
+#include "cli/client/properties.h"
 #include "cli/records/property_names.h"
 #include "proto/kafka/codec/api.h"
 #include "security/trust_store.h"
@@ -23,6 +24,38 @@ void on_error(rd_kafka_t*, int error, const char* reason, void* opaque) {
       std::string_view(reason).find("Local: ") == std::string_view::npos)
     static_cast<RdTrouble*>(opaque)->set_login_refusal(reason);
   static_cast<RdTrouble*>(opaque)->set(reason, error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN);
+}
+
+void on_token_needed(rd_kafka_t* handle, const char* /*config*/, void* opaque) {
+  const auto token = static_cast<RdTrouble*>(opaque)->tokens->token();
+  std::array<char, 512> why{};
+  if (!token) {
+    rd_kafka_oauthbearer_set_token_failure(handle, token.error().message.c_str());
+    return;
+  }
+  const auto expiry =
+      std::chrono::duration_cast<std::chrono::milliseconds>(token->expires_at.time_since_epoch());
+  // librdkafka only logs the principal.
+  if (rd_kafka_oauthbearer_set_token(handle, token->text.c_str(), expiry.count(), "millrace",
+                                     nullptr, 0, why.data(),
+                                     why.size()) != RD_KAFKA_RESP_ERR_NO_ERROR)
+    rd_kafka_oauthbearer_set_token_failure(handle, why.data());
+}
+
+Answer<void> set_properties(rd_kafka_conf_t* configuration, const Properties& properties,
+                            RdTrouble& trouble) {
+  const bool has_own_credentials = !is_login_of_librdkafka(properties);
+  for (const auto& [name, value] : properties) {
+    if (!has_own_credentials || !is_token_property(name))
+      CLI_TRY(rd_set(configuration, name, value));
+  }
+  if (!has_own_credentials) return {};
+  CLI_LET(settings, connection_settings(properties));
+  if (!settings.sasl || !settings.sasl->tokens) return {};
+  trouble.tokens = settings.sasl->tokens;
+  rd_kafka_conf_set_oauthbearer_token_refresh_cb(configuration, on_token_needed);
+  rd_kafka_conf_enable_sasl_queue(configuration, 1);
+  return {};
 }
 
 // Until a client is authenticated nobody serves it: a wrong password is answered, too.
@@ -154,7 +187,7 @@ Answer<RdConfiguration> rd_configuration(const Globals& globals, RdTrouble& trou
       std::any_of(globals.properties.begin(), globals.properties.end(),
                   [](const auto& each) { return each.first.starts_with("reconnect.backoff."); });
   if (!has_pause) CLI_TRY(rd_set(raw, "reconnect.backoff.max.ms", kReconnectMsMax));
-  for (const auto& [name, value] : globals.properties) CLI_TRY(rd_set(raw, name, value));
+  CLI_TRY(set_properties(raw, globals.properties, trouble));
   return configuration;
 }
 
@@ -165,6 +198,9 @@ Answer<RdHandle> rd_open(rd_kafka_type_t type, RdConfiguration configuration) {
     return problem(usage_problem("-X", fmt::format("the client cannot start: {}", why.data())));
   }
   (void)configuration.release();  // now the handle's
+  // Tokens are renewed on a thread of librdkafka, also while the command waits for its input.
+  if (static_cast<const RdTrouble*>(rd_kafka_opaque(raw))->tokens)
+    rd_kafka_error_destroy(rd_kafka_sasl_background_callbacks_enable(raw));
   return RdHandle(raw, rd_kafka_destroy);
 }
 

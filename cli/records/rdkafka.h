@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/client/token_source.h"
 #include "cli/invocation.h"
 #include "cli/problem.h"
 
@@ -34,6 +35,10 @@ class RdTrouble {
   /// A node has refused user name or password; trying again does not help.
   void set_login_refusal(std::string text);
   [[nodiscard]] std::string login_refusal() const;
+
+  /// For the callback that renews the access token: librdkafka gives all callbacks this one object.
+  /// Set before the handle is opened.
+  std::shared_ptr<TokenSource> tokens;
 
  private:
   mutable std::mutex mutex_;  // guards all below

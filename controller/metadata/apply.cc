@@ -267,6 +267,20 @@ class ImageBuilder {
     return {};
   }
 
+  Status apply_one(const QuotaRecord& record) {
+    auto& quotas = own(image_->quotas_);
+    if (const auto old = quotas.find(record.id); old != quotas.end()) {
+      replace(hash_of(old->first, old->second), 0);
+      quotas.erase(record.id);
+    } else if (!record.value) {
+      return misfit("a removed quota does not exist");
+    }
+    if (!record.value) return {};
+    replace(0, hash_of(record.id, *record.value));
+    quotas.insert({record.id, *record.value});
+    return {};
+  }
+
   Status apply_one(const MirrorRecord& record) {
     auto& mirrors = own(image_->mirrors_);
     if (const auto old = mirrors.extract(record.name)) {

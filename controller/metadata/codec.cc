@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "controller/metadata/entries/mirrors.h"
 #include "controller/metadata/entries/parts.h"
+#include "controller/metadata/entries/quotas.h"
 #include "controller/metadata/reassignment.h"
 #include "proto/metadata.pb.h"
 
@@ -133,6 +134,10 @@ void fill(const MirroredTopicRecord& from, pb::Record& to) {
   entries::fill_mirrored_topic(from, *to.mutable_mirrored_topic());
 }
 
+void fill(const QuotaRecord& from, pb::Record& to) {
+  entries::fill_quota(from, *to.mutable_quota());
+}
+
 void fill(const ScramRecord& from, pb::Record& to) {
   auto& scram = *to.mutable_scram_credential();
   scram.set_user(from.id.user);
@@ -151,6 +156,7 @@ std::uint32_t version_of(const MetadataRecord& record) {
   if (std::holds_alternative<MirrorRecord>(record) ||
       std::holds_alternative<MirroredTopicRecord>(record))
     return kMirrorsVersion;
+  if (std::holds_alternative<QuotaRecord>(record)) return kQuotasVersion;
   const auto* cluster = std::get_if<ClusterRecord>(&record);
   if (cluster != nullptr && !cluster->text.empty()) return kTextClusterIdVersion;
   const auto* config = std::get_if<ConfigRecord>(&record);
@@ -210,14 +216,7 @@ Status check_version(std::uint32_t version, std::uint32_t level = kMetadataVersi
 
 /// Kinds with a reserved number and without a meaning yet.
 std::string_view reserved_kind(int field) {
-  switch (field) {
-    case 22:
-      return "quotas";
-    case 23:
-      return "voters";
-    default:
-      return "records of an unknown kind";
-  }
+  return field == 23 ? "voters" : "records of an unknown kind";
 }
 
 /// Numbers of the domain begin at 0; only a leader may be -1.
@@ -463,6 +462,8 @@ Result<MetadataRecord> read_kind(const pb::Record& from) {
       return read_known(from.acl());
     case pb::Record::kScramCredential:
       return read_known(from.scram_credential());
+    case pb::Record::kQuota:
+      return entries::read_quota(from.quota());
     case pb::Record::kMirror:
       return entries::read_mirror(from.mirror());
     case pb::Record::kMirroredTopic:

@@ -228,6 +228,12 @@ struct AlterScramCredentials {
   bool only_first = false;
   friend bool operator==(const AlterScramCredentials&, const AlterScramCredentials&) = default;
 };
+/// Each entity succeeds or fails by itself. Sent only where millrace.version is at least 4.
+struct AlterQuotas {
+  std::vector<QuotaAlteration> entities;
+  bool validate_only = false;
+  friend bool operator==(const AlterQuotas&, const AlterQuotas&) = default;
+};
 struct AllocateProducerIds {
   NodeId broker;
   BrokerEpoch epoch;
@@ -241,7 +247,7 @@ struct Command {
                RegisterBroker, UnfenceBroker, AllocateProducerIds, BrokerHeartbeat,
                ReportBrokerDeath, UnregisterBroker, UpdateFeatures, AlterPartitions, MovePartitions,
                ElectLeaders, ReportUnreadable, CreateAcls, DeleteAcls, AlterScramCredentials,
-               AlterMirror, SyncMirror, ReportMirroredPartitions>
+               AlterMirror, SyncMirror, ReportMirroredPartitions, AlterQuotas>
       body;
   friend bool operator==(const Command&, const Command&) = default;
 };

@@ -100,6 +100,7 @@ std::uint32_t version_of(const Request& request) {
       std::holds_alternative<SyncMirror>(command->body) ||
       std::holds_alternative<ReportMirroredPartitions>(command->body))
     return kMirrorsVersion;
+  if (std::holds_alternative<AlterQuotas>(command->body)) return kQuotasVersion;
   if (std::holds_alternative<CreateAcls>(command->body) ||
       std::holds_alternative<DeleteAcls>(command->body) ||
       std::holds_alternative<AlterScramCredentials>(command->body) || alters_group(*command) ||
@@ -167,6 +168,8 @@ Result<Request> decode_request(ByteView bytes) {
       return request_of<Command>(commands::read_delete_acls(message));
     case pb::Request::kAlterScramCredentials:
       return request_of<Command>(commands::read_alter_scram_credentials(message));
+    case pb::Request::kAlterQuotas:
+      return request_of<Command>(commands::read_alter_quotas(message));
     case pb::Request::kAlterMirror:
       return request_of<Command>(commands::read_alter_mirror(message));
     case pb::Request::kSyncMirror:

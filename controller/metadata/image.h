@@ -105,6 +105,9 @@ class MetadataImage {
   /// Whether there ever was a credential: the first users of a cluster come once.
   [[nodiscard]] bool had_scram_credentials() const { return had_scram_credentials_; }
 
+  /// Never null. Another pointer means that a quota has changed.
+  [[nodiscard]] const std::shared_ptr<const Quotas>& quotas() const { return quotas_; }
+
   /// Never null. Another pointer means that a mirror has changed.
   [[nodiscard]] const std::shared_ptr<const Mirrors>& mirrors() const { return mirrors_; }
   /// Returns null if there is no such mirror.
@@ -155,6 +158,7 @@ class MetadataImage {
   std::shared_ptr<const ScramCredentials> scram_credentials_ =
       std::make_shared<const ScramCredentials>();
   bool had_scram_credentials_ = false;
+  std::shared_ptr<const Quotas> quotas_ = std::make_shared<const Quotas>();
   std::shared_ptr<const Mirrors> mirrors_ = std::make_shared<const Mirrors>();
   std::uint64_t items_hash_ = 0;                                 // of all items, without the end
   std::array<std::shared_ptr<const ByName>, kBuckets> by_name_;  // by metric name; null: empty

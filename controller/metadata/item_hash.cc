@@ -1,5 +1,6 @@
 #include "controller/metadata/item_hash.h"
 
+#include <bit>
 #include <concepts>
 
 namespace millrace::controller {
@@ -23,6 +24,7 @@ enum class Kind : std::uint8_t {
   kTopicSize = 13,
   kMirror = 14,
   kMirroredTopic = 15,
+  kQuota = 16,
 };
 
 /// FNV-1a of 64 bits over the bytes of the fields, then mixed: sums of plain FNV values of items
@@ -124,6 +126,16 @@ std::uint64_t hash_of(const ScramId& id, const ScramCredential& credential) {
 
 std::uint64_t hash_of_past_users() {
   return ItemHash(Kind::kPastUsers).value();
+}
+
+std::uint64_t hash_of(const QuotaId& id, double value) {
+  ItemHash hash(Kind::kQuota);
+  for (const EntityType& type : kEntityTypes) {
+    const EntityPart& part = id.entity.*type.part;
+    hash.add(static_cast<std::uint8_t>(part.kind)).add(std::string_view(part.name));
+  }
+  hash.add(static_cast<std::uint8_t>(id.key));
+  return hash.add(std::bit_cast<std::uint64_t>(value)).value();
 }
 
 std::uint64_t hash_of(const Broker& broker) {

@@ -9,6 +9,7 @@
 #include "base/ids.h"
 #include "controller/metadata/acl.h"
 #include "controller/metadata/mirror.h"
+#include "controller/metadata/quota.h"
 #include "controller/metadata/scram_credential.h"
 #include "controller/metadata/small_list.h"
 
@@ -171,11 +172,18 @@ struct MirroredTopicRecord {
   friend bool operator==(const MirroredTopicRecord&, const MirroredTopicRecord&) = default;
 };
 
+/// Sets a quota, or removes it if `value` is not set.
+struct QuotaRecord {
+  QuotaId id;
+  std::optional<double> value;
+  friend bool operator==(const QuotaRecord&, const QuotaRecord&) = default;
+};
+
 using MetadataRecord =
     std::variant<ClusterRecord, TopicRecord, PartitionRecord, RemoveTopicRecord, ConfigRecord,
                  BrokerRecord, BrokerFenceRecord, ProducerIdsRecord, FeatureRecord,
                  RemoveBrokerRecord, LeadershipRecord, AclRecord, ScramRecord, MirrorRecord,
-                 MirroredTopicRecord>;
+                 MirroredTopicRecord, QuotaRecord>;
 
 /// One entry of the metadata log: all of it happens, or none.
 using MetadataTransaction = std::vector<MetadataRecord>;

@@ -60,6 +60,7 @@ std::vector<MetadataTransaction> records_of(const MetadataImage& image) {
   for (const auto& [id, credential] : *image.scram_credentials())
     out.add(ScramRecord{id, credential});
   if (image.had_scram_credentials() && image.scram_credentials()->empty()) out.add(ScramRecord());
+  for (const auto& [id, value] : *image.quotas()) out.add(QuotaRecord{id, value});
   for (const auto& [name, mirror] : *image.mirrors()) out.add(MirrorRecord{name, mirror});
   for (const auto& [id, broker] : image.brokers()) add_broker(broker, out);
   for (const auto* topic : image.topics()) add_topic(*topic, out);
@@ -86,6 +87,7 @@ std::uint64_t computed_state_hash(const MetadataImage& image) {
   for (const auto& acl : *image.acls()) hash += hash_of(acl);
   for (const auto& [id, credential] : *image.scram_credentials()) hash += hash_of(id, credential);
   if (image.had_scram_credentials()) hash += hash_of_past_users();
+  for (const auto& [id, value] : *image.quotas()) hash += hash_of(id, value);
   for (const auto& [name, mirror] : *image.mirrors()) hash += hash_of(name, mirror);
   for (const auto& [id, broker] : image.brokers()) hash += hash_of(broker);
   for (const auto* topic : image.topics()) hash += hash_of(*topic);

@@ -1,3 +1,5 @@
+#include <absl/strings/ascii.h>
+#include <absl/strings/numbers.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -77,6 +79,31 @@ std::string current_value(const Context& context, bool topic, const SettingMap& 
   return found == configs.end() ? context.settings.text(name) : found->second;
 }
 
+/// Refuses a connection limit that could have no effect.
+Status check_connection_limit(const MetadataImage& image, const SettingSpec& spec,
+                              const std::string& name, const std::string& value) {
+  if (name == "max.connections.per.ip.overrides") {
+    for (const std::string& entry : split_list(value)) {
+      const std::size_t colon = entry.rfind(':');
+      std::uint32_t count = 0;
+      if (colon != std::string::npos && absl::SimpleAtoi(entry.substr(colon + 1), &count)) continue;
+      return fail(ErrorCode::kInvalidConfig,
+                  fmt::format("{}: '{}' is not of the form ADDRESS:COUNT", name, entry));
+    }
+  }
+  if (name == spec.name) return {};
+  std::set<std::string> names;
+  for (const auto& [id, broker] : image.brokers()) {
+    for (const Endpoint& endpoint : broker.endpoints) {
+      names.insert(
+          fmt::format("listener.name.{}.{}", absl::AsciiStrToLower(endpoint.listener), spec.name));
+    }
+  }
+  if (names.contains(name)) return {};
+  return fail(ErrorCode::kInvalidConfig,
+              fmt::format("{} matches no listener; there are {}", name, fmt::join(names, ", ")));
+}
+
 Status change_one(const Context& context, bool topic, const ConfigChange& change,
                   SettingMap& configs) {
   if (change.operation == ConfigOperation::kDelete) {
@@ -86,6 +113,7 @@ Status change_one(const Context& context, bool topic, const ConfigChange& change
   ASSIGN_OR_RETURN(const auto* spec, alterable(topic, change.name));
   if (!change.value) return fail(ErrorCode::kInvalidConfig, "no value for " + change.name);
   auto value = *change.value;
+  RETURN_IF_ERROR(check_connection_limit(context.image, *spec, change.name, value));
   if (change.operation != ConfigOperation::kSet) {
     if (spec->type != SettingType::kList) {
       return fail(ErrorCode::kInvalidConfig,

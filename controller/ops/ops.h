@@ -52,6 +52,7 @@ Plan plan(const Context& context, const ReportUnreadable& command);
 Plan plan(const Context& context, const CreateAcls& command);
 Plan plan(const Context& context, const DeleteAcls& command);
 Plan plan(const Context& context, const AlterScramCredentials& command);
+Plan plan(const Context& context, const AlterQuotas& command);
 Plan plan(const Context& context, const AlterMirror& command);
 Plan plan(const Context& context, const SyncMirror& command);
 Plan plan(const Context& context, const ReportMirroredPartitions& command);

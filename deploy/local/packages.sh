@@ -8,7 +8,7 @@ build_packages=(
   libabsl-dev libexpected-dev libfmt-dev libisal-dev
   libzstd-dev liblz4-dev libsnappy-dev zlib1g-dev libxxhash-dev
   libprotobuf-dev protobuf-compiler libgrpc++-dev
-  prometheus-cpp-dev libssl-dev librdkafka-dev librocksdb-dev
+  prometheus-cpp-dev libssl-dev librdkafka-dev librocksdb-dev libcjose-dev libcurl4-openssl-dev
   libcli11-dev libspdlog-dev nlohmann-json3-dev libjs-chart.js
   catch2 libbenchmark-dev libfuse3-dev
 )
@@ -28,6 +28,7 @@ browser_packages=(chromium chromium-driver python3-selenium fonts-dejavu-core)
 test_packages=(
   "${clang_packages[@]}" clang-format-19 clang-tidy-19 shellcheck protobuf-compiler-grpc
   kcat python3-kafka python3-snappy python3-lz4 python3-zstandard python3-pip python3-yaml
+  python3-jwt python3-cryptography
   debhelper mandoc systemd btrfs-progs openssl prometheus e2fsprogs iproute2 jq
   "${browser_packages[@]}"
 )

@@ -4,8 +4,10 @@
 #include "base/version.h"
 #include "node/assembly/foundation.h"
 #include "node/loops/system_clock.h"
+#include "node/oauth/identity_provider.h"
 #include "node/peer/tls_files.h"
 #include "node/tls/tls_server.h"
+#include "security/oauth/fetch_url.h"
 #include "storage/log_directory.h"
 #include "storage/posix/posix_file_system.h"
 #include "storage/version_stamp.h"
@@ -33,11 +35,23 @@ Status check_certificates(const std::optional<TlsOptions>& tls) {
                   ": the certificate has expired, or one in its chain has; clients will refuse it");
 }
 
+/// Checks only a file. The node starts whether a provider's server responds or not.
+Status check_key_file(const ProviderOptions& provider) {
+  if (oauth::scheme_of(provider.keys_url) != oauth::UrlScheme::kFile) return {};
+  const auto keys = fetch_keys(provider);
+  if (keys && keys->size() > 0) return {};
+  return fail(ErrorCode::kInvalidConfig,
+              fmt::format("sasl.oauthbearer.jwks.endpoint.url: {}: {}", provider.keys_url,
+                          keys ? oauth::kNoUsableKey : keys.error().message));
+}
+
 }  // namespace
 
 Status check_files(NodeConfig config) {
   for (const auto& each : config.listeners.clients) RETURN_IF_ERROR(check_certificates(each.tls));
   RETURN_IF_ERROR(check_certificates(config.http_tls));
+  for (const auto& [listener, provider] : config.identity_providers)
+    RETURN_IF_ERROR(check_key_file(provider));
   const auto files = storage::make_posix_file_system();
   config.data_directory = storage::configured_directory(*files, config.data_directory);
   if (recorded_cluster_id(config))

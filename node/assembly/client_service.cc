@@ -8,6 +8,7 @@
 #include "controller/metadata/effective_settings.h"
 #include "node/assembly/drain.h"
 #include "node/assembly/foundation.h"
+#include "node/assembly/listener_options.h"
 #include "node/log/log.h"
 #include "node/peer/certificate_state.h"
 #include "node/tls/listener_tls.h"
@@ -28,10 +29,9 @@ constexpr std::size_t kPooledBytesPerLoop = 8 << 20;
 constexpr std::uint64_t kRoomAgainBytes = 64 << 20;
 
 constexpr const char* kDirectory = "log directory";
-/// A limit that is altered while the node runs leaves so many, or nobody could raise it again.
-constexpr std::size_t kConnectionsToAlter = 10;
 
 constexpr const char* kDisk = "disk";
+constexpr const char* kIdentityProvider = "identity provider";
 constexpr const char* kGroupStore = "/kv";  // in the log directory
 
 /// The log that an event is about; none when it is about all of them.
@@ -110,16 +110,26 @@ ClientService::ClientService(Surroundings surroundings, Options options, Cluster
   make_shards(options);
   replication_ = make_replication();
   connect_shards();
-  listener_ = make_listener(options.connections_max);
+  listener_ = make_listener();
+  for (const auto& [listener, provider] : around_.config.identity_providers)
+    identity_providers_.try_emplace(listener, listener, provider, around_.clock);
   // Readers are served on, so the node stays ready.
   around_.readiness.set_warning(kDisk, [this]() -> std::optional<std::string> {
     if (!is_disk_full()) return std::nullopt;
     return "no space left: records are refused until space is freed, reads continue";
   });
+  around_.readiness.set_warning(kIdentityProvider, [this]() -> std::optional<std::string> {
+    for (const auto& [listener, provider] : identity_providers_) {
+      if (provider.stats().keys == 0)
+        return "listener " + listener + " has no keys to check tokens with; the log has the cause";
+    }
+    return std::nullopt;
+  });
 }
 
 ClientService::~ClientService() {
   around_.readiness.set_warning(kDisk, nullptr);
+  around_.readiness.set_warning(kIdentityProvider, nullptr);
 }
 
 void ClientService::make_shards(const Options& options) {
@@ -148,7 +158,10 @@ void ClientService::make_shards(const Options& options) {
         [this] { return is_disk_full(); },
         &loggers_,
         certificate,
-        sasl_.listeners.empty() ? nullptr : &sasl_};
+        sasl_.listeners.empty() ? nullptr : &sasl_,
+        [this](std::size_t count) {
+          return listener_->client_quotas().top_clients(count, around_.clock.now());
+        }};
     shards_.push_back(std::make_unique<ShardHost>(broker::ShardIndex(static_cast<std::uint16_t>(i)),
                                                   shard, *loops_[i], around_.clock, around_.pool,
                                                   around_.files, read_throttle_));
@@ -179,6 +192,10 @@ void ClientService::connect_shards() {
          .run_store =
              [this](broker::ShardIndex shard, broker::GroupStoreJob job) {
                group_store_.submit(shard, std::move(job));
+             },
+         .validate_token =
+             [this](const std::string& listener, std::string token, IdentityProvider::Done done) {
+               identity_providers_.at(listener).validate(std::move(token), std::move(done));
              }},
         all);
   }
@@ -195,23 +212,12 @@ std::unique_ptr<ReplicationHost> ClientService::make_replication() {
   return std::make_unique<ReplicationHost>(around_.config.node_id, std::move(shards), blocks_);
 }
 
-std::unique_ptr<KafkaListener> ClientService::make_listener(std::size_t connections_max) const {
-  const auto& config = around_.config;
-  const auto number = [&](const char* name) {
-    return static_cast<std::uint64_t>(config.settings.get_long(name));
-  };
-  KafkaListener::Options options;
-  options.limits.request_bytes_max = number("socket.request.max.bytes");
-  options.limits.in_flight_bytes_max = number("millrace.connection.inflight.bytes");
-  options.limits.idle_timeout =
-      idle_timeout_of(config.settings.get_long("connections.max.idle.ms"));
-  options.connections_max = config.connections_max.value_or(connections_max);
-  options.connections_per_ip_max = config.connections_per_ip_max;
-  options.memory_bytes = number("millrace.inflight.bytes");
+std::unique_ptr<KafkaListener> ClientService::make_listener() const {
   std::vector<KafkaListener::Part> parts;
   for (std::size_t i = 0; i < shards_.size(); ++i)
     parts.push_back({loops_[i].get(), shards_[i].get()});
-  return std::make_unique<KafkaListener>(around_.clock, options, blocks_, parts);
+  return std::make_unique<KafkaListener>(
+      around_.clock, listener_options_of(around_.config, connections_by_files_), blocks_, parts);
 }
 
 // --- Serving ---
@@ -309,13 +315,8 @@ void ClientService::apply_settings(const controller::MetadataImage& image) {
               "cluster");
   log_altered(std::exchange(own_configs_, own_configs), own_configs_, "node");
   const auto settings = controller::effective_settings(config.settings, image, config.node_id);
-  const auto limit = [&](const char* name) {
-    return static_cast<std::size_t>(settings.get_long(name));
-  };
-  listener_->set_connection_limits(limit("max.connections") > 0
-                                       ? std::max(limit("max.connections"), kConnectionsToAlter)
-                                       : connections_by_files_,
-                                   std::max(limit("max.connections.per.ip"), kConnectionsToAlter));
+  listener_->set_connection_limits(
+      admission_limits_of(settings, config.listeners.clients, connections_by_files_));
   set_disk_capacity(settings);
   // Only where it is new: the root logger may have got another level since.
   const auto level = parse_log_level(settings.text("millrace.log.level")).value_or(LogLevel::kInfo);
@@ -324,6 +325,7 @@ void ClientService::apply_settings(const controller::MetadataImage& image) {
 
 void ClientService::publish(const controller::ImagePtr& image, Offset made_end, LogsByShard logs) {
   apply_settings(*image);
+  listener_->set_quotas(image->quotas());
   replication_->on_image(*image);
   logs.resize(shards_.size());
   for (std::size_t i = 0; i < shards_.size(); ++i) {
@@ -375,7 +377,8 @@ NodePages::Service ClientService::parts() const {
                            &directory_,
                            &is_directory_offline_,
                            replication_.get(),
-                           &read_throttle_};
+                           &read_throttle_,
+                           &identity_providers_};
   for (const auto& each : shards_) parts.shards.push_back(each.get());
   return parts;
 }
@@ -391,6 +394,7 @@ void ClientService::close() {
   listener_->close_all();
   if (!wait_for_followers())
     log_warn("other nodes may lack records that were acknowledged with acks=1", {});
+  for (auto& [listener, provider] : identity_providers_) provider.stop();
   replication_->stop();
   compaction_.stop();
   for (const auto& each : shards_) {

@@ -82,7 +82,7 @@ class ClientService {
   void make_shards(const Options& options);
   void connect_shards();
   std::unique_ptr<ReplicationHost> make_replication();
-  [[nodiscard]] std::unique_ptr<KafkaListener> make_listener(std::size_t connections_max) const;
+  [[nodiscard]] std::unique_ptr<KafkaListener> make_listener() const;
   void publish(const controller::ImagePtr& image, Offset made_end, LogsByShard logs);
   [[nodiscard]] bool is_disk_full() const;
   void apply_settings(const controller::MetadataImage& image);
@@ -107,6 +107,7 @@ class ClientService {
   ReadThrottle read_throttle_;
   std::vector<std::unique_ptr<Loop>> loops_;
   std::vector<std::unique_ptr<ShardHost>> shards_;
+  IdentityProviders identity_providers_;  // their threads post to the shards
   CompactionThread compaction_;
   GroupStoreThread group_store_;
   std::unique_ptr<ReplicationHost> replication_;

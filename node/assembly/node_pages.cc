@@ -7,6 +7,7 @@
 #include "node/console/console.h"
 #include "node/loops/gather.h"
 #include "node/loops/threads.h"
+#include "node/metrics/client_metrics.h"
 #include "node/metrics/group_metrics.h"
 #include "node/metrics/partition_metrics.h"
 #include "node/tls/listener_tls.h"
@@ -170,7 +171,14 @@ void NodePages::add_node(NodeSample& sample) {
   sample.node_id = ground_.config.node_id;
   sample.now = {ground_.clock.now(), ground_.clock.wall_now()};
   sample.is_ready = ground_.readiness.is_ready();
-  if (service_.listener != nullptr) sample.listener = service_.listener->stats();
+  if (service_.listener != nullptr) {
+    sample.listener = service_.listener->stats();
+    const ClientQuotas& quotas = service_.listener->client_quotas();
+    sample.clients = quotas.top_clients(kClientsInMetricsMax, sample.now.mono);
+    sample.throttled_seconds = quotas.throttled_seconds();
+    for (const auto& [listener, provider] : *service_.identity_providers)
+      sample.identity_providers.push_back(provider.stats());
+  }
   if (service_.directory != nullptr) {
     sample.writer = service_.directory->counters();
     sample.is_log_directory_offline = *service_.is_directory_offline;

@@ -50,6 +50,7 @@ class NodePages {
     const std::atomic<bool>* is_directory_offline = nullptr;
     const ReplicationHost* replication = nullptr;
     const ReadThrottle* read_throttle = nullptr;
+    const IdentityProviders* identity_providers = nullptr;
   };
 
   explicit NodePages(Ground ground);

@@ -42,7 +42,8 @@ void CompactionThread::stop() {
 }
 
 bool CompactionThread::spend(std::uint64_t bytes) {
-  const auto until = std::chrono::steady_clock::now() + rate_.spend(bytes, clock_.now());
+  const auto until =
+      std::chrono::steady_clock::now() + rate_.spend(static_cast<double>(bytes), clock_.now());
   const MutexLock lock(mutex_);
   while (!is_stopping_ && std::chrono::steady_clock::now() < until) wake_.wait_until(mutex_, until);
   return !is_stopping_;
@@ -54,7 +55,7 @@ void CompactionThread::run() {
   lower_priority_of_this_thread();
   while (auto job = wait_for_job()) {
     auto& [from, work] = *job;
-    rate_.set(work.bytes_per_second);
+    rate_.set_rate(work.bytes_per_second, clock_.now());
     auto next = work.pass->run(files_, *this);
     deliver_(from, {std::move(work), std::move(next)});
   }

@@ -8,8 +8,8 @@
 #include <thread>
 
 #include "base/clock.h"
+#include "base/token_bucket.h"
 #include "broker/shard_message.h"
-#include "node/disk/byte_rate.h"
 #include "node/loops/mutex.h"
 #include "storage/file_system.h"
 
@@ -45,7 +45,8 @@ class CompactionThread final : private storage::Pace {
   storage::FileSystem& files_;
   const Clock& clock_;
   Deliver deliver_;
-  ByteRate rate_{1};  // of the pass that runs; only on the thread
+  /// The rate of the pass that runs; only on the thread.
+  TokenBucket rate_{1, /*burst=*/Duration(0), /*debt_max=*/std::chrono::hours(24)};
   std::thread thread_;
 
   Mutex mutex_;  // guards all below

@@ -205,6 +205,15 @@ Status check_rack(const Settings& settings, const Sources& sources) {
                           at(sources, "broker.rack"), bytes, kRackBytesMax));
 }
 
+Status check_connections_per_ip(const Settings& settings, const Sources& sources) {
+  constexpr const char* kName = "max.connections.per.ip";
+  if (settings.get_long(kName) > 0 || !settings.text("max.connections.per.ip.overrides").empty())
+    return {};
+  return fail(ErrorCode::kInvalidConfig,
+              fmt::format("{0}{1}: with 0 no client could connect; raise it, or set {1}.overrides",
+                          at(sources, kName), kName));
+}
+
 /// Otherwise the second listener would blame another process.
 Status check_ports(const NodeConfig& config) {
   std::vector<std::pair<std::string, Endpoint>> bound;
@@ -235,8 +244,6 @@ void fill_numbers(NodeConfig& config) {
   if (config.loops == 0) config.loops = std::max(1U, std::thread::hardware_concurrency());
   config.io_threads = number("millrace.io.threads");
   config.journal_bytes = 2 * number("millrace.journal.bytes");
-  config.connections_per_ip_max = number("max.connections.per.ip");
-  if (number("max.connections") > 0) config.connections_max = number("max.connections");
 }
 
 }  // namespace
@@ -252,6 +259,7 @@ Result<NodeConfig> make_node_config(const std::vector<Property>& properties) {
   problems.take(http_of(config.settings, sources), config.http);
   problems.take(http_tls_of(config.settings, sources), config.http_tls);
   problems.take(check_rack(config.settings, sources));
+  problems.take(check_connections_per_ip(config.settings, sources));
   problems.take(located(sources, access_policy_of(config.settings)), config.access);
   const bool is_of_file = std::any_of(properties.begin(), properties.end(),
                                       [](const auto& each) { return each.source != "--set"; });
@@ -264,6 +272,8 @@ Result<NodeConfig> make_node_config(const std::vector<Property>& properties) {
       problems.take(take_tls(config.settings, sources, config.listeners)) &&
       problems.take(located(sources, sasl_config_of(config.settings, config.listeners.clients)),
                     config.sasl) &&
+      problems.take(located(sources, providers_of(config.settings, config.sasl)),
+                    config.identity_providers) &&
       problems.take(located(sources, make_quorum_config(config.settings, config.listeners)),
                     config.quorum))
     problems.take(check_ports(config));
@@ -271,6 +281,12 @@ Result<NodeConfig> make_node_config(const std::vector<Property>& properties) {
   check_security(properties, wrong_security_values, config, problems);
   RETURN_IF_ERROR(problems.status());
   for (auto& warning : sasl_warnings(config.sasl, config.listeners.clients))
+    config.warnings.push_back(std::move(warning));
+  for (const Property& each : properties) {
+    if (auto warning = why_no_provider_reads(each, config.identity_providers))
+      config.warnings.push_back(std::move(*warning));
+  }
+  for (auto& warning : provider_warnings(config.identity_providers))
     config.warnings.push_back(std::move(warning));
   for (auto& warning : access_warnings(config.settings))
     config.warnings.push_back(std::move(warning));

@@ -13,6 +13,7 @@
 #include "node/config/listeners.h"
 #include "node/config/quorum_config.h"
 #include "node/log/log_level.h"
+#include "node/oauth/provider_options.h"
 
 namespace millrace::node {
 
@@ -26,7 +27,8 @@ struct NodeConfig {
   /// The number comes from broker.id, which the first release ignored.
   bool is_broker_id = false;
   ListenerMap listeners;
-  broker::SaslConfig sasl;                         // without the secret of the process
+  broker::SaslConfig sasl;  // without the secret of the process
+  ProvidersByListener identity_providers;
   std::optional<controller::AccessPolicy> access;  // nothing: no authorizer
   QuorumConfig quorum;
   std::optional<Endpoint> http;
@@ -34,9 +36,7 @@ struct NodeConfig {
   std::string data_directory;
   std::size_t loops = 1;
   std::size_t io_threads = 4;
-  std::uint64_t journal_bytes = 0;               // both files
-  std::optional<std::uint64_t> connections_max;  // not set: what the descriptors leave
-  std::size_t connections_per_ip_max = 0;
+  std::uint64_t journal_bytes = 0;  // both files
   LogLevel log_level = LogLevel::kInfo;
 };
 

@@ -9,6 +9,7 @@
 
 #include "base/settings/jaas.h"
 #include "node/config/listener_settings.h"
+#include "security/oauth/fetch_url.h"
 
 namespace millrace::node {
 namespace {
@@ -24,8 +25,8 @@ Result<std::vector<broker::SaslMechanism>> mechanisms_of(const Settings& setting
     const auto mechanism = broker::parse_sasl_mechanism(name);
     if (!mechanism) {
       return fail(ErrorCode::kInvalidConfig,
-                  fmt::format("{}: {} does not exist here; there are SCRAM-SHA-256, SCRAM-SHA-512 "
-                              "and PLAIN",
+                  fmt::format("{}: {} does not exist here; there are SCRAM-SHA-256, SCRAM-SHA-512, "
+                              "PLAIN and OAUTHBEARER",
                               setting, name));
     }
     if (std::find(mechanisms.begin(), mechanisms.end(), *mechanism) == mechanisms.end())
@@ -41,11 +42,11 @@ Result<std::vector<broker::SaslMechanism>> mechanisms_of(const Settings& setting
 
 /// Returns the name of the setting that applies to a mechanism: Kafka's per-mechanism name, or else
 /// the listener's.
-std::string mechanism_setting_name(const Settings& settings, const ListenerSpec& listener,
+std::string mechanism_setting_name(const Settings& settings, std::string_view listener,
                                    broker::SaslMechanism mechanism, std::string_view key) {
   auto own = absl::AsciiStrToLower(
-      fmt::format("listener.name.{}.{}.{}", listener.name, name_of(mechanism), key));
-  return settings.is_set(own) ? own : listener_setting_name(settings, listener.name, key);
+      fmt::format("listener.name.{}.{}.{}", listener, name_of(mechanism), key));
+  return settings.is_set(own) ? own : listener_setting_name(settings, listener, key);
 }
 
 Result<broker::SaslListener> sasl_listener_of(const Settings& settings,
@@ -53,7 +54,7 @@ Result<broker::SaslListener> sasl_listener_of(const Settings& settings,
   broker::SaslListener sasl;
   ASSIGN_OR_RETURN(sasl.mechanisms, mechanisms_of(settings, listener));
   const auto jaas =
-      mechanism_setting_name(settings, listener, broker::SaslMechanism::kPlain, kJaasSetting);
+      mechanism_setting_name(settings, listener.name, broker::SaslMechanism::kPlain, kJaasSetting);
   if (const auto text = settings.text(jaas); !text.empty()) {
     auto users = parse_plain_users(text);
     if (!users) return fail_in(jaas, users.error());
@@ -64,11 +65,51 @@ Result<broker::SaslListener> sasl_listener_of(const Settings& settings,
       std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::years(100)).count();
   for (const auto mechanism : sasl.mechanisms) {
     const auto ms = settings.get_long(
-        mechanism_setting_name(settings, listener, mechanism, "connections.max.reauth.ms"));
+        mechanism_setting_name(settings, listener.name, mechanism, "connections.max.reauth.ms"));
     if (ms > 0 && ms < kLongestMs)
       sasl.session_lifetimes[mechanism] = std::chrono::milliseconds(ms);
   }
   return sasl;
+}
+
+Result<ProviderOptions> provider_of(const Settings& settings, const std::string& listener) {
+  const auto name = [&](std::string_view key) {
+    return mechanism_setting_name(settings, listener, broker::SaslMechanism::kOauthBearer,
+                                  fmt::format("sasl.oauthbearer.{}", key));
+  };
+  for (const char* key :
+       {"jwks.endpoint.url", "expected.issuer", "expected.audience", "sub.claim.name"}) {
+    if (!settings.text(name(key)).empty()) continue;
+    return fail(ErrorCode::kInvalidConfig,
+                fmt::format("{}: listener {} has OAUTHBEARER, and cannot check tokens without this "
+                            "setting; set it, or remove OAUTHBEARER from sasl.enabled.mechanisms",
+                            name(key), listener));
+  }
+  const std::string validator = settings.text(name("jwt.validator.class"));
+  constexpr std::string_view kPackage = "org.apache.kafka.common.security.oauthbearer.";
+  if (!validator.empty() && validator != fmt::format("{}DefaultJwtValidator", kPackage) &&
+      validator != fmt::format("{}BrokerJwtValidator", kPackage)) {
+    return fail(
+        ErrorCode::kInvalidConfig,
+        fmt::format("{}: Java code cannot run here, and tokens would be accepted without its "
+                    "checks; remove it",
+                    name("jwt.validator.class")));
+  }
+  const auto duration = [&](std::string_view key) {
+    return std::chrono::milliseconds(settings.get_long(name(key)));
+  };
+  ProviderOptions options{
+      settings.text(name("jwks.endpoint.url")),
+      settings.text(name("jwks.endpoint.ca.location")),
+      duration("jwks.endpoint.refresh.ms"),
+      duration("jwks.endpoint.retry.backoff.ms"),
+      duration("jwks.endpoint.retry.backoff.max.ms"),
+      {settings.text(name("expected.issuer")), settings.get_list(name("expected.audience")),
+       settings.text(name("sub.claim.name")),
+       std::chrono::seconds(settings.get_long(name("clock.skew.seconds")))}};
+  if (const auto scheme = oauth::scheme_of(options.keys_url); !scheme)
+    return fail_in(name("jwks.endpoint.url"), scheme.error());
+  return options;
 }
 
 }  // namespace
@@ -104,18 +145,39 @@ Result<broker::SaslConfig> sasl_config_of(const Settings& settings,
   return config;
 }
 
+Result<ProvidersByListener> providers_of(const Settings& settings, const broker::SaslConfig& sasl) {
+  ProvidersByListener providers;
+  for (const auto& [name, listener] : sasl.listeners) {
+    if (std::ranges::count(listener.mechanisms, broker::SaslMechanism::kOauthBearer) == 0) continue;
+    ASSIGN_OR_RETURN(providers[name], provider_of(settings, name));
+  }
+  return providers;
+}
+
+std::vector<std::string> provider_warnings(const ProvidersByListener& providers) {
+  std::vector<std::string> warnings;
+  for (const auto& [listener, options] : providers) {
+    if (oauth::scheme_of(options.keys_url) != oauth::UrlScheme::kHttp) continue;
+    warnings.push_back(fmt::format(
+        "listener {} fetches the identity provider's keys without TLS: anyone who can change that "
+        "traffic can authenticate as any user; use https in sasl.oauthbearer.jwks.endpoint.url",
+        listener));
+  }
+  return warnings;
+}
+
 std::vector<std::string> sasl_warnings(const broker::SaslConfig& config,
                                        const std::vector<ListenerSpec>& listeners) {
   std::vector<std::string> warnings;
   for (const auto& listener : listeners) {
     if (!listener.has_sasl() || listener.has_tls()) continue;
     const auto& mechanisms = config.listeners.at(listener.name).mechanisms;
-    const bool has_plain = std::find(mechanisms.begin(), mechanisms.end(),
-                                     broker::SaslMechanism::kPlain) != mechanisms.end();
-    warnings.push_back(
-        fmt::format("listener {} has SASL without TLS: anyone who can read the network traffic can "
-                    "read the records{}; SASL_SSL protects them",
-                    listener.name, has_plain ? " and the passwords of PLAIN" : ""));
+    const auto has = [&](auto mechanism) { return std::ranges::count(mechanisms, mechanism) > 0; };
+    warnings.push_back(fmt::format(
+        "listener {} has SASL without TLS: anyone who can read the network traffic can "
+        "read the records{}{}; SASL_SSL protects them",
+        listener.name, has(broker::SaslMechanism::kPlain) ? " and the passwords of PLAIN" : "",
+        has(broker::SaslMechanism::kOauthBearer) ? " and the access tokens" : ""));
   }
   return warnings;
 }

@@ -53,6 +53,23 @@ bool is_kafka_setting(std::string_view name) {
   return std::ranges::find(listed, name) != listed.end();
 }
 
+bool is_token_setting(const SettingSpec& spec) {
+  return spec.name.starts_with("sasl.oauthbearer.") ||
+         spec.name == "sasl.server.callback.handler.class";
+}
+
+std::optional<std::string> why_limit_is_never_read(const Property& property,
+                                                   const SettingSpec& spec,
+                                                   const ListenerMap& listeners) {
+  for (const auto& listener : listeners.clients) {
+    if (property.key ==
+        fmt::format("{}{}.{}", kListenerPrefix, absl::AsciiStrToLower(listener.name), spec.name))
+      return std::nullopt;
+  }
+  return fmt::format("{}: {} has no effect: there is no such listener for clients", property.source,
+                     property.key);
+}
+
 }  // namespace
 
 bool is_security_setting(std::string_view name) {
@@ -80,6 +97,9 @@ Status check_security_name(const Property& property, const ListenerMap& listener
 std::optional<std::string> why_never_read(const Property& property, const ListenerMap& listeners) {
   const SettingSpec* const spec = find_listener_setting(property.key);
   if (spec == nullptr || spec->effect != SettingEffect::kWorks) return std::nullopt;
+  if (spec->name.starts_with("max.connection"))
+    return why_limit_is_never_read(property, *spec, listeners);
+  if (is_token_setting(*spec)) return std::nullopt;  // see why_no_provider_reads()
   const bool is_of_tls = spec->name.starts_with("ssl.");
   const bool is_login_time = spec->name == "connections.max.reauth.ms";
   const bool is_jaas = spec->name == "sasl.jaas.config";
@@ -93,12 +113,31 @@ std::optional<std::string> why_never_read(const Property& property, const Listen
                                          spec->name);
     };
     if (is_named("") || ((is_jaas || is_login_time) && is_named("plain.")) ||
+        (is_login_time && is_named("oauthbearer.")) ||
         (is_login_time && (is_named("scram-sha-256.") || is_named("scram-sha-512."))))
       return std::nullopt;
   }
   return fmt::format(
       "{}: {} has no effect: no listener for clients with {} reads it under this name",
       property.source, property.key, is_of_tls ? "TLS" : "SASL");
+}
+
+std::optional<std::string> why_no_provider_reads(const Property& property,
+                                                 const ProvidersByListener& providers) {
+  const SettingSpec* spec = find_setting(property.key, SettingScope::kNode);
+  if (spec == nullptr) spec = find_listener_setting(property.key);
+  if (spec == nullptr || !is_token_setting(*spec) || property.value.empty()) return std::nullopt;
+  for (const auto& [listener, provider] : providers) {
+    const std::string own = fmt::format("{}{}.", kListenerPrefix, absl::AsciiStrToLower(listener));
+    for (const std::string& prefix : {std::string(), own, own + "oauthbearer."}) {
+      if (property.key == prefix + std::string(spec->name)) return std::nullopt;
+    }
+  }
+  return fmt::format(
+      "{}: {} has no effect: no listener with OAUTHBEARER in sasl.enabled.mechanisms reads it "
+      "under "
+      "this name",
+      property.source, property.key);
 }
 
 }  // namespace millrace::node

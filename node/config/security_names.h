@@ -6,6 +6,7 @@
 
 #include "base/settings/properties.h"
 #include "node/config/listeners.h"
+#include "node/oauth/provider_options.h"
 
 namespace millrace::node {
 
@@ -19,5 +20,9 @@ Status check_security_name(const Property& property, const ListenerMap& listener
 
 /// Returns a warning if a per-listener setting is valid, but its listener never reads it.
 std::optional<std::string> why_never_read(const Property& property, const ListenerMap& listeners);
+
+/// Returns a warning if the property is a setting of OAUTHBEARER that none of the providers uses.
+std::optional<std::string> why_no_provider_reads(const Property& property,
+                                                 const ProvidersByListener& providers);
 
 }  // namespace millrace::node

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/client_quota.h"
 #include "broker/groups/group_details.h"
 #include "health/cluster_snapshot.h"
 #include "node/console/history.h"
@@ -32,6 +33,7 @@ enum class ReportKind : std::uint8_t {
   kMirrors = 7,
   kHistory = 8,
   kSharePartitions = 9,  // of one group, which the node leads
+  kClients = 10,
 };
 
 struct ReportRequest {
@@ -198,6 +200,7 @@ struct NodeReport {
   std::vector<MirrorReport> mirrors;  // a mirror may appear several times
   std::vector<HistoryExcerpt> histories;
   std::vector<SharePartitionReport> share_partitions;
+  std::vector<broker::ClientUsage> clients;
 
   friend bool operator==(const NodeReport&, const NodeReport&) = default;
 };

@@ -142,6 +142,11 @@ void NodeReporter::report(const ReportRequest& request, Done done) {
           std::move(done));
     case ReportKind::kMirrors:
       return report_from_shards(report_mirrors, std::move(done));
+    case ReportKind::kClients:
+      return context_.loop.post([this, done = std::move(done)]() mutable {
+        std::move(done)(shared_report({.clients = context_.listener.client_quotas().top_clients(
+                                           broker::kReportedClientsMax, context_.clock.now())}));
+      });
     case ReportKind::kHistory:
       return context_.link.view(
           [this, request, done = std::move(done)](const ClusterView& view) mutable {

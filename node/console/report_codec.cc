@@ -276,6 +276,29 @@ SharePartitionReport read_share_partition(const wire::SharePartition& from) {
           from.redelivered(), from.pending_dead_letters(),      from.is_full()};
 }
 
+void write_client(const broker::ClientUsage& from, wire::Client& to) {
+  to.set_user(from.user);
+  to.set_client_id(from.client_id);
+  for (const broker::QuotaUsage& each : from.by_key.values) {
+    wire::QuotaUsage& usage = *to.add_usages();
+    usage.set_rate(each.rate);
+    usage.set_throttled(each.throttled);
+    if (each.quota) usage.set_quota(*each.quota);
+    usage.set_rule(each.rule);
+  }
+}
+
+broker::ClientUsage read_client(const wire::Client& from) {
+  broker::ClientUsage to{from.user(), from.client_id()};
+  for (const controller::QuotaKey key : controller::kClientQuotaKeys) {
+    if (static_cast<int>(key) >= from.usages_size()) break;
+    const wire::QuotaUsage& usage = from.usages(static_cast<int>(key));
+    to.by_key[key] = {usage.rate(), usage.throttled(), if_present(usage.has_quota(), usage.quota()),
+                      usage.rule()};
+  }
+  return to;
+}
+
 void write_mirror(const MirrorReport& from, wire::Mirror& to) {
   to.set_name(from.name);
   for (const std::string& problem : from.problems) to.add_problems(problem);
@@ -351,8 +374,7 @@ Result<ReportRequest> decode_report_request(ByteView bytes) {
   if (!is_report_request(bytes) ||
       !message.ParseFromArray(bytes.data() + 1, static_cast<int>(bytes.size() - 1)))
     return fail(ErrorCode::kMalformed, "the request for a report cannot be parsed");
-  if (message.kind() == 0 ||
-      message.kind() > static_cast<std::uint32_t>(ReportKind::kSharePartitions))
+  if (message.kind() == 0 || message.kind() > static_cast<std::uint32_t>(ReportKind::kClients))
     return fail(ErrorCode::kUnsupportedVersion, "its release does not have this report");
   if (std::cmp_greater(message.partitions_size(), kRequestedPartitionsMax))
     return fail(ErrorCode::kLimitReached, "the request for a report names too many partitions");
@@ -379,6 +401,7 @@ SharedBytes encode_report(const NodeReport& report) {
   }
   for (const SharePartitionReport& each : report.share_partitions)
     write_share_partition(each, *message.add_share_partitions());
+  for (const broker::ClientUsage& each : report.clients) write_client(each, *message.add_clients());
   return serialize_after({}, message);
 }
 
@@ -396,6 +419,7 @@ Result<NodeReport> decode_report(ByteView bytes) {
   for (const wire::Mirror& each : message.mirrors()) report.mirrors.push_back(read_mirror(each));
   for (const wire::SharePartition& each : message.share_partitions())
     report.share_partitions.push_back(read_share_partition(each));
+  for (const wire::Client& each : message.clients()) report.clients.push_back(read_client(each));
   for (const wire::History& each : message.histories())
     report.histories.push_back(
         {NodeId(each.node()), {read_points(each.hour()), read_points(each.day())}});

@@ -17,7 +17,7 @@ void ReadThrottle::set_capacity(std::uint64_t bytes_per_second) {
   const auto capacity = static_cast<double>(bytes_per_second);
   if (capacity == capacity_) return;
   capacity_ = capacity;
-  read_rate_ = ByteRate(1);  // forgets the delays that were computed from the old capacity
+  read_rate_ = TokenBucket(1, /*burst=*/Duration(0));  // forgets the backlog of reads
 }
 
 MonotonicTime ReadThrottle::observe_rates(MonotonicTime now) {
@@ -40,10 +40,10 @@ Duration ReadThrottle::on_read(std::uint64_t bytes, bool may_delay, MonotonicTim
   const double written = write_rate_.per_second();
   if (written < kIdleWriteRate) return Duration(0);
   const double left = capacity_ * kUsableShare - written - scrub_rate_.per_second();
-  read_rate_.set(std::max(left, capacity_ * kReadShareMin));
+  read_rate_.set_rate(std::max(left, capacity_ * kReadShareMin), now);
   // A read waits for the earlier ones only, so a single read is never delayed.
-  const Duration backlog = read_rate_.spend(0, now);
-  if (backlog < kDelayMax) static_cast<void>(read_rate_.spend(bytes, now));
+  const Duration backlog = read_rate_.debt(now);
+  if (backlog < kDelayMax) read_rate_.spend(static_cast<double>(bytes), now);
   const Duration delay = may_delay ? std::min(backlog, kDelayMax) : Duration(0);
   total_delay_ += delay;
   return delay;

@@ -6,7 +6,7 @@
 
 #include "base/clock.h"
 #include "base/recent_rate.h"
-#include "node/disk/byte_rate.h"
+#include "base/token_bucket.h"
 #include "node/loops/mutex.h"
 #include "storage/directory_writer.h"
 
@@ -63,7 +63,7 @@ class ReadThrottle {
   std::uint64_t scrubbed_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   RecentRate scrub_rate_ ABSL_GUARDED_BY(mutex_){kWriteRateMemory};
   MonotonicTime observed_at_ ABSL_GUARDED_BY(mutex_);
-  ByteRate read_rate_ ABSL_GUARDED_BY(mutex_){1};
+  TokenBucket read_rate_ ABSL_GUARDED_BY(mutex_){1, /*burst=*/Duration(0)};
   Duration total_delay_ ABSL_GUARDED_BY(mutex_){0};
 };
 

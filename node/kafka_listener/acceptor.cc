@@ -17,6 +17,7 @@ namespace {
 
 constexpr auto kPauseWithoutDescriptors = std::chrono::milliseconds(100);
 constexpr int kAcceptsPerTurn = 64;
+constexpr auto kRefusalDelay = std::chrono::seconds(1);
 constexpr int kRefusalLinesPerInterval = 3;
 constexpr Duration kRefusalLineInterval = std::chrono::seconds(10);
 
@@ -58,6 +59,9 @@ struct Acceptor::Impl : std::enable_shared_from_this<Impl> {
 
   void accept_some() {
     for (int i = 0; i < kAcceptsPerTurn; ++i) {
+      if (const Duration delay = admission->accept_delay(listener_name, clock.now());
+          delay > Duration(0))
+        return pause_for(delay);
       sockaddr_storage address{};
       socklen_t length = sizeof address;
       const int accepted = accept4(socket.descriptor(), reinterpret_cast<sockaddr*>(&address),
@@ -75,18 +79,35 @@ struct Acceptor::Impl : std::enable_shared_from_this<Impl> {
   }
 
   void admit(int accepted, std::string ip) {
-    const auto limit = admission->admit(ip);
-    if (!limit) {
+    const auto refusal = admission->admit(listener_name, ip, clock.now());
+    if (!refusal) {
       on_connection(accepted, std::move(ip));
       return;
     }
-    ::close(accepted);
+    if (refusal->is_delayed && delayed_refusals < kDelayedRefusalsMax) {
+      close_later(accepted);
+    } else {
+      ::close(accepted);
+    }
     if (lines.allow(clock.now())) {
-      log_warn("refused a connection", {{"limit", *limit},
+      log_warn("refused a connection", {{"limit", refusal->limit},
                                         {"client", ip},
                                         {"listener", listener_name},
                                         lines.take_suppressed()});
     }
+  }
+
+  void close_later(int accepted) {
+    ++delayed_refusals;
+    // The socket closes with the handler, also if the loop stops before the timer fires.
+    auto owner =
+        std::make_unique<boost::asio::posix::stream_descriptor>(pause.get_executor(), accepted);
+    const auto timer =
+        std::make_shared<boost::asio::steady_timer>(pause.get_executor(), kRefusalDelay);
+    timer->async_wait([self = weak_from_this(), timer,
+                       owner = std::move(owner)](const boost::system::error_code& /*aborted*/) {
+      if (const auto impl = self.lock()) --impl->delayed_refusals;
+    });
   }
 
   void pause_after(int error) {
@@ -95,7 +116,11 @@ struct Acceptor::Impl : std::enable_shared_from_this<Impl> {
           "cannot accept connections for the moment",
           {{"reason", std::strerror(error)}, {"listener", listener_name}, lines.take_suppressed()});
     }
-    pause.expires_after(kPauseWithoutDescriptors);
+    pause_for(kPauseWithoutDescriptors);
+  }
+
+  void pause_for(Duration delay) {
+    pause.expires_after(delay);
     pause.async_wait([self = shared_from_this()](const boost::system::error_code& aborted) {
       if (!aborted && !self->stopped) self->accept_some();
     });
@@ -118,6 +143,7 @@ struct Acceptor::Impl : std::enable_shared_from_this<Impl> {
   OnConnection on_connection;
   LineLimit lines;
   ListeningSocket socket;
+  std::size_t delayed_refusals = 0;
   bool stopped = false;
 };
 

@@ -12,13 +12,18 @@
 
 namespace millrace::node {
 
+/// The most refused connections of a listener that wait to be closed. Further ones are closed at
+/// once.
+inline constexpr std::size_t kDelayedRefusalsMax = 32;
+
 /// Accepts the connections of one listener and hands them on. A connection above a limit is closed
-/// at once; when descriptors run out it waits a moment before it tries again, without a busy loop.
+/// at once, or after a second if its address connects too often. The acceptor pauses while the
+/// listener is above its rate, and when descriptors run out.
 ///
 /// Owner: the assembly; lives on `loop`. Create and destroy while the loop does not run, or on it.
 class Acceptor {
  public:
-  /// Gets an open socket that it now owns, and the client's address. Admission::leave(ip) is due
+  /// Gets an open socket that it now owns, and the client's address. Admission::leave() is due
   /// when the connection ends.
   using OnConnection = absl::AnyInvocable<void(int descriptor, std::string ip)>;
 

@@ -52,6 +52,8 @@ class ByteStream {
   virtual IoOutcome write(std::span<const iovec> from) = 0;
   virtual void wait_readable() = 0;
   virtual void wait_writable() = 0;
+  /// Whether the peer has closed its end, found out without reading.
+  [[nodiscard]] virtual bool has_peer_closed() const = 0;
   /// A request has come in part, and nothing will be written before the rest is there.
   virtual void on_partial_request() {}
   /// Who the client has proven to be, once; there before its first byte is read. Nothing where the

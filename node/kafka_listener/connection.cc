@@ -31,9 +31,11 @@ Connection::Connection(broker::ConnectionId id, std::unique_ptr<ByteStream> stre
       stream_(std::move(stream)),
       host_(host),
       reader_(std::move(pool), std::move(budget)),
+      quota_(host.quotas()),
       context_(std::move(context)),
       opened_at_(host.now()),
       last_activity_(opened_at_) {
+  context_.quota = &quota_;
   stream_->set_events(this);
 }
 
@@ -67,6 +69,7 @@ std::size_t Connection::read_once() {
   const int used = reader_.next_buffers(scratch, buffers);
   std::size_t asked = 0;
   for (int i = 0; i < used; ++i) asked += buffers[i].iov_len;
+  const MonotonicTime began = host_.now();
   const auto outcome = stream_->read({buffers.data(), static_cast<std::size_t>(used)});
   switch (outcome.kind) {
     case IoOutcome::Kind::kWouldBlock:
@@ -91,6 +94,7 @@ std::size_t Connection::read_once() {
     return 0;
   }
   received_at_ = last_activity_ = host_.now();
+  quota_.add_request_time(received_at_ - began);
   if (waiting_.size() != frames_before || !reader_.is_inside_frame()) receiving_.end();
   if (reader_.is_inside_frame()) receiving_.begin(last_activity_);
   receiving_.moved(outcome.bytes);
@@ -106,13 +110,21 @@ FrameBounds Connection::frame_bounds() const {
 
 void Connection::dispatch() {
   while (!closed_ && !draining_ && !waiting_.empty() && may_dispatch(waiting_.front())) {
+    const MonotonicTime began = host_.now();
+    // Requests that wait for a quota must leave most of the memory to the other clients.
+    const bool may_hold = host_.budget().used() < host_.budget().soft_limit() / 2;
+    if (context_.is_authenticated &&
+        !quota_.admit(waiting_.front().view(), context_.principal, may_hold, began))
+      return;
     auto frame = std::move(waiting_.front());
     waiting_.pop_front();
     last_api_ = api_of(frame);
     const auto sequence = replies_.open(frame.size());
-    timer_.on_dispatch(frame.view(), received_at_, host_.now());
+    timer_.on_dispatch(frame.view(), received_at_, began);
     host_.handler().on_request({id_, sequence}, context_, std::move(frame));
-    timer_.on_handled(host_.now());
+    const MonotonicTime handled = host_.now();
+    timer_.on_handled(handled);
+    quota_.add_request_time(handled - began);
   }
 }
 
@@ -129,12 +141,18 @@ bool Connection::may_dispatch(const SharedBytes& frame) const {
 }
 
 bool Connection::may_read() const {
-  return !draining_ && waiting_.empty() &&
+  return !draining_ && waiting_.empty() && !quota_.throttled_until() &&
          (reader_.is_inside_frame() || !host_.budget().is_above_soft());
 }
 
 void Connection::continue_reading() {
-  if (closed_ || read_armed_ || draining_) return;
+  if (closed_ || draining_) return;
+  if (const auto& until = quota_.throttled_until()) {
+    receiving_.end();
+    if (std::exchange(throttle_timer_, until) != until) host_.end_throttle_at(*this, *until);
+    return;
+  }
+  if (read_armed_) return;
   if (!may_read()) {
     receiving_.end();  // it is us who keep the client waiting
     if (waiting_.empty() && !std::exchange(paused_, true)) host_.resume_later(*this);
@@ -150,6 +168,14 @@ void Connection::continue_reading() {
 
 void Connection::resume_reading() {
   paused_ = false;
+  continue_reading();
+}
+
+void Connection::end_throttle(MonotonicTime now) {
+  if (closed_ || !quota_.end_throttle(now)) return;
+  throttle_timer_.reset();
+  last_activity_ = now;
+  dispatch();
   continue_reading();
 }
 
@@ -203,6 +229,7 @@ void Connection::flush() {
     }
   }
   if (closed_) return;
+  quota_.add_request_time(std::max(began, last_activity_) - began);
   timer_.on_write({began, std::max(began, last_activity_), replies_.in_flight()}, host_.times());
   if (!replies_.has_output()) sending_.end();
   dispatch();
@@ -222,6 +249,7 @@ void Connection::on_writable() {
 }
 
 void Connection::sweep(MonotonicTime now) {
+  end_throttle(now);  // the quotas may have changed
   if (closed_) return;
   const auto& limits = host_.limits();
   if (farewell_ == Farewell::kWaiting) {
@@ -231,6 +259,10 @@ void Connection::sweep(MonotonicTime now) {
           fmt::format(
               "the client did not log in within {} s",
               std::chrono::duration_cast<std::chrono::seconds>(limits.login_timeout).count()));
+  } else if (quota_.throttle_time(now) > kFirstRequestWaitMax && stream_->has_peer_closed()) {
+    // After a shorter delay the remaining requests are served: with acks=0 the client does not
+    // wait.
+    close(CloseKind::kPeer, "closed by the throttled client");
   } else if (receiving_.has_stalled(now, limits)) {
     close(CloseKind::kError, fmt::format("the client sends a request too slowly: {} of {} bytes",
                                          reader_.received_bytes(), reader_.frame_bytes()));
@@ -238,7 +270,7 @@ void Connection::sweep(MonotonicTime now) {
     close(CloseKind::kError, fmt::format("the client does not read its responses: {} bytes wait",
                                          replies_.unwritten_bytes()));
   } else if (replies_.in_flight() == 0 && !reader_.is_inside_frame() && waiting_.empty() &&
-             now - last_activity_ >= limits.idle_timeout) {
+             !quota_.throttled_until() && now - last_activity_ >= limits.idle_timeout) {
     close(CloseKind::kIdle, "idle");
   }
 }
@@ -288,6 +320,7 @@ void Connection::discard_input() {
 void Connection::close(CloseKind kind, const std::string& reason) {
   if (closed_) return;
   closed_ = true;
+  quota_.on_closed(host_.now());
   stream_->close();
   host_.on_closed(*this, kind, reason);
 }

@@ -13,6 +13,7 @@
 #include "node/kafka_listener/reply_queue.h"
 #include "node/kafka_listener/request_handler.h"
 #include "node/kafka_listener/request_timer.h"
+#include "node/quota/connection_quota.h"
 
 namespace millrace::node {
 
@@ -36,17 +37,20 @@ class ConnectionHost {
   [[nodiscard]] virtual MemoryBudget& budget() = 0;
   [[nodiscard]] virtual RequestHandler& handler() = 0;
   [[nodiscard]] virtual RequestTimes& times() = 0;
+  [[nodiscard]] virtual ClientQuotas& quotas() = 0;
   /// Output has gathered: call flush() at the end of this turn.
   virtual void flush_later(class Connection& connection) = 0;
   /// Reading stopped for want of memory: call resume_reading() when there is some.
   virtual void resume_later(class Connection& connection) = 0;
+  /// The client is throttled: call end_throttle() at that time.
+  virtual void end_throttle_at(class Connection& connection, MonotonicTime when) = 0;
   /// The stream is closed; destroy the connection once no call into it is on the stack.
   virtual void on_closed(class Connection& connection, CloseKind kind,
                          const std::string& reason) = 0;
 };
 
 /// One client connection: reads requests, hands them over, writes replies in the order of requests.
-/// When a limit is reached it stops reading, and TCP makes the client wait.
+/// When a limit or a quota is reached it stops reading, and TCP makes the client wait.
 ///
 /// Owner: the loop's ConnectionSet; lives on that loop. Invariants:
 /// 1. While idle it holds no buffer.
@@ -73,6 +77,8 @@ class Connection final : private ByteStream::Events {
   /// Writes what there is.
   void flush();
   void resume_reading();
+  /// Continues with the requests, unless the client is still throttled.
+  void end_throttle(MonotonicTime now);
   /// Checks the time limits; called every second or so.
   void sweep(MonotonicTime now);
   /// Reads no further request; closes when the replies to those in flight are written.
@@ -106,6 +112,8 @@ class Connection final : private ByteStream::Events {
   ReplyQueue replies_;
   std::optional<kafka::ApiKey> last_api_;  // of the request that was dispatched last
   RequestTimer timer_;
+  ConnectionQuota quota_;
+  std::optional<MonotonicTime> throttle_timer_;  // the last time given to end_throttle_at()
   std::uint64_t reply_bytes_charged_ = 0;
   broker::RequestContext context_;
   const MonotonicTime opened_at_;

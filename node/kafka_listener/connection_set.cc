@@ -62,6 +62,20 @@ void ConnectionSet::resume_later(Connection& connection) {
   if (paused_.size() == 1) hooks_.paused();
 }
 
+void ConnectionSet::end_throttle_at(Connection& connection, MonotonicTime when) {
+  const auto added = throttle_ends_.emplace(when, connection.id()).first;
+  if (added == throttle_ends_.begin()) hooks_.throttled(when);
+}
+
+void ConnectionSet::end_throttles() {
+  const MonotonicTime at = now();
+  while (!throttle_ends_.empty() && throttle_ends_.begin()->first <= at) {
+    const broker::ConnectionId id = throttle_ends_.extract(throttle_ends_.begin()).value().second;
+    if (auto* connection = find(id)) connection->end_throttle(at);
+  }
+  if (!throttle_ends_.empty()) hooks_.throttled(throttle_ends_.begin()->first);
+}
+
 void ConnectionSet::end_turn_later() {
   if (std::exchange(end_turn_scheduled_, true)) return;
   hooks_.later([this] { end_turn(); });

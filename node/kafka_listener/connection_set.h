@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "base/executor.h"
@@ -22,6 +23,7 @@ class ConnectionSet final : private ConnectionHost {
   struct Shared {
     std::shared_ptr<BlockPool> pool;
     std::shared_ptr<MemoryBudget> budget;
+    std::shared_ptr<ClientQuotas> quotas = std::make_shared<ClientQuotas>();
   };
   /// What the set asks of its loop.
   struct Hooks {
@@ -29,6 +31,8 @@ class ConnectionSet final : private ConnectionHost {
     absl::AnyInvocable<void(Task)> later;
     /// Connections wait for memory: call resume_paused() soon, and again while has_paused().
     absl::AnyInvocable<void()> paused;
+    /// Call end_throttles() at that time, instead of any time that was given before.
+    absl::AnyInvocable<void(MonotonicTime)> throttled;
   };
 
   ConnectionSet(const Clock& clock, ConnectionLimits limits, Shared shared, RequestHandler& handler,
@@ -46,6 +50,8 @@ class ConnectionSet final : private ConnectionHost {
   /// Lets connections read again that waited for memory, if there is some.
   void resume_paused();
   [[nodiscard]] bool has_paused() const { return !paused_.empty(); }
+  /// Lets the connections continue whose throttle time is over.
+  void end_throttles();
   /// No further requests; connections close as their replies are written.
   void drain();
   void close_all();
@@ -68,7 +74,9 @@ class ConnectionSet final : private ConnectionHost {
   MemoryBudget& budget() override { return *shared_.budget; }
   RequestHandler& handler() override { return handler_; }
   RequestTimes& times() override { return times_; }
+  ClientQuotas& quotas() override { return *shared_.quotas; }
   void flush_later(Connection& connection) override;
+  void end_throttle_at(Connection& connection, MonotonicTime when) override;
   void resume_later(Connection& connection) override;
   void on_closed(Connection& connection, CloseKind kind, const std::string& reason) override;
 
@@ -87,6 +95,7 @@ class ConnectionSet final : private ConnectionHost {
   absl::flat_hash_map<broker::ConnectionId, Entry> connections_;
   std::vector<broker::ConnectionId> to_flush_;
   std::vector<broker::ConnectionId> paused_;
+  std::set<std::pair<MonotonicTime, broker::ConnectionId>> throttle_ends_;
   std::vector<Entry> retired_;
   bool end_turn_scheduled_ = false;
   RequestTimes times_;

@@ -24,12 +24,14 @@ struct KafkaListener::LoopPart {
       : loop(loop),
         sweep_timer(loop.context()),
         resume_timer(loop.context()),
+        throttle_timer(loop.context()),
         handshakes(clock),
         connections(clock, limits, std::move(shared), handler, {}) {}
 
   Loop& loop;
   boost::asio::steady_timer sweep_timer;
   boost::asio::steady_timer resume_timer;
+  boost::asio::steady_timer throttle_timer;
   HandshakeLimiter handshakes;
   ConnectionSet connections;
   std::atomic<std::size_t> assigned = 0;  // connections here or on their way
@@ -39,16 +41,17 @@ KafkaListener::KafkaListener(const Clock& clock, Options options, std::shared_pt
                              const std::vector<Part>& parts)
     : clock_(clock),
       options_(options),
-      admission_(
-          std::make_shared<Admission>(options.connections_max, options.connections_per_ip_max)),
+      admission_(std::make_shared<Admission>(options.admission, options.bursts.traffic)),
       pool_(std::move(pool)),
-      budget_(std::make_shared<MemoryBudget>(options.memory_bytes)) {
+      budget_(std::make_shared<MemoryBudget>(options.memory_bytes)),
+      quotas_(std::make_shared<ClientQuotas>(options.bursts)) {
   for (const auto& [loop, handler] : parts) {
-    auto part = std::make_unique<LoopPart>(*loop, clock, options.limits,
-                                           ConnectionSet::Shared{pool_, budget_}, *handler);
+    auto part = std::make_unique<LoopPart>(
+        *loop, clock, options.limits, ConnectionSet::Shared{pool_, budget_, quotas_}, *handler);
     part->connections.set_hooks(
         {.later = [loop = loop](Task task) { boost::asio::post(loop->context(), std::move(task)); },
-         .paused = [this, raw = part.get()] { resume_soon(*raw); }});
+         .paused = [this, raw = part.get()] { resume_soon(*raw); },
+         .throttled = [raw = part.get()](MonotonicTime when) { end_throttles_at(*raw, when); }});
     parts_.push_back(std::move(part));
   }
 }
@@ -96,10 +99,10 @@ void KafkaListener::adopt(const BoundListener& listener, int descriptor, std::st
   auto stream = listener.tls ? make_tls_stream(part.loop, descriptor, listener.tls->current(),
                                                part.handshakes)
                              : make_tcp_stream(part.loop, descriptor);
-  auto on_gone = [admission = admission_, &part, ip = std::move(ip)] {
+  auto on_gone = [admission = admission_, &part, name = listener.name, ip = std::move(ip)] {
     part.assigned.fetch_sub(1);
     log_debug("a client disconnected", {{"client", ip}});
-    admission->leave(ip);
+    admission->leave(name, ip);
   };
   part.loop.post([&part, id, stream = std::move(stream), context = std::move(context),
                   on_gone = std::move(on_gone)]() mutable {
@@ -108,7 +111,11 @@ void KafkaListener::adopt(const BoundListener& listener, int descriptor, std::st
 }
 
 void KafkaListener::keep_time(LoopPart& part) {
-  if (&part == parts_.front().get()) pool_->trim();
+  if (&part == parts_.front().get()) {
+    pool_->trim();
+    admission_->sweep(clock_.now());
+    quotas_->sweep(clock_.now());
+  }
   part.connections.sweep();
   part.handshakes.sweep();
   part.sweep_timer.expires_after(kSweepInterval);
@@ -126,13 +133,24 @@ void KafkaListener::resume_soon(LoopPart& part) {
   });
 }
 
+void KafkaListener::end_throttles_at(LoopPart& part, MonotonicTime when) {
+  part.throttle_timer.expires_at(std::chrono::steady_clock::time_point(when.time_since_epoch()));
+  part.throttle_timer.async_wait([&part](const boost::system::error_code& error) {
+    if (!error) part.connections.end_throttles();
+  });
+}
+
 void KafkaListener::reply(std::size_t part, broker::RequestId request, broker::Reply reply) {
   parts_[part]->connections.reply(request, std::move(reply));
 }
 
-void KafkaListener::set_connection_limits(std::size_t connections_max,
-                                          std::size_t connections_per_ip_max) {
-  admission_->set_limits(connections_max, connections_per_ip_max);
+void KafkaListener::set_connection_limits(AdmissionLimits limits) {
+  admission_->set_limits(std::move(limits));
+}
+
+void KafkaListener::set_quotas(const std::shared_ptr<const controller::Quotas>& quotas) {
+  admission_->set_quotas(quotas);
+  quotas_->set_quotas(quotas);
 }
 
 void KafkaListener::drain() {
@@ -163,7 +181,7 @@ DurationHistogram KafkaListener::produce_times(std::size_t part) const {
 }
 
 KafkaListener::Stats KafkaListener::stats() const {
-  Stats stats{0, connections_created_.load(), 0, budget_->used()};
+  Stats stats{0, connections_created_.load(), 0, budget_->used(), admission_->refusals()};
   for (const auto& part : parts_) {
     stats.connections += part->connections.connection_count();
     stats.closed_for_error += part->connections.error_count();

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -29,8 +30,8 @@ class KafkaListener {
  public:
   struct Options {
     ConnectionLimits limits;
-    std::size_t connections_max = 10'000;
-    std::size_t connections_per_ip_max = 2'147'483'647;
+    AdmissionLimits admission;
+    QuotaBursts bursts;
     std::uint64_t memory_bytes = 256 << 20;  // see MemoryBudget
   };
   /// A loop and who handles the requests of its connections.
@@ -43,6 +44,7 @@ class KafkaListener {
     std::uint64_t created;
     std::uint64_t closed_for_error;
     std::uint64_t memory_used;
+    std::map<std::string, std::uint64_t> refusals{};  // by the name of the limit
   };
 
   /// Takes the memory of frames from `pool`.
@@ -55,7 +57,11 @@ class KafkaListener {
   /// Only on the loop of `part`.
   void reply(std::size_t part, broker::RequestId request, broker::Reply reply);
   /// Any thread: for connections from now on.
-  void set_connection_limits(std::size_t connections_max, std::size_t connections_per_ip_max);
+  void set_connection_limits(AdmissionLimits limits);
+  /// Any thread.
+  void set_quotas(const std::shared_ptr<const controller::Quotas>& quotas);
+  /// Any thread may use the result.
+  [[nodiscard]] const ClientQuotas& client_quotas() const { return *quotas_; }
   /// Any thread: no further connections, no further requests; connections close as their replies
   /// are written.
   void drain();
@@ -74,6 +80,7 @@ class KafkaListener {
 
   void keep_time(LoopPart& part);
   void resume_soon(LoopPart& part);
+  static void end_throttles_at(LoopPart& part, MonotonicTime when);
   void adopt(const BoundListener& listener, int descriptor, std::string ip);
   LoopPart& emptiest();
 
@@ -82,6 +89,7 @@ class KafkaListener {
   const std::shared_ptr<Admission> admission_;
   const std::shared_ptr<BlockPool> pool_;
   const std::shared_ptr<MemoryBudget> budget_;
+  const std::shared_ptr<ClientQuotas> quotas_;
   std::vector<std::unique_ptr<LoopPart>> parts_;
   std::vector<std::unique_ptr<Acceptor>> acceptors_;  // on the first part's loop
   std::atomic<std::uint64_t> connections_created_ = 0;

@@ -1,5 +1,7 @@
 #include "node/kafka_listener/ready_socket.h"
 
+#include <poll.h>
+
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/post.hpp>
@@ -46,6 +48,11 @@ void ReadySocket::wait_writable(Event event) {
 
 void ReadySocket::call_soon(Event event) {
   boost::asio::post(descriptor_->context, [events = events_, event] { tell(events, event); });
+}
+
+bool ReadySocket::has_peer_closed() const {
+  pollfd watched{number_, POLLRDHUP, 0};
+  return poll(&watched, 1, 0) > 0;
 }
 
 void ReadySocket::close() {

@@ -29,6 +29,7 @@ class ReadySocket {
   void wait_readable(Event event);
   void wait_writable(Event event);
   void call_soon(Event event);
+  [[nodiscard]] bool has_peer_closed() const;
   /// No event is called after this. Idempotent.
   void close();
 

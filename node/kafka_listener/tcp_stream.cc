@@ -43,6 +43,7 @@ class TcpStream final : public ByteStream {
 
   void wait_readable() override { socket_.wait_readable(&Events::on_readable); }
   void wait_writable() override { socket_.wait_writable(&Events::on_writable); }
+  [[nodiscard]] bool has_peer_closed() const override { return socket_.has_peer_closed(); }
   void close() override { socket_.close(); }
 
  private:

@@ -46,6 +46,7 @@ class TlsStream final : public ByteStream, private HandshakeLimiter::Stream {
   IoOutcome write(std::span<const iovec> from) override;
   void wait_readable() override;
   void wait_writable() override;
+  [[nodiscard]] bool has_peer_closed() const override { return socket_.has_peer_closed(); }
   /// librdkafka writes a request as several records, and with Nagle's algorithm holds back the
   /// later ones until the first is acknowledged: a delayed ACK would add 40 ms to each such
   /// request.

@@ -3,6 +3,7 @@
 #include <map>
 
 #include "node/metrics/capacity_metrics.h"
+#include "node/metrics/client_metrics.h"
 #include "node/metrics/cluster_metrics.h"
 #include "node/metrics/connection_metrics.h"
 #include "node/metrics/metrics_text.h"
@@ -185,6 +186,7 @@ std::string render_metrics(const NodeSample& sample) {
   add_denials(text, sample);
   add_fetched_bytes(text, sample);
   add_connection_metrics(text, sample);
+  add_client_metrics(text, sample);
   add_replica_metrics(text, sample);
   add_groups(text, sample);
   add_mirror_metrics(text, sample);

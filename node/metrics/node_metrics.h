@@ -11,6 +11,7 @@
 #include "broker/share/share_stats.h"
 #include "node/kafka_listener/kafka_listener.h"
 #include "node/metadata/controller_sample.h"
+#include "node/oauth/identity_provider.h"
 #include "node/peer/peer_counters.h"
 #include "node/quorum/quorum_sample.h"
 #include "node/replication/replication_counters.h"
@@ -63,6 +64,9 @@ struct NodeSample {
   std::optional<PeerSample> peers;  // unset without a listener for other nodes
   std::optional<ReplicationCounters> replication;
   KafkaListener::Stats listener{};
+  std::vector<broker::ClientUsage> clients;
+  ByQuotaKey<double> throttled_seconds;
+  std::vector<IdentityProvider::Stats> identity_providers;
   std::vector<CertificateExpiry> certificates;  // of listeners with TLS
   broker::AuthenticationCounters http_logins;
   double console_cpu_seconds = 0;  // on the event loops

@@ -207,6 +207,19 @@ void ShardHost::check_password(broker::PasswordJob job) {
   });
 }
 
+void ShardHost::check_bearer_token(broker::BearerTokenJob job) {
+  exits_.validate_token(
+      job.listener, std::move(job.access_token),
+      [this, token = job.token](const Result<oauth::TokenIdentity>& identity) {
+        using Identity = broker::BearerTokenChecked::Identity;
+        std::vector<broker::ShardMessage> done;
+        done.push_back({broker::BearerTokenChecked{
+            token, identity ? Result<Identity>(Identity{identity->user, identity->lifetime})
+                            : Result<Identity>(fail(identity.error()))}});
+        post(std::move(done));
+      });
+}
+
 void ShardHost::check_records(broker::RecordCheckJob job) {
   pool_.post([this, job = std::move(job)] {
     std::vector<broker::ShardMessage> done;

@@ -13,6 +13,7 @@
 #include "node/loops/io_pool.h"
 #include "node/loops/loop.h"
 #include "node/mirror/source_connections.h"
+#include "node/oauth/identity_provider.h"
 
 namespace millrace::node {
 
@@ -39,6 +40,9 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
     absl::AnyInvocable<void(broker::ShardIndex, broker::CompactionJob)> compact;
     /// For the store of groups; answered by GroupStoreDone.
     absl::AnyInvocable<void(broker::ShardIndex, broker::GroupStoreJob)> run_store;
+    /// Validates an access token with the identity provider of a listener.
+    absl::AnyInvocable<void(const std::string& listener, std::string token, IdentityProvider::Done)>
+        validate_token;
   };
 
   ShardHost(broker::ShardIndex index, broker::ShardConfig config, Loop& loop, const Clock& clock,
@@ -79,6 +83,7 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   void on_inconsistent_message(const broker::InconsistentMessage& message) override;
   void run_store(broker::GroupStoreJob job) override;
   void check_password(broker::PasswordJob job) override;
+  void check_bearer_token(broker::BearerTokenJob job) override;
   void check_records(broker::RecordCheckJob job) override;
   void send_to_source(broker::SourceRequest request) override;
   void close_source_connection(broker::SourceConnectionId connection) override;

@@ -31,7 +31,7 @@ set(benchmarks bench_load bench_commit_round bench_floor bench_rdkafka bench_rel
 add_custom_target(benchmarks DEPENDS ${benchmarks})
 
 # Does every figure come out; how good it is, nobody judges here.
-foreach(bench node quorum compare micro)
+foreach(bench node quorum compare quotas micro)
   millrace_add_test(bench_${bench}_smoke TIMEOUT 900 LABELS process soak bench PROGRAMS millraced millrace ${benchmarks}
     COMMAND ${MILLRACE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/run.py ${bench} --quick
     ENVIRONMENT MILLRACE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})

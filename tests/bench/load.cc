@@ -45,6 +45,8 @@ struct Options {
   int connections = 2;
   std::size_t in_flight = 8;  // batches without an answer, over all connections
   std::int16_t acks = -1;
+  std::string client_id = "bench";
+  double bytes_per_second = 0;  // 0: as fast as the node responds
 };
 
 struct Tally {
@@ -83,7 +85,7 @@ std::vector<std::uint8_t> produce_frame(const Options& options, const SharedByte
   kafka::Writer writer;
   if (const auto status = request.encode(writer, kProduceVersion); !status)
     die(to_string(status.error()));
-  return frame_request(0, kProduceVersion, 1, writer.take());
+  return frame_request(0, kProduceVersion, 1, writer.take(), options.client_id);
 }
 
 void check_produced(ByteView frame) {
@@ -111,13 +113,21 @@ Tally produce_on_one_connection(const Options& options, int number, std::size_t 
   std::vector<Clock::time_point> sent;
   std::size_t next = static_cast<std::size_t>(number) * frames.size() /
                      static_cast<std::size_t>(options.connections);
-  const auto end = Clock::now() + std::chrono::seconds(options.seconds);
+  const auto begin = Clock::now();
+  const auto end = begin + std::chrono::seconds(options.seconds);
+  const std::chrono::duration<double> interval(
+      options.bytes_per_second > 0 ? static_cast<double>(per_request * batch.size()) *
+                                         options.connections / options.bytes_per_second
+                                   : 0);
   std::size_t answered = 0;
   for (;;) {
     const bool sending =
         Clock::now() < end &&
         tally.bytes < options.bytes_max / static_cast<std::uint64_t>(options.connections);
-    if (sending && sent.size() - answered < depth) {
+    const auto due =
+        begin + interval * (static_cast<double>(sent.size()) + 1.0 * number / options.connections);
+    if (sending && answered == sent.size()) std::this_thread::sleep_until(due);
+    if (sending && sent.size() - answered < depth && Clock::now() >= due) {
       sent.push_back(Clock::now());
       connection.send(frames[next++ % frames.size()]);
       continue;
@@ -290,6 +300,8 @@ int run(int argc, char** argv) {
   app.add_option("--bytes", options.bytes_max, "produce no more than about this much");
   app.add_option("--connections", options.connections)->check(CLI::PositiveNumber);
   app.add_option("--in-flight", options.in_flight)->check(CLI::PositiveNumber);
+  app.add_option("--client-id", options.client_id, "of a producer");
+  app.add_option("--rate", options.bytes_per_second, "offer no more bytes per second");
   app.add_option("--acks", options.acks)->check(CLI::IsMember({-1, 1}));
   CLI11_PARSE(app, argc, argv);
   if (mode == "produce") produce(options);

@@ -15,7 +15,6 @@ namespace millrace::bench {
 namespace {
 
 constexpr std::size_t kFrameBytesMax = std::size_t{256} << 20;
-constexpr std::string_view kClientId = "bench";
 
 sockaddr_in parse_address(const std::string& text) {
   const auto colon = text.rfind(':');
@@ -85,15 +84,16 @@ ByteView Connection::receive() {
 }
 
 std::vector<std::uint8_t> frame_request(std::int16_t api_key, std::int16_t version,
-                                        std::int32_t correlation_id, const BytesChain& body) {
+                                        std::int32_t correlation_id, const BytesChain& body,
+                                        std::string_view client_id) {
   // Request header version 1: enough for the not flexible versions that the load generator uses.
-  std::vector<std::uint8_t> frame(4 + 2 + 2 + 4 + 2 + kClientId.size());
+  std::vector<std::uint8_t> frame(4 + 2 + 2 + 4 + 2 + client_id.size());
   store_be<std::int32_t>(frame.data(), static_cast<std::int32_t>(frame.size() - 4 + body.size()));
   store_be<std::int16_t>(frame.data() + 4, api_key);
   store_be<std::int16_t>(frame.data() + 6, version);
   store_be<std::int32_t>(frame.data() + 8, correlation_id);
-  store_be<std::int16_t>(frame.data() + 12, static_cast<std::int16_t>(kClientId.size()));
-  std::memcpy(frame.data() + 14, kClientId.data(), kClientId.size());
+  store_be<std::int16_t>(frame.data() + 12, static_cast<std::int16_t>(client_id.size()));
+  std::memcpy(frame.data() + 14, client_id.data(), client_id.size());
   for (const auto& piece : body.pieces())
     frame.insert(frame.end(), piece.view().begin(), piece.view().end());
   return frame;

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/bytes.h"
@@ -37,6 +38,7 @@ class Connection {
 
 /// A request frame with its length in front, ready to send.
 std::vector<std::uint8_t> frame_request(std::int16_t api_key, std::int16_t version,
-                                        std::int32_t correlation_id, const BytesChain& body);
+                                        std::int32_t correlation_id, const BytesChain& body,
+                                        std::string_view client_id = "bench");
 
 }  // namespace millrace::bench

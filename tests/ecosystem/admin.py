@@ -23,8 +23,8 @@ ANSWERS = {
     "describeProducers": "1",
     "describeClientQuotas": "0",
 }
-# Apache Kafka without an authorizer refuses the ACL calls too; quotas are not implemented yet.
-REFUSED = {"describeAcls", "createAcls", "deleteAcls", "alterClientQuotas"}
+# Apache Kafka without an authorizer refuses the ACL calls too.
+REFUSED = {"describeAcls", "createAcls", "deleteAcls"}
 
 
 def check(run: Run) -> None:
@@ -37,4 +37,4 @@ def check(run: Run) -> None:
     wrong = {name: answer for name, answer in answers.items() if name not in REFUSED and answer != ANSWERS.get(name, "null")}
     require(not wrong, f"wrong answers: {wrong}")
     require(failed.keys() == REFUSED, f"these are not refused any more: {REFUSED - failed.keys()}")
-    run.say(f"{len(answers) - len(failed)} calls answered rightly, {len(failed)} refused: there are no ACLs and quotas")
+    run.say(f"{len(answers) - len(failed)} calls answered rightly, {len(failed)} refused: there is no authorizer")

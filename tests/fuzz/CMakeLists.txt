@@ -15,6 +15,7 @@ millrace_fuzzer(fuzz_replication_codec replication_codec_fuzz.cc ${top}/node/rep
   ${top}/node/replication/share_codec.cc
   RUNS 20000 DEPS millrace_storage millrace_replication_proto)
 millrace_fuzzer(fuzz_sasl_token sasl_token_fuzz.cc ${top}/broker/sasl/plain_token.cc ${top}/broker/sasl/scram_server.cc
+  ${top}/broker/sasl/bearer_token.cc
   RUNS 20000 DEPS millrace_controller millrace_security)
 millrace_fuzzer(fuzz_mirror_source mirror_source_fuzz.cc ${top}/broker/mirror/source_batches.cc ${top}/node/mirror/source_file.cc
   RUNS 5000 DEPS millrace_records_test_support millrace_storage)
@@ -22,3 +23,4 @@ millrace_fuzzer(fuzz_report_codec report_codec_fuzz.cc ${top}/node/console/histo
   RUNS 5000 DEPS millrace_base millrace_console_proto)
 millrace_fuzzer(fuzz_share_snapshot share_snapshot_fuzz.cc ${top}/broker/share/share_snapshot.cc ${top}/broker/share/share_window.cc
   RUNS 20000 DEPS millrace_kafka millrace_storage)
+millrace_fuzzer(fuzz_access_token access_token_fuzz.cc RUNS 3000 DEPS millrace_oauth millrace::cjose absl::strings)

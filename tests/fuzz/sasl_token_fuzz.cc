@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "broker/sasl/bearer_token.h"
 #include "broker/sasl/plain_token.h"
 #include "broker/sasl/scram_server.h"
 
@@ -39,7 +40,10 @@ void check_last(std::string_view token) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   if (size == 0) return 0;
   const auto token = as_text({data + 1, size - 1});
-  switch (data[0] % 3) {
+  switch (data[0] % 4) {
+    case 3:
+      check_refusal(parse_bearer_message(token));
+      break;
     case 0:
       check_refusal(parse_plain_token(token));
       break;

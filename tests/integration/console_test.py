@@ -65,6 +65,7 @@ class ConsoleTest(unittest.TestCase):
         self.check_overview()
         self.check_group_that_falls_behind()
         self.check_lists()
+        self.check_throttled_client()
         self.check_mirror_and_late_transaction()
         self.check_phone_and_dark_mode()
         self.check_documented_fields()
@@ -129,6 +130,14 @@ class ConsoleTest(unittest.TestCase):
         self.browser.open(self.base, "topics", sort="nonsense", page="-3", order="sideways")
         self.browser.wait_for_text("Page 1 of 2")
 
+    def check_throttled_client(self):
+        node = self.cluster.nodes[0]
+        node.millrace("quota", "set", "--client-id", "<b>greedy", "producer_byte_rate=1000")
+        self.browser.open(self.base, "clients", search="greedy")
+        node.millrace("produce", "orders", "-X", "client.id=<b>greedy", stdin="x" * 3000 + "\n")
+        self.browser.wait_for_text("producer_byte_rate 1 kB/s of client-id=<b>greedy", "tbody")
+        self.assertTrue(self.browser.texts("tbody .warn"))
+
     def check_mirror_and_late_transaction(self):
         self.browser.open(self.base, "transactions")
         self.browser.wait_for_text("copied", "tbody")
@@ -171,7 +180,7 @@ class ConsoleTest(unittest.TestCase):
         self.assertEqual(names_in({**response, "group": None} if "group" in response else response) - documented, set(), heading)
 
     def check_documented_fields(self):
-        for path in ("cluster", "history", "session", "topics", "partitions?topic=orders", "groups", "offsets?group=readers", "members?group=readers", "mirrors"):
+        for path in ("cluster", "history", "session", "topics", "partitions?topic=orders", "groups", "offsets?group=readers", "members?group=readers", "mirrors", "clients"):
             self.assert_documented(path.partition("?")[0], self.api(path))
         self.assert_documented("late-transactions", self.late_transactions)
         for path, status in (("topics?limit=1001", 400), ("topics?sort=x", 400), ("topics?serach=x", 400), ("partitions", 400), ("history?range=week", 400),

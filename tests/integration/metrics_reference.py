@@ -28,6 +28,12 @@ OCCASIONAL = {
                                                      frozenset({"topic", "partition", "producer_id"})),
     "millrace_logins_total": Family("/metrics", "counter", "Successful client authentications.", frozenset({"mechanism"})),
     "millrace_refused_logins_total": Family("/metrics", "counter", "Failed client authentications.", frozenset({"mechanism"})),
+    "millrace_connections_refused_total": Family("/metrics", "counter", "Client connections that were closed for a limit on their number or rate.",
+                                                 frozenset({"limit"})),
+    "millrace_oauth_keys": Family("/metrics", "gauge", "Keys of the identity provider that the node has. With 0 it refuses every token.",
+                                  frozenset({"listener"})),
+    "millrace_oauth_key_fetch_failures_total": Family("/metrics", "counter", "Failed attempts to fetch the identity provider's keys.",
+                                                      frozenset({"listener"})),
     **{f"kafka_server_raftmetrics_{name}_latency_{end}": Family("/metrics", "gauge", f"{start} milliseconds {text}")
        for name, text in LATENCIES.items() for end, start in (("avg", "Mean"), ("max", "Most"))},
 }
@@ -58,6 +64,7 @@ NOTES = {
     "millrace_az_loss_safe": "0 while the quorum has no leader.",
     "millrace_capacity_used_ratio": "`loops`, `disk`, `network_in` or `network_out`; see "
                                     "[capacity](../operations/capacity.md#watch-a-running-cluster).",
+    "millrace_client_.*": "See [quotas](../operations/quotas.md#see-who-uses-most).",
     "millrace_compaction_(end_offset|dirty_ratio)": "Only for compacted topics.",
     "millrace_compaction_failed": "Only for compacted topics: the last pass met a corrupt batch or a full disk.",
     "millrace_damage_found_total": "A disk on which it grows is failing.",

@@ -3,7 +3,7 @@
 
 Meanwhile producers write, programs copy in transactions, a group of each protocol reads, and topics are created and
 altered. No acknowledged record, committed offset or topic is lost, and each record is copied exactly once. At the new
-version a mirror copies from another cluster of that release and a share group works, while the nodes restart.
+version a mirror copies from another cluster of that release and a share group works, under a quota, while the nodes restart.
 
 MILLRACE_OLD_BIN is a folder with the programs of that release. Without it the test builds them.
 """
@@ -26,6 +26,7 @@ from topic_writer import TopicWriter
 RECORDS = 500  # for the copiers, at each step
 NETWORK_ACL = ("acl", "create", "--deny-principal", "*", "--deny-host", "127.0.0.0/8", "--topic", "closed")
 CREATE_MIRROR = ("mirror", "create", "source", "--topics", "mirrored")
+SET_QUOTA = ("quota", "set", "--default-user", "producer_byte_rate=100MB")
 
 
 class UpgradeTest(unittest.TestCase):
@@ -90,6 +91,7 @@ class UpgradeTest(unittest.TestCase):
         source_writer = mirrors.Writer(self, {"bootstrap.servers": self.source.address, "transactional.id": "shop"}, "mirrored")
         self.assertIn("millrace.version 4", self.millrace(*CREATE_MIRROR, check=False).stderr)
         self.assertIn("millrace.version 4", self.millrace("feature", "raise", "share.version", check=False).stderr)
+        self.assertIn("millrace.version 4", self.millrace(*SET_QUOTA, check=False).stderr)
 
         wait_for_progress()
         self.millrace("feature", "raise", "millrace.version")
@@ -98,6 +100,7 @@ class UpgradeTest(unittest.TestCase):
         self.millrace(*CREATE_MIRROR)
         self.assertIn("feature raise share.version", self.millrace("consume", "jobs", "--share-group", "early", check=False).stderr)
         self.millrace("feature", "raise", "share.version")
+        self.millrace(*SET_QUOTA)
         workers = Workers(self, self.cluster, "franz-go", "jobs")
         self.millrace("config", "set", "share.auto.offset.reset=earliest", "share.record.lock.duration.ms=5000", "--group", workers.group)
         workers.start()
@@ -112,6 +115,7 @@ class UpgradeTest(unittest.TestCase):
         jobs.finish()
         workers.check(jobs.values, crashes=len(self.cluster.nodes))
         source_writer.stop()
+        self.assertIn("100000000", self.millrace("quota", "list").stdout)
         self.millrace("mirror", "promote", "source")
         copied, original = (mirrors.read_all({"bootstrap.servers": cluster.address}, "mirrored", "read_committed")
                             for cluster in (self.cluster, self.source))

@@ -50,6 +50,7 @@ void MetadataOracle::judge(Step&, const controller::ClusterRecord&) {}
 void MetadataOracle::judge(Step&, const controller::FeatureRecord&) {}
 void MetadataOracle::judge(Step&, const controller::AclRecord&) {}
 void MetadataOracle::judge(Step&, const controller::ScramRecord&) {}
+void MetadataOracle::judge(Step&, const controller::QuotaRecord&) {}
 void MetadataOracle::judge(Step&, const controller::MirrorRecord&) {}
 void MetadataOracle::judge(Step&, const controller::MirroredTopicRecord&) {}
 

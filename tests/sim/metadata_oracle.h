@@ -78,6 +78,7 @@ class MetadataOracle {
   void judge(Step& step, const controller::RemoveBrokerRecord& record);
   void judge(Step& step, const controller::AclRecord& record);
   void judge(Step& step, const controller::ScramRecord& record);
+  void judge(Step& step, const controller::QuotaRecord& record);
   void judge(Step& step, const controller::MirrorRecord& record);
   void judge(Step& step, const controller::MirroredTopicRecord& record);
   void check_leader(const controller::MetadataImage& image, const TopicPartitionId& id,

@@ -33,6 +33,7 @@ LAYERS = {
                          "node/replication", "proto/replication.pb.h"],
     # Plans and decisions of the controller, made for any cluster by what it tells.
     "cli": ["base", "cli", "controller/metadata/acl.h", "controller/metadata/acl_rules.h",
+            "controller/metadata/quota.h",
             "controller/metadata/version_feature.h", "controller/placement/replica_plan.h", "health",
             "proto/kafka", "security"],
     # Commands on the disk of a node that does not run: what they write must be what a node reads.
@@ -66,11 +67,13 @@ LIBRARIES = {
     r"grpc(pp)?/.*": ["node/peer", "tests/unit/node/peer"],
     r"re2/.*": ["node/tls", "cli/commands/topic_choice.cc", "broker/handlers/66_list_transactions.cc",
                 "broker/groups/consumer/topic_catalog.cc", "broker/mirror/name_patterns.cc"],
+    r"(cjose|curl)/.*": ["security/oauth", "tests"],
     r"rocksdb/.*": ["storage/kv"],
     r"prometheus/.*": ["node/metrics", "tests"],
     r"spdlog/.*": ["node/log"],
     r"librdkafka/.*": ["cli/records", "tests"],
-    r"(CLI|nlohmann)/.*": ["cli", "node", "tests"],
+    r"CLI/.*": ["cli", "node", "tests"],
+    r"nlohmann/.*": ["cli", "node", "security/oauth", "tests"],
     r"isa-l/.*": ["base/crc32c.cc"],
     r"xxhash\.h": ["storage/compaction/key_map.cc"],
     r"zlib\.h|zstd\.h|lz4.*\.h|snappy.*\.h": ["proto/kafka/records", "tests"],

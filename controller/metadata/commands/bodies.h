@@ -68,6 +68,10 @@ Result<DeleteAcls> read_delete_acls(const pb::Request& request);
 void fill(const AlterScramCredentials& from, pb::Request& to);
 Result<AlterScramCredentials> read_alter_scram_credentials(const pb::Request& request);
 
+// quotas.cc
+void fill(const AlterQuotas& from, pb::Request& to);
+Result<AlterQuotas> read_alter_quotas(const pb::Request& request);
+
 // mirrors.cc
 void fill(const AlterMirror& from, pb::Request& to);
 Result<AlterMirror> read_alter_mirror(const pb::Request& request);

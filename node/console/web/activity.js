@@ -1,6 +1,6 @@
-// The pages of reassignments, mirrors and late transactions.
+// The pages of clients, reassignments, mirrors and late transactions.
 import { badge, bar, h, userText } from './dom.js';
-import { bytes, count, duration, percent, sentence } from './format.js';
+import { byteRate, bytes, count, duration, percent, sentence } from './format.js';
 import { lagTime, topicLink } from './groups.js';
 import { listCard, listQuery } from './table.js';
 
@@ -20,6 +20,30 @@ function listPage({ tab, title, path, list, below }) {
     render: ({ rows }, params) => [listCard(title, list, rows, params), rows.data && below?.(rows.data)],
   };
 }
+
+const quotaValue = (quota) => (quota.key.endsWith('_byte_rate') ? byteRate(quota.value) : count(quota.value));
+const quotaLine = (quota) => h('div', {},
+  badge(quota.throttled ? 'warn' : 'plain', `${quota.key} ${quotaValue(quota)}`), ' of ', userText(quota.rule));
+
+export const clientsPage = listPage({
+  tab: 'clients', title: 'Clients', path: 'clients',
+  list: {
+    noun: 'clients', sort: 'throttled_percent', order: 'desc',
+    empty: 'No client has sent a request in the last seconds.',
+    columns: [
+      { title: 'Client id', sort: 'client_id', cell: (row) => userText(row.client_id) },
+      { title: 'User', sort: 'user', cell: (row) => userText(row.user) },
+      { title: 'Node', sort: 'node_id', isNumber: true, isMinor: true, cell: (row) => row.node_id },
+      { title: 'In', sort: 'bytes_in', isNumber: true, isMinor: true, cell: (row) => byteRate(row.bytes_in) },
+      { title: 'Out', sort: 'bytes_out', isNumber: true, isMinor: true, cell: (row) => byteRate(row.bytes_out) },
+      { title: 'Request time', sort: 'request_us', isNumber: true, isMinor: true, cell: (row) => percent(row.request_us / 10_000) },
+      { title: 'Throttled', sort: 'throttled_percent', isNumber: true, cell: (row) => h(row.throttled_percent > 0 ? 'span.behind' : 'span', {}, percent(row.throttled_percent)) },
+      { title: 'Quotas', isMinor: true, cell: (row) => row.quotas.map(quotaLine) },
+    ],
+  },
+  below: () => h('p.footnote', {}, 'Averages of the last 5 to 10 s. A quota applies on each node by itself; ',
+    h('code', {}, 'millrace quota set'), ' sets one. Request time and throttling count 100 % for one thread or connection.'),
+});
 
 const nodeBadges = (nodes, others, tone) => h('span.replicas', {}, nodes.map((node) => badge(others.includes(node) ? 'plain' : tone, node)));
 

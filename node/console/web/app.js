@@ -1,5 +1,5 @@
 // Loads and draws the page that the address names, again and again, and handles the user's input.
-import { mirrorsPage, reassignmentsPage, transactionsPage } from './activity.js';
+import { clientsPage, mirrorsPage, reassignmentsPage, transactionsPage } from './activity.js';
 import { addressWith, currentAddress } from './address.js';
 import * as api from './api.js';
 import { h, update } from './dom.js';
@@ -25,7 +25,7 @@ const TYPING_PAUSE_MS = 150;
 /** @type {Map<string, Page>} */
 const PAGES = new Map([
   ['', overviewPage], ['topics', topicsPage], ['topic', topicPage], ['groups', groupsPage], ['group', groupPage],
-  ['reassignments', reassignmentsPage], ['mirrors', mirrorsPage], ['transactions', transactionsPage],
+  ['clients', clientsPage], ['reassignments', reassignmentsPage], ['mirrors', mirrorsPage], ['transactions', transactionsPage],
 ]);
 
 const [headerArea, notices, main] = ['header', 'notices', 'main'].map((id) => document.getElementById(id));

@@ -8,6 +8,7 @@ const TABS = [
   { page: '', title: 'Overview' },
   { page: 'topics', title: 'Topics' },
   { page: 'groups', title: 'Groups' },
+  { page: 'clients', title: 'Clients', isOfCluster: true },
   { page: 'reassignments', title: 'Reassignments', total: 'reassignments' },
   { page: 'mirrors', title: 'Mirrors', total: 'mirrors' },
   { page: 'transactions', title: 'Late transactions', total: 'late_transactions' },
@@ -16,7 +17,7 @@ const TABS = [
 export const canSee = (session) => Boolean(session) && (!session.login_required || session.principal !== null);
 
 function navigation(session, cluster, currentTab) {
-  const tabs = TABS.filter((tab) => session.may_describe_cluster || !tab.total);
+  const tabs = TABS.filter((tab) => session.may_describe_cluster || !(tab.total || tab.isOfCluster));
   return h('nav', { 'aria-label': 'Console' }, tabs.map((tab) =>
     h('a', { href: addressOf(tab.page), 'aria-current': tab.page === currentTab && 'page' },
       tab.title, cluster?.totals[tab.total] > 0 && h('span.total', {}, cluster.totals[tab.total]))));

@@ -65,6 +65,10 @@ void SimShardPorts::check_password(broker::PasswordJob job) {
   });
 }
 
+void SimShardPorts::check_bearer_token(broker::BearerTokenJob /*job*/) {
+  CHECK_MSG(false, "no simulated listener has OAUTHBEARER");
+}
+
 void SimShardPorts::check_records(broker::RecordCheckJob job) {
   callbacks_.post(now() + hop(), [this, job = std::move(job)] {
     callbacks_.deliver(broker::ShardMessage{broker::check_records(job)});

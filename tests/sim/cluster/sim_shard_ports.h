@@ -69,6 +69,7 @@ class SimShardPorts final : public broker::ShardPorts {
   void run_compaction(broker::CompactionJob job) override;
   void run_store(broker::GroupStoreJob job) override;
   void check_password(broker::PasswordJob job) override;
+  void check_bearer_token(broker::BearerTokenJob job) override;
   void check_records(broker::RecordCheckJob job) override;
   void release_partition(TopicPartitionId id) override;
   void on_unreadable(const Error& why) override;

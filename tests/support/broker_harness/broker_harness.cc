@@ -52,6 +52,10 @@ class BrokerHarness::Ports final : public broker::ShardPorts {
   void check_password(broker::PasswordJob job) override {
     harness_.passwords_.emplace_back(shard_, std::move(job));
   }
+  void check_bearer_token(broker::BearerTokenJob job) override {
+    harness_.mail_.emplace_back(
+        shard_, ShardMessage{broker::BearerTokenChecked{job.token, harness_.validate_token(job)}});
+  }
   void send_to_source(broker::SourceRequest request) override {
     harness_.source_requests_.push_back({shard_, std::move(request), harness_.now_.mono});
   }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "broker/authorizer.h"
+#include "broker/sasl/bearer_token.h"
 #include "broker/shard.h"
 #include "controller/controller.h"
 #include "controller/metadata/apply.h"
@@ -114,6 +115,9 @@ class BrokerHarness {
   /// Answers a command instead of the controller, unless it returns nothing.
   std::function<std::optional<controller::CommandResult>(const controller::Command&)>
       answer_command = [](const controller::Command&) { return std::nullopt; };
+  /// Stands for the identity provider.
+  std::function<Result<broker::BearerTokenChecked::Identity>(const broker::BearerTokenJob&)>
+      validate_token;
   [[nodiscard]] std::size_t held_cold_reads() const { return cold_.size(); }
   /// Completes the oldest held disk read, whatever `cold_reads_run` says. Requires: there is one.
   void complete_cold_read();

@@ -24,6 +24,7 @@
 #include "proto/kafka/messages/delete_topics.h"
 #include "proto/kafka/messages/describe_acls.h"
 #include "proto/kafka/messages/describe_client_quotas.h"
+#include "proto/kafka/messages/describe_client_usage.h"
 #include "proto/kafka/messages/describe_cluster.h"
 #include "proto/kafka/messages/describe_configs.h"
 #include "proto/kafka/messages/describe_log_dirs.h"
@@ -739,6 +740,10 @@ const std::map<ApiKey, Case> kCases{
     {ApiKey::kDescribeMirrors,
      {about_cluster(kDescribe),
       deny_altering_the_cluster<kafka::DescribeMirrorsRequest, kafka::DescribeMirrorsResponse>}},
+    {ApiKey::kDescribeClientUsage,
+     {about_cluster(kDescribeConfigs),
+      deny_altering_the_cluster<kafka::DescribeClientUsageRequest,
+                                kafka::DescribeClientUsageResponse>}},
 };
 
 /// Whatever a request could change.

@@ -80,6 +80,22 @@ ScramRecord random_scram(Random& random) {
   return record;
 }
 
+QuotaRecord random_quota(Random& random) {
+  const auto part = [&](const char* name) {
+    return EntityPart::of(random.chance(1, 2) ? std::optional<std::string>(name) : std::nullopt);
+  };
+  QuotaRecord record{{{}, static_cast<QuotaKey>(random.below(5))}, std::nullopt};
+  if (record.id.key == QuotaKey::kConnectionCreationRate) {
+    record.id.entity.ip = part("10.0.0.1");
+  } else {
+    const auto parts = random.below(3);
+    if (parts != 0) record.id.entity.user = part("a");
+    if (parts != 1) record.id.entity.client_id = part("b");
+  }
+  if (random.chance(3, 4)) record.value = static_cast<double>(1 + random.below(1'000));
+  return record;
+}
+
 MirrorRecord random_mirror(Random& random) {
   MirrorRecord record{random.chance(1, 2) ? "a" : "b", std::nullopt};
   if (random.chance(1, 4)) return record;
@@ -157,7 +173,9 @@ MetadataTransaction change_topic(Random& random, const Topic& topic) {
 }  // namespace
 
 MetadataRecord random_record(Random& random) {
-  switch (random.below(15)) {
+  switch (random.below(16)) {
+    case 15:
+      return random_quota(random);
     case 13:
       return random_mirror(random);
     case 14: {
@@ -232,6 +250,11 @@ MetadataTransaction random_fitting_transaction(Random& random, const MetadataIma
   if (draw == 12 && random.chance(1, 2)) {
     auto record = random_mirror(random);
     if (!record.mirror && image.mirror(record.name) == nullptr) return {};
+    return {std::move(record)};
+  }
+  if (draw == 8 && random.chance(1, 2)) {
+    auto record = random_quota(random);
+    if (!record.value && !image.quotas()->contains(record.id)) return {};
     return {std::move(record)};
   }
   if (draw == 8) return {ConfigRecord{std::nullopt, text(random), text(random)}};

@@ -227,8 +227,23 @@ std::vector<Request> one_request_of_each_mirror_kind(Random& random) {
   return {Command{alter}, Command{sync}, Command{ReportMirroredPartitions{many(random, report)}}};
 }
 
+static Request random_quota_request(Random& random) {
+  const auto part = [](Random& r) {
+    return coin(r) ? EntityPart() : EntityPart::of(coin(r) ? std::optional(text(r)) : std::nullopt);
+  };
+  const auto change = [](Random& r) {
+    return QuotaChange{static_cast<QuotaKey>(r.below(5)),
+                       coin(r) ? std::optional(number(r) / 8.0) : std::nullopt};
+  };
+  const auto alteration = [&](Random& r) {
+    return QuotaAlteration{{part(r), part(r), part(r)}, many(r, change)};
+  };
+  return Command{AlterQuotas{many(random, alteration), coin(random)}};
+}
+
 Request random_request(Random& random) {
   auto all = one_request_of_each_kind(random);
+  all.push_back(random_quota_request(random));
   for (auto& each : one_request_of_each_mirror_kind(random)) all.push_back(std::move(each));
   for (auto& each : one_request_of_each_new_kind(random)) all.push_back(std::move(each));
   for (auto& each : one_request_of_each_security_kind(random)) all.push_back(std::move(each));

@@ -123,10 +123,15 @@ std::vector<std::pair<std::string, MetadataTransaction>> version_4() {
                             true,
                             "why",
                             {{LeaderEpoch(3), Offset(500), TimestampMs(1'700'000'000'000), true}}};
+  const QuotaId of_client{{EntityPart::of("ann"), EntityPart::of(std::nullopt)},
+                          QuotaKey::kRequestPercentage};
+  const QuotaId of_address{{.ip = EntityPart::of("10.0.0.1")}, QuotaKey::kConnectionCreationRate};
   return {
       {"mirrors", {MirrorRecord{"old", mirror}, MirrorRecord{"gone", Mirror{"other", {{"t"}}}}}},
       {"mirrored_topic", {MirroredTopicRecord{TopicId(id(2)), topic}}},
       {"mirror_removed", {MirrorRecord{"gone", std::nullopt}}},
+      {"quotas", {QuotaRecord{of_client, 12.5}, QuotaRecord{of_address, 100}}},
+      {"quota_removed", {QuotaRecord{of_address, std::nullopt}}},
   };
 }
 

@@ -37,8 +37,8 @@ TEST_CASE("a newer version is refused") {
 }
 
 TEST_CASE("kinds that do not work yet are refused by name") {
-  const std::pair<std::string, const char*> kinds[] = {
-      {"\xB2\x01", "quotas"}, {"\xBA\x01", "voters"}, {"\xD2\x03", "records of an unknown kind"}};
+  const std::pair<std::string, const char*> kinds[] = {{"\xBA\x01", "voters"},
+                                                       {"\xD2\x03", "records of an unknown kind"}};
   for (const auto& [tag, name] : kinds) {
     INFO(name);
     REQUIRE(refusal(entry_with(tag + std::string("\x01x"))).find(name) != std::string::npos);
@@ -54,7 +54,7 @@ TEST_CASE("unknown fields are refused wherever they are") {
     const std::string record{static_cast<char>(kind << 3 | 2), 2};
     REQUIRE(refusal(entry_with(record + field)).find("field 15") != std::string::npos);
   }
-  for (const auto* kind : {"\xA2\x01\x02", "\xAA\x01\x02"})
+  for (const auto* kind : {"\xA2\x01\x02", "\xAA\x01\x02", "\xB2\x01\x02"})
     REQUIRE(refusal(entry_with(kind + field)).find("field 15") != std::string::npos);
   REQUIRE(refusal(entry_with(std::string("\x32\x04\x1A\x02") + field)).find("Endpoint") !=
           std::string::npos);

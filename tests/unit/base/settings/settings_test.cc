@@ -81,6 +81,7 @@ TEST_CASE("unknown, idle and unsafe settings") {
   REQUIRE(settings.set("num.io.threads", "8").value() == "num.io.threads has no effect here");
   REQUIRE(settings.set("offsets.load.buffer.size", "8")->has_value());
   REQUIRE(!settings.set("node.id", "8")->has_value());
+  REQUIRE_OK(settings.set("sasl.server.callback.handler.class", ""));
   REQUIRE_ERROR(settings.set("sasl.server.callback.handler.class", "a.B"),
                 ErrorCode::kInvalidConfig);
   REQUIRE(settings.set("ssl.protocol", "TLS")->has_value());

@@ -40,6 +40,10 @@ class ReplicaGroup {
   /// Elects another leader, in a new epoch. Only nodes that are down leave the ISR.
   void elect(NodeId leader);
   void publish();
+  void set_throttles(NodeId node, ThrottlePlan plan) {
+    nodes_.at(node).host->begin(now_);
+    nodes_.at(node).host->set_throttles(std::move(plan));
+  }
   /// `is_made`: whether the node has already created the directory of a new replica.
   void publish_to(NodeId id, std::vector<OpenedLog> opened, bool is_made = true);
 

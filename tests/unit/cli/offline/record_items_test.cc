@@ -58,6 +58,9 @@ TEST_CASE("every kind of record is shown with all that it says") {
        R"({"type":"mirror","name":"m","source_cluster_id":"c","topics":["t"],)"
        R"("excluded_topics":["x"],"groups":["g"],"copies_acls":true,"max_bytes_per_second":5,)"
        R"("paused":false,"acls_paused":false,"copied_acls":0})"},
+      {QuotaRecord{{{EntityPart::of("a"), EntityPart::of(std::nullopt)}}, 2.5},
+       R"({"type":"quota","entity":"user=a, client-id=<default>","key":"producer_byte_rate",)"
+       R"("value":2.5})"},
       {MirrorRecord{"m", std::nullopt}, R"({"type":"remove_mirror","name":"m"})"},
       {MirroredTopicRecord{kTopic, {.mirror = "m", .source_id = kTopic, .partitions = {{}}}},
        R"({"type":"mirrored_topic","topic_id":"AQAAAAAAAAAAAAAAAAAAAA","mirror":"m",)"

@@ -12,8 +12,13 @@ TEST_CASE("without settings a single node runs on loopback") {
   REQUIRE(config->listeners.clients.at(0).bind == Endpoint{"127.0.0.1", 9092});
   REQUIRE(config->http == Endpoint{"127.0.0.1", 9644});
   REQUIRE(config->loops >= 1);
-  REQUIRE_FALSE(config->connections_max.has_value());
   REQUIRE(config->warnings.empty());
+}
+
+TEST_CASE("max.connections.per.ip may be 0 only with overrides") {
+  const Property none{"max.connections.per.ip", "0", "f:1"};
+  REQUIRE_ERROR(make_node_config({none}), ErrorCode::kInvalidConfig);
+  REQUIRE_OK(make_node_config({none, {"max.connections.per.ip.overrides", "10.0.0.1:5", "f:2"}}));
 }
 
 TEST_CASE("later settings win, and what has no effect is a warning") {
@@ -27,7 +32,7 @@ TEST_CASE("later settings win, and what has no effect is a warning") {
   REQUIRE(config->node_id == NodeId(5));
   REQUIRE(config->data_directory == "/old");
   REQUIRE_FALSE(config->http.has_value());
-  REQUIRE(config->connections_max == 7);
+  REQUIRE(config->settings.get_long("max.connections") == 7);
   REQUIRE(config->warnings.size() == 2);
   REQUIRE(config->warnings[0].starts_with("f:2: num.network.threads has no effect"));
   REQUIRE(config->warnings[1].starts_with("listeners is not set: only this machine's own"));

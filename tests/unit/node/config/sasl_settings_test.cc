@@ -66,10 +66,34 @@ TEST_CASE("SASL settings: per-listener settings take precedence") {
   REQUIRE(config->failed_authentication_delay == 5ms);
 }
 
+TEST_CASE("SASL settings: OAUTHBEARER needs a valid URL, an issuer and an audience") {
+  const std::string prefix = "listener.name.outside.oauthbearer.sasl.oauthbearer.";
+  const Settings complete = with({{"listener.name.outside.sasl.enabled.mechanisms", "OAUTHBEARER"},
+                                  {prefix + "jwks.endpoint.url", "http://provider.test/keys"},
+                                  {prefix + "expected.issuer", "provider"},
+                                  {"sasl.oauthbearer.expected.audience", "a, b"}});
+  const auto sasl = sasl_config_of(complete, kListeners).value();
+  const auto providers = providers_of(complete, sasl).value();
+  REQUIRE(providers.size() == 1);
+  REQUIRE(providers.at("OUTSIDE").claims == oauth::ClaimRules{"provider", {"a", "b"}});
+  REQUIRE(provider_warnings(providers).size() == 1);
+  const std::pair<const char*, const char*> cases[] = {
+      {"jwks.endpoint.url", ""},           {"jwks.endpoint.url", "ldap://provider.test"},
+      {"jwks.endpoint.url", "/keys.json"}, {"expected.issuer", ""},
+      {"jwt.validator.class", "a.Strict"}, {"expected.audience", ","}};
+  for (const auto& [key, value] : cases) {
+    Settings settings = complete;
+    REQUIRE_OK(settings.set(prefix + key, value));
+    const auto refused = providers_of(settings, sasl);
+    REQUIRE_ERROR(refused, ErrorCode::kInvalidConfig);
+    REQUIRE(refused.error().message.starts_with(prefix + key));
+  }
+}
+
 TEST_CASE("SASL settings: unsupported values keep the node from starting") {
   const std::pair<std::string, const char*> kCases[] = {
       {"GSSAPI", "sasl.enabled.mechanisms: GSSAPI does not exist here"},
-      {"PLAIN,OAUTHBEARER", "OAUTHBEARER does not exist here"},
+      {"PLAIN,AWS_MSK_IAM", "AWS_MSK_IAM does not exist here"},
       {"", "no client could authenticate at INSIDE"}};
   for (const auto& [value, reason] : kCases) {
     const auto settings = with({{"sasl.enabled.mechanisms", value}});

@@ -46,7 +46,8 @@ inline NodeReport sample_report() {
                       "consumer"},
           {{"old", {"a problem"}, {{"t", 1, 2, 3, "stalled"}}}},
           {{NodeId(2), {{{point, point}, {point}}}}},
-          {{"t", PartitionIndex(1), 2, 3, 4, 5, true}}};
+          {{"t", PartitionIndex(1), 2, 3, 4, 5, true}},
+          {{"ann", "app", {{{{1, 2, 3, "user=ann"}, {4}}}}}}};
 }
 
 }  // namespace millrace::node

@@ -74,6 +74,7 @@ class FakeStream final : public ByteStream {
     return {IoOutcome::Kind::kBytes, moved};
   }
 
+  [[nodiscard]] bool has_peer_closed() const override { return peer_.finished || peer_.reset; }
   void wait_readable() override {
     CHECK(!peer_.wants_read);
     peer_.wants_read = true;

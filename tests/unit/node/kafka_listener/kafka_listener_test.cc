@@ -100,7 +100,7 @@ TEST_CASE("connections spread evenly over the loops") {
 
 TEST_CASE("a connection above max.connections.per.ip is closed at once") {
   KafkaListener::Options options;
-  options.connections_per_ip_max = 2;
+  options.admission.per_ip_max = 2;
   Bench bench(options);
   {
     const NetClient a(bench.port);
@@ -120,6 +120,24 @@ TEST_CASE("a connection above max.connections.per.ip is closed at once") {
   const NetClient d(bench.port);
   d.send(framed("12345678"));
   REQUIRE(d.receive(12).size() == 12);
+}
+
+TEST_CASE("connections above connection_creation_rate are closed, however many they are") {
+  Bench bench;
+  const controller::QuotaId id{{.ip = controller::EntityPart::of(std::nullopt)},
+                               QuotaKey::kConnectionCreationRate};
+  bench.listener->set_quotas(
+      std::make_shared<const controller::Quotas>(controller::Quotas{{id, 1}}));
+  std::vector<std::unique_ptr<NetClient>> clients;
+  for (std::size_t i = 0; i < 2 * kDelayedRefusalsMax; ++i) {
+    clients.push_back(std::make_unique<NetClient>(bench.port));
+    clients.back()->send(framed("12345678"));
+  }
+  const auto refused =
+      std::ranges::count_if(clients, [](const auto& each) { return each->receive(12).empty(); });
+  REQUIRE(std::cmp_greater(refused, kDelayedRefusalsMax));
+  REQUIRE(std::cmp_less(refused, clients.size()));
+  REQUIRE(std::cmp_equal(bench.listener->stats().refusals.at("connection_creation_rate"), refused));
 }
 
 TEST_CASE("after drain the port is closed and connections end") {

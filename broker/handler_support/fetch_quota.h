@@ -1,0 +1,26 @@
+#pragma once
+
+#include <algorithm>
+
+#include "broker/client_quota.h"
+#include "broker/requests/handler_context.h"
+
+/// What Fetch and ShareFetch have to do for consumer_byte_rate.
+namespace millrace::broker {
+
+/// Returns fetch.max.bytes, or less if the client's quota requires that.
+inline std::size_t fetch_bytes_max(HandlerContext& context, const Call& call) {
+  const auto bytes_max =
+      static_cast<std::size_t>(context.metadata().settings().get_long("fetch.max.bytes"));
+  const ClientQuota* const quota = call.context.quota;
+  return quota == nullptr ? bytes_max : std::min(bytes_max, quota->fetch_bytes_max());
+}
+
+/// To be called before the reply, so that the response has the resulting throttle time.
+inline void charge_fetched_bytes(const HandlerContext& context, const Call& call,
+                                 std::size_t bytes) {
+  if (call.context.quota != nullptr && bytes > 0)
+    call.context.quota->charge_fetched_bytes(bytes, context.now().mono);
+}
+
+}  // namespace millrace::broker

@@ -1,0 +1,89 @@
+#include "node/assembly/listener_options.h"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/numbers.h>
+
+#include <algorithm>
+
+#include "base/ip_address.h"
+#include "node/log/log.h"
+
+namespace millrace::node {
+namespace {
+
+/// A limit that is altered while the node runs leaves so many, or nobody could raise it again.
+constexpr std::size_t kConnectionsToAlter = 10;
+
+std::size_t connection_limit(const Settings& settings, const std::string& name) {
+  const auto limit = static_cast<std::size_t>(settings.get_long(name));
+  return settings.value(name).source == SettingSource::kFile ? limit
+                                                             : std::max(limit, kConnectionsToAlter);
+}
+
+/// `unlimited` stands for max.connections=0.
+ConnectionCaps caps_with_prefix(const Settings& settings, const std::string& prefix,
+                                std::size_t unlimited) {
+  const std::int64_t rate = settings.get_long(prefix + "max.connection.creation.rate");
+  const std::string count = prefix + "max.connections";
+  return {settings.get_long(count) == 0 ? unlimited : connection_limit(settings, count),
+          rate < INT32_MAX ? std::optional(static_cast<double>(rate)) : std::nullopt};
+}
+
+std::map<std::string, std::size_t> per_ip_overrides_of(const Settings& settings) {
+  std::map<std::string, std::size_t> overrides;
+  for (const std::string& entry : settings.get_list("max.connections.per.ip.overrides")) {
+    const std::size_t colon = entry.rfind(':');
+    std::string host(absl::StripAsciiWhitespace(entry.substr(0, colon)));
+    if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+    const auto address = canonical_ip_address(host);
+    std::size_t count = 0;
+    if (address && colon != std::string::npos &&
+        absl::SimpleAtoi(entry.substr(colon + 1), &count)) {
+      overrides[*address] = count;
+      continue;
+    }
+    warn_once(
+        "override " + entry,
+        "an entry of max.connections.per.ip.overrides has no effect: write ADDRESS:COUNT with "
+        "an IP address, because host names are not looked up",
+        {{"entry", entry}});
+  }
+  return overrides;
+}
+
+}  // namespace
+
+AdmissionLimits admission_limits_of(const Settings& settings,
+                                    const std::vector<ListenerSpec>& listeners,
+                                    std::size_t connections_by_files) {
+  AdmissionLimits limits{caps_with_prefix(settings, "", connections_by_files),
+                         {},
+                         connection_limit(settings, "max.connections.per.ip"),
+                         per_ip_overrides_of(settings)};
+  for (const ListenerSpec& listener : listeners) {
+    limits.by_listener[listener.name] = caps_with_prefix(
+        settings, "listener.name." + absl::AsciiStrToLower(listener.name) + ".", SIZE_MAX);
+  }
+  return limits;
+}
+
+KafkaListener::Options listener_options_of(const NodeConfig& config,
+                                           std::size_t connections_by_files) {
+  const Settings& settings = config.settings;
+  const auto number = [&](const char* name) {
+    return static_cast<std::uint64_t>(settings.get_long(name));
+  };
+  KafkaListener::Options options;
+  options.limits.request_bytes_max = number("socket.request.max.bytes");
+  options.limits.in_flight_bytes_max = number("millrace.connection.inflight.bytes");
+  options.limits.idle_timeout = idle_timeout_of(settings.get_long("connections.max.idle.ms"));
+  options.admission = admission_limits_of(settings, config.listeners.clients, connections_by_files);
+  options.bursts = {
+      std::chrono::seconds(settings.get_long("quota.window.size.seconds")),
+      std::chrono::seconds(settings.get_long("controller.quota.window.num") *
+                           settings.get_long("controller.quota.window.size.seconds"))};
+  options.memory_bytes = number("millrace.inflight.bytes");
+  return options;
+}
+
+}  // namespace millrace::node

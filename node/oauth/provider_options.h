@@ -1,0 +1,23 @@
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "base/clock.h"
+#include "security/oauth/claims.h"
+
+namespace millrace::node {
+
+/// The identity provider of a listener with OAUTHBEARER. Only the node's own configuration can name
+/// it.
+struct ProviderOptions {
+  std::string keys_url;
+  std::string ca_file{};
+  Duration refresh_interval = std::chrono::hours(1);
+  Duration retry_backoff = std::chrono::milliseconds(100);
+  Duration retry_backoff_max = std::chrono::seconds(10);
+  oauth::ClaimRules claims{};
+};
+using ProvidersByListener = std::map<std::string, ProviderOptions>;
+
+}  // namespace millrace::node

@@ -1,0 +1,223 @@
+#!/usr/bin/python3
+"""OAUTHBEARER with an identity provider on loopback: unmodified clients, invalid tokens, and docs/operations/tokens.md."""
+
+import base64
+import contextlib
+import hashlib
+import hmac
+import json
+import os
+import pathlib
+import re
+import socket
+import struct
+import subprocess
+import tempfile
+import time
+import unittest
+import urllib.request
+import uuid
+
+import harness
+import java_peers
+import jwt
+from cryptography.hazmat.primitives import serialization
+from identity_provider import AUDIENCE, ISSUER, SECRET, IdentityProvider
+from tour_test import blocks
+
+PAGE = "docs/operations/tokens.md"
+PEER = pathlib.Path(__file__).resolve().parent / "peers" / "token_peer.py"
+
+
+def authenticate(address, token):
+    """Returns the node's reason for refusing the token, or None."""
+    host, port = address.rsplit(":", 1)
+    message = f"n,,\1auth=Bearer {token}\1\1".encode()
+    with socket.create_connection((host, int(port)), timeout=30) as connection, contextlib.suppress(ConnectionError, struct.error):
+        for key, body in ((17, struct.pack(">h", 11) + b"OAUTHBEARER"), (36, struct.pack(">i", len(message)) + message)):
+            request = struct.pack(">hhih", key, 1, key, 0) + body
+            connection.sendall(struct.pack(">i", len(request)) + request)
+            (size,) = struct.unpack(">i", connection.recv(4, socket.MSG_WAITALL))
+            response = connection.recv(size, socket.MSG_WAITALL)
+        error, length = struct.unpack_from(">hh", response, 4)
+        return response[8:8 + length].decode() if error else None
+    return "the connection was closed"
+
+
+def metric(node, name):
+    return sum(float(value) for value in re.findall(rf"^{name}(?:{{.*}})? (\S+)", node.metrics(), re.MULTILINE))
+
+
+class TokenTest(unittest.TestCase):
+    def setUp(self):
+        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="millrace-test-")))
+
+    def make_node(self, keys_url, settings=None):
+        node = harness.Node(tempfile.mkdtemp(dir=self.directory))
+        node.settings.update({"listeners": f"SASL_PLAINTEXT://{node.address}", "sasl.enabled.mechanisms": "OAUTHBEARER",
+                              "sasl.oauthbearer.jwks.endpoint.url": keys_url, "sasl.oauthbearer.expected.issuer": ISSUER,
+                              "sasl.oauthbearer.expected.audience": AUDIENCE, "auto.create.topics.enable": "true", **(settings or {})})
+        self.addCleanup(node.stop)
+        return node
+
+    @staticmethod
+    def login_options(provider, secret=SECRET):
+        properties = ("security.protocol=sasl_plaintext", "sasl.mechanism=OAUTHBEARER", "sasl.oauthbearer.client.id=admin",
+                      f"sasl.oauthbearer.client.secret={secret}", f"sasl.oauthbearer.token.endpoint.url={provider.url}/token")
+        return [word for each in properties for word in ("-X", each)]
+
+    def start_peer(self, name, command, node, provider):
+        """Returns the process, and a function that counts the records that it has written and read."""
+        output = self.directory / f"{name}.out"
+        with open(output, "wb") as out, open(self.directory / f"{name}.err", "wb") as err:
+            process = subprocess.Popen([*command, node.address, "t", f"{provider.url}/token", name, SECRET], stdin=subprocess.PIPE,
+                                       stdout=out, stderr=err, env={**os.environ, "PYTHONPATH": str(harness.require_client("python"))})
+        self.enterContext(process)
+        self.addCleanup(process.kill)
+
+        def progress():
+            self.assertIsNone(process.poll(), f"{name}: {(self.directory / f'{name}.err').read_text()[-2000:]}")
+            return output.read_text().count("\n")
+        return progress
+
+    def test_clients_reauthenticate_while_they_work_and_the_key_is_rotated(self):
+        provider = IdentityProvider(self, lifetime=8).start()
+        commands = {"java": java_peers.command("TokenPeer"), "librdkafka": ["/usr/bin/python3", PEER],
+                    "franz-go": [harness.require_client("go_newest") / "token_peer"]}
+        # Each client has a node of its own, whose counters then tell that it has re-authenticated.
+        nodes = {name: self.make_node(f"{provider.url}/keys", {"sasl.oauthbearer.jwks.endpoint.refresh.ms": "15000"}).start() for name in commands}
+        for node in nodes.values():
+            node.millrace("topic", "create", "t", *self.login_options(provider))
+        peers = {name: self.start_peer(name, command, nodes[name], provider) for name, command in commands.items()}
+
+        def wait_for_progress():
+            before = {name: progress() for name, progress in peers.items()}
+            harness.wait_until(lambda: all(progress() >= before[name] + 10 for name, progress in peers.items()), "records", 60)
+
+        wait_for_progress()
+        old_key, old_token = provider.key_id, provider.token("old", exp=int(time.time()) + 3600)
+        new_key = provider.rotate()
+        all_expired = time.monotonic() + provider.lifetime
+        while time.monotonic() < all_expired:
+            wait_for_progress()
+        provider.retire(old_key)
+        for name, node in nodes.items():
+            harness.wait_until(lambda node=node: metric(node, "millrace_oauth_keys") == 1, "the old key to be gone")
+            wait_for_progress()
+            self.assertGreater(provider.issued[name, new_key], 0, name)
+            reauthentications = metric(node, "millrace_logins_total") - metric(node, "kafka_server_socket_server_metrics_connection_creation_total")
+            self.assertGreater(reauthentications, 0, name)
+            self.assertEqual(metric(node, "millrace_refused_logins_total"), 0, node.log_tail())
+            self.assertIn(f"principal=User:{name} mechanism=OAUTHBEARER", node.log.read_text())
+            self.assertIn("no key with the id", authenticate(node.address, old_token))
+
+    def test_invalid_tokens_are_refused_with_their_reason(self):
+        provider = IdentityProvider(self).start()
+        node = self.make_node(f"{provider.url}/keys").start()
+        key, claims, now = provider.keys[provider.key_id], provider.claims("ann"), int(time.time())
+        valid = provider.token("ann")
+
+        def encoded(value):
+            return base64.urlsafe_b64encode(value if isinstance(value, bytes) else json.dumps(value).encode()).decode().rstrip("=")
+
+        public_pem = key.public_key().public_bytes(serialization.Encoding.PEM, serialization.PublicFormat.SubjectPublicKeyInfo)
+        for_hmac = f"{encoded({'alg': 'HS256', 'kid': provider.key_id})}.{encoded(claims)}"
+        cases = {
+            "has no signature": valid.rsplit(".", 1)[0] + ".",
+            "'none' is not allowed": f"{encoded({'alg': 'none', 'kid': provider.key_id})}.{encoded(claims)}.",
+            "'HS256' is not allowed": f"{for_hmac}.{encoded(hmac.digest(public_pem, for_hmac.encode(), hashlib.sha256))}",
+            "signature is invalid": valid.replace(valid.split(".")[1], encoded({**claims, "sub": "admin"})),
+            "issuer 'other'": provider.token("ann", iss="other"),
+            'audience "other"': provider.token("ann", aud="other"),
+            "has expired": provider.token("ann", exp=now - 31),
+            "from the future": provider.token("ann", nbf=now + 600),
+            "no key id": jwt.encode(claims, key, "RS256"),
+            "no key with the id 'other'": jwt.encode(claims, key, "RS256", {"kid": "other"}),
+            "the connection was closed": provider.token("ann", padding="x" * 1_000_000),
+        }
+        for reason, token in cases.items():
+            self.assertIn(reason, authenticate(node.address, token))
+        self.assertIn("65536", node.log.read_text())
+        requests = provider.key_requests
+        self.assertIsNotNone(authenticate(node.address, cases["no key with the id 'other'"]))
+        self.assertEqual(provider.key_requests, requests)
+        self.assertIsNone(authenticate(node.address, provider.token("ann", groups="x" * 40_000)))
+        self.assertNotIn(valid.split(".")[2], node.log.read_text())
+
+    def test_a_node_starts_and_continues_without_its_provider(self):
+        provider = IdentityProvider(self)
+        node = self.make_node(f"{provider.url}/keys", {"sasl.oauthbearer.jwks.endpoint.refresh.ms": "1000"}).start()
+        # An error would make Java clients give up.
+        self.assertEqual(authenticate(node.address, provider.token("ann")), "the connection was closed")
+        self.assertIn("the node lacks the token's key", node.log.read_text())
+        with urllib.request.urlopen(f"http://{node.http}/readyz") as response:
+            self.assertEqual([each["subject"] for each in json.load(response)["warnings"]], ["identity provider"])
+        provider.start()
+        harness.wait_until(lambda: authenticate(node.address, provider.token("ann")) is None, "the keys")
+        refused = node.millrace("topic", "list", *self.login_options(provider, "wrong"), check=False)
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn("invalid_client", refused.stderr)
+        provider.stop()
+        failures = metric(node, "millrace_oauth_key_fetch_failures_total")
+        harness.wait_until(lambda: metric(node, "millrace_oauth_key_fetch_failures_total") > failures, "a failed fetch")
+        self.assertIsNone(authenticate(node.address, provider.token("ann")))
+
+    def test_a_node_does_not_start_without_url_issuer_or_audience(self):
+        for name in ("jwks.endpoint.url", "expected.issuer", "expected.audience"):
+            done = harness.run(self.make_node("file:///keys.json", {f"sasl.oauthbearer.{name}": ""}).command(), check=False)
+            self.assertNotEqual(done.returncode, 0)
+            self.assertIn(f"sasl.oauthbearer.{name}: listener SASL_PLAINTEXT has OAUTHBEARER", done.stderr)
+
+    def test_the_command_reads_a_renewed_token_file_while_it_consumes(self):
+        provider = IdentityProvider(self, lifetime=3)
+        keys, token = self.directory / "keys.json", self.directory / "token"
+        keys.write_text(json.dumps(provider.key_set()))
+        node = self.make_node(keys.as_uri()).start()
+        login = ["-X", "security.protocol=sasl_plaintext", "-X", "sasl.mechanism=OAUTHBEARER", "-X", f"sasl.oauthbearer.token.endpoint.url={token.as_uri()}"]
+
+        def renew():
+            token.with_suffix(".new").write_text(provider.token("ann") + "\r\n")
+            token.with_suffix(".new").rename(token)
+
+        renew()
+        node.millrace("topic", "create", "t", *login)
+        consume = [harness.BIN / "millrace", "-b", node.address, "consume", "t", "--offset", "start", "-n", "1", *login]
+        with subprocess.Popen(consume, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as consumer:
+            self.addCleanup(consumer.kill)
+            logins = metric(node, "millrace_logins_total")
+            harness.wait_until(lambda: renew() or metric(node, "millrace_logins_total") >= logins + 5, "further authentications", 60, pause=0.5)
+            node.millrace("produce", "t", *login, stdin="late\n")
+            self.assertEqual(consumer.communicate(timeout=60)[0], "late\n")
+
+    def test_the_manual(self):
+        tls, cluster_id = self.directory / "tls", base64.urlsafe_b64encode(b"m" + uuid.uuid4().bytes[1:]).decode().rstrip("=")
+        harness.run([harness.BIN / "millrace", "tls", "init-ca", "--dir", tls])
+        harness.run([harness.BIN / "millrace", "tls", "issue", "--node", "1", "--cluster-id", cluster_id, "--dir", tls, "--host", "127.0.0.1"])
+        store = tls / "listener.pem"
+        store.write_text((tls / "node-1.key").read_text() + (tls / "node-1.crt").read_text())
+        provider = IdentityProvider(self, certificate=store).start()
+        node = harness.Node(self.directory / "node")
+        self.addCleanup(node.stop)
+
+        def local(text):
+            text = re.sub(r"(url=)https://login.example.com/\S*/(\w+)", rf"\1{provider.url}/\2", text)
+            return text.replace("node-1:9092", node.address).replace("//:9092", f"//{node.address}").replace("/etc/millrace/", f"{tls}/")
+
+        settings, client = map(local, blocks(PAGE, ("properties",))[:2])
+        node.settings.update(line.split("=", 1) for line in settings.splitlines())
+        node.settings["ssl.keystore.location"] = str(store)
+        node.start()
+        harness.wait_until(lambda: re.search("cannot fetch.*certificate", node.log.read_text()), "the node to distrust the provider's CA")
+        node.stop()
+        node.settings["sasl.oauthbearer.jwks.endpoint.ca.location"] = f"{tls}/ca.crt"
+        node.start()
+        for user in ("admin", "billing"):
+            (self.directory / f"{user}.properties").write_text(client.replace('"billing"', f'"{user}"') + f"https.ca.location={tls}/ca.crt\n")
+        done = harness.run(["bash", "-euo", "pipefail", "-c", f"cd {self.directory}\n{blocks(PAGE, ('console',))[0]}"],
+                           env={**os.environ, "PATH": f"{harness.BIN}:{os.environ['PATH']}"})
+        self.assertIn("principal=User:billing mechanism=OAUTHBEARER", node.log.read_text(), done.stdout)
+        self.assertNotEqual(node.millrace("topic", "delete", "invoices", "--yes", "--command-config", self.directory / "billing.properties", check=False).returncode, 0)
+
+
+if __name__ == "__main__":
+    unittest.main()
