@@ -209,6 +209,17 @@ inline constexpr std::chrono::seconds kShareUnknownIdleTime{2};
 inline constexpr std::chrono::hours kShareStateCheckAge{24};
 inline constexpr std::chrono::hours kShareStateCheckInterval{1};
 
+/// The limits of one batch for a topic with millrace.conditions, whose keys the leader indexes on
+/// its event loop: its records, and their size when decompressed.
+inline constexpr std::int32_t kConditionBatchRecordsMax = 100'000;
+inline constexpr std::size_t kConditionBatchBytesMax = 32 << 20;
+/// The largest of the maps that index those keys. The event loop clears a new map at once.
+inline constexpr std::uint64_t kConditionMapBytesMax = 4 << 20;
+/// The size of one read with which a leader looks back for keys.
+inline constexpr std::size_t kKeyScanBytes = 1 << 20;
+/// How long a leader does not look back after its index has had to drop keys, or a read has failed.
+inline constexpr std::chrono::seconds kLookBackPause{60};
+
 /// The maximum length of a transactional id. It has to fit into a string field of a
 /// __transaction_state record.
 inline constexpr std::size_t kTransactionalIdBytesMax = 32'000;

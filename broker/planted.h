@@ -76,6 +76,14 @@ enum class Bug {
   kWakeUpLost,                // waiting fetches are not woken by new records
   kOldWindowReused,           // a leader keeps its window after a reset
   kArchivedBeforeLetter,      // a rejected record is finished without its dead letter
+  // Of conditional appends:
+  kFloorIgnored,        // a key counts as unchanged although the index does not reach back that far
+  kOwnBatchOverlooked,  // earlier records of the same batch are not compared
+  kPurgedKeyForgotten,  // a key whose tombstone was removed counts as unchanged
+  kDeletedKeyForgotten,       // a key whose records were deleted counts as unchanged
+  kDroppedKeysCovered,        // the index drops keys without raising its floor
+  kConditionBeforeDuplicate,  // a retry is checked before it is recognized as a duplicate
+  kIndexKeptAfterRollback,    // the index keeps the keys of a write that has failed
 };
 
 struct NamedBug {
@@ -151,6 +159,15 @@ inline constexpr std::array kShareBugs{
     NamedBug{Bug::kWakeUpLost, "wake-up-lost"},
     NamedBug{Bug::kOldWindowReused, "old-window-reused"},
     NamedBug{Bug::kArchivedBeforeLetter, "archived-before-letter"},
+};
+inline constexpr std::array kConditionBugs{
+    NamedBug{Bug::kFloorIgnored, "floor-ignored"},
+    NamedBug{Bug::kOwnBatchOverlooked, "own-batch-overlooked"},
+    NamedBug{Bug::kPurgedKeyForgotten, "purged-key-forgotten"},
+    NamedBug{Bug::kDeletedKeyForgotten, "deleted-key-forgotten"},
+    NamedBug{Bug::kDroppedKeysCovered, "dropped-keys-covered"},
+    NamedBug{Bug::kConditionBeforeDuplicate, "condition-before-duplicate"},
+    NamedBug{Bug::kIndexKeptAfterRollback, "index-kept-after-rollback"},
 };
 
 #ifdef MILLRACE_PLANTED_BUGS

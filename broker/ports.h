@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/host_port.h"
 #include "base/ids.h"
+#include "broker/conditions/key_scan.h"
 #include "broker/replication/messages.h"
 #include "storage/compaction/compaction.h"
 #include "storage/read_plan.h"
@@ -133,7 +134,8 @@ struct FindByTime {
 /// Work that waits for the disk; carried out on the I/O pool by run_cold, answered by ColdDone.
 struct ColdJob {
   std::uint64_t id;
-  std::variant<storage::ReadPlan, FindByTime, storage::TruncationPlan, storage::ScrubPlan> work;
+  std::variant<storage::ReadPlan, FindByTime, storage::TruncationPlan, storage::ScrubPlan, KeyScan>
+      work;
   /// Set for a read of old records that no producer or coordinator waits for. The shell may delay
   /// its result, to leave disk bandwidth for appends.
   bool may_be_throttled = false;

@@ -5,7 +5,15 @@
 namespace millrace::broker {
 
 RecordsChecked check_records(const RecordCheckJob& job) {
-  return {kafka::validate_records_in_pieces(job.batch, job.received_at, job.options)};
+  if (!job.reads_conditions)
+    return {kafka::validate_records_in_pieces(job.batch, job.received_at, job.options)};
+  ConditionReader reader(job.acks);
+  const kafka::RecordVisitor visitor = reader.visitor();
+  auto max_timestamp = kafka::validate_records(job.batch, job.received_at, job.options, &visitor);
+  if (!max_timestamp) return {std::move(max_timestamp)};
+  auto conditions = reader.finish();
+  if (!conditions) return {tl::unexpected(std::move(conditions).error())};
+  return {*max_timestamp, *std::move(conditions)};
 }
 
 }  // namespace millrace::broker

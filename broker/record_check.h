@@ -1,5 +1,6 @@
 #pragma once
 
+#include "broker/conditions/batch_conditions.h"
 #include "proto/kafka/records/validate.h"
 
 namespace millrace::broker {
@@ -10,9 +11,12 @@ struct RecordCheckJob {
   kafka::ValidatedBatch batch;
   TimestampMs received_at;
   kafka::ValidateOptions options;
+  bool reads_conditions = false;
+  std::int16_t acks = -1;
 };
 struct RecordsChecked {
   tl::expected<TimestampMs, kafka::ValidationFailure> max_timestamp;
+  std::shared_ptr<const BatchConditions> conditions{};
 };
 
 /// Decompresses and validates the batch's records. Returns their largest timestamp, or why the

@@ -101,6 +101,7 @@ class Shard::Impl {
     counters_.compaction_bytes_read = host_.compaction_work().bytes_read;
     counters_.compaction_bytes_written = host_.compaction_work().bytes_written;
     counters_.index_cache_bytes = host_.index_cache().bytes();
+    counters_.condition_index_bytes = host_.condition_index_bytes();
     counters_.scrubbed_bytes = host_.scrubbed_bytes();
     counters_.is_disk_slow = !context_.metadata.disk().reason.empty();
     counters_.is_disk_hung = !context_.metadata.disk().hang.empty();
@@ -289,6 +290,9 @@ class Shard::Impl {
     host_.index_cache().set_budget(
         static_cast<std::uint64_t>(settings.get_long("millrace.index.cache.bytes")) /
         context_.config.shard_count);
+    host_.set_condition_limits(
+        static_cast<std::uint64_t>(settings.get_long("millrace.conditions.index.bytes")),
+        static_cast<std::uint64_t>(settings.get_long("millrace.conditions.lookback.bytes")));
     host_.set_limits(
         std::chrono::milliseconds(settings.get_long("log.retention.check.interval.ms")),
         CompactionLimits::from(settings), ScrubLimits::from(settings, context_.config.shard_count));

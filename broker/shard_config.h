@@ -69,6 +69,10 @@ struct TopicCounters {
   std::uint64_t failed_produce_requests = 0;
   std::uint64_t failed_fetch_requests = 0;
   std::uint64_t fetches_out_of_range = 0;
+  // Batches with conditions:
+  std::uint64_t conditions_met = 0;
+  std::uint64_t condition_conflicts = 0;
+  std::uint64_t conditions_too_old = 0;
 
   void add(const TopicCounters& other) {
     messages_in += other.messages_in;
@@ -80,6 +84,9 @@ struct TopicCounters {
     failed_produce_requests += other.failed_produce_requests;
     failed_fetch_requests += other.failed_fetch_requests;
     fetches_out_of_range += other.fetches_out_of_range;
+    conditions_met += other.conditions_met;
+    condition_conflicts += other.condition_conflicts;
+    conditions_too_old += other.conditions_too_old;
   }
 };
 struct RequestCounters {
@@ -116,7 +123,8 @@ struct ShardCounters {
   BytesByRack fetched_bytes;  // of records, by consumers
   std::uint64_t compaction_bytes_read = 0;
   std::uint64_t compaction_bytes_written = 0;
-  std::uint64_t index_cache_bytes = 0;  // a gauge
+  std::uint64_t index_cache_bytes = 0;      // a gauge
+  std::uint64_t condition_index_bytes = 0;  // a gauge
   std::uint64_t scrubbed_bytes = 0;
   std::uint64_t damage_found = 0;  // replicas, by any read
   bool is_disk_slow = false;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/crc32c.h"
+#include "broker/limits.h"
 #include "controller/metadata/image.h"
 
 namespace millrace::broker {
@@ -70,7 +71,10 @@ TopicTraits resolve_traits(const Settings& settings, const controller::Topic& to
       settings.topic_long(configs, "message.timestamp.before.max.ms");
   validate.timestamp_after_max_ms = settings.topic_long(configs, "message.timestamp.after.max.ms");
   validate.compacted = traits.log.compacts;
-  validate.every_record = settings.topic_bool(configs, "millrace.validate.records");
+  traits.checks_conditions = settings.topic_bool(configs, "millrace.conditions");
+  validate.every_record =
+      traits.checks_conditions || settings.topic_bool(configs, "millrace.validate.records");
+  if (traits.checks_conditions) validate.decompressed_bytes_max = kConditionBatchBytesMax;
   return traits;
 }
 

@@ -19,6 +19,7 @@ struct TopicTraits {
   storage::LogConfig log;
   kafka::ValidateOptions validate;
   bool stamps_append_time = false;
+  bool checks_conditions = false;  // millrace.conditions
 };
 
 /// By the topic's own settings, checked before, and the node's.

@@ -293,6 +293,8 @@ class Log {
   void resume();
   /// Why appends are refused, if they are.
   [[nodiscard]] const std::optional<Error>& refusal() const { return refusal_; }
+  /// Fails while the log would refuse any batch.
+  [[nodiscard]] Status check_writable() const;
 
   void check_invariants() const;
   [[nodiscard]] std::string describe() const;
@@ -315,7 +317,6 @@ class Log {
 
   LogSegment& active() { return state_.segments.back(); }
   [[nodiscard]] LogRef ref() const { return {state_.id, generation_}; }
-  [[nodiscard]] Status check_writable() const;
   Status check_append(const kafka::ValidatedBatch& batch, LeaderEpoch epoch) const;
   AppendOp begin_append(TimestampMs now);
   void enter(AppendOp& op, const kafka::BatchHeader& header, ByteView header_bytes, ByteView batch,

@@ -232,6 +232,8 @@ constexpr SettingSpec kSettings[] = {
   {"millrace.capacity.network.bytes.per.second", kLong, "0", kCluster, kWorks, "What the network can sustain in each direction, for millrace_capacity_used_ratio; 0: not known. Limits nothing.", kFromZero},
   {"millrace.partitions.max", kInt, "10000", kCluster, kWorks, "Partitions of the node; more are refused.", {1, 1000000}},
   {"millrace.producers.per.partition.max", kInt, "10000", kCluster, kWorks, "Producers that a partition remembers.", kFromOne},
+  {"millrace.conditions.index.bytes", kLong, "67108864", kCluster, kWorks, "Memory of each event loop for the recent keys of topics with millrace.conditions, at most about 26 bytes for a record.", {1024, kInfinite}},
+  {"millrace.conditions.lookback.bytes", kLong, "268435456", kCluster, kWorks, "How much of the end of a partition its leader reads at most, to check a condition on a key.", kFromZero},
   {"millrace.index.cache.bytes", kLong, "536870912", kCluster, kWorks, "Memory of a node for the indexes of full segments; an index that was not used for a minute is released anyway.", kFromZero},
   {"millrace.mirror.sources.dir", kString, "/etc/millrace/mirrors", kNode, kWorks, "Directory with a Kafka client file NAME.properties for each mirror: the address and the credentials of its source."},
   {"millrace.scrub.interval.ms", kLong, "604800000", kCluster, kWorks, "Every replica is read from the disk and checked within this time; 0: never.", {0, 31536000000}},
@@ -277,6 +279,7 @@ constexpr SettingSpec kSettings[] = {
   {"millrace.retention.groups", kList, "", kTopic, kWorks, "Consumer groups that retention waits for: records that one of them has not read are kept. While the offset of a group is unknown, no record counts as read."},
   {"millrace.retention.groups.max.ms", kLong, "2592000000", kTopic, kWorks, "Retention does not wait for groups with records older than this; -1: no limit.", kFromMinusOne},
   {"millrace.retention.groups.max.bytes", kLong, "-1", kTopic, kWorks, "Retention does not wait for groups where the partition has this many bytes of newer records; -1: no limit.", kFromMinusOne},
+  {"millrace.conditions", kBool, "false", kTopic, kWorks, "Whether a record is stored only if the conditions in its headers millrace.if.offset and millrace.if.key.unchanged.after hold. Needs millrace.version 4."},
   {"millrace.durability", kString, "fsync", kTopic, kWorks, "What an acknowledgement means: fsync, the records survive a power cut; memory, as Kafka does, they may not.", kAny, "fsync|memory", "memory", {{{"millrace.durability"}}}},
   {"millrace.validate.records", kBool, "false", kTopic, kWorks, "Whether the records of compressed batches are checked, too; those of others always are.", kAny, "", "", {{{"millrace.validate.records"}}}},
 };

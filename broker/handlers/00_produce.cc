@@ -47,6 +47,7 @@ struct Part {
   ProducerId producer = kNoProducerId;
   Sequence sequence = kNoSequence;
   bool is_transactional = false;
+  ConditionResult condition_result = ConditionResult::kNone;
 };
 
 class PendingProduce final : public PendingRequestFor<AppendResponse> {
@@ -127,6 +128,7 @@ class PendingProduce final : public PendingRequestFor<AppendResponse> {
     const std::size_t slot = from.slot;
     auto& to = answer_of(slot);
     to.log_start_offset = from.log_start;
+    parts_[slot].condition_result = from.condition_result;
     if (from.error) {
       to.error_code = to_produce_error(from.error->code);
       if (to.error_code == KafkaError::kInvalidTxnState && parts_[slot].is_transactional &&
@@ -161,9 +163,12 @@ class PendingProduce final : public PendingRequestFor<AppendResponse> {
     if (answer_of(slot).error_code == KafkaError::kNone) {
       counters.messages_in += static_cast<std::uint64_t>(part.records);
       counters.bytes_in += part.bytes;
+      if (part.condition_result == ConditionResult::kMet) ++counters.conditions_met;
     } else {
       ++counters.failed_produce_requests;
       counters.bytes_rejected += part.bytes;
+      if (part.condition_result == ConditionResult::kConflict) ++counters.condition_conflicts;
+      if (part.condition_result == ConditionResult::kTooOld) ++counters.conditions_too_old;
     }
   }
 
@@ -236,7 +241,7 @@ class Gate {
   /// The append to ask the partition's owner for. Notes in `part` what is known of it.
   [[nodiscard]] OrRefusal<RecordCheckQueue::Append> append(const controller::Topic& topic,
                                                            PartitionIndex index,
-                                                           SharedBytes records, Part& part) {
+                                                           const SharedBytes& records, Part& part) {
     if (index.value() < 0 || index.value() >= std::ssize(topic.partitions)) {
       return refuse_batch(KafkaError::kUnknownTopicOrPartition,
                           fmt::format("topic '{}' has no partition {}", topic.name, index.value()));
@@ -250,7 +255,10 @@ class Gate {
     options.produce_version = call_.version;
     const bool fits_loop = packed_bytes_ + records.size() <= kCompressedBytesOnLoopMax;
     options.unpack_now_bytes_max = fits_loop ? records.size() * kExpansionRatioOnLoopMax : 0;
-    auto batch = kafka::validate_for_append(std::move(records), context_.now().wall, options);
+    AppendRequest ask;
+    auto batch = traits.checks_conditions
+                     ? validate_with_conditions(records, options, ask.conditions)
+                     : kafka::validate_for_append(records, context_.now().wall, options);
     if (!batch || batch->header.compression_id() != 0) packed_bytes_ += part.bytes;
     if (!batch) {
       auto& [error, indexes] = batch.error();
@@ -261,7 +269,6 @@ class Gate {
     part.producer = batch->header.producer_id;
     part.sequence = batch->header.base_sequence;
     part.is_transactional = batch->header.is_transactional();
-    AppendRequest ask;
     if (part.is_transactional) {
       auto claimed = claim();
       if (!claimed) return tl::unexpected(std::move(claimed).error());
@@ -274,11 +281,26 @@ class Gate {
     ask.deadline =
         context_.now().mono + std::chrono::milliseconds(std::max(0, request_.timeout_ms));
     std::optional<RecordCheckJob> check;
-    if (ask.batch.has_unchecked_records) check = {ask.batch, context_.now().wall, options};
+    if (ask.batch.has_unchecked_records)
+      check = {ask.batch, context_.now().wall, options, traits.checks_conditions, request_.acks};
     return RecordCheckQueue::Append{std::move(ask), std::move(check)};
   }
 
  private:
+  /// Sets `conditions`, unless the records are left to the I/O pool.
+  [[nodiscard]] tl::expected<kafka::ValidatedBatch, kafka::ValidationFailure>
+  validate_with_conditions(const SharedBytes& records, const kafka::ValidateOptions& options,
+                           std::shared_ptr<const BatchConditions>& conditions) const {
+    ConditionReader reader(request_.acks);
+    const kafka::RecordVisitor visitor = reader.visitor();
+    auto batch = kafka::validate_for_append(records, context_.now().wall, options, &visitor);
+    if (!batch || batch->has_unchecked_records) return batch;
+    auto read = reader.finish();
+    if (!read) return tl::unexpected(std::move(read).error());
+    conditions = *std::move(read);
+    return batch;
+  }
+
   [[nodiscard]] OrRefusal<TransactionClaim> claim() const {
     if (!may_use_id_) {
       return refuse_batch(KafkaError::kTransactionalIdAuthorizationFailed,
@@ -316,12 +338,12 @@ void start_produce(HandlerContext& context, Call call, ProduceRequest request) {
     const auto topic = gate.topic(asked);
     for (const auto& partition : asked.partition_data) {
       Part part;
-      SharedBytes records = whole(partition.records);
+      const SharedBytes records = whole(partition.records);
       part.bytes = records.size();
       const auto header = kafka::parse_batch_header(records.view());
       const bool follows_first_batch =
           header && context.clients().first_batch(connection).on_batch(*header, context.now().mono);
-      auto append = topic ? gate.append(**topic, partition.index, std::move(records), part)
+      auto append = topic ? gate.append(**topic, partition.index, records, part)
                           : tl::unexpected(topic.error());
       const std::uint32_t slot = producing->add_partition(partition.index, std::move(part));
       if (!append) {

@@ -8,9 +8,10 @@ namespace millrace::broker {
 
 namespace {
 
-/// Only the result of a ReadPlan holds records. Its first batch may exceed this size.
+/// Only a ReadPlan and a KeyScan hold records. The first batch may exceed this size.
 std::uint64_t result_bytes_max(const ColdJob& job) {
   const auto* plan = std::get_if<storage::ReadPlan>(&job.work);
+  if (const auto* scan = std::get_if<KeyScan>(&job.work)) plan = &scan->read;
   return plan == nullptr ? 0 : std::min<std::uint64_t>(plan->max_bytes, plan->end - plan->position);
 }
 

@@ -117,6 +117,33 @@ void LeaderRole::append(AppendRequest request) {
   request_verifications();
 }
 
+/// Returns true if the request got an error. The log recognizes duplicates and sequence errors
+/// itself, and those come first.
+bool LeaderRole::reject_for_conditions(const AppendRequest& request) {
+  storage::Log& log = *replica_.log;
+  if (Status writable = log.check_writable(); !writable) {
+    reject(request, std::move(writable).error());
+    return true;
+  }
+  const auto duplicate = log.producers().check(request.batch.header);
+  if ((!duplicate || *duplicate) && !planted(Bug::kConditionBeforeDuplicate)) return false;
+  auto failure = conditions_.check(*request.conditions, log, context_.now.mono);
+  if (!failure) return false;
+  // A leader that has been replaced judges by an old log, and the client would never leave it.
+  if (!replication_.followers().is_isr_attached()) {
+    failure = {{ErrorCode::kNotLeaderOrFollower,
+                "the leader may have changed, so send the batch again: " + failure->error.message}};
+  }
+  AppendResponse response{.token = request.reply_to.token,
+                          .slot = request.slot,
+                          .error = std::move(failure->error),
+                          .log_start = log.log_start(),
+                          .condition_result = failure->result};
+  if (failure->record_index) response.invalid_records = {*failure->record_index};
+  context_.output.send(request.reply_to.shard, std::move(response));
+  return true;
+}
+
 /// Appends the request's batch to the log, and queues the response until the batch has the
 /// requested acks. Requires: check_append() allows the request.
 void LeaderRole::store(AppendRequest request) {
@@ -134,6 +161,8 @@ void LeaderRole::store(AppendRequest request) {
          fmt::format("{}-{} lacks the first batch of producer {}; nothing was stored",
                      replica_.topic, replica_.id.partition.value(), header.producer_id.value())});
   }
+  const bool has_conditions = request.conditions && request.conditions->has_conditions();
+  if (has_conditions && reject_for_conditions(request)) return;
   const std::uint64_t bytes = request.batch.bytes.size();
   const bool is_idempotent =
       header.base_sequence != kNoSequence && header.producer_id != kNoProducerId;
@@ -149,10 +178,14 @@ void LeaderRole::store(AppendRequest request) {
   }
   AppendResponse response{request.reply_to.token, request.slot,        {},
                           stored->first_offset,   stored->append_time, log.log_start()};
+  if (has_conditions && !stored->duplicate) response.condition_result = ConditionResult::kMet;
   const Offset end = stored->last_offset + 1;
   if (!stored->duplicate) {
     replica_.unwritten.add(end, bytes);
     uncommitted_.add(end, bytes);
+    const BatchConditions without_keys;
+    conditions_.on_appended(request.marker ? &without_keys : request.conditions.get(), *stored,
+                            context_.now.mono);
   }
   appends_.add(
       {request.reply_to, std::move(response), end, request.acks, request.deadline, is_idempotent});
@@ -302,6 +335,7 @@ void LeaderRole::advance() {
 void LeaderRole::on_write_failed(const Error& error) {
   const Offset end = replica_.log->log_end();
   uncommitted_.remove_above(end);
+  conditions_.on_write_failed(*replica_.log);
   appends_.fail_from(end, error, responder());
 }
 

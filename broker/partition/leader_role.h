@@ -24,7 +24,10 @@ class LeaderRole {
  public:
   /// `replica` outlives the role. The caller has to call start_epoch() next.
   explicit LeaderRole(LocalReplica& replica)
-      : replica_(replica), context_(replica.context), replication_(replica) {}
+      : replica_(replica),
+        context_(replica.context),
+        replication_(replica),
+        conditions_(replica.context.conditions) {}
 
   /// Begins the leader epoch that the replica's metadata names.
   void start_epoch();
@@ -63,6 +66,7 @@ class LeaderRole {
 
   [[nodiscard]] LeaderReplication& replication() { return replication_; }
   [[nodiscard]] const LeaderReplication& replication() const { return replication_; }
+  [[nodiscard]] LeaderConditions& conditions() { return conditions_; }
   [[nodiscard]] bool has_waiting() const {
     return !appends_.empty() || !deletions_.empty() || !verification_.empty();
   }
@@ -72,6 +76,7 @@ class LeaderRole {
   [[nodiscard]] Status check_accepts(LeaderEpoch epoch, std::int16_t acks) const;
   [[nodiscard]] Status check_append(const AppendRequest& request) const;
   void store(AppendRequest request);
+  [[nodiscard]] bool reject_for_conditions(const AppendRequest& request);
   [[nodiscard]] bool may_overtake_retry(ProducerId producer) const;
   void reject(const AppendRequest& request, Error error) const;
   void request_verifications();
@@ -84,6 +89,7 @@ class LeaderRole {
   LocalReplica& replica_;
   PartitionContext& context_;
   LeaderReplication replication_;
+  LeaderConditions conditions_;
   MonotonicTime epoch_started_at_;
   std::optional<NodeId> successor_;
   ProduceWaiters appends_;

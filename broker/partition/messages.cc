@@ -12,6 +12,9 @@ ColdDone run_cold(storage::FileSystem& files, const ColdJob& job, storage::ReadM
   if (const auto* plan = std::get_if<storage::ScrubPlan>(&job.work)) {
     return ColdDone{job.id, storage::scrub(files, *plan)};
   }
+  if (const auto* scan = std::get_if<KeyScan>(&job.work)) {
+    return ColdDone{job.id, scan_keys(files, *scan, memory)};
+  }
   const auto& find = std::get<FindByTime>(job.work);
   for (const storage::ReadPlan& plan : find.plans) {
     auto found = storage::find_by_time(files, plan, find.timestamp);

@@ -37,6 +37,8 @@ struct AppendRequest {
   std::optional<WriteMarker> marker{};            // the content of a control batch
   /// The producer has just sent a first batch, which may have been rejected: see RecentFirstBatch.
   bool follows_first_batch = false;
+  /// Set for a client's batch if the topic has millrace.conditions.
+  std::shared_ptr<const BatchConditions> conditions{};
 };
 /// Appends whole batches that a mirror has fetched, at their own offsets. The response, an
 /// AppendResponse, comes when they are committed or dropped.
@@ -55,6 +57,7 @@ struct AppendResponse {
   Offset log_start = kNoOffset;
   std::vector<std::int32_t>
       invalid_records{};  // the indexes in the batch of the records that caused `error`
+  ConditionResult condition_result = ConditionResult::kNone;
 };
 
 /// The part of a Fetch request for one partition, as sent to the shard that owns the partition.
@@ -206,7 +209,7 @@ struct ReplicaInfoResponse {
 struct ColdDone {
   std::uint64_t job_id = 0;
   std::variant<Result<storage::ReadResult>, Result<storage::FoundRecord>, Result<storage::Cut>,
-               Result<storage::ScrubStep>>
+               Result<storage::ScrubStep>, Result<ScannedKeys>>
       result;
 };
 

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/conditions/leader_conditions.h"
 #include "broker/partition/messages.h"
 #include "broker/replication/isr_changes.h"
 #include "broker/replication/leader_and_isr.h"
@@ -46,6 +47,8 @@ struct PartitionContext {
   bool is_disk_slow = false;
   bool is_stepping_down = false;         // see kStepDownTime
   bool supports_scrub_requests = false;  // the cluster's format version allows ScrubRequest
+
+  ShardConditions conditions{};
 
   // PartitionHost::finish_event() processes and clears the next two lists.
   std::vector<ReadFailure> read_failures{};

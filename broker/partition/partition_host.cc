@@ -351,9 +351,13 @@ void PartitionHost::fence(const storage::DirectoryFenced& event) {
 }
 
 void PartitionHost::handle(ColdDone done) {
-  const auto* const read = std::get_if<Result<storage::ReadResult>>(&done.result);
-  const std::uint64_t index_bytes =
-      read != nullptr && *read && (*read)->loaded ? (*read)->loaded->bytes() : 0;
+  const auto loaded_bytes = [](const auto& result) -> std::uint64_t {
+    if constexpr (requires { result->loaded; }) {
+      if (result && result->loaded) return result->loaded->bytes();
+    }
+    return 0;
+  };
+  const std::uint64_t index_bytes = std::visit(loaded_bytes, done.result);
   reads_.on_done(std::move(done));
   if (index_bytes > 0) index_cache_.on_loaded(index_bytes, partitions_);
 }

@@ -54,6 +54,13 @@ class PartitionHost {
     reads_.set_scrub_limits(scrub);
   }
 
+  /// Applies millrace.conditions.index.bytes and millrace.conditions.lookback.bytes.
+  void set_condition_limits(std::uint64_t index_bytes_max, std::uint64_t look_back_bytes_max) {
+    context_.conditions.memory.set_bytes_max(index_bytes_max);
+    context_.conditions.memory.enforce_limit(context_.now.mono);
+    context_.conditions.look_back_bytes_max = look_back_bytes_max;
+  }
+
   /// Sets the time for the calls that follow.
   void begin(Now now) { context_.now = now; }
 
@@ -97,6 +104,9 @@ class PartitionHost {
     return compaction_.work();
   }
   [[nodiscard]] IndexCache& index_cache() { return index_cache_; }
+  [[nodiscard]] std::uint64_t condition_index_bytes() const {
+    return context_.conditions.memory.bytes();
+  }
   [[nodiscard]] std::uint64_t scrubbed_bytes() const { return reads_.scrubbed_bytes(); }
   [[nodiscard]] std::string describe() const;
 

@@ -104,6 +104,9 @@ void ShardReads::start_requested_reads() {
   }
   for (auto& truncation : std::exchange(context_.truncations, {}))
     start_cold(std::move(truncation.plan), Truncation{truncation.id}, undelayed_reads_);
+  if (context_.conditions.scans.empty()) return;
+  for (const KeyScan& scan : std::exchange(context_.conditions.scans, {}))
+    start_cold(scan, scan, undelayed_reads_);
 }
 
 void ShardReads::on_done(ColdDone done) {
@@ -124,6 +127,8 @@ void ShardReads::on_done(ColdDone done) {
   }
   if (const auto* plan = std::get_if<storage::ScrubPlan>(&waiting))
     return on_scrubbed(*plan, std::move(std::get<Result<storage::ScrubStep>>(done.result)));
+  if (const auto* scan = std::get_if<KeyScan>(&waiting))
+    return on_keys_scanned(*scan, std::move(std::get<Result<ScannedKeys>>(done.result)));
   if (const auto* truncation = std::get_if<Truncation>(&waiting)) {
     Partition* const partition = find_(truncation->id);
     if (partition == nullptr) return;  // deleted meanwhile
@@ -147,6 +152,14 @@ void ShardReads::on_scrubbed(const storage::ScrubPlan& plan, Result<storage::Scr
     publish_changes_(*partition);
   }
   maybe_scrub();
+}
+
+void ShardReads::on_keys_scanned(const KeyScan& scan, Result<ScannedKeys> scanned) {
+  Partition* const partition = find_(scan.read.id);
+  if (partition == nullptr || partition->leader() == nullptr) return;
+  if (!scanned && is_read_failure(scanned.error()) && !is_outdated(partition->replica(), scan.read))
+    context_.read_failures.push_back({scan.read.id, scan.read.from, scanned.error()});
+  partition->leader()->conditions().on_scanned(scan, std::move(scanned), context_.now.mono);
 }
 
 std::string ShardReads::describe() const {

@@ -17,8 +17,8 @@
 namespace millrace::broker {
 
 /// The operations of one shard that may have to wait for a disk read: fetches, offset lookups,
-/// reads for followers, truncations and scrubbing. This object starts each read on the I/O pool,
-/// and continues the operation with the result. Owned by the PartitionHost.
+/// reads for followers, truncations, scrubbing and key scans. This object starts each read on the
+/// I/O pool, and continues the operation with the result. Owned by the PartitionHost.
 class ShardReads {
  public:
   using PublishChanges = std::function<void(Partition&)>;
@@ -39,7 +39,7 @@ class ShardReads {
   /// Drops a fetch that waits for the disk, if there is one with this address.
   void cancel_fetch(const ReplyAddress& reply_to);
   void look_up(const OffsetLookupRequest& request);
-  /// Starts the reads that the ReplicaFeed and truncating followers have requested in this event.
+  /// Starts the reads that the ReplicaFeed and the partitions have requested in this event.
   void start_requested_reads();
   /// Starts the scrubber's next step, if one is due.
   void maybe_scrub();
@@ -59,8 +59,8 @@ class ShardReads {
     TopicPartitionId id;
   };
   /// The operation that waits for a ColdJob.
-  using ColdWaiter =
-      std::variant<FetchJob, OffsetSearch, ReplicaFeed::ColdFeed, Truncation, storage::ScrubPlan>;
+  using ColdWaiter = std::variant<FetchJob, OffsetSearch, ReplicaFeed::ColdFeed, Truncation,
+                                  storage::ScrubPlan, KeyScan>;
   struct StartedRead {
     ColdWaiter waiter;
     ColdReads* queue = nullptr;
@@ -76,6 +76,7 @@ class ShardReads {
   void continue_fetch(FetchJob job, bool has_read_disk);
   void finish(OffsetSearch search, Result<storage::FoundRecord> found);
   void on_scrubbed(const storage::ScrubPlan& plan, Result<storage::ScrubStep> step);
+  void on_keys_scanned(const KeyScan& scan, Result<ScannedKeys> scanned);
 
   PartitionContext& context_;
   const ShardScrubber::Partitions& partitions_;
@@ -87,7 +88,7 @@ class ShardReads {
   ColdReads consumer_reads_{ColdReads::Throttling::kAllowed};
   ColdReads catch_up_reads_{ColdReads::Throttling::kAllowed};
   ColdReads undelayed_consumer_reads_{ColdReads::Throttling::kNever};
-  // For in-sync followers, coordinators, lookups, truncations and scrubbing.
+  // For in-sync followers, coordinators, lookups, truncations, scrubbing and key scans.
   ColdReads undelayed_reads_{ColdReads::Throttling::kNever};
   std::uint64_t next_token_ = 1;
   std::map<std::uint64_t, StartedRead> started_;   // by the id of the ColdJob

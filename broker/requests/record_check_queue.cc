@@ -23,6 +23,7 @@ RecordCheckQueue::Released RecordCheckQueue::on_checked(RecordsChecked checked) 
   if (checked.max_timestamp) {
     first.batch.header.max_timestamp = *checked.max_timestamp;
     first.batch.has_unchecked_records = false;
+    first.conditions = std::move(checked.conditions);
     waiting.front().check.reset();
   } else {
     auto& [error, indexes] = checked.max_timestamp.error();

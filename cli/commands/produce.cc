@@ -4,6 +4,7 @@
 
 #include "cli/commands/commands.h"
 #include "cli/context.h"
+#include "cli/records/conditional_producer.h"
 #include "cli/records/line_reader.h"
 #include "cli/records/preflight.h"
 #include "cli/records/producer.h"
@@ -83,8 +84,9 @@ Problem too_long(long long line_number) {
 }
 
 /// Returns how many records are empty because their lines were.
+template <class AnyProducer>
 long long send_input(Context& context, const LineRules& rules, TextLines& lines,
-                     Producer& producer) {
+                     AnyProducer& producer) {
   const auto& invocation = context.invocation();
   const bool raw = invocation.text_or("--format", "line") == "raw";
   const auto limit =
@@ -110,7 +112,8 @@ long long send_input(Context& context, const LineRules& rules, TextLines& lines,
   return blank;
 }
 
-Outcome outcome_of(const std::string& topic, const Producer& producer) {
+template <class AnyProducer>
+Outcome outcome_of(const std::string& topic, const AnyProducer& producer) {
   const auto offset = [](std::int64_t value) { return value < 0 ? Json() : Json(value); };
   Outcome outcome;
   for (const auto& [partition, range] : producer.ranges()) {
@@ -128,11 +131,47 @@ Outcome outcome_of(const std::string& topic, const Producer& producer) {
   return outcome;
 }
 
+template <class AnyProducer>
+Outcome produce_with(Context& context, const LineRules& rules, TextLines& lines,
+                     AnyProducer& producer) {
+  const auto& topic = context.invocation().arguments().front();
+  const auto blank = send_input(context, rules, lines, producer);
+  producer.finish();
+  auto outcome = outcome_of(topic, producer);
+  for (Problem& error : outcome.errors) {
+    if (!error.code.ends_with("TIMED_OUT")) continue;
+    if (const auto cause = lack_of_replicas(context, topic)) error.message += ": " + *cause;
+  }
+  if (blank > 0 && !rules.json) {
+    outcome.notes.push_back(fmt::format("{} blank line{} became {}", blank, blank == 1 ? "" : "s",
+                                        blank == 1 ? "an empty record" : "empty records"));
+  }
+  return outcome;
+}
+
+bool has_condition(const Invocation& invocation) {
+  return invocation.has("--if-offset") || invocation.has("--if-key-unchanged-after");
+}
+
+Answer<void> check_condition_options(const Invocation& invocation) {
+  if (!has_condition(invocation)) return {};
+  if (const auto acks = invocation.text_or("--acks", "all"); acks != "all" && acks != "-1")
+    return problem(usage_problem("--acks", "a condition needs --acks all"));
+  for (const auto& [name, value] : invocation.globals.properties) {
+    if (name == "partitioner" && !invocation.has("--partition"))
+      return problem(usage_problem("-X", "-X partitioner does not go with a condition",
+                                   "name the partition with --partition"));
+  }
+  return {};
+}
+
 Outcome produce(Context& context) {
   const auto& invocation = context.invocation();
   const auto& topic = invocation.arguments().front();
   const auto rules = rules_of(invocation);
   if (!rules) return Outcome::failed(rules.error());
+  if (const auto valid = check_condition_options(invocation); !valid)
+    return Outcome::failed(valid.error());
   TextLines lines(context.io().in);
   std::vector<long long> partitions;
   if (const auto partition = invocation.integer("--partition")) partitions.push_back(*partition);
@@ -147,20 +186,20 @@ Outcome produce(Context& context) {
     if (const auto readable = lines.check_encoding(); !readable)
       return Outcome::failed(readable.error());
   }
+  if (has_condition(invocation)) {
+    auto producer =
+        ConditionalProducer::open(context, {std::move(options), invocation.integer("--if-offset"),
+                                            invocation.integer("--if-key-unchanged-after")});
+    if (!producer) return Outcome::failed(producer.error());
+    Outcome outcome = produce_with(context, *rules, lines, *producer);
+    for (const auto& [partition, range] : producer->ranges())
+      outcome.notes.front() +=
+          fmt::format(", up to offset {} of partition {}", range.last_offset, partition);
+    return outcome;
+  }
   auto producer = Producer::open(context.globals(), std::move(options));
   if (!producer) return Outcome::failed(producer.error());
-  const auto blank = send_input(context, *rules, lines, **producer);
-  (*producer)->finish();
-  auto outcome = outcome_of(topic, **producer);
-  for (Problem& error : outcome.errors) {
-    if (!error.code.ends_with("TIMED_OUT")) continue;
-    if (const auto cause = lack_of_replicas(context, topic)) error.message += ": " + *cause;
-  }
-  if (blank > 0 && !rules->json) {
-    outcome.notes.push_back(fmt::format("{} blank line{} became {}", blank, blank == 1 ? "" : "s",
-                                        blank == 1 ? "an empty record" : "empty records"));
-  }
-  return outcome;
+  return produce_with(context, *rules, lines, **producer);
 }
 
 std::vector<Option> produce_options() {
@@ -207,6 +246,18 @@ std::vector<Option> produce_options() {
        .kind = ValueKind::kInteger,
        .min = 1,
        .max = std::numeric_limits<long long>::max()},
+      {.names = "--if-offset",
+       .value = "N",
+       .text = "store the records only if the first one gets offset N",
+       .kind = ValueKind::kInteger,
+       .max = std::numeric_limits<long long>::max()},
+      {.names = "--if-key-unchanged-after",
+       .value = "X",
+       .text = "store the records only if none of their keys has a record above offset X: the end "
+               "offset minus 1, from before you read the partition",
+       .kind = ValueKind::kInteger,
+       .min = -1,
+       .max = std::numeric_limits<long long>::max()},
   };
 }
 
@@ -235,7 +286,10 @@ Command produce_command() {
       .details =
           "Writes a summary to stderr and ends with 1 if any record failed. Every record is "
           "acknowledged or has failed within --timeout. Lines may end as on Linux or Windows, and "
-          "the text may begin with a byte-order mark: neither gets into the records.",
+          "the text may begin with a byte-order mark: neither gets into the records. With a "
+          "condition, which needs a topic with millrace.conditions=true, all input is one batch "
+          "for one partition, and is stored whole or not at all. A conflict has the code CONFLICT "
+          "and names the newer offset.",
       .argument =
           {.name = "TOPIC", .text = "topic to write to", .min = 1, .max = 1, .is_topic = true},
       .options = produce_options(),
@@ -243,6 +297,8 @@ Command produce_command() {
       .examples = {{"echo '42:a book' | millrace produce orders --key-delimiter :",
                     "one record with a key"},
                    {"millrace produce orders -z zstd < lines.txt", "a file, line by line"},
+                   {"echo paid | millrace produce orders -k 42 --if-key-unchanged-after 17",
+                    "only if no other record of the key has come since offset 17"},
                    {"millrace consume a --exit-at-end -o json | millrace produce b --format json",
                     "copy a topic with keys, headers and timestamps"}},
       .answer = produce,

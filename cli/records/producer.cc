@@ -6,6 +6,8 @@
 #include <array>
 #include <chrono>
 
+#include "proto/kafka/records/condition_headers.h"
+
 namespace millrace::cli {
 namespace {
 
@@ -86,6 +88,8 @@ Answer<std::unique_ptr<Producer>> Producer::open(const Globals& globals, Options
 }
 
 void Producer::send(const Record& record) {
+  for (const auto& [name, value] : record.headers)
+    has_conditions_ = has_conditions_ || name.starts_with(kafka::kConditionHeaderPrefix);
   auto error = enqueue(handle_.get(), options_, record, this);
   while (error == RD_KAFKA_RESP_ERR__QUEUE_FULL) {
     rd_kafka_poll(handle_.get(), kPollMs);
@@ -116,7 +120,11 @@ void Producer::delivered(const rd_kafka_message_t& message) {
     // rd_kafka_message_produce_errstr() would add the broker's own message, but librdkafka 2.8
     // frees that text on another thread before this callback runs.
     const bool has_no_key = message.key == nullptr && message.key_len == 0;
-    if (message.err == RD_KAFKA_RESP_ERR_INVALID_RECORD && has_no_key) {
+    if (message.err == RD_KAFKA_RESP_ERR_INVALID_RECORD && has_conditions_) {
+      why.hint =
+          "a condition in a header millrace.if.* may have failed; remove such headers from copied "
+          "records, or use --if-offset or --if-key-unchanged-after, which show the reason";
+    } else if (message.err == RD_KAFKA_RESP_ERR_INVALID_RECORD && has_no_key) {
       why.hint =
           "the record has no key, and a compacted topic requires one: give it one with "
           "--key or --key-delimiter";

@@ -58,6 +58,7 @@ class Producer {
   std::map<std::int32_t, ProducedRange> ranges_;
   std::int64_t acknowledged_ = 0;
   std::int64_t failed_ = 0;
+  bool has_conditions_ = false;  // in a header of any record
   std::vector<Problem> errors_;
   RdHandle handle_{nullptr, rd_kafka_destroy};  // last: its callbacks use the others
 };

@@ -33,6 +33,8 @@ inline constexpr std::int16_t kTextClusterIdVersion = 4;
 inline constexpr std::int16_t kRecentMarkersVersion = 4;
 /// From this level on there are share groups, and their settings.
 inline constexpr std::int16_t kShareGroupsVersion = 4;
+/// From this level on, every leader checks the conditions of records.
+inline constexpr std::int16_t kConditionsVersion = 4;
 
 /// Kafka's feature by which clients choose their protocol of transactions: at level 2 each
 /// transaction has a producer epoch of its own (KIP-890). Nodes serve both at any level.

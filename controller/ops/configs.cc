@@ -164,6 +164,16 @@ Status check_lags(const Settings& settings, const SettingMap& before, const Sett
   return fail(ErrorCode::kInvalidConfig, fmt::format("{} is larger than {}", kMinLag, kMaxLag));
 }
 
+/// A leader of an older release would store the records unchecked.
+Status check_conditions_supported(const MetadataImage& image, const SettingMap& configs) {
+  constexpr std::string_view kConditions = "millrace.conditions";
+  if (image.version_level() >= kConditionsVersion || !value_in(configs, kConditions)) return {};
+  return fail(
+      ErrorCode::kUnsupportedVersion,
+      fmt::format("{} needs {} {}; when all nodes are upgraded, run: millrace feature raise {}",
+                  kConditions, kVersionFeature, kConditionsVersion, kVersionFeature));
+}
+
 /// The mirror would overwrite such a change.
 Status check_mirrored_settings(const Topic& topic, const SettingMap& after) {
   if (!topic.mirrored || !topic.mirrored->follows_source()) return {};
@@ -293,6 +303,7 @@ Result<MetadataTransaction> alter(const Context& context, const AlterConfig& res
   }
   if (is_topic) {
     RETURN_IF_ERROR(check_lags(context.settings, before, after));
+    RETURN_IF_ERROR(check_conditions_supported(context.image, after));
     RETURN_IF_ERROR(keep_compacted(topic->name, before, after));
     RETURN_IF_ERROR(check_mirrored_settings(*topic, after));
   }
@@ -324,8 +335,9 @@ MetadataTransaction min_isr_changes(const Context& context, const MetadataTransa
 
 }  // namespace
 
-Status check_topic_configs(const Settings& settings, const SettingMap& configs) {
-  return check_lags(settings, {}, configs);
+Status check_topic_configs(const Context& context, const SettingMap& configs) {
+  RETURN_IF_ERROR(check_conditions_supported(context.image, configs));
+  return check_lags(context.settings, {}, configs);
 }
 
 Plan plan(const Context& context, const AlterConfigs& command) {

@@ -66,6 +66,6 @@ MetadataTransaction plan_tick(const Context& context);
 Status check_topic_name(std::string_view name);
 
 /// Errors: kInvalidConfig when the overrides do not go with each other.
-Status check_topic_configs(const Settings& settings, const SettingMap& configs);
+Status check_topic_configs(const Context& context, const SettingMap& configs);
 
 }  // namespace millrace::controller

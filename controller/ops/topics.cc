@@ -137,7 +137,7 @@ Result<MetadataTransaction> create_topic(const Context& context, const MetadataI
   RETURN_IF_ERROR(check_room(context, image, static_cast<std::int64_t>(assignments.size())));
   ASSIGN_OR_RETURN(item.configs, configs_of(topic));
   const auto replicas = assignments.front().size();
-  RETURN_IF_ERROR(check_topic_configs(context.settings, item.configs));
+  RETURN_IF_ERROR(check_topic_configs(context, item.configs));
   RETURN_IF_ERROR(keep_compacted(topic.name, {}, item.configs));
   item.id = planted(Bug::kTopicIdAgain) ? planted_id(topic.name) : new_id(context, image);
   item.partitions = static_cast<std::int32_t>(assignments.size());

@@ -28,6 +28,23 @@ std::map<std::string, Counters> sum_over_shards(
   return sums;
 }
 
+/// A topic gets its samples with its first conditional batch, so that other topics have none.
+void add_conditional_batches(MetricsText& text,
+                             const std::map<std::string, broker::TopicCounters>& topics) {
+  for (const auto& [topic, counters] : topics) {
+    if (topic.empty() ||
+        counters.conditions_met + counters.condition_conflicts + counters.conditions_too_old == 0)
+      continue;
+    for (const auto& [result, count] : {std::pair("stored", counters.conditions_met),
+                                        std::pair("conflict", counters.condition_conflicts),
+                                        std::pair("too_old", counters.conditions_too_old)}) {
+      text.counter("millrace_conditional_batches_total",
+                   "Produced batches with conditions: stored, conflict or too_old.", number(count),
+                   {{"topic", topic}, {"result", result}});
+    }
+  }
+}
+
 void add_topics(MetricsText& text, const NodeSample& sample) {
   using broker::TopicCounters;
   struct Column {
@@ -66,6 +83,11 @@ void add_topics(MetricsText& text, const NodeSample& sample) {
                  "Fetches of offsets that the log does not have.",
                  number(counters.fetches_out_of_range), {{"topic", topic}});
   }
+  add_conditional_batches(text, topics);
+  std::uint64_t index_bytes = 0;
+  for (const auto& shard : sample.shards) index_bytes += shard.counters.condition_index_bytes;
+  text.gauge("millrace_condition_index_bytes",
+             "Memory of the recent keys with which leaders check conditions.", number(index_bytes));
   for (const std::string request : {"produce", "fetch"}) {
     text.counter("kafka_server_brokertopicmetrics_" + request + "messageconversions_total",
                  "Always 0, as in Kafka 4: there is one record format.", 0);

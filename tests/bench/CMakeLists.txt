@@ -2,6 +2,8 @@
 add_executable(bench_load load.cc wire.cc batches.cc)
 target_link_libraries(bench_load PRIVATE millrace_kafka millrace_kafka_records CLI11::CLI11 Threads::Threads)
 
+add_executable(bench_conditions conditions_load.cc wire.cc)
+target_link_libraries(bench_conditions PRIVATE millrace_kafka millrace_kafka_records CLI11::CLI11 Threads::Threads)
 add_executable(bench_commit_round commit_round.cc many_logs.cc)
 target_link_libraries(bench_commit_round PRIVATE millrace_storage CLI11::CLI11 Threads::Threads)
 
@@ -27,11 +29,11 @@ target_link_libraries(bench_quorum PRIVATE millrace_controller CLI11::CLI11
 
 # All that ./dev bench needs beside the node and its command.
 set(benchmarks bench_load bench_commit_round bench_floor bench_rdkafka bench_relay bench_volume bench_micro bench_quorum
-  sim_quorum)
+  bench_conditions sim_quorum)
 add_custom_target(benchmarks DEPENDS ${benchmarks})
 
 # Does every figure come out; how good it is, nobody judges here.
-foreach(bench node quorum compare quotas micro)
+foreach(bench node quorum compare quotas conditions micro)
   millrace_add_test(bench_${bench}_smoke TIMEOUT 900 LABELS process soak bench PROGRAMS millraced millrace ${benchmarks}
     COMMAND ${MILLRACE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/run.py ${bench} --quick
     ENVIRONMENT MILLRACE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""./dev bench node|quorum|compare|groups|mirror|share|quotas|console|stream|micro ...: measures, reports, never judges."""
+"""./dev bench node|quorum|compare|groups|mirror|share|quotas|conditions|console|stream|micro ...: measures, reports, never judges."""
 
 import argparse
 import os
@@ -10,7 +10,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 
 WHAT = ("bench node measures one node, bench quorum the metadata quorum, bench compare sets one node beside Apache Kafka, bench groups "
         "does so for consumer groups on three nodes, bench mirror sets a mirror beside MirrorMaker 2, bench share measures share groups beside Kafka, "
-        "bench quotas measures quotas, throttles and overload, bench console measures the console's "
+        "bench quotas measures quotas, throttles and overload, bench conditions the cost of conditional appends, "
+        "bench console measures the console's "
         "first view and refresh, bench stream measures one replication stream, bench micro "
         "measures the hot paths; --help after each says more")
 
@@ -48,6 +49,9 @@ def main():
     elif what == "quotas":
         import quotas
         quotas.main(arguments)
+    elif what == "conditions":
+        import conditions
+        conditions.main(arguments)
     elif what == "console":
         import console
         console.main(arguments)

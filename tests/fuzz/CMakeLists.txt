@@ -24,3 +24,5 @@ millrace_fuzzer(fuzz_report_codec report_codec_fuzz.cc ${top}/node/console/histo
 millrace_fuzzer(fuzz_share_snapshot share_snapshot_fuzz.cc ${top}/broker/share/share_snapshot.cc ${top}/broker/share/share_window.cc
   RUNS 20000 DEPS millrace_kafka millrace_storage)
 millrace_fuzzer(fuzz_access_token access_token_fuzz.cc RUNS 3000 DEPS millrace_oauth millrace::cjose absl::strings)
+millrace_fuzzer(fuzz_conditions conditions_fuzz.cc ${top}/broker/conditions/batch_conditions.cc
+  RUNS 20000 DEPS millrace_storage absl::strings)

@@ -3,7 +3,8 @@
 
 Meanwhile producers write, programs copy in transactions, a group of each protocol reads, and topics are created and
 altered. No acknowledged record, committed offset or topic is lost, and each record is copied exactly once. At the new
-version a mirror copies from another cluster of that release and a share group works, under a quota, while the nodes restart.
+version a mirror copies from another cluster of that release and a share group and conditional writers work, under a quota,
+while the nodes restart.
 
 MILLRACE_OLD_BIN is a folder with the programs of that release. Without it the test builds them.
 """
@@ -18,6 +19,7 @@ import released
 from acked_writers import AckedWriters
 from browser import http_request
 from copiers import Copiers
+from counter_writers import CounterWriters
 from members import Load, Members
 from quorum_cluster import QuorumCluster
 from share_workers import Jobs, Workers
@@ -27,6 +29,7 @@ RECORDS = 500  # for the copiers, at each step
 NETWORK_ACL = ("acl", "create", "--deny-principal", "*", "--deny-host", "127.0.0.0/8", "--topic", "closed")
 CREATE_MIRROR = ("mirror", "create", "source", "--topics", "mirrored")
 SET_QUOTA = ("quota", "set", "--default-user", "producer_byte_rate=100MB")
+CREATE_COUNTERS = ("topic", "create", "counters", "-p", "2", "-c", "millrace.conditions=true")
 
 
 class UpgradeTest(unittest.TestCase):
@@ -92,6 +95,7 @@ class UpgradeTest(unittest.TestCase):
         self.assertIn("millrace.version 4", self.millrace(*CREATE_MIRROR, check=False).stderr)
         self.assertIn("millrace.version 4", self.millrace("feature", "raise", "share.version", check=False).stderr)
         self.assertIn("millrace.version 4", self.millrace(*SET_QUOTA, check=False).stderr)
+        self.assertIn("millrace.version 4", self.millrace(*CREATE_COUNTERS, check=False).stderr)
 
         wait_for_progress()
         self.millrace("feature", "raise", "millrace.version")
@@ -101,6 +105,8 @@ class UpgradeTest(unittest.TestCase):
         self.assertIn("feature raise share.version", self.millrace("consume", "jobs", "--share-group", "early", check=False).stderr)
         self.millrace("feature", "raise", "share.version")
         self.millrace(*SET_QUOTA)
+        self.millrace(*CREATE_COUNTERS)
+        counters = CounterWriters(self, self.cluster, "counters", {"librdkafka": 6})
         workers = Workers(self, self.cluster, "franz-go", "jobs")
         self.millrace("config", "set", "share.auto.offset.reset=earliest", "share.record.lock.duration.ms=5000", "--group", workers.group)
         workers.start()
@@ -114,6 +120,8 @@ class UpgradeTest(unittest.TestCase):
 
         jobs.finish()
         workers.check(jobs.values, crashes=len(self.cluster.nodes))
+        counters.wait_for_increments()
+        counters.finish()
         source_writer.stop()
         self.assertIn("100000000", self.millrace("quota", "list").stdout)
         self.millrace("mirror", "promote", "source")

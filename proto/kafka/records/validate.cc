@@ -125,8 +125,10 @@ tl::unexpected<ValidationFailure> refuse(const Error& error) {
 
 }  // namespace
 
-tl::expected<ValidatedBatch, ValidationFailure> validate_for_append(
-    const SharedBytes& records, TimestampMs now, const ValidateOptions& options) {
+tl::expected<ValidatedBatch, ValidationFailure> validate_for_append(const SharedBytes& records,
+                                                                    TimestampMs now,
+                                                                    const ValidateOptions& options,
+                                                                    const RecordVisitor* visitor) {
   const auto header = only_batch(records.view());
   if (!header) return refuse(header.error());
   if (auto status = check_header(*header, records.view(), options); !status) {
@@ -152,7 +154,7 @@ tl::expected<ValidatedBatch, ValidationFailure> validate_for_append(
       is_compressed && at_once.decompressed_bytes_max < options.decompressed_bytes_max;
   batch.has_unchecked_records = may_defer && at_once.decompressed_bytes_max == 0;
   if (batch.has_unchecked_records) return batch;
-  const auto max_timestamp = validate_records(batch, now, at_once);
+  const auto max_timestamp = validate_records(batch, now, at_once, visitor);
   if (max_timestamp) {
     batch.header.max_timestamp = *max_timestamp;
   } else if (may_defer && max_timestamp.error().error.code == ErrorCode::kRecordListTooLarge) {

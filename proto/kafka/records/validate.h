@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 #include "base/bytes.h"
@@ -45,6 +46,10 @@ struct ValidationFailure {
   std::vector<std::int32_t> record_indexes;
 };
 
+struct RecordView;
+/// Is given each record that validation reads, with its index in the batch.
+using RecordVisitor = std::function<void(std::int32_t index, const RecordView& record)>;
+
 /// Checks the records field of one partition of a Produce request (version 3 and later: exactly one
 /// batch): CRC, sizes, counts, sequence fields, timestamps, and every record, because one that
 /// cannot be read stops its consumers for ever. A compressed batch is judged by its header alone
@@ -57,8 +62,8 @@ struct ValidationFailure {
 /// fields, control batches, records, missing key), kCorruptMessage (length, magic, CRC, compressed
 /// data), kMessageTooLarge, kRecordListTooLarge, kInvalidTimestamp, kUnsupportedCompression (also
 /// zstd before Produce 7).
-tl::expected<ValidatedBatch, ValidationFailure> validate_for_append(const SharedBytes& records,
-                                                                    TimestampMs now,
-                                                                    const ValidateOptions& options);
+tl::expected<ValidatedBatch, ValidationFailure> validate_for_append(
+    const SharedBytes& records, TimestampMs now, const ValidateOptions& options,
+    const RecordVisitor* visitor = nullptr);
 
 }  // namespace millrace::kafka

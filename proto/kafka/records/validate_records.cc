@@ -27,7 +27,9 @@ struct Findings {
   Faults out_of_bounds;
   TimestampMs max_timestamp = kNoTimestamp;
 
-  void add(const RecordScanner::Record& record, TimestampMs now, const ValidateOptions& options) {
+  // Every record passes here, and with three callers the compiler would not inline this function.
+  [[gnu::always_inline]] void add(const RecordScanner::Record& record, TimestampMs now,
+                                  const ValidateOptions& options) {
     max_timestamp = std::max(max_timestamp, record.timestamp);
     if (options.compacted && !record.has_key) keyless.add(record.index);
     if (options.timestamp_type == TimestampType::kCreateTime &&
@@ -62,6 +64,25 @@ tl::expected<TimestampMs, ValidationFailure> judge(Findings findings) {
   return findings.max_timestamp;
 }
 
+/// A template, so that a batch without a visitor pays nothing for it.
+template <class Visitor>
+tl::expected<TimestampMs, ValidationFailure> read_records(const BatchHeader& header, ByteView body,
+                                                          TimestampMs now,
+                                                          const ValidateOptions& options,
+                                                          const Visitor& visitor) {
+  RecordReader reader(header, body);
+  RecordView record;
+  Findings findings;
+  for (;;) {
+    const std::int32_t index = reader.index();
+    const auto more = reader.next(record);
+    if (!more) return tl::unexpected<ValidationFailure>({more.error(), {}});
+    if (!*more) return judge(std::move(findings));
+    findings.add({index, record.timestamp, record.key.has_value()}, now, options);
+    visitor(index, record);
+  }
+}
+
 }  // namespace
 
 bool timestamp_in_bounds(TimestampMs timestamp, TimestampMs now, const ValidateOptions& options) {
@@ -73,21 +94,14 @@ bool timestamp_in_bounds(TimestampMs timestamp, TimestampMs now, const ValidateO
 
 tl::expected<TimestampMs, ValidationFailure> validate_records(const ValidatedBatch& batch,
                                                               TimestampMs now,
-                                                              const ValidateOptions& options) {
+                                                              const ValidateOptions& options,
+                                                              const RecordVisitor* visitor) {
   std::vector<std::uint8_t> storage;
   const auto body =
       batch_body(batch.header, batch.bytes.view(), options.decompressed_bytes_max, storage);
   if (!body) return tl::unexpected<ValidationFailure>({final_answer(body.error()), {}});
-  RecordReader reader(batch.header, *body);
-  RecordView record;
-  Findings findings;
-  for (;;) {
-    const std::int32_t index = reader.index();
-    const auto more = reader.next(record);
-    if (!more) return tl::unexpected<ValidationFailure>({more.error(), {}});
-    if (!*more) return judge(std::move(findings));
-    findings.add({index, record.timestamp, record.key.has_value()}, now, options);
-  }
+  if (visitor != nullptr) return read_records(batch.header, *body, now, options, *visitor);
+  return read_records(batch.header, *body, now, options, [](std::int32_t, const RecordView&) {});
 }
 
 tl::expected<TimestampMs, ValidationFailure> validate_records_in_pieces(

@@ -10,9 +10,9 @@ bool timestamp_in_bounds(TimestampMs timestamp, TimestampMs now, const ValidateO
 
 /// Unpacks the batch and reads every record: structure, keys where the topic is compacted,
 /// timestamps. Returns the largest timestamp. Requires: the batch passed the checks of its header.
-tl::expected<TimestampMs, ValidationFailure> validate_records(const ValidatedBatch& batch,
-                                                              TimestampMs now,
-                                                              const ValidateOptions& options);
+tl::expected<TimestampMs, ValidationFailure> validate_records(
+    const ValidatedBatch& batch, TimestampMs now, const ValidateOptions& options,
+    const RecordVisitor* visitor = nullptr);
 
 /// The same verdict for a compressed batch, with little memory however far the batch expands. It
 /// may take a second; any thread.

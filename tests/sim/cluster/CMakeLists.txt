@@ -18,6 +18,8 @@ millrace_add_test(sim_mirror TIMEOUT 1200 SECONDS 25 LABELS sim COMMAND sim_clus
 millrace_add_test(sim_mirror_long TIMEOUT 1200 LABELS soak exhaustive COMMAND sim_cluster --mirror --from 81 --seeds 700 --every-kind)
 millrace_add_test(sim_share TIMEOUT 1200 SECONDS 20 LABELS sim COMMAND sim_cluster --share --from 1 --seeds 40)
 millrace_add_test(sim_share_long TIMEOUT 1200 LABELS soak exhaustive COMMAND sim_cluster --share --from 41 --seeds 700 --every-kind)
+millrace_add_test(sim_conditions TIMEOUT 1200 SECONDS 15 LABELS sim COMMAND sim_cluster --conditions --from 1 --seeds 50)
+millrace_add_test(sim_conditions_long TIMEOUT 1200 LABELS soak exhaustive COMMAND sim_cluster --conditions --from 51 --seeds 700 --every-kind)
 millrace_add_test(sim_cluster_failed_once TIMEOUT 1200 LABELS sim quick
   COMMAND sim_cluster --list ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
 
@@ -38,3 +40,4 @@ millrace_unity(sim_cluster_planted)
 millrace_add_test(sim_cluster_mutants TIMEOUT 3600 LABELS soak mutants COMMAND sim_cluster_planted --mutants)
 millrace_add_test(sim_mirror_mutants TIMEOUT 3600 LABELS soak mutants COMMAND sim_cluster_planted --mirror --mutants)
 millrace_add_test(sim_share_mutants TIMEOUT 3600 LABELS soak mutants COMMAND sim_cluster_planted --share --mutants)
+millrace_add_test(sim_conditions_mutants TIMEOUT 3600 LABELS soak mutants COMMAND sim_cluster_planted --conditions --mutants)

@@ -94,6 +94,16 @@ ClusterPlan ClusterPlan::without(const TroubleNames& names) const {
   return plan;
 }
 
+/// Conditional writers share nothing with the other clients, which would take most of the time.
+ClusterPlan ClusterPlan::for_scenario(Scenario scenario) const {
+  ClusterPlan plan = *this;
+  if (scenario != Scenario::kConditions) return plan;
+  plan.has_group = plan.has_mixed_group = plan.has_transactions = false;
+  plan.partitions = 1;
+  plan.producer_pause = milliseconds(120);
+  return plan;
+}
+
 std::optional<ClusterTrouble> ClusterPlan::next(Random& random) const {
   const auto sum = std::accumulate(weights.begin(), weights.end(), std::uint64_t{0});
   if (sum == 0) return std::nullopt;

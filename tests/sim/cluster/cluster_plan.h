@@ -76,7 +76,7 @@ using TroubleCounts = std::array<std::uint64_t, kClusterTroubles.size()>;
 using TroubleNames = std::vector<std::string>;
 
 /// What runs on the cluster beside the clients that the seed selects.
-enum class Scenario { kNone, kMirror, kShareGroups };
+enum class Scenario { kNone, kMirror, kShareGroups, kConditions };
 
 /// The cluster, workload and faults that a seed selects. Not every run has every kind of fault.
 struct ClusterPlan {
@@ -108,6 +108,8 @@ struct ClusterPlan {
   static ClusterPlan draw(Random& random);
   /// Returns this plan without the named faults, to find out which ones a failure needs.
   [[nodiscard]] ClusterPlan without(const TroubleNames& names) const;
+  /// Returns this plan with the workload that suits the scenario.
+  [[nodiscard]] ClusterPlan for_scenario(Scenario scenario) const;
   /// Draws the next fault. Returns nullopt if this run has no faults.
   [[nodiscard]] std::optional<ClusterTrouble> next(Random& random) const;
   /// Keeps only the actions of operators: shutdowns, reassignments and preferred elections.

@@ -62,7 +62,7 @@ Settings broker_settings() {
 ClusterWorld::ClusterWorld(std::uint64_t seed, const TroubleNames& without, Scenario scenario,
                            ClusterOracle::OnViolation on_violation)
     : random_(seed),
-      plan_(ClusterPlan::draw(random_).without(without)),
+      plan_(ClusterPlan::draw(random_).without(without).for_scenario(scenario)),
       scenario_(scenario),
       settings_(broker_settings()),
       cluster_id_(Uuid::random(random_).to_string()),
@@ -280,8 +280,15 @@ void ClusterWorld::start_share_groups() {
   share_groups_->start();
 }
 
+void ClusterWorld::start_conditions() {
+  conditions_ = std::make_unique<ConditionScenario>(
+      *clients_, *quorum_, std::bind_front(&ClusterWorld::run_until, this), random_.fork());
+  conditions_->start();
+}
+
 bool ClusterWorld::is_compacted(const std::string& name) const {
   if (name == kMirroredTopic) return mirror_->is_compacted();
+  if (name == kConditionalTopic) return conditions_->is_compacted();
   return name == kTopic || name == kTransactionalTopic ? plan_.is_compacted
                                                        : broker::is_internal_topic(name);
 }
@@ -299,6 +306,7 @@ ClusterRun ClusterWorld::run() {
   start_clients();
   if (scenario_ == Scenario::kMirror) start_mirror();
   if (scenario_ == Scenario::kShareGroups) start_share_groups();
+  if (scenario_ == Scenario::kConditions) start_conditions();
   compare_replicas_later();
   network_.set_delay(plan_.delay_max);
   quorum_->set_lost(plan_.lost);
@@ -310,6 +318,7 @@ ClusterRun ClusterWorld::run() {
   if (group_operator_) group_operator_->finish();
   heal();
   check_writes(scheduler_.now());
+  if (conditions_) run_.conditions = conditions_->finish();
   const bool has_enough =
       run_until(kEnoughTime, [&] { return oracle_.acked_records() >= kAckedRecordsMin; });
   if (!has_enough) oracle_.violate("L1: too few records were acknowledged");
@@ -444,6 +453,7 @@ std::string ClusterWorld::describe() const {
   for (const auto& each : mixed_members_) text += each->describe() + "\n";
   if (mirror_) text += mirror_->describe();
   if (share_groups_) text += share_groups_->describe();
+  if (conditions_) text += conditions_->describe();
   return text;
 }
 

@@ -15,6 +15,7 @@
 #include "tests/sim/cluster/cluster_oracle.h"
 #include "tests/sim/cluster/cluster_plan.h"
 #include "tests/sim/cluster/committed_reader.h"
+#include "tests/sim/cluster/condition_scenario.h"
 #include "tests/sim/cluster/consumer.h"
 #include "tests/sim/cluster/disk_rot.h"
 #include "tests/sim/cluster/group_member.h"
@@ -40,6 +41,7 @@ struct ClusterRun {
   std::uint64_t transactions = 0;    // that were committed
   std::uint64_t shared_records = 0;  // whose acknowledgements were confirmed to share groups
   MirrorCounts mirror{};
+  ConditionCounts conditions{};
   TroubleCounts troubles{};
   std::array<std::uint64_t, kRotNames.size()> rots{};
   std::uint64_t hash = 0;
@@ -82,6 +84,7 @@ class ClusterWorld {
   void start_clients();
   void start_mirror();
   void start_share_groups();
+  void start_conditions();
   bool run_until(Duration most, const std::function<bool()>& done);
   void command(controller::Command command);
   void start(Broker& broker);
@@ -188,6 +191,7 @@ class ClusterWorld {
   std::vector<std::unique_ptr<Consumer>> past_consumers_;  // responses may still arrive
   std::unique_ptr<MirrorScenario> mirror_;
   std::unique_ptr<ShareScenario> share_groups_;
+  std::unique_ptr<ConditionScenario> conditions_;
   ClusterRun run_;
   bool has_trouble_ = false;
   bool has_rot_ = false;  // the files of replicas may differ

@@ -29,7 +29,7 @@ TroubleNames without;
 Scenario scenario = Scenario::kNone;
 
 std::string replay_command(std::uint64_t seed) {
-  constexpr std::array kFlags{"", "--mirror ", "--share "};
+  constexpr std::array kFlags{"", "--mirror ", "--share ", "--conditions "};
   return fmt::format("./dev sim --cluster {}--seed {}",
                      kFlags.at(static_cast<std::size_t>(scenario)), seed);
 }
@@ -134,6 +134,8 @@ bool tell_kinds(const ClusterRun& runs) {
   for (std::size_t i = 0; i < runs.rots.size(); ++i) tell(kRotNames[i], runs.rots[i]);
   for (std::size_t i = 0; scenario == Scenario::kMirror && i < runs.mirror.size(); ++i)
     tell(kMirrorEventNames[i], runs.mirror[i]);
+  for (std::size_t i = 0; scenario == Scenario::kConditions && i < runs.conditions.size(); ++i)
+    tell(kConditionEventNames[i], runs.conditions[i]);
   if (scenario == Scenario::kShareGroups)
     tell("records finished by share groups", runs.shared_records);
   return all;
@@ -150,6 +152,7 @@ void add(ClusterRun& all, const ClusterRun& run) {
   for (std::size_t i = 0; i < run.troubles.size(); ++i) all.troubles[i] += run.troubles[i];
   for (std::size_t i = 0; i < run.rots.size(); ++i) all.rots[i] += run.rots[i];
   for (std::size_t i = 0; i < run.mirror.size(); ++i) all.mirror[i] += run.mirror[i];
+  for (std::size_t i = 0; i < run.conditions.size(); ++i) all.conditions[i] += run.conditions[i];
 }
 
 int explore(const Exploration& wanted) {
@@ -204,9 +207,14 @@ int main_of(int argc, char** argv) {
   auto* const mirror = app.add_flag_callback(
       "--mirror", [] { scenario = Scenario::kMirror; },
       "also mirror a topic from a scripted source, and promote it");
+  auto* const share =
+      app.add_flag_callback(
+             "--share", [] { scenario = Scenario::kShareGroups; }, "also run share groups")
+          ->excludes(mirror);
   app.add_flag_callback(
-         "--share", [] { scenario = Scenario::kShareGroups; }, "also run share groups")
-      ->excludes(mirror);
+         "--conditions", [] { scenario = Scenario::kConditions; }, "also run conditional writers")
+      ->excludes(mirror)
+      ->excludes(share);
   app.add_option("--without", without, "kinds of trouble that do not happen, by name");
   app.add_option("--list", list, "replay the seeds in this file");
   app.add_flag("--mutants", mutants, "which planted bugs ordinary seeds find");

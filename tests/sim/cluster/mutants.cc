@@ -8,6 +8,7 @@
 #include <array>
 #include <cstdio>
 #include <optional>
+#include <span>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -96,9 +97,12 @@ std::vector<Mutant> mirror_mutants() {
 std::vector<Mutant> mutants_of(Scenario scenario) {
   if (scenario == Scenario::kNone) return all_mutants();
   if (scenario == Scenario::kMirror) return mirror_mutants();
+  using Bugs = std::span<const broker::NamedBug>;
+  const Bugs bugs =
+      scenario == Scenario::kShareGroups ? Bugs(broker::kShareBugs) : Bugs(broker::kConditionBugs);
   std::vector<Mutant> mutants;
-  mutants.reserve(broker::kShareBugs.size());
-  for (const auto& [bug, name] : broker::kShareBugs) mutants.push_back({name, bug});
+  mutants.reserve(bugs.size());
+  for (const auto& [bug, name] : bugs) mutants.push_back({name, bug});
   return mutants;
 }
 

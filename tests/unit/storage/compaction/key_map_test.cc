@@ -21,7 +21,7 @@ TEST_CASE("a key map knows the last offset of each key") {
   REQUIRE(keys.size() == twin.size());
   for (const auto& [key, offset] : twin) REQUIRE(keys.last(as_bytes(key)) == offset);
   REQUIRE(keys.last(as_bytes("another")) == kNoOffset);
-  REQUIRE(keys.last({}) == kNoOffset);
+  REQUIRE(keys.last(ByteView()) == kNoOffset);
 }
 
 TEST_CASE("a full key map accepts only known keys") {
@@ -33,6 +33,14 @@ TEST_CASE("a full key map accepts only known keys") {
   REQUIRE(keys.put(as_bytes("0"), Offset(offset)));
   REQUIRE(keys.last(as_bytes("0")) == Offset(offset));
   REQUIRE_FALSE(keys.put(as_bytes("0"), Offset(INT64_C(1) << 32)));  // too far for a slot to hold
+}
+
+TEST_CASE("a key map keeps the highest offset of a key, in whatever order it gets them") {
+  KeyMap keys(Offset(10), 5, KeyMap::kBytesMin, {.load_max = 0.5, .salt = 7});
+  REQUIRE(keys.put(as_bytes("k"), Offset(20)));
+  REQUIRE(keys.put(as_bytes("k"), Offset(10)));
+  REQUIRE_FALSE(keys.put(as_bytes("k"), Offset(9)));
+  REQUIRE(keys.last(hash_key(as_bytes("k"))) == Offset(20));
 }
 
 }  // namespace

@@ -1,0 +1,15 @@
+#pragma once
+
+#include <string_view>
+
+/// The record headers of conditional appends (docs/operations/conditional-append.md).
+namespace millrace::kafka {
+
+inline constexpr std::string_view kConditionHeaderPrefix = "millrace.if.";
+inline constexpr std::string_view kIfOffsetHeader = "millrace.if.offset";
+inline constexpr std::string_view kIfKeyUnchangedHeader = "millrace.if.key.unchanged.after";
+
+/// The error message of a Produce response begins with this if another record came first.
+inline constexpr std::string_view kConflictMessagePrefix = "conflict: ";
+
+}  // namespace millrace::kafka
