@@ -131,8 +131,9 @@ bool LeaderRole::reject_for_conditions(const AppendRequest& request) {
   if (!failure) return false;
   // A leader that has been replaced judges by an old log, and the client would never leave it.
   if (!replication_.followers().is_isr_attached()) {
-    failure = {{ErrorCode::kNotLeaderOrFollower,
-                "the leader may have changed, so send the batch again: " + failure->error.message}};
+    failure = ConditionFailure{
+        {ErrorCode::kNotLeaderOrFollower,
+         "the leader may have changed, so send the batch again: " + failure->error.message}};
   }
   AppendResponse response{.token = request.reply_to.token,
                           .slot = request.slot,
