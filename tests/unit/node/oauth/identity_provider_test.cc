@@ -75,7 +75,7 @@ TEST_CASE(
 TEST_CASE("identity provider: a limited number of tokens wait for the keys") {
   FileProvider file;
   while (file.provider.stats().failed_fetches == 0) std::this_thread::yield();
-  // The clock stands still, so no further fetch is due.
+  // The clock does not advance, so no further fetch is due.
   const std::string token = SigningKey::ec("1").sign(kClaims);
   int refused = 0;
   for (std::size_t i = 0; i < kWaitingTokensMax + 2; ++i) {
