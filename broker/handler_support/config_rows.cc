@@ -1,10 +1,9 @@
 #include "broker/handler_support/config_rows.h"
 
-#include <absl/strings/ascii.h>
-
 #include <algorithm>
 #include <set>
 
+#include "base/settings/listener_prefix.h"
 #include "controller/metadata/group_settings.h"
 #include "controller/metadata/replication.h"
 
@@ -56,8 +55,8 @@ std::set<std::string> listener_limit_names(const Settings& settings,
   std::set<std::string> names;
   for (const auto& [id, broker] : image.brokers()) {
     for (const controller::Endpoint& endpoint : broker.endpoints) {
-      for (const char* key : {".max.connections", ".max.connection.creation.rate"})
-        names.insert("listener.name." + absl::AsciiStrToLower(endpoint.listener) + key);
+      for (const char* key : {"max.connections", "max.connection.creation.rate"})
+        names.insert(listener_prefix(endpoint.listener) + key);
     }
   }
   std::erase_if(names, [&](const std::string& name) { return !settings.is_set(name); });

@@ -1,4 +1,3 @@
-#include <absl/strings/ascii.h>
 #include <absl/strings/numbers.h>
 #include <fmt/format.h>
 
@@ -7,6 +6,7 @@
 #include <set>
 
 #include "base/check.h"
+#include "base/settings/listener_prefix.h"
 #include "controller/metadata/codec.h"
 #include "controller/metadata/group_settings.h"
 #include "controller/ops/internal_topics.h"
@@ -94,10 +94,8 @@ Status check_connection_limit(const MetadataImage& image, const SettingSpec& spe
   if (name == spec.name) return {};
   std::set<std::string> names;
   for (const auto& [id, broker] : image.brokers()) {
-    for (const Endpoint& endpoint : broker.endpoints) {
-      names.insert(
-          fmt::format("listener.name.{}.{}", absl::AsciiStrToLower(endpoint.listener), spec.name));
-    }
+    for (const Endpoint& endpoint : broker.endpoints)
+      names.insert(listener_prefix(endpoint.listener) + std::string(spec.name));
   }
   if (names.contains(name)) return {};
   return fail(ErrorCode::kInvalidConfig,

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/ip_address.h"
+#include "base/settings/listener_prefix.h"
 #include "node/log/log.h"
 
 namespace millrace::node {
@@ -61,8 +62,8 @@ AdmissionLimits admission_limits_of(const Settings& settings,
                          connection_limit(settings, "max.connections.per.ip"),
                          per_ip_overrides_of(settings)};
   for (const ListenerSpec& listener : listeners) {
-    limits.by_listener[listener.name] = caps_with_prefix(
-        settings, "listener.name." + absl::AsciiStrToLower(listener.name) + ".", SIZE_MAX);
+    limits.by_listener[listener.name] =
+        caps_with_prefix(settings, listener_prefix(listener.name), SIZE_MAX);
   }
   return limits;
 }

@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "base/check.h"
+#include "base/settings/listener_prefix.h"
 #include "node/config/access_policy.h"
 #include "node/config/problems.h"
 #include "node/config/sasl_settings.h"
@@ -133,8 +134,7 @@ void check_security(const std::vector<Property>& properties,
   }
   if (config.settings.text("ssl.client.auth") == "none") return;
   for (const auto& each : listeners.clients) {
-    const auto own =
-        fmt::format("listener.name.{}.ssl.client.auth", absl::AsciiStrToLower(each.name));
+    const auto own = listener_prefix(each.name) + "ssl.client.auth";
     if (each.has_tls() && each.has_sasl() && !config.settings.is_set(own))
       config.warnings.push_back(
           fmt::format("ssl.client.auth does not apply to listener {}, which has SASL; {} does",

@@ -1,12 +1,12 @@
 #include "node/config/security_names.h"
 
-#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
 
+#include "base/settings/listener_prefix.h"
 #include "base/settings/settings.h"
 
 namespace millrace::node {
@@ -22,7 +22,7 @@ Result<std::string_view> without_listener(std::string_view name, const ListenerM
   std::size_t longest = 0;
   for (const auto* const some : {&listeners.clients, &listeners.controllers}) {
     for (const auto& each : *some) {
-      prefixes.push_back(fmt::format("{}{}.", kListenerPrefix, absl::AsciiStrToLower(each.name)));
+      prefixes.push_back(listener_prefix(each.name));
       if (name.starts_with(prefixes.back())) longest = std::max(longest, prefixes.back().size());
     }
   }
@@ -62,8 +62,7 @@ std::optional<std::string> why_limit_is_never_read(const Property& property,
                                                    const SettingSpec& spec,
                                                    const ListenerMap& listeners) {
   for (const auto& listener : listeners.clients) {
-    if (property.key ==
-        fmt::format("{}{}.{}", kListenerPrefix, absl::AsciiStrToLower(listener.name), spec.name))
+    if (property.key == listener_prefix(listener.name) + std::string(spec.name))
       return std::nullopt;
   }
   return fmt::format("{}: {} has no effect: there is no such listener for clients", property.source,
@@ -108,9 +107,8 @@ std::optional<std::string> why_never_read(const Property& property, const Listen
   for (const auto& listener : listeners.clients) {
     if (is_of_tls ? !listener.has_tls() : !listener.has_sasl()) continue;
     const auto is_named = [&](std::string_view mechanism) {
-      return property.key == fmt::format("{}{}.{}{}", kListenerPrefix,
-                                         absl::AsciiStrToLower(listener.name), mechanism,
-                                         spec->name);
+      return property.key ==
+             fmt::format("{}{}{}", listener_prefix(listener.name), mechanism, spec->name);
     };
     if (is_named("") || ((is_jaas || is_login_time) && is_named("plain.")) ||
         (is_login_time && is_named("oauthbearer.")) ||
@@ -128,15 +126,14 @@ std::optional<std::string> why_no_provider_reads(const Property& property,
   if (spec == nullptr) spec = find_listener_setting(property.key);
   if (spec == nullptr || !is_token_setting(*spec) || property.value.empty()) return std::nullopt;
   for (const auto& [listener, provider] : providers) {
-    const std::string own = fmt::format("{}{}.", kListenerPrefix, absl::AsciiStrToLower(listener));
+    const std::string own = listener_prefix(listener);
     for (const std::string& prefix : {std::string(), own, own + "oauthbearer."}) {
       if (property.key == prefix + std::string(spec->name)) return std::nullopt;
     }
   }
   return fmt::format(
       "{}: {} has no effect: no listener with OAUTHBEARER in sasl.enabled.mechanisms reads it "
-      "under "
-      "this name",
+      "under this name",
       property.source, property.key);
 }
 

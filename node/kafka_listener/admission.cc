@@ -1,11 +1,10 @@
 #include "node/kafka_listener/admission.h"
 
-#include <absl/strings/ascii.h>
-
 #include <algorithm>
 
 #include "base/check.h"
 #include "base/ip_address.h"
+#include "base/settings/listener_prefix.h"
 
 namespace millrace::node {
 namespace {
@@ -51,7 +50,7 @@ std::optional<Admission::Refusal> Admission::check_counts(const std::string& lis
   if (node_.connections >= limits_.node.connections_max) return Refusal{"max.connections"};
   const auto own = by_listener_.find(listener);
   if (own != by_listener_.end() && own->second.connections >= caps_of(listener).connections_max)
-    return Refusal{"listener.name." + absl::AsciiStrToLower(listener) + ".max.connections"};
+    return Refusal{listener_prefix(listener) + "max.connections"};
   const auto counted = by_address_.find(address);
   const std::size_t count = counted == by_address_.end() ? 0 : counted->second;
   const auto overridden = limits_.per_ip_overrides.find(address);
