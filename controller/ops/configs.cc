@@ -1,4 +1,3 @@
-#include <absl/strings/numbers.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -6,6 +5,7 @@
 #include <set>
 
 #include "base/check.h"
+#include "base/settings/address_limit.h"
 #include "base/settings/listener_prefix.h"
 #include "controller/metadata/codec.h"
 #include "controller/metadata/group_settings.h"
@@ -82,11 +82,9 @@ std::string current_value(const Context& context, bool topic, const SettingMap& 
 /// Refuses a connection limit that could have no effect.
 Status check_connection_limit(const MetadataImage& image, const SettingSpec& spec,
                               const std::string& name, const std::string& value) {
-  if (name == "max.connections.per.ip.overrides") {
+  if (name == kAddressLimitsSetting) {
     for (const std::string& entry : split_list(value)) {
-      const std::size_t colon = entry.rfind(':');
-      std::uint32_t count = 0;
-      if (colon != std::string::npos && absl::SimpleAtoi(entry.substr(colon + 1), &count)) continue;
+      if (parse_address_limit(entry)) continue;
       return fail(ErrorCode::kInvalidConfig,
                   fmt::format("{}: '{}' is not of the form ADDRESS:COUNT", name, entry));
     }

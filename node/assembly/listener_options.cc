@@ -1,11 +1,8 @@
 #include "node/assembly/listener_options.h"
 
-#include <absl/strings/ascii.h>
-#include <absl/strings/numbers.h>
-
 #include <algorithm>
 
-#include "base/ip_address.h"
+#include "base/settings/address_limit.h"
 #include "base/settings/listener_prefix.h"
 #include "node/log/log.h"
 
@@ -32,17 +29,13 @@ ConnectionCaps caps_with_prefix(const Settings& settings, const std::string& pre
 
 std::map<std::string, std::size_t> per_ip_overrides_of(const Settings& settings) {
   std::map<std::string, std::size_t> overrides;
-  for (const std::string& entry : settings.get_list("max.connections.per.ip.overrides")) {
-    const std::size_t colon = entry.rfind(':');
-    std::string host(absl::StripAsciiWhitespace(entry.substr(0, colon)));
-    if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-    const auto address = canonical_ip_address(host);
-    std::size_t count = 0;
-    if (address && colon != std::string::npos &&
-        absl::SimpleAtoi(entry.substr(colon + 1), &count)) {
-      overrides[*address] = count;
+  for (const std::string& entry : settings.get_list(kAddressLimitsSetting)) {
+    if (const auto limit = parse_address_limit(entry); limit && limit->address) {
+      overrides[*limit->address] = limit->connections_max;
       continue;
     }
+    // The warnings of the NodeConfig cover the node's file.
+    if (settings.value(kAddressLimitsSetting).source == SettingSource::kFile) continue;
     warn_once(
         "override " + entry,
         "an entry of max.connections.per.ip.overrides has no effect: write ADDRESS:COUNT with "

@@ -12,7 +12,7 @@ namespace millrace::node {
 KafkaListener::Options listener_options_of(const NodeConfig& config,
                                            std::size_t connections_by_files);
 
-/// Logs a warning, once, for each entry of max.connections.per.ip.overrides that it has to skip.
+/// Logs a warning, once, for each dynamic entry of max.connections.per.ip.overrides that it skips.
 AdmissionLimits admission_limits_of(const Settings& settings,
                                     const std::vector<ListenerSpec>& listeners,
                                     std::size_t connections_by_files);

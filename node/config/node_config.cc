@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "base/check.h"
+#include "base/settings/address_limit.h"
 #include "base/settings/listener_prefix.h"
 #include "node/config/access_policy.h"
 #include "node/config/problems.h"
@@ -207,11 +208,21 @@ Status check_rack(const Settings& settings, const Sources& sources) {
 
 Status check_connections_per_ip(const Settings& settings, const Sources& sources) {
   constexpr const char* kName = "max.connections.per.ip";
-  if (settings.get_long(kName) > 0 || !settings.text("max.connections.per.ip.overrides").empty())
-    return {};
+  if (settings.get_long(kName) > 0 || !settings.text(kAddressLimitsSetting).empty()) return {};
   return fail(ErrorCode::kInvalidConfig,
               fmt::format("{0}{1}: with 0 no client could connect; raise it, or set {1}.overrides",
                           at(sources, kName), kName));
+}
+
+/// Earlier releases have accepted any text in this setting, so the node must still start.
+void warn_of_skipped_address_limits(NodeConfig& config, const Sources& sources) {
+  for (const std::string& entry : config.settings.get_list(kAddressLimitsSetting)) {
+    if (const auto limit = parse_address_limit(entry); limit && limit->address) continue;
+    config.warnings.push_back(
+        fmt::format("{}{}: the entry '{}' has no effect; write ADDRESS:COUNT with an IP address, "
+                    "because host names are not looked up",
+                    at(sources, kAddressLimitsSetting), kAddressLimitsSetting, entry));
+  }
 }
 
 /// Otherwise the second listener would blame another process.
@@ -290,6 +301,7 @@ Result<NodeConfig> make_node_config(const std::vector<Property>& properties) {
     config.warnings.push_back(std::move(warning));
   for (auto& warning : access_warnings(config.settings))
     config.warnings.push_back(std::move(warning));
+  warn_of_skipped_address_limits(config, sources);
   config.log_level =
       parse_log_level(config.settings.text("millrace.log.level")).value_or(LogLevel::kInfo);
   fill_numbers(config);

@@ -21,6 +21,15 @@ TEST_CASE("max.connections.per.ip may be 0 only with overrides") {
   REQUIRE_OK(make_node_config({none, {"max.connections.per.ip.overrides", "10.0.0.1:5", "f:2"}}));
 }
 
+TEST_CASE("an entry of max.connections.per.ip.overrides without an address is a warning") {
+  const auto config = make_node_config(
+      {{"max.connections.per.ip.overrides", "10.0.0.1:5,app.test:5,10.0.0.2", "--set"}});
+  REQUIRE_OK(config);
+  REQUIRE(config->warnings.size() == 2);
+  REQUIRE(config->warnings[0].starts_with(
+      "--set: max.connections.per.ip.overrides: the entry 'app.test:5' has no effect"));
+}
+
 TEST_CASE("later settings win, and what has no effect is a warning") {
   const auto config = make_node_config({{"node.id", "2", "f:1"},
                                         {"num.network.threads", "9", "f:2"},
