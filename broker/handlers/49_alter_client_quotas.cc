@@ -1,7 +1,7 @@
 #include "broker/handlers/49_alter_client_quotas.h"
 
 #include "base/ip_address.h"
-#include "broker/requests/controller_request.h"
+#include "broker/handler_support/itemized_controller_request.h"
 
 namespace millrace::broker {
 namespace {
@@ -14,19 +14,8 @@ using kafka::KafkaError;
 /// With this many entities, a command stays far below the size of one metadata entry.
 constexpr std::size_t kAlteredEntitiesMax = 1'000;
 
-class PendingAlterClientQuotas final : public ControllerRequest {
- public:
-  using ControllerRequest::ControllerRequest;
-
-  AlterClientQuotasResponse response;
-  /// For each item of the command, the entity's index in the response.
-  std::vector<std::size_t> places;
-
-  void finish(HandlerContext& context, const controller::CommandResult& result) override {
-    copy_item_errors(result, places, response.entries);
-    context.reply(call_, response);
-  }
-};
+using PendingAlterClientQuotas =
+    ItemizedControllerRequest<AlterClientQuotasResponse, &AlterClientQuotasResponse::entries>;
 
 Result<QuotaAlteration> alteration_of(const AlterClientQuotasRequest::EntryData& entry) {
   QuotaAlteration alteration;

@@ -3,7 +3,7 @@
 #include <map>
 
 #include "base/utf8.h"
-#include "broker/requests/controller_request.h"
+#include "broker/handler_support/itemized_controller_request.h"
 #include "broker/sasl/mechanism.h"
 #include "controller/metadata/security_level.h"
 #include "security/scram_keys.h"
@@ -29,19 +29,9 @@ struct UserError {
   std::string why;
 };
 
-class PendingAlterScramCredentials final : public ControllerRequest {
- public:
-  using ControllerRequest::ControllerRequest;
-
-  AlterUserScramCredentialsResponse response;
-  /// For each item of the command, the user's index in the response.
-  std::vector<std::size_t> places;
-
-  void finish(HandlerContext& context, const controller::CommandResult& result) override {
-    copy_item_errors(result, places, response.results);
-    context.reply(call_, response);
-  }
-};
+using PendingAlterScramCredentials =
+    ItemizedControllerRequest<AlterUserScramCredentialsResponse,
+                              &AlterUserScramCredentialsResponse::results>;
 
 /// Returns the number of changes for each user in the request.
 std::map<std::string, int> changes_by_user(const AlterUserScramCredentialsRequest& request) {
