@@ -209,10 +209,9 @@ inline constexpr std::chrono::seconds kShareUnknownIdleTime{2};
 inline constexpr std::chrono::hours kShareStateCheckAge{24};
 inline constexpr std::chrono::hours kShareStateCheckInterval{1};
 
-/// The limits of one batch for a topic with millrace.conditions, whose keys the leader indexes on
-/// its event loop: its records, and their size when decompressed.
+/// The most records in one batch for a topic with millrace.conditions, whose keys the leader
+/// indexes on its event loop. kafka::kConditionBatchBytesMax limits their size.
 inline constexpr std::int32_t kConditionBatchRecordsMax = 100'000;
-inline constexpr std::size_t kConditionBatchBytesMax = 32 << 20;
 /// The largest of the maps that index those keys. The event loop clears a new map at once.
 inline constexpr std::uint64_t kConditionMapBytesMax = 4 << 20;
 /// The size of one read with which a leader looks back for keys.

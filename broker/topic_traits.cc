@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/crc32c.h"
-#include "broker/limits.h"
 #include "controller/metadata/image.h"
+#include "proto/kafka/records/condition_headers.h"
 
 namespace millrace::broker {
 
@@ -74,7 +74,7 @@ TopicTraits resolve_traits(const Settings& settings, const controller::Topic& to
   traits.checks_conditions = settings.topic_bool(configs, "millrace.conditions");
   validate.every_record =
       traits.checks_conditions || settings.topic_bool(configs, "millrace.validate.records");
-  if (traits.checks_conditions) validate.decompressed_bytes_max = kConditionBatchBytesMax;
+  if (traits.checks_conditions) validate.decompressed_bytes_max = kafka::kConditionBatchBytesMax;
   return traits;
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "broker/limits.h"
+#include "proto/kafka/records/condition_headers.h"
 
 namespace millrace::broker {
 namespace {
@@ -17,7 +18,7 @@ Result<std::size_t> add_keys_of_batch(const kafka::BatchHeader& header, ByteView
     return fail(ErrorCode::kInvalidRecord, "it has too many records");
   std::vector<std::uint8_t> storage;
   ASSIGN_OR_RETURN(const ByteView body,
-                   kafka::batch_body(header, batch, kConditionBatchBytesMax, storage));
+                   kafka::batch_body(header, batch, kafka::kConditionBatchBytesMax, storage));
   kafka::RecordReader reader(header, body);
   for (kafka::RecordView record;;) {
     ASSIGN_OR_RETURN(const bool has_record, reader.next(record));
@@ -40,7 +41,7 @@ Result<ScannedKeys> scan_keys(storage::FileSystem& files, const KeyScan& scan,
       has_passed_end = header.base_offset >= scan.end;
       if (has_passed_end) break;
       if (std::ssize(scanned.keys) >= kConditionBatchRecordsMax ||
-          decompressed_bytes >= kConditionBatchBytesMax)
+          decompressed_bytes >= kafka::kConditionBatchBytesMax)
         return scanned;
       const auto added = add_keys_of_batch(header, rest.first(header.total_bytes()), scanned.keys);
       // The stored bytes match their checksums, so this must not look like corruption.
@@ -50,7 +51,7 @@ Result<ScannedKeys> scan_keys(storage::FileSystem& files, const KeyScan& scan,
                                 header.base_offset.value(), added.error().message));
       }
       if (!added) scanned.keys.clear();
-      decompressed_bytes += added.value_or(kConditionBatchBytesMax);
+      decompressed_bytes += added.value_or(kafka::kConditionBatchBytesMax);
       scanned.from = added ? std::min(scanned.from, header.base_offset) : header.end_offset();
       scanned.end = std::min(scan.end, header.end_offset());
       scanned.bytes += header.total_bytes();

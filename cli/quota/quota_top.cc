@@ -14,9 +14,6 @@ namespace {
 
 using DescribedClient = kafka::DescribeClientUsageResponse::DescribedClient;
 
-/// The most clients that a node reports.
-constexpr std::int32_t kClientsOfNodeMax = 1'000;
-
 /// A resource, and its field in the output.
 struct UsageField {
   std::string_view quota_key;
@@ -52,7 +49,7 @@ Answer<std::vector<DescribedClient>> clients_of_node(const ChosenNodes& nodes, N
                     "only Millrace does, from this release on"});
   }
   CLI_LET(response, node->ask<kafka::DescribeClientUsageResponse>([](std::int16_t) {
-    return kafka::DescribeClientUsageRequest{kClientsOfNodeMax};
+    return kafka::DescribeClientUsageRequest{INT32_MAX};  // as many as the node reports
   }));
   if (response.error_code == kafka::KafkaError::kNone) return std::move(response.clients);
   return problem(refused_by_node(response.error_code, response.error_message.value_or(""),

@@ -183,9 +183,10 @@ Answer<void> ConditionalProducer::add(const Record& record) {
     headers.emplace_back(kafka::kIfKeyUnchangedHeader, as_bytes(after));
   batch_.add(record.timestamp == kNoTimestamp ? wall_now() : record.timestamp, view(record.key),
              view(record.value), headers);
-  if (batch_.body_bytes() <= kBatchBytesMax) return {};
+  if (batch_.body_bytes() <= kafka::kConditionBatchBytesMax) return {};
   return problem({ExitCode::kFailed, "MESSAGE_TOO_LARGE", options_.producer.topic,
-                  fmt::format("the input has more than {} bytes; nothing was sent", kBatchBytesMax),
+                  fmt::format("the input has more than {} bytes; nothing was sent",
+                              kafka::kConditionBatchBytesMax),
                   "with a condition, all input is one batch; send fewer records"});
 }
 

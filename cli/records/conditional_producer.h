@@ -23,8 +23,6 @@ class ConditionalProducer {
     std::optional<std::int64_t> if_offset;               // of the first record
     std::optional<std::int64_t> if_key_unchanged_after;  // for every key
   };
-  /// The node takes no larger batch for a topic with conditions, once decompressed.
-  static constexpr std::size_t kBatchBytesMax = 32 << 20;
 
   /// Fails unless the topic is known to check conditions. `context` outlives the result.
   static Answer<ConditionalProducer> open(Context& context, Options options);

@@ -1,6 +1,7 @@
 #include "broker/conditions/batch_conditions.h"
 
 #include "broker/limits.h"
+#include "proto/kafka/records/condition_headers.h"
 #include "tests/unit/broker/conditions/conditional_topic.h"
 
 namespace millrace::broker::conditions_test {
@@ -65,7 +66,7 @@ TEST_CASE("conditions: the records of a batch and their decompressed size are li
   REQUIRE(topic.send(records).error_code == KafkaError::kNone);
   records.push_back({"k"});
   require_refusal(topic.send(records), "at most 100000 records", KafkaError::kRecordListTooLarge);
-  const TestRecord large{"k", {}, std::string(kConditionBatchBytesMax, 'v')};
+  const TestRecord large{"k", {}, std::string(kafka::kConditionBatchBytesMax, 'v')};
   REQUIRE(topic.send({large}, {.compression = kafka::Compression::kLz4}).error_code ==
           KafkaError::kRecordListTooLarge);
 }

@@ -1,6 +1,7 @@
 #include "broker/conditions/look_back.h"
 
 #include "broker/limits.h"
+#include "proto/kafka/records/condition_headers.h"
 #include "tests/unit/broker/conditions/conditional_topic.h"
 
 namespace millrace::broker::conditions_test {
@@ -86,7 +87,7 @@ TEST_CASE(
 TEST_CASE("look-back: an older batch that cannot be indexed is not taken for corruption") {
   ConditionalTopic topic(std::map<std::string, std::string>{{"millrace.conditions", "false"}});
   REQUIRE(topic
-              .send({{"k", {}, std::string(kConditionBatchBytesMax, 'v')}},
+              .send({{"k", {}, std::string(kafka::kConditionBatchBytesMax, 'v')}},
                     {.compression = kafka::Compression::kLz4})
               .base_offset == Offset(0));
   topic.set_conditions("true");
