@@ -54,6 +54,19 @@ TEST_CASE("a leader that may be replaced does not deny an epoch that a client ha
                     ErrorCode::kUnknownLeaderEpoch);
 }
 
+TEST_CASE("a leader that may be replaced reports a failed condition as a leader change") {
+  ReplicaGroup group;
+  group.append("a");
+  group.settle();
+  group.conditions = std::make_shared<const BatchConditions>(
+      BatchConditions{.keys = {}, .expected_offsets = {{0, Offset(0)}}});
+  REQUIRE_SAME_CODE(answer_to(group, -1)->code, ErrorCode::kInvalidRecord);
+  group.set_connected(kOne, kTwo, false);
+  REQUIRE_SAME_CODE(answer_to(group, -1)->code, ErrorCode::kNotLeaderOrFollower);
+  REQUIRE(group.answers.rbegin()->second.condition_result == ConditionResult::kNone);
+  REQUIRE(group.values(kOne) == "a");
+}
+
 TEST_CASE("an isolated leader keeps serving partitions that no other replica can lead") {
   ReplicaGroup group(3, 1);
   group.stop(kTwo, false);

@@ -194,6 +194,7 @@ std::uint64_t ReplicaGroup::append_at(NodeId node, const std::string& value, std
   ask.id = id();
   ask.batch = {*header, bytes};
   ask.acks = acks;
+  ask.conditions = conditions;
   ask.deadline = now_.mono + std::chrono::seconds(30);
   nodes_.at(node).host->begin(now_);
   nodes_.at(node).host->on_message(std::move(ask));

@@ -54,6 +54,8 @@ class ReplicaGroup {
   /// The same for a node that may not be the leader.
   std::uint64_t append_at(NodeId node, const std::string& value, std::int16_t acks = -1,
                           int records = 1);
+  /// If set, the batches of append() and append_at() have these conditions.
+  std::shared_ptr<const BatchConditions> conditions;
   std::map<std::uint64_t, AppendResponse> answers;
   std::uint64_t delete_records(Offset offset);
   std::map<std::uint64_t, AdvanceLogStartResponse> deletions;
