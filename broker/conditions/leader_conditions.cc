@@ -49,7 +49,7 @@ MaybeFailure check_expected_offsets(const BatchConditions& batch, Offset log_end
   return std::nullopt;
 }
 
-/// Checks what needs no index: offsets from the future, and keys that it has twice.
+/// Checks what needs no index: offsets from the future, and keys that the batch has twice.
 MaybeFailure check_within_batch(const BatchConditions& batch, Offset log_end, std::uint64_t salt) {
   storage::KeyMap earlier(log_end, batch.keys.size(), SIZE_MAX, {kConditionMapLoadMax, salt});
   for (const BatchConditions::Key& key : batch.keys) {

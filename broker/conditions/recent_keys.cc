@@ -58,8 +58,8 @@ void RecentKeys::prepend(std::span<const KeyAtOffset> keys, Offset new_floor) {
 
 /// Each map is twice as large as all others together, until that would be too much to drop at once.
 RecentKeys::Range RecentKeys::make_range(Offset offset) {
-  constexpr std::int64_t kHalfOfOffsetsInMap = std::int64_t{1}
-                                               << 31;  // it grows in both directions
+  // The map's base lies this far below `offset`, because a range can grow in both directions.
+  constexpr std::int64_t kHalfOfOffsetsInMap = std::int64_t{1} << 31;
   constexpr std::uint64_t kMapsInMemoryMin = 8;
   const std::uint64_t wanted =
       std::min({2 * bytes_, memory_.bytes_max_ / kMapsInMemoryMin, kConditionMapBytesMax});

@@ -139,8 +139,7 @@ Command quota_set_command() {
           "one thread) and controller_mutation_rate (partitions created or deleted per second). An "
           "address can have connection_creation_rate (per second). A client gets the most specific "
           "quota of each kind. A default quota gives each user, client id or address a quota of "
-          "its "
-          "own. Other quotas of the same entity stay.",
+          "its own. Other quotas of the same entity stay.",
       .argument = {.name = "KEY=VALUE", .text = "the quotas to set", .min = 1, .max = -1},
       .options = entity_options_with({{.names = "--dry-run",
                                        .text = "check the quotas, set nothing",

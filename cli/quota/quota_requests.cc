@@ -67,7 +67,7 @@ Answer<controller::QuotaKey> quota_key_named(const std::string& name) {
 
 Answer<void> check_alteration(const controller::QuotaAlteration& alteration) {
   if (alteration.entity == QuotaEntity()) {
-    return problem(usage_problem("--user", "it is not said whose quota is meant",
+    return problem(usage_problem("--user", "the command names no user, client id or address",
                                  "give --user, --client-id or --ip, or --default-user, "
                                  "--default-client-id or --default-ip"));
   }

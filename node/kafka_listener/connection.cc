@@ -260,8 +260,8 @@ void Connection::sweep(MonotonicTime now) {
               "the client did not log in within {} s",
               std::chrono::duration_cast<std::chrono::seconds>(limits.login_timeout).count()));
   } else if (quota_.throttle_time(now) > kFirstRequestWaitMax && stream_->has_peer_closed()) {
-    // After a shorter delay the remaining requests are served: with acks=0 the client does not
-    // wait.
+    // After a shorter delay the node still serves the remaining requests, because a producer with
+    // acks=0 disconnects without waiting for them.
     close(CloseKind::kPeer, "closed by the throttled client");
   } else if (receiving_.has_stalled(now, limits)) {
     close(CloseKind::kError, fmt::format("the client sends a request too slowly: {} of {} bytes",
