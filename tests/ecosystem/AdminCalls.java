@@ -4,6 +4,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.*;
@@ -64,7 +65,7 @@ public class AdminCalls {
             return List.of(found.controller().get().id(), found.nodes().get().size(), found.clusterId().get().length(),
                 Optional.ofNullable(found.authorizedOperations().get()).map(Set::size));
         });
-        call("describeFeatures", () -> admin.describeFeatures().featureMetadata().get().finalizedFeatures().keySet());
+        call("describeFeatures", () -> new TreeSet<>(admin.describeFeatures().featureMetadata().get().finalizedFeatures().keySet()));
         call("describeConfigs of a broker", () -> admin.describeConfigs(List.of(broker)).all().get().get(broker).get("node.id").value());
         call("incrementalAlterConfigs of a broker", () -> admin.incrementalAlterConfigs(Map.of(broker, List.of(
             new AlterConfigOp(new ConfigEntry("log.retention.ms", "86400000"), AlterConfigOp.OpType.SET)))).all().get());
