@@ -130,7 +130,7 @@ class CommandTest(harness.NodeTest if not CLUSTER else unittest.TestCase):
         self.assertEqual([json.loads(line) for line in second.splitlines()], as_copied)
 
     def test_where_reading_begins(self):
-        self.create()
+        self.create(1, "-c", "retention.ms=-1")  # the default retention would delete records of 2023
         lines = "".join(json.dumps({"value": str(i), "timestamp": 1_700_000_000_000 + i * 1000}) + "\n" for i in range(10))
         self.ok("produce", self.topic, "--format", "json", stdin=lines)
         for offset, expected in [("start", "0123456789"), ("7", "789"), ("-2", "89"), ("-99", "0123456789"), ("end", ""),
