@@ -366,3 +366,21 @@ groups:
         annotations:
           summary: "The certificate files of {{ $labels.instance }} are not in order"
           runbook: docs/operations/alerts.md#certificatefilesbad
+
+  - name: millrace-tokens
+    rules:
+      - alert: TokenKeysMissing
+        expr: millrace_oauth_keys == 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has no key of the identity provider, and accepts no token on {{ $labels.listener }}"
+          runbook: docs/operations/alerts.md#tokenkeysmissing
+
+      - alert: TokenKeysNotRefreshed
+        expr: increase(millrace_oauth_key_fetch_failures_total[5m]) > 0 and millrace_oauth_keys > 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot fetch the identity provider's keys for {{ $labels.listener }}"
+          runbook: docs/operations/alerts.md#tokenkeysnotrefreshed

@@ -12,6 +12,7 @@ import yaml
 
 CONTROLLER = "kafka_controller_kafkacontroller_"
 REPLICAS = "kafka_server_replicamanager_"
+FAILED_KEY_FETCHES = "millrace_oauth_key_fetch_failures_total"
 GROUP = 'consumergroup="g",topic="t"'
 OTHER_NODE = 'instance="b"'
 MINUTES = 120
@@ -78,6 +79,9 @@ CASES = [
                                 ("millrace_tls_certificate_expiry_seconds", 'listener="SSL"', 86400, 3 * 86400)]),
     ("CertificateDueForRenewal", [("millrace_tls_certificate_expiry_seconds", 'listener="SSL"', 13 * 86400, 15 * 86400)]),
     ("CertificateFilesBad", [("millrace_peer_certificate_files_bad", "", 1, 0)]),
+    ("TokenKeysMissing", [("millrace_oauth_keys", 'listener="SASL"', 0, 1)]),
+    ("TokenKeysNotRefreshed", [(FAILED_KEY_FETCHES, 'listener="SASL"', "0+6", "0x110 6x4 12x4"), ("millrace_oauth_keys", 'listener="SASL"', 1, 1)]),
+    ("TokenKeysNotRefreshed", [(FAILED_KEY_FETCHES, 'listener="SASL"', "0+6", "0+6"), ("millrace_oauth_keys", 'listener="SASL"', 1, 0)]),
 ]
 
 

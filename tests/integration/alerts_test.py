@@ -16,6 +16,7 @@ import unittest
 import harness
 import namespaces
 import prometheus
+from identity_provider import AUDIENCE, ISSUER, IdentityProvider
 from light_load import LightLoad
 from prometheus import Prometheus
 from quorum_cluster import QuorumCluster
@@ -97,6 +98,24 @@ class AlertsTest(unittest.TestCase):
                 node.kill()
         self.cluster.nodes[0].start()
         self.prometheus.wait_until_cleared("NoController")
+
+    def test_unreachable_identity_provider(self):
+        provider = IdentityProvider(self).start()
+        node = harness.Node(self.directory)
+        oauth = {"jwks.endpoint.url": f"{provider.url}/keys", "expected.issuer": ISSUER, "expected.audience": AUDIENCE,
+                 "jwks.endpoint.refresh.ms": "1000", "jwks.endpoint.retry.backoff.max.ms": "1000"}
+        node.settings.update({"listeners": f"SASL_PLAINTEXT://{node.address}", "sasl.enabled.mechanisms": "OAUTHBEARER",
+                              **{f"sasl.oauthbearer.{name}": value for name, value in oauth.items()}})
+        self.addCleanup(node.stop)
+        self.prometheus = Prometheus(self, [node.start()])
+        self.prometheus.wait_for("millrace_oauth_keys == 1")
+        provider.stop()
+        self.prometheus.wait_until_firing("TokenKeysNotRefreshed")
+        with self.fault("TokenKeysMissing"):
+            node.stop()
+            node.start()
+        provider.start()
+        self.prometheus.wait_until_cleared("TokenKeysMissing", "TokenKeysNotRefreshed")
 
     def test_unread_records(self):
         self.start_cluster()
