@@ -16,7 +16,7 @@ import unittest
 import harness
 import namespaces
 import prometheus
-from identity_provider import AUDIENCE, ISSUER, IdentityProvider
+from identity_provider import IdentityProvider
 from light_load import LightLoad
 from prometheus import Prometheus
 from quorum_cluster import QuorumCluster
@@ -102,10 +102,9 @@ class AlertsTest(unittest.TestCase):
     def test_unreachable_identity_provider(self):
         provider = IdentityProvider(self).start()
         node = harness.Node(self.directory)
-        oauth = {"jwks.endpoint.url": f"{provider.url}/keys", "expected.issuer": ISSUER, "expected.audience": AUDIENCE,
-                 "jwks.endpoint.refresh.ms": "1000", "jwks.endpoint.retry.backoff.max.ms": "1000"}
-        node.settings.update({"listeners": f"SASL_PLAINTEXT://{node.address}", "sasl.enabled.mechanisms": "OAUTHBEARER",
-                              **{f"sasl.oauthbearer.{name}": value for name, value in oauth.items()}})
+        node.settings.update({"listeners": f"SASL_PLAINTEXT://{node.address}", **provider.node_settings(),
+                              "sasl.oauthbearer.jwks.endpoint.refresh.ms": "1000",
+                              "sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms": "1000"})
         self.addCleanup(node.stop)
         self.prometheus = Prometheus(self, [node.start()])
         self.prometheus.wait_for("millrace_oauth_keys == 1")

@@ -49,6 +49,11 @@ class IdentityProvider:
             self.server.server_close()
             self.server = None
 
+    def node_settings(self):
+        """Returns the settings with which a node's SASL listeners accept this provider's tokens."""
+        return {"sasl.enabled.mechanisms": "OAUTHBEARER", "sasl.oauthbearer.jwks.endpoint.url": f"{self.url}/keys",
+                "sasl.oauthbearer.expected.issuer": ISSUER, "sasl.oauthbearer.expected.audience": AUDIENCE}
+
     def rotate(self):
         """Publishes a new key and signs with it from now on. Returns its id."""
         key_id = f"key-{time.monotonic_ns()}"

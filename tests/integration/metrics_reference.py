@@ -32,10 +32,6 @@ OCCASIONAL = {
                                                  frozenset({"limit"})),
     "millrace_conditional_batches_total": Family("/metrics", "counter", "Produced batches with conditions: stored, conflict or too_old.",
                                                  frozenset({"topic", "result"})),
-    "millrace_oauth_keys": Family("/metrics", "gauge", "Keys of the identity provider that the node has. With 0 it refuses every token.",
-                                  frozenset({"listener"})),
-    "millrace_oauth_key_fetch_failures_total": Family("/metrics", "counter", "Failed attempts to fetch the identity provider's keys.",
-                                                      frozenset({"listener"})),
     **{f"kafka_server_raftmetrics_{name}_latency_{end}": Family("/metrics", "gauge", f"{start} milliseconds {text}")
        for name, text in LATENCIES.items() for end, start in (("avg", "Mean"), ("max", "Most"))},
 }

@@ -18,6 +18,7 @@ import harness
 import metrics_reference
 import mirrors
 import prometheus
+from identity_provider import IdentityProvider
 from light_load import LightLoad
 from quorum_cluster import QuorumCluster
 
@@ -27,12 +28,13 @@ class MonitoringTest(unittest.TestCase):
         return self.cluster.nodes[0].millrace(*arguments, stdin=stdin)
 
     def setUp(self):
+        provider = IdentityProvider(self).start()
         self.cluster = QuorumCluster(self, 3)
         for node in [*self.cluster.nodes, self.cluster.add(4), self.cluster.add(5)]:
             store = node.directory / "listener.pem"
             store.write_text("".join(pathlib.Path(f"{self.cluster.tls}/node-{node.number}.{part}").read_text() for part in ("key", "crt")))
-            node.settings["listeners"] += f",SSL://127.0.0.1:{harness.free_ports(1)[0]}"
-            node.settings["ssl.keystore.location"] = str(store)
+            node.settings["listeners"] += f",SASL_SSL://127.0.0.1:{harness.free_ports(1)[0]}"
+            node.settings.update({"ssl.keystore.location": str(store), **provider.node_settings()})
         mirrors.allow_mirrors(self.cluster.nodes, pathlib.Path(self.cluster.directory))
         self.cluster.start()
         self.millrace("topic", "create", "orders", "live", "-p", "10", "-r", "3")

@@ -22,7 +22,7 @@ import harness
 import java_peers
 import jwt
 from cryptography.hazmat.primitives import serialization
-from identity_provider import AUDIENCE, ISSUER, SECRET, IdentityProvider
+from identity_provider import SECRET, IdentityProvider
 from tour_test import blocks
 
 PAGE = "docs/operations/tokens.md"
@@ -52,11 +52,10 @@ class TokenTest(unittest.TestCase):
     def setUp(self):
         self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="millrace-test-")))
 
-    def make_node(self, keys_url, settings=None):
+    def make_node(self, provider, settings=None):
         node = harness.Node(tempfile.mkdtemp(dir=self.directory))
-        node.settings.update({"listeners": f"SASL_PLAINTEXT://{node.address}", "sasl.enabled.mechanisms": "OAUTHBEARER",
-                              "sasl.oauthbearer.jwks.endpoint.url": keys_url, "sasl.oauthbearer.expected.issuer": ISSUER,
-                              "sasl.oauthbearer.expected.audience": AUDIENCE, "auto.create.topics.enable": "true", **(settings or {})})
+        node.settings.update({"listeners": f"SASL_PLAINTEXT://{node.address}", **provider.node_settings(),
+                              "auto.create.topics.enable": "true", **(settings or {})})
         self.addCleanup(node.stop)
         return node
 
@@ -85,7 +84,7 @@ class TokenTest(unittest.TestCase):
         commands = {"java": java_peers.command("TokenPeer"), "librdkafka": ["/usr/bin/python3", PEER],
                     "franz-go": [harness.require_client("go_newest") / "token_peer"]}
         # Each client has a node of its own, whose counters then tell that it has re-authenticated.
-        nodes = {name: self.make_node(f"{provider.url}/keys", {"sasl.oauthbearer.jwks.endpoint.refresh.ms": "15000"}).start() for name in commands}
+        nodes = {name: self.make_node(provider, {"sasl.oauthbearer.jwks.endpoint.refresh.ms": "15000"}).start() for name in commands}
         for node in nodes.values():
             node.millrace("topic", "create", "t", *self.login_options(provider))
         peers = {name: self.start_peer(name, command, nodes[name], provider) for name, command in commands.items()}
@@ -113,7 +112,7 @@ class TokenTest(unittest.TestCase):
 
     def test_invalid_tokens_are_refused_with_their_reason(self):
         provider = IdentityProvider(self).start()
-        node = self.make_node(f"{provider.url}/keys").start()
+        node = self.make_node(provider).start()
         key, claims, now = provider.keys[provider.key_id], provider.claims("ann"), int(time.time())
         valid = provider.token("ann")
 
@@ -146,7 +145,7 @@ class TokenTest(unittest.TestCase):
 
     def test_a_node_starts_and_continues_without_its_provider(self):
         provider = IdentityProvider(self)
-        node = self.make_node(f"{provider.url}/keys", {"sasl.oauthbearer.jwks.endpoint.refresh.ms": "1000"}).start()
+        node = self.make_node(provider, {"sasl.oauthbearer.jwks.endpoint.refresh.ms": "1000"}).start()
         # An error would make Java clients give up.
         self.assertEqual(authenticate(node.address, provider.token("ann")), "the connection was closed")
         self.assertIn("the node lacks the token's key", node.log.read_text())
@@ -164,7 +163,7 @@ class TokenTest(unittest.TestCase):
 
     def test_a_node_does_not_start_without_url_issuer_or_audience(self):
         for name in ("jwks.endpoint.url", "expected.issuer", "expected.audience"):
-            done = harness.run(self.make_node("file:///keys.json", {f"sasl.oauthbearer.{name}": ""}).command(), check=False)
+            done = harness.run(self.make_node(IdentityProvider(self), {f"sasl.oauthbearer.{name}": ""}).command(), check=False)
             self.assertNotEqual(done.returncode, 0)
             self.assertIn(f"sasl.oauthbearer.{name}: listener SASL_PLAINTEXT has OAUTHBEARER", done.stderr)
 
@@ -172,7 +171,7 @@ class TokenTest(unittest.TestCase):
         provider = IdentityProvider(self, lifetime=3)
         keys, token = self.directory / "keys.json", self.directory / "token"
         keys.write_text(json.dumps(provider.key_set()))
-        node = self.make_node(keys.as_uri()).start()
+        node = self.make_node(provider, {"sasl.oauthbearer.jwks.endpoint.url": keys.as_uri()}).start()
         login = ["-X", "security.protocol=sasl_plaintext", "-X", "sasl.mechanism=OAUTHBEARER", "-X", f"sasl.oauthbearer.token.endpoint.url={token.as_uri()}"]
 
         def renew():
