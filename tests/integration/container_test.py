@@ -142,7 +142,7 @@ class ContainerTest(unittest.TestCase):
             node.spawn()
             nodes.append(node)
         for node in nodes:
-            harness.wait_until(node.is_ready, f"the node to be ready; its log: {node.log_tail()}")
+            node.wait_until_ready()
         quorum = json.loads(nodes[0].millrace("quorum", "describe", "-o", "json").stdout)["items"][0]
         self.assertEqual(len(quorum["voters"]), 3, quorum)
 
@@ -199,7 +199,7 @@ class ComposeTest(unittest.TestCase):
         nodes = [self.start(name) for name in self.services]
         self.assertEqual(len(nodes), 3)
         for node in nodes:
-            harness.wait_until(node.is_ready, f"the node to be ready; its log: {node.log_tail()}")
+            node.wait_until_ready()
         nodes[0].millrace("topic", "create", "orders", "--replication-factor", "3")
         nodes[0].millrace("produce", "orders", stdin="one\ntwo\n")
         self.assertEqual(nodes[1].millrace("consume", "orders", "--exit-at-end").stdout.split(), ["one", "two"])

@@ -84,7 +84,7 @@ class GroupsTest(unittest.TestCase):
             held = [partition for worker in workers for partition in worker.partitions()]
             return sorted(held) == list(range(PARTITIONS)) and all(worker.partitions() for worker in workers)
         begin = time.monotonic()
-        harness.wait_until(shared, f"{len(workers)} members to share the topic: {[worker.partitions() for worker in workers]}", seconds)
+        harness.wait_until(shared, lambda: f"{len(workers)} members to share the topic: {[worker.partitions() for worker in workers]}", seconds)
         return time.monotonic() - begin
 
     def produce(self, count, first=0):

@@ -30,6 +30,7 @@ sys.path.insert(0, str(ROOT / "tests" / "clients"))
 import fetch  # noqa: E402  (the path above makes it importable)
 
 READY_SECONDS = 30
+START_SECONDS = 120  # a start after a kill takes some 60 syncs in a row, and other tests share the disk
 COMMAND_SECONDS = 90
 POLL_PAUSE_SECONDS_MAX = 0.5
 # Options for a JVM that lives for seconds and runs only pinned jars and our own classes.
@@ -76,13 +77,13 @@ def wait_until(condition, what, seconds=READY_SECONDS, pause=0.02):
     """Polls until `condition()` is true; what it polls is another process, which sends no event.
 
     A condition that is expensive, such as one that starts a program, is polled less often as the wait goes on: other
-    tests need the cores.
+    tests need the cores. `what` may be a function, so that the message shows the state at the end of the wait.
     """
     begin = poll_begin = time.monotonic()
     while not (value := condition()):
         now = time.monotonic()
         if now > begin + seconds:
-            raise AssertionError(f"waited {seconds} s for {what}")
+            raise AssertionError(f"waited {seconds} s for {what() if callable(what) else what}")
         # The pause between two polls: at most a fifth of the wait so far, and twenty times the cost of a poll.
         time.sleep(max(pause, min(POLL_PAUSE_SECONDS_MAX, (now - begin) / 5, 20 * (now - poll_begin))))
         poll_begin = time.monotonic()
@@ -123,17 +124,26 @@ class Node:
 
     def start(self):
         self.spawn()
-        wait_until(self.is_ready, f"the node to be ready; its log: {self.log_tail()}")
+        self.wait_until_ready()
         return self
+
+    def wait_until_ready(self, seconds: float = START_SECONDS) -> None:
+        wait_until(self.is_ready, lambda: f"{self.directory.name} to be ready; /readyz: {self.readyz()}; its log: {self.log_tail(20)}", seconds)
+
+    def readyz(self) -> tuple[int | None, str]:
+        """Returns the status and body of /readyz, or None and the reason if there is no response."""
+        try:
+            with urllib.request.urlopen(f"http://{self.http}/readyz", timeout=5) as response:
+                return response.status, response.read().decode()
+        except urllib.error.HTTPError as response:
+            return response.code, response.read().decode()
+        except OSError as error:
+            return None, str(error)
 
     def is_ready(self):
         if self.process.poll() is not None:
             raise AssertionError(f"the node ended with {self.process.returncode}: {self.log_tail()}")
-        try:
-            with urllib.request.urlopen(f"http://{self.http}/readyz", timeout=2) as answer:
-                return answer.status == 200
-        except OSError:
-            return False
+        return self.readyz()[0] == 200
 
     def stop(self, seconds=READY_SECONDS):
         """Asks politely; returns the exit code."""

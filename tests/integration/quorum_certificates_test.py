@@ -4,8 +4,6 @@
 import datetime
 import json
 import unittest
-import urllib.error
-import urllib.request
 
 import harness
 from quorum_cluster import QuorumCluster
@@ -27,14 +25,6 @@ policy = any
 [any]
 commonName = optional
 """
-
-
-def readyz(node):
-    try:
-        with urllib.request.urlopen(f"http://{node.http}/readyz", timeout=5) as answer:
-            return answer.status, json.load(answer)
-    except urllib.error.HTTPError as refused:
-        return refused.code, json.load(refused)
 
 
 class QuorumCertificatesTest(unittest.TestCase):
@@ -75,7 +65,7 @@ class QuorumCertificatesTest(unittest.TestCase):
         checked = harness.run([*node.command(), "--check"], check=False)
         self.assertEqual(checked.returncode, USAGE)
         self.assertIn("is not good for a TLS client", checked.stderr)
-        self.assertEqual(readyz(node)[0], 200)
+        self.assertEqual(node.readyz()[0], 200)
         self.certify(node)
         harness.wait_until(lambda: not self.certificate_reasons(), "the renewal to be noticed")
         harness.run([*node.command(), "--check"])
@@ -87,7 +77,7 @@ class QuorumCertificatesTest(unittest.TestCase):
         self.cluster.lead(1)
 
         def warnings():
-            return [each["subject"] for each in readyz(node)[1]["warnings"]]
+            return [each["subject"] for each in json.loads(node.readyz()[1])["warnings"]]
 
         harness.wait_until(lambda: "certificate" in warnings(), "a warning before the end", SHORT_LIFE_SECONDS + 30)
         harness.wait_until(lambda: self.certificate_reasons() == ["node 3"], "health to tell of the end", SHORT_LIFE_SECONDS)
@@ -97,12 +87,12 @@ class QuorumCertificatesTest(unittest.TestCase):
         self.cluster.node(2).stop()
         self.cluster.node(2).start()
         self.cluster.lead(2)
-        harness.wait_until(lambda: readyz(node)[0] == 503, f"node 3 to know that it is fenced: {node.log_tail()}")
+        harness.wait_until(lambda: node.readyz()[0] == 503, lambda: f"node 3 to know that it is fenced: {node.log_tail()}")
         others = [self.cluster.node(number) for number in (1, 2)]
         harness.wait_until(lambda: any("the certificate of node 3 expired on" in other.log_text() for other in others),
                            "another node to say why")
         self.certify(node)
-        harness.wait_until(lambda: readyz(node)[0] == 200, f"node 3 to come back: {node.log_tail()}")
+        harness.wait_until(lambda: node.readyz()[0] == 200, lambda: f"node 3 to come back: {node.log_tail()}")
         harness.wait_until(lambda: self.can_stop(1), "everything to be well again")
 
 

@@ -104,7 +104,7 @@ class QuorumCluster:
         for node in self.nodes:
             node.spawn()
         for node in self.nodes:
-            harness.wait_until(node.is_ready, f"node {node.number} to be ready; its log: {node.log_tail()}")
+            node.wait_until_ready()
 
     def kill(self):
         for node in self.nodes:
@@ -184,7 +184,7 @@ class QuorumCluster:
     def wait_for_one_view(self):
         """All nodes apply the same entries: the hash over what they made of them is the same."""
         harness.wait_until(lambda: len({node.metadata_view() for node in self.nodes}) == 1,
-                           f"one view, not {[node.metadata_view() for node in self.nodes]}")
+                           lambda: f"one view, not {[node.metadata_view() for node in self.nodes]}")
 
     def voters(self):
         return {voter["node_id"] for voter in self.describe()["voters"]}

@@ -45,7 +45,7 @@ class NamesTest(unittest.TestCase):
         self.hosts.write_text("127.0.0.1 localhost\n" + "".join(f"{address} node-{number}.test\n" for number, address in addresses.items()))
 
     def wait_for(self, node):
-        harness.wait_until(node.is_ready, f"node {node.number} to be ready; its log: {node.log_tail()}", SOON_SECONDS)
+        node.wait_until_ready(SOON_SECONDS)
 
     def test_no_name_server_answers(self):
         for node in self.cluster.nodes:

@@ -76,7 +76,7 @@ class QuorumRefusalsTest(unittest.TestCase):
         """A node that keeps trying says why in its log, and does not become ready."""
         node.spawn()
         self.addCleanup(node.kill)
-        harness.wait_until(lambda: all(text in node.log_text() for text in says), f"the log to say {says}: {node.log_tail()}")
+        harness.wait_until(lambda: all(text in node.log_text() for text in says), lambda: f"the log to say {says}: {node.log_tail()}")
         self.assertFalse(node.is_ready())
         self.check_the_others_go_on(node)
 

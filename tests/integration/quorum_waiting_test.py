@@ -51,7 +51,7 @@ class QuorumWaitingTest(unittest.TestCase):
         for other in (1, 3):
             self.cluster.node(other).spawn()
         for each in self.cluster.nodes:
-            harness.wait_until(each.is_ready, f"node {each.number} to be ready: {each.log_tail()}")
+            each.wait_until_ready()
         self.assertIn("kafka_server_replicamanager_partitioncount 0", node.metrics())
 
     def check_metrics(self, node):
