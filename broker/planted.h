@@ -47,6 +47,7 @@ enum class Bug {
   kUnrevokedGivenAway,       // a partition is reassigned before its owner has revoked it
   kStaleEpochCommits,        // a commit with an old member epoch is accepted for any partition
   kFreePartitionOverlooked,  // a member that lacks partitions gets them only with the next target
+  kAssignmentNotRepeated,    // an assignment is not sent again after a lost response
   kEpochFromMemory,          // members receive epochs and partitions before they are stored
   kConversionTorn,           // the batch that converts a classic group lacks its members
   kActiveSegmentUnscrubbed,  // the scrubber leaves out the segment that is being written
@@ -129,6 +130,7 @@ inline constexpr std::array kBugs{
     NamedBug{Bug::kUnrevokedGivenAway, "unrevoked-given-away"},
     NamedBug{Bug::kStaleEpochCommits, "stale-epoch-commits"},
     NamedBug{Bug::kFreePartitionOverlooked, "free-partition-overlooked"},
+    NamedBug{Bug::kAssignmentNotRepeated, "assignment-not-repeated"},
     NamedBug{Bug::kEpochFromMemory, "epoch-from-memory"},
     NamedBug{Bug::kConversionTorn, "conversion-torn"},
     NamedBug{Bug::kActiveSegmentUnscrubbed, "active-segment-unscrubbed"},

@@ -132,15 +132,16 @@ def short_text(value: str) -> bytes:
 class Consumer:
     """A KIP-848 member that never fetches, and revokes partitions as soon as the coordinator asks."""
 
-    def __init__(self, connection: wire.Connection, group: str, member_id: str) -> None:
+    def __init__(self, connection: wire.Connection, group: str, member_id: str, topic: str = TOPIC) -> None:
         self.connection = connection
+        self.topic = topic
         self.ids = short_text(group) + short_text(member_id)
         self.epoch = 0
         self.owned: bytes | None = b"\1"  # an encoded list that the next heartbeat reports
 
     def begin_heartbeat(self) -> None:
         no_tags = null = b"\0"
-        timeout, topics = (REBALANCE_MS, b"\2" + short_text(TOPIC)) if self.epoch == 0 else (-1, null)
+        timeout, topics = (REBALANCE_MS, b"\2" + short_text(self.topic)) if self.epoch == 0 else (-1, null)
         self.connection.send(CONSUMER_GROUP_HEARTBEAT, no_tags + self.ids + struct.pack(">i", self.epoch) + 2 * null + struct.pack(">i", timeout)
                              + topics + 2 * null + (self.owned or null) + no_tags, 1)
 

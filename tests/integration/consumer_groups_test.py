@@ -5,6 +5,7 @@ Every record is read, and none below an acknowledged commit; no partition has tw
 """
 
 import pathlib
+import signal
 import sys
 import unittest
 
@@ -105,6 +106,31 @@ class ConsumerGroupsTest(unittest.TestCase):
         decoded = harness.run([*java_peers.command("GroupRecords"), self.cluster.addresses()]).stdout
         self.assertRegex(decoded, r"groupId='rolled-java'.*subscribedTopicNames=\[rolled-java\].*name='cooperative-sticky'")
         self.assertRegex(decoded, r"groupId='rolled-java'.*ConsumerGroupCurrentMemberAssignmentValue.*assignmentEpochs=\[\d+")
+
+    def test_librdkafka_revokes_partitions_after_its_heartbeats_have_timed_out(self):
+        """A paused follower delays the response with the new assignment, and librdkafka repeats the same partial heartbeat."""
+        load = Load(self, self.cluster, "delayed", 2)
+        members = self.members("confluent-kafka", "delayed", load, 1)
+        members.wait_for_commit()
+        members.check_all_are_read(load.finish())
+        members.wait_until(lambda: members.described()["state"] == "Stable", "to be stable")
+        coordinator = self.cluster.node(members.described()["coordinator_id"])
+        follower = next(node for node in self.cluster.nodes if node.number not in (coordinator.number, self.cluster.leader()))
+        members.fewest_owned = load.partitions
+
+        def has_revoked():
+            return members.fewest_owned < load.partitions
+        with wire.Connection(coordinator.address) as connection:
+            follower.process.send_signal(signal.SIGSTOP)
+            try:
+                group_wire.Consumer(connection, "delayed", "newcomer", load.topic).begin_heartbeat()
+                members.wait_until(lambda: "Timed out ConsumerGroupHeartbeat" in members.errors.read_text() or has_revoked(), "to log a timeout")
+            finally:
+                follower.process.send_signal(signal.SIGCONT)
+        members.wait_until(has_revoked, "to revoke a partition")
+        self.assertEqual(members.lost, 0)
+        self.stop_all(members)
+        self.cluster.wait_for_replicas(load.topic)
 
     def test_patterns_find_topics_that_come_later(self):
         clients = ("java", "confluent-kafka")

@@ -7,6 +7,7 @@
 
 #include "broker/groups/consumer/partition_rows.h"
 #include "broker/limits.h"
+#include "broker/planted.h"
 
 namespace millrace::broker {
 
@@ -16,7 +17,7 @@ using kafka::ConsumerGroupHeartbeatRequest;
 using kafka::ConsumerGroupHeartbeatResponse;
 using kafka::KafkaError;
 
-/// Clients send all fields after an error, and then need their assignment again.
+/// A client that sends all fields expects its assignment in the response.
 bool is_full(const ConsumerGroupHeartbeatRequest& request) {
   return request.rebalance_timeout_ms >= 0 && request.topic_partitions &&
          (request.subscribed_topic_names || request.subscribed_topic_regex);
@@ -104,9 +105,11 @@ std::optional<GroupError> ConsumerHeartbeat::check_member(const ConsumerGroup& g
 bool ConsumerHeartbeat::has_valid_epoch(const ConsumerMember& member) const {
   const MemberAssignment& current = member.assignment;
   if (report_.epoch == current.epoch) return true;
-  // Accept the previous epoch if the response with the new epoch was lost.
-  return report_.epoch == current.previous_epoch &&
-         report_.epoch >= member.session.confirmed_epoch && report_.owned &&
+  // Accept the previous epoch if the response with the new epoch was lost. A request without
+  // partitions releases none, so it is safe to accept.
+  if (report_.epoch != current.previous_epoch || report_.epoch < member.session.confirmed_epoch)
+    return false;
+  return !report_.owned ||
          std::ranges::all_of(*report_.owned, [&](const auto& id) { return current.holds(id); });
 }
 
@@ -170,16 +173,35 @@ void ConsumerHeartbeat::stay(ConsumerGroup& group, ConsumerGroupHeartbeatRespons
   rebalance.renew_session(member);
   rebalance.maybe_search(member, client_);
   rebalance.maybe_assign();
-  const bool has_missed_answer = report_.epoch != member.assignment.epoch;
-  const bool has_other_partitions = rebalance.advance(member, report_);
+  const bool needs_assignment = advance(rebalance, member, session);
   response.member_epoch = member.assignment.epoch.value();
   response.heartbeat_interval_ms =
       std::max(1, whole_ms(rebalance.heartbeat_interval(member, client_)));
-  if (has_other_partitions || has_missed_answer || is_full(request_)) {
+  if (needs_assignment || is_full(request_)) {
     response.assignment.emplace().topic_partitions =
         rows_by_topic<ConsumerGroupHeartbeatResponse::TopicPartitions>(
             partitions_in(member.assignment.assigned));
   }
+}
+
+/// An assignment can change within one epoch, and librdkafka repeats a timed-out request without
+/// adding its partitions. Only the missing acknowledgement then shows that a response was lost.
+bool ConsumerHeartbeat::advance(ConsumerRebalance& rebalance, const ConsumerMember& member,
+                                MemberSession& session) const {
+  const bool has_missed_epoch = report_.epoch != member.assignment.epoch;
+  // A member that is asked to revoke a partition that it never received would not react.
+  if (!report_.owned &&
+      (has_missed_epoch || context_.actions.now.mono < session.report_awaited_until))
+    return has_missed_epoch || !planted(Bug::kAssignmentNotRepeated);
+  const bool has_changed = rebalance.advance(member, report_);
+  if (report_.owned || has_changed) {
+    session.has_acknowledged_assignment =
+        report_.owned == partitions_in(member.assignment.assigned);
+    session.report_awaited_until =
+        has_changed && !session.has_acknowledged_assignment ? session.end : MonotonicTime();
+  }
+  return has_changed || has_missed_epoch ||
+         (!session.has_acknowledged_assignment && !planted(Bug::kAssignmentNotRepeated));
 }
 
 }  // namespace millrace::broker

@@ -30,6 +30,9 @@ class ConsumerHeartbeat {
   [[nodiscard]] std::optional<MemberProfile> new_profile(const ConsumerGroup& group) const;
   void leave(ConsumerGroup& group) const;
   void stay(ConsumerGroup& group, kafka::ConsumerGroupHeartbeatResponse& response) const;
+  /// Moves the member towards its target. Returns whether the response must have the assignment.
+  bool advance(ConsumerRebalance& rebalance, const ConsumerMember& member,
+               MemberSession& session) const;
 
   const GroupContext& context_;
   const GroupClient& client_;

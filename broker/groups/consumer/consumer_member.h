@@ -108,6 +108,11 @@ struct MemberSession {
   std::optional<MonotonicTime> rejoin_end;
   /// The highest epoch in the member's heartbeats. A request with a lower epoch was delayed.
   MemberEpoch confirmed_epoch = kJoinEpoch;
+  /// Whether the member has reported that it owns exactly its assigned partitions.
+  bool has_acknowledged_assignment = false;
+  /// Until this time a changed assignment is kept as it is, unless the member reports its
+  /// partitions.
+  MonotonicTime report_awaited_until;
 };
 
 struct ConsumerMember {

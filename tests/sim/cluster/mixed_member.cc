@@ -19,6 +19,7 @@ using kafka::KafkaError;
 constexpr std::int64_t kStepPauseMs = 200;
 constexpr std::int64_t kAwayMaxMs = 4'000;
 constexpr std::uint64_t kMixedOddEvery = 60;  // steps
+constexpr std::uint64_t kHeartbeatTimeoutEvery = 5;
 
 }  // namespace
 
@@ -32,7 +33,8 @@ MixedMember::MixedMember(const ClientSurroundings& around, Random random, MixedG
                                               : std::nullopt),
       uses_pattern_(client_.random().chance(1, 4)),
       prefers_range_(client_.random().chance(1, 6)),
-      is_eager_(client_.random().chance(1, 3)) {
+      is_eager_(client_.random().chance(1, 3)),
+      repeats_heartbeats_(client_.random().chance(1, 2)) {
   start_process();
   next();
 }
@@ -82,7 +84,7 @@ void MixedMember::next() {
 bool MixedMember::is_well(KafkaError error) {
   last_error_ = error;
   if (error == KafkaError::kNone) return true;
-  process_.must_send_all = true;
+  if (!repeats_heartbeats_) process_.must_send_all = true;
   process_.heartbeat_at.reset();
   switch (error) {
     case KafkaError::kNotCoordinator:
@@ -214,7 +216,7 @@ void MixedMember::heartbeat() {
   request.member_id = process_.id;
   request.member_epoch = process_.epoch;
   request.instance_id = instance_;
-  if (std::exchange(process_.must_send_all, false)) {
+  if (process_.must_send_all) {
     request.rebalance_timeout_ms = kRebalanceMs;
     request.subscribed_topic_names.emplace(uses_pattern_ ? 0 : 1, GroupMember::kTopic);
     if (uses_pattern_) request.subscribed_topic_regex = "sha.*";
@@ -225,22 +227,22 @@ void MixedMember::heartbeat() {
     if (!owned.empty())
       request.topic_partitions->push_back({plan_.topic_id, {owned.begin(), owned.end()}, {}});
   }
-  ask<ConsumerGroupHeartbeatResponse>(1, request,
-                                      [this](const auto& response) { on_heartbeat(response); });
+  ask<ConsumerGroupHeartbeatResponse>(1, request, [this](const auto& response) {
+    const bool is_late = repeats_heartbeats_ && client_.random().chance(1, kHeartbeatTimeoutEvery);
+    if (response && !is_late) on_heartbeat(*response);
+    go_on(pause(kStepPauseMs));
+  });
 }
 
-void MixedMember::on_heartbeat(const std::optional<ConsumerGroupHeartbeatResponse>& response) {
-  if (response && is_well(response->error_code)) {
-    process_.must_join = false;
-    process_.epoch = response->member_epoch;
-    if (response->assignment) {
-      std::set<PartitionIndex> partitions;
-      for (const auto& topic : response->assignment->topic_partitions)
-        partitions.insert(topic.partitions.begin(), topic.partitions.end());
-      on_assigned(std::move(partitions));
-    }
-  }
-  go_on(pause(kStepPauseMs));
+void MixedMember::on_heartbeat(const ConsumerGroupHeartbeatResponse& response) {
+  if (!is_well(response.error_code)) return;
+  process_.must_send_all = process_.must_join = false;
+  process_.epoch = response.member_epoch;
+  if (!response.assignment) return;
+  std::set<PartitionIndex> partitions;
+  for (const auto& topic : response.assignment->topic_partitions)
+    partitions.insert(topic.partitions.begin(), topic.partitions.end());
+  on_assigned(std::move(partitions));
 }
 
 void MixedMember::leave() {

@@ -82,7 +82,7 @@ class MixedMember {
   void fetch_offsets();
   void commit(std::int32_t epoch, const std::map<PartitionIndex, Offset>& offsets, bool is_old);
   void heartbeat();
-  void on_heartbeat(const std::optional<kafka::ConsumerGroupHeartbeatResponse>& response);
+  void on_heartbeat(const kafka::ConsumerGroupHeartbeatResponse& response);
   void leave();
   void do_something_odd();
   void lose_partitions();
@@ -126,6 +126,9 @@ class MixedMember {
   const bool uses_pattern_;
   const bool prefers_range_;
   const bool is_eager_;  // as a classic member, it revokes all partitions before it joins
+  /// Like librdkafka: some heartbeats time out even on a healthy network, and the member repeats
+  /// them without adding the other fields.
+  const bool repeats_heartbeats_;
   bool is_restless_ = true;
   std::uint64_t life_ = 0;
   std::optional<NodeId> coordinator_;

@@ -30,6 +30,7 @@ constexpr std::uint64_t kSeedsForMutant = 10'000;
 /// prints the seed to record here.
 constexpr auto kKnownSeeds = std::to_array<std::pair<std::string_view, std::uint64_t>>({
     {"addition-not-counted", 614},
+    {"assignment-not-repeated", 232},
     {"attached-end-counted", 715},
     {"cut-not-awaited", 1031},
     {"decision-not-awaited", 75},

@@ -19,10 +19,7 @@ class Consumer {
 
   /// Returns a full heartbeat, which reports the last assignment as owned.
   [[nodiscard]] kafka::ConsumerGroupHeartbeatRequest request() const {
-    kafka::ConsumerGroupHeartbeatRequest request;
-    request.group_id = kGroup;
-    request.member_id = id;
-    request.member_epoch = epoch;
+    auto request = partial_request();
     request.instance_id = instance;
     request.rebalance_timeout_ms = 20'000;
     request.subscribed_topic_names = topics;
@@ -31,6 +28,14 @@ class Consumer {
     request.topic_partitions.emplace();
     for (const auto& topic : told)
       request.topic_partitions->push_back({topic.topic_id, topic.partitions, {}});
+    return request;
+  }
+  /// Returns a heartbeat without the optional fields, which a member sends while nothing changes.
+  [[nodiscard]] kafka::ConsumerGroupHeartbeatRequest partial_request() const {
+    kafka::ConsumerGroupHeartbeatRequest request;
+    request.group_id = kGroup;
+    request.member_id = id;
+    request.member_epoch = epoch;
     return request;
   }
   /// Sends the request without applying the response to the member.

@@ -95,13 +95,80 @@ TEST_CASE("consumer group: a heartbeat without changes is answered without an as
   Consumer a(f.broker, "a");
   f.settle({&a});
   f.broker.rounds_run = false;
-  kafka::ConsumerGroupHeartbeatRequest bare;
-  bare.group_id = kGroup;
-  bare.member_id = "a";
-  bare.member_epoch = a.epoch;
-  const auto response = a.ask(bare);
+  const auto response = a.ask(a.partial_request());
   REQUIRE(response.member_epoch == a.epoch);
   REQUIRE_FALSE(response.assignment);
+}
+
+TEST_CASE("consumer group: an assignment is repeated until the member acknowledges it") {
+  ConsumerFixture f;
+  Consumer a(f.broker, "a");
+  Consumer b(f.broker, "b");
+  f.settle({&a});
+  REQUIRE(b.heartbeat() == KafkaError::kNone);
+  const bool fails_over = GENERATE(false, true);
+  const auto lose_response_and_retry = [&](Consumer& member) {
+    const auto lost = member.ask(member.partial_request());
+    REQUIRE(lost.assignment);
+    REQUIRE(lost.member_epoch == member.epoch);
+    if (fails_over) f.fail_over();
+    REQUIRE(member.take(member.ask(member.partial_request())) == KafkaError::kNone);
+  };
+  lose_response_and_retry(a);
+  REQUIRE(a.partitions() == Indexes{0});
+  REQUIRE(a.heartbeat() == KafkaError::kNone);
+  lose_response_and_retry(b);
+  REQUIRE(b.partitions() == Indexes{1});
+  auto acknowledgement = b.partial_request();
+  acknowledgement.topic_partitions = b.request().topic_partitions;
+  REQUIRE_FALSE(b.ask(acknowledgement).assignment);
+  REQUIRE_FALSE(b.ask(b.partial_request()).assignment);
+}
+
+TEST_CASE("consumer group: a member receives a partition before it has to revoke it") {
+  ConsumerFixture f;
+  Consumer a(f.broker, "a");
+  Consumer b(f.broker, "b");
+  f.settle({&a, &b});
+  REQUIRE(b.leave() == KafkaError::kNone);
+  REQUIRE(a.ask(a.partial_request()).assignment);  // the response is lost
+  Consumer c(f.broker, "c");
+  REQUIRE(c.heartbeat() == KafkaError::kNone);
+  const auto partitions_after_partial_heartbeat = [&] {
+    REQUIRE(a.take(a.ask(a.partial_request())) == KafkaError::kNone);
+    return a.partitions();
+  };
+  REQUIRE(partitions_after_partial_heartbeat() == Indexes{0, 1});
+  REQUIRE(partitions_after_partial_heartbeat() == Indexes{0, 1});
+  SECTION("the member acknowledges the partition") {
+    REQUIRE(a.heartbeat() == KafkaError::kNone);
+    REQUIRE(a.partitions() == Indexes{0});
+  }
+  SECTION("the coordinator waits for at most a session timeout") {
+    f.broker.pass(seconds(30));
+    REQUIRE(c.heartbeat() == KafkaError::kNone);
+    REQUIRE(partitions_after_partial_heartbeat() == Indexes{0, 1});
+    f.broker.pass(seconds(16));
+    REQUIRE(partitions_after_partial_heartbeat() == Indexes{0});
+  }
+}
+
+TEST_CASE("consumer group: a partial heartbeat with the previous epoch does not fence a member") {
+  ConsumerFixture f;
+  Consumer a(f.broker, "a");
+  Consumer other(f.broker, "other");
+  other.topics = {};
+  f.settle({&a});
+  REQUIRE(other.heartbeat() == KafkaError::kNone);
+  const auto repeated = a.partial_request();
+  REQUIRE(a.ask(repeated).member_epoch == 2);
+  REQUIRE(a.take(a.ask(repeated)) == KafkaError::kNone);
+  REQUIRE(a.epoch == 2);
+  REQUIRE(a.partitions() == Indexes{0, 1});
+  REQUIRE(other.leave() == KafkaError::kNone);
+  REQUIRE(a.ask(repeated).member_epoch == 2);  // a delayed copy must not outdate epoch 2
+  REQUIRE(a.heartbeat() == KafkaError::kNone);
+  REQUIRE(a.ask(repeated).error_code == KafkaError::kFencedMemberEpoch);
 }
 
 TEST_CASE("consumer group: a bad heartbeat gets its error and creates no group") {
