@@ -406,9 +406,9 @@ void ClusterWorld::check_reads() {
   // Each replica compacts independently. A consumer that switches leaders may read a value from the
   // first and find its tombstone already removed on the second.
   for (bool must_read = true; must_read;) {
-    const auto leader_changes = oracle_.leader_changes();
     read_from_start();
-    must_read = plan_.is_compacted && oracle_.leader_changes() != leader_changes;
+    must_read =
+        plan_.is_compacted && std::ranges::any_of(consumers_, &Consumer::has_switched_nodes);
   }
   compare_replicas();
   const auto ids = partitions();

@@ -154,6 +154,7 @@ void Consumer::on_fetched(const std::optional<kafka::FetchResponse>& response) {
   const KafkaError error = data == nullptr ? KafkaError::kNetworkException : data->error_code;
   last_error_ = fmt::format("{}", static_cast<int>(error));
   if (error == KafkaError::kNone) {
+    fetched_from_.insert(leader_->node);
     take(*data);
     return go_on(Duration(client_.random().between(0, 10'000'000)));
   }

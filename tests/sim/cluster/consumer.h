@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "proto/kafka/errors/kafka_error.h"
@@ -33,6 +34,8 @@ class Consumer {
   [[nodiscard]] Offset start() const { return start_; }
   /// The offset of the last record read for each key, in a compacted topic.
   [[nodiscard]] const std::map<std::int64_t, Offset>& last_of_keys() const { return last_of_keys_; }
+  /// Whether more than one node has responded to its fetches without an error.
+  [[nodiscard]] bool has_switched_nodes() const { return fetched_from_.size() > 1; }
   [[nodiscard]] std::string describe() const;
 
  private:
@@ -61,6 +64,7 @@ class Consumer {
   std::optional<MonotonicTime> at_end_;  // send time of the fetch that found the end
   std::map<Offset, BatchNumber> read_;
   std::map<std::int64_t, Offset> last_of_keys_;
+  std::set<NodeId> fetched_from_;
   std::string last_error_;
   bool reads_again_ = false;
   bool is_finishing_ = false;
