@@ -12,7 +12,6 @@ import shutil
 import subprocess
 import tempfile
 import unittest
-import urllib.request
 
 import harness
 from acked_writers import AckedWriters, librdkafka
@@ -162,8 +161,7 @@ class DiskFullTest(DiskTest):
         acked = sum(writers.acks())
         self.assertGreaterEqual(len(writers.stored()), acked)
         self.assertTrue(self.node.is_ready())
-        with urllib.request.urlopen(f"http://{self.node.http}/readyz", timeout=10) as answer:
-            self.assertIn("no space left", answer.read().decode())
+        self.assertIn("no space left", self.node.readyz()[1])
         health = self.node.millrace("cluster", "health", "-o", "json", check=False)
         self.assertEqual(health.returncode, 1, health.stderr)
         self.assertIn('"disk_full"', health.stdout)

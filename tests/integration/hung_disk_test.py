@@ -4,8 +4,6 @@
 import json
 import subprocess
 import unittest
-import urllib.error
-import urllib.request
 
 import harness
 import namespaces
@@ -17,10 +15,7 @@ PARTITIONS = 3
 
 
 def readiness(node):
-    try:
-        return json.load(urllib.request.urlopen(f"http://{node.http}/readyz", timeout=5))
-    except urllib.error.HTTPError as response:
-        return json.load(response)
+    return json.loads(node.readyz()[1])
 
 
 def subjects(entries):

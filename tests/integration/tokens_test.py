@@ -15,7 +15,6 @@ import subprocess
 import tempfile
 import time
 import unittest
-import urllib.request
 import uuid
 
 import harness
@@ -149,8 +148,8 @@ class TokenTest(unittest.TestCase):
         # An error would make Java clients give up.
         self.assertEqual(authenticate(node.address, provider.token("ann")), "the connection was closed")
         self.assertIn("the node lacks the token's key", node.log.read_text())
-        with urllib.request.urlopen(f"http://{node.http}/readyz") as response:
-            self.assertEqual([each["subject"] for each in json.load(response)["warnings"]], ["identity provider"])
+        status, body = node.readyz()
+        self.assertEqual((status, [each["subject"] for each in json.loads(body)["warnings"]]), (200, ["identity provider"]))
         provider.start()
         harness.wait_until(lambda: authenticate(node.address, provider.token("ann")) is None, "the keys")
         refused = node.millrace("topic", "list", *self.login_options(provider, "wrong"), check=False)
