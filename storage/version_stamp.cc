@@ -6,6 +6,7 @@
 
 #include <array>
 
+#include "base/version.h"
 #include "storage/log_directory.h"
 #include "storage/whole_file.h"
 
@@ -31,13 +32,30 @@ Result<ProgramVersion> parse_version(std::string_view text, const std::string& d
                   directory, kStampFile));
 }
 
-/// Returns false if the stamp already holds the version `own`.
-Result<bool> is_stamp_older(FileSystem& files, const std::string& directory, std::string_view own) {
-  ASSIGN_OR_RETURN(const auto program, parse_version(own, directory));
+Result<ProgramVersion> read_stamp(FileSystem& files, const std::string& directory) {
   ASSIGN_OR_RETURN(const auto bytes, read_whole_file(files, directory + kStampFile));
-  if (!bytes) return kUnstamped < program;
-  ASSIGN_OR_RETURN(const auto stamped, parse_version(as_text(*bytes), directory));
-  if (stamped <= program) return stamped < program;
+  if (!bytes) return kUnstamped;
+  return parse_version(as_text(*bytes), directory);
+}
+
+/// On a full disk, a stamp of the same length is overwritten in place. Otherwise the metadata log
+/// would wait for the stamp, and with it the deletion that frees space.
+Status write_stamp(FileSystem& files, const std::string& path, ByteView stamp) {
+  auto replaced = replace_whole_file(files, path, stamp);
+  if (replaced || replaced.error().code != ErrorCode::kNoSpace) return replaced;
+  const auto file = files.open(path, OpenMode::kReadWrite);
+  if (!file || (*file)->size().value_or(0) != stamp.size()) return replaced;
+  RETURN_IF_ERROR((*file)->write_at(0, std::array{stamp}));
+  RETURN_IF_ERROR((*file)->sync());
+  return files.sync_directory(directory_of(path));  // the rename may have succeeded
+}
+
+}  // namespace
+
+Status check_version_stamp(FileSystem& files, const std::string& directory, std::string_view own) {
+  ASSIGN_OR_RETURN(const auto program, parse_version(own, directory));
+  ASSIGN_OR_RETURN(const auto stamped, read_stamp(files, directory));
+  if (stamped <= program) return {};
   return fail(
       ErrorCode::kUnsupportedVersion,
       fmt::format(
@@ -46,18 +64,18 @@ Result<bool> is_stamp_older(FileSystem& files, const std::string& directory, std
           directory, stamped[0], stamped[1], stamped[2], own));
 }
 
-}  // namespace
-
-Status check_version_stamp(FileSystem& files, const std::string& directory, std::string_view own) {
-  RETURN_IF_ERROR(is_stamp_older(files, directory, own));
-  return {};
+Status raise_version_stamp(FileSystem& files, const std::string& directory,
+                           std::string_view needed) {
+  ASSIGN_OR_RETURN(const auto wanted, parse_version(needed, directory));
+  ASSIGN_OR_RETURN(const auto stamped, read_stamp(files, directory));
+  if (stamped >= wanted) return {};
+  return write_stamp(files, directory + kStampFile, as_bytes(fmt::format("{}\n", needed)));
 }
 
-Status raise_version_stamp(FileSystem& files, const std::string& directory, std::string_view own) {
+Status stamp_before_writing(FileSystem& files, const std::string& directory) {
   ASSIGN_OR_RETURN(const auto lock, LogDirectory::lock(files, directory));
-  ASSIGN_OR_RETURN(const bool is_older, is_stamp_older(files, directory, own));
-  if (!is_older) return {};
-  return replace_whole_file(files, directory + kStampFile, as_bytes(fmt::format("{}\n", own)));
+  RETURN_IF_ERROR(check_version_stamp(files, directory, program_version()));
+  return raise_version_stamp(files, directory, rollback_version());
 }
 
 }  // namespace millrace::storage

@@ -47,7 +47,7 @@ Result<node::ForcedRecovery> recover_and_stamp(storage::FileSystem& files,
                                                const std::string& path) {
   RETURN_IF_ERROR(storage::check_version_stamp(files, path, program_version()));
   ASSIGN_OR_RETURN(auto done, node::recover_quorum(files, path, wall_now()));
-  RETURN_IF_ERROR(storage::raise_version_stamp(files, path, program_version()));
+  RETURN_IF_ERROR(storage::stamp_before_writing(files, path));
   return done;
 }
 

@@ -21,7 +21,7 @@ Result<std::unique_ptr<storage::LogDirectory>> open_stopped(storage::FileSystem&
                                                             bool will_write) {
   ASSIGN_OR_RETURN(const auto identity, storage::LogDirectory::identity_of(files, path));
   if (!identity) return fail(ErrorCode::kNotFound, path + " is not the data directory of a node");
-  RETURN_IF_ERROR(will_write ? storage::raise_version_stamp(files, path, program_version())
+  RETURN_IF_ERROR(will_write ? storage::stamp_before_writing(files, path)
                              : storage::check_version_stamp(files, path, program_version()));
   ASSIGN_OR_RETURN(auto directory, storage::LogDirectory::open(files, path, identity->cluster_id,
                                                                identity->node_id));

@@ -1,6 +1,5 @@
 #include <fmt/format.h>
 
-#include "base/version.h"
 #include "cli/client/scram_mechanism.h"
 #include "cli/commands/commands.h"
 #include "cli/context.h"
@@ -181,7 +180,7 @@ Outcome format(Context& context) {
   if (!users) return Outcome::failed(users.error());
   plan->formation.first_users = std::move(*users);
   auto formed = node::form(*files, plan->path, plan->formation, wall_now());
-  if (formed) formed = storage::raise_version_stamp(*files, plan->path, program_version());
+  if (formed) formed = storage::stamp_before_writing(*files, plan->path);
   if (formed) return outcome_of(*plan, plan->formation.identity, true);
   auto failed = Outcome::failed(local_problem(formed.error(), plan->path));
   if (formed.error().code == ErrorCode::kNotFound)

@@ -517,6 +517,15 @@ Result<MetadataTransaction> decode(ByteView bytes, std::uint32_t level) {
   return read(entry, level);
 }
 
+std::optional<std::int16_t> version_level_set_by(ByteView entry) {
+  if (as_text(entry).find(kVersionFeature) == std::string_view::npos) return std::nullopt;
+  for (const auto& record : decode(entry).value_or(MetadataTransaction())) {
+    const auto* feature = std::get_if<FeatureRecord>(&record);
+    if (feature != nullptr && feature->name == kVersionFeature) return feature->level;
+  }
+  return std::nullopt;
+}
+
 std::vector<std::uint8_t> encode_snapshot_part(const SnapshotPart& part) {
   pb::SnapshotPart message;
   std::visit([&](const auto& each) { fill(each, message); }, part);

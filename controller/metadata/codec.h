@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <variant>
 #include <vector>
 
@@ -13,7 +14,7 @@ namespace millrace::controller {
 
 /// The newest millrace.version that this program reads. What it writes carries the lowest version
 /// that knows all of it, so that older nodes stop only at what they cannot know.
-inline constexpr std::uint32_t kMetadataVersion = 4;
+inline constexpr std::uint32_t kMetadataVersion = 5;
 static_assert(kOwnVersions.max == kMetadataVersion);
 /// From here on partitions have several replicas, and their leaders alter the ISR.
 inline constexpr std::int16_t kReplicationVersion = 2;
@@ -56,6 +57,10 @@ std::vector<std::uint8_t> encode(const MetadataTransaction& records);
 /// kUnsupportedVersion (of a newer version, or with something that does not work yet, by name).
 /// `level` is the millrace.version that the cluster has agreed on: an entry above it cannot be.
 Result<MetadataTransaction> decode(ByteView bytes, std::uint32_t level = kMetadataVersion);
+
+/// The millrace.version that the entry sets; nothing if it sets none or cannot be decoded. Other
+/// entries cost only a search of their bytes.
+std::optional<std::int16_t> version_level_set_by(ByteView entry);
 
 /// First record of a snapshot.
 struct SnapshotHeader {

@@ -37,7 +37,7 @@ struct VersionRange {
 };
 
 /// What this program can take part in.
-inline constexpr VersionRange kOwnVersions{1, 4};
+inline constexpr VersionRange kOwnVersions{1, 5};
 
 /// The state of one partition that all agree on. As many replicas as people use need no memory
 /// beside it.

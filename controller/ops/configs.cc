@@ -12,6 +12,7 @@
 #include "controller/ops/internal_topics.h"
 #include "controller/ops/min_isr.h"
 #include "controller/ops/ops.h"
+#include "controller/ops/setting_versions.h"
 #include "controller/planted.h"
 
 namespace millrace::controller {
@@ -160,16 +161,6 @@ Status check_lags(const Settings& settings, const SettingMap& before, const Sett
   return fail(ErrorCode::kInvalidConfig, fmt::format("{} is larger than {}", kMinLag, kMaxLag));
 }
 
-/// A leader of an older release would store the records unchecked.
-Status check_conditions_supported(const MetadataImage& image, const SettingMap& configs) {
-  constexpr std::string_view kConditions = "millrace.conditions";
-  if (image.version_level() >= kConditionsVersion || !value_in(configs, kConditions)) return {};
-  return fail(
-      ErrorCode::kUnsupportedVersion,
-      fmt::format("{} needs {} {}; when all nodes are upgraded, run: millrace feature raise {}",
-                  kConditions, kVersionFeature, kConditionsVersion, kVersionFeature));
-}
-
 /// The mirror would overwrite such a change.
 Status check_mirrored_settings(const Topic& topic, const SettingMap& after) {
   if (!topic.mirrored || !topic.mirrored->follows_source()) return {};
@@ -228,11 +219,6 @@ Status change_of_group(const Context& context, const ConfigChange& change, Setti
                 fmt::format("{} needs {} {}; run: millrace feature raise {}", change.name,
                             kShareFeature, kDeadLetterLevel, kShareFeature));
   }
-  if (change.name.starts_with("share.") && context.image.version_level() < kShareGroupsVersion) {
-    return fail(ErrorCode::kUnsupportedVersion,
-                fmt::format("{} needs {} {}; raise that first", change.name, kVersionFeature,
-                            kShareGroupsVersion));
-  }
   ASSIGN_OR_RETURN(configs[change.name],
                    check_group_setting(context.settings, change.name, *change.value));
   if (change.name != kDeadLetterTopic || configs[change.name].empty()) return {};
@@ -263,6 +249,7 @@ Result<MetadataTransaction> alter_group(const Context& context, const AlterConfi
     RETURN_IF_ERROR(check_named_once(change.name, names));
     RETURN_IF_ERROR(change_of_group(context, change, after));
   }
+  RETURN_IF_ERROR(check_setting_versions(image, before, after));
   if (before.empty() && !after.empty() &&
       image.group_configs().size() + ++new_groups > kGroupsWithSettingsMax) {
     return fail(ErrorCode::kPolicyViolation,
@@ -297,9 +284,9 @@ Result<MetadataTransaction> alter(const Context& context, const AlterConfig& res
     }
     RETURN_IF_ERROR(change_one(context, is_topic, change, after));
   }
+  RETURN_IF_ERROR(check_setting_versions(context.image, before, after));
   if (is_topic) {
     RETURN_IF_ERROR(check_lags(context.settings, before, after));
-    RETURN_IF_ERROR(check_conditions_supported(context.image, after));
     RETURN_IF_ERROR(keep_compacted(topic->name, before, after));
     RETURN_IF_ERROR(check_mirrored_settings(*topic, after));
   }
@@ -332,7 +319,7 @@ MetadataTransaction min_isr_changes(const Context& context, const MetadataTransa
 }  // namespace
 
 Status check_topic_configs(const Context& context, const SettingMap& configs) {
-  RETURN_IF_ERROR(check_conditions_supported(context.image, configs));
+  RETURN_IF_ERROR(check_setting_versions(context.image, {}, configs));
   return check_lags(context.settings, {}, configs);
 }
 

@@ -6,6 +6,7 @@
 
 #include "controller/ops/mirror_promotion.h"
 #include "controller/ops/refusal.h"
+#include "controller/ops/setting_versions.h"
 #include "controller/ops/topics.h"
 
 /// The SyncMirror command.
@@ -60,6 +61,7 @@ Result<MetadataTransaction> sync_topic(const Context& context, const MetadataIma
   if (std::cmp_greater(source.partitions, topic->partitions.size())) {
     ASSIGN_OR_RETURN(records, grow_copy(context, image, *topic, source, command.now));
   }
+  RETURN_IF_ERROR(check_setting_versions(image, topic->configs, source.configs));
   for (const auto& [name, given] : source.configs) {
     ASSIGN_OR_RETURN(std::string value, check_topic_setting(name, given));
     const auto own = topic->configs.find(name);

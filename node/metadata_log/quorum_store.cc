@@ -88,7 +88,8 @@ Result<std::unique_ptr<QuorumStore>> QuorumStore::open(storage::FileSystem& file
   const auto directory = log_dir + "/" + kMetadataLogDirectory;
   RETURN_IF_ERROR(ensure_directory(files, log_dir, directory));
   ASSIGN_OR_RETURN(auto state, QuorumState::open(files, directory));
-  std::unique_ptr<QuorumStore> store(new QuorumStore(files, directory, std::move(state), sizes));
+  std::unique_ptr<QuorumStore> store(
+      new QuorumStore(files, log_dir, directory, std::move(state), sizes));
   RETURN_IF_ERROR(store->recover(now));
   return store;
 }
@@ -109,6 +110,8 @@ Status QuorumStore::recover(TimestampMs now) {
   found_.hard = state_.content().hard;
   if (state_.is_new() && newest) found_.hard.fresh = true;  // as form() left it
   image_ = newest ? newest->image : controller::MetadataImage::empty();
+  // An older program may have stored a level that it does not support, here or in an entry.
+  RETURN_IF_ERROR(rollback_guard_.stamp_for_level(image_->version_level()));
   if (newest) found_.snapshot = position_of(snapshots_.newest());
   const bool goes_on = !newest || leads_up_to(snapshots_.newest(), first);
   const Offset known = goes_on ? log_->log_end() : snapshots_.newest().end;
@@ -192,6 +195,7 @@ Status QuorumStore::find_entries() {
   raft::VoterHistory history(std::move(voters), start.end);
   for (Offset next = start.end; next < log_->log_end();) {
     ASSIGN_OR_RETURN(const auto entries, read(next, kReadBytes));
+    RETURN_IF_ERROR(rollback_guard_.stamp_for_entries(entries));
     for (const auto& entry : entries) {
       const auto* named = std::get_if<raft::VoterSet>(&entry.body);
       if (named != nullptr) history.append(entry.offset, *named);
@@ -220,6 +224,7 @@ Status QuorumStore::save(const raft::Save& save, TimestampMs now) {
 }
 
 Status QuorumStore::carry_out(const raft::Save& save, TimestampMs now) {
+  RETURN_IF_ERROR(rollback_guard_.stamp_for_entries(save.entries));
   auto content = state_.content();
   const auto term = content.hard.term;
   if (save.state) content.hard = *save.state;
@@ -282,7 +287,7 @@ Result<std::optional<raft::SnapshotStored>> QuorumStore::save(const raft::SaveCh
   if (!arrived_) RETURN_IF_ERROR(noted(snapshots_.keep(chunk)));
   if (!chunk.last) return std::optional<raft::SnapshotStored>();
   if (!arrived_) {
-    auto whole = snapshots_.complete(id_of(chunk.id));
+    auto whole = snapshots_.complete(id_of(chunk.id), rollback_guard_);
     if (!whole) return fail(noted(fail(whole.error())).error());
     arrived_ = std::move(*whole);
   }

@@ -8,6 +8,7 @@
 
 #include "node/metadata_log/log_writer.h"
 #include "node/metadata_log/quorum_state.h"
+#include "node/metadata_log/rollback_guard.h"
 #include "node/metadata_log/snapshot_store.h"
 #include "raft/raft.h"
 #include "storage/log.h"
@@ -72,14 +73,15 @@ class QuorumStore {
                                             TimestampMs now);
 
  private:
-  QuorumStore(storage::FileSystem& files, std::string directory, QuorumState state,
-              const Sizes& sizes)
+  QuorumStore(storage::FileSystem& files, const std::string& log_dir, std::string directory,
+              QuorumState state, const Sizes& sizes)
       : files_(files),
         directory_(std::move(directory)),
         state_(std::move(state)),
         sizes_(sizes),
         writer_(files_, directory_),
-        snapshots_(files_, directory_) {}
+        snapshots_(files_, directory_),
+        rollback_guard_(files_, log_dir) {}
 
   Status recover(TimestampMs now);
   Status open_log(Offset first, TimestampMs now);
@@ -103,6 +105,7 @@ class QuorumStore {
   std::optional<storage::Log> log_;
   LogWriter writer_;
   SnapshotStore snapshots_;  // the log begins at the oldest
+  RollbackGuard rollback_guard_;
   raft::Found found_;
   controller::ImagePtr image_;
   std::optional<Snapshot> arrived_;  // whole and named; the log is still to make way

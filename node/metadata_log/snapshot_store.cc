@@ -71,7 +71,8 @@ Status SnapshotStore::keep(const raft::SaveChunk& chunk) {
   return incoming_->write_at(chunk.position, pieces);
 }
 
-Result<std::optional<Snapshot>> SnapshotStore::complete(const SnapshotId& id) {
+Result<std::optional<Snapshot>> SnapshotStore::complete(const SnapshotId& id,
+                                                        RollbackGuard& guard) {
   RETURN_IF_ERROR(incoming_->sync());
   auto snapshot = read_snapshot_file(files_, incoming_path(), id);
   if (!snapshot && snapshot.error().code != ErrorCode::kCorrupt) return fail(snapshot.error());
@@ -80,6 +81,7 @@ Result<std::optional<Snapshot>> SnapshotStore::complete(const SnapshotId& id) {
     incoming_.reset();
     return std::optional<Snapshot>();
   }
+  RETURN_IF_ERROR(guard.stamp_for_level(snapshot->image->version_level()));
   RETURN_IF_ERROR(files_.rename(incoming_path(), path(id)));
   ids_.push_back(id);
   incoming_.reset();

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "node/metadata_log/rollback_guard.h"
 #include "node/metadata_log/snapshot_file.h"
 #include "raft/output.h"
 
@@ -45,7 +46,7 @@ class SnapshotStore {
   /// All pieces are there. The snapshot is the newest from now on, and durable with the directory's
   /// next sync; nothing when it is not whole: it is dropped then. After kNoSpace the last piece may
   /// be kept and this be called again.
-  Result<std::optional<Snapshot>> complete(const SnapshotId& id);
+  Result<std::optional<Snapshot>> complete(const SnapshotId& id, RollbackGuard& guard);
 
   /// A piece for another replica. Before the first the whole is checked. Errors: kCorrupt, kIo.
   [[nodiscard]] Result<raft::ChunkRead> read(const raft::ReadChunk& request) const;

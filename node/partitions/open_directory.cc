@@ -34,8 +34,7 @@ Result<std::unique_ptr<storage::LogDirectory>> open_or_form(storage::FileSystem&
     RETURN_IF_ERROR(form(files, path, {*identity, raft::VoterSet({{node_id, directory}})}, now));
   }
   // The directory of another node is refused below, untouched.
-  if (identity->node_id == node_id)
-    RETURN_IF_ERROR(storage::raise_version_stamp(files, path, program_version()));
+  if (identity->node_id == node_id) RETURN_IF_ERROR(storage::stamp_before_writing(files, path));
   return storage::LogDirectory::open(files, path, identity->cluster_id, node_id, run_all);
 }
 

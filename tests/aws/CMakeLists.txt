@@ -1,7 +1,7 @@
-# The programs as a later release would have them: this version takes the place of the one in millrace_base.
+# The programs of a later release that allows no rollback: these versions take the place of those in millrace_base.
 add_library(newer_version OBJECT ${CMAKE_SOURCE_DIR}/base/version.cc)
 target_include_directories(newer_version PRIVATE ${CMAKE_SOURCE_DIR})
-target_compile_definitions(newer_version PRIVATE MILLRACE_VERSION="99.0.0")
+target_compile_definitions(newer_version PRIVATE MILLRACE_VERSION="99.0.0" MILLRACE_ROLLBACK_VERSION="99.0.0")
 add_executable(millraced_newer $<TARGET_OBJECTS:millraced>)
 target_link_libraries(millraced_newer PRIVATE newer_version millrace_node)
 add_executable(millrace_newer $<TARGET_OBJECTS:millrace>)
