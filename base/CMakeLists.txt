@@ -3,5 +3,5 @@ millrace_library(millrace_base
   PRIVATE_DEPS millrace::isal OpenSSL::Crypto)
 
 # In a file of its own: another version costs one small file and a link.
-set_source_files_properties(version.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
+set_source_files_properties(version.cc PROPERTIES
   COMPILE_DEFINITIONS "MILLRACE_VERSION=\"${PROJECT_VERSION}\";MILLRACE_ROLLBACK_VERSION=\"${MILLRACE_ROLLBACK_VERSION}\"")

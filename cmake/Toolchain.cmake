@@ -32,8 +32,8 @@ if(MOLD AND NOT CMAKE_CROSSCOMPILING)
 endif()
 
 # __FILE__ and debug information name files relative to the source tree: readable messages, and the
-# same object file (a ccache hit) from every checkout.
-add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}/=)
+# same object file (a ccache hit) from every checkout. ccache passes paths relative to build/PRESET.
+add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}/= -ffile-prefix-map=../../=)
 
 add_compile_options(-Wall -Wextra -Wnon-virtual-dtor -Woverloaded-virtual -Wimplicit-fallthrough
                     -Wno-missing-field-initializers)

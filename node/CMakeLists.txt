@@ -9,19 +9,14 @@ target_link_libraries(millrace_node_base PUBLIC millrace_base Threads::Threads
 millrace_unity(millrace_node_base)
 
 # metadata_log joins controller and storage and is also linked by tests/sim, so it is its own library.
+# The console compiles in groups of its own, so that a change there leaves the rest of the node alone.
 millrace_library(millrace_node
+  OWN_GROUPS console console/api
   EXCLUDE log loops main metadata_log net peer replication tls
   DEPS millrace_base millrace_broker millrace_controller millrace_health millrace_metadata_log millrace_node_base
        millrace_oauth millrace_peer millrace_replication millrace_kv millrace_storage millrace_tls Threads::Threads
   PRIVATE_DEPS absl::flat_hash_map absl::strings fmt::fmt spdlog::spdlog Boost::boost CLI11::CLI11
                prometheus-cpp::core nlohmann_json::nlohmann_json millrace_console_proto)
-
-# The console compiles in groups of its own, so that a change there leaves the rest of the node alone.
-foreach(folder console console/api)
-  file(GLOB console_sources ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.cc)
-  string(REPLACE "/" "_" group ${folder})
-  set_source_files_properties(${console_sources} PROPERTIES UNITY_GROUP ${group})
-endforeach()
 
 # The files of the console: node/console/web_files.h.
 file(GLOB web_names CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/console/web console/web/*)

@@ -1,6 +1,7 @@
 # Power cuts over the storage engine, by seed; see docs/testing.md.
 add_executable(powercut main.cc replicas.cc world.cc)
 target_link_libraries(powercut PRIVATE millrace_sim CLI11::CLI11 fmt::fmt)
+millrace_unity(powercut)
 
 # Always the same seeds; ./dev soak takes fresh ones.
 millrace_add_test(powercut TIMEOUT 1200 LABELS powercut COMMAND powercut --seeds 2000)

@@ -3,6 +3,7 @@
 add_library(millrace_sim STATIC log_driver.cc sim_file_system.cc)
 target_include_directories(millrace_sim PUBLIC ${CMAKE_SOURCE_DIR})
 target_link_libraries(millrace_sim PUBLIC millrace_storage)
+millrace_unity(millrace_sim)
 
 add_library(millrace_source_path STATIC source_path.cc)
 target_include_directories(millrace_source_path PUBLIC ${CMAKE_SOURCE_DIR})

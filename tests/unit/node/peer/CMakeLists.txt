@@ -1,5 +1,6 @@
 add_library(millrace_peer_test_support STATIC random_frames.cc)
 target_link_libraries(millrace_peer_test_support PUBLIC millrace_peer)
+millrace_unoptimised(millrace_peer_test_support)
 
 # Not labelled `threads`: Debian's gRPC is not built with ThreadSanitizer, which would report races
 # between gRPC's own threads that it cannot see the order of. What is ours and shared between threads
