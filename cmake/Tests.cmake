@@ -99,6 +99,10 @@ function(millrace_fuzzer name)
     COMMAND ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/${name} -runs=${arg_RUNS} -seed=1 -len_control=0 -rss_limit_mb=2048
       -artifact_prefix=${CMAKE_BINARY_DIR}/${name}-)
   if(NOT MILLRACE_SANITIZER MATCHES "address")
+    # Never built: clang-tidy needs a compile command for the fuzzer's own source.
+    list(GET arg_UNPARSED_ARGUMENTS 0 source)
+    add_library(${name}_source OBJECT EXCLUDE_FROM_ALL ${source})
+    target_link_libraries(${name}_source PRIVATE ${arg_DEPS})
     return()
   endif()
   add_executable(${name} ${arg_UNPARSED_ARGUMENTS})

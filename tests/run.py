@@ -39,6 +39,7 @@ def parse_options() -> argparse.Namespace:
     for command in (test_command, soak_command):
         command.add_argument("names", nargs="*", metavar="NAME")
         command.add_argument("--list", action="store_true")
+    test_command.add_argument("--rest", action="store_true")
     soak_command.add_argument("--minutes", type=minutes, default=SOAK_MINUTES)
     unit_command = subcommands.add_parser("unit")
     unit_command.add_argument("folder", metavar="FOLDER")
@@ -49,6 +50,8 @@ def parse_options() -> argparse.Namespace:
     options = parser.parse_args()
     if options.command in ("test", "soak") and options.list and options.names:
         parser.error("--list prints all names, and takes none")
+    if options.command == "test" and options.rest and (options.names or options.list):
+        parser.error("--rest runs everything that ./dev test leaves to CI, and takes no names and no --list")
     if options.command == "unit":
         options.programs = unit.programs_for(options.folder)
     if options.command == "fuzz":
@@ -65,7 +68,7 @@ def main():
     if options.command == "check":
         return ci.check()
     if options.command == "test":
-        return ci.test(options.names, options.list)
+        return ci.test(options.names, options.list, options.rest)
     if options.command == "unit":
         return unit.unit(options.programs, options.catch_arguments)
     if options.command == "fuzz":

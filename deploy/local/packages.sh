@@ -24,17 +24,19 @@ clang_packages=(clang-19 libclang-rt-19-dev)
 # Needed by the tests and the benchmark of the console.
 browser_packages=(chromium chromium-driver python3-selenium fonts-dejavu-core)
 
-# Needed by ./dev test, check and soak, beside those. The upgrade tests build old releases, which use gRPC's compiler.
+# Needed by ./dev check, and by ./dev test without arguments.
+basic_test_packages=(kcat python3-confluent-kafka python3-kafka python3-snappy python3-lz4 python3-zstandard python3-pip openssl)
+basic_test_commands=("${bench_commands[@]}" javac:default-jdk-headless node:nodejs npm:npm)
+
+# Needed by all other tests, beside those. The upgrade tests build old releases, which use gRPC's compiler.
 test_packages=(
   "${clang_packages[@]}" clang-format-19 clang-tidy-19 shellcheck protobuf-compiler-grpc
-  kcat python3-kafka python3-snappy python3-lz4 python3-zstandard python3-pip python3-yaml
-  python3-jwt python3-cryptography
-  debhelper mandoc systemd btrfs-progs openssl prometheus e2fsprogs iproute2 jq
+  python3-yaml python3-jwt python3-cryptography
+  debhelper mandoc systemd btrfs-progs prometheus e2fsprogs iproute2 jq
   "${browser_packages[@]}"
 )
 # Needed by ./dev soak as well: the test against moto runs the real aws command.
 soak_packages=(awscli)
-test_commands=(javac:default-jdk-headless node:nodejs npm:npm go:golang-go)
 
 debian_release() {
   # shellcheck disable=SC1091
@@ -78,6 +80,8 @@ install_packages() {
   # Not from a process substitution: that needs /proc, which a bare root may lack.
   read -r -d '' -a missing <<<"$(missing_packages "$@")" || true
   [ "${#missing[@]}" -eq 0 ] && return 0
+  # The tests' packages need the newest C library. If its headers changed after the first build, ccache would find nothing.
+  [ -z "$(missing_packages "${build_packages[@]}")" ] || missing+=(libc6-dev)
   say "installing ${#missing[@]} Debian packages: ${missing[*]}"
   as_root env DEBIAN_FRONTEND=noninteractive apt-get -qq update ||
     fail "apt-get update failed; is the machine online, and /etc/apt/sources.list right?"
@@ -131,6 +135,8 @@ set_up_ecosystem() { set_up_commands "${bench_commands[@]}" javac:default-jdk-he
 
 set_up_soak() { install_packages "${soak_packages[@]}"; }
 
+set_up_basic_tests() { set_up_commands "${basic_test_commands[@]}" -- "${basic_test_packages[@]}"; }
+
 set_up_tests() {
-  set_up_commands "${bench_commands[@]}" "${test_commands[@]}" -- "${bench_packages[@]}" "${test_packages[@]}"
+  set_up_commands "${basic_test_commands[@]}" go:golang-go -- "${basic_test_packages[@]}" "${bench_packages[@]}" "${test_packages[@]}"
 }

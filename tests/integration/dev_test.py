@@ -38,6 +38,7 @@ class DevTest(unittest.TestCase):
                 (["fuzz", "--minutes", "many"], "invalid minutes value: 'many'"),
                 (["soak", "seeds", "--minutes", "0"], "'0' is not a number above 0"),
                 (["test", "--list", "kcat"], "--list prints all names"),
+                (["test", "--rest", "kcat"], "takes no names"),
                 (["unit", ""], "'' is not a folder with unit tests"),
                 (["soak", "--bogus"], "unrecognized arguments: --bogus"),
                 (["bench"], "bench node measures one node"),

@@ -1,5 +1,6 @@
 """./dev test and ./dev check. docs/decisions/0026-the-development-loop.md explains the order of the stages."""
 
+import dataclasses
 import os
 import sys
 from concurrent.futures import Future, ThreadPoolExecutor
@@ -8,17 +9,26 @@ from runner import commands, ctest
 from runner.ctest import Test
 from runner.report import Report
 
-sys.path.insert(0, str(commands.ROOT / "tests" / "tidy"))
-import lint_mark  # noqa: E402  (the path above makes it importable)
+sys.path.insert(0, str(commands.ROOT / "tests" / "support"))
+import releases  # noqa: E402  (the path above makes it importable)
 
 # Process tests wait most of the time. A busy one takes two slots (LOAD in cmake/Tests.cmake).
 PROCESS_TEST_SLOTS = 4 * commands.CORES
+CHECK_LABELS = ("unit", "scenario", "tidy", "quick")
+# The process tests of ./dev test, and the clients that they need. This list does not grow: the tests of a new feature
+# run with --rest.
+BASIC_PROCESS_TESTS = ("clients", "command", "compaction", "consume_group", "groups", "kcat", "kill9", "replication",
+                       "sasl_clients", "tour")
+BASIC_CLIENTS = ("java", "python", "node")
+HOW_TO_RUN_THE_REST = ("./dev test --rest runs the rest of CI: the other process tests, more seeds, sanitizers, fuzzers and lint.\n"
+                       "./dev soak runs what is too long for CI.")
 # The code that has threads, its tests, and how they are built.
 THREADED_PATHS = ("node/", "storage/posix/", "storage/kv/", "tests/unit/node/", "cmake/", "CMakePresets.json")
 
 
-def fetch_clients() -> bool:
-    return commands.run([sys.executable, "tests/clients/fetch.py"])
+def fetch_clients(*names: str) -> bool:
+    """Fetches all clients if none is named."""
+    return commands.run([sys.executable, "tests/clients/fetch.py", *names])
 
 
 def lint(report: Report, *options: str, background: bool = False) -> bool:
@@ -32,29 +42,58 @@ def lint(report: Report, *options: str, background: bool = False) -> bool:
 
 
 def has_threaded_code_changed() -> bool:
-    changed = lint_mark.unchecked_files(commands.ROOT)
+    changed = releases.unreleased_files(commands.ROOT)
     return changed is None or any(name.startswith(THREADED_PATHS) for name in changed)
 
 
-class FullRun:
-    """Everything that CI runs, on three threads.
+@dataclasses.dataclass(frozen=True)
+class Suite:
+    """The tests of one run, by the build in which they run."""
+
+    release: list[Test]
+    asan: list[Test] = dataclasses.field(default_factory=list)
+    tsan: list[Test] = dataclasses.field(default_factory=list)
+    clients: tuple[str, ...] = ()  # as for fetch_clients
+    has_lint: bool = False
+
+
+def is_basic(test: Test) -> bool:
+    return test.name in BASIC_PROCESS_TESTS if test.has("process") else test.has(*CHECK_LABELS)
+
+
+def basic_suite(tests: list[Test]) -> Suite:
+    return Suite([test for test in tests if is_basic(test)], clients=BASIC_CLIENTS)
+
+
+def remaining_suite(tests: list[Test], report: Report) -> Suite:
+    """Everything that CI runs after the basic suite."""
+    needs_tsan = has_threaded_code_changed()
+    if not needs_tsan:
+        report.skip("TSan", "no code with threads has changed since the last release; ./dev soak units runs it")
+    return Suite(release=[test for test in tests if not is_basic(test) and not test.has("core")],
+                 asan=[test for test in tests if test.has("core")],
+                 tsan=[test for test in tests if needs_tsan and test.has("threads")], has_lint=True)
+
+
+class SuiteRun:
+    """Runs a suite on three threads.
 
     The calling thread runs the tests that depend on timing. One background thread builds, and another one runs the
     checks that only compute. Their programs have the lowest priority, so they use the time in which the others wait.
     """
 
-    def __init__(self, report: Report, tests: list[Test]) -> None:
-        self.report = report
-        self.process_tests = [test for test in tests if test.has("process")]
-        self.timed_tests = [test for test in tests if test.has("timed")]
-        self.asan_tests = [test for test in tests if test.has("core")]
-        self.tsan_tests = [test for test in tests if test.has("threads")]
-        self.computing_tests = [test for test in tests if not test.has("process", "timed", "core")]
+    def __init__(self, report: Report, suite: Suite) -> None:
+        self.report, self.suite = report, suite
+        self.process_tests = [test for test in suite.release if test.has("process")]
+        self.timed_tests = [test for test in suite.release if test.has("timed")]
+        self.computing_tests = [test for test in suite.release if not test.has("process", "timed")]
 
     def build(self, name: str, preset: str, tests: list[Test], background: bool = True) -> bool:
-        return self.report.stage(name, lambda: commands.build(preset, ctest.programs_of(tests), background=background))
+        return not tests or self.report.stage(name, lambda: commands.build(preset, ctest.programs_of(tests), background=background))
 
     def run_when_built(self, name: str, built: Future[bool], preset: str, tests: list[Test], background: bool) -> None:
+        if not tests:
+            return
         if built.result():
             self.report.stage(name, lambda: ctest.run(self.report, preset, tests, commands.CORES, background=background))
         else:
@@ -69,40 +108,38 @@ class FullRun:
                 raise
 
     def run_stages(self, builder: ThreadPoolExecutor, checker: ThreadPoolExecutor) -> None:
-        clients = checker.submit(self.report.stage, "fetch the clients", fetch_clients)
+        suite = self.suite
+        clients = checker.submit(self.report.stage, "fetch the clients", lambda: fetch_clients(*suite.clients))
         if not self.build("build the programs", "release", self.process_tests, background=False):
             self.report.skip("all tests", "the build failed")
             return
         release = builder.submit(self.build, "build simulators and unit tests", "release", self.computing_tests + self.timed_tests)
-        asan = builder.submit(self.build, "build with ASan and UBSan", "asan", self.asan_tests)
-        tsan = builder.submit(self.build, "build with TSan", "tsan", self.tsan_tests) if has_threaded_code_changed() else None
-        checks = [
-            checker.submit(self.report.stage, "lint", lambda: lint(self.report, background=True)),
+        asan = builder.submit(self.build, "build with ASan and UBSan", "asan", suite.asan)
+        tsan = builder.submit(self.build, "build with TSan", "tsan", suite.tsan)
+        checks = [checker.submit(self.report.stage, "lint", lambda: lint(self.report, background=True))] if suite.has_lint else []
+        checks += [
             checker.submit(self.run_when_built, "simulators and unit tests", release, "release", self.computing_tests, True),
-            checker.submit(self.run_when_built, "unit tests and fuzzers with ASan and UBSan", asan, "asan", self.asan_tests, True),
+            checker.submit(self.run_when_built, "unit tests and fuzzers with ASan and UBSan", asan, "asan", suite.asan, True),
         ]
         clients.result()
         self.report.stage("process tests", lambda: ctest.run(self.report, "release", self.process_tests, PROCESS_TEST_SLOTS))
         self.run_when_built("unit tests with threads", release, "release", self.timed_tests, False)
-        if tsan:
-            self.run_when_built("unit tests with TSan", tsan, "tsan", self.tsan_tests, False)
-        else:
-            self.report.skip("TSan", "no code with threads has changed since the lint mark; ./dev soak units runs it")
+        self.run_when_built("unit tests with TSan", tsan, "tsan", suite.tsan, False)
         for check in checks:
             check.result()
 
 
 def run_named(report: Report, tests: list[Test]) -> None:
-    """Each test runs in the build in which CI runs it."""
+    """Each test runs in the builds in which CI runs it, except with TSan."""
     if any(test.has("process") for test in tests) and not report.stage("fetch the clients", fetch_clients):
         return
-    if in_release := [test for test in tests if not test.has("core")]:
+    if in_release := [test for test in tests if is_basic(test) or not test.has("core")]:
         ctest.build_and_run(report, "release", in_release, PROCESS_TEST_SLOTS)
     if in_asan := [test for test in tests if test.has("core")]:
         ctest.build_and_run(report, "asan", in_asan, commands.CORES)
 
 
-def test(names: list[str], only_list: bool) -> int:
+def test(names: list[str], only_list: bool, rest: bool) -> int:
     os.environ.setdefault("MILLRACE_SEED", "1")
     report = Report()
     everything = ctest.all_tests()
@@ -116,13 +153,18 @@ def test(names: list[str], only_list: bool) -> int:
         ctest.require_known(name, tests, "test")
     if names:
         run_named(report, [tests[name] for name in names])
-    else:
-        FullRun(report, list(tests.values())).run()
-    return report.finish()
+        return report.finish()
+    if rest:
+        SuiteRun(report, remaining_suite(list(tests.values()), report)).run()
+        return report.finish()
+    SuiteRun(report, basic_suite(list(tests.values()))).run()
+    code = report.finish()
+    commands.say(HOW_TO_RUN_THE_REST)
+    return code
 
 
 def check() -> int:
     report = Report()
-    tests = [test for test in ctest.all_tests() if test.has("unit", "scenario", "tidy", "quick")]
+    tests = [test for test in ctest.all_tests() if test.has(*CHECK_LABELS)]
     ctest.build_and_run(report, "release", tests, commands.CORES)
     return report.finish()

@@ -61,11 +61,16 @@ class CtestTest(ReportTest):
         self.assertIn("Skipped:\n  skips (2): no root\n", output)
 
 
-class FullRunTest(ReportTest):
+class SuiteRunTest(ReportTest):
     TESTS = [named("process", "process"), named("sim", "sim"), named("unlabelled"), named("core", "unit", "core"),
-             named("node", "unit", "timed", "threads")]
+             named("node", "unit", "timed", "threads"), named("kcat", "process"), named("seeds", "sim", "quick"),
+             named("fuzzer", "core"), named("new_feature", "process", "quick")]
 
-    def run_all(self, changed, broken=None):
+    def run_rest(self, changed, broken=None):
+        with mock.patch.object(ci.releases, "unreleased_files", return_value=changed):
+            return self.run_suite(ci.remaining_suite(self.TESTS, self.report), broken)
+
+    def run_suite(self, suite, broken=None):
         """Returns the tests that ran, as (preset, name, in the background)."""
         built, ran = set(), []
 
@@ -78,25 +83,34 @@ class FullRunTest(ReportTest):
             ran.extend((preset, test.name, background) for test in tests)
             return True
 
-        with (mock.patch.multiple(commands, build=build, run=lambda command, **_: command[-1] != broken), mock.patch.object(ctest, "run", run),
-              mock.patch.object(ci.lint_mark, "unchecked_files", return_value=changed)):
-            ci.FullRun(self.report, self.TESTS).run()
+        with mock.patch.multiple(commands, build=build, run=lambda command, **_: command[-1] != broken), mock.patch.object(ctest, "run", run):
+            ci.SuiteRun(self.report, suite).run()
         return ran
 
-    def test_every_test_runs_and_only_those_without_timing_in_the_background(self):
-        self.assertCountEqual(self.run_all(["node/loops/loop.cc"]), [
-            ("release", "process", False), ("release", "node", False), ("tsan", "node", False),
-            ("release", "sim", True), ("release", "unlabelled", True), ("asan", "core", True)])
+    def test_the_basic_suite_has_only_the_release_build_and_the_listed_process_tests(self):
+        self.assertCountEqual(self.run_suite(ci.basic_suite(self.TESTS), broken="lint"), [
+            ("release", "kcat", False), ("release", "node", False), ("release", "core", True), ("release", "seeds", True)])
+        self.assertEqual(self.finish()[0], 0)
+
+    def test_the_listed_process_tests_exist_and_stay_few(self):
+        self.assertLessEqual(len(ci.BASIC_PROCESS_TESTS), 10)
+        for name in ci.BASIC_PROCESS_TESTS:
+            self.assertIn(f"millrace_process_test({name} ", (commands.ROOT / "tests" / "integration" / "CMakeLists.txt").read_text())
+
+    def test_every_other_test_runs_afterwards_and_only_those_without_timing_in_the_background(self):
+        self.assertCountEqual(self.run_rest(["node/loops/loop.cc"]), [
+            ("release", "process", False), ("release", "new_feature", False), ("tsan", "node", False),
+            ("release", "sim", True), ("release", "unlabelled", True), ("asan", "core", True), ("asan", "fuzzer", True)])
         self.assertEqual(self.finish()[0], 0)
 
     def test_tsan_is_skipped_and_reported_when_no_threaded_code_has_changed(self):
-        self.assertNotIn(("tsan", "node", False), self.run_all(["cli/main.cc"]))
+        self.assertNotIn(("tsan", "node", False), self.run_rest(["cli/main.cc"]))
         self.assertIn("TSan: no code with threads has changed", self.finish()[1])
 
     def test_a_failure_in_the_background_fails_the_run(self):
         for broken in ("asan", "tsan", "lint", "tests/clients/fetch.py"):
             self.report = Report()
-            self.run_all(None, broken)
+            self.run_rest(None, broken)
             self.assertEqual(self.finish()[0], 1, broken)
 
 

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """clang-tidy, ruff and mypy over the files that are new since BASE. ./dev lint runs it.
 
-ruff and mypy check all new files. clang-tidy checks those that changed since the mark (lint_mark.py). A C++ file that
+ruff and mypy check all new files. clang-tidy checks those that have changed since the last release. A C++ file that
 passed on this machine is not checked again until it, a header of ours that it includes, or the checks change.
 """
 
@@ -17,11 +17,10 @@ import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
-import lint_mark
-
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests" / "support"))
 import join_tests  # noqa: E402  (the path above makes it importable)
+import releases  # noqa: E402
 
 BASE = "c4d48fc1609f67d0af04ae3c2c96da68f58caf10"
 BUILD = ROOT / "build" / "lint"
@@ -43,7 +42,15 @@ def output_of(command, root):
 
 def new_files(root, base=BASE):
     """The files that `base` does not have; None when this clone does not know `base`."""
-    return lint_mark.files_changed_since(root, base, "--diff-filter=A")
+    return releases.files_changed_since(root, base, "--diff-filter=A")
+
+
+def changed_among(files: list[str], root: pathlib.Path) -> list[str]:
+    """Those of `files` that have changed since the last release; all of them if the checks have changed."""
+    changed = releases.unreleased_files(root)
+    if changed is None or any(pathlib.PurePath(name).name == ".clang-tidy" for name in changed):
+        return files
+    return sorted(set(files) & set(changed))
 
 
 @functools.cache
@@ -165,15 +172,16 @@ def clang_tidy(files, reported):
             stamp_of(source).touch()
         return all(stamp_of(source).exists() for source in group)
 
-    for source in sorted(set(sources) - commands.keys()):
-        print(f"skipped: clang-tidy on {source}: no target builds it")
+    unbuilt = sorted(set(sources) - commands.keys())
+    for source in unbuilt:
+        print(f"lint: clang-tidy cannot check {source}, because no target builds it; add it to a CMakeLists.txt")
     unchecked = [each for each in sorted(commands.keys() & set(sources)) if not stamp_of(each).exists()]
     groups = groups_of([each for each in unchecked if each in reported], commands)
     groups += [[each] for each in unchecked if each not in reported]
     print(f"lint: clang-tidy checks {len(unchecked)} sources", flush=True)
     written = write_groups(groups, commands)
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        return all(list(pool.map(passes, groups)))
+        return all(list(pool.map(passes, groups))) and not unbuilt
 
 
 def python_tools():
@@ -207,12 +215,8 @@ def check_python(files):
 
 def main():
     parser = argparse.ArgumentParser(prog="./dev lint", description=__doc__.splitlines()[0])
-    scope = parser.add_mutually_exclusive_group()
-    scope.add_argument("--all", nargs="*", metavar="FILE", help="check all new files, or these files whether new or not")
-    scope.add_argument("--move-mark", action="store_true", help="check all new files, and record HEAD as the mark if they pass")
+    parser.add_argument("--all", nargs="*", metavar="FILE", help="check all new files, or these files whether new or not")
     options = parser.parse_args()
-    if options.move_mark and lint_mark.files_changed_since(ROOT, "HEAD"):
-        sys.exit("lint: the mark names a commit, but the working tree has uncommitted changes; commit them first")
     if missing := [name for name in options.all or [] if not (ROOT / name).is_file()]:
         sys.exit(f"lint: there is no file {missing[0]}; name files from the top of the repository")
     if os.environ.get("MILLRACE_OPTIONS_ONLY"):  # ./dev checks the options before it installs packages
@@ -221,14 +225,11 @@ def main():
     if files is None:
         print(f"skipped: clang-tidy, ruff and mypy: this clone lacks commit {BASE[:7]}, which tells the new files from the old; "
               "git fetch --unshallow brings it")
-        return 1 if options.move_mark or os.environ.get("CI") == "true" else 0
-    changed = None if options.move_mark or options.all is not None else lint_mark.unchecked_files(ROOT)
-    cpp_files = [name for name in files if name.endswith((".cc", ".h")) and (changed is None or name in changed)]
+        return 1 if os.environ.get("CI") == "true" else 0
+    cpp_files = [name for name in (changed_among(files, ROOT) if options.all is None else files) if name.endswith((".cc", ".h"))]
     passed = all([clang_tidy(cpp_files, files), check_python(files)])
     print(f"lint: {len(cpp_files)} C++ and {sum(name.endswith('.py') for name in files)} Python files "
           f"{'pass' if passed else 'do not all pass'}")
-    if passed and options.move_mark:
-        print(f"lint: the mark is now {lint_mark.move(ROOT)[:7]}; commit {lint_mark.MARK_FILE}")
     return 0 if passed else 1
 
 

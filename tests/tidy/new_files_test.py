@@ -1,20 +1,18 @@
 #!/usr/bin/python3
 """Which files ./dev lint treats as new and as changed, and what it does in a clone that lacks the history."""
 
-import os
 import pathlib
 import subprocess
 import tempfile
 import unittest
 from unittest import mock
 
-import lint_mark
 import new_files
+from new_files import releases
 
 
 class RepositoryTest(unittest.TestCase):
     def setUp(self):
-        self.hours = 0  # the time of the next commit
         directory = tempfile.TemporaryDirectory()
         self.addCleanup(directory.cleanup)
         self.root = pathlib.Path(directory.name)
@@ -23,8 +21,7 @@ class RepositoryTest(unittest.TestCase):
 
     def git(self, *arguments):
         who = ["-c", "user.name=test", "-c", "user.email=test@localhost", "-c", "commit.gpgsign=false"]
-        env = {**os.environ, "GIT_COMMITTER_DATE": f"{1_700_000_000 + self.hours * 3600} +0000"}
-        return subprocess.run(["git", *who, *arguments], cwd=self.root, env=env, check=True, capture_output=True, text=True).stdout.strip()
+        return subprocess.run(["git", *who, *arguments], cwd=self.root, check=True, capture_output=True, text=True).stdout.strip()
 
     def commit(self, *names):
         for name in names:
@@ -60,54 +57,38 @@ class NewFilesTest(RepositoryTest):
             self.assertEqual(new_files.sources_to_check(["a.cc", "inner.h", "outer.h"], sources), ["a.cc"])
 
 
-class LintMarkTest(RepositoryTest):
+class ChangedFilesTest(RepositoryTest):
     def setUp(self):
         super().setUp()
-        (self.root / lint_mark.MARK_FILE).parent.mkdir(parents=True)
-        self.move_mark(after_hours=0)
+        (self.root / releases.RELEASES_FILE).parent.mkdir(parents=True)
+        self.release(self.commit("released.cc", "edited.cc"))
 
-    def move_mark(self, after_hours):
-        self.hours += after_hours
-        lint_mark.move(self.root)
-        self.commit()
+    def release(self, commit):
+        with open(self.root / releases.RELEASES_FILE, "a") as file:
+            file.write(f"1.0.0 {commit} 1\n")
 
-    def unchecked(self):
-        return [name for name in lint_mark.unchecked_files(self.root) if name != lint_mark.MARK_FILE]
+    def checked(self):
+        changed = new_files.changed_among(new_files.new_files(self.root, self.base), self.root)
+        return [name for name in changed if name.endswith((".cc", ".h"))]
 
-    def test_committed_edited_and_untracked_files_are_unchecked(self):
+    def test_new_files_are_checked_if_committed_edited_or_untracked_since_the_release(self):
         self.commit("committed.cc")
-        (self.root / "old.cc").write_text("edited\n")
-        (self.root / "nicht geprüft.h").touch()
-        self.assertEqual(self.unchecked(), ["committed.cc", "nicht geprüft.h", "old.cc"])
+        for name in ("old.cc", "edited.cc", "nicht geprüft.h"):
+            (self.root / name).write_text("edited\n")
+        self.assertEqual(self.checked(), ["committed.cc", "edited.cc", "nicht geprüft.h"])
 
-    def test_a_change_that_moves_the_mark_is_checked_from_the_previous_mark(self):
-        self.commit("first.cc")
-        lint_mark.move(self.root)
-        self.assertEqual(self.unchecked(), ["first.cc"])
-        self.move_mark(after_hours=24)
+    def test_the_last_release_counts(self):
+        self.release(self.commit("first.cc"))
         self.commit("second.cc")
-        self.assertEqual(self.unchecked(), ["first.cc", "second.cc"])
-        self.move_mark(after_hours=24)
-        self.assertEqual(self.unchecked(), ["second.cc"])
+        self.assertEqual(self.checked(), ["second.cc"])
 
-    def test_a_change_that_moves_the_mark_twice_is_checked_whole(self):
-        self.commit("first.cc")
-        self.move_mark(after_hours=24)
-        self.commit("second.cc")
-        self.move_mark(after_hours=1)
-        self.assertEqual(self.unchecked(), ["first.cc", "second.cc"])
-
-    def test_all_files_are_checked_when_the_checks_change(self):
+    def test_all_new_files_are_checked_when_the_checks_change(self):
         self.commit("tests/.clang-tidy")
-        self.assertIsNone(lint_mark.unchecked_files(self.root))
+        self.assertEqual(self.checked(), ["edited.cc", "released.cc"])
 
-    def test_all_files_are_checked_when_the_mark_is_not_a_known_commit(self):
-        for recorded in ("1" * 40, "HEAD", "main", ""):
-            self.hours += 24
-            (self.root / lint_mark.MARK_FILE).write_text(f"{recorded}\n")
-            self.commit()
-            self.move_mark(after_hours=24)
-            self.assertIsNone(lint_mark.unchecked_files(self.root), recorded)
+    def test_all_new_files_are_checked_when_the_clone_lacks_the_release(self):
+        self.release("1" * 40)
+        self.assertEqual(self.checked(), ["edited.cc", "released.cc"])
 
 
 if __name__ == "__main__":
