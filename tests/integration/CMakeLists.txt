@@ -62,7 +62,7 @@ millrace_process_test(users SECONDS 20)
 millrace_process_test(weekly_work SECONDS 20)
 
 # These build the released version first.
-foreach(name upgrade upgrade_a8282a1 upgrade_c4d48fc)
+foreach(name upgrade upgrade_e795e9a upgrade_a8282a1 upgrade_c4d48fc)
   millrace_process_test(${name} SECONDS 900 LABELS soak upgrades)
   set_property(TEST ${name} APPEND PROPERTY ENVIRONMENT MILLRACE_LONG=1)
 endforeach()

@@ -1,10 +1,9 @@
 #!/usr/bin/python3
-"""Three nodes of release e795e9a become nodes of this one, one after the other, and then millrace.version is raised.
+"""Three nodes of the previous release are upgraded, rolled back and upgraded again, and then millrace.version is raised.
 
-Meanwhile producers write, programs copy in transactions, a group of each protocol reads, and topics are created and
-altered. No acknowledged record, committed offset or topic is lost, and each record is copied exactly once. At the new
-version a mirror copies from another cluster of that release and a share group and conditional writers work, under a quota,
-while the nodes restart.
+All the while there are producers, transactions, groups of both protocols, a share group, conditional writers, a mirror,
+a quota and compaction, and topics are created. Nothing acknowledged is lost. Once the version is raised, the previous
+release refuses the data directories.
 
 MILLRACE_OLD_BIN is a folder with the programs of that release. Without it the test builds them.
 """
@@ -12,132 +11,123 @@ MILLRACE_OLD_BIN is a folder with the programs of that release. Without it the t
 import pathlib
 import unittest
 
-import acked_writers
 import harness
 import mirrors
+import overwriter
 import released
-from acked_writers import AckedWriters
-from browser import http_request
-from copiers import Copiers
 from counter_writers import CounterWriters
-from members import Load, Members
 from quorum_cluster import QuorumCluster
 from share_workers import Jobs, Workers
-from topic_writer import TopicWriter
-
-RECORDS = 500  # for the copiers, at each step
-NETWORK_ACL = ("acl", "create", "--deny-principal", "*", "--deny-host", "127.0.0.0/8", "--topic", "closed")
-CREATE_MIRROR = ("mirror", "create", "source", "--topics", "mirrored")
-SET_QUOTA = ("quota", "set", "--default-user", "producer_byte_rate=100MB")
-CREATE_COUNTERS = ("topic", "create", "counters", "-p", "2", "-c", "millrace.conditions=true")
+from upgrade_load import UpgradeLoad
 
 
-class UpgradeTest(unittest.TestCase):
+def stamp_of(node: harness.Node) -> str:
+    return (node.data / "program-version").read_text().strip()
+
+
+class RollbackTest(unittest.TestCase):
     def setUp(self) -> None:
         harness.require_client("java")
-        self.cluster = QuorumCluster(self, 3, released.programs("e795e9a"))
-        for node in self.cluster.nodes:
-            node.settings.update({"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-                                  "allow.everyone.if.no.acl.found": "true"})
-        self.source = QuorumCluster(self, 1, released.programs("e795e9a"))
-        directory = pathlib.Path(self.cluster.directory)
-        mirrors.write_source_file(directory, "source", self.source.address)
-        self.source.start()
-        self.cluster.start()
+        self.old = released.programs(released.PREVIOUS.short_commit)
+        self.cluster = QuorumCluster(self, 3, self.old)
+        self.restarts = 0
 
     def millrace(self, *arguments: str, check: bool = True):
-        return harness.run([harness.BIN / "millrace", "-b", self.cluster.addresses(), *arguments], check=check)
+        return self.cluster.millrace(self.cluster.addresses(), *arguments, check=check)
 
-    def check_console(self, node: harness.Node) -> None:
-        """The console has reports of the upgraded nodes, and names the others."""
-        def missing() -> list[tuple[int, bool]]:
-            cluster = http_request(f"http://{node.http}/api/v1/cluster", "viewer:password").json
-            return [(each["node_id"], "older release" in each["reason"]) for each in cluster["missing"]]
-        old = [(each.number, True) for each in self.cluster.nodes if each.programs != harness.BIN]
-        harness.wait_until(lambda: missing() == old, "reports of all upgraded nodes")
-
-    def test_a_cluster_is_upgraded_node_by_node(self) -> None:
-        for topic in ("old", "closed", "jobs"):
-            self.millrace("topic", "create", topic, "-p", "3", "-r", "3")
-        self.millrace("acl", "create", "--allow-principal", "*", "--topic", "closed", "--operation", "all")
-        self.millrace(*NETWORK_ACL)  # which that release stores without effect
-        self.cluster.nodes[0].millrace("user", "create", "viewer", "--password-file", "-", stdin="password")
-        writers = AckedWriters(self, self.cluster, "old", 3, [acked_writers.librdkafka, acked_writers.java])
-        topics = TopicWriter(self, self.cluster)
-        jobs = Jobs(self, self.cluster, "jobs")
-        copiers = Copiers(self, self.cluster, ("java", "confluent-newest"))
-        load = Load(self, self.cluster, "shared", 4)
-        groups = [Members(self, self.cluster, "confluent-kafka", protocol, load) for protocol in ("classic", "consumer")]
-        for group in groups * 2:
-            group.start(group.group)
-
-        def wait_for_progress() -> None:
-            copiers.write(RECORDS)
-            writers.wait_for_progress()
-            topics.wait_for_progress()
-            for group in groups:
-                group.wait_for_commit()
-            copiers.wait_for(copiers.written - RECORDS + 1)
-
+    def start_under_load(self) -> None:
+        self.source = QuorumCluster(self, 1, self.old)
+        directory = pathlib.Path(self.cluster.directory)
+        mirrors.write_source_file(directory, "source", self.source.address)
+        mirrors.allow_mirrors(self.cluster.nodes, directory)
         for node in self.cluster.nodes:
-            wait_for_progress()
-            self.assertEqual(node.stop(), 0, node.log_tail())
-            node.programs = harness.BIN
-            mirrors.allow_mirrors([node], pathlib.Path(self.cluster.directory))
-            node.start()
-            self.millrace("cluster", "health", "--wait", "80s")
-            self.check_console(node)
-        self.assertIn("from 127.0.0.0/8", self.millrace("cluster", "health", "--wait", "80s").stderr)
-        self.assertIn("needs millrace.version 4", self.millrace(*NETWORK_ACL[:-1], "other", check=False).stderr)
-        self.millrace("topic", "describe", "closed")
+            node.settings.update(overwriter.SETTINGS)
+        self.source.start()
+        self.cluster.start()
         self.source.nodes[0].create_topic("mirrored", mirrors.PARTITIONS)
-        source_writer = mirrors.Writer(self, {"bootstrap.servers": self.source.address, "transactional.id": "shop"}, "mirrored")
-        self.assertIn("millrace.version 4", self.millrace(*CREATE_MIRROR, check=False).stderr)
-        self.assertIn("millrace.version 4", self.millrace("feature", "raise", "share.version", check=False).stderr)
-        self.assertIn("millrace.version 4", self.millrace(*SET_QUOTA, check=False).stderr)
-        self.assertIn("millrace.version 4", self.millrace(*CREATE_COUNTERS, check=False).stderr)
+        self.source_writer = mirrors.Writer(self, {"bootstrap.servers": self.source.address, "transactional.id": "shop"}, "mirrored")
+        self.millrace("mirror", "create", "source", "--topics", "mirrored")
+        self.millrace("quota", "set", "--default-user", "producer_byte_rate=100MB")
+        self.millrace("topic", "create", "counters", "-p", "2", "-r", "3", "-c", "millrace.conditions=true")
+        self.counters = CounterWriters(self, self.cluster, "counters", {"librdkafka": 4})
+        self.millrace("topic", "create", "jobs", "-p", "3", "-r", "3")
+        self.jobs = Jobs(self, self.cluster, "jobs")
+        self.workers = Workers(self, self.cluster, "franz-go", "jobs")
+        self.millrace("config", "set", "share.auto.offset.reset=earliest", "share.record.lock.duration.ms=5000", "--group", self.workers.group)
+        self.workers.start()
+        self.compacted = overwriter.Overwriter(self, self.cluster)
+        self.load = UpgradeLoad(self, self.cluster)
+        self.wait_for_progress()
 
-        wait_for_progress()
-        self.millrace("feature", "raise", "millrace.version")
-        harness.wait_until(lambda: self.millrace("topic", "describe", "closed", check=False).returncode == 1, "the network to be denied")
-        self.millrace("acl", "delete", *NETWORK_ACL[2:], "--yes")
-        self.millrace(*CREATE_MIRROR)
-        self.assertIn("feature raise share.version", self.millrace("consume", "jobs", "--share-group", "early", check=False).stderr)
-        self.millrace("feature", "raise", "share.version")
-        self.millrace(*SET_QUOTA)
-        self.millrace(*CREATE_COUNTERS)
-        counters = CounterWriters(self, self.cluster, "counters", {"librdkafka": 6})
-        workers = Workers(self, self.cluster, "franz-go", "jobs")
-        self.millrace("config", "set", "share.auto.offset.reset=earliest", "share.record.lock.duration.ms=5000", "--group", workers.group)
-        workers.start()
-        for node in self.cluster.nodes:  # each reads what it has written at the new version
-            wait_for_progress()
-            workers.wait_for_acceptances()
+    def wait_for_progress(self) -> None:
+        self.load.wait_for_progress()
+        self.workers.wait_for_acceptances()
+        self.counters.wait_for_increments()
+        self.compacted.wait_for_readers()
+
+    def restart(self, node: harness.Node, programs: pathlib.Path, kill: bool = False) -> None:
+        if kill:
+            node.kill()
+        else:
             self.assertEqual(node.stop(), 0, node.log_tail())
-            node.start()
-            self.millrace("cluster", "health", "--wait", "80s")
-        wait_for_progress()
+        node.programs = programs
+        node.start()
+        self.restarts += 1
+        self.millrace("cluster", "health", "--wait", "80s")
+        self.wait_for_progress()
 
-        jobs.finish()
-        workers.check(jobs.values, crashes=len(self.cluster.nodes))
-        counters.wait_for_increments()
-        counters.finish()
-        source_writer.stop()
+    def check_nothing_is_lost(self) -> None:
+        counts = self.load.finish()
+        self.jobs.finish()
+        self.workers.check(self.jobs.values, crashes=self.restarts)
+        self.counters.finish()
+        self.compacted.check()
         self.assertIn("100000000", self.millrace("quota", "list").stdout)
+        self.source_writer.stop()
         self.millrace("mirror", "promote", "source")
         copied, original = (mirrors.read_all({"bootstrap.servers": cluster.address}, "mirrored", "read_committed")
                             for cluster in (self.cluster, self.source))
         self.assertTrue(original)
         self.assertEqual(copied, original)
-        written = load.finish()
-        for group in groups:
-            group.check_all_are_read(written)
-        copiers.check()
-        acked = writers.finish()
-        writers.check_all_are_there(acked)
-        topics.check_nothing_is_lost()
-        print(f"\nupgrade: {len(acked)} acknowledged records, {copiers.written} copied exactly once, {len(written)} read by each group, "
-              f"{len(topics.created)} topics, {len(copied)} mirrored records; none lost")
+        print(f"\nupgrade and rollback: {self.restarts} restarts, {counts}, {len(copied)} mirrored records; none lost")
+
+    def test_a_cluster_goes_forward_back_and_forward_again(self) -> None:
+        self.start_under_load()
+        nodes = self.cluster.nodes
+        for node in nodes:
+            self.restart(node, harness.BIN)
+        for node in nodes:
+            self.restart(node, self.old, kill=node is not nodes[-1])
+            refused = self.millrace("feature", "raise", f"millrace.version={released.PREVIOUS.level + 1}", check=False)
+            self.assertIn("upgrade", refused.stderr)
+        for node in nodes:
+            self.restart(node, harness.BIN, kill=node is nodes[-1])
+        self.assertEqual({stamp_of(node) for node in nodes}, {released.PREVIOUS.version})
+
+        self.millrace("feature", "raise", "millrace.version")
+        self.wait_for_progress()
+        for node in nodes:  # each reads what it has written at the new version
+            node.kill()
+            node.programs = self.old
+            refused = harness.run(node.command(), check=False)
+            self.assertNotEqual(refused.returncode, 0)
+            self.assertIn(f"install {stamp_of(node)} or newer", refused.stdout + refused.stderr)
+            self.restart(node, harness.BIN, kill=True)
+        self.check_nothing_is_lost()
+
+    def test_the_previous_release_opens_what_offline_commands_have_written(self) -> None:
+        self.cluster.start()
+        self.millrace("topic", "create", "kept", "-p", "1", "-r", "3")
+        self.cluster.wait_for_one_view()
+        self.cluster.kill()
+        survivor = self.cluster.node(1)
+        self.cluster.programs = harness.BIN
+        self.cluster.offline("storage", "recover-quorum", "--log-dir", str(survivor.data), "--i-understand-that-committed-changes-may-be-lost")
+        formatted = self.cluster.add(4)
+        for node in (survivor, formatted):
+            node.programs = self.old
+            node.start()
+        self.assertEqual(formatted.millrace("topic", "list", "-o", "name").stdout.split(), ["kept"])
 
 
 if __name__ == "__main__":
