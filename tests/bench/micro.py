@@ -67,7 +67,7 @@ def recorded_counts():
 
 def count_instructions(wanted, recording):
     if shutil.which("valgrind") is None:
-        sys.exit("dev: there is no valgrind: install it (./dev test does)")
+        sys.exit("dev: there is no valgrind: install it (./dev bench does)")
     rows, recorded = [], recorded_counts()
     with scratch() as directory:
         names = run([PROGRAM, "--benchmark_list_tests"], directory).stdout.split()

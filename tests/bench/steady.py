@@ -7,21 +7,22 @@ import confluent_kafka
 
 TOPIC = "steady"
 INTERVAL_SECONDS = 0.005
-FLOW_SECONDS = 60
+FLOW_SECONDS = 150  # with its default timeouts, librdkafka waits 60 s for a silent node
 FLOWING_SECONDS = 0.2
 
 
 class SteadyClients:
     """librdkafka's producer, a record every 5 ms to each partition, acks=all; and its consumer of all partitions."""
 
-    def __init__(self, addresses, partitions):
-        common = {"bootstrap.servers": addresses, "topic.metadata.refresh.interval.ms": 1000, "reconnect.backoff.ms": 50,
-                  "reconnect.backoff.max.ms": 200, "log_level": 0}
+    def __init__(self, addresses, partitions, default_timeouts: bool = False):
+        common = {"bootstrap.servers": addresses, "log_level": 0}
+        quick = {"topic.metadata.refresh.interval.ms": 1000, "reconnect.backoff.ms": 50, "reconnect.backoff.max.ms": 200}
+        of_producer = {"enable.idempotence": True} if default_timeouts else {**quick, "message.timeout.ms": 30_000}
         self.acknowledged = {partition: [] for partition in range(partitions)}
         self.consumed = {partition: [] for partition in range(partitions)}
         self.stopping = threading.Event()
-        self.producer = confluent_kafka.Producer({**common, "acks": "all", "linger.ms": 0, "message.timeout.ms": 30_000})
-        self.consumer = confluent_kafka.Consumer({**common, "group.id": "bench", "enable.auto.commit": False,
+        self.producer = confluent_kafka.Producer({**common, "acks": "all", "linger.ms": 0, **of_producer})
+        self.consumer = confluent_kafka.Consumer({**common, **quick, "group.id": "bench", "enable.auto.commit": False,
                                                   "auto.offset.reset": "earliest", "fetch.wait.max.ms": 100})
         self.consumer.assign([confluent_kafka.TopicPartition(TOPIC, partition, 0) for partition in range(partitions)])
         self.threads = [threading.Thread(target=work, daemon=True) for work in (self.produce, self.consume)]

@@ -1,9 +1,12 @@
 """What is measured with three nodes and replication factor 3."""
 
 import dataclasses
+import functools
+import signal
 import statistics
 import sys
 import time
+from collections.abc import Callable
 
 from . import catch_up, clusters, groups, run, systems, transactions, workloads
 
@@ -33,17 +36,38 @@ def client_stall(current: run.Run, system: systems.Kafka | systems.Millrace) -> 
     return {"stall_p50_ms": statistics.median(stalls) * 1000, "stall_max_ms": max(stalls) * 1000}
 
 
-def kill_once(cluster: clusters.Cluster, producers, partition: int) -> float:
+def paused_leader_stall(current: run.Run, system: systems.Kafka | systems.Millrace, default_timeouts: bool) -> dict[str, float]:
+    """The same for one SIGSTOP. The leader's connections stay open, as those of a machine that has vanished."""
+    import steady
+    with current.node(system) as cluster:
+        cluster.create_topic(TOPIC, clusters.NODES)
+        with steady.SteadyClients(cluster.address, clusters.NODES, default_timeouts) as producers:
+            process = settled_leader(cluster, producers, 0).process
+            try:
+                return {"stall_max_ms": stall_after(lambda: process.send_signal(signal.SIGSTOP), producers) * 1000}
+            finally:
+                process.send_signal(signal.SIGCONT)
+
+
+def settled_leader(cluster: clusters.Cluster, producers, partition: int):
     time.sleep(BETWEEN_KILLS_SECONDS)
     producers.wait_until_all_flow()
     with wire.Connection(cluster.members[0].address) as connection:
-        leader = connection.leaders(TOPIC)[partition]
-    killed = cluster.members[leader - 1]
+        return cluster.members[connection.leaders(TOPIC)[partition] - 1]
+
+
+def stall_after(fault: Callable[[], None], producers) -> float:
     begin = time.monotonic()
-    killed.kill()
+    fault()
     time.sleep(ACKS_UNDER_WAY_SECONDS)
     producers.wait_until_all_flow()
     stall, _ = producers.gaps(range(clusters.NODES), begin, time.monotonic())
+    return stall
+
+
+def kill_once(cluster: clusters.Cluster, producers, partition: int) -> float:
+    killed = settled_leader(cluster, producers, partition)
+    stall = stall_after(killed.kill, producers)
     killed.start()
     cluster.wait_until_in_sync(TOPIC)
     return stall
@@ -57,6 +81,10 @@ def all_workloads(sizes: workloads.Sizes) -> list[workloads.Workload]:
     chosen = [single[name] for name in ("produce-rdkafka", "small-batches", "batches-16k", "produce", "large-batches", "rate-10", "one-by-one")]
     stall = workloads.Workload(CLIENT_STALL, "kill -9 of a leader, until every partition acknowledges again",
                                {"partitions": clusters.NODES, "kills": sizes.kills, "interval_ms": 5}, client_stall, 0, False)
+    pauses = [workloads.Workload(name, f"SIGSTOP of a leader, with {producer}", {"partitions": clusters.NODES, "interval_ms": 5},
+                                 functools.partial(paused_leader_stall, default_timeouts=default_timeouts), 0, False)
+              for name, producer, default_timeouts in (("paused-leader", "a producer that refreshes its metadata every second", False),
+                                                       ("paused-leader-defaults", "an idempotent producer with default timeouts", True))]
     replicated = [dataclasses.replace(workload, nodes=clusters.NODES, disk_bytes=clusters.NODES * workload.disk_bytes)
-                  for workload in [*chosen, stall]]
+                  for workload in [*chosen, stall, *pauses]]
     return [*replicated, *groups.all_workloads(sizes), *transactions.all_workloads(), catch_up.new_replica_workload(sizes)]
