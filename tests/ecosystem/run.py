@@ -51,7 +51,7 @@ def run(name: str, keep: bool) -> bool:
 def main() -> int:
     parser = argparse.ArgumentParser(
         prog="./dev ecosystem",
-        description="Runs programs that stand on Kafka against a local Millrace node. The first run downloads them; all take minutes.",
+        description="Runs Kafka tools against a local Millrace node. The first run downloads them; all take minutes.",
         epilog="\n".join(f"{name:14}{what}" for name, what in PROGRAMS.items())
         + "\n\nMILLRACE_BIN=FOLDER takes the programs of Millrace from there and builds nothing.",
         formatter_class=argparse.RawDescriptionHelpFormatter)

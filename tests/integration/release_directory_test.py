@@ -15,6 +15,7 @@ import urllib.request
 
 import confluent_kafka
 import harness
+import mirrors
 
 GOLDEN = harness.ROOT / "tests" / "golden" / "release"
 MADE_AT_EACH_START = {".lock", ".reserve"}
@@ -24,6 +25,7 @@ SETTINGS = {
     "millrace.journal.bytes": "1048576",
     "offsets.topic.num.partitions": "2",
     "transaction.state.log.num.partitions": "2",
+    "share.coordinator.state.topic.num.partitions": "2",
     "log.retention.check.interval.ms": "200",
     "log.cleaner.backoff.ms": "50",
     "log.cleaner.min.cleanable.ratio": "0.01",
@@ -71,6 +73,25 @@ def write_transactions(node):
         end(30)
 
 
+def use_version_4(node: harness.Node) -> None:
+    """A quota, a topic with conditions, a share group in the middle of that topic, and a topic that a mirror has copied."""
+    node.millrace("quota", "set", "--user", "ann", "producer_byte_rate=1MB")
+    node.create_topic("jobs", 1, retention_ms="-1", millrace_conditions="true")
+    write(node, "jobs", 1, range(10))
+    node.millrace("config", "set", "share.auto.offset.reset=earliest", "--group", "workers")
+    node.millrace("consume", "jobs", "--share-group", "workers", "-n", "4")
+    source = harness.Node(node.directory / "source")
+    try:
+        source.start().create_topic("mirrored", 1, retention_ms="-1")
+        write(source, "mirrored", 1, range(10))
+        mirrors.write_source_file(node.directory, "source", source.address)
+        node.millrace("mirror", "create", "source", "--topics", "mirrored")
+        harness.wait_until(lambda: logs(node).get("mirrored-0", [])[:2] == [0, 10], "the mirror to copy the topic")
+        node.millrace("mirror", "promote", "source")
+    finally:
+        source.kill()
+
+
 def items(node, *arguments):
     return json.loads(node.millrace(*arguments, "-o", "json").stdout)["items"]
 
@@ -109,7 +130,9 @@ def contents(node):
     groups = committed(node)
     harness.wait_until(lambda: node.millrace("transaction", "list", check=False).returncode == 0, "the coordinators to load")
     others = {"transactions": {item["name"]: item["state"] for item in items(node, "transaction", "list")},
-              "users": node.millrace("user", "list", "-o", "name", check=False).stdout.split()}
+              "users": node.millrace("user", "list", "-o", "name", check=False).stdout.split(),
+              "quotas": items(node, "quota", "list"),
+              "mirrors": [item["name"] for item in items(node, "mirror", "list")]}
     return {"topics": known, "groups": groups, "logs": logs(node), **{key: value for key, value in others.items() if value},
             "records": {f"{topic}-{partition}": records(node, topic, partition)
                         for topic, (partitions, _) in known.items() for partition in range(partitions)}}
@@ -118,12 +141,14 @@ def contents(node):
 def record(name, directory):
     """Leaves what a killed process leaves, with records in segments and in the journal."""
     node = harness.Node(directory, SETTINGS)
+    mirrors.allow_mirrors([node], node.directory)
     try:
         node.start()
         for topic, (partitions, configs) in TOPICS.items():
             node.create_topic(topic, partitions, **configs)
             write(node, topic, partitions, range(60), "zstd")
         write_transactions(node)
+        use_version_4(node)
         node.millrace("user", "create", "ann", "--password-file", "-", stdin="pencil")
         node.millrace("group", "seek", "tools", "segments", "--to", "10")
         restart(node)  # retention and compaction wait until records have left the journal

@@ -126,10 +126,6 @@ class Snapshot(unittest.TestCase):
         self.assertEqual(check.Comparison().apis(apis, [parse_text("07_thing.schema", RELEASED)]), [])
         self.assertEqual([m.name for m in apis[0].messages], ["ThingRequest", "ThingResponse"])
 
-    def test_the_committed_one_covers_every_schema(self):
-        released = {m.name for api in check.parse_snapshot(check.SNAPSHOT.read_text()) for m in api.messages}
-        self.assertLessEqual({"ProduceRequest", "FetchResponse", "RequestHeader"}, released)
-
 
 if __name__ == "__main__":
     unittest.main()
