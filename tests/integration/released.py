@@ -12,8 +12,8 @@ sys.path.insert(0, str(harness.ROOT / "tests" / "support"))
 import releases  # noqa: E402  (the path above makes it importable)
 
 BUILD_SECONDS = 3000
-# The newest release with another version than these programs.
-PREVIOUS = [each for each in releases.all_releases(harness.ROOT) if each.version != releases.current_version(harness.ROOT)][-1]
+# The release to which these programs allow a rollback.
+PREVIOUS = releases.rollback_release(harness.ROOT)
 
 
 def programs(commit: str) -> pathlib.Path:

@@ -38,6 +38,11 @@ def current_version(root: pathlib.Path) -> str:
     return version_in((root / "CMakeLists.txt").read_text())
 
 
+def rollback_release(root: pathlib.Path) -> Release:
+    [version] = re.findall(r"set\(MILLRACE_ROLLBACK_VERSION (\S+)\)", (root / "CMakeLists.txt").read_text())
+    return next(each for each in all_releases(root) if each.version == version)
+
+
 def git(root: pathlib.Path, *arguments: str) -> str | None:
     """The output of a git command; None if it failed."""
     done = subprocess.run(["git", *arguments], cwd=root, stdin=subprocess.DEVNULL, capture_output=True, text=True)

@@ -26,7 +26,7 @@ SCRATCH_PREFIX = "compare-data-"
 ROUND_TRIP_MS_MAX = 200
 
 HELP = """
-Runs every workload for each system by turns, and all of it again as often as --repeats says. Writes
+Runs every workload for each system in turn, and all of it again as often as --repeats says. Writes
 .local/bench/compare.json, compare.md and plots (with --nodes 3, --round-trip, --quick, --matrix or --profile aws these
 words are in the names). What was there before is kept under the time of its start. A full run takes several hours. It reports and
 never judges.
