@@ -27,9 +27,10 @@ Result<ProgramVersion> parse_version(std::string_view text, const std::string& d
   if (is_good) return version;
   return fail(
       ErrorCode::kCorrupt,
-      fmt::format("{}{} does not hold a version such as 0.2.0; write the version of the newest "
-                  "Millrace that ran here into it",
-                  directory, kStampFile));
+      fmt::format("{0}{1} does not hold a version in plain ASCII; write {2} into it and start this "
+                  "program, which raises it if necessary. If a release after {3} has run here, "
+                  "write that release's version instead",
+                  directory, kStampFile, rollback_version(), program_version()));
 }
 
 Result<ProgramVersion> read_stamp(FileSystem& files, const std::string& directory) {
