@@ -11,3 +11,10 @@ add_subdirectory(sim)
 add_subdirectory(fuzz)
 add_subdirectory(integration)
 add_subdirectory(aws)
+
+# With ASan, the tests spend more time in these libraries than it takes to optimise them.
+if(MILLRACE_SANITIZER MATCHES "address")
+  foreach(library base controller kafka_records sim storage)
+    target_compile_options(millrace_${library} PRIVATE -O1)
+  endforeach()
+endif()

@@ -1,3 +1,7 @@
+# The linker keeps the first copy of each template. With the libraries first, that is an optimised one, which halves the
+# time of the broker's tests.
+string(REPLACE "<OBJECTS>" "<LINK_LIBRARIES> <OBJECTS>" CMAKE_CXX_LINK_EXECUTABLE "${CMAKE_CXX_LINK_EXECUTABLE}")
+
 # One folder of tests per folder of code, each with its own program.
 add_subdirectory(base)
 add_subdirectory(metadata_log)
