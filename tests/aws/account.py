@@ -8,6 +8,7 @@ import contextlib
 import json
 import os
 import pathlib
+import py_compile
 import signal
 import subprocess
 import uuid
@@ -23,7 +24,7 @@ from tls_files import Security
 DOMAIN = "millrace.test"
 BOOT_SECONDS = 260
 BOOT_STEP = "$(sed -n s/^ExecStart=//p /etc/systemd/system/multi-user.target.wants/millrace-aws.service)"
-QUICK = {"PAUSE_SECONDS": 1, "SETTLE_SECONDS": 0, "ATTACH_SECONDS": 200, "SIGNAL_SECONDS": 240, "REPORT_SECONDS": 600}
+QUICK = {"PAUSE_SECONDS": 2, "SETTLE_SECONDS": 0, "ATTACH_SECONDS": 200, "SIGNAL_SECONDS": 240, "REPORT_SECONDS": 600}
 SCRIPTS = {"sleep": 'if [ "$1" = 30 ]; then exec /bin/sleep 0.1; fi; exec /bin/sleep "$@"',  # the pause of the user data
            "sudo": 'exec "$@"'}
 MOUNTS = """
@@ -33,6 +34,7 @@ for top in etc usr var; do
 done
 mount --bind $1/../hosts /etc/hosts
 mount -t tmpfs none /run
+rm -f /var/lib/man-db/auto-update
 mkdir -p $1/dev/disk/by-id
 cp -an /dev/null /dev/zero /dev/urandom /dev/random /dev/stdin /dev/fd /dev/loop* $1/dev || true
 mount --bind $1/dev /dev
@@ -147,7 +149,8 @@ class Account(cloud.Cloud):
                          zones={"Z1": {"name": "direct", "vpcs": [], "records": {}}})
         (self.directory / "bin").mkdir()
         for tool in ("aws", "curl", "systemctl", "apt-get"):
-            (self.directory / "bin" / tool).symlink_to(fake_tools.__file__)
+            (self.directory / "bin" / tool).symlink_to(pathlib.Path(fake_tools.__file__).with_suffix(".sh"))
+        py_compile.compile(fake_tools.__file__, self.directory / "fake_tools.pyc", doraise=True)
         for name, script in SCRIPTS.items():
             (self.directory / "bin" / name).write_text(f"#!/bin/sh\n{script}\n")
             (self.directory / "bin" / name).chmod(0o755)

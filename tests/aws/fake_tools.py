@@ -1,6 +1,8 @@
-#!/usr/bin/python3 -S
-"""What an instance of the tests has in place of aws, the metadata service (curl), systemctl and apt-get; chosen by the name
-that it is called by. FAKE_ACCOUNT is the directory of the account, FAKE_INSTANCE the id of the instance."""
+"""The part of fake_tools.sh that needs the account's state. The first argument names the function.
+
+FAKE_ACCOUNT is the directory of the account, FAKE_INSTANCE the id of the instance. A test starts this program thousands of
+times, so only the functions that use subprocess import it.
+"""
 
 import base64
 import contextlib
@@ -8,7 +10,6 @@ import fcntl
 import json
 import os
 import pathlib
-import subprocess
 import sys
 
 HOSTS_BYTES = 2048
@@ -128,6 +129,7 @@ class Aws:
 
     @staticmethod
     def _openssl(*arguments):
+        import subprocess
         return base64.b64encode(subprocess.check_output(["openssl", *arguments])).decode()
 
 
@@ -145,6 +147,7 @@ def flags_of(words):
 
 def real_aws(directory, command, service, operation, *words):
     """Runs the real command, and then does on this machine what its request would cause in AWS."""
+    import subprocess
     code = subprocess.call([command, service, operation, *words])
     with account_state(directory) as state:
         if code == 0 and operation == "attach-volume":
@@ -171,7 +174,7 @@ def aws(directory, service, operation, *words):
                     raise AwsError("404")
                 if state["bucket_has_customer_key"] and "kms:Decrypt" not in state["rights"]:
                     raise AwsError("AccessDenied")
-                return subprocess.call(["cp", state["objects"][words[0]], words[1]])
+                return os.spawnlp(os.P_WAIT, "cp", "cp", state["objects"][words[0]], words[1])
             answer = getattr(Aws(directory, state), f"{service}_{operation}".replace("-", "_"))(**flags_of(list(words)))
         except AwsError as error:
             print(f"\nAn error occurred ({error}) when calling the {action.partition(':')[2]} operation", file=sys.stderr)
@@ -181,27 +184,15 @@ def aws(directory, service, operation, *words):
     return 0
 
 
-def curl(directory, *words):
-    path = words[-1].removeprefix("http://169.254.169.254/latest/")
-    if path.startswith("https://"):
-        return 22  # the Session Manager agent cannot be downloaded
-    if path == words[-1]:
-        os.execv("/usr/bin/curl", ["curl", *words])
-    if path == "api/token" and "PUT" in words:
-        print("token", end="")
-        return 0
-    if "X-aws-ec2-metadata-token: token" not in words:
-        return 22
+def print_instance_metadata(directory, path):
     with account_state(directory) as state:
-        print(state["instances"][os.environ["FAKE_INSTANCE"]][path.removeprefix("meta-data/")], end="")
+        print(state["instances"][os.environ["FAKE_INSTANCE"]][path], end="")
     return 0
 
 
-def systemctl(directory, *words):
-    """The real systemctl edits the links of units. Only the node is started here: the tests run the boot step themselves."""
-    if "start" not in words:
-        return subprocess.call(["/bin/systemctl", "--root=/", "--quiet", *words])
-    if "millrace.service" not in words or os.path.exists("/run/millraced.pid"):
+def start_node(directory):
+    import subprocess
+    if os.path.exists("/run/millraced.pid"):
         return 0
     if os.path.realpath("/etc/systemd/system/millrace.service") == "/dev/null":
         return "Unit millrace.service is masked."
@@ -217,15 +208,6 @@ def systemctl(directory, *words):
     return 0
 
 
-def apt_get(directory, *words):
-    """Everything but the package is on this machine already. An image with /etc/apt/real has an archive of its own."""
-    if os.path.exists("/etc/apt/real"):
-        os.execv("/usr/bin/apt-get", ["apt-get", *words])
-    if os.path.exists("/etc/apt/missing"):
-        return "apt-get: command not found"
-    return subprocess.call(["dpkg", "--force-unsafe-io", "--no-triggers", "--install", words[-1]]) if words[-1].endswith(".deb") else 0
-
-
 if __name__ == "__main__":
-    tool = {"aws": aws, "curl": curl, "systemctl": systemctl, "apt-get": apt_get}[os.path.basename(sys.argv[0])]
-    sys.exit(tool(pathlib.Path(os.environ["FAKE_ACCOUNT"]), *sys.argv[1:]))
+    tool = {"aws": aws, "metadata": print_instance_metadata, "start-node": start_node}[sys.argv[1]]
+    sys.exit(tool(pathlib.Path(os.environ["FAKE_ACCOUNT"]), *sys.argv[2:]))

@@ -18,7 +18,7 @@ def built():
     directory = pathlib.Path(tempfile.mkdtemp(prefix="millrace-packages-"))
     atexit.register(shutil.rmtree, directory)
     tree = directory / "tree"
-    package = os.environ.get("MILLRACE_PACKAGE") or shutil.move(harness.debian_package(), directory)
+    package = os.environ.get("MILLRACE_PACKAGE") or harness.debian_package(directory)
     harness.run(["dpkg-deb", "--raw-extract", package, tree])
     harness.run(["dpkg-deb", "-Znone", "--build", tree, directory / "current.deb"])  # it is unpacked many times
     for program in ("millrace", "millraced"):

@@ -219,10 +219,21 @@ def require_client(client):
     raise unittest.SkipTest(f"client {client} is missing; run tests/clients/fetch.py")
 
 
+def java_archive() -> pathlib.Path:
+    """The file that java_archive.py writes. Its name changes with the jars and with the JVM."""
+    jars = require_client("java")
+    return jars.with_name(f"{jars.name}-{os.stat(shutil.which('java')).st_mtime_ns}.jsa")
+
+
+def java_archive_options() -> list[str]:
+    """A JVM that cannot use the archive ignores it, and must not say so on standard output."""
+    return [f"-XX:SharedArchiveFile={java_archive()}", "-Xlog:disable"] if java_archive().exists() else []
+
+
 def java_command(program, *arguments, classes=None):
     """The command for a program of Kafka's jars, or of the folder `classes` with these jars."""
     classpath = f"{require_client('java')}/*" + (f":{classes}" if classes else "")
-    return ["java", "-Xmx256m", *SHORT_JVM, SIMPLE_LOGGING, "-cp", classpath, program, *arguments]
+    return ["java", "-Xmx256m", *SHORT_JVM, *java_archive_options(), SIMPLE_LOGGING, "-cp", classpath, program, *arguments]
 
 
 def java(program, *arguments, classes=None, stdin=None, check=True, seconds=COMMAND_SECONDS):
@@ -252,8 +263,15 @@ def wait_for_formatted_record(address, topic, formatter, pattern):
                 consumer.kill()
 
 
-def debian_package():
-    """Packs the programs under test; returns the file, which the caller deletes."""
+def debian_package(into: pathlib.Path) -> pathlib.Path:
+    """Returns a package of the programs under test. The tests of one run of ./dev share it; otherwise it is made in `into`."""
+    folder = pathlib.Path(os.environ.get("MILLRACE_TEST_RUN", into))
+    with open(folder / "package.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        return next(folder.glob("millrace_*.deb"), None) or pathlib.Path(shutil.move(_pack(), folder))
+
+
+def _pack() -> pathlib.Path:
     # Debug symbols and compression would take most of the time.
     env = {**os.environ, "MILLRACE_BUILD": str(BIN.resolve().parent), "DEB_BUILD_OPTIONS": "noautodbgsym", "DPKG_DEB_COMPRESSOR_TYPE": "none"}
     return pathlib.Path(run([ROOT / "dev", "package", "--version", f"0.0.1+test{uuid.uuid4().hex[:8]}"], env=env, seconds=300).stdout.strip())

@@ -29,7 +29,7 @@ class KafkaNode:
 
     def spawn(self) -> None:
         command = ["setpriv", "--pdeathsig", "KILL", "--", "java", "-Xmx512m", *harness.SHORT_JVM, f"-Dlog4j2.configurationFile={LOG4J}",
-                   "-cp", f"{harness.require_client('java')}/*", "kafka.Kafka", str(self.config)]
+                   *harness.java_archive_options(), "-cp", f"{harness.require_client('java')}/*", "kafka.Kafka", str(self.config)]
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 

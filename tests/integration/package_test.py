@@ -93,8 +93,7 @@ class PackageTest(unittest.TestCase):
     """./dev package --try does what this cannot: it installs the package."""
 
     def test_package(self):
-        package = harness.debian_package()
-        self.addCleanup(package.unlink)
+        package = harness.debian_package(self.enterContext(tempfile.TemporaryDirectory()))
         self.assertRegex(package.name, r"^millrace_0\.0\.1\+test\w+\+deb\d+_\w+\.deb$")
         control = pathlib.Path(tempfile.mkdtemp(prefix="millrace-control-"))
         self.addCleanup(shutil.rmtree, control, ignore_errors=True)

@@ -1,12 +1,12 @@
 #!/usr/bin/python3
 """A node that has no place in the quorum says why in one sentence, and the quorum goes on without it."""
 
-import hashlib
 import re
 import shutil
 import subprocess
 import time
 import unittest
+import zlib
 
 import harness
 from quorum_cluster import QuorumCluster, QuorumNode
@@ -23,7 +23,7 @@ def run_to_end(node):
 
 def content(directory):
     """Every file but one that each start derives anew from the log beside it."""
-    return {str(path.relative_to(directory)): hashlib.sha256(path.read_bytes()).hexdigest()
+    return {str(path.relative_to(directory)): zlib.crc32(path.read_bytes())
             for path in directory.rglob("*") if path.is_file() and path.name != "leader-epoch-checkpoint"}
 
 

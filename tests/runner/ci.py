@@ -122,6 +122,8 @@ class SuiteRun:
             checker.submit(self.run_when_built, "unit tests and fuzzers with ASan and UBSan", asan, "asan", suite.asan, True),
         ]
         clients.result()
+        if not commands.run([sys.executable, "tests/integration/java_archive.py"]):
+            self.report.skip("the JVM's class archive", "it could not be written, so Java programs start more slowly")
         self.report.stage("process tests", lambda: ctest.run(self.report, "release", self.process_tests, PROCESS_TEST_SLOTS))
         self.run_when_built("unit tests with threads", release, "release", self.timed_tests, False)
         self.run_when_built("unit tests with TSan", tsan, "tsan", suite.tsan, False)

@@ -83,7 +83,8 @@ def run(report: Report, preset: str, tests: list[Test], slots: int, *, backgroun
         folder.chmod(0o1777)  # as /tmp: some tests run programs as other users
         (folder / "CTestTestfile.cmake").write_text(f'subdirs("{commands.BUILD / preset}")\n')
         junit = folder / "results.xml"
-        command = ["env", f"TMPDIR={folder}", "ctest", "--test-dir", name, "--parallel", str(slots), "--output-on-failure",
+        command = ["env", f"TMPDIR={folder}", f"MILLRACE_TEST_RUN={folder}",
+                   "ctest", "--test-dir", name, "--parallel", str(slots), "--output-on-failure",
                    "--no-tests=error", "--output-junit", str(junit), "--test-output-truncation", "middle",
                    "--test-output-size-passed", str(OUTPUT_BYTES_MAX), "--test-output-size-failed", str(OUTPUT_BYTES_MAX),
                    "--tests-regex", f"^({'|'.join(test.name for test in tests)})$"]
