@@ -1,7 +1,7 @@
 # How tests are built and registered with ctest. tests/runner selects them by their labels:
 #
 #   process   starts real nodes           unit     a unit test program        quick    part of ./dev check
-#   soak      runs only in ./dev soak     core     runs with ASan in CI       threads  also runs with TSan
+#   soak      runs only in ./dev soak     core     also runs with ASan        threads  also runs with TSan
 #   timed     a unit test with real threads and timeouts, which must not be starved by a build
 
 # millrace_add_test(name TIMEOUT seconds COMMAND ... [SECONDS n] [LABELS ...] [PROGRAMS targets...] [ENVIRONMENT ...])
@@ -25,7 +25,7 @@ endfunction()
 # millrace_process_test(name SECONDS n [LOAD n] [LONG_SECONDS n] [LABELS ...] [PROGRAMS targets...]): <name>_test.py of
 # the calling folder, which starts its own nodes.
 #   SECONDS       how long it takes beside other tests.
-#   LOAD          how many of ctest's slots it takes, 1 by default. There are four slots for each core.
+#   LOAD          how many of ctest's slots it takes, 1 by default. There are three slots for each core.
 #   LONG_SECONDS  adds <name>_long for ./dev soak: the same file with MILLRACE_LONG=1, which runs alone.
 function(millrace_process_test name)
   cmake_parse_arguments(arg "" "SECONDS;LOAD;LONG_SECONDS" "LABELS;PROGRAMS" ${ARGN})

@@ -13,6 +13,7 @@ from stack_template import harness
 SIZES = (1, 2, 3)
 KINDS = {"existing": (), "new": ("--create-vpc",)}
 DIRECT_UPLOAD_BYTES_MAX = 51_200
+CFN_LINT_SECONDS = 240  # it computes for over 20 s on a slow core, which it shares with other tests
 
 
 def of_type(template, kind):
@@ -32,7 +33,8 @@ class TemplateTest(unittest.TestCase):
         self.assertLess(len(stack_template.printed(SIZES[-1])), DIRECT_UPLOAD_BYTES_MAX)
         harness.fetch.fetch("python", pathlib.Path(__file__).parent)
         tools = harness.fetch.directory("python", pathlib.Path(__file__).parent)
-        harness.run(["/usr/bin/python3", tools / "bin" / "cfn-lint", *directory.iterdir()], env={**os.environ, "PYTHONPATH": str(tools)})
+        harness.run(["/usr/bin/python3", tools / "bin" / "cfn-lint", *directory.iterdir()], env={**os.environ, "PYTHONPATH": str(tools)},
+                    seconds=CFN_LINT_SECONDS)
 
     def test_growth_changes_nothing_that_exists(self):
         for size, kind in itertools.product(SIZES[:-1], KINDS):

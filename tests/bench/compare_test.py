@@ -495,7 +495,8 @@ class CommandTest(unittest.TestCase):
     def test_nobody_listens_any_more(self):
         process = self.begin()
         process.stdout.close()
-        self.assertEqual(process.wait(60), 0, process.stderr.read())
+        # Kafka's JVMs compute for 30 s on a slow core, which they share with other tests.
+        self.assertEqual(process.wait(240), 0, process.stderr.read())
         self.assertIn("## Figures", (BENCH / "compare-quick.md").read_text())
 
     def test_jars_that_cannot_be_had(self):

@@ -12,8 +12,9 @@ from runner.report import Report
 sys.path.insert(0, str(commands.ROOT / "tests" / "support"))
 import releases  # noqa: E402  (the path above makes it importable)
 
-# Process tests wait most of the time. A busy one takes two slots (LOAD in cmake/Tests.cmake).
-PROCESS_TEST_SLOTS = 4 * commands.CORES
+# Process tests wait most of the time. A busy one takes two slots (LOAD in cmake/Tests.cmake). With more slots they
+# starve each other on slow cores, and gain nothing: background stages use the time that they leave.
+PROCESS_TEST_SLOTS = 3 * commands.CORES
 CHECK_LABELS = ("unit", "scenario", "tidy", "quick")
 # The process tests of ./dev test, and the clients that they need. This list does not grow: the tests of a new feature
 # run with --rest.
