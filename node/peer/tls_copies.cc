@@ -108,7 +108,7 @@ void TlsCopies::judge(const std::string& file_error) {
 }
 
 void TlsCopies::look() {
-  auto texts = read_tls_files(files_, self_, SystemClock().wall_now());
+  auto texts = reload_tls_files(files_, self_, in_use_, SystemClock().wall_now());
   const bool is_new = texts && *texts != in_use_;
   const auto taken = !texts ? Status(fail(texts.error())) : is_new ? take(*texts) : Status();
   const auto file_error = taken ? std::string() : taken.error().message;

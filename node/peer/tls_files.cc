@@ -62,8 +62,13 @@ Result<std::string> read_file(const std::string& path, std::string_view what,
                               std::string_view advice) {
   errno = 0;
   const File file(std::fopen(path.c_str(), "rbe"));
-  std::string text(kPemBytesMax + 1, '\0');
-  text.resize(file ? std::fread(text.data(), 1, text.size(), file.get()) : 0);
+  std::string text;
+  std::array<char, 4096> block{};
+  while (file && text.size() <= kPemBytesMax) {
+    const auto size = std::fread(block.data(), 1, block.size(), file.get());
+    if (size == 0) break;
+    text.append(block.data(), size);
+  }
   if (text.empty()) return unreadable(path, what, errno, advice);
   if (text.size() > kPemBytesMax) {
     return bad(
@@ -220,9 +225,7 @@ Status judge(TlsTexts& texts, const PeerTls& files, const CertifiedName& self, T
   return {};
 }
 
-}  // namespace
-
-Result<TlsTexts> read_tls_files(const PeerTls& files, const CertifiedName& self, TimestampMs now) {
+Result<TlsTexts> read_unchecked(const PeerTls& files, const CertifiedName& self) {
   const auto issue = how_to_issue(self);
   TlsTexts texts;
   ASSIGN_OR_RETURN(texts.certificate, read_file(files.certificate_file, "certificate", issue));
@@ -230,6 +233,21 @@ Result<TlsTexts> read_tls_files(const PeerTls& files, const CertifiedName& self,
   // gRPC wants it to begin with its first line, and some editors put a byte order mark there.
   texts.key = normalize_pem(texts.key);
   ASSIGN_OR_RETURN(texts.ca, read_file(files.ca_file, "CA", kCopyCa));
+  return texts;
+}
+
+}  // namespace
+
+Result<TlsTexts> read_tls_files(const PeerTls& files, const CertifiedName& self, TimestampMs now) {
+  return reload_tls_files(files, self, TlsTexts(), now);
+}
+
+Result<TlsTexts> reload_tls_files(const PeerTls& files, const CertifiedName& self,
+                                  const TlsTexts& in_use, TimestampMs now) {
+  ASSIGN_OR_RETURN(auto texts, read_unchecked(files, self));
+  const bool is_unchanged =
+      texts.certificate == in_use.certificate && texts.key == in_use.key && texts.ca == in_use.ca;
+  if (is_unchanged && in_use.begins_at <= now && now < in_use.expires_at) return in_use;
   RETURN_IF_ERROR(judge(texts, files, self, now));
   return texts;
 }

@@ -24,8 +24,12 @@ struct TlsTexts {
 /// kInvalidConfig, one sentence that names the file and says what to do.
 Result<TlsTexts> read_tls_files(const PeerTls& files, const CertifiedName& self, TimestampMs now);
 
-/// The same for a node that is not to start. Before its directory is formatted it has no
-/// `cluster_id` and belongs to the cluster that its certificate names.
+/// Like read_tls_files, but skips the checks while the files equal `in_use` and that is in force.
+Result<TlsTexts> reload_tls_files(const PeerTls& files, const CertifiedName& self,
+                                  const TlsTexts& in_use, TimestampMs now);
+
+/// The checks of read_tls_files for a node that is not to start. Before its directory is formatted
+/// it has no `cluster_id` and belongs to the cluster that its certificate names.
 Status check_tls_files(const PeerTls& files, NodeId node, const std::optional<Uuid>& cluster_id,
                        TimestampMs now);
 
