@@ -63,6 +63,14 @@ def read_all(settings: Settings, topic: str, isolation: str) -> dict[Position, R
     return records
 
 
+def require_equal_copy(test: unittest.TestCase, address: str, source_address: str, topic: str) -> int:
+    """Returns the number of committed records, which both clusters must have at the same offsets."""
+    copied, original = (read_all({"bootstrap.servers": servers}, topic, "read_committed") for servers in (address, source_address))
+    test.assertTrue(original)
+    test.assertEqual(copied, original)
+    return len(copied)
+
+
 class Application(threading.Thread):
     """Calls step() until it is stopped."""
 

@@ -106,11 +106,8 @@ class UpgradeTest(unittest.TestCase):
         source_writer.stop()
         self.assertIn("100000000", self.millrace("quota", "list").stdout)
         self.millrace("mirror", "promote", "source")
-        copied, original = (mirrors.read_all({"bootstrap.servers": cluster.address}, "mirrored", "read_committed")
-                            for cluster in (self.cluster, self.source))
-        self.assertTrue(original)
-        self.assertEqual(copied, original)
-        print(f"\nupgrade: {load.finish()}, {len(copied)} mirrored records; none lost")
+        copied = mirrors.require_equal_copy(self, self.cluster.address, self.source.address, "mirrored")
+        print(f"\nupgrade: {load.finish()}, {copied} mirrored records; none lost")
 
 
 if __name__ == "__main__":

@@ -85,11 +85,8 @@ class RollbackTest(unittest.TestCase):
         self.assertIn("100000000", self.millrace("quota", "list").stdout)
         self.source_writer.stop()
         self.millrace("mirror", "promote", "source")
-        copied, original = (mirrors.read_all({"bootstrap.servers": cluster.address}, "mirrored", "read_committed")
-                            for cluster in (self.cluster, self.source))
-        self.assertTrue(original)
-        self.assertEqual(copied, original)
-        print(f"\nupgrade and rollback: {self.restarts} restarts, {counts}, {len(copied)} mirrored records; none lost")
+        copied = mirrors.require_equal_copy(self, self.cluster.address, self.source.address, "mirrored")
+        print(f"\nupgrade and rollback: {self.restarts} restarts, {counts}, {copied} mirrored records; none lost")
 
     def test_a_cluster_goes_forward_back_and_forward_again(self) -> None:
         self.start_under_load()
