@@ -10,6 +10,8 @@
 namespace millrace::raft {
 namespace {
 
+constexpr int kVoteTimeoutDoublingsMax = 3;
+
 /// Whether this replica has a leader that it heard of so recently that nobody should campaign.
 bool has_live_leader(const State& state) {
   if (std::holds_alternative<Leader>(state.role)) return true;
@@ -77,7 +79,7 @@ void count_votes(State& state) {
 
 /// A replica that knows no leader asks around, and so does one that may not campaign.
 void look_for_leader(State& state, Follower& follower) {
-  follower.deadline = election_deadline(state);
+  follower.deadline = election_deadline(state, state.config.election_jitter);
   follower.leader.reset();
   for (const Replica& voter : voters(state)) {
     if (voter != state.config.self) send(state, voter, Hello{state.hard.term, state.log.last()});
@@ -102,6 +104,8 @@ void tick_election(State& state) {
   const auto* candidate = std::get_if<Candidate>(&state.role);
   if ((prospective != nullptr && due(prospective->deadline)) ||
       (candidate != nullptr && due(candidate->deadline))) {
+    if (candidate != nullptr)
+      state.timed_out_elections = std::min(state.timed_out_elections + 1, kVoteTimeoutDoublingsMax);
     if (may_campaign(state)) return become_prospective(state);
     become_follower(state, state.hard.term, std::nullopt);
   }
@@ -120,7 +124,7 @@ void on_replica_gone(State& state, const Replica& gone) {
 
 void become_prospective(State& state) {
   Prospective prospective;
-  prospective.deadline = election_deadline(state);
+  prospective.deadline = election_deadline(state, state.config.election_jitter);
   prospective.ballot.count(state.config.self, Vote::kGranted);
   state.role = std::move(prospective);
   ask_voters(state, {state.hard.term + 1, true, state.log.last(), false});
@@ -131,7 +135,8 @@ void become_candidate(State& state, bool transfer) {
   CHECK(has_next_term(state));
   state.hard = {state.hard.term + 1, state.config.self};
   Candidate candidate;
-  candidate.deadline = election_deadline(state);
+  candidate.deadline =
+      election_deadline(state, state.config.vote_timeout * (1 << state.timed_out_elections));
   candidate.transfer = transfer;
   candidate.vote_number = save_hard_state(state);
   state.role = std::move(candidate);
@@ -177,7 +182,7 @@ void on_vote_request(State& state, const Replica& from, const Replica& to, const
     save_hard_state(state);
   }
   if (auto* follower = std::get_if<Follower>(&state.role); granted && follower != nullptr)
-    follower->deadline = election_deadline(state);
+    follower->deadline = election_deadline(state, state.config.election_timeout);
   send(state, from, VoteReply{state.hard.term, false, vote_if(granted)});
 }
 

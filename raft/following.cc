@@ -66,7 +66,7 @@ bool follow(State& state, const Replica& leader, Term term) {
   }
   auto& now_follower = std::get<Follower>(state.role);
   now_follower.heard = state.now;
-  now_follower.deadline = election_deadline(state);
+  now_follower.deadline = election_deadline(state, state.config.election_timeout);
   return true;
 }
 

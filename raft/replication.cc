@@ -180,26 +180,33 @@ bool majority_is_silent(State& state) {
     heard.push_back(self ? state.now : leader_of(state).progress[voter].heard);
   }
   return !heard.empty() &&
-         state.now - majority_heard(std::move(heard)) >= state.config.election_timeout;
+         state.now - majority_heard(std::move(heard)) >= state.config.resign_timeout;
 }
 
-/// A leader whose removal is committed leads no longer; the one that is furthest goes on.
-bool left_the_voters(State& state) {
-  if (is_voter(state) || state.log.voters().latest_end() > state.log.committed_end()) return false;
+/// The voter with the longest log campaigns at once, instead of waiting for its election timeout.
+void resign_to_successor(State& state) {
   auto& progress = leader_of(state).progress;
   Replica best = kNobody;
   for (const Replica& voter : voters(state)) {
+    if (voter == state.config.self) continue;
     if (best == kNobody || progress[voter].match > progress[best].match) best = voter;
   }
-  send_to_all(state);  // the voters learn that the removal is committed
-  send(state, best, TimeoutNow{state.hard.term});
+  if (best != kNobody) send(state, best, TimeoutNow{state.hard.term});
   resign(state);
+}
+
+/// A leader whose removal is committed leads no longer.
+bool left_the_voters(State& state) {
+  if (is_voter(state) || state.log.voters().latest_end() > state.log.committed_end()) return false;
+  send_to_all(state);  // the voters learn that the removal is committed
+  resign_to_successor(state);
   return true;
 }
 
 }  // namespace
 
 void become_leader(State& state) {
+  state.timed_out_elections = 0;
   Leader leader;
   leader.first = state.log.end();
   leader.committed_noted = state.log.committed_end();
@@ -242,8 +249,8 @@ std::uint64_t send_round(State& state) {
 }
 
 void tick_leader(State& state) {
-  if ((majority_is_silent(state) && !planted(Bug::kNoCheckQuorum)) || disk_stalls(state))
-    return resign(state);
+  if (majority_is_silent(state) && !planted(Bug::kNoCheckQuorum)) return resign(state);
+  if (disk_stalls(state)) return resign_to_successor(state);
   forget_silent_observers(state);
   tick_transfer(state);
   if (state.now >= leader_of(state).next_heartbeat) send_round(state);

@@ -15,7 +15,7 @@
 ///   Follower ---------------> Prospective ------------> Candidate ----------> Leader
 ///      ^  ^                        |                        |                    |
 ///      |  +--- leader or later term, or lost ---------------+                    |
-///      +------------- later term, or no majority for election_timeout ----------+
+///      +------------- later term, or no majority for resign_timeout ------------+
 namespace millrace::raft {
 
 /// Also an observer: whether it votes, the voter set says.

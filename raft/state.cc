@@ -15,9 +15,9 @@ bool is_voter(const State& state) {
   return voters(state).contains(state.config.self);
 }
 
-MonotonicTime election_deadline(State& state) {
-  const auto timeout = state.config.election_timeout;
-  return state.now + timeout + Duration(state.random.between(0, timeout.count() - 1));
+MonotonicTime election_deadline(State& state, Duration wait) {
+  const Duration jitter(state.random.between(0, state.config.election_jitter.count() - 1));
+  return state.now + wait + jitter;
 }
 
 bool disk_stalls(const State& state) {
@@ -60,7 +60,9 @@ void become_follower(State& state, Term term, std::optional<Replica> leader) {
   Follower follower;
   follower.leader = leader;
   follower.heard = state.now;
-  follower.deadline = election_deadline(state);
+  follower.deadline = election_deadline(
+      state, leader ? state.config.election_timeout : state.config.election_jitter);
+  if (leader) state.timed_out_elections = 0;
   state.role = std::move(follower);
 }
 

@@ -29,13 +29,14 @@ struct State {
   std::optional<LogPosition> installing;  // all pieces are saved, SnapshotStored is awaited
   std::vector<HeldMessage> held;
   Output output;
+  int timed_out_elections = 0;  // as a candidate, since this replica last knew a leader
 };
 
 [[nodiscard]] bool is_voter(const State& state);
 /// The newest set that the log names, committed or not.
 [[nodiscard]] const VoterSet& voters(const State& state);
-/// A moment between one and two election timeouts from now.
-MonotonicTime election_deadline(State& state);
+/// The time `wait` from now, plus a random part of the election jitter.
+MonotonicTime election_deadline(State& state, Duration wait);
 /// Whether the disk is so slow that this replica should not lead.
 [[nodiscard]] bool disk_stalls(const State& state);
 

@@ -65,14 +65,12 @@ constexpr SettingFamily kFamilies[] = {
    kNoEffect, "there are no delegation tokens, and no passwords to encode"},
   {
    "controller.performance.always.log.threshold.ms controller.performance.sample.period.ms "
-   "controller.quorum.append.linger.ms controller.quorum.election.backoff.max.ms "
-   "controller.quorum.election.timeout.ms controller.quorum.fetch.max.bytes "
-   "controller.quorum.fetch.snapshot.max.bytes controller.quorum.fetch.timeout.ms "
-   "controller.quorum.request.timeout.ms controller.quorum.retry.backoff.ms "
+   "controller.quorum.append.linger.ms controller.quorum.fetch.max.bytes "
+   "controller.quorum.fetch.snapshot.max.bytes controller.quorum.retry.backoff.ms "
    "controller.socket.timeout.ms early.start.listeners initial.broker.registration.timeout.ms "
    "server.max.startup.time.ms socket.connection.setup.timeout.max.ms "
    "socket.connection.setup.timeout.ms",
-   kNoEffect, "the metadata quorum has its own timeouts here"},
+   kNoEffect, "the metadata quorum has its own limits here"},
   {
    "internal.metadata.delete.delay.millis internal.metadata.log.segment.bytes "
    "internal.metadata.max.batch.size.in.bytes metadata.log.max.record.bytes.between.snapshots "

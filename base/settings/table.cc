@@ -27,6 +27,10 @@ constexpr SettingSpec kSettings[] = {
   {"controller.quorum.voters", kList, "", kNode, kWorks, "Where the first voters of the metadata quorum are found: ID@HOST:PORT of their controller listeners. The current voters are stored in the metadata."},
   {"controller.quorum.bootstrap.servers", kList, "", kNode, kWorks, "Where to look for the metadata quorum: HOST:PORT of controller listeners. Without it and controller.quorum.voters a node forms a quorum of its own."},
   {"controller.quorum.auto.join.enable", kBool, "false", kNode, kWorks, "Whether a controller that is not a voter joins the voters by itself once it has caught up."},
+  {"controller.quorum.fetch.timeout.ms", kInt, "2000", kNode, kWorks, "A voter that has not heard from the quorum's leader for this long starts an election. A leader without a majority resigns after 1.5 times as long. Less than 300 counts as 300."},
+  {"controller.quorum.election.timeout.ms", kInt, "1000", kNode, kWorks, "How long a candidate waits for votes; twice as long after each election that times out, up to eight times. Less than 100 counts as 100."},
+  {"controller.quorum.election.backoff.max.ms", kInt, "1000", kNode, kWorks, "Longest pause of a voter without a leader between two attempts to start an election. Less than 100 counts as 100."},
+  {"controller.quorum.request.timeout.ms", kInt, "2000", kNode, kWorks, "How long the first attempt to connect to another node may take. Later attempts get up to five times as long, which is also how long a silent connection is kept. Values outside 400 to 60000 count as the nearer of these."},
   // Network
   {"listeners", kList, "PLAINTEXT://127.0.0.1:9092", kNode, kWorks, "Addresses to listen on: NAME://HOST:PORT. An empty host means all addresses, port 0 any free one.", kAny, "", "PLAINTEXT://:9092"},
   {"advertised.listeners", kList, "", kNode, kWorks, "Addresses that are advertised to clients. Empty: those of listeners."},

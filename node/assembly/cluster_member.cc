@@ -21,9 +21,7 @@ constexpr auto kTickInterval = std::chrono::milliseconds(50);
 constexpr auto kVoteRequestInterval = std::chrono::seconds(5);
 
 raft::Config raft_config(const ClusterMember::Options& options) {
-  raft::Config config;
-  config.self = {options.node_id, options.directory_id};
-  return config;
+  return raft::make_config({options.node_id, options.directory_id}, options.quorum.timeouts);
 }
 
 }  // namespace
@@ -134,6 +132,7 @@ Status ClusterMember::start_peers() {
   options.bind = listener.bind;
   options.random_seed = options_.seed;
   options.tls = options_.quorum.tls;
+  options.timeouts = options_.quorum.peer_timeouts;
   if (!options.tls) {
     log_warn("nodes talk in plaintext: any process that reaches the port is trusted as a node",
              {{"listener", to_string(listener.bind)}});

@@ -43,6 +43,16 @@ Result<std::map<NodeId, Endpoint>> parse_voters(const std::vector<std::string>& 
   return voters;
 }
 
+void read_timeouts(const Settings& settings, QuorumConfig& config) {
+  const auto time_of = [&](std::string_view name) { return milliseconds(settings.get_long(name)); };
+  config.timeouts = {time_of("controller.quorum.fetch.timeout.ms"),
+                     time_of("controller.quorum.election.timeout.ms"),
+                     time_of("controller.quorum.election.backoff.max.ms")};
+  const auto request = std::clamp(time_of("controller.quorum.request.timeout.ms"),
+                                  milliseconds(400), milliseconds(60'000));
+  config.peer_timeouts = {request, kRoundTripsPerHandshake * request};
+}
+
 PeerTls tls_settings(const Settings& settings) {
   return {settings.text(kCertificate), settings.text(kKey), settings.text(kCa)};
 }
@@ -102,6 +112,7 @@ Result<QuorumConfig> make_quorum_config(const Settings& settings, const Listener
     config.bootstrap_servers.push_back(std::move(address));
   }
   config.auto_join = settings.get_bool("controller.quorum.auto.join.enable");
+  read_timeouts(settings, config);
   if (listeners.controllers.size() > 1) {
     return refuse(
         "controller.listener.names: other nodes reach this one at one listener; "

@@ -8,7 +8,9 @@
 #include "base/ids.h"
 #include "base/settings/settings.h"
 #include "node/config/listeners.h"
+#include "node/peer/constants.h"
 #include "node/peer/identity.h"
+#include "raft/config.h"
 
 namespace millrace::node {
 
@@ -18,6 +20,8 @@ struct QuorumConfig {
   std::map<NodeId, Endpoint> voters;
   std::vector<Endpoint> bootstrap_servers;
   bool auto_join = false;
+  raft::QuorumTimeouts timeouts;
+  PeerTimeouts peer_timeouts;
   /// Where other nodes reach this one; without it the node is a cluster of its own.
   std::optional<ListenerSpec> listener;
   /// Nothing: in plaintext, which has been allowed by name.

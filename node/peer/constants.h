@@ -19,15 +19,23 @@ inline constexpr VersionRange kFrameVersions{1, 1};
 
 inline constexpr milliseconds kBackOffMin{50};
 inline constexpr milliseconds kBackOffMax{1000};
-inline constexpr milliseconds kConnectTimeout{1000};
+
+/// For TCP, TLS, HTTP/2 and both Hellos.
+inline constexpr int kRoundTripsPerHandshake = 5;
+
+/// Both follow from controller.quorum.request.timeout.ms.
+struct PeerTimeouts {
+  /// For the first attempt to connect. It doubles with each attempt that times out.
+  milliseconds first_attempt{2000};
+  /// The longest time for an attempt, and for the response to a ping or to data.
+  milliseconds connection{10'000};
+};
+
 /// Attempts to open a stream of replication that fail without a word: one and a half seconds. The
 /// quorum's connection tells that a node is away, and both nodes have to know of each other first.
 inline constexpr int kQuietFailures = 5;
-/// From the first byte to the end of both Hellos.
-inline constexpr milliseconds kHandshakeTimeout{2000};
-/// A ping after this long without data, and the connection is dead this long after the ping.
+/// A ping is sent after this long without data.
 inline constexpr milliseconds kKeepaliveInterval{1000};
-inline constexpr milliseconds kKeepaliveTimeout{2000};
 /// The other side's pings may come this close together; half of what it uses.
 inline constexpr milliseconds kPingIntervalMin{500};
 inline constexpr int kMetadataBytesMax = 8 << 10;
@@ -59,7 +67,7 @@ inline constexpr int kProbes = 3;
 inline constexpr milliseconds kProbeInterval{50};
 inline constexpr milliseconds kProbeTimeout{1000};
 
-/// Connections that may come in within kHandshakeTimeout, ...
+/// Connections that may come in within PeerTimeouts::connection, ...
 inline constexpr std::size_t kHandshakesMax = 512;
 /// ... and how long the port waits when there were as many, or no descriptor is left.
 inline constexpr milliseconds kAcceptPause{50};
@@ -68,6 +76,8 @@ inline constexpr milliseconds kAcceptPause{50};
 inline constexpr milliseconds kResolveInterval{5000};
 /// Host names that are looked up at one time.
 inline constexpr std::size_t kHostLookupsMax = 256;
+/// While an attempt to connect gets no response, the host is looked up again this often.
+inline constexpr milliseconds kLookupRepeatInterval{1000};
 /// A lookup that takes longer is not waited for where the addresses of the last one are known.
 inline constexpr milliseconds kLookupPatience{500};
 

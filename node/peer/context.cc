@@ -28,7 +28,7 @@ std::string grpc_target(const Route& route) {
 std::shared_ptr<grpc::Channel> PeerContext::open_channel(const Route& route,
                                                          StreamKind kind) const {
   grpc::ChannelArguments arguments;
-  apply_settings(arguments, kind);
+  apply_settings(arguments, kind, timeouts.connection);
   arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, to_string(route.address));
   return grpc::CreateCustomChannel(grpc_target(route), credentials.channel, arguments);
 }

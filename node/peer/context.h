@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "base/random.h"
+#include "node/peer/constants.h"
 #include "node/peer/credentials.h"
 #include "node/peer/frame_memory.h"
 #include "node/peer/frame_stream.h"
@@ -40,6 +41,7 @@ struct PeerContext {
   std::shared_ptr<HostLookup> hosts = nullptr;
   /// Of the PeerServer, for all calls. There once the node listens.
   grpc::CompletionQueue* queue = nullptr;
+  PeerTimeouts timeouts{};
 
   /// Returns a new channel, which shares its connection with no other.
   [[nodiscard]] std::shared_ptr<grpc::Channel> open_channel(

@@ -29,8 +29,9 @@ int copy_of(const ListeningSocket& socket) {
 
 struct Intake::Impl : std::enable_shared_from_this<Impl> {
   Impl(Loop& loop, std::shared_ptr<LoopGate> the_gate, ListeningSocket the_socket,
-       OnConnection on_connection)
-      : gate(std::move(the_gate)),
+       milliseconds the_timeout, OnConnection on_connection)
+      : timeout(the_timeout),
+        gate(std::move(the_gate)),
         taken(std::move(on_connection)),
         waiter(loop.context(), copy_of(the_socket)),
         timer(loop, gate),
@@ -65,14 +66,14 @@ struct Intake::Impl : std::enable_shared_from_this<Impl> {
     const int on = 1;
     (void)::setsockopt(accepted, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);  // only slower without
     // Amid a write gRPC sends no ping: whoever stops to read would never be noticed.
-    const int timeout_ms = static_cast<int>(kKeepaliveTimeout.count());
+    const int timeout_ms = static_cast<int>(timeout.count());
     (void)::setsockopt(accepted, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
     recent.push_back(SystemClock().now());
     taken(accepted);
   }
 
   bool is_full() {
-    const auto over = SystemClock().now() - kHandshakeTimeout;
+    const auto over = SystemClock().now() - timeout;
     while (!recent.empty() && recent.front() <= over) recent.pop_front();
     return recent.size() >= kHandshakesMax;
   }
@@ -87,6 +88,7 @@ struct Intake::Impl : std::enable_shared_from_this<Impl> {
               {{"reason", why}, lines.take_suppressed()});
   }
 
+  const milliseconds timeout;
   const std::shared_ptr<LoopGate> gate;
   OnConnection taken;
   boost::asio::posix::stream_descriptor waiter;
@@ -97,8 +99,9 @@ struct Intake::Impl : std::enable_shared_from_this<Impl> {
 };
 
 Intake::Intake(Loop& loop, std::shared_ptr<LoopGate> gate, ListeningSocket socket,
-               OnConnection taken)
-    : impl_(std::make_shared<Impl>(loop, std::move(gate), std::move(socket), std::move(taken))) {
+               std::chrono::milliseconds timeout, OnConnection taken)
+    : impl_(std::make_shared<Impl>(loop, std::move(gate), std::move(socket), timeout,
+                                   std::move(taken))) {
   impl_->wait();
 }
 

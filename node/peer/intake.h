@@ -2,6 +2,7 @@
 
 #include <absl/functional/any_invocable.h>
 
+#include <chrono>
 #include <memory>
 
 #include "node/net/endpoint.h"
@@ -12,7 +13,7 @@ namespace millrace::node {
 /// Accepts the connections of other nodes for gRPC, whose own listener never accepts again once the
 /// process was out of descriptors.
 ///
-/// At most kHandshakesMax come in within kHandshakeTimeout, after which gRPC has ended whoever did
+/// At most kHandshakesMax come in within `timeout`, after which gRPC has ended whoever did
 /// not prove who it is. So strangers hold so many at most; the others wait in the system's queue.
 ///
 /// Owner: PeerServer. On the loop, stop() aside.
@@ -20,7 +21,8 @@ class Intake {
  public:
   using OnConnection = absl::AnyInvocable<void(int descriptor)>;
 
-  Intake(Loop& loop, std::shared_ptr<LoopGate> gate, ListeningSocket socket, OnConnection taken);
+  Intake(Loop& loop, std::shared_ptr<LoopGate> gate, ListeningSocket socket,
+         std::chrono::milliseconds timeout, OnConnection taken);
   ~Intake();
 
   /// Frees the port. Idempotent. Requires: on the loop, or the gate is closed.

@@ -69,7 +69,7 @@ void Link::dial() {
   context_.hosts->start(address_.host, [weak, attempt = ++attempt_](const auto& found) {
     if (const auto self = weak.lock()) self->on_found(attempt, found);
   });
-  timer_.start(known_hosts_.empty() ? kHandshakeTimeout : kLookupPatience,
+  timer_.start(known_hosts_.empty() ? context_.timeouts.first_attempt : kLookupPatience,
                [self = shared_from_this()] { self->on_slow_lookup(); });
 }
 
@@ -92,14 +92,41 @@ void Link::on_slow_lookup() {
 
 void Link::connect() {
   route_ = {address_, known_hosts_};
+  // gRPC would wait for a silent address for the whole attempt, so each gets a turn as the first.
+  const auto first = static_cast<std::ptrdiff_t>(timeouts_ % route_.hosts.size());
+  std::ranges::rotate(route_.hosts, route_.hosts.begin() + first);
   stream_ = open_stream(kind_, route_, context_);
   stream_->set_events(stream_events());
   writing_ = true;
   stream_->write(encode(Frame(hello_of(context_.rules))));
   stream_->read_next();
-  timer_.start(kHandshakeTimeout, [self = shared_from_this()] {
-    self->give_up({ErrorCode::kTimedOut, "no answer to the handshake in time"});
+  constexpr unsigned kDoublingsMax = 3;
+  const auto& [first_attempt, longest] = context_.timeouts;
+  wait_for_handshake(std::min(first_attempt * (1 << std::min(timeouts_, kDoublingsMax)), longest));
+}
+
+void Link::wait_for_handshake(milliseconds time_left) {
+  if (time_left <= milliseconds(0)) {
+    ++timeouts_;
+    return give_up({ErrorCode::kTimedOut, "no answer to the handshake in time"});
+  }
+  timer_.start(std::min(time_left, kLookupRepeatInterval), [self = shared_from_this(), time_left] {
+    self->redial_if_moved();
+    self->wait_for_handshake(time_left - kLookupRepeatInterval);
   });
+}
+
+/// A node that returns at another address does not wait for a long attempt at its old one.
+void Link::redial_if_moved() {
+  context_.hosts->start(
+      address_.host, [weak = weak_from_this(), attempt = attempt_](const auto& found) {
+        const auto self = weak.lock();
+        if (!self || !found || self->attempt_ != attempt || self->state_ != State::kDialling)
+          return;
+        if (std::ranges::find_first_of(*found, self->route_.hosts) != found->end()) return;
+        self->known_hosts_ = *found;
+        self->dial();
+      });
 }
 
 void Link::hurry() {
@@ -196,6 +223,7 @@ void Link::on_hello(const PeerHello& hello) {
   state_ = State::kConnected;
   remote_ = hello.identity;
   failures_ = 0;
+  timeouts_ = 0;
   reported_.clear();
   events_.connected(*this);
   if (stream_) stream_->read_next();  // nothing comes but the end

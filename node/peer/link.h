@@ -62,6 +62,8 @@ class Link : public std::enable_shared_from_this<Link> {
   void on_found(std::uint64_t attempt, const Result<HostAddresses>& found);
   void on_slow_lookup();
   void connect();
+  void wait_for_handshake(milliseconds time_left);
+  void redial_if_moved();
   FrameStream::Events stream_events();
   void on_frame(Result<Frame> frame);
   [[nodiscard]] Status judge(const PeerHello& hello);
@@ -84,7 +86,8 @@ class Link : public std::enable_shared_from_this<Link> {
   Route route_;                // of the last stream
   std::shared_ptr<FrameStream> stream_;
   std::optional<PeerIdentity> remote_;
-  int failures_ = 0;  // since the last handshake
+  int failures_ = 0;       // since the last handshake
+  unsigned timeouts_ = 0;  // the failures in which the other side was silent
   std::string reported_;
   std::deque<SharedBytes> queue_;  // without the frame that is being written
   std::size_t queue_bytes_ = 0;

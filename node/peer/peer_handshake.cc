@@ -39,7 +39,7 @@ void PeerHandshake::on_stream(std::shared_ptr<FrameStream> stream, std::size_t o
                               [this, weak](const std::string&) {
                                 if (const auto from = weak.lock()) drop(from);
                               }});
-  caller->handshake.start(kHandshakeTimeout, [this, weak] {
+  caller->handshake.start(context_.timeouts.connection, [this, weak] {
     if (const auto late = weak.lock())
       close_stream_(*late->stream, std::nullopt, "no Hello in time");
   });

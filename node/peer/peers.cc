@@ -41,7 +41,9 @@ PeerContext make_context(Loop& loop, const Peers::Options& options) {
           std::make_shared<CallTracker>(),
           Random(options.random_seed),
           nullptr,
-          std::make_shared<HostLookup>(gate, options.look_up_host)};
+          std::make_shared<HostLookup>(gate, options.look_up_host),
+          nullptr,
+          options.timeouts};
 }
 
 }  // namespace
@@ -62,7 +64,7 @@ struct Peers::Impl {
     // Whoever dials at once is served when our own address is known, which our Hello tells.
     context.gate->hold_back([&] {
       auto started = PeerServer::start(context.loop, bind, context.credentials.server, context.gate,
-                                       threads, server_events());
+                                       threads, context.timeouts.connection, server_events());
       if (!started) {
         status = fail(started.error());
         return;
@@ -170,7 +172,8 @@ std::unique_ptr<ReplicaStreams> Peers::open_replica_streams(Loop& loop,
                       Random(impl_->random_seed + 1),
                       std::move(memory),
                       std::make_shared<HostLookup>(gate, impl_->look_up_host),
-                      ours.queue};
+                      ours.queue,
+                      ours.timeouts};
   return std::make_unique<ReplicaStreams>(std::move(context), *impl_->server, std::move(handlers));
 }
 

@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "node/loops/loop.h"
 #include "node/peer/completions.h"
+#include "node/peer/constants.h"
 #include "node/peer/frame_memory.h"
 #include "node/peer/host_lookup.h"
 #include "node/peer/identity.h"
@@ -54,6 +55,7 @@ class Peers {
     HostLookup::Function look_up_host = &node::look_up_host;
     /// That poll the connections and decrypt what arrives.
     std::size_t grpc_threads = default_grpc_threads();
+    PeerTimeouts timeouts{};
   };
 
   /// None may wait. All but the first, `message` and `request` may be empty.

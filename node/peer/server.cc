@@ -85,14 +85,15 @@ struct PeerServer::Impl {
 
 Result<std::unique_ptr<PeerServer>> PeerServer::start(
     Loop& loop, const Endpoint& bind, const std::shared_ptr<grpc::ServerCredentials>& credentials,
-    std::shared_ptr<LoopGate> gate, std::size_t threads, Events events) {
+    std::shared_ptr<LoopGate> gate, std::size_t threads,
+    std::chrono::milliseconds connection_timeout, Events events) {
   ASSIGN_OR_RETURN(auto socket, ListeningSocket::open(bind));
   RETURN_IF_ERROR(socket.listen());
   auto impl = std::make_unique<Impl>();
   impl->port = socket.local().port;
   impl->service = std::make_unique<Service>(gate, std::move(events));
   grpc::ServerBuilder builder;
-  apply_settings(builder);
+  apply_settings(builder, connection_timeout);
   using Kind = grpc::ServerBuilder::experimental_type::ExternalConnectionType;
   impl->connections =
       builder.experimental().AddExternalConnectionAcceptor(Kind::FROM_FD, credentials);
@@ -104,7 +105,8 @@ Result<std::unique_ptr<PeerServer>> PeerServer::start(
   if (!impl->server) return fail(ErrorCode::kIo, "gRPC did not start; its log says why");
   impl->service->serve(of_server);
   impl->intake = std::make_unique<Intake>(
-      loop, std::move(gate), std::move(socket), [to = impl->connections.get()](int descriptor) {
+      loop, std::move(gate), std::move(socket), connection_timeout,
+      [to = impl->connections.get()](int descriptor) {
         grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
         connection.fd = descriptor;
         to->HandleNewConnection(&connection);

@@ -2,6 +2,7 @@
 
 #include <absl/functional/any_invocable.h>
 
+#include <chrono>
 #include <memory>
 
 #include "node/peer/frame_stream.h"
@@ -36,7 +37,8 @@ class PeerServer {
   /// `events` run on the loop. Errors: as ListeningSocket::open.
   static Result<std::unique_ptr<PeerServer>> start(
       Loop& loop, const Endpoint& bind, const std::shared_ptr<grpc::ServerCredentials>& credentials,
-      std::shared_ptr<LoopGate> gate, std::size_t threads, Events events);
+      std::shared_ptr<LoopGate> gate, std::size_t threads,
+      std::chrono::milliseconds connection_timeout, Events events);
   ~PeerServer();
 
   /// Who takes streams of replication from now on. Null: they are turned away, as at first. Any

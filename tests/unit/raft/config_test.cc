@@ -25,5 +25,13 @@ TEST_CASE("a configuration says which field is wrong") {
   names([](Config& c) { c.observer_timeout = Duration(1); }, "observer_timeout");
 }
 
+TEST_CASE("any values of Kafka's timeouts give a valid configuration") {
+  const std::chrono::milliseconds time(GENERATE(-1, 0, 1, 300, 2000, INT32_MAX));
+  const Config config = make_config(replica(1), {time, time, time});
+  REQUIRE(config.validate());
+  REQUIRE(config.election_timeout >= time);
+  REQUIRE(config.resign_timeout == config.election_timeout * 3 / 2);
+}
+
 }  // namespace
 }  // namespace millrace::raft

@@ -37,7 +37,7 @@ class OpenBuilder final : public grpc::ServerBuilder {
 /// Names as gRPC documents them: a figure that does not arrive under its name has no effect.
 const Values kOfBoth = {
     {"grpc.keepalive_time_ms", 1000},
-    {"grpc.keepalive_timeout_ms", 2000},
+    {"grpc.keepalive_timeout_ms", 10'000},
     {"grpc.keepalive_permit_without_calls", 1},
     {"grpc.http2.max_pings_without_data", 0},
     {"grpc.max_receive_message_length", 33 << 20},
@@ -58,12 +58,12 @@ void require_all(const Values& wanted, const Values& found) {
 
 TEST_CASE("every constant reaches the connections that this node begins") {
   grpc::ChannelArguments arguments;
-  apply_settings(arguments, StreamKind::kQuorum);
+  apply_settings(arguments, StreamKind::kQuorum, PeerTimeouts().connection);
   const auto found = values_in(arguments);
   require_all(kOfBoth, found);
   require_all({{"grpc.initial_reconnect_backoff_ms", 50},
                {"grpc.max_reconnect_backoff_ms", 1000},
-               {"grpc.min_reconnect_backoff_ms", 1000},
+               {"grpc.min_reconnect_backoff_ms", 10'000},
                {"grpc.use_local_subchannel_pool", 1},
                {"grpc.enable_retries", 0},
                {"grpc.enable_http_proxy", 0}},
@@ -72,19 +72,19 @@ TEST_CASE("every constant reaches the connections that this node begins") {
 
 TEST_CASE("connections of replication are made for large frames") {
   grpc::ChannelArguments arguments;
-  apply_settings(arguments, StreamKind::kReplication);
+  apply_settings(arguments, StreamKind::kReplication, PeerTimeouts().connection);
   require_all({{"grpc.max_receive_message_length", INT32_MAX}, {"grpc.keepalive_time_ms", 1000}},
               values_in(arguments));
 }
 
 TEST_CASE("every constant reaches the connections that this node accepts") {
   OpenBuilder builder;
-  apply_settings(builder);
+  apply_settings(builder, PeerTimeouts().connection);
   const auto found = builder.values();
   require_all(kOfBoth, found);
   require_all({{"grpc.http2.min_ping_interval_without_data_ms", 500},
                {"grpc.http2.max_ping_strikes", 0},
-               {"grpc.server_handshake_timeout_ms", 2000},
+               {"grpc.server_handshake_timeout_ms", 10'000},
                {"grpc.max_concurrent_streams", 1024},
                {"grpc.so_reuseport", 0}},
               found);
