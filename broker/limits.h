@@ -86,9 +86,11 @@ inline constexpr std::chrono::milliseconds kReplicaStallMax{1500};
 /// counts from the end of the stall.
 inline constexpr std::chrono::milliseconds kLeaderStallTime{500};
 /// How long a follower that was removed from the ISR for its lag has to wait before it rejoins. The
-/// delay doubles each time.
+/// delay doubles each time. It ends early when the lag stays below kKeepUpLagMax for kKeepUpTime.
 inline constexpr std::chrono::seconds kRejoinDelayMin{10};
 inline constexpr std::chrono::seconds kRejoinDelayMax{160};
+inline constexpr std::chrono::milliseconds kKeepUpLagMax{500};
+inline constexpr std::chrono::seconds kKeepUpTime{2};
 /// How long a leader whose disk has become slow redirects clients with NOT_LEADER_OR_FOLLOWER. The
 /// metadata that names the next leader has to be written to the same slow disk.
 inline constexpr std::chrono::seconds kStepDownTime{10};

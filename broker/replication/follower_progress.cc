@@ -66,6 +66,13 @@ void FollowerProgress::hold_off(MonotonicTime now) {
   if (now - hold_off_until_ > hold_off_) hold_off_ = Duration(0);
   hold_off_ = std::clamp<Duration>(hold_off_ * 2, kRejoinDelayMin, kRejoinDelayMax);
   hold_off_until_ = now + hold_off_;
+  keeps_up_since_ = now;
+}
+
+void FollowerProgress::maybe_end_hold_off(Offset log_end, MonotonicTime now) {
+  if (!is_held_off(now)) return;
+  if (!is_attached_ || is_slow_ || behind(log_end, now) > kKeepUpLagMax) keeps_up_since_ = now;
+  if (now - keeps_up_since_ >= kKeepUpTime) hold_off_until_ = now;
 }
 
 Duration FollowerProgress::behind(Offset log_end, MonotonicTime now) const {

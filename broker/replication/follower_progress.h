@@ -37,6 +37,8 @@ class FollowerProgress {
   /// Delays the return to the ISR of a follower that was removed for being too slow. The delay
   /// grows with each removal.
   void hold_off(MonotonicTime now);
+  /// Ends that delay if the follower has kept up for kKeepUpTime. To be called with each ISR check.
+  void maybe_end_hold_off(Offset log_end, MonotonicTime now);
 
   [[nodiscard]] bool is_attached() const { return is_attached_; }
   /// Whether the leader should send records: the follower is attached, has disk space, and has not
@@ -90,6 +92,7 @@ class FollowerProgress {
   Offset log_end_at_last_ack_ = kNoOffset;
   MonotonicTime hold_off_until_;
   Duration hold_off_{0};
+  MonotonicTime keeps_up_since_;
 };
 
 }  // namespace millrace::broker

@@ -108,6 +108,7 @@ std::optional<controller::IsrChange> Followers::propose(const TopicPartitionId& 
                                                         const BrokerStates& brokers,
                                                         const IsrLimits& limits,
                                                         MonotonicTime now) {
+  for (auto& [node, session] : sessions_) session.maybe_end_hold_off(ends.written_end, now);
   if (proposed_in_) return std::nullopt;
   const IsrMembership membership{self_, role_.isr, role_.min_insync_replicas, ends.high_watermark,
                                  ends.epoch_start};
