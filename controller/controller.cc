@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "controller/metadata/apply.h"
+#include "controller/metadata/codec.h"
 #include "controller/metadata/effective_settings.h"
 #include "controller/ops/ops.h"
 #include "controller/planted.h"
@@ -39,9 +40,15 @@ bool is_refusal(ErrorCode code) {
 Controller::Controller(ImagePtr image, Settings settings, Random random)
     : committed_(std::move(image)), settings_(std::move(settings)), random_(random) {}
 
+std::optional<Uuid> Controller::new_command_id() {
+  if (committed_->version_level() < kZoneFaultsVersion) return std::nullopt;
+  return Uuid::random(random_);
+}
+
 Status Controller::apply(const MetadataTransaction& records) {
   CHECK(!is_active());
   ASSIGN_OR_RETURN(committed_, apply_records(*committed_, records));
+  recent_.add(committed_->end_offset() - 1, records);
   return {};
 }
 
@@ -49,6 +56,7 @@ void Controller::install(ImagePtr image) {
   CHECK(!is_active());
   CHECK(image->end_offset() >= committed_->end_offset());
   committed_ = std::move(image);
+  recent_ = RecentCommands(committed_->end_offset());
 }
 
 void Controller::become_active(MonotonicTime now, TimestampMs wall_now) {
@@ -69,6 +77,7 @@ std::vector<Controller::Reply> Controller::resign() {
   }
   if (planted(Bug::kSpeculativeKept)) committed_ = active_->speculative;
   active_.reset();
+  recent_.truncate(committed_->end_offset());
   return replies;
 }
 
@@ -84,21 +93,31 @@ Context Controller::context_of(const MetadataImage& image, const Settings& setti
           active_->producer_ids_start};
 }
 
+Plan Controller::plan_command(const Command& command, MonotonicTime now) {
+  const auto settings = effective_settings(settings_, *active_->speculative);
+  const auto& known = planted(Bug::kPlannedOnCommitted) ? committed_ : active_->speculative;
+  const auto context = context_of(*known, settings, now);
+  auto planned = std::visit([&](const auto& body) { return plan(context, body); }, command.body);
+  if (const auto* election = std::get_if<ElectLeaders>(&command.body);
+      election != nullptr && election->is_unclean) {
+    unclean_elections_ += planned.records.size();
+  }
+  if (command.id && !planned.records.empty() && known->version_level() >= kZoneFaultsVersion)
+    planned.records.emplace_back(make_command_record(*command.id, planned.result));
+  return planned;
+}
+
 Controller::Output Controller::step(std::uint64_t token, const Command& command,
                                     MonotonicTime now) {
   if (!is_active()) return {std::nullopt, {{token, failure(not_leading(false))}}};
   if (failed_) return {std::nullopt, {{token, failure(*failed_)}}};
   active_->liveness.run(now);
-  const auto settings = effective_settings(settings_, *active_->speculative);
-  const auto& known = planted(Bug::kPlannedOnCommitted) ? committed_ : active_->speculative;
-  const auto context = context_of(*known, settings, now);
-  auto planned = std::visit([&](const auto& body) { return plan(context, body); }, command.body);
+  const auto earlier = command.id && !planted(Bug::kRetryRunsAgain)
+                           ? recent_.earlier_result(*command.id)
+                           : std::nullopt;
+  Plan planned = earlier ? Plan{{}, *earlier} : plan_command(command, now);
   Output output;
   const bool changes = !planned.records.empty();
-  if (const auto* election = std::get_if<ElectLeaders>(&command.body);
-      election != nullptr && election->is_unclean) {
-    unclean_elections_ += planned.records.size();
-  }
   if (changes) {
     append(planned.records);
     output.append = std::move(planned.records);
@@ -112,7 +131,7 @@ Controller::Output Controller::step(std::uint64_t token, const Command& command,
   if (at_once || active_->pending.empty()) {
     output.replies.push_back(std::move(reply));
   } else {
-    active_->pending.back().waiting.push_back({std::move(reply), changes});
+    active_->pending.back().waiting.push_back({std::move(reply), changes || earlier.has_value()});
   }
   return output;
 }
@@ -144,6 +163,7 @@ std::optional<MonotonicTime> Controller::next_deadline() const {
 void Controller::append(const MetadataTransaction& records) {
   auto next = apply_records(*active_->speculative, records);
   CHECK_MSG(next.has_value(), next.error().message);
+  recent_.add(active_->speculative->end_offset(), records);
   active_->speculative = std::move(*next);
   active_->pending.push_back({active_->speculative, {}});
 }
@@ -180,6 +200,7 @@ std::vector<Controller::Reply> Controller::on_append_failed(const Error& error) 
   }
   active_->pending.pop_back();
   active_->speculative = active_->pending.empty() ? committed_ : active_->pending.back().image;
+  recent_.truncate(active_->speculative->end_offset());
   return replies;
 }
 

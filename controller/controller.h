@@ -15,10 +15,12 @@
 #include "controller/liveness/unreadable_replicas.h"
 #include "controller/metadata/command.h"
 #include "controller/metadata/image.h"
+#include "controller/recent_commands.h"
 
 namespace millrace::controller {
 
 struct Context;
+struct Plan;
 
 /// The cluster's metadata on one node. On the node that leads the quorum it is active: it decides
 /// every change of metadata and hands it out to be appended to the log. Everywhere else it is a
@@ -54,6 +56,10 @@ class Controller {
 
   /// A standby that knows `image`. `random` makes the ids of topics.
   Controller(ImagePtr image, Settings settings, Random random);
+
+  /// Returns an id for a command that this node is about to send; nothing while the cluster's
+  /// millrace.version is too low.
+  std::optional<Uuid> new_command_id();
 
   // Standby.
 
@@ -128,6 +134,7 @@ class Controller {
 
   /// What a command or a tick sees of `image`. Requires: is_active().
   Context context_of(const MetadataImage& image, const Settings& settings, MonotonicTime now);
+  Plan plan_command(const Command& command, MonotonicTime now);
   void append(const MetadataTransaction& records);
   void count_timed_out(const MetadataTransaction& records, MonotonicTime now);
   std::vector<Reply> answer_all(const Error& error);
@@ -135,6 +142,7 @@ class Controller {
   ImagePtr committed_;
   Settings settings_;
   Random random_;
+  RecentCommands recent_{committed_->end_offset()};  // up to the end of speculative()
   std::optional<Active> active_;
   std::optional<Error> failed_;
   std::uint64_t timed_out_heartbeats_ = 0;

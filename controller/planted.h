@@ -28,6 +28,7 @@ enum class Bug {
   kLostKept,                // who has lost a partition stays eligible for it
   kMinIsrNotFollowed,       // partitions keep the min.insync.replicas that they were made with
   kOldSealCounted,          // a partition that was sealed for an earlier promotion counts as sealed
+  kRetryRunsAgain,          // a command with a known id takes effect a second time
 };
 
 struct NamedBug {
@@ -54,6 +55,7 @@ inline constexpr std::array kBugs{
     NamedBug{Bug::kEpochKeptOnRemoval, "epoch-kept-on-removal"},
     NamedBug{Bug::kLostKept, "lost-kept"},
     NamedBug{Bug::kMinIsrNotFollowed, "min-isr-not-followed"},
+    NamedBug{Bug::kRetryRunsAgain, "retry-runs-again"},
 };
 
 #ifdef MILLRACE_PLANTED_BUGS

@@ -61,6 +61,8 @@ class ImageBuilder {
     return {};
   }
 
+  static Status apply_one(const CommandRecord&) { return {}; }
+
   Status apply_one(const TopicRecord& record) {
     if (find(record.id) != nullptr || image_->topic(record.name) != nullptr) {
       return misfit("topic " + record.name + " exists");

@@ -138,6 +138,11 @@ void fill(const QuotaRecord& from, pb::Record& to) {
   entries::fill_quota(from, *to.mutable_quota());
 }
 
+void fill(const CommandRecord& from, pb::Record& to) {
+  to.mutable_command()->set_id(bytes_of(from.id));
+  to.mutable_command()->set_result(from.result);
+}
+
 void fill(const ScramRecord& from, pb::Record& to) {
   auto& scram = *to.mutable_scram_credential();
   scram.set_user(from.id.user);
@@ -157,6 +162,7 @@ std::uint32_t version_of(const MetadataRecord& record) {
       std::holds_alternative<MirroredTopicRecord>(record))
     return kMirrorsVersion;
   if (std::holds_alternative<QuotaRecord>(record)) return kQuotasVersion;
+  if (std::holds_alternative<CommandRecord>(record)) return kZoneFaultsVersion;
   const auto* cluster = std::get_if<ClusterRecord>(&record);
   if (cluster != nullptr && !cluster->text.empty()) return kTextClusterIdVersion;
   const auto* config = std::get_if<ConfigRecord>(&record);
@@ -245,6 +251,11 @@ Result<std::vector<NodeId>> nodes_of(const google::protobuf::RepeatedField<std::
 Result<MetadataRecord> read(const pb::Cluster& from) {
   ASSIGN_OR_RETURN(const Uuid id, uuid_of(from.id()));
   return MetadataRecord(ClusterRecord{id, from.text()});
+}
+
+Result<MetadataRecord> read(const pb::Command& from) {
+  ASSIGN_OR_RETURN(const Uuid id, uuid_of(from.id()));
+  return MetadataRecord(CommandRecord{id, from.result()});
 }
 
 Result<MetadataRecord> read(const pb::Topic& from) {
@@ -468,6 +479,8 @@ Result<MetadataRecord> read_kind(const pb::Record& from) {
       return entries::read_mirror(from.mirror());
     case pb::Record::kMirroredTopic:
       return entries::read_mirrored_topic(from.mirrored_topic());
+    case pb::Record::kCommand:
+      return read_known(from.command());
     case pb::Record::KIND_NOT_SET:
       break;
   }

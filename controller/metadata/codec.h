@@ -36,6 +36,9 @@ inline constexpr std::int16_t kRecentMarkersVersion = 4;
 inline constexpr std::int16_t kShareGroupsVersion = 4;
 /// From this level on, every leader checks the conditions of records.
 inline constexpr std::int16_t kConditionsVersion = 4;
+/// From this level on, admin commands have ids, the metadata log has a history id, nodes can be
+/// demoted and cordoned, and heartbeats name unreachable nodes.
+inline constexpr std::int16_t kZoneFaultsVersion = 5;
 
 /// Kafka's feature by which clients choose their protocol of transactions: at level 2 each
 /// transaction has a producer epoch of its own (KIP-890). Nodes serve both at any level.

@@ -242,6 +242,14 @@ struct AllocateProducerIds {
 /// Ids given to a broker at a time.
 inline constexpr std::int64_t kProducerIdBlock = 1000;
 
+/// Makes a command take effect at most once, however often it is sent.
+struct CommandId {
+  Uuid uuid;
+  /// Set in a retry: if an earlier attempt took effect, its entry is at this offset or above.
+  Offset retry_from = kNoOffset;
+  friend bool operator==(const CommandId&, const CommandId&) = default;
+};
+
 struct Command {
   std::variant<CreateTopics, DeleteTopics, CreatePartitions, AlterConfigs, FormCluster,
                RegisterBroker, UnfenceBroker, AllocateProducerIds, BrokerHeartbeat,
@@ -249,6 +257,7 @@ struct Command {
                ElectLeaders, ReportUnreadable, CreateAcls, DeleteAcls, AlterScramCredentials,
                AlterMirror, SyncMirror, ReportMirroredPartitions, AlterQuotas>
       body;
+  std::optional<CommandId> id{};
   friend bool operator==(const Command&, const Command&) = default;
 };
 

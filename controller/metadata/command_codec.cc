@@ -94,6 +94,7 @@ bool tells_of_disk(const Command& command) {
 std::uint32_t version_of(const Request& request) {
   const auto* command = std::get_if<Command>(&request);
   if (command == nullptr) return 1;
+  if (command->id) return kZoneFaultsVersion;
   const auto* form = std::get_if<FormCluster>(&command->body);
   if (form != nullptr && !form->text.empty()) return kTextClusterIdVersion;
   if (std::holds_alternative<AlterMirror>(command->body) ||
@@ -117,18 +118,7 @@ std::uint32_t version_of(const Request& request) {
              : 1;
 }
 
-}  // namespace
-
-SharedBytes encode(const Request& request) {
-  pb::Request message;
-  message.set_version(version_of(request));
-  const auto fill_body = [&](const auto& body) { commands::fill(body, message); };
-  std::visit([&](const auto& kind) { std::visit(fill_body, kind.body); }, request);
-  return serialize(message);
-}
-
-Result<Request> decode_request(ByteView bytes) {
-  ASSIGN_OR_RETURN(const auto message, parse<pb::Request>(bytes));
+Result<Request> read_request_body(const pb::Request& message) {
   switch (message.body_case()) {
     case pb::Request::kCreateTopics:
       return request_of<Command>(commands::read_create_topics(message));
@@ -188,6 +178,32 @@ Result<Request> decode_request(ByteView bytes) {
       break;
   }
   return malformed("it has no content");
+}
+
+}  // namespace
+
+SharedBytes encode(const Request& request) {
+  pb::Request message;
+  message.set_version(version_of(request));
+  if (const auto* command = std::get_if<Command>(&request); command != nullptr && command->id) {
+    message.set_id(commands::bytes_of(command->id->uuid));
+    if (command->id->retry_from != kNoOffset)
+      message.set_retry_from(command->id->retry_from.value());
+  }
+  const auto fill_body = [&](const auto& body) { commands::fill(body, message); };
+  std::visit([&](const auto& kind) { std::visit(fill_body, kind.body); }, request);
+  return serialize(message);
+}
+
+Result<Request> decode_request(ByteView bytes) {
+  ASSIGN_OR_RETURN(const auto message, parse<pb::Request>(bytes));
+  ASSIGN_OR_RETURN(Request request, read_request_body(message));
+  if (message.id().empty() && !message.has_retry_from()) return request;
+  auto* const command = std::get_if<Command>(&request);
+  if (command == nullptr) return malformed("a request to the quorum has an id");
+  ASSIGN_OR_RETURN(const Uuid id, commands::uuid_of(message.id()));
+  command->id = CommandId{id, message.has_retry_from() ? Offset(message.retry_from()) : kNoOffset};
+  return request;
 }
 
 SharedBytes encode(const CommandResult& result) {

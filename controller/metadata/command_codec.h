@@ -13,8 +13,8 @@ namespace millrace::controller {
 /// The newest form that this program reads. It writes the lowest that knows the message: 2 for
 /// AlterPartitions and its answer; 3 for ACLs, SCRAM credentials and settings of groups, which only
 /// nodes at that millrace.version exchange; 4 for mirrors and for FormCluster with a text cluster
-/// id; else 1.
-inline constexpr std::uint32_t kCommandVersion = 4;
+/// id; 5 for commands with an id and heartbeats with unreachable nodes; else 1.
+inline constexpr std::uint32_t kCommandVersion = 5;
 /// Largest message; more is refused before it is parsed.
 inline constexpr std::size_t kCommandBytesMax = 64 << 20;
 

@@ -179,11 +179,19 @@ struct QuotaRecord {
   friend bool operator==(const QuotaRecord&, const QuotaRecord&) = default;
 };
 
+/// Names the command that has caused this entry, so that a later controller recognizes a retry. It
+/// changes nothing in the image.
+struct CommandRecord {
+  Uuid id;
+  std::string result;  // an encoded CommandResult; empty if that is too large
+  friend bool operator==(const CommandRecord&, const CommandRecord&) = default;
+};
+
 using MetadataRecord =
     std::variant<ClusterRecord, TopicRecord, PartitionRecord, RemoveTopicRecord, ConfigRecord,
                  BrokerRecord, BrokerFenceRecord, ProducerIdsRecord, FeatureRecord,
                  RemoveBrokerRecord, LeadershipRecord, AclRecord, ScramRecord, MirrorRecord,
-                 MirroredTopicRecord, QuotaRecord>;
+                 MirroredTopicRecord, QuotaRecord, CommandRecord>;
 
 /// One entry of the metadata log: all of it happens, or none.
 using MetadataTransaction = std::vector<MetadataRecord>;

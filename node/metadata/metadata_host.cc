@@ -66,7 +66,9 @@ MetadataHost::MetadataHost(Loop& loop, const Clock& clock, NodeId node_id, Quoru
                           RequestRouter::Answer answer) {
                      exits_.ask(node, std::move(bytes), timeout, std::move(answer));
                    },
-               .standing = [this] { return exits_.standing(); }}),
+               .standing = [this] { return exits_.standing(); },
+               .new_id = [this] { return controller_.new_command_id(); },
+               .committed_end = [this] { return image()->end_offset(); }}),
       timer_(std::make_unique<Timer>(loop.context())) {}
 
 MetadataHost::~MetadataHost() = default;

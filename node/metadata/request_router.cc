@@ -24,9 +24,35 @@ controller::CommandResult unanswered(const Error& why) {
                                            "): the change may or may not have happened");
 }
 
-/// The node did nothing: it does not lead any more, or not yet.
-bool is_refusal(const controller::CommandResult& result) {
-  return result.error && result.error->code == ErrorCode::kNotController;
+controller::CommandResult result_of_response(const Result<SharedBytes>& response) {
+  if (!response && response.error().code == ErrorCode::kWouldBlock)
+    return failure(ErrorCode::kNotController, response.error().message);
+  if (!response) return unanswered(response.error());
+  auto result = controller::decode_result(response->view());
+  if (!result) return unanswered({ErrorCode::kReplicaNotAvailable, result.error().message});
+  return std::move(*result);
+}
+
+template <class... Bodies>
+bool is_one_of(const controller::Command& command) {
+  return (std::holds_alternative<Bodies>(command.body) || ...);
+}
+
+/// The senders of the other commands are parts of a node, which retry by themselves.
+bool is_admin_command(const controller::Command& command) {
+  using namespace controller;
+  return is_one_of<CreateTopics, DeleteTopics, CreatePartitions, AlterConfigs, UnregisterBroker,
+                   UpdateFeatures, MovePartitions, ElectLeaders, CreateAcls, DeleteAcls,
+                   AlterScramCredentials, AlterMirror, AlterQuotas>(command);
+}
+
+/// Returns false if it is not safe to send the request again after an unknown outcome.
+bool try_mark_as_retry(controller::Request& request, Offset metadata_end) {
+  if (const auto* of_quorum = std::get_if<controller::QuorumCommand>(&request))
+    return std::holds_alternative<controller::DescribeQuorum>(of_quorum->body);
+  auto& command = std::get<controller::Command>(request);
+  if (command.id) command.id->retry_from = metadata_end;
+  return command.id || is_one_of<controller::AllocateProducerIds>(command);
 }
 
 }  // namespace
@@ -39,7 +65,13 @@ controller::CommandResult RequestRouter::nobody_leads() {
 }
 
 void RequestRouter::submit(controller::Request request, Done done, MonotonicTime now) {
-  wait({std::move(request), std::move(done), now + kLeaderPatience});
+  now_ = now;
+  if (auto* command = std::get_if<controller::Command>(&request);
+      command != nullptr && is_admin_command(*command)) {
+    if (const auto id = exits_.new_id()) command->id = controller::CommandId{*id};
+  }
+  wait({std::move(request), std::move(done), now + kLeaderPatience, now + kForwardTimeout,
+        exits_.committed_end()});
   send_waiting();
 }
 
@@ -61,10 +93,12 @@ void RequestRouter::on_leader(std::optional<NodeId> leader, bool active_here) {
 
 /// First those whose time is over: what is sent may come back refused, again and again.
 void RequestRouter::tick(MonotonicTime now) {
+  now_ = now;
+  abandon_old_leader();
   while (!waiting_.empty() && waiting_.front().deadline <= now) {
     auto late = std::move(waiting_.front());
     waiting_.pop_front();
-    std::move(late.done)(nobody_leads());
+    give_up(std::move(late), nobody_leads());
   }
   send_waiting();
 }
@@ -72,8 +106,9 @@ void RequestRouter::tick(MonotonicTime now) {
 /// Kept in order of their deadlines.
 void RequestRouter::wait(Waiting waiting) {
   if (waiting_.size() >= kWaitingRequestsMax) {
-    return std::move(waiting.done)(failure(
-        ErrorCode::kLimitReached, "too many requests wait for the metadata quorum; try again"));
+    return give_up(std::move(waiting),
+                   failure(ErrorCode::kLimitReached,
+                           "too many requests wait for the metadata quorum; try again"));
   }
   const auto place = std::upper_bound(
       waiting_.begin(), waiting_.end(), waiting.deadline,
@@ -84,33 +119,61 @@ void RequestRouter::wait(Waiting waiting) {
 /// What is refused on the way waits for the next turn.
 void RequestRouter::send_waiting() {
   if (!active_here_ && !leader_) return;
-  for (auto& each : std::exchange(waiting_, {})) {
-    if (active_here_) {
-      exits_.run_here(std::move(each.request), std::move(each.done));
-    } else {
-      forward(std::move(each));
-    }
-  }
+  for (auto& each : std::exchange(waiting_, {})) send(std::move(each));
 }
 
-void RequestRouter::forward(Waiting waiting) {
-  auto bytes = controller::encode(waiting.request);
-  exits_.ask(*leader_, std::move(bytes), kForwardTimeout,
-             [this, waiting = std::move(waiting)](Result<SharedBytes> answer) mutable {
-               take_answer(std::move(waiting), std::move(answer));
+void RequestRouter::send(Waiting waiting) {
+  const std::uint64_t attempt = ++last_attempt_;
+  const NodeId to = active_here_ ? kNoNode : *leader_;
+  const controller::Request& request =
+      in_flight_.emplace(attempt, InFlight{std::move(waiting), to}).first->second.waiting.request;
+  if (active_here_) {
+    return exits_.run_here(request, [this, attempt](controller::CommandResult result) {
+      on_result(attempt, std::move(result));
+    });
+  }
+  exits_.ask(to, controller::encode(request), kForwardTimeout,
+             [this, attempt](const Result<SharedBytes>& response) {
+               on_result(attempt, result_of_response(response));
              });
 }
 
-void RequestRouter::take_answer(Waiting waiting, Result<SharedBytes> answer) {
-  if (!answer && answer.error().code == ErrorCode::kWouldBlock) return wait(std::move(waiting));
-  if (!answer) return std::move(waiting.done)(unanswered(answer.error()));
-  auto result = controller::decode_result(answer->view());
-  if (!result) {
-    const Error unread{ErrorCode::kReplicaNotAvailable, result.error().message};
-    return std::move(waiting.done)(unanswered(unread));
+void RequestRouter::on_result(std::uint64_t attempt, controller::CommandResult result) {
+  auto sent = in_flight_.extract(attempt);
+  if (sent.empty()) return;  // abandoned
+  Waiting& waiting = sent.mapped().waiting;
+  // Only a result that the controller has decided has a metadata offset.
+  if (!result.error || result.metadata_end != kNoOffset)
+    return std::move(waiting.done)(std::move(result));
+  if (result.error->code == ErrorCode::kNotController) return wait(std::move(waiting));
+  if (result.error->code != ErrorCode::kTimedOut ||
+      !try_mark_as_retry(waiting.request, waiting.metadata_end))
+    return give_up(std::move(waiting), std::move(result));
+  if (std::holds_alternative<controller::Command>(waiting.request)) {
+    waiting.unknown_outcome = std::move(result.error);
+    waiting.deadline = std::min(now_ + kLeaderPatience, waiting.retries_until);
   }
-  if (is_refusal(*result)) return wait(std::move(waiting));
-  std::move(waiting.done)(std::move(*result));
+  wait(std::move(waiting));
+}
+
+/// A leader that has vanished sends no error, and its connection lasts much longer than an
+/// election.
+void RequestRouter::abandon_old_leader() {
+  if (!leader_) return;
+  std::vector<std::uint64_t> overdue;
+  for (auto& [attempt, sent] : in_flight_) {
+    if (sent.to == kNoNode || sent.to == leader_) continue;
+    if (!sent.abandon_at) sent.abandon_at = now_ + kOldLeaderTimeout;
+    if (now_ >= *sent.abandon_at) overdue.push_back(attempt);
+  }
+  for (const std::uint64_t attempt : overdue)
+    on_result(attempt, unanswered({ErrorCode::kTimedOut, "another node leads now"}));
+}
+
+/// The error must not say that nothing was done if an earlier attempt may have taken effect.
+void RequestRouter::give_up(Waiting waiting, controller::CommandResult result) {
+  if (waiting.unknown_outcome) result.error = std::move(waiting.unknown_outcome);
+  std::move(waiting.done)(std::move(result));
 }
 
 }  // namespace millrace::node

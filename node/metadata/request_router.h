@@ -3,6 +3,7 @@
 #include <absl/functional/any_invocable.h>
 
 #include <deque>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -20,10 +21,13 @@ inline constexpr Duration kLeaderPatience = std::chrono::seconds(8);
 /// How long the leader's node may take for a request.
 inline constexpr Duration kForwardTimeout = std::chrono::seconds(30);
 
+/// How long the previous leader may still take for its response once another node leads.
+inline constexpr Duration kOldLeaderTimeout = std::chrono::milliseconds(500);
+
 /// Brings each request to the node that leads the quorum, and its result back. While nobody leads,
-/// requests wait. A request goes to another node again only when the first one said that it did
-/// nothing; where that is not known, the result says so. What comes from another node is carried
-/// out here or refused, never passed on: no request goes in circles.
+/// requests wait. After an unknown outcome the router retries admin commands, which it gives an id,
+/// and requests that do no harm twice; the result of any other says that its outcome is unknown. A
+/// request from another node runs here or is refused, so that none goes in circles.
 ///
 /// Owned by the metadata host; lives on its loop.
 class RequestRouter {
@@ -39,6 +43,10 @@ class RequestRouter {
     /// What this node knows of a quorum without a leader, for whoever has to mend it: the end of a
     /// sentence, or nothing.
     absl::AnyInvocable<std::string()> standing = [] { return std::string(); };
+    /// See Controller::new_command_id().
+    absl::AnyInvocable<std::optional<Uuid>()> new_id = [] { return std::optional<Uuid>(); };
+    /// The end of the metadata that this node knows to be committed.
+    absl::AnyInvocable<Offset()> committed_end = [] { return Offset(0); };
   };
 
   explicit RequestRouter(Exits exits) : exits_(std::move(exits)) {}
@@ -58,12 +66,22 @@ class RequestRouter {
   struct Waiting {
     controller::Request request;
     Done done;
-    MonotonicTime deadline;
+    MonotonicTime deadline;  // of the wait for a leader
+    MonotonicTime retries_until;
+    Offset metadata_end;                     // before the first attempt
+    std::optional<Error> unknown_outcome{};  // of an earlier attempt
+  };
+  struct InFlight {
+    Waiting waiting;
+    NodeId to;  // kNoNode: this node
+    std::optional<MonotonicTime> abandon_at{};
   };
 
   void send_waiting();
-  void forward(Waiting waiting);
-  void take_answer(Waiting waiting, Result<SharedBytes> answer);
+  void send(Waiting waiting);
+  void on_result(std::uint64_t attempt, controller::CommandResult result);
+  void abandon_old_leader();
+  static void give_up(Waiting waiting, controller::CommandResult result);
   void wait(Waiting waiting);
   controller::CommandResult nobody_leads();
 
@@ -71,6 +89,9 @@ class RequestRouter {
   std::optional<NodeId> leader_;
   bool active_here_ = false;
   std::deque<Waiting> waiting_;
+  std::map<std::uint64_t, InFlight> in_flight_;  // by attempt
+  std::uint64_t last_attempt_ = 0;
+  MonotonicTime now_;
 };
 
 }  // namespace millrace::node

@@ -139,15 +139,7 @@ class QuorumCluster:
         return json.loads(self.millrace(bootstrap, *arguments, "-o", "json").stdout)["items"]
 
     def describe(self):
-        """Waits for the end of an election, which a transfer or a loaded machine may have begun."""
-        def described():
-            try:
-                return self.items(self.addresses(), "quorum", "describe")
-            except AssertionError as error:
-                if "NOT_LEADER_OR_FOLLOWER" not in str(error):
-                    raise
-                return None
-        [item] = harness.wait_until(described, "the quorum to have a leader", 10)
+        [item] = self.items(self.addresses(), "quorum", "describe")
         return item
 
     def leader(self):

@@ -75,25 +75,15 @@ def kcat(*arguments):
 
 
 def set_password(address, user, password):
-    """For both kinds of SCRAM, as an administrator does.
-
-    On a busy machine the quorum may elect another leader during a change, whose outcome is then unknown. Setting a
-    password twice does no harm, so the client repeats such a request.
-    """
+    """For both kinds of SCRAM, as an administrator does."""
     program = """
 import sys
-from confluent_kafka import KafkaError, KafkaException, admin as a
+from confluent_kafka import admin as a
 address, user, password = sys.argv[1:]
 admin = a.AdminClient({"bootstrap.servers": address})
 for kind in a.ScramMechanism.SCRAM_SHA_256, a.ScramMechanism.SCRAM_SHA_512:
     change = a.UserScramCredentialUpsertion(user, a.ScramCredentialInfo(kind, 4096), password.encode())
-    for attempts_left in reversed(range(3)):
-        try:
-            admin.alter_user_scram_credentials([change])[user].result(10)
-            break
-        except KafkaException as error:
-            if error.args[0].code() != KafkaError.REQUEST_TIMED_OUT or not attempts_left:
-                raise
+    admin.alter_user_scram_credentials([change])[user].result(10)
 """
     harness.run(["/usr/bin/python3", "-c", program, address, user, password],
                 env={**os.environ, "PYTHONPATH": str(harness.require_client("python"))})

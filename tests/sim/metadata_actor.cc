@@ -18,7 +18,9 @@ MetadataActor::MetadataActor(NodeId id, controller::ImagePtr image, Random rando
                .ask =
                    [this](NodeId node, SharedBytes bytes, Duration timeout, Answer answer) {
                      exits_.ask(node, std::move(bytes), timeout, std::move(answer));
-                   }}) {}
+                   },
+               .new_id = [this] { return controller_.new_command_id(); },
+               .committed_end = [this] { return image()->end_offset(); }}) {}
 
 void MetadataActor::tick() {
   const auto now = exits_.now();

@@ -54,6 +54,12 @@ void MetadataOracle::judge(Step&, const controller::QuotaRecord&) {}
 void MetadataOracle::judge(Step&, const controller::MirrorRecord&) {}
 void MetadataOracle::judge(Step&, const controller::MirroredTopicRecord&) {}
 
+void MetadataOracle::judge(Step& step, const controller::CommandRecord& record) {
+  if (!command_ids_.insert(record.id).second)
+    violated_(
+        fmt::format("M13: a command takes effect for the second time at {}", step.at.value()));
+}
+
 void MetadataOracle::judge(Step& step, const controller::TopicRecord& record) {
   if (!topics_.try_emplace(record.id, TopicLife{record.name, step.at, std::nullopt}).second)
     violated_(fmt::format("M3: topic '{}' gets an id that another had: {}", record.name,

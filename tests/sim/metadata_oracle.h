@@ -19,7 +19,7 @@ std::string twin_of(std::string_view name);
 
 /// Knows what must never happen to the metadata, and looks after every entry, image and answer. It
 /// sees all nodes and all clients. What is checked, by the names of docs/invariants.md: M2, M3, M5
-/// to M9, M12, and M10 and M11 by its IsrOracle.
+/// to M9, M12, M13, and M10 and M11 by its IsrOracle.
 ///
 /// Keeps the history that is committed, told by whichever node applies an entry first.
 class MetadataOracle {
@@ -79,6 +79,7 @@ class MetadataOracle {
   void judge(Step& step, const controller::AclRecord& record);
   void judge(Step& step, const controller::ScramRecord& record);
   void judge(Step& step, const controller::QuotaRecord& record);
+  void judge(Step& step, const controller::CommandRecord& record);
   void judge(Step& step, const controller::MirrorRecord& record);
   void judge(Step& step, const controller::MirroredTopicRecord& record);
   void check_leader(const controller::MetadataImage& image, const TopicPartitionId& id,
@@ -109,6 +110,7 @@ class MetadataOracle {
   std::map<std::string, Offset>
       values_;  // of settings, by when they were set; clients use each once
   std::map<Registration, IncarnationId> registrations_;
+  std::set<Uuid> command_ids_;
   std::set<std::string> asked_deletions_;
   std::set<IncarnationId> asked_unfencing_;
   std::map<ProducerId, std::int64_t>
