@@ -19,6 +19,8 @@ struct BrokerState {
   NodeId id;
   std::string rack;  // empty if the broker has none
   bool is_fenced = false;
+  bool is_demoted = false;
+  bool is_cordoned = false;
 };
 
 /// A voter is missing if the quorum leader has not heard from the voter for this long, or has never

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 
+#include "controller/metadata/broker_flags.h"
 #include "controller/metadata/image.h"
 
 namespace millrace::health {
@@ -27,7 +28,8 @@ TopicState topic_state_of(const controller::Topic& topic) {
 std::vector<BrokerState> brokers_of_image(const controller::MetadataImage& image) {
   std::vector<BrokerState> brokers;
   for (const auto& [id, broker] : image.brokers())
-    brokers.push_back({id, broker.rack, broker.fenced});
+    brokers.push_back({id, broker.rack, broker.fenced, controller::is_demoted(image, id),
+                       controller::is_cordoned(image, id)});
   return brokers;
 }
 

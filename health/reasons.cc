@@ -186,6 +186,25 @@ HealthReasons fenced_brokers(const std::vector<BrokerState>& nodes) {
   return reasons;
 }
 
+HealthReasons restricted_brokers(const std::vector<BrokerState>& nodes) {
+  HealthReasons reasons;
+  for (const auto& node : nodes) {
+    if (node.is_demoted) {
+      reasons.push_back(about(node.id, "demoted",
+                              fmt::format("node {0} is demoted: it leads only where no other node "
+                                          "can; millrace node promote {0} reverses that",
+                                          node.id.value())));
+    }
+    if (node.is_cordoned) {
+      reasons.push_back(about(node.id, "cordoned",
+                              fmt::format("node {0} is cordoned: it gets no new replicas; millrace "
+                                          "node uncordon {0} reverses that",
+                                          node.id.value())));
+    }
+  }
+  return reasons;
+}
+
 HealthReasons leaderless_topics(const std::vector<TopicState>& topics) {
   HealthReasons reasons;
   for (const auto& topic : topics) {

@@ -37,6 +37,9 @@ HealthReasons rack_with_voter_majority(const QuorumState& quorum,
                                        const std::vector<BrokerState>& nodes);
 /// broker_fenced: a registered broker is fenced, and leads no partitions.
 HealthReasons fenced_brokers(const std::vector<BrokerState>& nodes);
+/// demoted, cordoned: an operator keeps leaderships or new replicas away from a node.
+HealthReasons restricted_brokers(const std::vector<BrokerState>& nodes);
+
 /// no_leader: partitions without a leader, one reason per topic.
 HealthReasons leaderless_topics(const std::vector<TopicState>& topics);
 /// log_offline: partitions whose leader cannot use their log, one reason per topic and leader.

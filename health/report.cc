@@ -33,6 +33,7 @@ HealthReport evaluate_health(const ClusterSnapshot& cluster) {
   add(topics_refusing_writes(cluster.topics));
   add(topics_without_margin(cluster.topics));
   add(under_replicated_topics(cluster.topics));
+  warn(restricted_brokers(cluster.brokers));
   warn(expiring_certificates(cluster.conditions));
   warn(unenforced_networks(cluster.unenforced_acls));
   report.racks = zone_safety(cluster, SingleReplicas::kCount).racks;

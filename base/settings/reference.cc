@@ -55,8 +55,11 @@ std::string remark(const SettingSpec& spec) {
     text += fmt::format(" **Kafka's default: {}.**", spec.kafka_default);
   }
   if (spec.effect == SettingEffect::kRefused) text += " *Other values are refused.*";
-  if (spec.scope == SettingScope::kCluster)
+  if (is_of_one_node(spec.name)) {
+    text += " *Only dynamic, for one node.*";
+  } else if (spec.scope == SettingScope::kCluster) {
     text += is_of_controller(spec.name) ? " *Dynamic, for all nodes only.*" : " *Dynamic.*";
+  }
   const char* separator = " Broker setting: ";
   for (const auto& synonym : spec.synonyms) {
     if (synonym.name.empty()) break;

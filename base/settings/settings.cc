@@ -222,6 +222,12 @@ Result<std::optional<std::string>> Settings::set(std::string_view name, std::str
   if (spec->effect == SettingEffect::kRefused && text != spec->fallback) {
     return fail(refused(name, "it does not exist yet and ignoring it would be unsafe"));
   }
+  if (is_of_one_node(name) && source != SettingSource::kDynamicBroker && text != spec->fallback) {
+    return fail(ErrorCode::kInvalidConfig,
+                fmt::format("{0} is stored in the cluster, not in a node's configuration: remove "
+                            "it, and run millrace config set --node ID '{0}={1}'",
+                            name, text));
+  }
   set_[std::string(name)][source] = std::move(text);
   if (spec->effect != SettingEffect::kNoEffect) return std::optional<std::string>();
   return std::optional(fmt::format("{} has no effect here", name));

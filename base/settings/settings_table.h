@@ -64,6 +64,9 @@ struct SettingFamily {
 
 /// Whether the controller alone reads this setting: it can be altered for all nodes, not for one.
 bool is_of_controller(std::string_view name);
+/// Whether the setting exists only as a dynamic setting of one node, because the controller reads
+/// it.
+bool is_of_one_node(std::string_view name);
 
 std::span<const SettingSpec> all_settings();
 std::span<const SettingFamily> setting_families();

@@ -60,7 +60,7 @@ constexpr SettingSpec kSettings[] = {
   {"log.dir", kList, "", kNode, kWorks, "Used where log.dirs is not set.", kAny, "", "/tmp/kafka-logs"},
   {"metadata.log.dir", kString, "", kNode, kNoEffect, "Directory of the metadata log; here it is in log.dirs."},
   {"remote.log.storage.system.enable", kBool, "false", kNode, kRefused, "Whether old segments may move to an object store."},
-  {"cordoned.log.dirs", kList, "", kNode, kRefused, "Directories that get no new partitions."},
+  {"cordoned.log.dirs", kList, "", kCluster, kWorks, "With *, the node gets no new replicas; see millrace node drain --cordon."},
   {"num.partitions", kInt, "1", kCluster, kWorks, "Partitions of a new topic that specifies no number.", {1, 100000}},
   {"default.replication.factor", kInt, "1", kCluster, kWorks, "Replicas of a new topic that specifies no number. Not set: 3, or as many as there are nodes.", {1, 32767}},
   {"min.insync.replicas", kInt, "1", kCluster, kWorks, "Replicas that have to be in sync for acks=all, in topics without a value of their own; all where a topic has fewer. Not set: 2 of three or more replicas, else 1.", kFromOne},
@@ -114,7 +114,7 @@ constexpr SettingSpec kSettings[] = {
   {"leader.replication.throttled.rate", kLong, "9223372036854775807", kCluster, kWorks, "Bytes per second that a node sends to replicas outside the ISR, for the partitions in leader.replication.throttled.replicas.", kFromZero},
   {"follower.replication.throttled.rate", kLong, "9223372036854775807", kCluster, kWorks, "Bytes per second that a node receives for its replicas in follower.replication.throttled.replicas while they are outside the ISR. The leaders apply it, so a value in a file has to be the same on all nodes.", kFromZero},
   {"replica.alter.log.dirs.io.max.bytes.per.second", kLong, "9223372036854775807", kCluster, kNoEffect, "Limit for moves between directories of one broker.", kFromZero},
-  {"auto.leader.rebalance.enable", kBool, "true", kNode, kNoEffect, "Whether leadership goes back to the first replica; here it does."},
+  {"auto.leader.rebalance.enable", kBool, "true", kNode, kWorks, "Whether leadership goes back to the preferred replica by itself. The value of the quorum's leader applies."},
   {"replica.selector.class", kString, "", kCluster, kWorks, "Which replica consumers read from: the leader, or with org.apache.kafka.common.replica.RackAwareReplicaSelector an in-sync one in the rack that they name in client.rack."},
   {"broker.session.timeout.ms", kInt, "3000", kNode, kWorks, "A broker that sends no heartbeat for this long is fenced.", kFromOne, "", "9000"},
   {"broker.heartbeat.interval.ms", kInt, "500", kNode, kWorks, "Time between two heartbeats of a broker.", kFromOne, "", "2000"},
@@ -243,6 +243,7 @@ constexpr SettingSpec kSettings[] = {
   {"millrace.scrub.interval.ms", kLong, "604800000", kCluster, kWorks, "Every replica is read from the disk and checked within this time; 0: never.", {0, 31536000000}},
   {"millrace.scrub.bytes.per.second", kLong, "20000000", kCluster, kWorks, "Limit for the bytes that the scrubber of a node reads per second.", kFromOne},
   {"millrace.slow.disk.threshold.ms", kInt, "100", kNode, kWorks, "A node whose syncs take longer than this, and five times as long as those of the others, gives up its leaderships and leaves the ISR where it is not needed; 0: never.", kFromZero},
+  {"millrace.demoted", kBool, "false", kCluster, kWorks, "Whether the node leads only where no other can; see millrace node demote."},
   {"millrace.fast.fence.enable", kBool, "true", kNode, kWorks, "Whether a node whose process is proven dead is fenced as a broker and replaced as the quorum leader at once; off: only after its session timeout, and after an election timeout. Switch it off where a proxy or address translation answers for nodes."},
   {"millrace.log.level", kString, "info", kCluster, kWorks, "Least severe lines that are logged.", kAny, "debug|info|warn|error"},
   // Topic settings
@@ -296,6 +297,10 @@ bool is_of_controller(std::string_view name) {
                                          "min.insync.replicas", "delete.topic.enable",
                                          "millrace.partitions.max"};
   return std::find(std::begin(kNames), std::end(kNames), name) != std::end(kNames);
+}
+
+bool is_of_one_node(std::string_view name) {
+  return name == "millrace.demoted" || name == "cordoned.log.dirs";
 }
 
 std::span<const SettingSpec> all_settings() {

@@ -1,6 +1,7 @@
 #include "broker/handler_support/fetch_scope.h"
 
 #include "broker/requests/error_map.h"
+#include "controller/metadata/broker_flags.h"
 
 namespace millrace::broker {
 
@@ -127,6 +128,7 @@ void choose_replicas(HandlerContext& context, const Call& call, const std::strin
     if (slot.refusal != KafkaError::kNone || state == nullptr) continue;
     if (state->leader == self) {
       if (names_nearer) slot.nearer = replica_in_rack(metadata, call, rack, *state);
+      if (controller::is_demoted(metadata.image(), slot.nearer)) slot.nearer = kNoNode;
     } else if (!controller::contains(state->isr, self)) {
       slot.refusal = KafkaError::kNotLeaderOrFollower;
     }

@@ -7,6 +7,7 @@
 #include "broker/requests/error_map.h"
 #include "broker/requests/fan_out_request.h"
 #include "broker/transactions/late_transaction.h"
+#include "controller/metadata/broker_flags.h"
 
 namespace millrace::broker {
 
@@ -53,6 +54,8 @@ class PendingDescribeLogDirs final : public FanOutRequest<ReplicaInfoResponse> {
         directory.usable_bytes = static_cast<std::int64_t>(space->free_bytes);
       }
     }
+    directory.is_cordoned =
+        controller::is_cordoned(context.metadata().image(), context.config().node_id);
     directory.is_full = status.is_disk_full;
     directory.slow_reason = status.slow_disk;
     response.certificate_state = status.certificate.state;

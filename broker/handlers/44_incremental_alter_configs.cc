@@ -7,6 +7,7 @@
 #include "broker/handler_support/pending_alter_configs.h"
 #include "broker/loggers.h"
 #include "broker/requests/error_map.h"
+#include "controller/metadata/broker_flags.h"
 
 namespace millrace::broker {
 
@@ -39,6 +40,16 @@ Status alter_loggers(const ShardConfig& node, const Request::AlterConfigsResourc
     }
   }
   return {};
+}
+
+/// The controller does not know the path of this node's only log directory.
+std::optional<std::string> value_to_store(const ShardConfig& node,
+                                          const Request::AlterConfigsResource& resource,
+                                          const Request::AlterableConfig& config) {
+  const bool names_own_directory = config.name == controller::kCordonedSetting &&
+                                   resource.resource_name == to_string(node.node_id) &&
+                                   config.value == node.log_directory;
+  return names_own_directory ? "*" : config.value;
 }
 
 /// Scripts make Kafka reload a certificate by setting its file to the path that it has already.
@@ -95,7 +106,7 @@ void start_incremental_alter_configs(HandlerContext& context, Call call, Request
       if (is_certificate_reload(context.config(), resource, config)) continue;
       changes->push_back({config.name,
                           static_cast<controller::ConfigOperation>(config.config_operation),
-                          config.value});
+                          value_to_store(context.config(), resource, config)});
     }
   }
   submit_or_reply(context, std::move(altering));

@@ -1,6 +1,7 @@
 #include "broker/handlers/60_describe_cluster.h"
 
 #include "base/utf8.h"
+#include "controller/metadata/broker_flags.h"
 
 namespace millrace::broker {
 
@@ -30,6 +31,8 @@ void add_brokers(HandlerContext& context, const Call& call, bool with_fenced,
     row.port = endpoint->port;
     if (!broker.rack.empty()) row.rack = as_utf8(broker.rack);
     row.is_fenced = broker.fenced;
+    row.is_demoted = controller::is_demoted(context.metadata().image(), id);
+    row.is_cordoned = controller::is_cordoned(context.metadata().image(), id);
   }
 }
 

@@ -159,7 +159,8 @@ std::vector<Field> reason_fields() {
            "no_quorum_leader, voter_missing, few_voters, rack_decides, broker_fenced, no_leader, "
            "log_offline, node_unreachable, disk_full, disk_slow, damaged, damaged_waiting, "
            "certificate, no_authorizer, acl_network, writes_refused, "
-           "late_transaction, no_margin or under_replicated"},
+           "late_transaction, link_broken, link_slow, metadata_differs, demoted, cordoned, "
+           "no_margin or under_replicated"},
           {"subject", FieldType::kString, "the affected node or topic"},
           {"message", FieldType::kString, "what is wrong and what to do"}};
 }
@@ -197,7 +198,8 @@ Command cluster_health_command() {
                             false, rack_fields()},
                            {"warnings", FieldType::kObjects,
                             "what will make it unhealthy: certificates that expire soon, fewer "
-                            "than three voters; and ACLs for networks that do not match yet",
+                            "than three voters; slow links, demoted and cordoned nodes; and ACLs "
+                            "for networks that do not match yet",
                             false, reason_fields()}},
                 .columns = {{"KIND", "reasons.kind"},
                             {"SUBJECT", "reasons.subject"},

@@ -77,7 +77,8 @@ health::ClusterSnapshot snapshot_of(const std::vector<NodeView>& brokers,
                                     const std::map<std::string, TopicConfigs>& configs) {
   health::ClusterSnapshot cluster;
   for (const auto& broker : brokers)
-    cluster.brokers.push_back({broker.id, broker.rack.value_or(""), broker.fenced.value_or(false)});
+    cluster.brokers.push_back({broker.id, broker.rack.value_or(""), broker.fenced.value_or(false),
+                               broker.is_demoted, broker.is_cordoned});
   if (quorum) cluster.quorum = {quorum->leader, quorum->voters, quorum->tells_times};
   for (const auto& topic : topics) cluster.topics.push_back(topic_state_of(topic, configs));
   return cluster;

@@ -20,6 +20,8 @@ NodeView node_of(const DescribeClusterResponse::DescribeClusterBroker& broker) {
   node.port = broker.port;
   node.rack = broker.rack;
   node.fenced = broker.is_fenced;
+  node.is_demoted = broker.is_demoted;
+  node.is_cordoned = broker.is_cordoned;
   return node;
 }
 
@@ -120,6 +122,8 @@ Json node_json(const NodeView& node) {
                {"replica_count", node.replica_count}};
   json["directory_id"] = replica && replica->directory_id ? Json(*replica->directory_id) : Json();
   json["last_fetch_ms_ago"] = replica ? json_of(replica->last_fetch_ms_ago) : Json();
+  json["demoted"] = node.is_demoted;
+  json["cordoned"] = node.is_cordoned;
   return json;
 }
 
@@ -147,7 +151,9 @@ Shape node_shape() {
            {"last_fetch_ms_ago", FieldType::kInteger,
             "ms since its last contact with the quorum's leader; null for the leader and if there "
             "was none",
-            true}},
+            true},
+           {"demoted", FieldType::kBoolean, "whether it leads only where no other node can"},
+           {"cordoned", FieldType::kBoolean, "whether it gets no new replicas"}},
       .columns = {{"NODE", "node_id"},
                   {"HOST", "host"},
                   {"PORT", "port"},
@@ -158,7 +164,9 @@ Shape node_shape() {
                   {"LEADERS", "leader_count"},
                   {"REPLICAS", "replica_count"},
                   {"FETCH_MS_AGO", "last_fetch_ms_ago", true},
-                  {"DIRECTORY_ID", "directory_id", true}},
+                  {"DIRECTORY_ID", "directory_id", true},
+                  {"DEMOTED", "demoted", true},
+                  {"CORDONED", "cordoned", true}},
       .name = "node_id"};
 }
 

@@ -23,6 +23,8 @@ struct NodeView {
   std::optional<QuorumReplica> replica;  // its copy of the metadata log
   int leader_count = 0;
   int replica_count = 0;
+  bool is_demoted = false;
+  bool is_cordoned = false;
 };
 
 /// Registered brokers by id, fenced ones included as far as the cluster tells them.

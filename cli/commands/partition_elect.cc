@@ -69,9 +69,7 @@ std::vector<NodeId> candidates_of(const ClusterPlacement& placement, const Place
 /// For each partition without a leader, chooses the largest replica that is alive.
 std::vector<PlannedElection> unclean(Client& client, const ClusterPlacement& placement,
                                      const std::vector<PlacedPartition>& chosen, Outcome& outcome) {
-  std::set<NodeId> alive;
-  for (const auto& host : placement.hosts)
-    if (host.accepts_replicas) alive.insert(host.id);
+  const std::set<NodeId>& alive = placement.unfenced;
   std::vector<PlannedElection> wanted;
   std::optional<ReplicaSizes> sizes;
   for (const auto& each : chosen) {

@@ -68,8 +68,11 @@ Answer<ClusterPlacement> read_placement(Client& client) {
   ClusterPlacement placement;
   const auto brokers = registered_brokers(client);
   if (!brokers) return problem(brokers.error());
-  for (const auto& node : brokers->nodes)
-    placement.hosts.push_back({node.id, node.rack.value_or(""), !node.fenced.value_or(false)});
+  for (const auto& node : brokers->nodes) {
+    const bool is_unfenced = !node.fenced.value_or(false);
+    if (is_unfenced) placement.unfenced.insert(node.id);
+    placement.hosts.push_back({node.id, node.rack.value_or(""), is_unfenced && !node.is_cordoned});
+  }
   auto moving = list_reassignments(client);
   if (!moving) return problem(moving.error());
   placement.moving = std::move(*moving);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <set>
 #include <vector>
 
 #include "cli/client/client.h"
@@ -24,6 +25,7 @@ struct ClusterPlacement {
   std::vector<PlacedPartition> partitions;  // with the replicas that they will have
   std::vector<MovingPartition> moving;
   kafka::MetadataResponse metadata;
+  std::set<NodeId> unfenced{};
 
   [[nodiscard]] const PlacedPartition* find(const std::string& topic, PartitionIndex index) const;
   [[nodiscard]] bool has_node(NodeId id) const;

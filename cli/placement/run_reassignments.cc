@@ -152,7 +152,7 @@ Answer<void> check_disk_space(Client& client, const ClusterPlacement& placement,
       nodes.insert(partition->replicas.begin(), partition->replicas.end());
   }
   for (const auto& host : placement.hosts)
-    if (!host.accepts_replicas) nodes.erase(host.id);
+    if (!placement.unfenced.contains(host.id)) nodes.erase(host.id);
   const auto sizes = replica_sizes(client, placement.metadata, nodes);
   for (const auto& [id, partitions] : added) {
     std::int64_t needed = 0;

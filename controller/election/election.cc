@@ -9,21 +9,21 @@
 namespace millrace::controller {
 namespace {
 
-/// The first replica of the assignment that is alive and among `members`; kNoNode when none is.
-NodeId first_among(const SmallList<NodeId, 4>& members, const Partition& partition,
-                   const IsAlive& is_alive) {
-  const auto found = std::find_if(partition.replicas.begin(), partition.replicas.end(),
-                                  [&](NodeId id) { return contains(members, id) && is_alive(id); });
-  return found == partition.replicas.end() ? kNoNode : *found;
+/// Returns kNoNode if none of `members` is alive.
+NodeId chosen_among(const SmallList<NodeId, 4>& members, const Partition& partition,
+                    const IsAlive& is_alive, const LeaderChoice& choice) {
+  return choice.choose(partition, [&](NodeId id) { return contains(members, id) && is_alive(id); });
 }
 
 /// Who leads when `isr` is the ISR of what was `partition`.
-Leadership led(const Partition& partition, SmallList<NodeId, 4> isr, const IsAlive& is_alive) {
+Leadership led(const Partition& partition, SmallList<NodeId, 4> isr, const IsAlive& is_alive,
+               const LeaderChoice& choice) {
   const bool stays = contains(isr, partition.leader) && is_alive(partition.leader);
-  auto leader = stays ? partition.leader : first_among(isr, partition, is_alive);
+  auto leader = stays ? partition.leader : chosen_among(isr, partition, is_alive, choice);
   if (leader == kNoNode) {
-    leader = first_among(planted(Bug::kElrIgnored) ? partition.replicas : elr_after(partition, isr),
-                         partition, is_alive);
+    leader =
+        chosen_among(planted(Bug::kElrIgnored) ? partition.replicas : elr_after(partition, isr),
+                     partition, is_alive, choice);
     if (leader != kNoNode) isr = {leader};
   }
   return {{}, leader, std::move(isr)};
@@ -36,32 +36,33 @@ void remove(List& members, NodeId id) {
 
 }  // namespace
 
-NodeId preferred_leader(const Partition& partition, const IsAlive& is_alive) {
-  return first_among(partition.isr, partition, is_alive);
+NodeId preferred_leader(const Partition& partition, const IsAlive& is_alive,
+                        const LeaderChoice& choice) {
+  return chosen_among(partition.isr, partition, is_alive, choice);
 }
 
 std::optional<Leadership> elected(const Partition& partition, const Stays& stays,
-                                  const IsAlive& is_alive) {
+                                  const IsAlive& is_alive, const LeaderChoice& choice) {
   const auto& before = partition.isr;
   if (is_alive(partition.leader) && std::all_of(before.begin(), before.end(), stays))
     return std::nullopt;  // most are settled
   SmallList<NodeId, 4> isr;
   std::copy_if(before.begin(), before.end(), std::back_inserter(isr), stays);
-  auto now = led(partition, std::move(isr), is_alive);
+  auto now = led(partition, std::move(isr), is_alive, choice);
   if (now.leader == kNoNode) now.isr = before;
   if (now.leader == partition.leader && now.isr == before) return std::nullopt;
   return now;
 }
 
 std::optional<Partition> without(const Partition& partition, NodeId replica, DirectoryId directory,
-                                 const IsAlive& is_alive) {
+                                 const IsAlive& is_alive, const LeaderChoice& choice) {
   auto after = partition;
   remove(after.isr, replica);
   remove(after.elr, replica);
   for (std::size_t i = 0; i < after.replicas.size() && i < after.directories.size(); ++i) {
     if (after.replicas[i] == replica) after.directories[i] = directory;
   }
-  const auto now = led(after, after.isr, is_alive);
+  const auto now = led(after, after.isr, is_alive, choice);
   if (now.leader == partition.leader && now.isr == partition.isr && after == partition)
     return std::nullopt;
   lead(after, now);
@@ -69,10 +70,10 @@ std::optional<Partition> without(const Partition& partition, NodeId replica, Dir
 }
 
 std::optional<Leadership> handed_over(const Partition& partition, NodeId leader,
-                                      const IsAlive& is_alive) {
+                                      const IsAlive& is_alive, const LeaderChoice& choice) {
   if (partition.leader != leader) return std::nullopt;
   const auto next =
-      preferred_leader(partition, [&](NodeId id) { return id != leader && is_alive(id); });
+      preferred_leader(partition, [&](NodeId id) { return id != leader && is_alive(id); }, choice);
   if (next == kNoNode) return std::nullopt;
   return Leadership{{}, next, partition.isr};
 }

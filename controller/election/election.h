@@ -3,6 +3,7 @@
 #include <functional>
 #include <optional>
 
+#include "controller/election/leader_choice.h"
 #include "controller/metadata/image.h"
 
 /// Who leads a partition: pure functions of its state and of who is alive. Only a member of the ISR
@@ -19,27 +20,28 @@ using IsAlive = std::function<bool(NodeId)>;
 /// Whether a member of the ISR keeps its place.
 using Stays = std::function<bool(NodeId)>;
 
-/// The first replica of the assignment that is alive and in the ISR; kNoNode when none is.
-NodeId preferred_leader(const Partition& partition, const IsAlive& is_alive);
+/// The chosen one of the replicas that are alive and in the ISR; kNoNode when none is.
+NodeId preferred_leader(const Partition& partition, const IsAlive& is_alive,
+                        const LeaderChoice& choice = {});
 
 /// The leadership once those who do not stay have left the ISR. A leader that is alive stays, else
-/// the first replica in the ISR that is leads, else the first in the ELR, which is the ISR from
+/// a live member of the ISR is chosen, else one of the ELR, which is the ISR from
 /// then on. Where nobody can lead nobody leaves: nothing is committed until one of them is back,
 /// and the first will do. Nothing when it is so already. The index of the partition is the caller's
 /// to set.
 std::optional<Leadership> elected(const Partition& partition, const Stays& stays,
-                                  const IsAlive& is_alive);
+                                  const IsAlive& is_alive, const LeaderChoice& choice = {});
 
 /// The state in which `replica`, which misses records, is out of ISR and ELR even as their last
 /// member. It has them again when a leader says so; without any member nobody ever leads.
 /// `directory` is where the replica lies from now on. Nothing when the state is so already.
 std::optional<Partition> without(const Partition& partition, NodeId replica, DirectoryId directory,
-                                 const IsAlive& is_alive);
+                                 const IsAlive& is_alive, const LeaderChoice& choice = {});
 
 /// The leadership of another living member of the ISR than `leader`, which stays in it. Nothing
 /// when `leader` does not lead or there is no other. The index is the caller's, as above.
 std::optional<Leadership> handed_over(const Partition& partition, NodeId leader,
-                                      const IsAlive& is_alive);
+                                      const IsAlive& is_alive, const LeaderChoice& choice = {});
 
 /// The leadership of the first replica of the assignment. Nothing when it leads already, or is not
 /// alive, or not in the ISR, and where nobody leads. The index is the caller's, as above.

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/settings/address_limit.h"
 #include "base/settings/listener_prefix.h"
+#include "controller/metadata/broker_flags.h"
 #include "controller/metadata/codec.h"
 #include "controller/metadata/group_settings.h"
 #include "controller/ops/internal_topics.h"
@@ -68,7 +69,7 @@ Result<const SettingSpec*> alterable(bool topic, const std::string& name) {
 Result<std::string> checked(bool topic, const SettingSpec& spec, const std::string& value) {
   if (topic) return check_topic_setting(spec.name, value);
   Settings probe;
-  auto set = probe.set(spec.name, value);
+  auto set = probe.set(spec.name, value, SettingSource::kDynamicBroker);
   if (!set) return fail(set.error());
   return probe.text(spec.name);
 }
@@ -111,6 +112,10 @@ Status change_one(const Context& context, bool topic, const ConfigChange& change
   if (!change.value) return fail(ErrorCode::kInvalidConfig, "no value for " + change.name);
   auto value = *change.value;
   RETURN_IF_ERROR(check_connection_limit(context.image, *spec, change.name, value));
+  if (change.name == kCordonedSetting && !value.empty() && value != "*") {
+    return fail(ErrorCode::kInvalidConfig,
+                fmt::format("{}: a node has one log directory; set * to cordon it", change.name));
+  }
   if (change.operation != ConfigOperation::kSet) {
     if (spec->type != SettingType::kList) {
       return fail(ErrorCode::kInvalidConfig,
@@ -282,6 +287,8 @@ Result<MetadataTransaction> alter(const Context& context, const AlterConfig& res
       return fail(ErrorCode::kInvalidConfig,
                   change.name + " applies to all nodes: alter it without naming a broker");
     }
+    if (!is_topic && broker == kNoNode && !is_deleted && is_of_one_node(change.name))
+      return fail(ErrorCode::kInvalidConfig, change.name + " applies to one node: name the broker");
     RETURN_IF_ERROR(change_one(context, is_topic, change, after));
   }
   RETURN_IF_ERROR(check_setting_versions(context.image, before, after));

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include "controller/election/election.h"
+#include "controller/metadata/broker_flags.h"
 #include "controller/metadata/codec.h"
 #include "controller/metadata/leadership.h"
 #include "controller/metadata/reassignment.h"
@@ -10,10 +11,17 @@
 namespace millrace::controller {
 namespace {
 
-Result<Partition> elect_preferred(const Partition& state, const IsAlive& is_alive) {
+Result<Partition> elect_preferred(const MetadataImage& image, const Partition& state,
+                                  const IsAlive& is_alive) {
   const auto first = state.replicas.front();
   if (state.leader == first)
     return fail(ErrorCode::kElectionNotNeeded, "the preferred replica leads already");
+  if (is_demoted(image, first)) {
+    return fail(ErrorCode::kPreferredLeaderNotAvailable,
+                fmt::format("the preferred replica, broker {0}, is demoted; millrace node promote "
+                            "{0} reverses that",
+                            first.value()));
+  }
   const auto now = preferred_leadership(state, is_alive);
   if (!now) {
     return fail(ErrorCode::kPreferredLeaderNotAvailable,
@@ -78,7 +86,7 @@ Plan plan(const Context& context, const ElectLeaders& command) {
       item.error = Error{ErrorCode::kInvalidRequest, "the partition is named twice"};
     } else {
       auto after = command.is_unclean ? elect_unclean(context, *state, is_alive)
-                                      : elect_preferred(*state, is_alive);
+                                      : elect_preferred(context.image, *state, is_alive);
       if (after) {
         plan.records.push_back(PartitionRecord{{topic->id, each.partition}, std::move(*after)});
       } else {

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "controller/election/election.h"
+#include "controller/metadata/broker_flags.h"
 #include "controller/metadata/leadership.h"
 #include "controller/planted.h"
 
@@ -11,8 +12,8 @@ namespace millrace::controller {
 namespace {
 
 /// What becomes of a partition's leadership; nothing: it stays.
-using Change =
-    std::function<std::optional<Leadership>(const TopicPartitionId& id, const Partition& state)>;
+using Change = std::function<std::optional<Leadership>(
+    const TopicPartitionId& id, const Partition& state, const LeaderChoice& choice)>;
 
 /// Calls `visit` with each partition and its id.
 template <class Visit>
@@ -25,11 +26,13 @@ void for_each_partition(const Topic& topic, const Visit& visit) {
 /// A record for each topic with partitions that `change` changes.
 MetadataTransaction changes(const MetadataImage& image, const Change& change) {
   MetadataTransaction records;
+  LeaderChoice choice(demoted_brokers(image));
   for (const auto* topic : image.topics()) {
     LeadershipRecord record{topic->id, {}};
     for_each_partition(*topic, [&](const TopicPartitionId& id, const Partition& state) {
-      auto now = change(id, state);
+      auto now = change(id, state, choice);
       if (!now) return;
+      if (now->leader != state.leader) choice.count_gain(now->leader);
       now->partition = id.partition;
       record.changes.push_back(std::move(*now));
     });
@@ -78,8 +81,9 @@ MetadataTransaction fence(const MetadataImage& image, const std::set<NodeId>& de
   for (const auto id : dead) alive.erase(id);
   const auto stays = [&](NodeId id) { return dead.count(id) == 0; };
   auto records =
-      changes(image, [&, is_alive = in(alive)](const TopicPartitionId&, const Partition& state) {
-        return elected(state, stays, is_alive);
+      changes(image, [&, is_alive = in(alive)](const TopicPartitionId&, const Partition& state,
+                                               const LeaderChoice& choice) {
+        return elected(state, stays, is_alive, choice);
       });
   for (const auto id : dead) records.push_back(BrokerFenceRecord{id, true});
   return records;
@@ -92,16 +96,17 @@ MetadataTransaction restarted(const MetadataImage& image, const BrokerRecord& br
   alive.erase(broker.id);
   const auto is_alive = in(alive);
   MetadataTransaction moved;
-  auto records = changes(image, [&](const TopicPartitionId& id, const Partition& state) {
-    const auto stays = [&](NodeId member) {
-      return member != broker.id || !has_enough_without(state, member, serving);
-    };
-    const bool is_whole = lost.count(id) == 0 && !lies_elsewhere(state, broker);
-    if (is_whole || planted(Bug::kLostKept)) return elected(state, stays, is_alive);
-    auto after = without(state, broker.id, broker.directory, is_alive);
-    if (after) moved.push_back(PartitionRecord{id, std::move(*after)});
-    return std::optional<Leadership>();
-  });
+  auto records = changes(
+      image, [&](const TopicPartitionId& id, const Partition& state, const LeaderChoice& choice) {
+        const auto stays = [&](NodeId member) {
+          return member != broker.id || !has_enough_without(state, member, serving);
+        };
+        const bool is_whole = lost.count(id) == 0 && !lies_elsewhere(state, broker);
+        if (is_whole || planted(Bug::kLostKept)) return elected(state, stays, is_alive, choice);
+        auto after = without(state, broker.id, broker.directory, is_alive, choice);
+        if (after) moved.push_back(PartitionRecord{id, std::move(*after)});
+        return std::optional<Leadership>();
+      });
   std::move(moved.begin(), moved.end(), std::back_inserter(records));
   return records;
 }
@@ -155,26 +160,47 @@ MetadataTransaction evict_corrupt_replica(
 MetadataTransaction demote(const MetadataImage& image, NodeId id, const std::set<NodeId>& serving,
                            const UnreadableReplicas& unreadable, bool is_hung) {
   const auto stays = [id](NodeId member) { return member != id; };
-  return changes(image, [&, is_alive = in(serving)](const TopicPartitionId& partition,
-                                                    const Partition& state) {
-    const auto is_damaged = [&](NodeId member) {
-      return member != id && unreadable.contains(partition, member);
-    };
-    if (state.leader != id) return std::optional<Leadership>();
-    const bool is_replaceable =
-        is_hung ? count_without(state, id, serving) > 0
-                : has_enough_without(state, id, serving) &&
-                      std::none_of(state.isr.begin(), state.isr.end(), is_damaged);
-    return is_replaceable ? elected(state, stays, is_alive) : std::nullopt;
-  });
+  return changes(
+      image, [&, is_alive = in(serving)](const TopicPartitionId& partition, const Partition& state,
+                                         const LeaderChoice& choice) {
+        const auto is_damaged = [&](NodeId member) {
+          return member != id && unreadable.contains(partition, member);
+        };
+        if (state.leader != id) return std::optional<Leadership>();
+        const bool is_replaceable =
+            is_hung ? count_without(state, id, serving) > 0
+                    : has_enough_without(state, id, serving) &&
+                          std::none_of(state.isr.begin(), state.isr.end(), is_damaged);
+        return is_replaceable ? elected(state, stays, is_alive, choice) : std::nullopt;
+      });
+}
+
+MetadataTransaction move_leaders_off_demoted(const MetadataImage& image,
+                                             const std::set<NodeId>& successors,
+                                             const UnreadableReplicas& unreadable) {
+  const auto demoted = demoted_brokers(image);
+  if (demoted.empty()) return {};
+  std::size_t moved = 0;
+  return changes(
+      image, [&](const TopicPartitionId& id, const Partition& state, const LeaderChoice& choice) {
+        if (moved >= kHandOverMax || !demoted.contains(state.leader))
+          return std::optional<Leadership>();
+        const auto may_lead = [&](NodeId node) {
+          return successors.contains(node) && !unreadable.contains(id, node);
+        };
+        auto now = handed_over(state, state.leader, may_lead, choice);
+        if (now) ++moved;
+        return now;
+      });
 }
 
 MetadataTransaction unfence(const MetadataImage& image, NodeId id) {
   auto alive = alive_in(image);
   alive.insert(id);
   auto records =
-      changes(image, [is_alive = in(alive)](const TopicPartitionId&, const Partition& state) {
-        return elected(state, [](NodeId) { return true; }, is_alive);
+      changes(image, [is_alive = in(alive)](const TopicPartitionId&, const Partition& state,
+                                            const LeaderChoice& choice) {
+        return elected(state, [](NodeId) { return true; }, is_alive, choice);
       });
   records.insert(records.begin(), BrokerFenceRecord{id, false});
   return records;
@@ -184,8 +210,9 @@ MetadataTransaction hand_over(const MetadataImage& image, NodeId id) {
   const auto alive = alive_in(image);
   std::size_t moved = 0;
   auto moves =
-      changes(image, [&, is_alive = in(alive)](const TopicPartitionId&, const Partition& state) {
-        auto now = moved > kHandOverMax ? std::nullopt : handed_over(state, id, is_alive);
+      changes(image, [&, is_alive = in(alive)](const TopicPartitionId&, const Partition& state,
+                                               const LeaderChoice& choice) {
+        auto now = moved > kHandOverMax ? std::nullopt : handed_over(state, id, is_alive, choice);
         if (now && ++moved > kHandOverMax) now.reset();
         return now;
       });
@@ -196,15 +223,16 @@ MetadataTransaction elect_preferred_leaders(const MetadataImage& image,
                                             const std::set<NodeId>& steady,
                                             const UnreadableReplicas& unreadable) {
   std::size_t moved = 0;
-  return changes(image, [&](const TopicPartitionId& id, const Partition& state) {
-    const auto may_lead = [&](NodeId node) {
-      return steady.count(node) != 0 && !unreadable.contains(id, node);
-    };
-    auto now =
-        moved < kPreferredElectionsMax ? preferred_leadership(state, may_lead) : std::nullopt;
-    if (now) ++moved;
-    return now;
-  });
+  return changes(
+      image, [&](const TopicPartitionId& id, const Partition& state, const LeaderChoice&) {
+        const auto may_lead = [&](NodeId node) {
+          return steady.count(node) != 0 && !unreadable.contains(id, node);
+        };
+        auto now =
+            moved < kPreferredElectionsMax ? preferred_leadership(state, may_lead) : std::nullopt;
+        if (now) ++moved;
+        return now;
+      });
 }
 
 }  // namespace millrace::controller

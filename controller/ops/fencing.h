@@ -61,6 +61,12 @@ MetadataTransaction evict_corrupt_replica(
 MetadataTransaction demote(const MetadataImage& image, NodeId id, const std::set<NodeId>& serving,
                            const UnreadableReplicas& unreadable, bool is_hung);
 
+/// Moves at most kHandOverMax leaderships from demoted brokers to ISR members among `successors`.
+/// The ISRs do not change.
+MetadataTransaction move_leaders_off_demoted(const MetadataImage& image,
+                                             const std::set<NodeId>& successors,
+                                             const UnreadableReplicas& unreadable);
+
 /// Unfences the broker; it leads what nobody else can.
 MetadataTransaction unfence(const MetadataImage& image, NodeId id);
 

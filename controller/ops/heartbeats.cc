@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include "controller/metadata/broker_flags.h"
 #include "controller/ops/fencing.h"
 #include "controller/ops/internal_topics.h"
 #include "controller/ops/min_isr.h"
@@ -73,6 +74,8 @@ MetadataTransaction tidy_up(const Context& context) {
       return raised;
   }
   context.unreadable.forget_outside_isr(context.image);
+  if (!context.settings.get_bool("auto.leader.rebalance.enable")) return {};
+  std::erase_if(steady->brokers, [&](NodeId id) { return is_demoted(context.image, id); });
   return elect_preferred_leaders(context.image, steady->brokers, context.unreadable);
 }
 
@@ -89,6 +92,12 @@ MetadataTransaction plan_tick(const Context& context) {
   }
   if (!expired.empty()) return fence(context.image, expired);
   if (leaving) return hand_over(context.image, *leaving);
+  auto successors = serving_in(context);
+  std::erase_if(successors, [&](NodeId id) {
+    return is_demoted(context.image, id) || context.liveness.is_disk_slow(id);
+  });
+  auto moved = move_leaders_off_demoted(context.image, successors, context.unreadable);
+  if (!moved.empty()) return moved;
   return tidy_up(context);
 }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "controller/metadata/broker_flags.h"
 #include "controller/metadata/codec.h"
 #include "controller/metadata/reassignment.h"
 #include "controller/ops/moves.h"
@@ -34,7 +35,7 @@ MetadataTransaction raise(const Context& context, const std::set<NodeId>& broker
                           const Topic& topic, std::size_t factor) {
   std::vector<ReplicaHost> hosts;
   for (const auto& [id, broker] : context.image.brokers())
-    hosts.push_back({id, broker.rack, brokers.contains(id)});
+    hosts.push_back({id, broker.rack, brokers.contains(id) && !is_cordoned(context.image, id)});
   std::vector<PlacedPartition> partitions;
   for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
     if (!is_short_of(topic.partitions[i], factor)) continue;
@@ -53,6 +54,11 @@ MetadataTransaction raise(const Context& context, const std::set<NodeId>& broker
 }
 
 }  // namespace
+
+bool is_coordinator_topic(std::string_view topic) {
+  return std::ranges::find(kInternalTopics, topic, &InternalTopic::name) !=
+         std::end(kInternalTopics);
+}
 
 Status keep_compacted(std::string_view topic, const SettingMap& before, SettingMap& after) {
   constexpr std::string_view kCleanup = "cleanup.policy";

@@ -14,4 +14,7 @@ Status keep_compacted(std::string_view topic, const SettingMap& before, SettingM
 /// on `brokers`. Returns the records that start the reassignments, for one topic at a time.
 MetadataTransaction expand_internal_topics(const Context& context, const std::set<NodeId>& brokers);
 
+/// Whether this is one of the internal topics of groups, transactions and share groups.
+bool is_coordinator_topic(std::string_view topic);
+
 }  // namespace millrace::controller

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "controller/election/election.h"
+#include "controller/metadata/broker_flags.h"
 #include "controller/metadata/codec.h"
 #include "controller/metadata/leadership.h"
 #include "controller/metadata/reassignment.h"
@@ -47,7 +48,9 @@ std::optional<Partition> with_elected_leader(const MetadataImage& image, const P
   const auto is_alive = [&](NodeId id) { return alive.contains(id); };
   const bool stays = (contains(after.isr, before.leader) || planted(Bug::kMovedLeaderKept)) &&
                      is_alive(before.leader);
-  const NodeId leader = stays ? before.leader : preferred_leader(after, is_alive);
+  const NodeId leader =
+      stays ? before.leader
+            : preferred_leader(after, is_alive, LeaderChoice(demoted_brokers(image)));
   if (leader == kNoNode) return std::nullopt;
   const auto isr = after.isr;
   lead(after, {{}, leader, isr});
@@ -97,7 +100,7 @@ Result<std::optional<Partition>> plan_reassignment(const Context& context, const
                                                    const MovePartition& move,
                                                    bool may_change_factor) {
   if (!move.replicas) return cancel_reassignment(context, topic, state);
-  RETURN_IF_ERROR(check_assignment(context.image, *move.replicas));
+  RETURN_IF_ERROR(check_assignment(context.image, *move.replicas, state.replicas));
   if (!may_change_factor && move.replicas->size() != target_replicas(state).size()) {
     return fail(ErrorCode::kInvalidReplicationFactor,
                 fmt::format("the reassignment has {} replicas instead of {}, and may not change "

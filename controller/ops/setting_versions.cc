@@ -4,6 +4,7 @@
 
 #include <array>
 
+#include "controller/metadata/broker_flags.h"
 #include "controller/metadata/codec.h"
 
 namespace millrace::controller {
@@ -18,6 +19,8 @@ struct SettingVersion {
 constexpr std::array kSettingVersions{
     SettingVersion{"millrace.conditions", kConditionsVersion},
     SettingVersion{"share.", kShareGroupsVersion},
+    SettingVersion{kDemotedSetting, kZoneFaultsVersion},
+    SettingVersion{kCordonedSetting, kZoneFaultsVersion},
 };
 
 }  // namespace

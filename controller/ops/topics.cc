@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "controller/metadata/broker_flags.h"
 #include "controller/metadata/reassignment.h"
 #include "controller/metadata/replication.h"
 #include "controller/ops/internal_topics.h"
@@ -80,7 +81,8 @@ Result<Assignments> choose(const Context& context, const MetadataImage& image,
   RETURN_IF_ERROR(check_room(context, image, partitions));
   auto factor = std::int64_t{topic.replication_factor};
   if (factor == -1) factor = default_replication_factor(context.settings, image);
-  return place(image, nullptr, partitions, static_cast<std::int32_t>(factor));
+  return place(image, nullptr, partitions, static_cast<std::int32_t>(factor),
+               is_coordinator_topic(topic.name));
 }
 
 Result<SettingMap> configs_of(const NewTopic& topic) {
@@ -147,10 +149,12 @@ Result<MetadataTransaction> create_topic(const Context& context, const MetadataI
     records.push_back(ConfigRecord{item.id, name, value});
   }
   const auto min_isr = min_isr_of(context.settings, item.configs, replicas);
+  LeaderChoice choice(demoted_brokers(image));
   for (std::size_t i = 0; i < assignments.size(); ++i) {
     const PartitionIndex index(static_cast<std::int32_t>(i));
-    records.push_back(PartitionRecord{{item.id, index},
-                                      new_partition(image, std::move(assignments[i]), min_isr)});
+    Partition partition = new_partition(image, std::move(assignments[i]), min_isr, choice);
+    if (partition.leader != partition.replicas.front()) choice.count_gain(partition.leader);
+    records.push_back(PartitionRecord{{item.id, index}, std::move(partition)});
   }
   return records;
 }
@@ -188,8 +192,9 @@ Result<MetadataTransaction> grow_topic(const Context& context, const MetadataIma
     auto& replicas = assignments[static_cast<std::size_t>(i)];
     RETURN_IF_ERROR(check_assignment(image, replicas));
     RETURN_IF_ERROR(check_same_factor(replicas.size(), replica_count));
-    records.push_back(PartitionRecord{{topic->id, PartitionIndex(have + i)},
-                                      new_partition(image, std::move(replicas), min_isr)});
+    records.push_back(PartitionRecord{
+        {topic->id, PartitionIndex(have + i)},
+        new_partition(image, std::move(replicas), min_isr, LeaderChoice(demoted_brokers(image)))});
   }
   return records;
 }

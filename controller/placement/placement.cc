@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <map>
 
+#include "controller/metadata/broker_flags.h"
+#include "controller/metadata/leadership.h"
 #include "controller/metadata/replication.h"
 #include "controller/placement/spread.h"
 
@@ -31,6 +33,21 @@ std::vector<Candidate> candidates_for(const MetadataImage& image, const Topic* t
   return result;
 }
 
+/// Changes nothing if fewer than `factor` candidates would remain.
+Status try_remove_cordoned(const MetadataImage& image, std::int32_t factor,
+                           std::vector<Candidate>& candidates) {
+  const auto is_closed = [&](const Candidate& each) { return is_cordoned(image, each.id); };
+  const auto cordoned = std::ranges::count_if(candidates, is_closed);
+  if (cordoned > 0 && std::ssize(candidates) - cordoned < factor) {
+    return fail(ErrorCode::kInvalidReplicationFactor,
+                fmt::format("replication factor {} needs more nodes: {} of {} are cordoned; run "
+                            "millrace node uncordon, or ask for fewer replicas",
+                            factor, cordoned, candidates.size()));
+  }
+  std::erase_if(candidates, is_closed);
+  return {};
+}
+
 Status check_factor(const MetadataImage& image, std::int32_t factor) {
   if (factor < 1) {
     return fail(ErrorCode::kInvalidReplicationFactor,
@@ -53,10 +70,13 @@ Status check_factor(const MetadataImage& image, std::int32_t factor) {
 }  // namespace
 
 Result<std::vector<std::vector<NodeId>>> place(const MetadataImage& image, const Topic* topic,
-                                               std::int32_t count,
-                                               std::int32_t replication_factor) {
+                                               std::int32_t count, std::int32_t replication_factor,
+                                               bool is_essential) {
   RETURN_IF_ERROR(check_factor(image, replication_factor));
   auto candidates = candidates_for(image, topic, replication_factor > 1);
+  if (auto removed = try_remove_cordoned(image, replication_factor, candidates);
+      !removed && !is_essential)
+    return fail(removed.error());
   if (std::all_of(candidates.begin(), candidates.end(),
                   [](const Candidate& candidate) { return candidate.fenced; })) {
     return fail(ErrorCode::kInvalidReplicationFactor, "no broker is ready yet; try again");
@@ -65,7 +85,8 @@ Result<std::vector<std::vector<NodeId>>> place(const MetadataImage& image, const
                 static_cast<std::size_t>(replication_factor));
 }
 
-Status check_assignment(const MetadataImage& image, const std::vector<NodeId>& replicas) {
+Status check_assignment(const MetadataImage& image, const std::vector<NodeId>& replicas,
+                        const SmallList<NodeId, 4>& current) {
   if (replicas.empty()) {
     return fail(ErrorCode::kInvalidReplicaAssignment, "a partition without replicas");
   }
@@ -73,6 +94,12 @@ Status check_assignment(const MetadataImage& image, const std::vector<NodeId>& r
     if (image.broker(*at) == nullptr) {
       return fail(ErrorCode::kInvalidReplicaAssignment,
                   fmt::format("there is no broker {}", at->value()));
+    }
+    if (is_cordoned(image, *at) && !contains(current, *at)) {
+      return fail(ErrorCode::kInvalidReplicaAssignment,
+                  fmt::format("broker {0} is cordoned and gets no new replicas; millrace node "
+                              "uncordon {0} reverses that",
+                              at->value()));
     }
     if (std::find(replicas.begin(), at, *at) != at) {
       return fail(ErrorCode::kInvalidReplicaAssignment,
@@ -85,7 +112,7 @@ Status check_assignment(const MetadataImage& image, const std::vector<NodeId>& r
 }
 
 Partition new_partition(const MetadataImage& image, std::vector<NodeId> replicas,
-                        std::int32_t min_isr) {
+                        std::int32_t min_isr, const LeaderChoice& choice) {
   Partition partition;
   partition.min_isr = min_isr;
   const auto serves = [&](NodeId id) {
@@ -98,9 +125,9 @@ Partition new_partition(const MetadataImage& image, std::vector<NodeId> replicas
     if (serves(id)) partition.isr.push_back(id);
   }
   // Fenced brokers lead only when they serve again, and are in sync only alone.
-  partition.leader = partition.isr.empty() ? kNoNode : partition.isr.front();
   if (partition.isr.empty()) partition.isr.push_back(replicas.front());
   partition.replicas = std::move(replicas);
+  partition.leader = choice.choose(partition, serves);
   return partition;
 }
 

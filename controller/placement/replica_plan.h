@@ -16,7 +16,7 @@ namespace millrace::controller {
 struct ReplicaHost {
   NodeId id;
   std::string rack;              // empty: unknown, which counts as a rack of its own
-  bool accepts_replicas = true;  // false: the node is fenced or is leaving
+  bool accepts_replicas = true;  // false: the node is fenced, cordoned or leaving
 };
 
 struct PlacedPartition {

@@ -3,6 +3,7 @@
 #include <future>
 #include <thread>
 
+#include "controller/metadata/broker_flags.h"
 #include "controller/metadata/codec.h"
 #include "node/log/log.h"
 
@@ -90,6 +91,7 @@ void BrokerLife::watch_disk() {
 }
 
 void BrokerLife::tick() {
+  around_.quorum.avoid_demoted(controller::demoted_brokers(*around_.metadata.image()));
   if (disk_) watch_disk();
   if (session_) session_->tick(around_.clock.now(), around_.metadata.image()->end_offset());
 }

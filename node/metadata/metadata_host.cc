@@ -7,6 +7,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "base/check.h"
+#include "controller/metadata/broker_flags.h"
 #include "controller/metadata/codec.h"
 #include "controller/placement/voter_racks.h"
 #include "node/log/log.h"
@@ -237,6 +238,12 @@ std::vector<NodeId> MetadataHost::voter_ids() const {
 }
 
 void MetadataHost::run_one(const controller::TransferLeadership& command, Done done) {
+  if (controller::is_demoted(*image(), command.to)) {
+    return std::move(done)(
+        result_of(fail(ErrorCode::kInvalidRequest,
+                       fmt::format("node {0} is demoted; millrace node promote {0} reverses that",
+                                   command.to.value()))));
+  }
   std::move(done)(result_of(quorum_.transfer(command.to)));
 }
 

@@ -24,6 +24,8 @@ constexpr auto kLookInterval = std::chrono::milliseconds(500);
 constexpr auto kYieldInterval = std::chrono::seconds(30);
 /// Between two attempts of a leader with a slow disk to transfer the leadership.
 constexpr auto kSlowDiskYieldInterval = std::chrono::seconds(2);
+/// The same for a demoted leader, to which a voter with a slow disk may hand the leadership back.
+constexpr auto kDemotedYieldInterval = std::chrono::seconds(10);
 
 std::size_t bytes_of(const std::vector<raft::Entry>& entries) {
   std::size_t bytes = 0;
@@ -133,6 +135,19 @@ void QuorumHost::yield_for_slow_disk() {
   if (!core_.is_leader() || clock_.now() < next_slow_disk_yield_) return;
   next_slow_disk_yield_ = clock_.now() + kSlowDiskYieldInterval;
   if (hand_over()) log_warn("another voter shall lead the quorum while this disk is slow", {});
+}
+
+void QuorumHost::avoid_demoted(std::set<NodeId> demoted) {
+  demoted_ = std::move(demoted);
+  if (!demoted_.contains(self().id)) next_demoted_yield_ = {};
+  if (!core_.is_leader() || !demoted_.contains(self().id) || clock_.now() < next_demoted_yield_)
+    return;
+  const auto next = best_successor();
+  if (!next || !next->responds || !next->is_wanted || next->match < core_.committed_end()) return;
+  next_demoted_yield_ = clock_.now() + kDemotedYieldInterval;
+  if (transfer(next->id))
+    log_info("this node is demoted, and transfers the leadership of the quorum",
+             {{"to", next->id.value()}});
 }
 
 void QuorumHost::introduce(const raft::Replica& replica) {
@@ -305,18 +320,23 @@ bool QuorumHost::hand_over() {
   const auto* leader = std::get_if<raft::Leader>(&core_.state().role);
   if (leader == nullptr || core_.voters().size() < 2) return false;
   if (leader->transfer) return true;
-  const auto now = clock_.now();
-  const auto interval = core_.state().config.heartbeat_interval;
-  const auto rank = [&](const raft::Progress& progress) {
-    const bool answers = now - progress.heard < kHeartbeatsMissedMax * interval;
-    return std::pair(answers, progress.match);
+  const auto next = best_successor();
+  return next && transfer(next->id).has_value();
+}
+
+/// Requires: this node leads.
+std::optional<QuorumHost::Successor> QuorumHost::best_successor() const {
+  const auto silence_max = kHeartbeatsMissedMax * core_.state().config.heartbeat_interval;
+  const auto rank = [](const Successor& each) {
+    return std::tuple(each.responds, each.is_wanted, each.match);
   };
-  const std::pair<const raft::Replica, raft::Progress>* best = nullptr;
-  for (const auto& each : leader->progress) {
-    const bool votes = core_.voters().contains(each.first);
-    if (votes && (best == nullptr || rank(each.second) > rank(best->second))) best = &each;
+  std::optional<Successor> best;
+  for (const auto& [replica, progress] : std::get<raft::Leader>(core_.state().role).progress) {
+    const Successor each{clock_.now() - progress.heard < silence_max,
+                         !demoted_.contains(replica.id), progress.match, replica.id};
+    if (core_.voters().contains(replica) && (!best || rank(each) > rank(*best))) best = each;
   }
-  return best != nullptr && transfer(best->first.id).has_value();
+  return best;
 }
 
 void QuorumHost::confirm_lead(Done done) {

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -72,6 +73,9 @@ class QuorumHost final : public QuorumPort {
   /// To be called with every tick while this node is demoted for its disk: if it leads the quorum,
   /// every metadata change would wait for that disk.
   void yield_for_slow_disk();
+  /// To be called with every tick. A demoted leader hands over to a voter that is not demoted, once
+  /// one responds and has caught up; hand_over() prefers such a voter too.
+  void avoid_demoted(std::set<NodeId> demoted);
   void confirm_lead(Done done) override;
   void snapshot_if_due(const controller::ImagePtr& image) override;
 
@@ -99,6 +103,14 @@ class QuorumHost final : public QuorumPort {
   void handle_output_later();
   void look_for_leader();
   void maybe_yield();
+  /// Another voter, as this leader sees it.
+  struct Successor {
+    bool responds = false;
+    bool is_wanted = false;  // it is not demoted
+    Offset match;
+    NodeId id;
+  };
+  [[nodiscard]] std::optional<Successor> best_successor() const;
   void introduce(const raft::Replica& replica);
   void carry_out(raft::Output output);
   void tell_contradictions(const raft::Output& output);
@@ -136,6 +148,8 @@ class QuorumHost final : public QuorumPort {
   MonotonicTime next_look_;                   // for a leader, at all of them
   MonotonicTime next_yield_;                  // while the disk is full
   MonotonicTime next_slow_disk_yield_;
+  MonotonicTime next_demoted_yield_;
+  std::set<NodeId> demoted_;
   LineLimit contradiction_lines_{3, std::chrono::seconds(10)};
 };
 

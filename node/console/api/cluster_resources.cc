@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "controller/metadata/broker_flags.h"
 #include "node/console/api/resources.h"
 
 namespace millrace::node {
@@ -63,6 +64,8 @@ Json node_json(const ApiCall& call, const controller::Broker& broker) {
             {"rack", json_of(text_if_any(broker.rack))},
             {"listeners", std::move(listeners)},
             {"fenced", broker.fenced},
+            {"demoted", controller::is_demoted(*call.view.image, broker.id)},
+            {"cordoned", controller::is_cordoned(*call.view.image, broker.id)},
             {"quorum_role", quorum_role(call.view, broker.id)},
             {"leaders", counts.leaders},
             {"replicas", counts.replicas},

@@ -30,7 +30,8 @@ function diskLine({ disk, started_at: startedAt }) {
 }
 
 function nodeItem(node, missing) {
-  const state = node.fenced ? badge('bad', 'fenced') : missing ? badge('warn', 'no report') : null;
+  const restrictions = ['demoted', 'cordoned'].filter((name) => node[name]).join(', ');
+  const state = node.fenced ? badge('bad', 'fenced') : missing ? badge('warn', 'no report') : restrictions ? badge('warn', restrictions) : null;
   const [listener] = node.listeners;
   const started = node.started_at && `Version ${node.version} · up ${duration(Date.now() - node.started_at)} · ${counted(node.connections, 'connection')}`;
   return h('li.node', {},
