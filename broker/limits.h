@@ -94,6 +94,9 @@ inline constexpr std::chrono::seconds kKeepUpTime{2};
 /// How long a leader whose disk has become slow redirects clients with NOT_LEADER_OR_FOLLOWER. The
 /// metadata that names the next leader has to be written to the same slow disk.
 inline constexpr std::chrono::seconds kStepDownTime{10};
+/// How long a leader without the lease lets appends with acks=all wait if their producer is not
+/// idempotent. A retry would duplicate them, which a latency spike should not cause.
+inline constexpr std::chrono::seconds kLeaseGraceTime{3};
 
 /// How often a corrupt replica repeats its report to the controller.
 inline constexpr std::chrono::seconds kCorruptionReportInterval{10};

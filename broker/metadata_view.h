@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/settings/settings.h"
+#include "broker/lease.h"
 #include "broker/partition/hosted_partition.h"
 #include "broker/shard_events.h"
 #include "broker/topic_traits.h"
@@ -70,15 +71,19 @@ class MetadataView {
   void set_disk(DiskSlowness disk) { disk_ = std::move(disk); }
   [[nodiscard]] const DiskSlowness& disk() const { return disk_; }
 
-  void set_isolated(bool is_isolated) { is_isolated_ = is_isolated; }
-  [[nodiscard]] bool is_isolated() const { return is_isolated_; }
+  void set_lease(LeaseState lease) { lease_ = std::move(lease); }
+  [[nodiscard]] const LeaseState& lease() const { return lease_; }
+  /// Whether this node's lease does not cover its leadership of the partition.
+  [[nodiscard]] bool lacks_lease(const controller::Partition& state) const {
+    return lease_.may_be_replaced(self_, state.isr, state.elr, state.min_isr);
+  }
   /// See kStepDownTime.
   void set_stepping_down(bool is_stepping_down) { is_stepping_down_ = is_stepping_down; }
   /// Whether the image names this node as the partition's leader, but another leader may have been
-  /// elected since, because this node is isolated or is stepping down.
+  /// elected since, because this node lacks the lease or is stepping down.
   [[nodiscard]] bool may_be_replaced(const controller::Partition& state) const {
     if (state.leader != self_) return false;
-    return (is_isolated_ && has_other_candidate(state.isr, state.elr, self_)) ||
+    return lacks_lease(state) ||
            (is_stepping_down_ && std::cmp_greater(state.isr.size(), state.min_isr));
   }
 
@@ -97,7 +102,7 @@ class MetadataView {
   std::set<TopicPartitionId> not_made_;   // hosted partitions that wait for their directories
   std::map<TopicId, TopicTraits> traits_;
   std::map<ShardIndex, std::set<TopicPartitionId>> offline_;  // by the shard that said so
-  bool is_isolated_ = false;
+  LeaseState lease_;
   bool is_stepping_down_ = false;
   DiskSlowness disk_;
 };

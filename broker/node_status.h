@@ -13,12 +13,13 @@ struct NodeStatus {
   std::string slow_disk{};  // why the disk counts as slow or hung; empty if it does not
   NodeCertificate certificate{};
   bool has_authorizer = false;
+  std::vector<NodeLink> links{};
 };
 
 inline NodeStatus node_status_of(const ShardConfig& config, const DiskSlowness& disk) {
   return {config.is_disk_full && config.is_disk_full(), disk.hang.empty() ? disk.reason : disk.hang,
           config.certificate ? config.certificate() : NodeCertificate(),
-          config.authorizer != nullptr};
+          config.authorizer != nullptr, config.links ? config.links() : std::vector<NodeLink>()};
 }
 
 }  // namespace millrace::broker

@@ -85,6 +85,10 @@ enum class Bug {
   kDroppedKeysCovered,        // the index drops keys without raising its floor
   kConditionBeforeDuplicate,  // a retry is checked before it is recognized as a duplicate
   kIndexKeptAfterRollback,    // the index keeps the keys of a write that has failed
+  kAnyNodeConfirms,           // a leader without a controller goes on while it reaches any node
+  kMinorityConfirms,          // one voter that knows no controller renews the lease
+  kNewerEpochIgnored,         // a node confirms a leader that it knows to be replaced
+  kCutOffLeaderGoesOn,  // a leader that reaches the controller but no follower keeps acknowledging
 };
 
 struct NamedBug {
@@ -170,6 +174,12 @@ inline constexpr std::array kConditionBugs{
     NamedBug{Bug::kDroppedKeysCovered, "dropped-keys-covered"},
     NamedBug{Bug::kConditionBeforeDuplicate, "condition-before-duplicate"},
     NamedBug{Bug::kIndexKeptAfterRollback, "index-kept-after-rollback"},
+};
+inline constexpr std::array kLeaseBugs{
+    NamedBug{Bug::kAnyNodeConfirms, "any-node-confirms"},
+    NamedBug{Bug::kMinorityConfirms, "minority-confirms"},
+    NamedBug{Bug::kNewerEpochIgnored, "newer-epoch-ignored"},
+    NamedBug{Bug::kCutOffLeaderGoesOn, "cut-off-leader-goes-on"},
 };
 
 #ifdef MILLRACE_PLANTED_BUGS

@@ -57,6 +57,7 @@ class Shard::Impl {
     context_.now = now;
     host_.begin(now);
     groups_.begin_event();
+    if (now.mono >= next_lease_change_) update_lease();
     action();
     drain_output();
     while (!mail_.empty()) {
@@ -201,7 +202,6 @@ class Shard::Impl {
     host_.on_stream(changed);
     transactions_.on_stream_changed(changed);
     shares_.on_stream_changed(changed);
-    update_isolation();
   }
 
   void on(CommandDone& done) {
@@ -229,26 +229,27 @@ class Shard::Impl {
         changed.reason.empty() ? std::nullopt : std::optional(context_.now.mono + kStepDownTime);
     context_.metadata.set_disk(std::move(changed));
     update_slowness();
-    update_isolation();
+    update_lease();
   }
   void update_slowness() {
     context_.metadata.set_stepping_down(steps_down_until_.has_value());
     host_.set_disk_slow(!context_.metadata.disk().reason.empty(), steps_down_until_.has_value());
   }
-  void on(ControllerSilence& changed) {
-    is_controller_silent_ = changed.is_silent;
-    update_isolation();
+  void on(Lease& lease) {
+    lease_ = std::move(lease);
+    update_lease();
   }
-  /// Nodes that reach each other but no controller keep serving, because no other leader can be
-  /// elected. A node that is demoted for a hung disk cannot store the metadata with the new
-  /// leaders.
-  void update_isolation() {
+  /// A node that is demoted for a hung disk cannot store the metadata with the new leaders, so it
+  /// does not wait for its lease to expire.
+  void update_lease() {
     const DiskSlowness& disk = context_.metadata.disk();
-    const bool is_isolated = (is_controller_silent_ && !host_.reaches_other_nodes()) ||
-                             (!disk.reason.empty() && !disk.hang.empty());
-    if (context_.metadata.is_isolated() == is_isolated) return;
-    context_.metadata.set_isolated(is_isolated);
-    host_.set_isolated(is_isolated);
+    const bool is_hung = !disk.reason.empty() && !disk.hang.empty();
+    LeaseState state =
+        is_hung ? LeaseState{.is_expired = true} : lease_.state_at(context_.now.mono);
+    next_lease_change_ = lease_.next_change(context_.now.mono);
+    if (state == context_.metadata.lease()) return;
+    context_.metadata.set_lease(state);
+    host_.set_lease(std::move(state));
   }
   void on(MetadataPublished& published) {
     if (context_.metadata.take(std::move(published.image)))
@@ -374,7 +375,8 @@ class Shard::Impl {
   ShareHost shares_;
   std::deque<ShardMessage> mail_;
   bool is_handling_ = false;
-  bool is_controller_silent_ = false;
+  Lease lease_;
+  MonotonicTime next_lease_change_ = MonotonicTime::max();
   std::optional<MonotonicTime> steps_down_until_;
   ShardCounters counters_;
 };

@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/ids.h"
+#include "base/node_link.h"
 #include "storage/file_system.h"
 #include "storage/read_memory.h"
 #include "storage/retention_forecast.h"
@@ -56,6 +57,8 @@ struct ShardConfig {
   const SaslConfig* sasl = nullptr;  // outlives the shard; null: no listener has SASL
   /// Returns at most so many of the node's clients: the throttled ones, then the busiest.
   std::function<std::vector<ClientUsage>(std::size_t)> top_clients = nullptr;
+  /// Returns the state of the links to the other nodes. Does not block.
+  std::function<std::vector<NodeLink>()> links = nullptr;
 };
 
 /// Counted since the start, by topic name where it says so. Read by node for /metrics.

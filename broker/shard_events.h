@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "broker/lease.h"
 #include "broker/ports.h"
 #include "broker/record_check.h"
 #include "broker/sasl/bearer_token.h"
@@ -52,12 +53,6 @@ struct MetadataPublished {
   Offset made_end{INT64_MAX};
 };
 
-/// Reports whether this node has had no response from the controller for a whole broker session
-/// timeout.
-struct ControllerSilence {
-  bool is_silent;
-};
-
 /// Reports whether this node's disk is slow or hung. Both strings are empty for a healthy disk.
 struct DiskSlowness {
   /// Why the disk counts as slow compared with those of the other nodes; the node is then demoted.
@@ -76,7 +71,7 @@ struct SourceResponse {
 
 /// An event that concerns the whole shard. The Shard passes it to the parts that need it.
 struct ShardEvent : std::variant<OfflineChanged, CommandDone, PasswordChecked, BearerTokenChecked,
-                                 RecordsChecked, MetadataPublished, ControllerSilence, DiskSlowness,
+                                 RecordsChecked, MetadataPublished, Lease, DiskSlowness,
                                  ReplicaMessages, ReplicaStreamChanged, SourceResponse> {
   using variant::variant;
 };

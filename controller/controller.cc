@@ -90,7 +90,8 @@ Context Controller::context_of(const MetadataImage& image, const Settings& setti
           active_->serving,
           active_->unreadable,
           now,
-          active_->producer_ids_start};
+          active_->producer_ids_start,
+          voters_};
 }
 
 Plan Controller::plan_command(const Command& command, MonotonicTime now) {

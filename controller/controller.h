@@ -61,6 +61,9 @@ class Controller {
   /// millrace.version is too low.
   std::optional<Uuid> new_command_id();
 
+  /// The voters of the quorum, of which some may not have registered yet.
+  void set_voters(std::vector<NodeId> voters) { voters_ = std::move(voters); }
+
   // Standby.
 
   /// The next committed entry; one of the quorum's own (a new leader, voters) has no records.
@@ -143,6 +146,7 @@ class Controller {
   Settings settings_;
   Random random_;
   RecentCommands recent_{committed_->end_offset()};  // up to the end of speculative()
+  std::vector<NodeId> voters_;
   std::optional<Active> active_;
   std::optional<Error> failed_;
   std::uint64_t timed_out_heartbeats_ = 0;

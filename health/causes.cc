@@ -69,7 +69,8 @@ struct DownNode {
     }
     auto message = fmt::format("{}: {}", own.front().subject, fmt::join(signs, ", "));
     if (!affected_partitions.empty()) message += fmt::format("; {}", text_of(affected_partitions));
-    message += "; start it, or see its log and /readyz";
+    const std::string& advice = own.front().advice;
+    message += "; " + (advice.empty() ? "start it, or see its log and /readyz" : advice);
     return {kind, own.front().subject, std::move(message)};
   }
 };

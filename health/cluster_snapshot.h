@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/node_link.h"
 
 namespace millrace::health {
 
@@ -98,6 +99,7 @@ struct NodeCondition {
   std::string certificate_problem;  // what is wrong and what to do
   bool has_authorizer = false;      // without one, the node allows every request
   std::string slow_disk{};          // why the disk counts as slow; empty if it does not
+  std::vector<NodeLink> links{};
 
   friend bool operator==(const NodeCondition&, const NodeCondition&) = default;
 };

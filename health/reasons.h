@@ -17,6 +17,8 @@ struct HealthReason {
   std::size_t partitions = 0;  // affected partitions if the subject is a topic; else 0
   /// The node that the reason is about, or the nodes whose replicas of the topic are out of sync.
   std::set<NodeId> nodes = {};
+  /// Replaces the advice to start the node when reasons are merged.
+  std::string advice = {};
 
   friend bool operator==(const HealthReason&, const HealthReason&) = default;
 };

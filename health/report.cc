@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "health/links.h"
+
 namespace millrace::health {
 
 HealthReport evaluate_health(const ClusterSnapshot& cluster) {
@@ -17,9 +19,12 @@ HealthReport evaluate_health(const ClusterSnapshot& cluster) {
     add({no_quorum_leader()});
   } else {
     add(missing_voters(cluster.quorum));
+    add(unregistered_voters(cluster));
     add(rack_with_voter_majority(cluster.quorum, cluster.brokers));
     warn(few_voters(cluster.quorum, cluster.brokers));
   }
+  add(differing_metadata(cluster));
+  add(broken_links(cluster));
   add(fenced_brokers(cluster.brokers));
   add(leaderless_topics(cluster.topics));
   add(offline_topics(cluster.offline_logs));
@@ -33,9 +38,11 @@ HealthReport evaluate_health(const ClusterSnapshot& cluster) {
   add(topics_refusing_writes(cluster.topics));
   add(topics_without_margin(cluster.topics));
   add(under_replicated_topics(cluster.topics));
+  warn(slow_links(cluster));
   warn(restricted_brokers(cluster.brokers));
   warn(expiring_certificates(cluster.conditions));
   warn(unenforced_networks(cluster.unenforced_acls));
+  correct_advice_for_silent_nodes(cluster, report.reasons);
   report.racks = zone_safety(cluster, SingleReplicas::kCount).racks;
   return report;
 }

@@ -24,6 +24,8 @@ Config make_config(const Replica& self, const QuorumTimeouts& timeouts) {
   config.election_timeout = std::max(timeouts.fetch, 3 * config.heartbeat_interval);
   config.election_jitter = std::max(timeouts.election_backoff_max, config.heartbeat_interval) / 2;
   config.vote_timeout = std::max(timeouts.election, config.heartbeat_interval);
+  config.heartbeat_interval =
+      std::clamp(timeouts.fetch / 10, config.heartbeat_interval, 2 * config.heartbeat_interval);
   config.resign_timeout = config.election_timeout * 3 / 2;  // as in Kafka
   config.save_timeout = std::max(config.save_timeout, config.election_timeout);
   config.observer_timeout = std::max(config.observer_timeout, 2 * config.election_timeout);

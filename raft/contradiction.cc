@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "raft/planted.h"
+
 namespace millrace::raft {
 namespace {
 
@@ -58,6 +60,10 @@ Objection judge(const State&, const Replica&, const Other&) {
 }  // namespace
 
 std::optional<std::string> contradiction(const State& state, const Message& message) {
+  if (are_different_histories(message.history, state.history) && !planted(Bug::kHistoryIgnored)) {
+    return fmt::format("its metadata has the history id {}, and this node's has {}",
+                       message.history.to_string(), state.history.to_string());
+  }
   return std::visit([&](const auto& body) { return judge(state, message.from, body); },
                     message.body);
 }

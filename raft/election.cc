@@ -11,14 +11,8 @@ namespace millrace::raft {
 namespace {
 
 constexpr int kVoteTimeoutDoublingsMax = 3;
-
-/// Whether this replica has a leader that it heard of so recently that nobody should campaign.
-bool has_live_leader(const State& state) {
-  if (std::holds_alternative<Leader>(state.role)) return true;
-  const auto* follower = std::get_if<Follower>(&state.role);
-  return follower != nullptr && follower->leader &&
-         state.now - follower->heard < state.config.election_timeout;
-}
+/// Between the campaigns of two voters whose leader is known to be gone.
+constexpr Duration kCampaignTurn = std::chrono::milliseconds(100);
 
 /// Requires: has_live_leader().
 Replica known_leader(const State& state) {
@@ -88,6 +82,13 @@ void look_for_leader(State& state, Follower& follower) {
 
 }  // namespace
 
+bool has_live_leader(const State& state) {
+  if (std::holds_alternative<Leader>(state.role)) return true;
+  const auto* follower = std::get_if<Follower>(&state.role);
+  return follower != nullptr && follower->leader &&
+         state.now - follower->heard < state.config.election_timeout;
+}
+
 bool has_next_term(const State& state) {
   return state.hard.term < Term(std::numeric_limits<std::int32_t>::max());
 }
@@ -118,8 +119,7 @@ void on_replica_gone(State& state, const Replica& gone) {
   const auto turn = std::count_if(
       voters(state).begin(), voters(state).end(),
       [&](const Replica& voter) { return voter < state.config.self && voter != gone; });
-  follower->deadline =
-      std::min(follower->deadline, state.now + turn * state.config.heartbeat_interval);
+  follower->deadline = std::min(follower->deadline, state.now + turn * kCampaignTurn);
 }
 
 void become_prospective(State& state) {

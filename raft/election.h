@@ -13,6 +13,9 @@ void tick_election(State& state);
 /// split their votes.
 void on_replica_gone(State& state, const Replica& gone);
 
+/// Whether this replica has a leader that it heard of so recently that nobody should campaign.
+[[nodiscard]] bool has_live_leader(const State& state);
+
 /// Whether there is a term left to campaign in. Terms rise by elections alone; one that came near
 /// the last was told by somebody whose memory is damaged, and beyond it no vote could be counted.
 [[nodiscard]] bool has_next_term(const State& state);

@@ -83,7 +83,13 @@ struct Message {
   std::variant<VoteRequest, VoteReply, AppendRequest, AppendReply, SnapshotChunk, SnapshotReply,
                TimeoutNow, Hello, LeaderHint>
       body;
+  /// Two quorums with the same voters and cluster id differ in this. Zero: the sender knows none.
+  Uuid history{};
 };
+
+[[nodiscard]] inline bool are_different_histories(const Uuid& a, const Uuid& b) {
+  return !a.is_zero() && !b.is_zero() && a != b;
+}
 
 [[nodiscard]] Term term_of(const Message& message);
 std::string describe(const Message& message);

@@ -31,6 +31,9 @@ enum class Bug {
   kRemovedGivesUp,          // whom an uncommitted set removes does not campaign
   kFreshVotes,              // a disk that was formatted again votes as if it remembered
   kSettledForgotten,        // what was known to be committed before a restart may be cut off
+  // Only tests/sim/history_main.cc finds these.
+  kHistoryIgnored,  // a replica follows the leader of another history
+  kMajorityForms,   // automatic formatting does not wait for all first voters
 };
 
 struct NamedBug {

@@ -28,8 +28,18 @@ State initial_state(Config config, Found found, std::uint64_t seed, MonotonicTim
   const auto valid = config.validate();
   CHECK_MSG(valid.has_value(), valid.error().message);
   CHECK(found.log.start.end == Offset(0) || found.snapshot);
-  return State{std::move(config), Random(seed),   now, found.hard, Log(std::move(found.log)),
-               Follower{},        found.snapshot, {},  {},         {}};
+  return State{std::move(config),
+               Random(seed),
+               now,
+               found.hard,
+               Log(std::move(found.log)),
+               Follower{},
+               found.snapshot,
+               {},
+               {},
+               {},
+               0,
+               found.history};
 }
 
 }  // namespace
@@ -142,9 +152,30 @@ Status Raft::transfer(NodeId to, MonotonicTime now) {
   return begin_transfer(state_, to);
 }
 
-Status Raft::read(std::uint64_t token, MonotonicTime now) {
+Status Raft::read(std::uint64_t token, MonotonicTime now, ReadUrgency urgency) {
   state_.now = std::max(state_.now, now);
-  return request_read(state_, token);
+  return request_read(state_, token, urgency);
+}
+
+void Raft::form(VoterSet first_voters, MonotonicTime now) {
+  CHECK(state_.log.end() == Offset(0) && voters().empty() &&
+        first_voters.contains(state_.config.self));
+  state_.now = std::max(state_.now, now);
+  become_follower(state_, state_.hard.term + 1, std::nullopt);
+  save_entries(state_, std::nullopt, {Entry{Offset(0), state_.hard.term, std::move(first_voters)}});
+  check_invariants();
+}
+
+/// The save records that the entry is committed, so that the id is known after a restart.
+void Raft::set_history(const Uuid& id) {
+  if (id.is_zero() || !state_.history.is_zero()) return;
+  state_.history = id;
+  save_entries(state_, std::nullopt, {});
+}
+
+bool Raft::is_leaderless_voter() const {
+  return is_voter(state_) && !state_.hard.fresh && !has_live_leader(state_) &&
+         state_.log.committed_end() == state_.log.end();
 }
 
 std::optional<Replica> Raft::leader() const {

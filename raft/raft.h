@@ -19,6 +19,7 @@ struct Found {
   HardState hard;
   Log::Found log;
   std::optional<LogPosition> snapshot;  // newest; required when the log does not begin at 0
+  Uuid history{};                       // see Raft::set_history()
 };
 
 /// One replica of the quorum's log: the consensus core (Ongaro and Ousterhout, "In Search of an
@@ -50,7 +51,14 @@ class Raft {
   /// See raft/transfer.h.
   Status transfer(NodeId to, MonotonicTime now);
   /// Asks for a linearizable read; Output::reads answers with `token`. Errors: kLimitReached.
-  Status read(std::uint64_t token, MonotonicTime now);
+  Status read(std::uint64_t token, MonotonicTime now, ReadUrgency urgency = ReadUrgency::kAtOnce);
+
+  /// Begins the log of a new quorum with its voters. Requires: this replica is one of them, and
+  /// none of them has a log or knows voters.
+  void form(VoterSet first_voters, MonotonicTime now);
+  /// A committed entry has given this log an id. From now on, messages with another one are
+  /// rejected.
+  void set_history(const Uuid& id);
 
   /// What to do since the last call.
   [[nodiscard]] Output take_output() { return std::exchange(state_.output, {}); }
@@ -60,6 +68,10 @@ class Raft {
   [[nodiscard]] std::string_view role_name() const;
   /// Who leads in term(), as far as is known here.
   [[nodiscard]] std::optional<Replica> leader() const;
+  /// Whether this replica votes, has not heard from a leader for an election timeout, and has no
+  /// entry
+  /// that may be committed without its knowledge.
+  [[nodiscard]] bool is_leaderless_voter() const;
   [[nodiscard]] Term term() const { return state_.hard.term; }
   /// Entries below may be applied; they are durable here.
   [[nodiscard]] Offset committed_end() const { return state_.log.committed_end(); }

@@ -24,7 +24,7 @@ std::uint64_t confirmed_round(const State& state) {
 
 }  // namespace
 
-Status request_read(State& state, std::uint64_t token) {
+Status request_read(State& state, std::uint64_t token, ReadUrgency urgency) {
   auto* leader = std::get_if<Leader>(&state.role);
   if (leader == nullptr) {
     state.output.reads.push_back({token, std::nullopt});
@@ -34,7 +34,7 @@ Status request_read(State& state, std::uint64_t token) {
     return fail(ErrorCode::kLimitReached, "too many reads wait for the quorum; try again");
   }
   leader->reads.push_back({token, leader->round + 1});
-  send_round(state);
+  if (urgency == ReadUrgency::kAtOnce || voters(state).size() == 1) send_round(state);
   answer_reads(state);  // a quorum of one needs nobody
   return {};
 }

@@ -7,7 +7,7 @@
 namespace millrace::raft {
 
 /// Errors: kLimitReached.
-Status request_read(State& state, std::uint64_t token);
+Status request_read(State& state, std::uint64_t token, ReadUrgency urgency);
 /// Answers the reads whose round a majority has answered.
 void answer_reads(State& state);
 

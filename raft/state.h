@@ -30,6 +30,7 @@ struct State {
   std::vector<HeldMessage> held;
   Output output;
   int timed_out_elections = 0;  // as a candidate, since this replica last knew a leader
+  Uuid history{};               // zero while no committed entry names one
 };
 
 [[nodiscard]] bool is_voter(const State& state);
@@ -56,7 +57,7 @@ void become_follower(State& state, Term term, std::optional<Replica> leader);
 
 template <class Body>
 void send(State& state, const Replica& to, Body body) {
-  send_message(state, {state.config.self, to, std::move(body)});
+  send_message(state, {state.config.self, to, std::move(body), state.history});
 }
 
 }  // namespace millrace::raft

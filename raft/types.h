@@ -63,6 +63,9 @@ struct HardState {
   friend bool operator==(const HardState&, const HardState&) = default;
 };
 
+/// Whether a leader sends heartbeats at once to have a read confirmed, or waits for the next ones.
+enum class ReadUrgency { kAtOnce, kWithNextHeartbeat };
+
 /// What a voter says to a candidate. Blindly: it is fresh, and has nothing to compare the
 /// candidate's log with.
 enum class Vote { kRefused, kGranted, kGrantedBlindly };

@@ -116,8 +116,8 @@ constexpr SettingSpec kSettings[] = {
   {"replica.alter.log.dirs.io.max.bytes.per.second", kLong, "9223372036854775807", kCluster, kNoEffect, "Limit for moves between directories of one broker.", kFromZero},
   {"auto.leader.rebalance.enable", kBool, "true", kNode, kWorks, "Whether leadership goes back to the preferred replica by itself. The value of the quorum's leader applies."},
   {"replica.selector.class", kString, "", kCluster, kWorks, "Which replica consumers read from: the leader, or with org.apache.kafka.common.replica.RackAwareReplicaSelector an in-sync one in the rack that they name in client.rack."},
-  {"broker.session.timeout.ms", kInt, "3000", kNode, kWorks, "A broker that sends no heartbeat for this long is fenced.", kFromOne, "", "9000"},
-  {"broker.heartbeat.interval.ms", kInt, "500", kNode, kWorks, "Time between two heartbeats of a broker.", kFromOne, "", "2000"},
+  {"broker.session.timeout.ms", kInt, "6000", kNode, kWorks, "A broker that sends no heartbeat for this long is fenced. Its lease as a leader ends after 3 s, or after this time if that is shorter. Use the same value on all nodes.", kFromOne, "", "9000"},
+  {"broker.heartbeat.interval.ms", kInt, "500", kNode, kWorks, "Time between two heartbeats of a broker; at most a third of its lease.", kFromOne, "", "2000"},
   {"controlled.shutdown.enable", kBool, "true", kNode, kNoEffect, "Whether a stopping node hands over its leaderships first; here it does."},
   // Groups
   {"offsets.topic.replication.factor", kInt, "3", kCluster, kWorks, "Replicas of __consumer_offsets when it is created, or as many as there are nodes.", {1, 32767}},

@@ -29,8 +29,7 @@ CoordinatorLog::CoordinatorLog(ShardContext& shard, InFlightRequests& in_flight,
 
 kafka::KafkaError CoordinatorLog::check_available() const {
   const controller::Partition* const state = shard_.metadata.image().partition(id_);
-  if (shard_.metadata.is_isolated() && state != nullptr &&
-      has_other_candidate(state->isr, state->elr, shard_.config.node_id))
+  if (state != nullptr && shard_.metadata.lacks_lease(*state))
     return kafka::KafkaError::kNotCoordinator;  // another node may be the coordinator by now
   if (is_loaded_) return kafka::KafkaError::kNone;
   return is_unreadable_ ? kafka::KafkaError::kCoordinatorNotAvailable

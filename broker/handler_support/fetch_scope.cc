@@ -129,7 +129,7 @@ void choose_replicas(HandlerContext& context, const Call& call, const std::strin
     if (state->leader == self) {
       if (names_nearer) slot.nearer = replica_in_rack(metadata, call, rack, *state);
       if (controller::is_demoted(metadata.image(), slot.nearer)) slot.nearer = kNoNode;
-    } else if (!controller::contains(state->isr, self)) {
+    } else if (!controller::contains(state->isr, self) || metadata.lease().doubts(state->leader)) {
       slot.refusal = KafkaError::kNotLeaderOrFollower;
     }
   }

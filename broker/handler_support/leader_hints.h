@@ -19,8 +19,8 @@ inline bool deserves_leader_hint(kafka::KafkaError error) {
 }
 
 /// Returns whether the handler should close the connection instead of sending `error`. That is the
-/// case if this node is isolated or being demoted, and so may not know the partition's new leader.
-/// With an open connection, the client would keep requesting metadata from this node.
+/// case if this node lacks the lease or is stepping down, and so may not know the partition's new
+/// leader. With an open connection, the client would keep requesting metadata from this node.
 inline bool has_to_ask_elsewhere(const MetadataView& metadata, const TopicPartitionId& id,
                                  kafka::KafkaError error) {
   const controller::Partition* const state = metadata.image().partition(id);
@@ -28,7 +28,7 @@ inline bool has_to_ask_elsewhere(const MetadataView& metadata, const TopicPartit
          metadata.may_be_replaced(*state);
 }
 inline constexpr const char* kAskElsewhere =
-    "this node is cut off from the controller or has a slow disk, and another one may lead the "
+    "this node is cut off from other nodes or has a slow disk, and another one may lead the "
     "partition by now";
 
 /// The first version of an API whose response carries the current leader, and the first version

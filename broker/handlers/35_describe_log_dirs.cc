@@ -58,6 +58,9 @@ class PendingDescribeLogDirs final : public FanOutRequest<ReplicaInfoResponse> {
         controller::is_cordoned(context.metadata().image(), context.config().node_id);
     directory.is_full = status.is_disk_full;
     directory.slow_reason = status.slow_disk;
+    for (const NodeLink& link : status.links)
+      response.links.push_back(
+          {link.to, link.is_broken, link.slow_round_trip_ms, link.has_other_metadata});
     response.certificate_state = status.certificate.state;
     response.certificate_problem = status.certificate.problem;
     for (std::size_t slot = 0; slot < parts_.size(); ++slot) {

@@ -53,6 +53,13 @@ Status LeaderRole::check_accepts(LeaderEpoch epoch, std::int16_t acks) const {
                             successor_->value(), replica_.topic, replica_.id.partition.value()));
   }
   const Followers& followers = replication_.followers();
+  // The controller may have added such a follower to the ISR, and then elected it.
+  for (const NodeId node : followers.replicas().proposed_additions()) {
+    if (!context_.lease.doubts(node)) continue;
+    return fail(ErrorCode::kNotLeaderOrFollower,
+                fmt::format("node {} may lead {}-{} by now; nothing was stored", node.value(),
+                            replica_.topic, replica_.id.partition.value()));
+  }
   if (acks == -1 && !followers.replicas().has_min_isr()) {
     std::vector<std::int32_t> missing;
     for (const NodeId node : followers.out_of_sync()) missing.push_back(node.value());
@@ -341,12 +348,21 @@ void LeaderRole::on_write_failed(const Error& error) {
 }
 
 void LeaderRole::fail_if_superseded() {
-  if (const Status current = replica_.check_not_superseded(); !current)
-    appends_.fail_idempotent(current.error(), responder());
+  const MonotonicTime now = context_.now.mono;
+  lacks_lease_since_ =
+      replica_.lacks_lease() ? std::optional(lacks_lease_since_.value_or(now)) : std::nullopt;
+  const Status current = replica_.check_not_superseded();
+  if (current) return;
+  appends_.fail_idempotent(current.error(), responder());
+  if (!lacks_lease_since_) return;
+  appends_.fail_with_acks(1, current.error(), responder());
+  if (now - *lacks_lease_since_ >= kLeaseGraceTime)
+    appends_.fail_with_acks(-1, current.error(), responder());
 }
 
 void LeaderRole::expire_waiting() {
   const MonotonicTime now = context_.now.mono;
+  if (lacks_lease_since_) fail_if_superseded();
   appends_.expire(now, responder());
   deletions_.expire(now, context_.output);
   reject_unverified(verification_.take_expired(now), kafka::KafkaError::kRequestTimedOut);

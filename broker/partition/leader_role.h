@@ -53,7 +53,8 @@ class LeaderRole {
   void on_write_failed(const Error& error);
   /// Fails the waiting appends of idempotent producers if another node may have become the leader.
   /// The producers then look for the new leader at once, instead of waiting for an acknowledgement
-  /// that may never come.
+  /// that may never come. Without the lease, appends with acks=1 fail too, and the rest after
+  /// kLeaseGraceTime.
   void fail_if_superseded();
   void expire_waiting();
   void fail_waiting(const Error& error);
@@ -92,6 +93,7 @@ class LeaderRole {
   LeaderConditions conditions_;
   MonotonicTime epoch_started_at_;
   std::optional<NodeId> successor_;
+  std::optional<MonotonicTime> lacks_lease_since_;
   ProduceWaiters appends_;
   DeletionWaiters deletions_;
   TransactionVerification verification_;

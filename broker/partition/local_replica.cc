@@ -83,14 +83,17 @@ Status LocalReplica::check_leader(LeaderEpoch epoch) const {
   return check_log();
 }
 
+bool LocalReplica::lacks_lease() const {
+  return context.lease.may_be_replaced(context.node, leadership.isr, leadership.elr,
+                                       leadership.min_insync_replicas);
+}
+
 Status LocalReplica::check_not_superseded() const {
   // Coordinators keep serving until the leader epoch ends.
   const bool steps_down = context.is_stepping_down &&
                           std::cmp_greater(leadership.isr.size(), leadership.min_insync_replicas) &&
                           !is_internal_topic(topic);
-  const bool may_be_replaced =
-      context.is_isolated && has_other_candidate(leadership.isr, leadership.elr, context.node);
-  if (!steps_down && !may_be_replaced) return {};
+  if (!steps_down && !lacks_lease()) return {};
   if (context.is_disk_slow) {
     return fail(ErrorCode::kNotLeaderOrFollower,
                 fmt::format("the disk of node {} is slow, and another node will lead {}-{}",
@@ -98,7 +101,7 @@ Status LocalReplica::check_not_superseded() const {
   }
   return fail(
       ErrorCode::kNotLeaderOrFollower,
-      fmt::format("node {} cannot reach the controller, and another node may lead {}-{} by now",
+      fmt::format("node {} is cut off from other nodes, and one of them may lead {}-{} by now",
                   context.node.value(), topic, id.partition.value()));
 }
 

@@ -105,8 +105,9 @@ struct LocalReplica {
   /// epoch. An `epoch` of kNoLeaderEpoch skips the epoch check.
   [[nodiscard]] Status check_leader(LeaderEpoch epoch) const;
   /// Fails while the controller may have elected another leader without this node knowing, because
-  /// the node is isolated or has just been demoted for a slow disk.
+  /// the node lacks the lease or has just been demoted for a slow disk.
   [[nodiscard]] Status check_not_superseded() const;
+  [[nodiscard]] bool lacks_lease() const;
 
   /// Sets the high watermark to `to`, which must not be below the current high watermark.
   void raise_high_watermark(Offset to);

@@ -107,7 +107,7 @@ struct ShardFetchResponse {
 
 /// Registers a delayed Fetch with the shard that owns `parts`. That shard replies with one
 /// WatchFired when `bytes` more bytes are committed in these partitions together, when one of them
-/// has a new leader epoch, ends a transaction, fails or is removed, or when the node is isolated.
+/// has a new leader epoch, ends a transaction, fails or is removed, or when the lease changes.
 /// It replies at once if a partition is missing, or if its high watermark is no longer the one
 /// given in `parts` (kNoOffset skips this comparison).
 struct WatchRequest {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "broker/conditions/leader_conditions.h"
+#include "broker/lease.h"
 #include "broker/partition/messages.h"
 #include "broker/replication/isr_changes.h"
 #include "broker/replication/leader_and_isr.h"
@@ -41,9 +42,7 @@ struct PartitionContext {
 
   BrokerStates brokers{};
   std::set<NodeId> connected_leaders{};  // the nodes to which this node has a stream as a follower
-  /// True if other nodes may have become the leaders of this node's partitions unnoticed: this node
-  /// reaches neither the controller nor any other node, or its disk is hung.
-  bool is_isolated = false;
+  LeaseState lease{};
   bool is_disk_slow = false;
   bool is_stepping_down = false;         // see kStepDownTime
   bool supports_scrub_requests = false;  // the cluster's format version allows ScrubRequest

@@ -70,9 +70,9 @@ void PartitionHost::report_corrupt_replicas() {
                                         controller::Command{std::move(command)});
 }
 
-void PartitionHost::set_isolated(bool is_isolated) {
-  context_.is_isolated = is_isolated;
-  if (is_isolated) redirect_clients();
+void PartitionHost::set_lease(LeaseState lease) {
+  context_.lease = std::move(lease);
+  redirect_clients();
 }
 
 void PartitionHost::redirect_clients() {

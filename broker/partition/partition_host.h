@@ -73,13 +73,11 @@ class PartitionHost {
 
   void set_throttles(ThrottlePlan plan) { replication_.feed().set_throttles(std::move(plan)); }
 
-  /// Sets PartitionContext::is_isolated.
-  void set_isolated(bool is_isolated);
+  void set_lease(LeaseState lease);
   void set_disk_slow(bool is_slow, bool is_stepping_down);
   void set_supports_scrub_requests(bool is_supported) {
     context_.supports_scrub_requests = is_supported;
   }
-  [[nodiscard]] bool reaches_other_nodes() const { return !context_.connected_leaders.empty(); }
 
   void on_replicas(const ReplicaMessages& received) { replication_.on_received(received); }
   void on_stream(const ReplicaStreamChanged& changed);

@@ -58,6 +58,12 @@ void ProduceWaiters::fail_idempotent(const Error& error, const Answer& answer) {
   fail_if(queue(-1), [](const Waiter& waiter) { return waiter.is_idempotent; }, error, answer);
 }
 
+void ProduceWaiters::fail_with_acks(std::int16_t acks, const Error& error, const Answer& answer) {
+  fail_if(
+      queue(acks), [](const Waiter& waiter) { return waiter.deadline != kUntilDecided; }, error,
+      answer);
+}
+
 void ProduceWaiters::expire(MonotonicTime now, const Answer& answer) {
   const Error error{ErrorCode::kTimedOut,
                     "the records are stored but were not acknowledged within the timeout"};

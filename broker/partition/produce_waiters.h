@@ -41,6 +41,8 @@ class ProduceWaiters {
   void fail_all(const Error& error, const Answer& answer) { fail_from(kNoOffset, error, answer); }
   /// Fails the idempotent appends with acks=all.
   void fail_idempotent(const Error& error, const Answer& answer);
+  /// Fails the appends with these acks, except those whose deadline is kUntilDecided.
+  void fail_with_acks(std::int16_t acks, const Error& error, const Answer& answer);
   /// Fails the appends with acks=all whose deadline has passed. Appends with acks=0 or acks=1 never
   /// time out: they wait only for the leader's own write to succeed or fail, and a timeout would
   /// make the producer send the records again.

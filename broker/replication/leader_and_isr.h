@@ -14,14 +14,6 @@ namespace millrace::broker {
   return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
 }
 
-/// Whether the ISR or the ELR has a replica other than `self` that the controller can elect.
-[[nodiscard]] inline bool has_other_candidate(std::span<const NodeId> isr,
-                                              std::span<const NodeId> elr, NodeId self) {
-  const auto is_other = [self](NodeId node) { return node != self; };
-  return std::any_of(isr.begin(), isr.end(), is_other) ||
-         std::any_of(elr.begin(), elr.end(), is_other);
-}
-
 /// The committed metadata of one partition.
 struct LeaderAndIsr {
   NodeId leader = kNoNode;

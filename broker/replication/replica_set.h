@@ -50,6 +50,7 @@ class ReplicaSet {
   [[nodiscard]] bool has_min_isr() const {
     return static_cast<std::int64_t>(isr_.size()) >= isr_min_;
   }
+  [[nodiscard]] const std::set<NodeId>& proposed_additions() const { return additions_; }
   [[nodiscard]] std::size_t isr_count() const { return isr_.size(); }
   [[nodiscard]] std::size_t replica_count() const { return ends_.size(); }
   [[nodiscard]] std::string describe() const;

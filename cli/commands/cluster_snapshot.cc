@@ -9,6 +9,7 @@
 #include "cli/commands/node_conditions.h"
 #include "cli/commands/offline_logs.h"
 #include "cli/commands/scrub_view.h"
+#include "health/links.h"
 
 namespace millrace::cli {
 
@@ -51,6 +52,19 @@ std::vector<health::NetworkAcl> read_unenforced_acls(Client& client,
   return acls;
 }
 
+/// A node that the others do not reach may still respond to clients, and so show that it runs.
+void add_cut_off_nodes(const Client& client, const std::vector<NodeView>& brokers,
+                       health::ClusterSnapshot& cluster) {
+  kafka::MetadataResponse silent;
+  for (const NodeView& node : brokers) {
+    if (node.fenced.value_or(false) && !cluster.conditions.contains(node.id) &&
+        health::is_link_broken_to(cluster, node.id))
+      silent.brokers.push_back({node.id, node.host, node.port});
+  }
+  Client quick = client.with_timeout(std::chrono::seconds(1));
+  cluster.conditions.merge(read_node_conditions(quick, silent));
+}
+
 /// Fills in what only the individual nodes know. A node that does not respond is not asked again.
 void add_node_reports(Client& client, const std::vector<NodeView>& brokers,
                       const std::optional<QuorumView>& quorum, kafka::MetadataResponse& metadata,
@@ -67,6 +81,7 @@ void add_node_reports(Client& client, const std::vector<NodeView>& brokers,
   std::erase_if(metadata.brokers,
                 [&](const auto& broker) { return !cluster.conditions.contains(broker.node_id); });
   cluster.damaged_replicas = ScrubView(client, metadata).damage();
+  add_cut_off_nodes(client, brokers, cluster);
 }
 
 }  // namespace

@@ -26,21 +26,20 @@ bool is_host(std::string_view host) {
          (bracketed || host.find(':') == std::string_view::npos);
 }
 
-std::optional<InitialController> parse_one(std::string_view entry) {
+std::optional<InitialController> parse_one(std::string_view entry, bool needs_directory) {
+  const auto directory = Uuid::parse(entry.substr(entry.rfind(':') + 1)).value_or(Uuid());
+  if (directory.is_zero() && needs_directory) return {};
+  if (!directory.is_zero()) entry = entry.substr(0, entry.rfind(':'));
   const auto at = entry.find('@');
-  const auto before_directory = entry.rfind(':');
-  if (at == std::string_view::npos || before_directory == std::string_view::npos) return {};
-  if (before_directory < at) return {};
-  const auto address = entry.substr(at + 1, before_directory - at - 1);
+  if (at == std::string_view::npos) return {};
+  const auto address = entry.substr(at + 1);
   const auto before_port = address.rfind(':');
   if (before_port == std::string_view::npos) return {};
   const auto id = whole_number<std::int32_t>(entry.substr(0, at));
   const auto port = whole_number<std::uint16_t>(address.substr(before_port + 1));
-  const auto directory = Uuid::parse(entry.substr(before_directory + 1));
   const auto host = address.substr(0, before_port);
-  if (!id || *id < 0 || !port || *port == 0 || !directory || directory->is_zero()) return {};
-  if (!is_host(host)) return {};
-  return InitialController{{NodeId(*id), DirectoryId(*directory)}, std::string(host), *port};
+  if (!id || *id < 0 || !port || *port == 0 || !is_host(host)) return {};
+  return InitialController{{NodeId(*id), DirectoryId(directory)}, std::string(host), *port};
 }
 
 Answer<void> check_unique(const std::vector<InitialController>& controllers) {
@@ -53,7 +52,7 @@ Answer<void> check_unique(const std::vector<InitialController>& controllers) {
                                    fmt::format("node {} is in {} twice", id.value(), kOption),
                                    "give every voter a node.id of its own"));
     }
-    if (!directories.insert(directory).second) {
+    if (!directory.is_zero() && !directories.insert(directory).second) {
       return problem(usage_problem(
           kOption, fmt::format("directory {} is in {} twice", directory.to_string(), kOption),
           "millrace storage random-uuid makes an id for each"));
@@ -64,16 +63,18 @@ Answer<void> check_unique(const std::vector<InitialController>& controllers) {
 
 }  // namespace
 
-Answer<std::vector<InitialController>> parse_initial_controllers(const std::string& text) {
+Answer<std::vector<InitialController>> parse_initial_controllers(const std::string& text,
+                                                                 bool needs_directories) {
   std::vector<InitialController> controllers;
   for (std::size_t begin = 0; begin <= text.size();) {
     const auto end = std::min(text.find(',', begin), text.size());
     const auto entry = std::string_view(text).substr(begin, end - begin);
-    const auto controller = parse_one(entry);
+    const auto controller = parse_one(entry, needs_directories);
     if (!controller) {
-      return problem(usage_problem(
-          kOption, fmt::format("{}: '{}' is not ID@HOST:PORT:DIRECTORY_ID", kOption, entry),
-          "as in 1@node-1:9093:J8aAPcfLQt2bqs1JT_rMgQ,2@node-2:9093:..."));
+      return problem(usage_problem(kOption,
+                                   fmt::format("{}: '{}' is not ID@HOST:PORT{}", kOption, entry,
+                                               needs_directories ? ":DIRECTORY_ID" : ""),
+                                   "as in 1@node-1:9093:J8aAPcfLQt2bqs1JT_rMgQ,2@node-2:9093:..."));
     }
     controllers.push_back(*controller);
     begin = end + 1;

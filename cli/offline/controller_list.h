@@ -22,8 +22,10 @@ inline constexpr std::size_t kSensibleVotersMax = 5;
 inline constexpr std::size_t kInitialControllersMax = 99;
 
 /// `ID@HOST:PORT:DIRECTORY_ID`, with commas between, as Kafka's kafka-storage takes it. Problems:
-/// an entry of another form, a node or a directory twice, too many.
-Answer<std::vector<InitialController>> parse_initial_controllers(const std::string& text);
+/// an entry of another form, a node or a directory twice, too many. Without `needs_directories`, an
+/// entry may end after its port.
+Answer<std::vector<InitialController>> parse_initial_controllers(const std::string& text,
+                                                                 bool needs_directories = true);
 
 raft::VoterSet voters_of(const std::vector<InitialController>& controllers);
 

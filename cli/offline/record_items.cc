@@ -136,6 +136,10 @@ Json json_of(const CommandRecord& record) {
   return {{"type", "command"}, {"id", record.id.to_string()}};
 }
 
+Json json_of(const HistoryRecord& record) {
+  return {{"type", "history"}, {"id", record.id.to_string()}};
+}
+
 Json json_of(const QuotaRecord& record) {
   Json json{{"type", record.value ? "quota" : "remove_quota"},
             {"entity", describe(record.id.entity)},

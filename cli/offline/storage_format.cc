@@ -59,6 +59,20 @@ Answer<Plan> with_controllers(Plan plan, const std::string& list) {
   return plan;
 }
 
+/// The directory keeps its random id, so that it cannot pass for the one that it replaces.
+Answer<Plan> with_first_voters(Plan plan, const std::string& list) {
+  CLI_LET(controllers, parse_initial_controllers(list, false));
+  const auto& identity = plan.formation.identity;
+  const raft::VoterSet listed = voters_of(controllers);
+  if (!listed.contains(identity.node_id)) return plan;
+  if (listed.size() == 1) {
+    plan.formation.voters = raft::VoterSet({{identity.node_id, identity.directory_id}});
+  } else {
+    for (const raft::Replica& voter : listed) plan.formation.first_voters.push_back(voter.id);
+  }
+  return plan;
+}
+
 Answer<Plan> plan_of(const Invocation& invocation, storage::FileSystem& files) {
   CLI_TRY(check_mode(invocation));
   const auto cluster_id = invocation.text_or("--cluster-id", "");
@@ -72,10 +86,11 @@ Answer<Plan> plan_of(const Invocation& invocation, storage::FileSystem& files) {
   Plan plan;
   plan.path = directory->path;
   auto& identity = plan.formation.identity;
-  identity = {cluster_id, *directory->node_id, DirectoryId()};
-  if (const auto list = invocation.text("--initial-controllers"))
-    return with_controllers(std::move(plan), *list);
-  identity.directory_id = DirectoryId(random_uuid());
+  identity = {cluster_id, *directory->node_id, DirectoryId(random_uuid())};
+  if (const auto list = invocation.text("--initial-controllers")) {
+    return invocation.has("--automatic") ? with_first_voters(std::move(plan), *list)
+                                         : with_controllers(std::move(plan), *list);
+  }
   if (invocation.has("--standalone"))
     plan.formation.voters = raft::VoterSet({{identity.node_id, identity.directory_id}});
   return plan;
@@ -160,6 +175,10 @@ Outcome outcome_of(const Plan& plan, const DirectoryIdentity& identity, bool fre
   Outcome outcome;
   outcome.items.push_back(item_of(plan, identity, fresh));
   note_users(plan, fresh, outcome);
+  if (fresh && !plan.formation.first_voters.empty())
+    outcome.notes.emplace_back(
+        "the node joins the existing cluster, or forms a new one once all first voters run with "
+        "empty directories");
   if (plan.controllers.empty()) return outcome;
   if (const auto advice = advice_on_count(plan.controllers.size()); !advice.empty())
     outcome.notes.push_back(advice);
@@ -216,6 +235,11 @@ std::vector<Option> format_options() {
                "for each of them; the entry of this node gives its directory the id"},
       {.names = "-N,--no-initial-controllers",
        .text = "this node joins a quorum that others form, without a vote until it gets one",
+       .kind = ValueKind::kFlag},
+      {.names = "--automatic",
+       .text = "for scripts that format every empty directory: the nodes of --initial-controllers "
+               "form a cluster only if all of them are empty, and otherwise join the one that "
+               "exists. Directory ids in the list are optional and not used",
        .kind = ValueKind::kFlag},
       {.names = "-S,--add-scram",
        .value = "USER",

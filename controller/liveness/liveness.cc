@@ -1,6 +1,7 @@
 #include "controller/liveness/liveness.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 namespace millrace::controller {
@@ -25,6 +26,20 @@ bool Liveness::is_running(NodeId id, MonotonicTime now) const {
 bool Liveness::is_expired(NodeId id, MonotonicTime now) const {
   const auto found = sessions_.find(id);
   return found != sessions_.end() && now - found->second.since >= session_;
+}
+
+void Liveness::shorten_session(NodeId id) {
+  const auto found = sessions_.find(id);
+  if (found == sessions_.end() || std::exchange(found->second.is_shortened, true)) return;
+  found->second.since -= session_ - std::min(session_, kDeadSession);
+}
+
+bool Liveness::are_connected(NodeId a, NodeId b, MonotonicTime now) const {
+  const auto reaches = [&](NodeId from, NodeId to) {
+    return is_running(from, now + session_ / 2) &&
+           std::ranges::count(sessions_.at(from).unreachable, to) == 0;
+  };
+  return reaches(a, b) && reaches(b, a);
 }
 
 bool Liveness::is_leaving(NodeId id) const {

@@ -3,14 +3,17 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/clock.h"
 #include "base/ids.h"
 
 namespace millrace::controller {
 
-/// Two proven deaths in different racks closer than this: the second waits for its session.
+/// Two proven deaths in different racks closer than this: the second is fenced only
+/// after a silence of kDeadSession.
 inline constexpr Duration kFastFenceInterval = std::chrono::seconds(10);
+inline constexpr Duration kDeadSession = std::chrono::seconds(3);
 /// Between two batches of leaderships that a leaving broker hands over: other commands come
 /// between.
 inline constexpr Duration kHandOverPause = std::chrono::milliseconds(20);
@@ -20,7 +23,8 @@ inline constexpr Duration kHandOverPause = std::chrono::milliseconds(20);
 ///
 /// Owner: the controller, on the metadata loop.
 /// Invariants:
-///  1. A broker expires a full session after the last sign of life or grant, never before.
+///  1. A broker expires a full session after the last sign of life or grant; sooner only
+///     after shorten_session().
 ///  2. A stall of this process is no silence of others: when run() was not called for half a
 ///  session
 ///     every session begins anew.
@@ -41,6 +45,12 @@ class Liveness {
     sessions_.at(id).sync_time = time;
     sessions_.at(id).is_disk_slow = is_disk_slow;
   }
+  /// After hear(): see BrokerHeartbeat::unreachable.
+  void note_unreachable(NodeId id, std::vector<NodeId> nodes) {
+    sessions_.at(id).unreachable = std::move(nodes);
+  }
+  /// The broker expires kDeadSession after its last sign of life, unless another one comes.
+  void shorten_session(NodeId id);
   /// Its process has ended, or is about to with leave. Its session goes on until its time is over:
   /// should the change that fences it be refused, the session's end fences it after all.
   void end(NodeId id);
@@ -55,6 +65,9 @@ class Liveness {
   [[nodiscard]] bool is_running(NodeId id, MonotonicTime now) const;
   /// Whether its session is over. A broker without one has never begun one.
   [[nodiscard]] bool is_expired(NodeId id, MonotonicTime now) const;
+  /// Whether both brokers were heard of within half a session, and neither reports the other as
+  /// unreachable.
+  [[nodiscard]] bool are_connected(NodeId a, NodeId b, MonotonicTime now) const;
   [[nodiscard]] bool is_leaving(NodeId id) const;
   /// As the broker's last heartbeat said.
   [[nodiscard]] bool is_disk_slow(NodeId id) const;
@@ -75,6 +88,8 @@ class Liveness {
     bool leaving = false;
     std::chrono::microseconds sync_time{0};
     bool is_disk_slow = false;
+    std::vector<NodeId> unreachable{};
+    bool is_shortened = false;
   };
   struct FastFence {
     std::string rack;

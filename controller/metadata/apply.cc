@@ -63,6 +63,14 @@ class ImageBuilder {
 
   static Status apply_one(const CommandRecord&) { return {}; }
 
+  Status apply_one(const HistoryRecord& record) {
+    if (!image_->history_id_.is_zero() || record.id.is_zero())
+      return misfit("a second or empty history id");
+    replace(0, hash_of_history(record.id));
+    image_->history_id_ = record.id;
+    return {};
+  }
+
   Status apply_one(const TopicRecord& record) {
     if (find(record.id) != nullptr || image_->topic(record.name) != nullptr) {
       return misfit("topic " + record.name + " exists");

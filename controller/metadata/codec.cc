@@ -143,6 +143,10 @@ void fill(const CommandRecord& from, pb::Record& to) {
   to.mutable_command()->set_result(from.result);
 }
 
+void fill(const HistoryRecord& from, pb::Record& to) {
+  to.mutable_history()->set_id(bytes_of(from.id));
+}
+
 void fill(const ScramRecord& from, pb::Record& to) {
   auto& scram = *to.mutable_scram_credential();
   scram.set_user(from.id.user);
@@ -162,7 +166,9 @@ std::uint32_t version_of(const MetadataRecord& record) {
       std::holds_alternative<MirroredTopicRecord>(record))
     return kMirrorsVersion;
   if (std::holds_alternative<QuotaRecord>(record)) return kQuotasVersion;
-  if (std::holds_alternative<CommandRecord>(record)) return kZoneFaultsVersion;
+  if (std::holds_alternative<CommandRecord>(record) ||
+      std::holds_alternative<HistoryRecord>(record))
+    return kZoneFaultsVersion;
   const auto* cluster = std::get_if<ClusterRecord>(&record);
   if (cluster != nullptr && !cluster->text.empty()) return kTextClusterIdVersion;
   const auto* config = std::get_if<ConfigRecord>(&record);
@@ -256,6 +262,11 @@ Result<MetadataRecord> read(const pb::Cluster& from) {
 Result<MetadataRecord> read(const pb::Command& from) {
   ASSIGN_OR_RETURN(const Uuid id, uuid_of(from.id()));
   return MetadataRecord(CommandRecord{id, from.result()});
+}
+
+Result<MetadataRecord> read(const pb::History& from) {
+  ASSIGN_OR_RETURN(const Uuid id, uuid_of(from.id()));
+  return MetadataRecord(HistoryRecord{id});
 }
 
 Result<MetadataRecord> read(const pb::Topic& from) {
@@ -481,6 +492,8 @@ Result<MetadataRecord> read_kind(const pb::Record& from) {
       return entries::read_mirrored_topic(from.mirrored_topic());
     case pb::Record::kCommand:
       return read_known(from.command());
+    case pb::Record::kHistory:
+      return read_known(from.history());
     case pb::Record::KIND_NOT_SET:
       break;
   }

@@ -117,6 +117,9 @@ struct BrokerHeartbeat {
   std::chrono::microseconds sync_time{0};
   /// Its disk is far slower than those of the others: it leads only where it is needed.
   bool is_disk_slow = false;
+  /// Brokers that it has not reached for most of a session, although it reached the controller. Not
+  /// empty only where millrace.version is at least 5.
+  std::vector<NodeId> unreachable{};
   /// A broker with a hung disk leads only where no other in-sync replica can.
   [[nodiscard]] bool is_disk_hung() const { return is_disk_slow && sync_time >= kHungDiskTime; }
   friend bool operator==(const BrokerHeartbeat&, const BrokerHeartbeat&) = default;

@@ -94,7 +94,9 @@ bool tells_of_disk(const Command& command) {
 std::uint32_t version_of(const Request& request) {
   const auto* command = std::get_if<Command>(&request);
   if (command == nullptr) return 1;
-  if (command->id) return kZoneFaultsVersion;
+  const auto* heartbeat = std::get_if<BrokerHeartbeat>(&command->body);
+  if (command->id || (heartbeat != nullptr && !heartbeat->unreachable.empty()))
+    return kZoneFaultsVersion;
   const auto* form = std::get_if<FormCluster>(&command->body);
   if (form != nullptr && !form->text.empty()) return kTextClusterIdVersion;
   if (std::holds_alternative<AlterMirror>(command->body) ||

@@ -79,6 +79,8 @@ class MetadataImage {
   [[nodiscard]] const Uuid& cluster_id() const { return cluster_id_; }
   /// With the text that clients get.
   [[nodiscard]] ClusterId full_cluster_id() const { return {cluster_id_, cluster_id_text_}; }
+  /// See HistoryRecord. Zero below millrace.version 5.
+  [[nodiscard]] const Uuid& history_id() const { return history_id_; }
   [[nodiscard]] ProducerId next_producer_id() const { return next_producer_id_; }
   [[nodiscard]] const SettingMap& cluster_configs() const { return cluster_configs_; }
   /// What was altered for single brokers; it goes before what holds for the cluster.
@@ -148,6 +150,7 @@ class MetadataImage {
   Offset end_offset_{0};
   Uuid cluster_id_;
   std::string cluster_id_text_;  // not in the state hash: cluster_id_ is its digest
+  Uuid history_id_;
   ProducerId next_producer_id_{0};
   SettingMap cluster_configs_;
   std::map<NodeId, SettingMap> broker_configs_;  // none is empty

@@ -25,6 +25,7 @@ enum class Kind : std::uint8_t {
   kMirror = 14,
   kMirroredTopic = 15,
   kQuota = 16,
+  kHistory = 17,
 };
 
 /// FNV-1a of 64 bits over the bytes of the fields, then mixed: sums of plain FNV values of items
@@ -82,6 +83,10 @@ std::uint64_t hash_of_end(Offset end) {
 
 std::uint64_t hash_of_cluster(const Uuid& cluster_id) {
   return ItemHash(Kind::kCluster).add(cluster_id).value();
+}
+
+std::uint64_t hash_of_history(const Uuid& history_id) {
+  return ItemHash(Kind::kHistory).add(history_id).value();
 }
 
 std::uint64_t hash_of_producer_ids(ProducerId next) {

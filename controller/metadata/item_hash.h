@@ -11,6 +11,7 @@ namespace millrace::controller {
 
 std::uint64_t hash_of_end(Offset end);
 std::uint64_t hash_of_cluster(const Uuid& cluster_id);
+std::uint64_t hash_of_history(const Uuid& history_id);
 std::uint64_t hash_of_producer_ids(ProducerId next);
 /// `topic` is zero for a setting of the cluster.
 std::uint64_t hash_of_config(const TopicId& topic, std::string_view name, std::string_view value);

@@ -1,5 +1,8 @@
 #pragma once
 
+#include <algorithm>
+#include <span>
+
 #include "controller/metadata/records.h"
 
 namespace millrace::controller {
@@ -22,5 +25,14 @@ inline constexpr std::int32_t kRepairCopiesMin = 2;
 
 /// Whether there are epochs left for another change.
 [[nodiscard]] bool has_next_epochs(const Partition& partition);
+
+/// Whether a leader that does not reach these nodes cannot commit, while the ISR members among them
+/// could commit without it. The leader then stops acknowledging, and the controller replaces it.
+[[nodiscard]] inline bool is_cut_off_from_isr(std::span<const NodeId> isr, std::int32_t min_isr,
+                                              std::span<const NodeId> unreachable) {
+  const auto beyond = std::ranges::count_if(
+      isr, [&](NodeId id) { return std::ranges::count(unreachable, id) > 0; });
+  return beyond >= min_isr && std::ssize(isr) - beyond < min_isr;
+}
 
 }  // namespace millrace::controller

@@ -187,11 +187,18 @@ struct CommandRecord {
   friend bool operator==(const CommandRecord&, const CommandRecord&) = default;
 };
 
+/// A random id of this metadata log. It tells two clusters apart that were formed with the same
+/// cluster id and voters.
+struct HistoryRecord {
+  Uuid id;
+  friend bool operator==(const HistoryRecord&, const HistoryRecord&) = default;
+};
+
 using MetadataRecord =
     std::variant<ClusterRecord, TopicRecord, PartitionRecord, RemoveTopicRecord, ConfigRecord,
                  BrokerRecord, BrokerFenceRecord, ProducerIdsRecord, FeatureRecord,
                  RemoveBrokerRecord, LeadershipRecord, AclRecord, ScramRecord, MirrorRecord,
-                 MirroredTopicRecord, QuotaRecord, CommandRecord>;
+                 MirroredTopicRecord, QuotaRecord, CommandRecord, HistoryRecord>;
 
 /// One entry of the metadata log: all of it happens, or none.
 using MetadataTransaction = std::vector<MetadataRecord>;

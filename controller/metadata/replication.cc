@@ -29,6 +29,21 @@ std::int64_t default_replication_factor(const Settings& settings, const Metadata
   return std::clamp<std::int64_t>(nodes, 1, kDefaultFactor);
 }
 
+Status check_default_factor_is_final(const Settings& settings, const MetadataImage& image,
+                                     std::span<const NodeId> voters) {
+  const auto factor = default_replication_factor(settings, image);
+  if (settings.is_set(kFactor) || why_one_replica(image) || factor >= kDefaultFactor) return {};
+  for (const NodeId voter : voters) {
+    if (image.broker(voter) != nullptr) continue;
+    return fail(
+        ErrorCode::kInvalidReplicationFactor,
+        fmt::format("node {} is a voter and has not registered yet, so the topic would keep a "
+                    "replication factor of {}; start that node, or ask for this factor explicitly",
+                    voter.value(), factor));
+  }
+  return {};
+}
+
 std::optional<std::int64_t> effective_default(const Settings& settings, const MetadataImage& image,
                                               std::string_view name) {
   if ((name != kFactor && name != kMinIsr) || settings.is_set(name)) return std::nullopt;

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -19,6 +20,11 @@ std::optional<std::string> why_one_replica(const MetadataImage& image);
 /// The replication factor of a topic that specifies none: default.replication.factor if that is
 /// set, otherwise 3 or the number of nodes, whichever is less.
 std::int64_t default_replication_factor(const Settings& settings, const MetadataImage& image);
+
+/// Errors: kInvalidReplicationFactor while that default is too low only because some of the voters
+/// have not registered yet.
+Status check_default_factor_is_final(const Settings& settings, const MetadataImage& image,
+                                     std::span<const NodeId> voters);
 
 /// Returns the value that a node reports for an unset setting if new topics get something other
 /// than the default in the table of settings. Returns nothing for all other settings.

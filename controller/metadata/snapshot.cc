@@ -46,6 +46,7 @@ std::vector<MetadataTransaction> records_of(const MetadataImage& image) {
   Cutter out;
   if (!image.cluster_id().is_zero())
     out.add(ClusterRecord{image.cluster_id(), image.full_cluster_id().text});
+  if (!image.history_id().is_zero()) out.add(HistoryRecord{image.history_id()});
   out.add(ProducerIdsRecord{image.next_producer_id()});
   add_configs(std::nullopt, image.cluster_configs(), out);
   for (const auto& [id, configs] : image.broker_configs()) {
@@ -74,6 +75,7 @@ std::uint64_t state_hash(const MetadataImage& image) {
 std::uint64_t computed_state_hash(const MetadataImage& image) {
   auto hash = hash_of_end(image.end_offset()) + hash_of_cluster(image.cluster_id()) +
               hash_of_producer_ids(image.next_producer_id());
+  if (!image.history_id().is_zero()) hash += hash_of_history(image.history_id());
   for (const auto& [name, value] : image.cluster_configs()) {
     hash += hash_of_config(TopicId(), name, value);
   }

@@ -120,7 +120,8 @@ Plan plan(const Context& context, const FormCluster& command) {
            FeatureRecord{std::string(kVersionFeature), std::int16_t{kMetadataVersion}},
            FeatureRecord{std::string(kTransactionFeature), kTransactionLevelMax},
            FeatureRecord{std::string(kGroupFeature), kGroupLevelMax},
-           FeatureRecord{std::string(kShareFeature), kShareLevelMax}},
+           FeatureRecord{std::string(kShareFeature), kShareLevelMax},
+           HistoryRecord{Uuid::random(context.random)}},
           {}};
 }
 

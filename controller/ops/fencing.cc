@@ -194,6 +194,26 @@ MetadataTransaction move_leaders_off_demoted(const MetadataImage& image,
       });
 }
 
+MetadataTransaction replace_cut_off_leader(const MetadataImage& image,
+                                           const BrokerHeartbeat& heartbeat,
+                                           const Liveness& liveness, MonotonicTime now) {
+  const auto alive = alive_in(image);
+  const auto stays = [&](NodeId member) { return member != heartbeat.id; };
+  return changes(image, [&](const TopicPartitionId&, const Partition& state,
+                            const LeaderChoice& choice) {
+    const auto can_commit = [&](NodeId next) {
+      const auto follows = [&](NodeId member) {
+        return stays(member) && alive.contains(member) && liveness.are_connected(next, member, now);
+      };
+      return follows(next) && std::ranges::count_if(state.isr, follows) >= state.min_isr;
+    };
+    const bool is_replaced = state.leader == heartbeat.id &&
+                             is_cut_off_from_isr(state.isr, state.min_isr, heartbeat.unreachable) &&
+                             std::ranges::any_of(state.isr, can_commit);
+    return is_replaced ? elected(state, stays, can_commit, choice) : std::nullopt;
+  });
+}
+
 MetadataTransaction unfence(const MetadataImage& image, NodeId id) {
   auto alive = alive_in(image);
   alive.insert(id);

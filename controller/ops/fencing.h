@@ -3,7 +3,9 @@
 #include <map>
 #include <set>
 
+#include "controller/liveness/liveness.h"
 #include "controller/liveness/unreadable_replicas.h"
+#include "controller/metadata/command.h"
 #include "controller/metadata/image.h"
 
 /// Records that keep partitions with those who serve them. Each scans all partitions: brokers
@@ -66,6 +68,12 @@ MetadataTransaction demote(const MetadataImage& image, NodeId id, const std::set
 MetadataTransaction move_leaders_off_demoted(const MetadataImage& image,
                                              const std::set<NodeId>& successors,
                                              const UnreadableReplicas& unreadable);
+
+/// Replaces the sender of the heartbeat wherever it is cut off from its ISR, by a member that is
+/// connected with enough others to commit.
+MetadataTransaction replace_cut_off_leader(const MetadataImage& image,
+                                           const BrokerHeartbeat& heartbeat,
+                                           const Liveness& liveness, MonotonicTime now);
 
 /// Unfences the broker; it leads what nobody else can.
 MetadataTransaction unfence(const MetadataImage& image, NodeId id);

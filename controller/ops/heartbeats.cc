@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include "controller/metadata/broker_flags.h"
+#include "controller/metadata/codec.h"
 #include "controller/ops/fencing.h"
 #include "controller/ops/internal_topics.h"
 #include "controller/ops/min_isr.h"
@@ -21,6 +22,7 @@ Plan plan(const Context& context, const BrokerHeartbeat& command) {
   if (broker == nullptr || broker->epoch != command.epoch) return not_this_incarnation(command.id);
   context.liveness.hear(command.id, context.now, command.wants_shutdown);
   context.liveness.note_sync_time(command.id, command.sync_time, command.is_disk_slow);
+  context.liveness.note_unreachable(command.id, command.unreachable);
   Plan plan;
   plan.result.peer_sync_time = context.liveness.peer_sync_time(command.id, context.now);
   if (command.wants_shutdown && !broker->fenced) {
@@ -28,6 +30,8 @@ Plan plan(const Context& context, const BrokerHeartbeat& command) {
   } else if (command.is_disk_slow) {
     plan.records = demote(context.image, command.id, serving_in(context), context.unreadable,
                           command.is_disk_hung());
+  } else if (!command.unreachable.empty()) {
+    plan.records = replace_cut_off_leader(context.image, command, context.liveness, context.now);
   }
   const bool fences =
       !plan.records.empty() && std::holds_alternative<BrokerFenceRecord>(plan.records.back());
@@ -50,7 +54,11 @@ Plan plan(const Context& context, const ReportBrokerDeath& command) {
       !broker->fenced && context.liveness.take_fast_fence(command.id, broker->rack, context.now);
   if (acts) plan.records = fence(context.image, {command.id});
   plan.result.is_fenced = broker->fenced || acts;
-  if (plan.result.is_fenced) context.liveness.end(command.id);
+  if (plan.result.is_fenced) {
+    context.liveness.end(command.id);
+  } else {
+    context.liveness.shorten_session(command.id);
+  }
   return plan;
 }
 
@@ -92,6 +100,9 @@ MetadataTransaction plan_tick(const Context& context) {
   }
   if (!expired.empty()) return fence(context.image, expired);
   if (leaving) return hand_over(context.image, *leaving);
+  // After an upgrade: the entry that raises the version cannot hold a record of the new one.
+  if (context.image.version_level() >= kZoneFaultsVersion && context.image.history_id().is_zero())
+    return {HistoryRecord{Uuid::random(context.random)}};
   auto successors = serving_in(context);
   std::erase_if(successors, [&](NodeId id) {
     return is_demoted(context.image, id) || context.liveness.is_disk_slow(id);

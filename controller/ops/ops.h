@@ -1,6 +1,7 @@
 #pragma once
 
 #include <set>
+#include <span>
 #include <string_view>
 
 #include "base/random.h"
@@ -28,6 +29,7 @@ struct Context {
   UnreadableReplicas& unreadable;
   MonotonicTime now;
   ProducerId producer_ids_start;  // lower ids are not given out: see Controller::become_active()
+  std::span<const NodeId> voters{};
 };
 
 /// Those that are not fenced and were heard of since this controller leads.

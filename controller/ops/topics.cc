@@ -80,7 +80,10 @@ Result<Assignments> choose(const Context& context, const MetadataImage& image,
   }
   RETURN_IF_ERROR(check_room(context, image, partitions));
   auto factor = std::int64_t{topic.replication_factor};
-  if (factor == -1) factor = default_replication_factor(context.settings, image);
+  if (factor == -1) {
+    RETURN_IF_ERROR(check_default_factor_is_final(context.settings, image, context.voters));
+    factor = default_replication_factor(context.settings, image);
+  }
   return place(image, nullptr, partitions, static_cast<std::int32_t>(factor),
                is_coordinator_topic(topic.name));
 }

@@ -6,7 +6,7 @@ name: millrace
 
 x-settings: &settings
   CLUSTER_ID: 0FgEToZ1RH22FrrVvYSTWA
-  STORAGE_FORMAT_ARGS: --initial-controllers 1@millrace-1:9093:vvYYO2dTQmuUv5ibg73LIg,2@millrace-2:9093:SC_6HyggRHKtpHJpZtW68Q,3@millrace-3:9093:XMksicPFS3e56ZSR4-qltw
+  STORAGE_FORMAT_ARGS: --initial-controllers 1@millrace-1:9093,2@millrace-2:9093,3@millrace-3:9093
   KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: millrace-1:9093,millrace-2:9093,millrace-3:9093
   KAFKA_CONTROLLER_QUORUM_AUTO_JOIN_ENABLE: "true"
   KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER

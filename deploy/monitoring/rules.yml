@@ -68,6 +68,13 @@ groups:
           summary: "A replica that may lack records was made leader"
           runbook: docs/operations/alerts.md#uncleanelection
 
+      - alert: MetadataDiffers
+        expr: max by (cluster) (millrace_metadata_differing_nodes) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "Nodes disagree about the cluster's metadata"
+          runbook: docs/operations/alerts.md#metadatadiffers
+
       - alert: LogDirectoryOffline
         expr: kafka_log_logmanager_offlinelogdirectorycount > 0
         for: 30s

@@ -12,9 +12,6 @@ namespace {
 
 /// Between two attempts to do what the cluster could not do now.
 constexpr auto kRetryPause = std::chrono::milliseconds(200);
-/// How long the place of a process before this one may stay taken: twice a session and a little
-/// more.
-constexpr auto kTakeOverTime = std::chrono::seconds(7);
 /// How long others may take to take over what this node leads.
 constexpr auto kLeaveTime = std::chrono::seconds(5);
 /// ... and how long nobody may lead the quorum meanwhile: an election and a little more.
@@ -31,10 +28,16 @@ bool is_temporary(ErrorCode code) {
 
 }  // namespace
 
+BrokerLife::BrokerLife(Surroundings surroundings, Times times)
+    : around_(surroundings),
+      times_{std::min({times.heartbeat_interval, kLeaseTime / 3, times.session_timeout / 3}),
+             times.session_timeout},
+      lease_(surroundings.peers, times.session_timeout) {}
+
 // --- Starting ---
 
 /// Errors: kShuttingDown, or the command's.
-Result<controller::CommandResult> BrokerLife::ask(const controller::Command& command) {
+Result<controller::CommandResult> BrokerLife::ask(const controller::Request& command) {
   auto answered = std::make_shared<std::promise<controller::CommandResult>>();
   auto answer = answered->get_future();
   around_.loop.post([this, command, answered] {
@@ -51,7 +54,7 @@ Result<controller::CommandResult> BrokerLife::ask(const controller::Command& com
   return result;
 }
 
-Result<controller::CommandResult> BrokerLife::ask_until_done(const controller::Command& command,
+Result<controller::CommandResult> BrokerLife::ask_until_done(const controller::Request& command,
                                                              const std::string& what) {
   std::string last;
   while (true) {
@@ -69,9 +72,9 @@ Result<controller::CommandResult> BrokerLife::ask_until_done(const controller::C
 /// session is over.
 Result<controller::CommandResult> BrokerLife::register_broker(
     const controller::RegisterBroker& registration) {
-  const auto patience = around_.clock.now() + kTakeOverTime;
+  const auto patience = around_.clock.now() + 2 * times_.session_timeout + std::chrono::seconds(1);
   while (true) {
-    auto registered = ask_until_done({registration}, "not registered yet");
+    auto registered = ask_until_done(controller::Command{registration}, "not registered yet");
     const bool is_taken = !registered && registered.error().code == ErrorCode::kAlreadyExists;
     if (!is_taken || around_.clock.now() >= patience) return registered;
     around_.readiness.set_waiting("registration", registered.error().message);
@@ -90,16 +93,39 @@ void BrokerLife::watch_disk() {
   session_->set_disk(sync_time, disk_->is_demoted());
 }
 
+void BrokerLife::update_lease() {
+  if (!disk_) return;  // there are no shards yet
+  MetadataHost& metadata = around_.metadata;
+  const MonotonicTime now = around_.clock.now();
+  if (const auto lease = lease_.update(metadata.voter_ids(), metadata.published_end(), now))
+    metadata.publish_lease(*lease);
+  const bool is_expired = lease_.is_expired(now) && session_->is_serving();
+  if (std::exchange(has_reported_expiry_, is_expired) == is_expired) return;
+  if (is_expired) {
+    log_warn(
+        "the controller is unreachable, and this node's lease has expired; it rejects produce "
+        "requests for partitions that may have another leader by now",
+        {});
+  } else if (session_->is_serving()) {
+    log_info("this node's lease is renewed", {});
+  }
+}
+
 void BrokerLife::tick() {
   around_.quorum.avoid_demoted(controller::demoted_brokers(*around_.metadata.image()));
   if (disk_) watch_disk();
-  if (session_) session_->tick(around_.clock.now(), around_.metadata.image()->end_offset());
+  if (!session_) return;
+  update_lease();
+  session_->set_unreachable(lease_.unreachable_brokers());
+  if (const auto leader = around_.quorum.core().leader()) session_->set_controller(leader->id);
+  session_->tick(around_.clock.now(), around_.metadata.image()->end_offset());
 }
 
 Status BrokerLife::form(const ClusterId& cluster_id) {
   around_.readiness.set_waiting("registration", "waits for the metadata quorum");
-  const auto formed = ask_until_done({controller::FormCluster{cluster_id.uuid, cluster_id.text}},
-                                     "the metadata quorum does not answer yet");
+  const auto formed =
+      ask_until_done(controller::Command{controller::FormCluster{cluster_id.uuid, cluster_id.text}},
+                     "the metadata quorum does not answer yet");
   if (!formed && formed.error().code != ErrorCode::kAlreadyExists) return fail(formed.error());
   return {};
 }
@@ -126,21 +152,25 @@ void BrokerLife::submit_of_session(controller::Command command, BrokerSession::D
 
 void BrokerLife::begin_session(const controller::BrokerRecord& broker, BrokerEpoch epoch) {
   session_ = std::make_unique<BrokerSession>(
-      broker.id, broker.incarnation, epoch, times_,
-      BrokerSession::Exits{
-          .submit =
-              [this](controller::Command command, BrokerSession::Done done) {
-                submit_of_session(std::move(command), std::move(done));
-              },
-          .replaced =
-              [this](const Error& error) {
-                log_error("this process has lost its broker registration and exits",
-                          {{"reason", error.message}});
-                around_.stop.request_after_failure();
-              },
-          .unfenced = [this] { unfenced_.set(); },
-          .may_stop = [this] { may_stop_.set(); },
-          .silent = [this](bool is_silent) { around_.metadata.on_silence(is_silent); }});
+      broker.id, broker.incarnation, epoch, times_.heartbeat_interval,
+      BrokerSession::Exits{.submit =
+                               [this](controller::Command command, BrokerSession::Done done) {
+                                 submit_of_session(std::move(command), std::move(done));
+                               },
+                           .replaced =
+                               [this](const Error& error) {
+                                 log_error(
+                                     "this process has lost its broker registration and exits",
+                                     {{"reason", error.message}});
+                                 around_.stop.request_after_failure();
+                               },
+                           .unfenced = [this] { unfenced_.set(); },
+                           .may_stop = [this] { may_stop_.set(); },
+                           .accepted =
+                               [this](MonotonicTime sent_at, Offset metadata_end) {
+                                 lease_.on_heartbeat(sent_at, metadata_end);
+                                 update_lease();
+                               }});
 }
 
 void BrokerLife::start_publishing(MetadataHost::PublishExits exits, DiskMonitor::Context disk) {
@@ -168,8 +198,12 @@ Status BrokerLife::serve(std::vector<TopicPartitionId> incomplete) {
   });
   RETURN_IF_ERROR(wait_for(unfenced_));
   auto published = std::make_shared<Event>();
-  around_.loop.post(
-      [this, published] { around_.metadata.when_published([published] { published->set(); }); });
+  around_.loop.post([this, published] {
+    around_.metadata.when_published([this, published] {
+      update_lease();
+      published->set();
+    });
+  });
   return wait_for(*published);
 }
 

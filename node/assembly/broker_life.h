@@ -7,6 +7,7 @@
 #include "node/assembly/disk_monitor.h"
 #include "node/assembly/readiness.h"
 #include "node/assembly/stop_signal.h"
+#include "node/lease/lease_keeper.h"
 #include "node/loops/event.h"
 #include "node/metadata/broker_session.h"
 #include "node/metadata/metadata_host.h"
@@ -28,16 +29,20 @@ class BrokerLife {
     StopSignal& stop;
     QuorumHost& quorum;
     MetadataHost& metadata;
+    const PeerMonitor& peers;
+  };
+  struct Times {
+    Duration heartbeat_interval;
+    Duration session_timeout;
   };
 
-  BrokerLife(Surroundings surroundings, BrokerSession::Times times)
-      : around_(surroundings), times_(times) {}
+  BrokerLife(Surroundings surroundings, Times times);
 
   /// Waits for a quorum, however long, and gives a new cluster its id. Errors as of join().
   Status form(const ClusterId& cluster_id);
   /// Has a command carried out, however long that takes. `what` goes to the log when it cannot be
   /// now. Errors: kShuttingDown, and what the controller said when it is final.
-  Result<controller::CommandResult> carry_out(const controller::Command& command,
+  Result<controller::CommandResult> carry_out(const controller::Request& command,
                                               const std::string& what) {
     return ask_until_done(command, what);
   }
@@ -58,21 +63,25 @@ class BrokerLife {
   void tick();
   /// On the loop.
   [[nodiscard]] bool is_registered() const { return session_ != nullptr; }
+  [[nodiscard]] bool is_lease_expired() const { return has_reported_expiry_; }
 
  private:
-  Result<controller::CommandResult> ask(const controller::Command& command);
-  Result<controller::CommandResult> ask_until_done(const controller::Command& command,
+  Result<controller::CommandResult> ask(const controller::Request& command);
+  Result<controller::CommandResult> ask_until_done(const controller::Request& command,
                                                    const std::string& what);
   Result<controller::CommandResult> register_broker(const controller::RegisterBroker& registration);
   void begin_session(const controller::BrokerRecord& broker, BrokerEpoch epoch);
   void submit_of_session(controller::Command command, BrokerSession::Done done);
   void watch_disk();
+  void update_lease();
   Status wait_for(const Event& event);
   bool is_alone();
   bool wait_to_leave();
 
   const Surroundings around_;
-  const BrokerSession::Times times_;
+  const Times times_;
+  LeaseKeeper lease_;                       // on the loop
+  bool has_reported_expiry_ = false;        // on the loop
   std::unique_ptr<BrokerSession> session_;  // on the loop
   std::optional<DiskMonitor> disk_;         // on the loop
   Event unfenced_;

@@ -161,7 +161,8 @@ void ClientService::make_shards(const Options& options) {
         sasl_.listeners.empty() ? nullptr : &sasl_,
         [this](std::size_t count) {
           return listener_->client_quotas().top_clients(count, around_.clock.now());
-        }};
+        },
+        [this] { return member_.links(); }};
     shards_.push_back(std::make_unique<ShardHost>(broker::ShardIndex(static_cast<std::uint16_t>(i)),
                                                   shard, *loops_[i], around_.clock, around_.pool,
                                                   around_.files, read_throttle_));
@@ -255,7 +256,7 @@ MetadataHost::PublishExits ClientService::publish_exits(Loop& metadata_loop) {
                 messages.push_back({std::move(done)});
                 shards_[shard.value()]->post(std::move(messages));
               },
-          .silent = [this](bool is_silent) { tell_silence(is_silent); }};
+          .lease = [this](const broker::Lease& lease) { tell_shards(lease); }};
 }
 
 template <class Message>
@@ -279,18 +280,6 @@ DiskMonitor::Context ClientService::disk_monitor_context() {
           .round_time = [this] { return directory_.sync_time(); },
           .round_count = [this] { return directory_.counters().rounds; },
           .on_change = [this](const broker::DiskSlowness& state) { tell_shards(state); }};
-}
-
-void ClientService::tell_silence(bool is_silent) {
-  if (is_silent) {
-    log_warn(
-        "the controller is unreachable; while this node reaches no other node either, it rejects "
-        "produce requests for replicated partitions, which may have another leader by now",
-        {});
-  } else {
-    log_info("the controller is reachable again", {});
-  }
-  tell_shards(broker::ControllerSilence{is_silent});
 }
 
 void ClientService::accept(std::vector<BoundListener> clients) {

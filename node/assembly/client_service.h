@@ -87,7 +87,6 @@ class ClientService {
   [[nodiscard]] bool is_disk_full() const;
   void apply_settings(const controller::MetadataImage& image);
   void deliver(std::vector<storage::WriterEvent> events);
-  void tell_silence(bool is_silent);
   template <class Message>
   void tell_shards(const Message& message);
   void report_fenced(const Error& error);

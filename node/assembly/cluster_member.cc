@@ -12,6 +12,7 @@
 #include "node/console/report_codec.h"
 #include "node/log/log.h"
 #include "node/metadata_log/recorded_cluster.h"
+#include "node/quorum/automatic_formation.h"
 
 namespace millrace::node {
 namespace {
@@ -44,23 +45,25 @@ Result<std::unique_ptr<ClusterMember>> ClusterMember::open(storage::FileSystem& 
                     "of cluster {2}; put back the file that belongs here",
                     log_dir, options.cluster_id.to_string(), recorded->to_string()));
   }
+  Stored stored{{files, log_dir}, {files, log_dir}, {}, {}};
+  ASSIGN_OR_RETURN(stored.first_voters, stored.first_voters_file.read());
+  ASSIGN_OR_RETURN(stored.history, recorded_history(*store));
   std::unique_ptr<ClusterMember> member(new ClusterMember(
-      loop, clock, readiness, stop, std::move(options), std::move(store), {files, log_dir}));
+      loop, clock, readiness, stop, std::move(options), std::move(store), std::move(stored)));
   RETURN_IF_ERROR(member->check_alone());
   return member;
 }
 
 ClusterMember::ClusterMember(Loop& loop, const Clock& clock, Readiness& readiness, StopSignal& stop,
-                             Options options, std::unique_ptr<QuorumStore> store,
-                             FirstUsers first_users)
+                             Options options, std::unique_ptr<QuorumStore> store, Stored stored)
     : loop_(loop),
       clock_(clock),
       readiness_(readiness),
       stop_(stop),
       options_(std::move(options)),
-      first_users_(std::move(first_users)),
+      stored_(std::move(stored)),
       log_end_(store->end()),
-      quorum_(loop, clock, raft_config(options_), std::move(store), options_.seed),
+      quorum_(loop, clock, raft_config(options_), std::move(store), options_.seed, stored_.history),
       metadata_(loop, clock, options_.node_id, quorum_,
                 controller::Controller(quorum_.first_image(), *options_.settings,
                                        Random(options_.seed + 1)),
@@ -70,12 +73,13 @@ ClusterMember::ClusterMember(Loop& loop, const Clock& clock, Readiness& readines
                        ask(node, std::move(bytes), timeout, std::move(answer));
                      },
                  .standing = [this] { return millrace::node::describe(standing()); },
-                 .image =
-                     [this](const controller::ImagePtr& image) {
-                       if (others_) others_->on_image(*image);
-                     },
+                 .image = [this](const controller::ImagePtr& image) { on_image(image); },
                  .failed = [this](Error error) { on_failed(error); }}),
-      life_({loop, clock, readiness, stop, quorum_, metadata_},
+      monitor_(options_.node_id, options_.incarnation,
+               [this](NodeId to, const PeerStatus& status) {
+                 if (others_) peers_->send(to, status);
+               }),
+      life_({loop, clock, readiness, stop, quorum_, metadata_, monitor_},
             {std::chrono::milliseconds(options_.settings->get_long("broker.heartbeat.interval.ms")),
              std::chrono::milliseconds(options_.settings->get_long("broker.session.timeout.ms"))}),
       membership_(readiness),
@@ -153,7 +157,12 @@ Peers::Handlers ClusterMember::peer_handlers() {
           .message = [this](const raft::Message& message) { quorum_.receive(message); },
           .request = [this](const PeerIdentity&, const SharedBytes& request,
                             Peers::Answer answer) { on_peer_request(request, std::move(answer)); },
-          .refused = [this](const Endpoint&, const Error& why) { on_refused(why); }};
+          .refused = [this](const Endpoint&, const Error& why) { on_refused(why); },
+          .status =
+              [this](const PeerIdentity& from, const PeerStatus& status) {
+                monitor_.on_status({from.node, from.directory}, from.incarnation, status,
+                                   clock_.now());
+              }};
 }
 
 void ClusterMember::on_peer_request(const SharedBytes& request, Peers::Answer answer) {
@@ -177,8 +186,8 @@ void ClusterMember::start_quorum() {
       peers_->set_address(id, address);
     }
     peers_->set_seeds(std::move(seeds));
-    others_->on_image(*metadata_.image());
   }
+  on_image(metadata_.image());
   quorum_.start(
       {.send =
            [this](raft::Message message) {
@@ -206,6 +215,7 @@ QuorumStanding ClusterMember::standing() const {
   QuorumStanding standing{options_.node_id, quorum_.core().term().value(), {}, {}};
   for (const auto& voter : quorum_.voters()) standing.voters.push_back(voter.id);
   if (others_) standing.reached = others_->reached();
+  standing.obstacle = formation_obstacle(monitor_);
   return standing;
 }
 
@@ -245,16 +255,45 @@ void ClusterMember::on_refused(const Error& why) {
 Result<controller::ImagePtr> ClusterMember::join() {
   RETURN_IF_ERROR(life_.form(options_.cluster_id));
   RETURN_IF_ERROR(bring_first_users());
-  return life_.join(registration());
+  ASSIGN_OR_RETURN(auto image, life_.join(registration()));
+  if (!stored_.first_voters.empty()) RETURN_IF_ERROR(take_first_vote());
+  return image;
+}
+
+/// A first voter that has joined an existing cluster asks for a vote in place of its predecessor.
+/// Its registration has shown that the predecessor does not run.
+Status ClusterMember::take_first_vote() {
+  raft::VoterSet voters;
+  RETURN_IF_ERROR(run_on_loop([&] {
+    voters = quorum_.voters();
+    return Status();
+  }));
+  const auto [id, directory] = quorum_.self();
+  std::vector<controller::QuorumCommand> steps;
+  for (const raft::Replica& voter : voters) {
+    if (voter.id == id && voter.directory != directory)
+      steps.push_back({controller::RemoveVoter{id, voter.directory}});
+  }
+  if (!steps.empty() || (!voters.contains(id) && voters.size() < stored_.first_voters.size()))
+    steps.push_back({controller::AddVoter{id, directory}});
+  for (const controller::QuorumCommand& step : steps) {
+    const auto done = life_.carry_out(step, "this node has no vote yet");
+    if (done) continue;
+    if (done.error().code == ErrorCode::kShuttingDown) return fail(done.error());
+    log_warn("the quorum has refused to change this node's vote; see millrace quorum describe",
+             {{"reason", done.error().message}});
+  }
+  return stored_.first_voters_file.remove();
 }
 
 /// The file goes when the cluster has what it says, or has had users; after a crash in between it
 /// is brought again, to no effect.
 Status ClusterMember::bring_first_users() {
-  ASSIGN_OR_RETURN(auto users, first_users_.read());
+  ASSIGN_OR_RETURN(auto users, stored_.first_users.read());
   if (users.empty()) return {};
-  const auto brought = life_.carry_out({controller::AlterScramCredentials{users, true}},
-                                       "the first users are not there yet");
+  const auto brought =
+      life_.carry_out(controller::Command{controller::AlterScramCredentials{users, true}},
+                      "the first users are not there yet");
   if (!brought && brought.error().code == ErrorCode::kShuttingDown) return fail(brought.error());
   if (!brought) {
     log_warn("the cluster does not take the first users that this node was formatted with",
@@ -265,10 +304,31 @@ Status ClusterMember::bring_first_users() {
       "sent the SCRAM credentials of storage format --add-scram to the controller, which creates "
       "them only if the cluster never had users",
       {{"count", users.size()}});
-  return first_users_.remove();
+  return stored_.first_users.remove();
+}
+
+void ClusterMember::on_image(const controller::ImagePtr& image) {
+  if (others_) others_->on_image(*image);
+  quorum_.set_history(image->history_id());
+  monitor_.on_image(image, clock_.now());
+}
+
+void ClusterMember::exchange_statuses() {
+  if (!others_) return;
+  const MonotonicTime now = clock_.now();
+  const raft::Raft& core = quorum_.core();
+  const bool has_applied_all = metadata_.image()->end_offset() == core.committed_end();
+  const bool knows_quorum = core.state().log.end() > Offset(0) || !core.voters().empty();
+  for (const NodeId node : others_->reached()) monitor_.watch(node, now);
+  monitor_.tick({core.is_leaderless_voter() && has_applied_all, core.state().history, knows_quorum,
+                 stored_.first_voters},
+                now);
+  links_.update(monitor_.links(now));
+  if (auto voters = voters_to_form(quorum_.self(), monitor_)) quorum_.form(std::move(*voters));
 }
 
 void ClusterMember::tick() {
+  exchange_statuses();
   life_.tick();
   maybe_ask_for_vote();
   update_readiness();
@@ -340,6 +400,13 @@ void ClusterMember::stop_peers() {
 std::optional<PeerSample> ClusterMember::peer_sample() const {
   if (!peers_) return std::nullopt;
   return PeerSample{peers_->counters(), peers_->certificate()};
+}
+
+ControllerSample ClusterMember::sample() const {
+  ControllerSample sample = metadata_.sample();
+  sample.links = links();
+  sample.is_lease_expired = life_.is_lease_expired();
+  return sample;
 }
 
 ClusterView ClusterMember::view() const {

@@ -8,6 +8,7 @@
 
 #include "base/random.h"
 #include "node/assembly/broker_life.h"
+#include "node/assembly/link_report.h"
 #include "node/assembly/membership_readiness.h"
 #include "node/assembly/other_nodes.h"
 #include "node/assembly/quorum_standing.h"
@@ -17,6 +18,7 @@
 #include "node/console/cluster_link.h"
 #include "node/metadata/metadata_host.h"
 #include "node/metadata_log/first_users.h"
+#include "node/metadata_log/first_voters.h"
 #include "node/metrics/node_metrics.h"
 #include "node/peer/peers.h"
 #include "node/quorum/quorum_host.h"
@@ -92,6 +94,8 @@ class ClusterMember {
 
   /// Any thread, after start(). Nothing without a listener for other nodes.
   [[nodiscard]] std::optional<PeerSample> peer_sample() const;
+  /// Any thread.
+  [[nodiscard]] std::vector<NodeLink> links() const { return links_.read(); }
 
   // On the loop.
   /// Requests of other nodes for reports go to `handler` from now on.
@@ -100,16 +104,25 @@ class ClusterMember {
   /// See Peers::ask.
   void ask(NodeId node, SharedBytes request, Duration timeout, Peers::Answer done);
   [[nodiscard]] ClusterView view() const;
-  [[nodiscard]] ControllerSample sample() const { return metadata_.sample(); }
+  [[nodiscard]] ControllerSample sample() const;
   [[nodiscard]] QuorumSample quorum_sample() const { return quorum_.sample(); }
   [[nodiscard]] std::string describe() const;
 
  private:
+  /// What open() finds in the directory beside the metadata log.
+  struct Stored {
+    FirstUsers first_users;
+    FirstVoters first_voters_file;
+    std::vector<NodeId> first_voters;
+    Uuid history;
+  };
+
   ClusterMember(Loop& loop, const Clock& clock, Readiness& readiness, StopSignal& stop,
-                Options options, std::unique_ptr<QuorumStore> store, FirstUsers first_users);
+                Options options, std::unique_ptr<QuorumStore> store, Stored stored);
 
   [[nodiscard]] Status check_alone() const;
   Status bring_first_users();
+  Status take_first_vote();
   Status run_on_loop(absl::AnyInvocable<Status() &&> work);
   Status start_peers();
   void start_quorum();
@@ -118,7 +131,9 @@ class ClusterMember {
   void on_failed(const Error& error);
   void on_refused(const Error& why);
   [[nodiscard]] QuorumStanding standing() const;
+  void on_image(const controller::ImagePtr& image);
   void tick();
+  void exchange_statuses();
   void maybe_ask_for_vote();
   void update_readiness();
 
@@ -132,10 +147,12 @@ class ClusterMember {
   Readiness& readiness_;
   StopSignal& stop_;
   const Options options_;
-  const FirstUsers first_users_;
+  const Stored stored_;
   const Offset log_end_;
   QuorumHost quorum_;
   MetadataHost metadata_;
+  PeerMonitor monitor_;
+  LinkReport links_;
   BrokerLife life_;
   MembershipReadiness membership_;
   std::unique_ptr<OtherNodes> others_;  // on the loop, while the peers are used

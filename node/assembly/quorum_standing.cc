@@ -18,6 +18,7 @@ std::string list_of(const std::vector<NodeId>& nodes) {
 }  // namespace
 
 std::string describe(const QuorumStanding& standing) {
+  if (!standing.obstacle.empty()) return standing.obstacle;
   const auto node = standing.node.value();
   if (standing.voters.empty()) {
     return fmt::format(

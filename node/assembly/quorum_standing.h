@@ -15,6 +15,7 @@ struct QuorumStanding {
   std::int32_t epoch = 0;
   std::vector<NodeId> voters;
   std::set<NodeId> reached;  // nodes that it is connected to
+  std::string obstacle{};    // see formation_obstacle()
 };
 
 /// For the operator who has to mend it: which node says so, its epoch, the voters, and which of

@@ -190,7 +190,10 @@ NodeSummary NodeReporter::summary_of(const ClusterView& view,
   summary.started_at = context_.started_at;
   summary.condition = {status.is_disk_full,
                        static_cast<health::CertificateCondition>(status.certificate.state),
-                       status.certificate.problem, status.has_authorizer, status.slow_disk};
+                       status.certificate.problem,
+                       status.has_authorizer,
+                       status.slow_disk,
+                       status.links};
   const storage::Space disk = context_.disk_space();
   summary.disk_total_bytes = disk.total_bytes;
   summary.disk_free_bytes = disk.free_bytes;

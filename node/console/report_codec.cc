@@ -79,6 +79,13 @@ void write_summary(const NodeSummary& from, wire::Summary& to) {
   to.set_certificate_state(static_cast<std::uint32_t>(from.condition.certificate));
   to.set_certificate_problem(from.condition.certificate_problem);
   to.set_has_authorizer(from.condition.has_authorizer);
+  for (const NodeLink& link : from.condition.links) {
+    auto& added = *to.add_links();
+    added.set_to(link.to.value());
+    added.set_is_broken(link.is_broken);
+    added.set_slow_round_trip_ms(link.slow_round_trip_ms);
+    added.set_has_other_metadata(link.has_other_metadata);
+  }
   to.set_disk_total_bytes(from.disk_total_bytes);
   to.set_disk_free_bytes(from.disk_free_bytes);
   to.set_log_bytes(from.log_bytes);
@@ -111,6 +118,10 @@ NodeSummary read_summary(const wire::Summary& from) {
       from.is_disk_full(),
       static_cast<health::CertificateCondition>(std::min(from.certificate_state(), kWorst)),
       from.certificate_problem(), from.has_authorizer(), from.slow_disk()};
+  for (const auto& link : from.links()) {
+    to.condition.links.push_back({NodeId(link.to()), link.is_broken(), link.slow_round_trip_ms(),
+                                  link.has_other_metadata()});
+  }
   to.disk_total_bytes = from.disk_total_bytes();
   to.disk_free_bytes = from.disk_free_bytes();
   to.log_bytes = from.log_bytes();

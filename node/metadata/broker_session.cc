@@ -4,9 +4,13 @@
 
 namespace millrace::node {
 
-BrokerSession::BrokerSession(NodeId id, IncarnationId incarnation, BrokerEpoch epoch, Times times,
-                             Exits exits)
-    : id_(id), incarnation_(incarnation), epoch_(epoch), times_(times), exits_(std::move(exits)) {}
+BrokerSession::BrokerSession(NodeId id, IncarnationId incarnation, BrokerEpoch epoch,
+                             Duration heartbeat_interval, Exits exits)
+    : id_(id),
+      incarnation_(incarnation),
+      epoch_(epoch),
+      heartbeat_interval_(heartbeat_interval),
+      exits_(std::move(exits)) {}
 
 void BrokerSession::set_disk(std::chrono::microseconds sync_time, bool is_slow) {
   sync_time_ = sync_time;
@@ -16,18 +20,24 @@ void BrokerSession::set_disk(std::chrono::microseconds sync_time, bool is_slow) 
   if (is_slow) asked_.reset();
 }
 
+void BrokerSession::set_controller(NodeId controller) {
+  if (std::exchange(controller_, controller) == controller) return;
+  last_heartbeat_.reset();
+  asked_.reset();
+}
+
 void BrokerSession::tick(MonotonicTime now, Offset metadata_end) {
   now_ = now;
-  note_silence();
   if (ended_ || (asked_ && now - *asked_ < kAnswerPatience)) return;
   if (serves_ && fenced_ && !leaves_) {
     return ask({controller::UnfenceBroker{id_, incarnation_, incomplete_}},
                &BrokerSession::on_unfenced);
   }
   // A broker that leaves asks again as soon as it was answered.
-  if (!leaves_ && last_heartbeat_ && now - *last_heartbeat_ < times_.heartbeat_interval) return;
+  if (!leaves_ && last_heartbeat_ && now - *last_heartbeat_ < heartbeat_interval_) return;
   last_heartbeat_ = now;
-  ask({controller::BrokerHeartbeat{id_, epoch_, metadata_end, leaves_, sync_time_, is_disk_slow_}},
+  ask({controller::BrokerHeartbeat{id_, epoch_, metadata_end, leaves_, sync_time_, is_disk_slow_,
+                                   unreachable_}},
       &BrokerSession::on_heartbeat);
 }
 
@@ -38,22 +48,13 @@ void BrokerSession::ask(controller::Command command,
                                         const controller::CommandResult& result) {
     if (ended_) return;
     // A late answer, too, proves that the controller heard the question.
-    if (!result.error) session_start_ = std::max(session_start_, asked);
-    if (question == question_) {
-      asked_.reset();
-      (this->*on_answer)(result);
-    }
-    note_silence();
+    if (!result.error) exits_.accepted(asked, result.metadata_end);
+    if (question == question_) asked_.reset();
+    // On a slow network every response arrives after the next request has left.
+    if (question < last_answered_ || (result.error && question != question_)) return;
+    last_answered_ = question;
+    (this->*on_answer)(result);
   });
-}
-
-/// The controller counts a session from when it hears the question, which is not earlier than it
-/// was asked. Leaders may still change sooner: by command, or because the process counts as dead.
-void BrokerSession::note_silence() {
-  const bool is_over = now_ - session_start_ + kSilenceMargin >= times_.session_timeout;
-  if (!was_unfenced_ || ended_ || is_over == is_silent_) return;
-  is_silent_ = is_over;
-  exits_.silent(is_silent_);
 }
 
 /// Any error but this one passes: the next heartbeat tries again.

@@ -12,12 +12,8 @@
 namespace millrace::node {
 
 /// An answer that takes longer is not waited for: another node may lead by then. A third of the
-/// default session.
+/// lease.
 inline constexpr Duration kAnswerPatience = std::chrono::seconds(1);
-
-/// Broker and controller look at the time in ticks of 50 ms: the broker is the first to know that a
-/// session is over.
-inline constexpr Duration kSilenceMargin = std::chrono::milliseconds(100);
 
 /// This broker's life in the cluster after its registration: it tells the controller that it is
 /// alive, asks to be unfenced when it serves and is not, and asks before it stops. Says what to
@@ -35,16 +31,12 @@ class BrokerSession {
     absl::AnyInvocable<void()> unfenced;
     /// Nothing depends on this process any more.
     absl::AnyInvocable<void()> may_stop;
-    /// Whether the controller has not answered for a whole session. It may have fenced this broker
-    /// then, and given away what it leads.
-    absl::AnyInvocable<void(bool)> silent;
-  };
-  struct Times {
-    Duration heartbeat_interval;
-    Duration session_timeout;
+    /// The controller has renewed the session for a request that was sent at that time.
+    absl::AnyInvocable<void(MonotonicTime sent_at, Offset metadata_end)> accepted;
   };
 
-  BrokerSession(NodeId id, IncarnationId incarnation, BrokerEpoch epoch, Times times, Exits exits);
+  BrokerSession(NodeId id, IncarnationId incarnation, BrokerEpoch epoch,
+                Duration heartbeat_interval, Exits exits);
 
   /// From now on it serves, and wants to be unfenced. `incomplete`: replicas that lack records
   /// which they had acknowledged; told with the first request that succeeds.
@@ -56,8 +48,14 @@ class BrokerSession {
   void leave() { leaves_ = true; }
   /// For the next heartbeat, which is due at once when `is_slow` has changed.
   void set_disk(std::chrono::microseconds sync_time, bool is_slow);
+  /// For the next heartbeat.
+  void set_unreachable(std::vector<NodeId> nodes) { unreachable_ = std::move(nodes); }
+  /// A new controller gets a heartbeat at once.
+  void set_controller(NodeId controller);
   /// What is due. `metadata_end`: what is applied here. At least every 50 ms.
   void tick(MonotonicTime now, Offset metadata_end);
+  /// Whether the broker has been unfenced once, and its session has not ended.
+  [[nodiscard]] bool is_serving() const { return was_unfenced_ && !ended_; }
 
  private:
   void ask(controller::Command command,
@@ -65,12 +63,11 @@ class BrokerSession {
   void on_heartbeat(const controller::CommandResult& result);
   void on_unfenced(const controller::CommandResult& result);
   [[nodiscard]] bool is_lost(const controller::CommandResult& result);
-  void note_silence();
 
   const NodeId id_;
   const IncarnationId incarnation_;
   const BrokerEpoch epoch_;
-  const Times times_;
+  const Duration heartbeat_interval_;
   Exits exits_;
   bool serves_ = false;
   std::vector<TopicPartitionId> incomplete_;
@@ -82,8 +79,9 @@ class BrokerSession {
   std::uint64_t question_ = 0;          // number of the last
   std::optional<MonotonicTime> asked_;  // when, while it is on its way
   std::optional<MonotonicTime> last_heartbeat_;
-  MonotonicTime session_start_;  // when it asked what was answered last
-  bool is_silent_ = false;
+  std::uint64_t last_answered_ = 0;
+  NodeId controller_ = kNoNode;
+  std::vector<NodeId> unreachable_;
   std::chrono::microseconds sync_time_{0};
   bool is_disk_slow_ = false;
 };

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "base/node_link.h"
 #include "controller/metadata/image.h"
 
 namespace millrace::node {
@@ -14,6 +15,8 @@ struct ControllerSample {
   std::vector<NodeId> voters;
   std::uint64_t timed_out_heartbeats = 0;  // brokers that this controller fenced on a timeout
   std::uint64_t unclean_elections = 0;     // requested from this controller by an operator
+  std::vector<NodeLink> links{};
+  bool is_lease_expired = false;
 };
 
 }  // namespace millrace::node

@@ -157,11 +157,30 @@ void MetadataHost::run(const controller::Command& command, Done done) {
     };
   }
   const auto token = ++last_token_;
-  asked_.emplace(token, std::move(done));
+  asked_.emplace(token, after_confirmed_lead(command, std::move(done)));
+  controller_.set_voters(voter_ids());
   carry_out(controller_.step(token, command, clock_.now()));
 }
 
-/// The controller does not know who votes.
+/// A response to a heartbeat renews the broker's lease, which a controller that is cut off from the
+/// majority must not do. Returns `done` itself for other commands.
+MetadataHost::Done MetadataHost::after_confirmed_lead(const controller::Command& command,
+                                                      Done done) {
+  const auto* heartbeat = std::get_if<controller::BrokerHeartbeat>(&command.body);
+  if (heartbeat == nullptr && !std::holds_alternative<controller::UnfenceBroker>(command.body))
+    return done;
+  const auto urgency = heartbeat == nullptr || heartbeat->wants_shutdown
+                           ? raft::ReadUrgency::kAtOnce
+                           : raft::ReadUrgency::kWithNextHeartbeat;
+  return [this, urgency, done = std::move(done)](CommandResult result) mutable {
+    if (result.error) return std::move(done)(std::move(result));
+    quorum_.confirm_lead(urgency, [result = std::move(result),
+                                   done = std::move(done)](const Status& confirmed) mutable {
+      std::move(done)(confirmed ? std::move(result) : result_of(confirmed));
+    });
+  };
+}
+
 Status MetadataHost::check_voter(const controller::Command& command) const {
   const auto* registration = std::get_if<controller::RegisterBroker>(&command.body);
   if (registration == nullptr) return {};
@@ -198,21 +217,22 @@ void MetadataHost::run(const controller::QuorumCommand& command, Done done) {
 
 /// A leader that was replaced without knowing it would tell what was true once.
 void MetadataHost::run_one(const controller::DescribeQuorum&, Done done) {
-  quorum_.confirm_lead([this, done = std::move(done)](Status confirmed) mutable {
-    auto result = result_of(confirmed);
-    if (confirmed && controller_.is_active()) {
-      result.quorum = quorum_.describe_quorum();
-      for (auto* replicas : {&result.quorum->voters, &result.quorum->observers}) {
-        for (auto& replica : *replicas) {
-          const auto* broker = image()->broker(replica.id);
-          if (broker != nullptr && broker->peer) replica.endpoints = {*broker->peer};
+  quorum_.confirm_lead(
+      raft::ReadUrgency::kAtOnce, [this, done = std::move(done)](Status confirmed) mutable {
+        auto result = result_of(confirmed);
+        if (confirmed && controller_.is_active()) {
+          result.quorum = quorum_.describe_quorum();
+          for (auto* replicas : {&result.quorum->voters, &result.quorum->observers}) {
+            for (auto& replica : *replicas) {
+              const auto* broker = image()->broker(replica.id);
+              if (broker != nullptr && broker->peer) replica.endpoints = {*broker->peer};
+            }
+          }
+        } else if (confirmed) {
+          result = result_of(fail(ErrorCode::kNotController, "this node does not lead any more"));
         }
-      }
-    } else if (confirmed) {
-      result = result_of(fail(ErrorCode::kNotController, "this node does not lead any more"));
-    }
-    std::move(done)(std::move(result));
-  });
+        std::move(done)(std::move(result));
+      });
 }
 
 void MetadataHost::run_one(const controller::AddVoter& command, Done done) {
@@ -346,17 +366,6 @@ ImagePtr MetadataHost::hold() {
 void MetadataHost::start_publishing(PublishExits exits) {
   publishing_exits_ = std::move(exits);
   publish_next();
-}
-
-/// The end of it is told behind the image that says who leads now.
-void MetadataHost::on_silence(bool is_silent) {
-  is_controller_silent_ = is_silent;
-  if (is_silent) return publishing_exits_->silent(true);
-  until_published_.emplace(image()->end_offset(), WaitingReply{{}, [this](const CommandResult&) {
-                                                                 if (!is_controller_silent_)
-                                                                   publishing_exits_->silent(false);
-                                                               }});
-  send_due_to_shards();
 }
 
 void MetadataHost::when_published(Task done) {

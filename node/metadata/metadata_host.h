@@ -53,8 +53,8 @@ class MetadataHost {
     /// later has no directory here yet.
     absl::AnyInvocable<void(controller::ImagePtr image, Offset made_end, LogsByShard logs)> publish;
     absl::AnyInvocable<void(broker::ShardIndex, broker::CommandDone)> reply;
-    /// See BrokerSession::Exits.
-    absl::AnyInvocable<void(bool)> silent;
+    /// Reaches the shards after the images that were published before.
+    absl::AnyInvocable<void(const broker::Lease&)> lease;
   };
 
   MetadataHost(Loop& loop, const Clock& clock, NodeId node_id, QuorumPort& quorum,
@@ -75,8 +75,9 @@ class MetadataHost {
   /// When all that is committed here so far has been given to the shards.
   void when_published(Task done);
 
-  /// See BrokerSession::Exits. Requires: start_publishing() was called.
-  void on_silence(bool is_silent);
+  /// These two require that start_publishing() was called.
+  [[nodiscard]] Offset published_end() const { return published_->end_offset(); }
+  void publish_lease(const broker::Lease& lease) { publishing_exits_->lease(lease); }
 
   /// Any thread.
   void submit(broker::ShardIndex shard, std::uint64_t token, controller::Request request);
@@ -98,6 +99,7 @@ class MetadataHost {
 
   [[nodiscard]] bool is_active() const { return controller_.is_active(); }
   [[nodiscard]] const controller::ImagePtr& image() const { return controller_.committed(); }
+  [[nodiscard]] std::vector<NodeId> voter_ids() const;
   [[nodiscard]] ControllerSample sample() const;
   [[nodiscard]] std::string describe() const;
 
@@ -118,7 +120,7 @@ class MetadataHost {
   void run_one(const controller::AddVoter& command, Done done);
   void run_one(const controller::RemoveVoter& command, Done done);
   void run_one(const controller::TransferLeadership& command, Done done);
-  [[nodiscard]] std::vector<NodeId> voter_ids() const;
+  Done after_confirmed_lead(const controller::Command& command, Done done);
   void follow_change(Result<Offset> offset, bool when_committed, Done done);
   [[nodiscard]] Status check_voter(const controller::Command& command) const;
   void carry_out(controller::Controller::Output output);
@@ -158,7 +160,6 @@ class MetadataHost {
   std::optional<ImageQueue> queue_;  // since hold()
   controller::ImagePtr published_;   // null before hold()
   Offset made_end_;                  // partitions created below have their directories here
-  bool is_controller_silent_ = false;
   std::optional<MonotonicTime> creating_since_;
   std::optional<MonotonicTime> create_again_;  // when, while partitions lack space
 };

@@ -6,6 +6,7 @@
 #include "base/result.h"
 #include "controller/metadata/command.h"
 #include "controller/metadata/image.h"
+#include "raft/types.h"
 #include "raft/voter_set.h"
 
 namespace millrace::node {
@@ -28,7 +29,7 @@ class QuorumPort {
   /// Errors: see raft/transfer.h.
   virtual Status transfer(NodeId to) = 0;
   /// `done` comes when a majority has confirmed that this node leads now. Errors: kNotController.
-  virtual void confirm_lead(Done done) = 0;
+  virtual void confirm_lead(raft::ReadUrgency urgency, Done done) = 0;
   [[nodiscard]] virtual const raft::VoterSet& voters() const = 0;
   /// Requires: this node leads.
   [[nodiscard]] virtual controller::QuorumDescription describe_quorum() const = 0;

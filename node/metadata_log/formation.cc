@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "node/metadata_log/first_users.h"
+#include "node/metadata_log/first_voters.h"
 #include "node/metadata_log/metadata_partition.h"
 #include "node/metadata_log/quorum_inspection.h"
 #include "node/metadata_log/quorum_store.h"
@@ -15,12 +16,12 @@ namespace millrace::node {
 namespace {
 
 /// What an interrupted formation may have left in the metadata log's directory: the place for
-/// votes, the first snapshot and the first users, whole or begun. A replica that ran has more than
-/// that.
+/// votes, the first snapshot and the first users and voters, whole or begun. A replica that ran has
+/// more than that.
 bool is_leftover(const std::string& name) {
   const auto snapshot = SnapshotId{Offset(0), LeaderEpoch(0)}.file_name();
   return name == QuorumState::kFileName || name == snapshot || name == snapshot + ".tmp" ||
-         name.starts_with(FirstUsers::kFileName);
+         name.starts_with(FirstUsers::kFileName) || name.starts_with(FirstVoters::kFileName);
 }
 
 /// Requires: no meta.properties.
@@ -77,6 +78,8 @@ Status form(storage::FileSystem& files, const std::string& log_dir, const Format
   RETURN_IF_ERROR(QuorumState::open(files, directory));
   if (!formation.first_users.empty())
     RETURN_IF_ERROR(FirstUsers(files, log_dir).write(formation.first_users));
+  if (!formation.first_voters.empty())
+    RETURN_IF_ERROR(FirstVoters(files, log_dir).write(formation.first_voters));
   return storage::LogDirectory::format(files, log_dir, identity, prepared);
 }
 

@@ -23,6 +23,8 @@ struct Formation {
   std::optional<raft::VoterSet> voters;
   /// Users that the cluster gets from this node when it has never had any.
   std::vector<controller::ScramChange> first_users = {};
+  /// Instead of `voters`, sorted: these nodes form a quorum if all of them are empty.
+  std::vector<NodeId> first_voters = {};
 };
 
 /// Makes `log_dir` the disk of a node of a new cluster. All or nothing: meta.properties is written

@@ -13,4 +13,8 @@ namespace millrace::node {
 /// of another cluster must not vote. Blocks. Errors: those of QuorumStore::read.
 Result<std::optional<Uuid>> recorded_cluster(QuorumStore& store);
 
+/// The history id of this metadata; zero unless its entry is known to be committed. Blocks. Errors:
+/// those of QuorumStore::read.
+Result<Uuid> recorded_history(QuorumStore& store);
+
 }  // namespace millrace::node

@@ -32,6 +32,22 @@ void add_controller(MetricsText& text, const ControllerSample& controller) {
              "Metadata offset that this broker has.", applied);
 }
 
+void add_links(MetricsText& text, const ControllerSample& controller) {
+  const auto count = [&](auto predicate) {
+    return number(std::ranges::count_if(controller.links, predicate));
+  };
+  text.gauge("millrace_peer_links_broken", "Registered nodes that do not respond to this node.",
+             count(&NodeLink::is_broken));
+  text.gauge("millrace_peer_links_slow", "Nodes to which a round trip takes 200 ms or more.",
+             count([](const NodeLink& link) { return link.slow_round_trip_ms > 0; }));
+  text.gauge("millrace_metadata_differing_nodes",
+             "Nodes with another history than this node, or other metadata at the same offset.",
+             count(&NodeLink::has_other_metadata));
+  text.gauge("millrace_lease_expired",
+             "1 while this node leads only the partitions whose other replicas confirm it.",
+             number(controller.is_lease_expired));
+}
+
 void add_brokers(MetricsText& text, const NodeSample& sample) {
   const auto& brokers = sample.controller.image->brokers();
   const auto fenced = std::count_if(brokers.begin(), brokers.end(),
@@ -114,6 +130,7 @@ void add_cluster_metrics(MetricsText& text, const NodeSample& sample) {
                                                  sample.quorum.leader);
   add_controller(text, sample.controller);
   add_brokers(text, sample);
+  add_links(text, sample.controller);
   add_partition_counts(text, sample.controller, health::count_offline_partitions(cluster));
   for (const auto& topic : cluster.topics) add_isr_margin(text, topic, sample.node_id);
   add_zone_safety(text, health::zone_safety(cluster, health::SingleReplicas::kIgnore),

@@ -28,7 +28,12 @@ void PeerAcceptor::on_frame(const IncomingPtr& from, Result<Frame> frame, std::s
   if (auto* message = std::get_if<raft::Message>(&*frame)) {
     return on_message(from, std::move(*message), bytes);
   }
-  close_stream_(*from->stream, from->remote.node, "an unexpected frame");
+  const auto* status = std::get_if<PeerStatus>(&*frame);
+  if (status == nullptr)
+    return close_stream_(*from->stream, from->remote.node, "an unexpected frame");
+  count_frame(from->remote.node, bytes);
+  if (handlers_.status) handlers_.status(from->remote, *status);
+  from->stream->read_next();
 }
 
 void PeerAcceptor::on_message(const IncomingPtr& from, raft::Message message, std::size_t bytes) {
@@ -38,10 +43,14 @@ void PeerAcceptor::on_message(const IncomingPtr& from, raft::Message message, st
                          fmt::format("node {} sent a message from node {} to node {}", node.value(),
                                      message.from.id.value(), message.to.id.value()));
   }
-  context_.counters->add(node, &PeerTraffic::messages_in);
-  context_.counters->add(node, &PeerTraffic::bytes_in, bytes);
+  count_frame(node, bytes);
   handlers_.message(std::move(message));
   from->stream->read_next();
+}
+
+void PeerAcceptor::count_frame(NodeId from, std::size_t bytes) {
+  context_.counters->add(from, &PeerTraffic::messages_in);
+  context_.counters->add(from, &PeerTraffic::bytes_in, bytes);
 }
 
 void PeerAcceptor::replace(const OpenStream& before, const PeerIdentity& now) {

@@ -43,6 +43,7 @@ class PeerAcceptor {
   void on_admitted(OpenStream stream);
   void on_frame(const IncomingPtr& from, Result<Frame> frame, std::size_t bytes);
   void on_message(const IncomingPtr& from, raft::Message message, std::size_t bytes);
+  void count_frame(NodeId from, std::size_t bytes);
   void on_closed(const IncomingPtr& from);
   void replace(const OpenStream& before, const PeerIdentity& now);
 

@@ -15,7 +15,8 @@ namespace millrace::node {
 using std::chrono::milliseconds;
 
 /// Versions of the frames that this program speaks: docs/formats/peer.md.
-inline constexpr VersionRange kFrameVersions{1, 1};
+inline constexpr VersionRange kFrameVersions{1, 2};
+inline constexpr std::int16_t kStatusFrameVersion = 2;
 
 inline constexpr milliseconds kBackOffMin{50};
 inline constexpr milliseconds kBackOffMax{1000};

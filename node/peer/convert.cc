@@ -81,6 +81,22 @@ struct PutFrame {
   }
   void operator()(const raft::Message& message) const {
     encode_message(message, to->mutable_message());
+    if (!message.history.is_zero()) to->mutable_message()->set_history(bytes_of(message.history));
+  }
+  void operator()(const PeerStatus& status) const {
+    auto* into = to->mutable_status();
+    into->set_sent_at(status.sent_at.time_since_epoch().count());
+    into->set_wants_response(status.wants_response);
+    into->set_echo(status.echo.time_since_epoch().count());
+    into->set_echo_incarnation(bytes_of(status.echo_incarnation.uuid()));
+    into->set_is_response(status.is_response);
+    into->set_confirms_from(status.confirms_from.value());
+    into->set_is_leaderless_voter(status.is_leaderless_voter);
+    into->set_metadata_end(status.metadata_end.value());
+    into->set_state_hash(status.state_hash);
+    into->set_history(bytes_of(status.history));
+    into->set_knows_quorum(status.knows_quorum);
+    for (const NodeId voter : status.first_voters) into->add_first_voters(voter.value());
   }
 };
 
@@ -113,6 +129,27 @@ Result<Frame> hello_of(const wire::Hello& from) {
   if (from.software_version().size() > kTextBytesMax) return malformed("a long version");
   hello.software = from.software_version();
   return Frame(std::move(hello));
+}
+
+Result<Frame> peer_status_of(const wire::NodeStatus& from) {
+  if (from.echo() < 0) return malformed("a negative time");
+  if (static_cast<std::size_t>(from.first_voters_size()) > kVotersMax)
+    return malformed("too many voters");
+  PeerStatus status;
+  status.sent_at = MonotonicTime(Duration(from.sent_at()));
+  status.wants_response = from.wants_response();
+  status.echo = MonotonicTime(Duration(from.echo()));
+  ASSIGN_OR_RETURN(const auto incarnation, uuid_of(from.echo_incarnation()));
+  status.echo_incarnation = IncarnationId(incarnation);
+  status.is_response = from.is_response();
+  status.confirms_from = Offset(from.confirms_from());
+  status.is_leaderless_voter = from.is_leaderless_voter();
+  status.metadata_end = Offset(from.metadata_end());
+  status.state_hash = from.state_hash();
+  ASSIGN_OR_RETURN(status.history, uuid_of(from.history()));
+  status.knows_quorum = from.knows_quorum();
+  for (const auto voter : from.first_voters()) status.first_voters.emplace_back(voter);
+  return Frame(std::move(status));
 }
 
 Result<Frame> refusal_of(const wire::Refusal& from) {
@@ -173,8 +210,13 @@ Result<Frame> decode_frame(ByteView bytes) {
       return refusal_of(frame.refusal());
     case wire::Frame::kMessage: {
       ASSIGN_OR_RETURN(auto message, decode_message(frame.mutable_message()));
+      if (!frame.message().history().empty()) {
+        ASSIGN_OR_RETURN(message.history, uuid_of(frame.message().history()));
+      }
       return Frame(std::move(message));
     }
+    case wire::Frame::kStatus:
+      return peer_status_of(frame.status());
     case wire::Frame::KIND_NOT_SET:
       break;
   }

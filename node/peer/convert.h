@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "node/peer/identity.h"
+#include "node/peer/peer_status.h"
 #include "raft/messages.h"
 
 /// Plain structs as the bytes that nodes exchange, and back: docs/formats/peer.md. The only place
@@ -25,7 +26,7 @@ struct Refusal {
 
   friend bool operator==(const Refusal&, const Refusal&) = default;
 };
-using Frame = std::variant<PeerHello, Refusal, raft::Message>;
+using Frame = std::variant<PeerHello, Refusal, raft::Message, PeerStatus>;
 
 /// A unary call: who asks whom, and bytes that mean nothing here.
 struct Question {

@@ -222,6 +222,7 @@ void Link::on_hello(const PeerHello& hello) {
   timer_.cancel();
   state_ = State::kConnected;
   remote_ = hello.identity;
+  frame_version_max_ = hello.frames.max;
   failures_ = 0;
   timeouts_ = 0;
   reported_.clear();

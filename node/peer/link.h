@@ -55,6 +55,7 @@ class Link : public std::enable_shared_from_this<Link> {
   [[nodiscard]] bool is_asleep() const { return state_ == State::kAsleep; }
   /// Of the last handshake that succeeded, if there was one.
   [[nodiscard]] const std::optional<PeerIdentity>& remote() const { return remote_; }
+  [[nodiscard]] std::int16_t frame_version_max() const { return frame_version_max_; }
 
  private:
   enum class State { kAsleep, kWaiting, kDialling, kConnected };
@@ -86,8 +87,9 @@ class Link : public std::enable_shared_from_this<Link> {
   Route route_;                // of the last stream
   std::shared_ptr<FrameStream> stream_;
   std::optional<PeerIdentity> remote_;
-  int failures_ = 0;       // since the last handshake
-  unsigned timeouts_ = 0;  // the failures in which the other side was silent
+  std::int16_t frame_version_max_ = 0;  // of the other side
+  int failures_ = 0;                    // since the last handshake
+  unsigned timeouts_ = 0;               // the failures in which the other side was silent
   std::string reported_;
   std::deque<SharedBytes> queue_;  // without the frame that is being written
   std::size_t queue_bytes_ = 0;

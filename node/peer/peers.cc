@@ -181,6 +181,12 @@ void Peers::send(raft::Message message) {
   impl_->dialer.send(message);
 }
 
+void Peers::send(NodeId to, const PeerStatus& status) {
+  Link* const link = impl_->dialer.connected_link(to);
+  if (link != nullptr && link->frame_version_max() >= kStatusFrameVersion)
+    link->send(to, encode(Frame(status)));
+}
+
 void Peers::ask(NodeId to, SharedBytes request, Duration timeout, Answer done) {
   impl_->asks.ask(to, std::move(request), timeout, std::move(done));
 }

@@ -16,6 +16,7 @@
 #include "node/peer/host_lookup.h"
 #include "node/peer/identity.h"
 #include "node/peer/peer_counters.h"
+#include "node/peer/peer_status.h"
 #include "raft/messages.h"
 
 namespace millrace::node {
@@ -75,6 +76,7 @@ class Peers {
     /// A dial failed: one sentence of ours, of the other side, or of gRPC. Called and logged when
     /// the sentence changes; the node dials on for ever.
     absl::AnyInvocable<void(const Endpoint& address, const Error& why)> refused;
+    absl::AnyInvocable<void(const PeerIdentity& from, const PeerStatus&)> status = nullptr;
   };
 
   /// Listens when it returns. Errors: those of ListeningSocket::open for the port; kInvalidConfig
@@ -101,6 +103,8 @@ class Peers {
   /// To `message.to.id`. Dropped and counted when it is not connected or its queue is full
   /// (kQueueFramesMax, kQueueBytesMax).
   void send(raft::Message message);
+  /// Dropped if the node is not connected, or runs a release that does not know this frame.
+  void send(NodeId to, const PeerStatus& status);
   /// Requires: timeout > 0. `done` runs on the loop, later, unless stop() comes first. Errors of
   /// this layer: kWouldBlock (not connected yet, in one direction or the other: nothing was done,
   /// ask again); kReplicaNotAvailable (connection lost, or an answer that cannot be read: nothing

@@ -33,6 +33,11 @@ std::size_t bytes_of(const std::vector<raft::Entry>& entries) {
   return bytes;
 }
 
+raft::Found with_history(raft::Found found, const Uuid& history) {
+  found.history = history;
+  return found;
+}
+
 std::size_t snapshot_bytes(NodeId id) {
   const auto turn = static_cast<std::size_t>(id.value()) % kSnapshotTurns;
   return kSnapshotBytes + turn * kSnapshotBytesApart;
@@ -46,11 +51,11 @@ struct QuorumHost::Timer {
 };
 
 QuorumHost::QuorumHost(Loop& loop, const Clock& clock, raft::Config config,
-                       std::unique_ptr<QuorumStore> store, std::uint64_t seed)
+                       std::unique_ptr<QuorumStore> store, std::uint64_t seed, const Uuid& history)
     : loop_(loop),
       clock_(clock),
       first_image_(store->image()),
-      core_(std::move(config), store->found(), seed, clock.now()),
+      core_(std::move(config), with_history(store->found(), history), seed, clock.now()),
       describer_(core_, clock),
       feed_(store->image()->end_offset(), store->end()),
       disk_(loop, clock, std::move(store),
@@ -253,6 +258,19 @@ void QuorumHost::carry_out(raft::Output output) {
 
 // --- What others ask ---
 
+void QuorumHost::form(raft::VoterSet voters) {
+  log_info("all first voters are empty, so they form a new cluster",
+           {{"voters", raft::describe(voters)}});
+  core_.form(std::move(voters), clock_.now());
+  handle_output_later();
+}
+
+void QuorumHost::set_history(const Uuid& id) {
+  if (id == core_.state().history) return;
+  core_.set_history(id);
+  handle_output_later();
+}
+
 Result<Offset> QuorumHost::propose(SharedBytes command) {
   if (disk_full_) {
     return fail(ErrorCode::kNoSpace,
@@ -339,9 +357,9 @@ std::optional<QuorumHost::Successor> QuorumHost::best_successor() const {
   return best;
 }
 
-void QuorumHost::confirm_lead(Done done) {
+void QuorumHost::confirm_lead(raft::ReadUrgency urgency, Done done) {
   const auto token = ++last_token_;
-  const auto asked = core_.read(token, clock_.now());
+  const auto asked = core_.read(token, clock_.now(), urgency);
   if (!asked) return std::move(done)(fail(asked.error()));
   reads_.emplace(token, std::move(done));
   handle_output_later();

@@ -47,7 +47,7 @@ class QuorumHost final : public QuorumPort {
   };
 
   QuorumHost(Loop& loop, const Clock& clock, raft::Config config,
-             std::unique_ptr<QuorumStore> store, std::uint64_t seed);
+             std::unique_ptr<QuorumStore> store, std::uint64_t seed, const Uuid& history = {});
   ~QuorumHost() override;
 
   void start(Exits exits);
@@ -61,6 +61,10 @@ class QuorumHost final : public QuorumPort {
 
   /// This replica's process has ended for certain.
   void on_gone(const raft::Replica& replica) { step(raft::ReplicaGone{replica}); }
+
+  /// See raft::Raft for these two.
+  void form(raft::VoterSet voters);
+  void set_history(const Uuid& id);
 
   Result<Offset> propose(SharedBytes command) override;
   Result<Offset> add_voter(const raft::Replica& replica) override;
@@ -76,7 +80,7 @@ class QuorumHost final : public QuorumPort {
   /// To be called with every tick. A demoted leader hands over to a voter that is not demoted, once
   /// one responds and has caught up; hand_over() prefers such a voter too.
   void avoid_demoted(std::set<NodeId> demoted);
-  void confirm_lead(Done done) override;
+  void confirm_lead(raft::ReadUrgency urgency, Done done) override;
   void snapshot_if_due(const controller::ImagePtr& image) override;
 
   /// What the state machine begins with; only before start().

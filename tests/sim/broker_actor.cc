@@ -4,8 +4,7 @@ namespace millrace::sim {
 namespace {
 
 constexpr Duration kRetryPause = std::chrono::milliseconds(250);
-constexpr node::BrokerSession::Times kTimes{std::chrono::milliseconds(500),
-                                            std::chrono::milliseconds(3'000)};
+constexpr Duration kBrokerHeartbeatInterval = std::chrono::milliseconds(500);
 
 }  // namespace
 
@@ -41,9 +40,9 @@ void BrokerActor::on_answer(const controller::CommandResult& result) {
   }
   if (result.error) return;  // asked again
   epoch_ = result.broker_epoch;
-  session_ = std::make_unique<node::BrokerSession>(registration_.broker.id,
-                                                   registration_.broker.incarnation,
-                                                   result.broker_epoch, kTimes, std::move(exits_));
+  session_ = std::make_unique<node::BrokerSession>(
+      registration_.broker.id, registration_.broker.incarnation, result.broker_epoch,
+      kBrokerHeartbeatInterval, std::move(exits_));
   session_->serve({});
 }
 

@@ -79,7 +79,7 @@ std::unique_ptr<QuorumWorld::Process> QuorumWorld::new_process(Node& node, Offse
       .replaced = [stop](const Error&) { stop(); },
       .unfenced = [] {},
       .may_stop = stop,
-      .silent = [](bool) {}};
+      .accepted = [](MonotonicTime, Offset) {}};
   auto tell = [this, &node](controller::Command command) {
     submit(node, std::move(command), [](const controller::CommandResult&) {});
   };

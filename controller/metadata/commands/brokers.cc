@@ -77,6 +77,7 @@ void fill(const BrokerHeartbeat& from, pb::Request& to) {
   body.set_wants_shutdown(from.wants_shutdown);
   body.set_sync_time_us(static_cast<std::uint32_t>(from.sync_time.count()));
   body.set_is_disk_slow(from.is_disk_slow);
+  for (const NodeId id : from.unreachable) body.add_unreachable(id.value());
 }
 
 Result<BrokerHeartbeat> read_broker_heartbeat(const pb::Request& request) {
@@ -86,7 +87,8 @@ Result<BrokerHeartbeat> read_broker_heartbeat(const pb::Request& request) {
                          Offset(from.metadata_end()),
                          from.wants_shutdown(),
                          std::chrono::microseconds(from.sync_time_us()),
-                         from.is_disk_slow()};
+                         from.is_disk_slow(),
+                         std::vector<NodeId>(from.unreachable().begin(), from.unreachable().end())};
 }
 
 void fill(const ReportBrokerDeath& from, pb::Request& to) {

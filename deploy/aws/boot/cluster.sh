@@ -125,12 +125,9 @@ format_storage() {
 }
 
 format_as_first_voter() {
-  local number digest list=''
-  for number in 1 2 3; do
-    digest=$(printf '%s/%s' "$CLUSTER_ID" "$number" | md5sum)
-    list+=,$number@b$number.$DOMAIN:9093:$(id_of_hex "${digest%% *}")
-  done
-  format_storage --initial-controllers "${list#,}" --add-scram 'SCRAM-SHA-256=[name=admin]' --password-file - <<<"$ADMIN_PASSWORD"
+  local number list=''
+  for number in 1 2 3; do list+=,$number@b$number.$DOMAIN:9093; done
+  format_storage --automatic --initial-controllers "${list#,}" --add-scram 'SCRAM-SHA-256=[name=admin]' --password-file - <<<"$ADMIN_PASSWORD"
 }
 
 format_if_new() {

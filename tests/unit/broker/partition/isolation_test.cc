@@ -25,7 +25,7 @@ TEST_CASE("an isolated leader takes no records, and serves those that are commit
   ReplicaGroup group;
   group.append("a");
   group.settle();
-  group.set_isolated(kOne, true);
+  group.set_lease(kOne, {.is_expired = true});
   for (const std::int16_t acks : {std::int16_t{-1}, std::int16_t{1}})
     REQUIRE_SAME_CODE(answer_to(group, acks)->code, ErrorCode::kNotLeaderOrFollower);
   REQUIRE_FALSE(read_from(group, Offset(0)).error);
@@ -33,7 +33,7 @@ TEST_CASE("an isolated leader takes no records, and serves those that are commit
   // Only the next leader knows whether more records follow.
   REQUIRE_SAME_CODE(read_from(group, Offset(1)).error->code, ErrorCode::kNotLeaderOrFollower);
 
-  group.set_isolated(kOne, false);
+  group.set_lease(kOne, {});
   REQUIRE_FALSE(answer_to(group, -1));
   REQUIRE(group.values(kOne) == "ax");
 }
@@ -46,7 +46,7 @@ TEST_CASE("a leader that may be replaced does not deny an epoch that a client ha
       {}, 0, ReplicaGroup::id(), kNoLeaderEpoch, LeaderEpoch(group.role.leader_epoch.value() + 1)};
   REQUIRE_FALSE(group.partition(kOne).end_of_epoch(later).error);
   if (GENERATE(false, true)) {
-    group.set_isolated(kOne, true);
+    group.set_lease(kOne, {.is_expired = true});
   } else {
     group.set_connected(kOne, kTwo, false);
   }
@@ -74,7 +74,7 @@ TEST_CASE("an isolated leader keeps serving partitions that no other replica can
   group.role.isr = {kOne};
   group.elect(kOne);
   group.settle();
-  group.set_isolated(kOne, true);
+  group.set_lease(kOne, {.is_expired = true});
   REQUIRE_FALSE(answer_to(group, -1));
   REQUIRE_FALSE(read_from(group, Offset(1)).error);
 }

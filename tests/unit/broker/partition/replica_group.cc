@@ -128,9 +128,9 @@ void ReplicaGroup::tell_streams(NodeId id) {
   }
 }
 
-void ReplicaGroup::set_isolated(NodeId node, bool is_isolated) {
+void ReplicaGroup::set_lease(NodeId node, const LeaseState& lease) {
   nodes_.at(node).host->begin(now_);
-  nodes_.at(node).host->set_isolated(is_isolated);
+  nodes_.at(node).host->set_lease(lease);
   settle();
 }
 

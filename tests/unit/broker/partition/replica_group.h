@@ -80,7 +80,7 @@ class ReplicaGroup {
   void lose_disk(NodeId node);
   void set_connected(NodeId a, NodeId b, bool is_connected);
   /// Cuts the node off from the controller, or reconnects it.
-  void set_isolated(NodeId node, bool is_isolated);
+  void set_lease(NodeId node, const LeaseState& lease);
   /// The node finds its disk slow, or fast again.
   void set_disk_slow(NodeId node, bool is_slow, bool is_stepping_down);
   std::set<NodeId> slow_disks;  // nodes whose writes no longer become durable

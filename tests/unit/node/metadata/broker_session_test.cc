@@ -12,7 +12,6 @@ using controller::CommandResult;
 using controller::UnfenceBroker;
 
 constexpr Duration kInterval = std::chrono::milliseconds(500);
-constexpr Duration kTimeout = std::chrono::milliseconds(3000);
 
 /// A broker whose controller the test plays.
 struct Bench {
@@ -47,19 +46,20 @@ struct Bench {
   int unfenced = 0;
   int may_stop = 0;
   std::optional<Error> replaced;
-  std::vector<bool> silent;
-  BrokerSession session{NodeId(3),
-                        IncarnationId(Uuid({9})),
-                        BrokerEpoch(12),
-                        {kInterval, kTimeout},
-                        {.submit =
-                             [this](controller::Command command, BrokerSession::Done done) {
-                               questions.emplace_back(std::move(command), std::move(done));
-                             },
-                         .replaced = [this](Error error) { replaced = std::move(error); },
-                         .unfenced = [this] { ++unfenced; },
-                         .may_stop = [this] { ++may_stop; },
-                         .silent = [this](bool is) { silent.push_back(is); }}};
+  std::vector<MonotonicTime> accepted;
+  BrokerSession session{
+      NodeId(3),
+      IncarnationId(Uuid({9})),
+      BrokerEpoch(12),
+      kInterval,
+      {.submit =
+           [this](controller::Command command, BrokerSession::Done done) {
+             questions.emplace_back(std::move(command), std::move(done));
+           },
+       .replaced = [this](Error error) { replaced = std::move(error); },
+       .unfenced = [this] { ++unfenced; },
+       .may_stop = [this] { ++may_stop; },
+       .accepted = [this](MonotonicTime sent_at, Offset) { accepted.push_back(sent_at); }}};
 };
 
 }  // namespace
@@ -126,25 +126,25 @@ TEST_CASE("a broker that leaves asks again and again until it may") {
   REQUIRE(bench.questions.empty());  // nor does it ask to be unfenced again
 }
 
-TEST_CASE("the controller is silent when a session has passed since what was answered was asked") {
+TEST_CASE("a response that arrives after the next request counts, from the time of its request") {
   Bench bench;
-  bench.tick(kTimeout);
-  REQUIRE(bench.silent.empty());  // nobody has let it lead anything yet
   bench.session.serve({});
-  bench.answer(Bench::result(true));
-  bench.tick(Duration(1));
-  bench.now += kInterval;  // the answer takes its time, which does not count
-  bench.answer(Bench::result(false));
-  bench.tick(kTimeout - kSilenceMargin - kInterval - Duration(1));
-  REQUIRE(bench.silent.empty());
-  bench.tick(Duration(1));
-  REQUIRE(bench.silent == std::vector<bool>{true});
+  bench.tick();
+  const MonotonicTime sent_at = bench.now;
   bench.tick(kAnswerPatience);
-  bench.answer(Bench::failure(ErrorCode::kNotController));  // said by this node itself
-  REQUIRE(bench.silent.size() == 1);
-  bench.tick(kInterval);
-  bench.answer(Bench::result(true));
-  REQUIRE(bench.silent == std::vector<bool>{true, false});
+  std::move(bench.questions.front().second)(Bench::result(false));
+  REQUIRE(bench.unfenced == 1);
+  bench.answer(Bench::failure(ErrorCode::kNotController));
+  REQUIRE(bench.accepted == std::vector{sent_at});
+}
+
+TEST_CASE("a new controller gets a heartbeat at once") {
+  Bench bench;
+  for (const int controller : {1, 1, 2, 2}) {
+    bench.session.set_controller(NodeId(controller));
+    bench.tick(Duration(1));
+  }
+  REQUIRE(bench.questions.size() == 2);
 }
 
 TEST_CASE("a broker whose place was taken says so once, and asks no more") {

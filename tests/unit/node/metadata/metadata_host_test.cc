@@ -31,7 +31,7 @@ class FakeQuorum final : public QuorumPort {
     transferred = to;
     return {};
   }
-  void confirm_lead(Done done) override { std::move(done)(confirmed); }
+  void confirm_lead(raft::ReadUrgency, Done done) override { std::move(done)(confirmed); }
   [[nodiscard]] const raft::VoterSet& voters() const override { return voter_set; }
   [[nodiscard]] controller::QuorumDescription describe_quorum() const override {
     controller::QuorumDescription description;

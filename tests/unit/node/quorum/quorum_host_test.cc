@@ -239,7 +239,8 @@ TEST_CASE("the lead is handed over without a gap, and confirmed by a majority") 
   std::promise<Status> confirmed;
   const int second = cluster.leader();
   cluster.members[second]->ask([&](Member& m) {
-    m.host().confirm_lead([&](Status status) { confirmed.set_value(std::move(status)); });
+    m.host().confirm_lead(raft::ReadUrgency::kAtOnce,
+                          [&](Status status) { confirmed.set_value(std::move(status)); });
     return true;
   });
   REQUIRE_OK(confirmed.get_future().get());

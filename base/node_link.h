@@ -1,0 +1,20 @@
+#pragma once
+
+#include <cstdint>
+
+#include "base/ids.h"
+
+namespace millrace {
+
+/// The link from one node to another, as the first one reports it for the cluster's health.
+struct NodeLink {
+  NodeId to;
+  bool is_broken = false;               // in at least one direction
+  std::int32_t slow_round_trip_ms = 0;  // 0 unless the link is slow
+  bool has_other_metadata =
+      false;  // the two nodes' histories, or their images at one offset, differ
+
+  friend bool operator==(const NodeLink&, const NodeLink&) = default;
+};
+
+}  // namespace millrace
