@@ -35,4 +35,18 @@ add_executable(links_quorum links_main.cc)
 target_link_libraries(links_quorum PRIVATE millrace_quorum_support)
 millrace_add_test(links_quorum TIMEOUT 1200 LABELS sim COMMAND links_quorum)
 
+set(history_sources history_main.cc
+  ${CMAKE_SOURCE_DIR}/node/lease/lost_leaderships.cc
+  ${CMAKE_SOURCE_DIR}/node/lease/peer_monitor.cc
+  ${CMAKE_SOURCE_DIR}/node/quorum/automatic_formation.cc)
+add_executable(sim_history ${history_sources})
+target_link_libraries(sim_history PRIVATE millrace_quorum_support millrace_controller CLI11::CLI11)
+millrace_unity(sim_history)
+millrace_add_test(sim_history TIMEOUT 1200 LABELS sim COMMAND sim_history --seeds 200)
+millrace_add_test(sim_history_long TIMEOUT 1200 LABELS soak exhaustive COMMAND sim_history --from 201)
+add_executable(sim_history_planted EXCLUDE_FROM_ALL ${history_sources})
+target_link_libraries(sim_history_planted PRIVATE millrace_planted_metadata CLI11::CLI11)
+millrace_unity(sim_history_planted)
+millrace_add_test(sim_history_mutants TIMEOUT 1200 LABELS soak mutants COMMAND sim_history_planted --mutants)
+
 add_subdirectory(cluster)

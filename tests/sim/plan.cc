@@ -45,6 +45,7 @@ Plan Plan::draw(Random& random) {
     plan.weights[static_cast<std::size_t>(share.trouble)] =
         static_cast<std::uint32_t>(random.between(1, share.weight_max));
   }
+  plan.has_node_timeouts = Random(random).fork().chance(1, 3);
   return plan;
 }
 

@@ -40,6 +40,8 @@ struct Plan {
   bool membership = false;
   bool snapshots = false;
   bool mute_leaders = false;
+  bool has_node_timeouts =
+      false;  // instead of raft::Config's short ones, which give more elections
   Duration save_max{};
   Duration trouble_interval{};
   Duration client_interval{};

@@ -20,8 +20,9 @@ constexpr std::uint64_t kTicksPerLook = kFullRetryInterval / kTick;
 constexpr std::uint64_t kTicksPerLookForLeader = milliseconds(500) / milliseconds(25);
 /// A node that could not start is started again.
 constexpr Duration kRestartPause = seconds(1);
-/// A leader steps down when it has not heard of a majority for so long, by the slowest clock.
-constexpr Duration kSilence = seconds(3);
+/// A leader steps down when it has not heard of a majority for its timeout by the slowest clock,
+/// and this long.
+constexpr Duration kSilence = seconds(2);
 /// Snapshots are some pieces long.
 constexpr std::size_t kChunkBytes = 64;
 /// Applied entries after which a replica makes a snapshot, where the plan has snapshots.
@@ -60,8 +61,8 @@ void QuorumWorld::start(Node& node) {
   const auto& found = *opened;
   if (!found.hard.fresh) disks_[node.self] = &node.disk.model();
   oracle_.on_restart(node.self, node.disk.model());
-  raft::Config config;
-  config.self = node.self;
+  const auto config =
+      plan_.has_node_timeouts ? raft::make_config(node.self, {}) : raft::Config{node.self};
   node.core.emplace(config, found, random_.next(), local_time(node));
   node.save_max = trouble_ ? plan_.save_max : Duration(milliseconds(1));
   node.process = new_process(node, found.log.end);
@@ -91,7 +92,9 @@ void QuorumWorld::check_quorum(Node& node) const {
     const bool never = last == node.heard.end() || last->second < node.led_since;
     heard.push_back(self ? now_ : never ? node.led_since : last->second);
   }
-  if (now_ - raft::majority_heard(std::move(heard)) < kSilence) return;
+  if (now_ - raft::majority_heard(std::move(heard)) <
+      kSilence + 2 * node.core->state().config.resign_timeout)
+    return;
   violated_("R9: leads, and has not heard of a majority: " + node.core->describe());
 }
 

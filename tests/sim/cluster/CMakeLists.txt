@@ -3,6 +3,9 @@
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
 list(APPEND sources
   ${CMAKE_SOURCE_DIR}/node/disk/hung_disk.cc
+  ${CMAKE_SOURCE_DIR}/node/lease/lease_keeper.cc
+  ${CMAKE_SOURCE_DIR}/node/lease/lost_leaderships.cc
+  ${CMAKE_SOURCE_DIR}/node/lease/peer_monitor.cc
   ${CMAKE_SOURCE_DIR}/node/metadata/broker_session.cc
   ${CMAKE_SOURCE_DIR}/node/metadata/slow_disk.cc
   ${CMAKE_SOURCE_DIR}/node/partitions/assignment.cc
@@ -14,7 +17,7 @@ millrace_unity(sim_cluster)
 millrace_add_test(sim_cluster TIMEOUT 1200 SECONDS 45 LABELS sim COMMAND sim_cluster --from 51 --seeds 250 --every-kind)
 millrace_add_test(sim_cluster_long TIMEOUT 1200 LABELS soak exhaustive COMMAND sim_cluster --from 301 --seeds 700)
 millrace_add_test(sim_cluster_quick TIMEOUT 1200 LABELS quick COMMAND sim_cluster --from 1 --seeds 50)
-foreach(scenario mirror share conditions)
+foreach(scenario mirror share conditions zones)
   millrace_add_test(sim_${scenario}_quick TIMEOUT 1200 LABELS quick COMMAND sim_cluster --${scenario} --from 1 --seeds 5)
 endforeach()
 millrace_add_test(sim_mirror TIMEOUT 1200 SECONDS 25 LABELS sim COMMAND sim_cluster --mirror --from 6 --seeds 75)
@@ -23,6 +26,8 @@ millrace_add_test(sim_share TIMEOUT 1200 SECONDS 20 LABELS sim COMMAND sim_clust
 millrace_add_test(sim_share_long TIMEOUT 1200 LABELS soak exhaustive COMMAND sim_cluster --share --from 41 --seeds 700 --every-kind)
 millrace_add_test(sim_conditions TIMEOUT 1200 SECONDS 15 LABELS sim COMMAND sim_cluster --conditions --from 6 --seeds 45)
 millrace_add_test(sim_conditions_long TIMEOUT 1200 LABELS soak exhaustive COMMAND sim_cluster --conditions --from 51 --seeds 700 --every-kind)
+millrace_add_test(sim_zones TIMEOUT 1200 SECONDS 15 LABELS sim COMMAND sim_cluster --zones --from 6 --seeds 35)
+millrace_add_test(sim_zones_long TIMEOUT 1200 LABELS soak exhaustive COMMAND sim_cluster --zones --from 41 --seeds 700)
 millrace_add_test(sim_cluster_failed_once TIMEOUT 1200 LABELS sim quick
   COMMAND sim_cluster --list ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
 
@@ -44,3 +49,4 @@ millrace_add_test(sim_cluster_mutants TIMEOUT 3600 LABELS soak mutants COMMAND s
 millrace_add_test(sim_mirror_mutants TIMEOUT 3600 LABELS soak mutants COMMAND sim_cluster_planted --mirror --mutants)
 millrace_add_test(sim_share_mutants TIMEOUT 3600 LABELS soak mutants COMMAND sim_cluster_planted --share --mutants)
 millrace_add_test(sim_conditions_mutants TIMEOUT 3600 LABELS soak mutants COMMAND sim_cluster_planted --conditions --mutants)
+millrace_add_test(sim_zones_mutants TIMEOUT 3600 LABELS soak mutants COMMAND sim_cluster_planted --zones --mutants)

@@ -15,7 +15,6 @@ using std::chrono::milliseconds;
 
 constexpr Duration kTick = milliseconds(50);
 constexpr Duration kHeartbeatInterval = milliseconds(500);
-constexpr Duration kSessionTimeout = milliseconds(3'000);
 constexpr Duration kRegisterAgain = milliseconds(200);
 constexpr Duration kCreateAgain = std::chrono::seconds(1);
 /// The shards have received their first image after this time.
@@ -57,7 +56,12 @@ BrokerProcess::BrokerProcess(Machine& machine, Random random, Surroundings aroun
            .deliver = [this](const auto& events) { deliver(events); },
            .now = [this] { return around_.scheduler.now(); }}),
       slow_disk_(milliseconds(around_.settings.get_long("millrace.slow.disk.threshold.ms")),
-                 kHeartbeatInterval) {
+                 kHeartbeatInterval),
+      monitor_(machine.id, incarnation_,
+               [this](NodeId to, const node::PeerStatus& status) {
+                 around_.network.send_status(machine_.id, incarnation_, to, status);
+               }),
+      lease_(monitor_, milliseconds(around_.settings.get_long("broker.session.timeout.ms"))) {
   post(hop(), [this] {
     tick();
     ask_to_register();
@@ -204,8 +208,7 @@ void BrokerProcess::on_unfenced() {
 
 void BrokerProcess::begin_session(BrokerEpoch epoch) {
   session_ = std::make_unique<node::BrokerSession>(
-      machine_.id, incarnation_, epoch,
-      node::BrokerSession::Times{kHeartbeatInterval, kSessionTimeout},
+      machine_.id, incarnation_, epoch, kHeartbeatInterval,
       node::BrokerSession::Exits{
           .submit =
               [this](controller::Command command, node::BrokerSession::Done done) {
@@ -217,10 +220,10 @@ void BrokerProcess::begin_session(BrokerEpoch epoch) {
           .replaced = [this](const Error& error) { end("replaced: " + error.message); },
           .unfenced = [this] { on_unfenced(); },
           .may_stop = [this] { begin_to_close(); },
-          .silent =
-              [this](bool is_silent) {
-                for (std::size_t i = 0; i < lines_.size(); ++i)
-                  tell(i, kMetadata, ShardMessage{broker::ControllerSilence{is_silent}});
+          .accepted =
+              [this](MonotonicTime sent_at, Offset metadata_end) {
+                lease_.on_heartbeat(sent_at, metadata_end);
+                update_lease();
               }});
 }
 
@@ -265,6 +268,7 @@ void BrokerProcess::take_image() {
       random_.chance(1, 2) ||
       (around_.sees_every_epoch && skips_leader_epoch(*machine_.image, *images.back()));
   machine_.image = takes_next ? images[known + 1] : images.back();
+  monitor_.on_image(machine_.image, around_.scheduler.now());
   if (is_publishing_) publish_with_new();
   send_due();
   if (machine_.image != images.back()) post(hop(), [this] { take_image(); });
@@ -295,6 +299,7 @@ void BrokerProcess::publish_with_new() {
 
 void BrokerProcess::publish(DirectoryActor::Logs logs) {
   published_ = machine_.image;
+  around_.leases.on_published(machine_.id, *published_, around_.scheduler.now());
   for (std::size_t i = 0; i < lines_.size(); ++i)
     tell(i, kMetadata, ShardMessage{broker::MetadataPublished{machine_.image, std::move(logs[i])}});
 }
@@ -308,9 +313,25 @@ void BrokerProcess::tick() {
     for (Line& line : lines_) line.shard->on_tick(now);
     open_streams();
     watch_disk(now.mono);
+    monitor_.tick({around_.quorum.is_leaderless_voter(machine_.id, machine_.image->end_offset())},
+                  now.mono);
+    update_lease();
+    session_->set_unreachable(lease_.unreachable_brokers());
   }
   if (session_ && !is_closing_) session_->tick(now.mono, machine_.image->end_offset());
   post(kTick - Duration(random_.between(0, 20'000'000)), [this] { tick(); });
+}
+
+void BrokerProcess::update_lease() {
+  if (!is_publishing_) return;
+  const auto lease =
+      lease_.update(kSimulatedVoters, published_->end_offset(), around_.scheduler.now());
+  for (std::size_t i = 0; lease && i < lines_.size(); ++i) tell(i, kMetadata, ShardMessage{*lease});
+}
+
+void BrokerProcess::on_status(NodeId from, IncarnationId incarnation,
+                              const node::PeerStatus& status) {
+  monitor_.on_status({from, DirectoryId()}, incarnation, status, around_.scheduler.now());
 }
 
 void BrokerProcess::watch_disk(MonotonicTime now) {

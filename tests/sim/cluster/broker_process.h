@@ -10,10 +10,12 @@
 #include "base/settings/settings.h"
 #include "broker/shard.h"
 #include "node/disk/hung_disk.h"
+#include "node/lease/lease_keeper.h"
 #include "node/metadata/broker_session.h"
 #include "node/metadata/slow_disk.h"
 #include "tests/sim/cluster/cluster_oracle.h"
 #include "tests/sim/cluster/directory_actor.h"
+#include "tests/sim/cluster/lease_oracle.h"
 #include "tests/sim/cluster/machine.h"
 #include "tests/sim/cluster/metadata_quorum.h"
 #include "tests/sim/cluster/replica_network.h"
@@ -34,6 +36,7 @@ class BrokerProcess final : public ReplicaNetwork::Process {
     MetadataQuorum& quorum;
     ReplicaNetwork& network;
     ClusterOracle& oracle;
+    LeaseOracle& leases;
     ScriptedSource& source;
     const Settings& settings;
     std::string cluster_id;
@@ -73,6 +76,7 @@ class BrokerProcess final : public ReplicaNetwork::Process {
   void post(MonotonicTime when, Scheduler::Task task) override;
   void on_stream(const ReplicaNetwork::End& end, std::uint64_t stream) override;
   void on_message(NodeId from, broker::ReplicaMessage message) override;
+  void on_status(NodeId from, IncarnationId incarnation, const node::PeerStatus& status) override;
 
   [[nodiscard]] std::vector<broker::PartitionStats> partition_stats() const;
   [[nodiscard]] std::vector<broker::MirrorStats> mirror_stats() const;
@@ -115,6 +119,7 @@ class BrokerProcess final : public ReplicaNetwork::Process {
   void send_due();
   void tick();
   void open_streams();
+  void update_lease();
   void watch_disk(MonotonicTime now);
   void tell(std::size_t shard, std::size_t source, broker::ShardMessage message);
   void deliver(const std::vector<storage::WriterEvent>& events);
@@ -135,6 +140,8 @@ class BrokerProcess final : public ReplicaNetwork::Process {
   DirectoryActor directory_;
   node::SlowDisk slow_disk_;
   node::HungDisk hung_disk_;
+  node::PeerMonitor monitor_;
+  node::LeaseKeeper lease_;
   std::vector<Line> lines_;  // by shard
   InOrder store_line_;       // orders the jobs of the group store
   std::unique_ptr<node::BrokerSession> session_;

@@ -25,6 +25,7 @@ inline constexpr Duration kRequestTimeout = std::chrono::milliseconds(3'000);
 struct ClientSurroundings {
   Scheduler& scheduler;
   ClusterOracle& oracle;
+  LeaseOracle& leases;
   /// Returns the broker's process, or null while the broker is down.
   std::function<BrokerProcess*(NodeId)> process;
   /// Writes a line to the trace.

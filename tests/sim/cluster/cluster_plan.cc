@@ -85,6 +85,18 @@ void ClusterPlan::keep_orderly() {
   weights[static_cast<std::size_t>(ClusterTrouble::kElectPreferred)] = 4;
 }
 
+void ClusterPlan::prepare_zones() {
+  brokers = 6;
+  partitions = 2;
+  producer_pause = std::max<Duration>(producer_pause, milliseconds(80));
+  trouble_time = Duration(0);
+  has_only_zone_faults = !heals_few;
+  if (!has_only_zone_faults) return;
+  weights = {};
+  lost = 0;
+  is_orderly = has_rot = has_two_replicas = has_retention = is_compacted = false;
+}
+
 ClusterPlan ClusterPlan::without(const TroubleNames& names) const {
   ClusterPlan plan = *this;
   for (std::size_t i = 0; i < kClusterTroubles.size(); ++i) {
@@ -97,6 +109,7 @@ ClusterPlan ClusterPlan::without(const TroubleNames& names) const {
 /// Conditional writers share nothing with the other clients, which would take most of the time.
 ClusterPlan ClusterPlan::for_scenario(Scenario scenario) const {
   ClusterPlan plan = *this;
+  if (scenario == Scenario::kZones) plan.prepare_zones();
   if (scenario != Scenario::kConditions) return plan;
   plan.has_group = plan.has_mixed_group = plan.has_transactions = false;
   plan.partitions = 1;

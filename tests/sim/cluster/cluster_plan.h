@@ -76,7 +76,7 @@ using TroubleCounts = std::array<std::uint64_t, kClusterTroubles.size()>;
 using TroubleNames = std::vector<std::string>;
 
 /// What runs on the cluster beside the clients that the seed selects.
-enum class Scenario { kNone, kMirror, kShareGroups, kConditions };
+enum class Scenario { kNone, kMirror, kShareGroups, kConditions, kZones };
 
 /// The cluster, workload and faults that a seed selects. Not every run has every kind of fault.
 struct ClusterPlan {
@@ -103,6 +103,7 @@ struct ClusterPlan {
   /// Nothing fails. Brokers shut down cleanly one at a time, and leaders change, but only while
   /// every replica is in sync. Records acknowledged with acks=1 must then survive too.
   bool is_orderly = false;
+  bool has_only_zone_faults = false;
   std::array<std::uint32_t, kClusterTroubles.size()> weights{};
 
   static ClusterPlan draw(Random& random);
@@ -114,6 +115,8 @@ struct ClusterPlan {
   [[nodiscard]] std::optional<ClusterTrouble> next(Random& random) const;
   /// Keeps only the actions of operators: shutdowns, reassignments and preferred elections.
   void keep_orderly();
+  /// Six brokers. About half of the runs have no faults but those of the ZoneScenario.
+  void prepare_zones();
   /// Keeps only faults after which every replica is soon intact and in sync again.
   void prepare_rot(bool with_two_replicas);
   [[nodiscard]] bool has(ClusterTrouble trouble) const {

@@ -9,6 +9,7 @@
 #include "broker/topic_traits.h"
 #include "controller/metadata/reassignment.h"
 #include "storage/log_directory.h"
+#include "tests/sim/cluster/zone_scenario.h"
 
 namespace millrace::sim {
 namespace {
@@ -36,8 +37,10 @@ constexpr Duration kCompareInterval = seconds(2);
 /// run_until() checks its condition once in this many events.
 constexpr int kEventsPerLook = 64;
 
-Settings broker_settings() {
+Settings broker_settings(Scenario scenario) {
   Settings settings;
+  // Most of the other faults are shorter than the default session.
+  if (scenario != Scenario::kZones) CHECK(settings.set("broker.session.timeout.ms", "3000"));
   for (const auto& [name, value] :
        {std::pair("offsets.topic.num.partitions", "1"),
         std::pair("offsets.topic.segment.bytes", "5000"),
@@ -64,7 +67,7 @@ ClusterWorld::ClusterWorld(std::uint64_t seed, const TroubleNames& without, Scen
     : random_(seed),
       plan_(ClusterPlan::draw(random_).without(without).for_scenario(scenario)),
       scenario_(scenario),
-      settings_(broker_settings()),
+      settings_(broker_settings(scenario)),
       cluster_id_(Uuid::random(random_).to_string()),
       oracle_(std::move(on_violation), [this](const auto& id) { return log_start(id); }),
       quorum_(std::make_unique<MetadataQuorum>(scheduler_, random_.fork(), settings_,
@@ -160,8 +163,8 @@ void ClusterWorld::start(Broker& broker) {
   say(fmt::format("node {} starts", broker.machine.id.value()));
   broker.process = std::make_unique<BrokerProcess>(
       broker.machine, random_.fork(),
-      BrokerProcess::Surroundings{scheduler_, *quorum_, network_, oracle_, source_, settings_,
-                                  cluster_id_, plan_.is_orderly,
+      BrokerProcess::Surroundings{scheduler_, *quorum_, network_, oracle_, leases_, source_,
+                                  settings_, cluster_id_, plan_.is_orderly,
                                   [this](NodeId id, std::uint64_t life, const std::string& why) {
                                     on_ended(id, life, why);
                                   }});
@@ -223,6 +226,7 @@ void ClusterWorld::start_clients() {
   clients_ = std::make_unique<ClientSurroundings>(
       ClientSurroundings{scheduler_,
                          oracle_,
+                         leases_,
                          [this](NodeId id) { return process(id); },
                          [this](const std::string& what) { say(what); },
                          {},
@@ -286,6 +290,18 @@ void ClusterWorld::start_conditions() {
   conditions_->start();
 }
 
+void ClusterWorld::run_zone_faults() {
+  quorum_->place_on_voters(network_);
+  const auto has_written_since = [this](MonotonicTime when) {
+    return std::ranges::all_of(producers_,
+                               [&](const auto& each) { return each->acked_since(when) > 0; });
+  };
+  ZoneScenario({*clients_, *quorum_, network_, std::bind_front(&ClusterWorld::run_until, this),
+                has_written_since, !plan_.has_only_zone_faults},
+               random_.fork())
+      .run();
+}
+
 bool ClusterWorld::is_compacted(const std::string& name) const {
   if (name == kMirroredTopic) return mirror_->is_compacted();
   if (name == kConditionalTopic) return conditions_->is_compacted();
@@ -312,8 +328,9 @@ ClusterRun ClusterWorld::run() {
   quorum_->set_lost(plan_.lost);
   has_trouble_ = true;
   scheduler_.after(plan_.trouble_interval, [this] { on_trouble(); });
+  if (scenario_ == Scenario::kZones) run_zone_faults();
   run_until(plan_.trouble_time, [] { return false; });
-  if (oracle_.leader_changes() == 0)
+  if (oracle_.leader_changes() == 0 && scenario_ != Scenario::kZones)
     end_a_leader(plan_.is_orderly ? ClusterTrouble::kStop : ClusterTrouble::kKill);
   if (group_operator_) group_operator_->finish();
   heal();
@@ -415,6 +432,7 @@ void ClusterWorld::check_reads() {
   for (std::size_t i = 0; i < ids.size(); ++i) {
     const Consumer& reader = *consumers_[i];
     oracle_.check_all(ids[i], reader.start(), reader.read());
+    leases_.check_losses(ids[i], reader.read());
     if (plan_.is_compacted) oracle_.check_keys(ids[i], reader.start(), reader.last_of_keys());
   }
 }

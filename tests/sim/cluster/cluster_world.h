@@ -85,6 +85,7 @@ class ClusterWorld {
   void start_mirror();
   void start_share_groups();
   void start_conditions();
+  void run_zone_faults();
   bool run_until(Duration most, const std::function<bool()>& done);
   void command(controller::Command command);
   void start(Broker& broker);
@@ -172,6 +173,7 @@ class ClusterWorld {
   std::string cluster_id_;
   Scheduler scheduler_;
   ClusterOracle oracle_;
+  LeaseOracle leases_{oracle_};
   std::size_t commands_under_way_ = 0;
   std::unique_ptr<MetadataQuorum> quorum_;
   ReplicaNetwork network_;

@@ -29,7 +29,7 @@ TroubleNames without;
 Scenario scenario = Scenario::kNone;
 
 std::string replay_command(std::uint64_t seed) {
-  constexpr std::array kFlags{"", "--mirror ", "--share ", "--conditions "};
+  constexpr std::array kFlags{"", "--mirror ", "--share ", "--conditions ", "--zones "};
   return fmt::format("./dev sim --cluster {}--seed {}",
                      kFlags.at(static_cast<std::size_t>(scenario)), seed);
 }
@@ -211,10 +211,17 @@ int main_of(int argc, char** argv) {
       app.add_flag_callback(
              "--share", [] { scenario = Scenario::kShareGroups; }, "also run share groups")
           ->excludes(mirror);
+  auto* const conditions = app.add_flag_callback(
+                                  "--conditions", [] { scenario = Scenario::kConditions; },
+                                  "also run conditional writers")
+                               ->excludes(mirror)
+                               ->excludes(share);
   app.add_flag_callback(
-         "--conditions", [] { scenario = Scenario::kConditions; }, "also run conditional writers")
+         "--zones", [] { scenario = Scenario::kZones; },
+         "six brokers in three zones, with cuts and spikes between them")
       ->excludes(mirror)
-      ->excludes(share);
+      ->excludes(share)
+      ->excludes(conditions);
   app.add_option("--without", without, "kinds of trouble that do not happen, by name");
   app.add_option("--list", list, "replay the seeds in this file");
   app.add_flag("--mutants", mutants, "which planted bugs ordinary seeds find");

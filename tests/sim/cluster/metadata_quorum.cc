@@ -36,8 +36,19 @@ MetadataQuorum::MetadataQuorum(Scheduler& scheduler, Random random, Settings set
 }
 
 void MetadataQuorum::tick() {
+  if (voters_ && controller_.is_active() && !voters_->keeps_leading(scheduler_.now())) move();
   take(controller_.tick(scheduler_.now()));
   scheduler_.after(kQuorumTick, [this] { tick(); });
+}
+
+bool MetadataQuorum::reaches(NodeId node) const {
+  return !cut_from_.contains(node) &&
+         (!voters_ || (controller_.is_active() && voters_->reaches(node)));
+}
+
+bool MetadataQuorum::is_leaderless_voter(NodeId node, Offset applied_end) const {
+  if (voters_) return voters_->is_leaderless(node, applied_end, scheduler_.now());
+  return !controller_.is_active() && applied_end == committed()->end_offset();
 }
 
 void MetadataQuorum::cut(NodeId node, bool to_quorum, bool from_quorum) {
@@ -61,7 +72,8 @@ void MetadataQuorum::submit(NodeId from, controller::Command command, Done done)
 void MetadataQuorum::carry_out(std::uint64_t token) {
   const auto ask = asks_.find(token);
   if (ask == asks_.end()) return;
-  if (!controller_.is_active()) {
+  const NodeId from = ask->second.from;
+  if (!controller_.is_active() || (voters_ && from != kNoNode && !voters_->is_connected(from))) {
     scheduler_.after(kAskAgain, [this, token] { carry_out(token); });
     return;
   }
@@ -72,14 +84,15 @@ void MetadataQuorum::take(controller::Controller::Output output) {
   if (output.append) {
     uncommitted_.push_back(std::move(*output.append));
     const Duration delay(random_.between(200'000, 8'000'000));
-    scheduler_.at(commits_.arrival(scheduler_.now(), delay), [this, reign = reign_] {
-      if (reign == reign_) commit_next();
-    });
+    scheduler_.at(commits_.arrival(scheduler_.now(), delay),
+                  [this, reign = reign_] { commit_next(reign); });
   }
   reply(output.replies);
 }
 
-void MetadataQuorum::commit_next() {
+void MetadataQuorum::commit_next(std::uint64_t reign) {
+  if (reign != reign_) return;
+  if (!has_majority()) return scheduler_.after(kQuorumTick, [this, reign] { commit_next(reign); });
   uncommitted_.pop_front();
   auto replies = controller_.on_committed(images_.back()->end_offset() + 1);
   note(controller_.committed());
@@ -88,13 +101,14 @@ void MetadataQuorum::commit_next() {
 
 void MetadataQuorum::note(const controller::ImagePtr& image) {
   images_.push_back(image);
+  if (voters_) voters_->on_committed(image->end_offset());
   on_committed_(*images_[images_.size() - 2], image);
 }
 
 void MetadataQuorum::reply(const std::vector<controller::Controller::Reply>& replies) {
   for (const auto& each : replies) {
     const auto ask = asks_.find(each.token);
-    if (ask == asks_.end() || is_lost(ask->second.from, cut_from_)) continue;
+    if (ask == asks_.end() || !has_majority() || is_lost(ask->second.from, cut_from_)) continue;
     scheduler_.after(delay(),
                      [this, token = each.token, result = each.result] { answer(token, *result); });
   }
@@ -111,16 +125,20 @@ void MetadataQuorum::move() {
   ++reign_;
   reply(controller_.resign());
   controller_ = controller::Controller(images_.back(), settings_, random_.fork());
-  auto survivors = random_.below(uncommitted_.size() + 1);
+  auto survivors = has_majority() ? random_.below(uncommitted_.size() + 1) : 0;
   for (const auto& records : std::exchange(uncommitted_, {})) {
     if (survivors == 0) break;
     --survivors;
     CHECK(controller_.apply(records));
     note(controller_.committed());
   }
-  scheduler_.after(Duration(random_.between(0, kLeaderlessMax.count())), [this, reign = reign_] {
-    if (reign == reign_) controller_.become_active(scheduler_.now());
-  });
+  scheduler_.after(Duration(random_.between(0, kLeaderlessMax.count())), [this] { elect(); });
+}
+
+void MetadataQuorum::elect() {
+  if (voters_ && !voters_->try_elect(random_, committed()->end_offset(), scheduler_.now()))
+    return scheduler_.after(kAskAgain, [this] { elect(); });
+  controller_.become_active(scheduler_.now());
 }
 
 }  // namespace millrace::sim

@@ -12,6 +12,7 @@
 #include "base/random.h"
 #include "controller/controller.h"
 #include "tests/sim/cluster/scheduler.h"
+#include "tests/sim/cluster/voter_model.h"
 
 namespace millrace::sim {
 
@@ -40,7 +41,14 @@ class MetadataQuorum {
   /// Sets how many of 1,000 requests and responses are lost.
   void set_lost(std::uint32_t permille) { lost_ = permille; }
 
-  [[nodiscard]] bool reaches(NodeId node) const { return !cut_from_.contains(node); }
+  /// From now on the controller runs on a voter, and shares the brokers' network.
+  void place_on_voters(const ReplicaNetwork& network) { voters_.emplace(network); }
+
+  /// The voter that runs the controller; kNoNode without place_on_voters().
+  [[nodiscard]] NodeId leader() const { return voters_ ? voters_->leader() : kNoNode; }
+  [[nodiscard]] bool reaches(NodeId node) const;
+  /// See raft::Raft::is_leaderless_voter().
+  [[nodiscard]] bool is_leaderless_voter(NodeId node, Offset applied_end) const;
   [[nodiscard]] const controller::ImagePtr& committed() const { return images_.back(); }
   /// Every committed image so far, in order.
   [[nodiscard]] const std::vector<controller::ImagePtr>& images() const { return images_; }
@@ -56,7 +64,9 @@ class MetadataQuorum {
   void tick();
   void carry_out(std::uint64_t token);
   void take(controller::Controller::Output output);
-  void commit_next();
+  void commit_next(std::uint64_t reign);
+  void elect();
+  [[nodiscard]] bool has_majority() const { return !voters_ || voters_->has_majority(); }
   void reply(const std::vector<controller::Controller::Reply>& replies);
   void answer(std::uint64_t token, controller::CommandResult result);
   void note(const controller::ImagePtr& image);
@@ -77,6 +87,7 @@ class MetadataQuorum {
   std::set<NodeId> cut_to_;
   std::set<NodeId> cut_from_;
   std::uint32_t lost_ = 0;
+  std::optional<VoterModel> voters_;
 };
 
 }  // namespace millrace::sim

@@ -99,8 +99,9 @@ std::vector<Mutant> mutants_of(Scenario scenario) {
   if (scenario == Scenario::kNone) return all_mutants();
   if (scenario == Scenario::kMirror) return mirror_mutants();
   using Bugs = std::span<const broker::NamedBug>;
-  const Bugs bugs =
-      scenario == Scenario::kShareGroups ? Bugs(broker::kShareBugs) : Bugs(broker::kConditionBugs);
+  Bugs bugs = broker::kConditionBugs;
+  if (scenario == Scenario::kShareGroups) bugs = broker::kShareBugs;
+  if (scenario == Scenario::kZones) bugs = broker::kLeaseBugs;
   std::vector<Mutant> mutants;
   mutants.reserve(bugs.size());
   for (const auto& [bug, name] : bugs) mutants.push_back({name, bug});

@@ -209,11 +209,14 @@ void PlainProducer::send(NodeId leader) {
       request_for(id_, waits_for_all ? -1 : 1,
                   make_batch(number, records, ClusterOracle::kNoOrder, kNoSequence,
                              client_.around().is_compacted)),
-      [this, number, waits_for_all](const auto& response) {
+      [this, number, waits_for_all, leader,
+       sent_at = client_.around().scheduler.now()](const auto& response) {
         auto& told = client_.around().oracle;
         const KafkaError error = error_of(response);
         if (error == KafkaError::kNone && waits_for_all)
           told.on_acked(number, offset_of(*response));
+        if (error == KafkaError::kNone && !waits_for_all)
+          client_.around().leases.on_acked(id_, leader, number, sent_at);
         if (error == KafkaError::kNone && !waits_for_all && client_.around().is_orderly)
           told.on_acked_by_leader(number, offset_of(*response));
         if (error == KafkaError::kNotEnoughReplicas ||

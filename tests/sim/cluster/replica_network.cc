@@ -151,7 +151,7 @@ void ReplicaNetwork::send(NodeId from, NodeId to, std::uint64_t stream,
   Side& receiver = (*found->second).*side;
   const auto process = processes_.find(to);
   if (receiver.is_deaf || process == processes_.end()) return;
-  process->second->post(receiver.arrivals.arrival(scheduler_.now(), delay()),
+  process->second->post(receiver.arrivals.arrival(departure(from, to), delay()),
                         [this, kept = found->second, side, from, receiver = to,
                          to = process->second, message = std::move(message)]() mutable {
                           const Side& now = (*kept).*side;
@@ -159,6 +159,20 @@ void ReplicaNetwork::send(NodeId from, NodeId to, std::uint64_t stream,
                           say(arrives ? "arrives" : "lost", from, receiver, message);
                           if (arrives) to->on_message(from, std::move(message));
                         });
+}
+
+MonotonicTime ReplicaNetwork::departure(NodeId from, NodeId to) const {
+  const auto held = held_until_.find({from, to});
+  return held == held_until_.end() ? scheduler_.now() : std::max(scheduler_.now(), held->second);
+}
+
+void ReplicaNetwork::send_status(NodeId from, IncarnationId incarnation, NodeId to,
+                                 const node::PeerStatus& status) {
+  const auto found = processes_.find(to);
+  if (found == processes_.end() || cuts_.contains({from, to})) return;
+  Process* const process = found->second;
+  process->post(departure(from, to) + delay_max_,
+                [=] { process->on_status(from, incarnation, status); });
 }
 
 void ReplicaNetwork::cut(NodeId from, NodeId to) {

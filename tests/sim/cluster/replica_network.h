@@ -11,6 +11,7 @@
 
 #include "base/random.h"
 #include "broker/replication/messages.h"
+#include "node/peer/peer_status.h"
 #include "tests/sim/cluster/scheduler.h"
 
 namespace millrace::sim {
@@ -38,6 +39,8 @@ class ReplicaNetwork {
     /// `stream` is 0 if the stream was lost.
     virtual void on_stream(const End& end, std::uint64_t stream) = 0;
     virtual void on_message(NodeId from, broker::ReplicaMessage message) = 0;
+    virtual void on_status(NodeId from, IncarnationId incarnation,
+                           const node::PeerStatus& status) = 0;
   };
 
   ReplicaNetwork(Scheduler& scheduler, Random random) : scheduler_(scheduler), random_(random) {}
@@ -51,7 +54,16 @@ class ReplicaNetwork {
   /// Drops the message if `stream` no longer exists.
   void send(NodeId from, NodeId to, std::uint64_t stream, broker::ReplicaMessage message);
 
+  void send_status(NodeId from, IncarnationId incarnation, NodeId to,
+                   const node::PeerStatus& status);
+
   void cut(NodeId from, NodeId to);
+  /// A latency spike: no message on this link arrives before `until`.
+  void hold(NodeId from, NodeId to, MonotonicTime until) { held_until_[{from, to}] = until; }
+  /// Whether a message that is sent now arrives without such a delay.
+  [[nodiscard]] bool delivers(NodeId from, NodeId to) const {
+    return !cuts_.contains({from, to}) && departure(from, to) == scheduler_.now();
+  }
   void heal() { cuts_.clear(); }
   [[nodiscard]] bool connects(NodeId a, NodeId b) const {
     return !cuts_.contains({a, b}) && !cuts_.contains({b, a});
@@ -76,7 +88,7 @@ class ReplicaNetwork {
   };
   using StreamPtr = std::shared_ptr<Stream>;
 
-  void establish(const StreamPtr& stream);
+  [[nodiscard]] MonotonicTime departure(NodeId from, NodeId to) const;
   void tell(const StreamPtr& stream, Side Stream::* side, bool is_up, Duration delay);
   void lose(const StreamPtr& stream, Duration most);
   void say(std::string_view what, NodeId from, NodeId to, const broker::ReplicaMessage& message);
@@ -88,6 +100,7 @@ class ReplicaNetwork {
   std::map<NodeId, Process*> processes_;
   std::map<std::pair<NodeId, NodeId>, StreamPtr> streams_;  // by follower and leader
   std::set<std::pair<NodeId, NodeId>> cuts_;
+  std::map<std::pair<NodeId, NodeId>, MonotonicTime> held_until_;
   std::uint64_t last_number_ = 0;
   std::function<void(const std::string&)> trace_;
 };
