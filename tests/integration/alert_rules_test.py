@@ -31,6 +31,7 @@ CASES = [
     ("WritesRefused", [(REPLICAS + "underminisrpartitioncount", "", 1, 0)]),
     ("IsrBelowTarget", [("millrace_topic_isr_margin", 'topic="t"', 0, 1)]),
     ("UncleanElection", [("kafka_controller_controllerstats_uncleanleaderelections_total", "", "0+1", 5)]),
+    ("MetadataDiffers", [("millrace_metadata_differing_nodes", "", 1, 0)]),
     ("LogDirectoryOffline", [("kafka_log_logmanager_offlinelogdirectorycount", "", 1, 0)]),
     ("ReplicasOutOfSync", [(REPLICAS + "underreplicatedpartitions", "", 2, 2), ("millrace_partitions_moving", "", 1, 2)]),
     ("ReplicasOffline", [(REPLICAS + "offlinereplicacount", "", 1, 0)]),

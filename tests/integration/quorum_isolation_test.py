@@ -15,18 +15,8 @@ from topic_writer import TopicWriter
 
 NODES = (1, 2, 3)
 STEPPED_DOWN = "does not lead the metadata quorum any more"
-# A leader that a majority has not answered for an election timeout steps down (raft/config.h). The last answer
-# may have come just before the link went down, so one timeout, and a moment until it is looked at, is what
-# the rule takes. The other nine are for a machine whose two cores run three nodes, a client and this test at
-# once: the rule is tested, not the machine. Without the rule a leader that is cut off leads for ever, since
-# nothing reaches it that could depose it.
-STEP_DOWN_TIMEOUTS = 10
-
-
-def election_timeout_seconds():
-    """Not a setting: the value that the program was built with."""
-    text = (harness.ROOT / "raft" / "config.h").read_text()
-    return int(re.search(r"Duration election_timeout = std::chrono::milliseconds\((\d+)\)", text)[1]) / 1000
+# A leader resigns after 3 s without a majority. Without that rule it would lead for ever.
+STEP_DOWN_SECONDS = 8
 
 
 def ip(*arguments, namespace=None):
@@ -120,7 +110,7 @@ class IsolationTest(unittest.TestCase):
         node.cut()
         harness.wait_until(lambda: node.log_text().count(STEPPED_DOWN) > said,
                            f"node {node.number}, cut off, to say that it does not lead",
-                           STEP_DOWN_TIMEOUTS * election_timeout_seconds())
+                           STEP_DOWN_SECONDS)
         self.assertNotEqual(node.role_from_inside(), "leader")
         self.check_that_it_decides_nothing(node)
         self.assertNotEqual(self.cluster.leader(), node.number)

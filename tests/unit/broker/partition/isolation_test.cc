@@ -79,4 +79,34 @@ TEST_CASE("an isolated leader keeps serving partitions that no other replica can
   REQUIRE_FALSE(read_from(group, Offset(1)).error);
 }
 
+TEST_CASE("a leader without the controller serves only while its whole ISR confirms it") {
+  ReplicaGroup group;
+  group.set_lease(kOne, {.is_expired = true, .confirming = {kTwo}});
+  REQUIRE(answer_to(group, 1));
+  group.set_lease(kOne, {.is_expired = true, .confirming = {kTwo, kThree}});
+  REQUIRE_FALSE(answer_to(group, 1));
+}
+
+TEST_CASE("a leader stops acknowledging if its followers could commit without it") {
+  ReplicaGroup group;
+  group.set_lease(kOne, {.unreachable = {kTwo}});
+  REQUIRE_FALSE(answer_to(group, 1));
+  group.set_lease(kOne, {.unreachable = {kTwo, kThree}});
+  REQUIRE(answer_to(group, 1));
+}
+
+TEST_CASE("the end of the lease fails waiting appends, those with acks=all after a grace time") {
+  ReplicaGroup group;
+  group.slow_disks = {kOne};
+  const auto one = group.append("a", 1);
+  const auto all = group.append("b");
+  group.settle();
+  group.set_lease(kOne, {.is_expired = true});
+  REQUIRE_SAME_CODE(group.answers.at(one).error->code, ErrorCode::kNotLeaderOrFollower);
+  group.pass(kLeaseGraceTime - std::chrono::milliseconds(100));
+  REQUIRE_FALSE(group.answers.contains(all));
+  group.pass(std::chrono::milliseconds(200));
+  REQUIRE_SAME_CODE(group.answers.at(all).error->code, ErrorCode::kNotLeaderOrFollower);
+}
+
 }  // namespace millrace::broker

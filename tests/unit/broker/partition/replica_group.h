@@ -79,7 +79,6 @@ class ReplicaGroup {
   /// Replaces the node's disk with an empty one. Requires: the node is down.
   void lose_disk(NodeId node);
   void set_connected(NodeId a, NodeId b, bool is_connected);
-  /// Cuts the node off from the controller, or reconnects it.
   void set_lease(NodeId node, const LeaseState& lease);
   /// The node finds its disk slow, or fast again.
   void set_disk_slow(NodeId node, bool is_slow, bool is_stepping_down);

@@ -11,7 +11,7 @@
 /// Brokers 1 to 3, unfenced, with a topic whose partitions have replicas on all of them.
 namespace millrace::controller {
 
-inline constexpr Duration kSession = std::chrono::seconds(3);
+inline constexpr Duration kSession = std::chrono::seconds(6);
 inline const Uuid kCluster{{1}};
 
 inline DirectoryId directory(std::int32_t number) {

@@ -22,11 +22,11 @@ struct Bench {
         now);
   }
   static controller::Request request(std::int64_t number) {
-    return controller::Command{controller::AllocateProducerIds{NodeId(1), BrokerEpoch(number)}};
+    return controller::Command{controller::AlterPartitions{NodeId(1), BrokerEpoch(number), {}}};
   }
   static std::int64_t number_of(const controller::Request& request) {
     const auto& command = std::get<controller::Command>(request);
-    return std::get<controller::AllocateProducerIds>(command.body).epoch.value();
+    return std::get<controller::AlterPartitions>(command.body).epoch.value();
   }
   static CommandResult failure(ErrorCode code) {
     CommandResult result;
@@ -58,7 +58,9 @@ struct Bench {
              REQUIRE_OK(request);
              asked.push_back({node, std::move(*request), std::move(answer)});
            },
-       .standing = [this] { return standing; }}};
+       .standing = [this] { return standing; },
+       .new_id = [] { return std::optional(Uuid({7})); },
+       .committed_end = [] { return Offset(20); }}};
 };
 
 }  // namespace
@@ -212,6 +214,34 @@ TEST_CASE("too many requests that wait are refused") {
   REQUIRE_SAME_CODE(bench.results.at(0).error->code, ErrorCode::kLimitReached);
   bench.router.on_leader(NodeId(1), true);
   REQUIRE(bench.ran_here.size() == kWaitingRequestsMax);
+}
+
+TEST_CASE("an admin command goes to the next leader with the same id") {
+  Bench bench;
+  bench.router.on_leader(NodeId(2), false);
+  bench.router.submit(
+      controller::Command{controller::CreateTopics()},
+      [&](CommandResult result) { bench.results.push_back(std::move(result)); }, bench.now);
+  auto first = bench.take_asked();
+  bench.router.on_leader(NodeId(3), false);
+  bench.router.tick(bench.now);
+  bench.router.tick(bench.now + kOldLeaderTimeout);
+  auto second = bench.take_asked();
+  REQUIRE(second.node == NodeId(3));
+  REQUIRE(std::get<controller::Command>(first.request).id == controller::CommandId{Uuid({7})});
+  REQUIRE(std::get<controller::Command>(second.request).id ==
+          controller::CommandId{Uuid({7}), Offset(20)});
+  std::move(first.answer)(fail(ErrorCode::kTimedOut, "late"));
+  REQUIRE(bench.results.empty());
+  SECTION("it succeeds") {
+    std::move(second.answer)(controller::encode(CommandResult()));
+    REQUIRE_FALSE(bench.results.at(0).error);
+  }
+  SECTION("nobody leads, and the outcome stays unknown") {
+    std::move(second.answer)(controller::encode(Bench::failure(ErrorCode::kNotController)));
+    bench.router.tick(bench.now + kForwardTimeout);
+    REQUIRE_SAME_CODE(bench.results.at(0).error->code, ErrorCode::kTimedOut);
+  }
 }
 
 }  // namespace millrace::node
