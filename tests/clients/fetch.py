@@ -25,7 +25,7 @@ PINS = {
     "node": ["package.json", "package-lock.json"],
     "go": ["go.mod", "go.sum", "secured_peer.go", "copy_peer/main.go"],
     "go_newest": ["go_newest/go.mod", "go_newest/go.sum", "go_newest/main.go", "go_newest/share_peer/main.go",
-                  "go_newest/token_peer/main.go", "go_newest/counter_peer/main.go"],
+                  "go_newest/token_peer/main.go", "go_newest/counter_peer/main.go", "go_newest/stall_peer/main.go"],
 }
 COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 # By its full name: when nothing can be fetched, Maven then says why, and not that it knows no such plugin.

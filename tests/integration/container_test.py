@@ -129,7 +129,6 @@ class ContainerTest(unittest.TestCase):
         self.assertEqual(set(done.stderr.splitlines()), {f"millrace: {name} is for Java and has no effect here" for name in java})
 
     def test_voters_as_in_compose_files_for_kafka(self):
-        """controller.quorum.voters names no directories: each node must give them the same ids."""
         peers = [f"127.0.0.1:{port}" for port in harness.free_ports(3)]
         nodes = []
         for number, peer in enumerate(peers, 1):
