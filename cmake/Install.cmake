@@ -4,7 +4,6 @@ include(GNUInstallDirs)
 
 install(TARGETS millraced millrace RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/millrace)
-install(FILES CHANGELOG.md SECURITY.md DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/millrace)
 install(DIRECTORY deploy/monitoring DESTINATION ${CMAKE_INSTALL_DATADIR}/millrace)
 install(PROGRAMS deploy/aws/aws-node DESTINATION lib/millrace)
 install(DIRECTORY deploy/aws/boot/ DESTINATION lib/millrace/aws)

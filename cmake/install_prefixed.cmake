@@ -18,6 +18,13 @@ configure_file(${MILLRACE_SOURCE}/deploy/systemd/millrace.service.in
   ${staging}${CMAKE_INSTALL_PREFIX}/lib/systemd/system/millrace.service @ONLY)
 configure_file(${MILLRACE_SOURCE}/deploy/man/millraced.8.in ${share}/man/man8/millraced.8 @ONLY)
 
+# These pages lie beside the contents of docs/ once they are installed.
+foreach(page CHANGELOG.md SECURITY.md)
+  file(READ ${MILLRACE_SOURCE}/${page} text)
+  string(REPLACE "](docs/" "](" text "${text}")
+  file(WRITE ${share}/doc/millrace/${page} "${text}")
+endforeach()
+
 # millrace_says(file argument...): writes the output of the millrace command to the file.
 function(millrace_says file)
   cmake_path(GET file PARENT_PATH folder)
