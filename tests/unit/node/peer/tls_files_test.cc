@@ -165,4 +165,25 @@ TEST_CASE("the end of a certificate is known") {
   REQUIRE(texts.value().expires_at == TimestampMs(ca.last_expiry_ms()));
 }
 
+TEST_CASE("a reload checks files again if one has changed or the certificate is not in force") {
+  const TemporaryDirectory directory;
+  const PeerTls files = TestCa().issue(directory.path() + "/a", kSelf);
+  const PeerTls other = TestCa().issue(directory.path() + "/b", kSelf);
+  const TimestampMs now = SystemClock().wall_now();
+  const auto in_use = read_tls_files(files, kSelf, now);
+  REQUIRE(in_use.has_value());
+  const auto is_accepted = [&](const PeerTls& tls, TimestampMs at) {
+    return reload_tls_files(tls, kSelf, *in_use, at).has_value();
+  };
+
+  CHECK(is_accepted(files, now));
+  CHECK_FALSE(is_accepted(files, TimestampMs(in_use->expires_at.value() + 1000)));
+  CHECK_FALSE(is_accepted(files, TimestampMs(0)));
+  for (const auto file : {&PeerTls::certificate_file, &PeerTls::key_file, &PeerTls::ca_file}) {
+    PeerTls changed = files;
+    changed.*file = other.*file;
+    CHECK_FALSE(is_accepted(changed, now));
+  }
+}
+
 }  // namespace millrace::node
