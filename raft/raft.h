@@ -69,8 +69,7 @@ class Raft {
   /// Who leads in term(), as far as is known here.
   [[nodiscard]] std::optional<Replica> leader() const;
   /// Whether this replica votes, has not heard from a leader for an election timeout, and has no
-  /// entry
-  /// that may be committed without its knowledge.
+  /// entry that may be committed without its knowledge.
   [[nodiscard]] bool is_leaderless_voter() const;
   [[nodiscard]] Term term() const { return state_.hard.term; }
   /// Entries below may be applied; they are durable here.

@@ -191,7 +191,9 @@ void resign_to_successor(State& state) {
     if (voter == state.config.self) continue;
     if (best == kNobody || progress[voter].match > progress[best].match) best = voter;
   }
-  if (best != kNobody) send(state, best, TimeoutNow{state.hard.term});
+  // A reformatted voter that lacks committed entries could win with the vote of one that lags.
+  if (best != kNobody && progress[best].match >= state.log.committed_end())
+    send(state, best, TimeoutNow{state.hard.term});
   resign(state);
 }
 
