@@ -73,6 +73,7 @@ class MetadataView {
 
   void set_lease(LeaseState lease) { lease_ = std::move(lease); }
   [[nodiscard]] const LeaseState& lease() const { return lease_; }
+  [[nodiscard]] NodeId self() const { return self_; }
   /// Whether this node's lease does not cover its leadership of the partition.
   [[nodiscard]] bool lacks_lease(const controller::Partition& state) const {
     return lease_.may_be_replaced(self_, state.isr, state.elr, state.min_isr);

@@ -24,8 +24,10 @@ inline bool deserves_leader_hint(kafka::KafkaError error) {
 inline bool has_to_ask_elsewhere(const MetadataView& metadata, const TopicPartitionId& id,
                                  kafka::KafkaError error) {
   const controller::Partition* const state = metadata.image().partition(id);
-  return error == kafka::KafkaError::kNotLeaderOrFollower && state != nullptr &&
-         metadata.may_be_replaced(*state);
+  if (error != kafka::KafkaError::kNotLeaderOrFollower || state == nullptr) return false;
+  // Only the partition knows of proposed ISR members, which may lead too.
+  return metadata.may_be_replaced(*state) ||
+         (metadata.lease().is_expired && state->leader == metadata.self());
 }
 inline constexpr const char* kAskElsewhere =
     "this node is cut off from other nodes or has a slow disk, and another one may lead the "

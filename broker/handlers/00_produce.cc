@@ -94,19 +94,19 @@ class PendingProduce final : public PendingRequestFor<AppendResponse> {
   }
 
   void finish(HandlerContext& context) {
-    bool is_isolated = false;
+    bool is_misdirected = false;
     bool has_stored = false;
     for (std::size_t slot = 0; slot < parts_.size(); ++slot) {
       count(context, slot);
       has_stored = has_stored || answer_of(slot).error_code == KafkaError::kNone;
-      is_isolated = is_isolated || has_to_ask_elsewhere(context.metadata(), parts_[slot].id,
-                                                        answer_of(slot).error_code);
+      is_misdirected = is_misdirected || has_to_ask_elsewhere(context.metadata(), parts_[slot].id,
+                                                              answer_of(slot).error_code);
       if (!parts_[slot].id.topic_id.is_zero()) {
         add_leader_hint(context.metadata(), call_, kProduceHints, parts_[slot].id, answer_of(slot),
                         response_.node_endpoints);
       }
     }
-    if (is_isolated && !has_stored) {
+    if (is_misdirected && !has_stored) {
       context.close(call_, kAskElsewhere);
     } else if (acks_ != 0) {
       context.reply(call_, response_);

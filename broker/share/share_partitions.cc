@@ -17,6 +17,11 @@ ShareOutcome not_leader() {
   return {KafkaError::kNotLeaderOrFollower, "this node does not lead the partition"};
 }
 
+bool lacks_lease(const MetadataView& metadata, const TopicPartitionId& id) {
+  const controller::Partition* const state = metadata.image().partition(id);
+  return state != nullptr && metadata.lacks_lease(*state);
+}
+
 }  // namespace
 
 const ShareConfig& SharePartitions::config_of(const std::string& group) {
@@ -95,6 +100,8 @@ void SharePartitions::run(Round& round) {
 void SharePartitions::acquire_next(Round& round) {
   const AcquireRequest& request = round.request;
   const TopicPartitionId& id = request.partitions[round.next++];
+  if (lacks_lease(shard_.metadata, id))
+    return round.response.partitions.push_back({id, not_leader()});
   SharePartition* const partition = find_or_create({request.who.group, id});
   if (partition == nullptr) {
     if (!own_leader_epoch(shard_, id)) round.response.partitions.push_back({id, not_leader()});
@@ -135,6 +142,7 @@ void SharePartitions::handle(const AcknowledgeRequest& request) {
   auto respond = [this, reply_to = request.reply_to, id = request.id](ShareOutcome outcome) {
     shard_.output.send(reply_to.shard, AcknowledgeResponse{reply_to.token, id, std::move(outcome)});
   };
+  if (lacks_lease(shard_.metadata, request.id)) return respond(not_leader());
   if (SharePartition* const partition = find({request.who.group, request.id}))
     return partition->acknowledge(request.who.member, request.acknowledgements, respond);
   respond(own_leader_epoch(shard_, request.id)
