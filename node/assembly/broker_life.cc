@@ -145,8 +145,9 @@ void BrokerLife::submit_of_session(controller::Command command, BrokerSession::D
   around_.metadata.submit(std::move(command), std::move(done),
                           [this, is_heartbeat, asked_at = around_.clock.now()](
                               const controller::CommandResult& result) {
-                            if (is_heartbeat && !result.error && disk_)
-                              disk_->on_peer_time(result.peer_sync_time, asked_at);
+                            if (!is_heartbeat || result.error) return;
+                            if (session_) session_->on_response_arrived(result.metadata_end);
+                            if (disk_) disk_->on_peer_time(result.peer_sync_time, asked_at);
                           });
 }
 

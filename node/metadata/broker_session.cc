@@ -28,6 +28,7 @@ void BrokerSession::set_controller(NodeId controller) {
 
 void BrokerSession::tick(MonotonicTime now, Offset metadata_end) {
   now_ = now;
+  if (std::exchange(metadata_end_, metadata_end) != metadata_end) stalled_responses_ = 0;
   if (ended_ || (asked_ && now - *asked_ < kAnswerPatience)) return;
   if (serves_ && fenced_ && !leaves_) {
     return ask({controller::UnfenceBroker{id_, incarnation_, incomplete_}},
@@ -36,7 +37,8 @@ void BrokerSession::tick(MonotonicTime now, Offset metadata_end) {
   // A broker that leaves asks again as soon as it was answered.
   if (!leaves_ && last_heartbeat_ && now - *last_heartbeat_ < heartbeat_interval_) return;
   last_heartbeat_ = now;
-  ask({controller::BrokerHeartbeat{id_, epoch_, metadata_end, leaves_, sync_time_, is_disk_slow_,
+  ask({controller::BrokerHeartbeat{id_, epoch_, metadata_end, leaves_, sync_time_,
+                                   is_disk_slow_ || stalled_responses_ >= kStalledResponsesMax,
                                    unreachable_}},
       &BrokerSession::on_heartbeat);
 }
@@ -51,8 +53,8 @@ void BrokerSession::ask(controller::Command command,
     if (!result.error) exits_.accepted(asked, result.metadata_end);
     if (question == question_) asked_.reset();
     // On a slow network every response arrives after the next request has left.
-    if (question < last_answered_ || (result.error && question != question_)) return;
-    last_answered_ = question;
+    if (question < last_response_ || (result.error && question != question_)) return;
+    last_response_ = question;
     (this->*on_answer)(result);
   });
 }

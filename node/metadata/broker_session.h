@@ -14,6 +14,9 @@ namespace millrace::node {
 /// An answer that takes longer is not waited for: another node may lead by then. A third of the
 /// lease.
 inline constexpr Duration kAnswerPatience = std::chrono::seconds(1);
+/// After this many responses in a row whose metadata the node has not stored, as on a full disk, it
+/// reports its disk as slow: its lease has expired, so other nodes have to take its leaderships.
+inline constexpr int kStalledResponsesMax = 6;
 
 /// This broker's life in the cluster after its registration: it tells the controller that it is
 /// alive, asks to be unfenced when it serves and is not, and asks before it stops. Says what to
@@ -52,6 +55,10 @@ class BrokerSession {
   void set_unreachable(std::vector<NodeId> nodes) { unreachable_ = std::move(nodes); }
   /// A new controller gets a heartbeat at once.
   void set_controller(NodeId controller);
+  /// A heartbeat's response has arrived, and waits until the image reaches `metadata_end`.
+  void on_response_arrived(Offset metadata_end) {
+    stalled_responses_ = metadata_end > metadata_end_ ? stalled_responses_ + 1 : 0;
+  }
   /// What is due. `metadata_end`: what is applied here. At least every 50 ms.
   void tick(MonotonicTime now, Offset metadata_end);
   /// Whether the broker has been unfenced once, and its session has not ended.
@@ -79,11 +86,13 @@ class BrokerSession {
   std::uint64_t question_ = 0;          // number of the last
   std::optional<MonotonicTime> asked_;  // when, while it is on its way
   std::optional<MonotonicTime> last_heartbeat_;
-  std::uint64_t last_answered_ = 0;
+  std::uint64_t last_response_ = 0;
   NodeId controller_ = kNoNode;
   std::vector<NodeId> unreachable_;
   std::chrono::microseconds sync_time_{0};
   bool is_disk_slow_ = false;
+  Offset metadata_end_{0};
+  int stalled_responses_ = 0;
 };
 
 }  // namespace millrace::node

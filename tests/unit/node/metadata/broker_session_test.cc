@@ -156,4 +156,17 @@ TEST_CASE("a broker whose place was taken says so once, and asks no more") {
   REQUIRE(bench.questions.empty());
 }
 
+TEST_CASE("a broker that cannot store metadata reports a slow disk until its image advances") {
+  Bench bench;
+  for (int i = 0; i < kStalledResponsesMax; ++i) {
+    bench.tick(kAnswerPatience);
+    REQUIRE_FALSE(bench.asked<BrokerHeartbeat>().is_disk_slow);
+    bench.session.on_response_arrived(Offset(40));
+  }
+  bench.tick(kAnswerPatience);
+  REQUIRE(bench.asked<BrokerHeartbeat>().is_disk_slow);
+  bench.session.tick(bench.now + kAnswerPatience, Offset(31));
+  REQUIRE_FALSE(bench.asked<BrokerHeartbeat>().is_disk_slow);
+}
+
 }  // namespace millrace::node
