@@ -108,6 +108,7 @@ void Link::connect() {
 void Link::wait_for_handshake(milliseconds time_left) {
   if (time_left <= milliseconds(0)) {
     ++timeouts_;
+    may_restart_ = true;
     return give_up({ErrorCode::kTimedOut, "no answer to the handshake in time"});
   }
   timer_.start(std::min(time_left, kLookupRepeatInterval), [self = shared_from_this(), time_left] {
@@ -130,7 +131,9 @@ void Link::redial_if_moved() {
 }
 
 void Link::hurry() {
-  if (is_waiting()) dial();
+  // The kernel retransmits rarely in a long attempt. Each attempt restarts at most once, so that a
+  // slow handshake can complete.
+  if (is_waiting() || (state_ == State::kDialling && std::exchange(may_restart_, false))) dial();
 }
 
 FrameStream::Events Link::stream_events() {
@@ -225,6 +228,7 @@ void Link::on_hello(const PeerHello& hello) {
   frame_version_max_ = hello.frames.max;
   failures_ = 0;
   timeouts_ = 0;
+  may_restart_ = false;
   reported_.clear();
   events_.connected(*this);
   if (stream_) stream_->read_next();  // nothing comes but the end

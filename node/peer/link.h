@@ -90,6 +90,7 @@ class Link : public std::enable_shared_from_this<Link> {
   std::int16_t frame_version_max_ = 0;  // of the other side
   int failures_ = 0;                    // since the last handshake
   unsigned timeouts_ = 0;               // the failures in which the other side was silent
+  bool may_restart_ = false;            // see hurry()
   std::string reported_;
   std::deque<SharedBytes> queue_;  // without the frame that is being written
   std::size_t queue_bytes_ = 0;
