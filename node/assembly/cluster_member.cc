@@ -274,7 +274,9 @@ Status ClusterMember::take_first_vote() {
     if (voter.id == id && voter.directory != directory)
       steps.push_back({controller::RemoveVoter{id, voter.directory}});
   }
-  if (!steps.empty() || (!voters.contains(id) && voters.size() < stored_.first_voters.size()))
+  // The predecessor may be gone already, if this node has restarted between the two steps.
+  const bool lacks_voter = voters.size() < stored_.first_voters.size() || voters.size() % 2 == 0;
+  if (!steps.empty() || (!voters.contains(id) && lacks_voter))
     steps.push_back({controller::AddVoter{id, directory}});
   for (const controller::QuorumCommand& step : steps) {
     const auto done = life_.carry_out(step, "this node has no vote yet");

@@ -60,6 +60,7 @@ bool QuorumDisk::maybe_join(raft::Save& save) {
       queue_.size() > (busy_ ? 1U : 0U) ? std::get_if<raft::Save>(&queue_.back()) : nullptr;
   if (last == nullptr || save.truncate_to) return false;
   last->number = save.number;
+  last->settled_end = std::max(last->settled_end, save.settled_end);
   if (save.state) last->state = save.state;
   std::move(save.entries.begin(), save.entries.end(), std::back_inserter(last->entries));
   return true;
