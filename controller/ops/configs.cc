@@ -278,7 +278,10 @@ Result<MetadataTransaction> alter(const Context& context, const AlterConfig& res
     ASSIGN_OR_RETURN(broker, named_broker(context.image, resource.name));
   }
   const auto& before = is_topic ? topic->configs : configs_of(context.image, broker);
-  auto after = replace_all ? SettingMap() : before;
+  auto after = before;
+  // A demotion or a cordon lasts until a request names it.
+  if (replace_all)
+    std::erase_if(after, [](const auto& each) { return !is_of_one_node(each.first); });
   std::set<std::string> names;
   for (const auto& change : resource.changes) {
     RETURN_IF_ERROR(check_named_once(change.name, names));

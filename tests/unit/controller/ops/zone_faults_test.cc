@@ -56,6 +56,11 @@ TEST_CASE("a demoted broker leads only where no other can, until it is promoted"
     f.restart(1, 1);
     REQUIRE(is_demoted(*f.controller.committed(), NodeId(1)));
   }
+  SECTION("a request replaces all its other settings") {
+    REQUIRE_FALSE(
+        f.run(AlterConfigs{{{ConfigResource::kBroker, "1", {}}}, true}).items.at(0).error);
+    REQUIRE(is_demoted(*f.controller.committed(), NodeId(1)));
+  }
   SECTION("it is promoted") {
     REQUIRE_FALSE(set_on_broker(f, "1", kDemotedSetting, "false"));
     f.pass(kSteadyAfter, {1, 2, 3});
