@@ -11,8 +11,8 @@ struct NodeLink {
   NodeId to;
   bool is_broken = false;               // in at least one direction
   std::int32_t slow_round_trip_ms = 0;  // 0 unless the link is slow
-  bool has_other_metadata =
-      false;  // the two nodes' histories, or their images at one offset, differ
+  /// The two nodes' histories, or their images at one offset, differ.
+  bool has_other_metadata = false;
 
   friend bool operator==(const NodeLink&, const NodeLink&) = default;
 };

@@ -9,6 +9,7 @@ import contextlib
 import fcntl
 import os
 import pathlib
+import shutil
 import struct
 import tempfile
 import unittest
@@ -98,6 +99,32 @@ class AlertsTest(unittest.TestCase):
                 node.kill()
         self.cluster.nodes[0].start()
         self.prometheus.wait_until_cleared("NoController")
+
+    def test_two_histories(self):
+        cluster = QuorumCluster(self, 3)
+        first, *others = cluster.nodes
+        for node in cluster.nodes:
+            node.settings["millrace.journal.bytes"] = str(2 << 20)
+            shutil.copytree(node.data, node.directory / "formatted")
+
+        def start_empty(nodes):
+            for node in nodes:
+                shutil.rmtree(node.data)
+                shutil.copytree(node.directory / "formatted", node.data)
+                node.spawn()
+            for node in nodes:
+                node.wait_until_ready()
+
+        cluster.start()
+        first.create_topic("orders")
+        self.prometheus = Prometheus(self, cluster.nodes)
+        with self.fault("MetadataDiffers"):
+            cluster.kill()
+            start_empty(others)
+            first.spawn()
+        first.kill()
+        start_empty([first])
+        self.prometheus.wait_until_cleared("MetadataDiffers")
 
     def test_unreachable_identity_provider(self):
         provider = IdentityProvider(self).start()

@@ -19,7 +19,7 @@ from collections.abc import Iterable, Iterator
 CLIENTS = "10.34.0.2"
 Links = list[tuple[str, str]]  # from one address to another
 _TUNSETIFF, _TUN_WITHOUT_HEADER = 0x400454CA, 0x1001
-_fault_numbers = itertools.count(100_000)
+_fault_numbers = itertools.cycle(range(1000, 32766))  # priorities of rules, before that of the main table
 
 
 def address_of(node: int) -> str:

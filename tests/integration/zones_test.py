@@ -53,6 +53,7 @@ class ZonesTest(unittest.TestCase):
         self.cluster.lead(1)
         self.outside = self.cluster.node(2)  # all faults hit zone 1
         self.outside.create_topic("t", PARTITIONS)
+        self.cluster.wait_for_replicas("t")
         self.writers = [Writer(self.cluster.address, acks) for acks in ("1", "all")]
         for writer in self.writers:
             self.addCleanup(writer.join)

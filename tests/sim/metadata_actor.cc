@@ -20,7 +20,7 @@ MetadataActor::MetadataActor(NodeId id, controller::ImagePtr image, Random rando
                      exits_.ask(node, std::move(bytes), timeout, std::move(answer));
                    },
                .new_id = [this] { return controller_.new_command_id(); },
-               .committed_end = [this] { return image()->end_offset(); }}) {}
+               .committed_end = [this] { return this->image()->end_offset(); }}) {}
 
 void MetadataActor::tick() {
   const auto now = exits_.now();

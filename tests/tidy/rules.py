@@ -49,7 +49,7 @@ WITHOUT_CYCLES = ["broker", "node"]
 
 # Files that may include more than its layer.
 EXCEPTIONS = {
-    "health/image_snapshot.cc": ["controller/metadata/image.h"],
+    "health/image_snapshot.cc": ["controller/metadata/broker_flags.h", "controller/metadata/image.h"],
     "controller/metadata/codec.cc": ["proto/metadata.pb.h"],
     "controller/metadata/command_codec.cc": ["proto/command.pb.h"],
     "node/console/report_codec.cc": ["proto/console.pb.h"],

@@ -173,7 +173,11 @@ MetadataTransaction change_topic(Random& random, const Topic& topic) {
 }  // namespace
 
 MetadataRecord random_record(Random& random) {
-  switch (random.below(16)) {
+  switch (random.below(18)) {
+    case 17:
+      return HistoryRecord{Uuid::random(random)};
+    case 16:
+      return CommandRecord{Uuid::random(random), text(random)};
     case 15:
       return random_quota(random);
     case 13:

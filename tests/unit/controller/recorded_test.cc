@@ -135,6 +135,14 @@ std::vector<std::pair<std::string, MetadataTransaction>> version_4() {
   };
 }
 
+/// What version 5 added.
+std::vector<std::pair<std::string, MetadataTransaction>> version_5() {
+  return {
+      {"history", {HistoryRecord{id(9)}}},
+      {"command", {CommandRecord{id(10), "result"}}},
+  };
+}
+
 std::vector<std::pair<std::string, SnapshotPart>> snapshot_version_1() {
   return {
       {"header", SnapshotHeader{Offset(12), LeaderEpoch(1)}},
@@ -220,7 +228,7 @@ ImagePtr read_recorded(ImagePtr image, const std::string& version,
 TEST_CASE("entries are read, and written, as they were recorded") {
   const auto image = read_recorded(MetadataImage::empty(), "1", version_1());
   const auto of_version_3 = read_recorded(read_recorded(image, "2", version_2()), "3", version_3());
-  read_recorded(of_version_3, "4", version_4());
+  read_recorded(read_recorded(of_version_3, "4", version_4()), "5", version_5());
 }
 
 TEST_CASE("an entry carries the lowest version that knows it") {
@@ -233,6 +241,7 @@ TEST_CASE("an entry carries the lowest version that knows it") {
   REQUIRE_ERROR(decode(encode(second[0].second), 1), ErrorCode::kUnsupportedVersion);
   for (const auto& [name, records] : version_3()) REQUIRE(version(records) == 3);
   for (const auto& [name, records] : version_4()) REQUIRE(version(records) == 4);
+  for (const auto& [name, records] : version_5()) REQUIRE(version(records) == 5);
 }
 
 TEST_CASE("snapshots of version 1 are read, and written, as they were recorded") {

@@ -19,6 +19,7 @@ var optionsByName = map[string]func(time.Duration) kgo.Opt{
 	"DialTimeout":            kgo.DialTimeout,
 	"ProduceRequestTimeout":  func(d time.Duration) kgo.Opt { return kgo.ProduceRequestTimeout(d) },
 	"FetchMaxWait":           func(d time.Duration) kgo.Opt { return kgo.FetchMaxWait(d) },
+	"RetryBackoffFn":         func(d time.Duration) kgo.Opt { return kgo.RetryBackoffFn(func(int) time.Duration { return d }) },
 }
 
 func newClient(options ...kgo.Opt) *kgo.Client {

@@ -91,5 +91,18 @@ TEST_CASE("the wait before joining again doubles up to its limit, and ends with 
   REQUIRE_FALSE(session.is_held_off(now));
 }
 
+TEST_CASE("the wait before joining again ends early only for a follower that keeps up") {
+  const bool keeps_up = GENERATE(false, true);
+  FollowerProgress session(kBegin);
+  session.attach(attachment(1, 10), Offset(10), kBegin);
+  session.hold_off(kBegin);
+  const Offset log_end(keeps_up ? 10 : 20);
+  const MonotonicTime end = kBegin + kKeepUpTime;
+  session.maybe_end_hold_off(log_end, end - milliseconds(1));
+  REQUIRE(session.is_held_off(end));
+  session.maybe_end_hold_off(log_end, end);
+  REQUIRE(session.is_held_off(end) != keeps_up);
+}
+
 }  // namespace
 }  // namespace millrace::broker

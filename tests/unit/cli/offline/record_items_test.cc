@@ -68,6 +68,8 @@ TEST_CASE("every kind of record is shown with all that it says") {
        R"("accepts_loss":false,"reason":"","partitions":[{"sealed_epoch":-1,"sealed_end":-1,)"
        R"("caught_up_at":-1,"may_lack_tombstones":false}]})"},
       {ProducerIdsRecord{ProducerId(1000)}, R"({"type":"producer_ids","next":1000})"},
+      {CommandRecord{Uuid({9}), "result"}, R"({"type":"command","id":"CQAAAAAAAAAAAAAAAAAAAA"})"},
+      {HistoryRecord{Uuid({9})}, R"({"type":"history","id":"CQAAAAAAAAAAAAAAAAAAAA"})"},
   };
   for (const auto& each : cases)
     REQUIRE(records_json({each.record}).dump() == "[" + std::string(each.json) + "]");

@@ -170,10 +170,10 @@ TEST_CASE("leadership goes back to the first replica when it has served for a wh
 
 TEST_CASE("a new leader of the quorum grants everybody a full session") {
   ThreeBrokers f;
-  f.pass(std::chrono::milliseconds(2500), {});
+  f.pass(kSession - std::chrono::milliseconds(500), {});
   REQUIRE(f.controller.resign().empty());
   f.controller.become_active(f.now);
-  f.pass(std::chrono::milliseconds(2500), {});
+  f.pass(kSession - std::chrono::milliseconds(500), {});
   REQUIRE(!f.fenced(1));
   f.pass(std::chrono::milliseconds(500), {});
   REQUIRE(f.fenced(1));

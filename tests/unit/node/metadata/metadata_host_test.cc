@@ -286,6 +286,8 @@ TEST_CASE("who loses the lead says so to those that wait, and goes on as the log
   bench.ask(1, create_topic("mine", 1));
   bench.quorum.log.pop_back();
   bench.host.on_resigned();
+  REQUIRE(bench.replies.empty());  // it waits for the next leader
+  bench.pass(kLeaderPatience);
   REQUIRE(bench.replies.size() == 1);
   REQUIRE(bench.replies[0].result->error.has_value());
   REQUIRE_FALSE(bench.host.is_active());
@@ -411,6 +413,7 @@ TEST_CASE("the quorum is described by who was confirmed to lead it") {
   REQUIRE(bench.replies.at(0).result->quorum->leader == NodeId(1));
   bench.quorum.confirmed = fail(ErrorCode::kNotController, "deposed");
   bench.ask(2, controller::QuorumCommand{controller::DescribeQuorum{}});
+  bench.pass(kLeaderPatience);
   REQUIRE_SAME_CODE(bench.replies.at(1).result->error->code, ErrorCode::kNotController);
 }
 

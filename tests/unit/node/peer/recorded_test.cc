@@ -15,7 +15,9 @@
 namespace millrace::node {
 namespace {
 
-const std::string kFile = source_path("tests/golden/peer/frames_1.golden");
+std::string file_of(int version) {
+  return source_path("tests/golden/peer/frames_" + std::to_string(version) + ".golden");
+}
 
 using Bytes = std::map<std::string, SharedBytes>;
 
@@ -78,19 +80,37 @@ Bytes version_1() {
   return all;
 }
 
-Bytes read_recorded() {
+/// What version 2 added.
+Bytes version_2() {
+  const PeerStatus status{.sent_at = MonotonicTime(std::chrono::seconds(5)),
+                          .wants_response = true,
+                          .echo = MonotonicTime(std::chrono::seconds(4)),
+                          .echo_incarnation = IncarnationId(id(3)),
+                          .is_response = true,
+                          .confirms_from = Offset(30),
+                          .is_leaderless_voter = true,
+                          .metadata_end = Offset(40),
+                          .state_hash = 0xdeadbeef,
+                          .history = id(8),
+                          .knows_quorum = true,
+                          .first_voters = {NodeId(1), NodeId(2)}};
+  const raft::Message message{replica(1), replica(2), raft::TimeoutNow{raft::Term(7)}, id(8)};
+  return {{"status", encode(Frame(status))}, {"message_with_history", encode(Frame(message))}};
+}
+
+Bytes read_recorded(const std::string& path) {
   Bytes all;
-  std::ifstream file(kFile);
+  std::ifstream file(path);
   std::string name;
   std::string hex;
   while (file >> name >> hex) all[name] = text(recorded::text_of_hex(hex));
   return all;
 }
 
-void record_if_asked() {
-  if (std::getenv("MILLRACE_RECORD") == nullptr || std::filesystem::exists(kFile)) return;
-  std::ofstream file(kFile);
-  for (const auto& [name, bytes] : version_1()) {
+void record_if_asked(const std::string& path, const Bytes& frames) {
+  if (std::getenv("MILLRACE_RECORD") == nullptr || std::filesystem::exists(path)) return;
+  std::ofstream file(path);
+  for (const auto& [name, bytes] : frames) {
     file << name << ' ' << hex_of(bytes) << '\n';
   }
 }
@@ -104,10 +124,11 @@ SharedBytes understood(const std::string& name, const SharedBytes& bytes) {
 
 }  // namespace
 
-TEST_CASE("recorded frames of version 1 are read and written as they were") {
-  record_if_asked();
-  const auto recorded = read_recorded();
-  const auto now = version_1();
+TEST_CASE("recorded frames are read and written as they were") {
+  const int version = GENERATE(1, 2);
+  const auto now = version == 1 ? version_1() : version_2();
+  record_if_asked(file_of(version), now);
+  const auto recorded = read_recorded(file_of(version));
   REQUIRE(recorded.size() == now.size());
   for (const auto& [name, bytes] : now) {
     INFO(name);
