@@ -123,7 +123,8 @@ Controller::Output Controller::step(std::uint64_t token, const Command& command,
     append(planned.records);
     output.append = std::move(planned.records);
   }
-  planned.result.metadata_end = active_->speculative->end_offset();
+  if (planned.result.metadata_end == kNoOffset)
+    planned.result.metadata_end = active_->speculative->end_offset();
   Reply reply{token, std::make_shared<CommandResult>(std::move(planned.result))};
   // Also an answer that changes nothing was found in what may not be committed yet.
   const bool at_once =

@@ -39,9 +39,12 @@ void RecentCommands::truncate(Offset end) {
 std::optional<CommandResult> RecentCommands::earlier_result(const CommandId& id) const {
   for (const auto& [offset, record] : commands_) {
     if (record.id != id.uuid) continue;
-    return decode_result(as_bytes(record.result))
-        .value_or(unknown_result("the request took effect, but its response was lost; check the "
-                                 "result before you retry"));
+    CommandResult result = decode_result(as_bytes(record.result))
+                               .value_or(unknown_result(
+                                   "the request took effect, but its response was lost; check the "
+                                   "result before you retry"));
+    result.metadata_end = offset + 1;  // later entries may have undone the change
+    return result;
   }
   if (id.retry_from == kNoOffset || id.retry_from >= start_) return std::nullopt;
   return unknown_result(

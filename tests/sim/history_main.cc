@@ -230,7 +230,7 @@ int main_of(int argc, char** argv) {
   app.add_option("--from", from, "first seed");
   app.add_option("--seeds", seeds, "how many");
 #ifdef MILLRACE_PLANTED_BUGS
-  app.add_flag("--mutants", "each planted bug has to fail a seed")->required();
+  app.add_flag("--mutants")->description("each planted bug has to fail a seed")->required();
   CLI11_PARSE(app, argc, argv);
   for (const raft::Bug bug : {raft::Bug::kHistoryIgnored, raft::Bug::kMajorityForms}) {
     raft::the_planted_bug = bug;

@@ -55,7 +55,9 @@ void check_topic_queries(const std::vector<MetadataTransaction>& log) {
 /// One life of a controller whose entries commit late and in groups; ends with a crash.
 void run(std::uint64_t seed, Totals& totals) {
   Commands commands(seed);
-  Controller controller(MetadataImage::empty(), one_replica(), Random(seed));
+  Settings settings = one_replica();
+  REQUIRE_OK(settings.set("broker.session.timeout.ms", "3000"));  // that of the twin
+  Controller controller(MetadataImage::empty(), settings, Random(seed));
   Twin twin;
   MonotonicTime now{std::chrono::seconds(1)};
   controller.become_active(now);
