@@ -25,7 +25,7 @@ class ImageBuilder {
   }
 
   Status add(const MetadataRecord& record) {
-    return std::visit([this](const auto& r) { return apply_one(r); }, record);
+    return std::visit([this](const auto& r) { return this->apply_one(r); }, record);
   }
 
   /// Copies nothing more: publishes the topics that changed. The image contains the entry at
