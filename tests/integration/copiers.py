@@ -76,11 +76,14 @@ class Copiers:
         rows = [tuple(map(int, line.split())) for line in printed.splitlines()]
         return [[value for partition, value in rows if partition == wanted] for wanted in range(PARTITIONS)]
 
+    def open_transactions(self):
+        return self.cluster.items(self.cluster.addresses(), "transaction", "list", "--open")
+
     def check(self):
         """Each record is there once and in order for read_committed, although aborted copies are there, too."""
         self.wait_for(self.written)
         self.kill()
-        harness.wait_until(lambda: not self.cluster.items(self.cluster.addresses(), "transaction", "list", "--open"), "all transactions to end")
+        harness.wait_until(lambda: not self.open_transactions(), lambda: f"the end of {self.open_transactions()}")
         wanted = [list(range(partition, self.written, PARTITIONS)) for partition in range(PARTITIONS)]
         for client in self.processes:
             self.test.assertTrue(self.read(client, "read_committed") == wanted, f"{client} has lost, doubled or reordered records")

@@ -77,11 +77,11 @@ class RollbackTest(unittest.TestCase):
         self.wait_for_progress()
 
     def check_nothing_is_lost(self) -> None:
+        self.compacted.check()  # stops its transactions, because the next line waits until none is open
         counts = self.load.finish()
         self.jobs.finish()
         self.workers.check(self.jobs.values, crashes=self.restarts)
         self.counters.finish()
-        self.compacted.check()
         self.assertIn("100000000", self.millrace("quota", "list").stdout)
         self.source_writer.stop()
         self.millrace("mirror", "promote", "source")
