@@ -13,8 +13,8 @@ namespace millrace::node {
 /// Accepts the connections of other nodes for gRPC, whose own listener never accepts again once the
 /// process was out of descriptors.
 ///
-/// At most kHandshakesMax come in within `timeout`, after which gRPC has ended whoever did
-/// not prove who it is. So strangers hold so many at most; the others wait in the system's queue.
+/// Accepts at most kHandshakesMax connections per `timeout`, after which gRPC closes those that
+/// have not authenticated. That bounds their number; further ones wait in the listen backlog.
 ///
 /// Owner: PeerServer. On the loop, stop() aside.
 class Intake {
