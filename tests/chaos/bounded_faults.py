@@ -107,7 +107,7 @@ def is_at_rest(witness: Node) -> bool:
 def seconds_until(condition: Callable[[], bool], most: float) -> float:
     began = time.monotonic()
     while not condition() and time.monotonic() < began + most:
-        time.sleep(0.1)
+        time.sleep(0.1)  # the polling interval
     return time.monotonic() - began
 
 
@@ -124,7 +124,7 @@ def inflict(kind: str, nodes: list[Node], controller: Node) -> tuple[float, floa
     witness = next(node for node in nodes if node.rack != target.node.rack)
     if fault.is_brief:
         with fault.begin(target):
-            time.sleep(fault.seconds)
+            time.sleep(fault.seconds)  # the length of the fault
         time.sleep(1)  # a removal from an ISR may have been held up too
         seconds = 1 + seconds_until(lambda: is_at_rest(witness), 4 * ISR_SECONDS)
         has_moved = [each.epoch for each in partitions(witness)] != [each.epoch for each in before]

@@ -109,4 +109,4 @@ def degrade(links: Links, hold: float = 0, delay: float = 0, loss: float = 0) ->
 def spike(links: Links, seconds: float) -> None:
     """Holds all packets for this long, and then delivers them."""
     with degrade(links, hold=seconds):
-        time.sleep(seconds)
+        time.sleep(seconds)  # the length of the fault
