@@ -146,7 +146,8 @@ void BrokerLife::submit_of_session(controller::Command command, BrokerSession::D
                           [this, is_heartbeat, asked_at = around_.clock.now()](
                               const controller::CommandResult& result) {
                             if (!is_heartbeat || result.error) return;
-                            if (session_) session_->on_response_arrived(result.metadata_end);
+                            if (session_)
+                              session_->on_response_arrived(asked_at, result.metadata_end);
                             if (disk_) disk_->on_peer_time(result.peer_sync_time, asked_at);
                           });
 }

@@ -26,6 +26,14 @@ void BrokerSession::set_controller(NodeId controller) {
   asked_.reset();
 }
 
+void BrokerSession::on_response_arrived(MonotonicTime sent_at, Offset metadata_end) {
+  // Heartbeats that have waited for a controller get their responses together, before any disk
+  // could store the new controller's entries. They count as one.
+  if (sent_at < last_stalled_response_) return;
+  stalled_responses_ = metadata_end > metadata_end_ ? stalled_responses_ + 1 : 0;
+  if (stalled_responses_ > 0) last_stalled_response_ = now_;
+}
+
 void BrokerSession::tick(MonotonicTime now, Offset metadata_end) {
   now_ = now;
   if (std::exchange(metadata_end_, metadata_end) != metadata_end) stalled_responses_ = 0;

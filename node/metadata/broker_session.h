@@ -14,8 +14,8 @@ namespace millrace::node {
 /// An answer that takes longer is not waited for: another node may lead by then. A third of the
 /// lease.
 inline constexpr Duration kAnswerPatience = std::chrono::seconds(1);
-/// After this many responses in a row whose metadata the node has not stored, as on a full disk, it
-/// reports its disk as slow: its lease has expired, so other nodes have to take its leaderships.
+/// After this many round trips in a row whose metadata the node has not stored, as on a full disk,
+/// it reports its disk as slow: its lease has expired, so other nodes have to take its leaderships.
 inline constexpr int kStalledResponsesMax = 6;
 
 /// This broker's life in the cluster after its registration: it tells the controller that it is
@@ -55,10 +55,9 @@ class BrokerSession {
   void set_unreachable(std::vector<NodeId> nodes) { unreachable_ = std::move(nodes); }
   /// A new controller gets a heartbeat at once.
   void set_controller(NodeId controller);
-  /// A heartbeat's response has arrived, and waits until the image reaches `metadata_end`.
-  void on_response_arrived(Offset metadata_end) {
-    stalled_responses_ = metadata_end > metadata_end_ ? stalled_responses_ + 1 : 0;
-  }
+  /// The response to the heartbeat of `sent_at` has arrived, and waits until the image reaches
+  /// `metadata_end`.
+  void on_response_arrived(MonotonicTime sent_at, Offset metadata_end);
   /// What is due. `metadata_end`: what is applied here. At least every 50 ms.
   void tick(MonotonicTime now, Offset metadata_end);
   /// Whether the broker has been unfenced once, and its session has not ended.
@@ -93,6 +92,7 @@ class BrokerSession {
   bool is_disk_slow_ = false;
   Offset metadata_end_{0};
   int stalled_responses_ = 0;
+  MonotonicTime last_stalled_response_;
 };
 
 }  // namespace millrace::node

@@ -161,11 +161,21 @@ TEST_CASE("a broker that cannot store metadata reports a slow disk until its ima
   for (int i = 0; i < kStalledResponsesMax; ++i) {
     bench.tick(kAnswerPatience);
     REQUIRE_FALSE(bench.asked<BrokerHeartbeat>().is_disk_slow);
-    bench.session.on_response_arrived(Offset(40));
+    bench.session.on_response_arrived(bench.now, Offset(40));
   }
   bench.tick(kAnswerPatience);
   REQUIRE(bench.asked<BrokerHeartbeat>().is_disk_slow);
   bench.session.tick(bench.now + kAnswerPatience, Offset(31));
+  REQUIRE_FALSE(bench.asked<BrokerHeartbeat>().is_disk_slow);
+}
+
+TEST_CASE("responses that arrive together after an election do not make the disk count as slow") {
+  Bench bench;
+  const MonotonicTime began = bench.now;
+  for (int i = 0; i < kStalledResponsesMax; ++i) bench.tick(kAnswerPatience);
+  for (int i = 1; i <= kStalledResponsesMax; ++i)
+    bench.session.on_response_arrived(began + i * kAnswerPatience, Offset(40));
+  bench.tick(kAnswerPatience);
   REQUIRE_FALSE(bench.asked<BrokerHeartbeat>().is_disk_slow);
 }
 
