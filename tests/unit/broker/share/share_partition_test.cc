@@ -32,6 +32,29 @@ TEST_CASE("share-partition: members get different records, and released ones aga
   REQUIRE(f.progress() == Progress{30, 0});
 }
 
+TEST_CASE("share-partition: a leader without a lease neither delivers nor confirms records") {
+  ShareFixture f;
+  f.produce(10);
+  Worker a(f, "a");
+  REQUIRE(a.poll(5, true) == Delivered{{0, 4, 1}});
+  const TopicPartitionId id{f.topic, PartitionIndex(0)};
+  controller::BrokerRecord follower;
+  follower.id = NodeId(2);
+  controller::Partition state = *f.broker.image().partition(id);
+  state.replicas = state.isr = {sim::BrokerHarness::kNode, follower.id};
+  state.directories.push_back(follower.directory);
+  f.broker.commit({follower, controller::PartitionRecord{id, state}});
+  f.broker.settle();
+  Shard& shard = f.broker.shard(shard_of(id, 2).value());
+
+  shard.on_message(f.broker.now(), {Lease{f.broker.now().mono}});
+  REQUIRE(a.acknowledge(0, 4) == KafkaError::kNotLeaderOrFollower);
+  const auto fetched = a.ask<kafka::ShareFetchResponse>(a.fetch_request());
+  REQUIRE(fetched.responses.at(0).partitions.at(0).error_code == KafkaError::kNotLeaderOrFollower);
+  shard.on_message(f.broker.now(), {Lease()});
+  REQUIRE(a.acknowledge(0, 4) == kOk);
+}
+
 TEST_CASE("share-partition: a new leader delivers what was not accepted, and keeps the counts") {
   ShareFixture f;
   for (int i = 0; i < 3; ++i) f.produce(10);

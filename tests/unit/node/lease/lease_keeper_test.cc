@@ -109,6 +109,19 @@ TEST_CASE("links are reported as slow, broken, or leading to another image") {
   REQUIRE(monitor.links(bench.now).front().has_other_metadata);
 }
 
+TEST_CASE("the image of a node that lags is compared only within the limit of kept hashes") {
+  for (const std::size_t lag : {kRecentHashesMax - 1, kRecentHashesMax}) {
+    LeaseBench bench;
+    PeerMonitor& monitor = bench.monitors.at(NodeId(1));
+    bench.elect_at(1, 2, 1);
+    bench.elect_at(2, 2, 2);
+    for (std::size_t i = 0; i < lag; ++i)
+      monitor.on_image(controller::apply_records(monitor.image(), {}).value(), bench.now);
+    bench.pass(seconds(1));
+    REQUIRE(monitor.links(bench.now).front().has_other_metadata == (lag < kRecentHashesMax));
+  }
+}
+
 }  // namespace
 
 }  // namespace millrace::node
