@@ -14,9 +14,9 @@
 #include "broker/conditions/key_scan.h"
 #include "broker/replication/messages.h"
 #include "storage/compaction/compaction.h"
-#include "storage/read_plan.h"
+#include "storage/log/truncation.h"
 #include "storage/scrub.h"
-#include "storage/truncation.h"
+#include "storage/segment/read_plan.h"
 #include "storage/write_op.h"
 
 /// The interface between the broker's cores and the shell that runs them: `node` with threads and

@@ -13,8 +13,8 @@
 #include "base/ids.h"
 #include "base/node_link.h"
 #include "storage/file_system.h"
+#include "storage/log/retention_forecast.h"
 #include "storage/read_memory.h"
-#include "storage/retention_forecast.h"
 
 namespace millrace {
 class Settings;

@@ -12,7 +12,7 @@
 #include "broker/record_check.h"
 #include "broker/sasl/bearer_token.h"
 #include "broker/sasl/password_check.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
 
 namespace millrace::controller {
 struct CommandResult;

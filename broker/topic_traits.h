@@ -6,7 +6,7 @@
 #include "base/ids.h"
 #include "base/settings/settings.h"
 #include "proto/kafka/records/validate.h"
-#include "storage/log_config.h"
+#include "storage/log/log_config.h"
 
 namespace millrace::controller {
 struct Topic;

@@ -5,9 +5,9 @@
 #include <cstdlib>
 
 #include "storage/compaction/segment_swap.h"
-#include "storage/log_restart.h"
-#include "storage/sum.h"
+#include "storage/segment/sum.h"
 #include "storage/whole_file.h"
+#include "storage/writer/log_restart.h"
 
 namespace millrace::storage {
 

@@ -7,8 +7,8 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "storage/file_system.h"
-#include "storage/journal.h"
 #include "storage/steps.h"
+#include "storage/writer/journal.h"
 
 namespace millrace::storage {
 

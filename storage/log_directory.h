@@ -10,9 +10,9 @@
 #include "base/random.h"
 #include "base/result.h"
 #include "storage/checkpoint_file.h"
-#include "storage/directory_writer.h"
 #include "storage/file_system.h"
-#include "storage/journal.h"
+#include "storage/writer/directory_writer.h"
+#include "storage/writer/journal.h"
 
 namespace millrace::storage {
 

@@ -9,7 +9,7 @@
 #include "base/result.h"
 #include "storage/file_system.h"
 #include "storage/producer_state.h"
-#include "storage/segment_index.h"
+#include "storage/segment/segment_index.h"
 #include "storage/write_op.h"
 
 /// Building the producers' state again from the newest snapshot and the batches after it.

@@ -6,10 +6,10 @@
 
 #include "storage/checkpoint_file.h"
 #include "storage/compaction/segment_rewrite.h"
-#include "storage/deleted_files.h"
-#include "storage/segment_name.h"
+#include "storage/segment/segment_name.h"
 #include "storage/segment_recovery.h"
 #include "storage/whole_file.h"
+#include "storage/writer/deleted_files.h"
 
 namespace millrace::storage {
 

@@ -5,8 +5,8 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "storage/log.h"
-#include "storage/log_config.h"
+#include "storage/log/log.h"
+#include "storage/log/log_config.h"
 
 namespace millrace::storage {
 

@@ -7,9 +7,9 @@
 #include "proto/kafka/records/batch_header.h"
 #include "storage/compaction/compaction_state.h"
 #include "storage/compaction/surviving_records.h"
-#include "storage/leader_epoch_cache.h"
-#include "storage/segment_name.h"
-#include "storage/sum.h"
+#include "storage/log/leader_epoch_cache.h"
+#include "storage/segment/segment_name.h"
+#include "storage/segment/sum.h"
 #include "storage/whole_file.h"
 
 namespace millrace::storage {

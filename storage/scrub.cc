@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
-#include "storage/log.h"
+#include "storage/log/log.h"
 #include "storage/planted.h"
-#include "storage/segment_reader.h"
-#include "storage/sum.h"
+#include "storage/segment/segment_reader.h"
+#include "storage/segment/sum.h"
 
 namespace millrace::storage {
 

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "base/result.h"
-#include "storage/read_plan.h"
+#include "storage/segment/read_plan.h"
 
 /// Scrubbing reads a log from the device with the checks of every read, to find corruption before a
 /// consumer needs the records. Like any read it has two steps: ScrubPass plans on the log's loop,

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "storage/compaction/segment_rewrite.h"
-#include "storage/segment_reader.h"
-#include "storage/sum.h"
+#include "storage/segment/segment_reader.h"
+#include "storage/segment/sum.h"
 #include "storage/whole_file.h"
 
 namespace millrace::storage {

@@ -4,9 +4,9 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
 #include "storage/recovery.h"
-#include "storage/segment_scan.h"
+#include "storage/segment/segment_scan.h"
 
 namespace millrace::storage {
 

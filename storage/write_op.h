@@ -113,7 +113,7 @@ struct TruncateOp {
 
 /// Takes everything away that the log had, whatever state its files are in, and begins anew with
 /// `segment`, whose base offset is the new log start and end. Durable before LogTruncated is
-/// reported: the journal first, then the files (storage/log_restart.h).
+/// reported: the journal first, then the files (storage/writer/log_restart.h).
 struct RestartOp {
   LogRef log;
   std::shared_ptr<SegmentFiles> segment;

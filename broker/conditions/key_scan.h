@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "broker/conditions/recent_keys.h"
-#include "storage/read_plan.h"
+#include "storage/segment/read_plan.h"
 
 namespace millrace::broker {
 

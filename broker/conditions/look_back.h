@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "broker/conditions/key_scan.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
 
 namespace millrace::broker {
 

@@ -8,7 +8,7 @@
 #include "broker/mirror/mirror_limits.h"
 #include "broker/planted.h"
 #include "proto/kafka/records/empty_batches.h"
-#include "storage/replicated_run.h"
+#include "storage/log/replicated_run.h"
 
 namespace millrace::broker {
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "broker/partition/local_replica.h"
-#include "storage/truncation.h"
+#include "storage/log/truncation.h"
 
 namespace millrace::broker {
 

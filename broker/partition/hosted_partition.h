@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "broker/replication/leader_and_isr.h"
-#include "storage/log_config.h"
+#include "storage/log/log_config.h"
 
 namespace millrace::broker {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "broker/partition/partition_context.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
 
 namespace millrace::broker {
 

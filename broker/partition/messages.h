@@ -10,8 +10,8 @@
 #include "broker/reply_address.h"
 #include "broker/shard_config.h"
 #include "proto/kafka/records/validate.h"
-#include "storage/log.h"
-#include "storage/read_plan.h"
+#include "storage/log/log.h"
+#include "storage/segment/read_plan.h"
 #include "storage/write_op.h"
 
 /// The messages to and from the partitions of a shard. They are plain values, so the simulator can

@@ -13,7 +13,7 @@
 #include "broker/partition/feed_throttles.h"
 #include "broker/partition/partition.h"
 #include "broker/replication/messages.h"
-#include "storage/read_plan.h"
+#include "storage/segment/read_plan.h"
 
 namespace millrace::broker {
 

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "broker/ports.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
 #include "storage/scrub.h"
 
 namespace millrace::broker {

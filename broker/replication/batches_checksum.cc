@@ -4,7 +4,7 @@
 
 #include "base/crc32c.h"
 #include "proto/kafka/records/batch_header.h"
-#include "storage/sum.h"
+#include "storage/segment/sum.h"
 
 namespace millrace::broker {
 

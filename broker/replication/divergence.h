@@ -2,7 +2,7 @@
 
 #include "base/ids.h"
 #include "broker/replication/messages.h"
-#include "storage/leader_epoch_cache.h"
+#include "storage/log/leader_epoch_cache.h"
 
 /// Finds where two logs of one partition diverge (KIP-101, KIP-279). Uses leader epochs, never high
 /// watermarks, which a follower learns late. Pure functions.

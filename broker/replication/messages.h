@@ -9,7 +9,7 @@
 #include "base/ids.h"
 #include "broker/replication/share_messages.h"
 #include "broker/replication/transaction_messages.h"
-#include "storage/retention_forecast.h"
+#include "storage/log/retention_forecast.h"
 #include "storage/write_op.h"
 
 /// The messages between the leader and a follower of one partition. They are plain values:

@@ -16,7 +16,7 @@
 #include "node/tls/listener_tls.h"
 #include "node/writer/run_all.h"
 #include "storage/posix/posix_file_system.h"
-#include "storage/space_reserve.h"
+#include "storage/writer/space_reserve.h"
 
 namespace millrace::node {
 namespace {

@@ -8,7 +8,7 @@
 #include "base/recent_rate.h"
 #include "base/token_bucket.h"
 #include "node/loops/mutex.h"
-#include "storage/directory_writer.h"
+#include "storage/writer/directory_writer.h"
 
 namespace millrace::node {
 

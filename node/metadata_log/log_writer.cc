@@ -4,8 +4,8 @@
 #include <array>
 
 #include "node/metadata_log/planted.h"
+#include "storage/segment/sum.h"
 #include "storage/segment_recovery.h"
-#include "storage/sum.h"
 #include "storage/whole_file.h"
 
 namespace millrace::node {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/log.h"
+#include "storage/log/log.h"
 
 namespace millrace::node {
 

@@ -7,8 +7,8 @@
 
 #include "node/metadata_log/metadata_partition.h"
 #include "node/metadata_log/raft_entry.h"
-#include "storage/segment_scan.h"
-#include "storage/sum.h"
+#include "storage/segment/segment_scan.h"
+#include "storage/segment/sum.h"
 #include "storage/whole_file.h"
 
 namespace millrace::node {

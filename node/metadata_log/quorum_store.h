@@ -11,7 +11,7 @@
 #include "node/metadata_log/rollback_guard.h"
 #include "node/metadata_log/snapshot_store.h"
 #include "raft/raft.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
 
 namespace millrace::node {
 

@@ -16,8 +16,8 @@
 #include "node/quorum/quorum_sample.h"
 #include "node/replication/replication_counters.h"
 #include "node/tls/certificate_expiry.h"
-#include "storage/directory_writer.h"
 #include "storage/file_system.h"
+#include "storage/writer/directory_writer.h"
 
 namespace millrace::node {
 

@@ -14,7 +14,7 @@
 #include "node/loops/io_pool.h"
 #include "node/partitions/recover_logs.h"
 #include "storage/log_directory.h"
-#include "storage/space_reserve.h"
+#include "storage/writer/space_reserve.h"
 
 namespace millrace::node {
 

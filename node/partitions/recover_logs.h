@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "node/loops/io_pool.h"
-#include "storage/directory_writer.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
 #include "storage/recovery.h"
+#include "storage/writer/directory_writer.h"
 
 namespace millrace::node {
 

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "node/loops/io_pool.h"
-#include "storage/deleted_files.h"
 #include "storage/file_system.h"
+#include "storage/writer/deleted_files.h"
 
 namespace millrace::node {
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "node/loops/io_pool.h"
-#include "storage/directory_writer.h"
+#include "storage/writer/directory_writer.h"
 
 namespace millrace::node {
 

@@ -6,7 +6,7 @@
 #include "node/loops/system_clock.h"
 #include "node/loops/threads.h"
 #include "node/writer/run_all.h"
-#include "storage/merge_appends.h"
+#include "storage/writer/merge_appends.h"
 
 namespace millrace::node {
 namespace {

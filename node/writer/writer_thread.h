@@ -15,7 +15,7 @@
 #include "node/loops/io_pool.h"
 #include "node/writer/round_pacer.h"
 #include "node/writer/sync_meter.h"
-#include "storage/directory_writer.h"
+#include "storage/writer/directory_writer.h"
 
 namespace millrace::node {
 

@@ -7,10 +7,10 @@
 #include "proto/kafka/records/compression.h"
 #include "storage/compaction/surviving_records.h"
 #include "storage/planted.h"
-#include "storage/read_plan.h"
-#include "storage/segment_reader.h"
-#include "storage/space_reserve.h"
+#include "storage/segment/read_plan.h"
+#include "storage/segment/segment_reader.h"
 #include "storage/whole_file.h"
+#include "storage/writer/space_reserve.h"
 
 namespace millrace::storage {
 

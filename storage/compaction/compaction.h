@@ -18,8 +18,8 @@
 #include "storage/compaction/key_map.h"
 #include "storage/compaction/segment_rewrite.h"
 #include "storage/file_system.h"
-#include "storage/log_config.h"
-#include "storage/log_segment.h"
+#include "storage/log/log_config.h"
+#include "storage/segment/log_segment.h"
 
 /// Log compaction keeps only the last record of each key. It has three steps, like truncation:
 /// Log::plan_compaction on the log's loop; Compaction::run on any thread, because its I/O takes

@@ -4,8 +4,8 @@
 #include <span>
 
 #include "base/ids.h"
-#include "storage/log_config.h"
-#include "storage/log_segment.h"
+#include "storage/log/log_config.h"
+#include "storage/segment/log_segment.h"
 
 /// Which log is due for compaction. Pure functions.
 namespace millrace::storage {

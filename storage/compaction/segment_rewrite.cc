@@ -4,10 +4,10 @@
 
 #include <array>
 
-#include "storage/replicated_run.h"
-#include "storage/space_reserve.h"
-#include "storage/sum.h"
+#include "storage/log/replicated_run.h"
+#include "storage/segment/sum.h"
 #include "storage/whole_file.h"
+#include "storage/writer/space_reserve.h"
 
 namespace millrace::storage {
 

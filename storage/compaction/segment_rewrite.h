@@ -8,8 +8,8 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "storage/file_system.h"
-#include "storage/log_config.h"
-#include "storage/log_segment.h"
+#include "storage/log/log_config.h"
+#include "storage/segment/log_segment.h"
 
 namespace millrace::storage {
 

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "storage/compaction/segment_rewrite.h"
-#include "storage/segment_name.h"
+#include "storage/segment/segment_name.h"
 #include "storage/whole_file.h"
 
 namespace millrace::storage {

@@ -4,7 +4,7 @@
 
 #include "base/result.h"
 #include "storage/file_system.h"
-#include "storage/journal.h"
+#include "storage/writer/journal.h"
 
 namespace millrace::storage {
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/directory_writer.h"
+#include "storage/writer/directory_writer.h"
 
 namespace millrace::bench {
 

@@ -12,7 +12,7 @@
 
 #include "base/check.h"
 #include "storage/journal_redo.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
 #include "storage/recovery.h"
 #include "tests/support/log_driver.h"
 

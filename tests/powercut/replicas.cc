@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "proto/kafka/records/batch_builder.h"
-#include "storage/truncation.h"
+#include "storage/log/truncation.h"
 #include "tests/powercut/world.h"
 
 /// The operations of a follower's log: appending the leader's batches, truncating, resetting the

@@ -6,8 +6,8 @@
 
 #include "proto/kafka/records/assign.h"
 #include "proto/kafka/records/batch_builder.h"
-#include "storage/merge_appends.h"
 #include "storage/recovery.h"
+#include "storage/writer/merge_appends.h"
 
 namespace millrace::powercut {
 

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "base/random.h"
-#include "storage/directory_writer.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
 #include "storage/log_directory.h"
+#include "storage/writer/directory_writer.h"
 #include "tests/support/sim_file_system.h"
 
 /// One log directory over a disk that loses what was not synced, driven at random by a seed, and

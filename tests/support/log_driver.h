@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "proto/kafka/records/validate.h"
-#include "storage/directory_writer.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
 #include "storage/recovery.h"
+#include "storage/writer/directory_writer.h"
 #include "tests/support/sim_file_system.h"
 
 /// Driving one log by hand, step by step, over the simulated disk and the real directory writer.

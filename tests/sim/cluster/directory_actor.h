@@ -12,8 +12,8 @@
 #include "controller/metadata/image.h"
 #include "node/disk/disk_operations.h"
 #include "node/writer/sync_meter.h"
-#include "storage/directory_writer.h"
 #include "storage/log_directory.h"
+#include "storage/writer/directory_writer.h"
 #include "tests/sim/cluster/scheduler.h"
 #include "tests/support/sim_file_system.h"
 

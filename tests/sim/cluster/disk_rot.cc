@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "storage/sum.h"
+#include "storage/segment/sum.h"
 #include "storage/whole_file.h"
 #include "tests/sim/cluster/directory_actor.h"
 

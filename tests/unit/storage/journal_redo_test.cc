@@ -1,6 +1,6 @@
 #include "storage/journal_redo.h"
 
-#include "storage/sum.h"
+#include "storage/segment/sum.h"
 #include "storage/whole_file.h"
 #include "tests/support/catch.h"
 #include "tests/support/sim_file_system.h"

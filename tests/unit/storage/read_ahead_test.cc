@@ -1,6 +1,6 @@
 #include "storage/read_ahead.h"
 
-#include "storage/read_plan.h"
+#include "storage/segment/read_plan.h"
 #include "tests/support/catch.h"
 #include "tests/support/log_driver.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "storage/sum.h"
+#include "storage/segment/sum.h"
 #include "tests/support/catch.h"
 #include "tests/support/log_driver.h"
 

@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "storage/sum.h"
+#include "storage/segment/sum.h"
 #include "storage/whole_file.h"
 #include "tests/support/catch.h"
 #include "tests/support/log_driver.h"

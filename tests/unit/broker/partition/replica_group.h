@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "broker/partition/partition_host.h"
-#include "storage/directory_writer.h"
+#include "storage/writer/directory_writer.h"
 #include "tests/support/log_driver.h"
 #include "tests/support/sim_file_system.h"
 

@@ -7,7 +7,7 @@
 #include "node/loops/loop.h"
 #include "node/writer/run_all.h"
 #include "proto/kafka/records/batch_builder.h"
-#include "storage/log.h"
+#include "storage/log/log.h"
 #include "storage/log_directory.h"
 #include "storage/recovery.h"
 #include "tests/support/catch.h"

@@ -1,0 +1,184 @@
+#include <algorithm>
+
+#include "storage/segment/sum.h"
+#include "storage/writer/directory_writer.h"
+
+/// The commit rounds that a DirectoryWriter hands out to other threads.
+namespace millrace::storage {
+
+struct DirectoryWriter::RoundLog {
+  LogRef ref;
+  Offset end;
+  Offset log_start;
+  std::optional<TruncateOp> truncation;
+  std::vector<DeleteSegmentsOp> deletions;
+  std::vector<ReplaceSegmentsOp> replacements;
+  std::optional<Restart> restart;
+};
+
+class DirectoryWriter::Round final : public CommitRound {
+ public:
+  Round(FileSystem& files, Journal& journal) : files_(files), journal_(journal) {}
+
+  void run(const RunAll& run_all) override {
+    Steps steps;
+    for (const auto& file : sync_files) steps.add([file] { return file->sync(); });
+    for (const auto& path : sync_directories)
+      steps.add([this, path] { return files_.sync_directory(path); });
+    status = steps.run(run_all);
+    if (status) status = journal_.append(record);
+  }
+  [[nodiscard]] bool lacks_space() const override {
+    return !status && status.error().code == ErrorCode::kNoSpace;
+  }
+
+  std::vector<RoundLog> logs;
+  std::vector<std::shared_ptr<File>> sync_files;
+  std::vector<std::string> sync_directories;
+  JournalRecord record;
+  Status status;
+
+ private:
+  FileSystem& files_;
+  Journal& journal_;
+};
+
+std::unique_ptr<CommitRound> DirectoryWriter::start_round() {
+  if (round_out_ || fenced_ || waiting_.empty()) return nullptr;
+  // Enough for the smallest journal to take a round into each half.
+  const std::uint64_t budget = std::min(kJournalRoundBytesMax, journal_.record_bytes_max() / 2);
+  auto round = std::make_unique<Round>(files_, journal_);
+  std::uint64_t journal_bytes_used = 0;
+  std::size_t scarce_syncs = 0;
+  std::vector<TopicPartitionId> taken;
+  for (const TopicPartitionId& id : waiting_) {
+    LogState& log = logs_.at(id);
+    // What a checkpoint took along is not saved before it is done: a flush has to wait for it.
+    if (log.flushing && checkpoint_out_) continue;
+    const bool fits_journal = !log.flushing && log.pending_bytes <= kJournalBytesPerFileMax &&
+                              journal_bytes_used + log.pending_bytes <= budget;
+    const bool saves_bandwidth = fits_journal && is_bandwidth_scarce_ &&
+                                 log.pending_bytes >= kScarceFileSyncBytesMin &&
+                                 scarce_syncs < kScarceFileSyncsMax;
+    if (saves_bandwidth) ++scarce_syncs;
+    const bool through_journal = fits_journal && !saves_bandwidth;
+    // What else a log puts into the record: its sums; a round too large for the journal leaves the
+    // rest.
+    std::uint64_t sums_bytes = 0;
+    for (const auto& sums : log.pending.sums)
+      sums_bytes += 64 + sums.entries.size() * kSumEntryBytes;
+    const std::uint64_t cost = sums_bytes + 512 + (through_journal ? log.pending_bytes : 0);
+    if (!taken.empty() && journal_bytes_used + cost > budget) break;
+    journal_bytes_used += cost;
+    taken.push_back(id);
+    JournalRecord& into = round->record;
+    const auto move_into = [](auto& to, auto& from) {
+      to.insert(to.end(), std::make_move_iterator(from.begin()),
+                std::make_move_iterator(from.end()));
+      from.clear();
+    };
+    move_into(into.cuts, log.pending.cuts);
+    move_into(into.starts, log.pending.starts);
+    move_into(into.sums, log.pending.sums);
+    move_into(into.restarts, log.pending.restarts);
+    move_into(into.compactions, log.pending.compactions);
+    // What was written in memory durability is not synced by a round that nobody asked for it.
+    const Offset written = log.restart ? log.restart->record.offset : log.written_end;
+    const Offset end = log.flushing || !log.written_unasked ? written : log.durable_end;
+    into.ends.push_back({id, end});
+    if (through_journal) move_into(into.extents, log.pending.extents);
+    if (log.flushing) take_everything(id, log, *round);
+    if (!through_journal) {
+      for (const Offset base : log.dirty) {
+        if (const auto found = log.segments.find(base); found != log.segments.end()) {
+          round->sync_files.push_back(found->second.files->log);
+        }
+      }
+      if (std::exchange(log.new_files, false)) round->sync_directories.push_back(log.directory);
+    }
+    round->logs.push_back({log.ref, end, log.log_start, std::exchange(log.truncation, std::nullopt),
+                           std::exchange(log.deletions, {}), std::exchange(log.replacements, {}),
+                           std::exchange(log.restart, std::nullopt)});
+  }
+  if (taken.empty()) return nullptr;
+  if (!journal_.has_room(journal_bytes(round->record))) {
+    give_back(*round);
+    journal_full_ = true;
+    return nullptr;
+  }
+  for (const TopicPartitionId& id : taken) {
+    LogState& log = logs_.at(id);
+    log.pending = {};
+    log.pending_bytes = 0;
+    if (std::exchange(log.flushing, false)) log.written_unasked = false;
+    log.dirty.clear();
+    waiting_.erase(id);
+  }
+  if (!round->record.extents.empty()) ++counters_.journal_rounds;
+  counters_.round_syncs += round->sync_files.size() + round->sync_directories.size() + 1;
+  counters_.journal_bytes += journal_bytes(round->record);
+  round_out_ = true;
+  return round;
+}
+
+/// The record of a flush names an end: it brings the sums of everything below, and the round syncs
+/// it. What a truncation in the same round cuts is not part of it: its sums would be taken for
+/// those of the batches that come in its place.
+void DirectoryWriter::take_everything(const TopicPartitionId& id, LogState& log, Round& round) {
+  const auto is_cut = [&](Offset base, const SumEntry& entry) {
+    if (!log.truncation) return false;
+    const Offset cut_base = log.truncation->segment->base_offset;
+    return base > cut_base || (base == cut_base && entry.position >= log.truncation->size);
+  };
+  for (auto& [base, state] : log.segments) {
+    if (state.unsynced && state.files->log) round.sync_files.push_back(state.files->log);
+    std::vector<SumEntry> sums = state.unsaved_sums;
+    std::erase_if(sums, [&](const SumEntry& entry) { return is_cut(base, entry); });
+    if (!sums.empty()) round.record.sums.push_back({id, base, std::move(sums)});
+  }
+}
+
+void DirectoryWriter::give_back(Round& round) {
+  // Everything goes back to the log it came from; the order within a log is kept.
+  for (auto& restart : round.record.restarts)
+    logs_.at(restart.id).pending.restarts.push_back(restart);
+  for (auto& compaction : round.record.compactions)
+    logs_.at(compaction.id).pending.compactions.push_back(compaction);
+  for (auto& cut : round.record.cuts) logs_.at(cut.id).pending.cuts.push_back(cut);
+  for (auto& start : round.record.starts) logs_.at(start.id).pending.starts.push_back(start);
+  for (auto& extent : round.record.extents)
+    logs_.at(extent.id).pending.extents.push_back(std::move(extent));
+  for (auto& sums : round.record.sums) logs_.at(sums.id).pending.sums.push_back(std::move(sums));
+  for (auto& log : round.logs) {
+    logs_.at(log.ref.id).deletions = std::move(log.deletions);
+    logs_.at(log.ref.id).replacements = std::move(log.replacements);
+    logs_.at(log.ref.id).truncation = std::move(log.truncation);
+    logs_.at(log.ref.id).restart = std::move(log.restart);
+    if (!round.sync_directories.empty()) logs_.at(log.ref.id).new_files = true;
+  }
+}
+
+void DirectoryWriter::finish_round(std::unique_ptr<CommitRound> done) {
+  auto& round = static_cast<Round&>(*done);
+  round_out_ = false;
+  ++counters_.rounds;
+  if (!check(round.status)) return;
+  for (RoundLog& each : round.logs) {
+    const auto found = logs_.find(each.ref.id);
+    if (found == logs_.end()) continue;
+    LogState& log = found->second;
+    if (each.restart) {
+      restarts_.push_back(std::move(*each.restart));
+      continue;
+    }
+    // A cut that came while the round was out took back part of what it made durable.
+    log.durable_end = std::max(log.durable_end, std::min(each.end, log.written_end));
+    for (auto& deletion : each.deletions) deletions_.push_back(std::move(deletion));
+    for (auto& replacement : each.replacements) replacements_.push_back(std::move(replacement));
+    if (each.truncation) truncations_.push_back(std::move(*each.truncation));
+    events_.push_back(LogDurable{each.ref, std::min(each.end, log.written_end), each.log_start});
+  }
+  change_files();
+}
+
+}  // namespace millrace::storage
