@@ -48,7 +48,7 @@ class Recovery {
     const Offset first = state_.segments.front().files->base_offset;
     // What is missing in front is damage, not deleted: a log that began behind it would have the
     // other replicas delete it too.
-    const bool lacks_first = state_.damage && state_.damage->first_offset < first;
+    const bool lacks_first = state_.corruption && state_.corruption->first_offset < first;
     state_.log_start = lacks_first ? log_start_ : std::min(std::max(first, log_start_), end);
     state_.high_watermark =
         std::clamp(input_.high_watermark.value_or(state_.log_start), state_.log_start, end);
@@ -204,7 +204,7 @@ class Recovery {
     if (end.next_offset < acked_end_) {
       note_damage(segment, end.position, end.next_offset, *end.fault);
       for (std::size_t i = number + 1; i < state_.segments.size(); ++i)
-        state_.damage->behind.push_back(state_.segments[i].files);
+        state_.corruption->behind.push_back(state_.segments[i].files);
       segment.bytes = end.position;
       state_.segments.resize(number + 1);
       // A segment with all its files would be believed by its last batch the next time.
@@ -226,13 +226,14 @@ class Recovery {
 
   void note_damage(const LogSegment& segment, std::uint64_t position, Offset first,
                    std::string what) {
-    state_.damage = Damage{segment.files->path(".log"), position,  first, std::move(what),
-                           segment.files->base_offset,  acked_end_};
+    state_.corruption =
+        LogCorruption{segment.files->path(".log"), position,  first, std::move(what),
+                      segment.files->base_offset,  acked_end_};
   }
 
   /// There is always a segment to append to, and it reaches up to the log start.
   Status ensure_active() {
-    if (state_.damage) return {};
+    if (state_.corruption) return {};
     if (!state_.segments.empty() && state_.segments.back().end_offset >= log_start_) return {};
     // Nothing of what is there is above the log start.
     while (!state_.segments.empty()) {
@@ -257,12 +258,13 @@ class Recovery {
     const LogSegment& last = state_.segments.back();
     if (first.files->base_offset > log_start_ && log_start_ < acked_end_) {
       // Before any other damage.
-      auto behind = state_.damage ? std::move(state_.damage->behind) : decltype(Damage::behind)();
+      auto behind = state_.corruption ? std::move(state_.corruption->behind)
+                                      : decltype(LogCorruption::behind)();
       note_damage(first, 0, log_start_,
                   fmt::format("records from offset {} to {} were acknowledged and are missing",
                               log_start_.value(), first.files->base_offset.value() - 1));
-      state_.damage->behind = std::move(behind);
-    } else if (!state_.damage && last.end_offset < acked_end_) {
+      state_.corruption->behind = std::move(behind);
+    } else if (!state_.corruption && last.end_offset < acked_end_) {
       note_damage(last, last.bytes, last.end_offset,
                   fmt::format("records up to offset {} were acknowledged and are missing",
                               acked_end_.value() - 1));
@@ -274,7 +276,7 @@ class Recovery {
     LeaderEpochCache epochs = state_.epochs;
     // The records behind damage may be salvaged.
     for (const EpochEntry& entry : stored_epochs_) {
-      if (state_.damage && entry.start_offset >= state_.damage->first_offset &&
+      if (state_.corruption && entry.start_offset >= state_.corruption->first_offset &&
           entry.epoch > epochs.latest())
         epochs.assign(entry.epoch, entry.start_offset);
     }
@@ -289,7 +291,7 @@ class Recovery {
   /// place must not meet it.
   Status drop_snapshots_above(Offset end) {
     auto& snapshots = state_.snapshots;
-    while (!state_.damage && !snapshots.empty() && snapshots.back() > end) {
+    while (!state_.corruption && !snapshots.empty() && snapshots.back() > end) {
       RETURN_IF_ERROR(files_.remove_file(snapshot_path(input_.directory, snapshots.back())));
       snapshots.pop_back();
     }

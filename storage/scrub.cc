@@ -15,7 +15,7 @@ namespace {
 
 /// Null when the log does not have these files any more.
 const LogSegment* segment_with(const Log& log, const SegmentFiles& files) {
-  const auto segments = log.segments();
+  const std::span segments(log.segments());
   const auto found =
       std::ranges::lower_bound(segments, files.base_offset, {},
                                [](const LogSegment& each) { return each.files->base_offset; });
@@ -68,7 +68,7 @@ bool ScrubPass::is_done(const Log& log) const {
 }
 
 std::optional<ScrubPlan> ScrubPass::plan(Log& log) const {
-  if (log.truncating() || log.replacing()) return std::nullopt;
+  if (log.truncating() || log.compactor().is_replacing()) return std::nullopt;
   auto read = log.plan_read(std::max(next_, log.log_start()), end_, kScrubStepBytes);
   if (!read || !*read) return std::nullopt;
   ScrubPlan plan{std::move(**read)};
@@ -84,7 +84,7 @@ std::optional<ScrubPlan> ScrubPass::plan(Log& log) const {
 
 bool ScrubPass::is_outdated(const Log& log, const ScrubPlan& plan) {
   if (planted(Bug::kOutdatedScrubBelieved)) return false;
-  return log.outdated(plan.read) || log.replacing() ||
+  return log.outdated(plan.read) || log.compactor().is_replacing() ||
          segment_with(log, *plan.read.files) == nullptr;
 }
 

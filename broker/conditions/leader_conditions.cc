@@ -120,7 +120,7 @@ MaybeFailure LeaderConditions::check_reach(const BatchConditions::Key& oldest,
   if (first_unread < log.log_start() && !planted(Bug::kDeletedKeyForgotten))
     return too_old_of(
         oldest, fmt::format("the records below offset {} are deleted", log.log_start().value()));
-  const Offset purged_end = log.compaction().marks.purged_end;
+  const Offset purged_end = log.compactor().state().marks.purged_end;
   if (first_unread < purged_end && !planted(Bug::kPurgedKeyForgotten))
     return too_old_of(oldest, fmt::format("compaction has removed tombstones below offset {}",
                                           purged_end.value()));

@@ -13,7 +13,7 @@ namespace {
 /// Stops counting above `bytes_max`.
 double estimate_bytes_from(const storage::Log& log, Offset offset, double bytes_max) {
   double bytes = 0;
-  const auto segments = log.segments();
+  const std::span segments(log.segments());
   for (auto each = segments.rbegin();
        each != segments.rend() && each->end_offset > offset && bytes <= bytes_max; ++each) {
     const Offset base = each->files->base_offset;
@@ -27,7 +27,7 @@ double estimate_bytes_from(const storage::Log& log, Offset offset, double bytes_
 
 /// Returns the base offset of the last segment that begins below `offset`, or 0.
 Offset segment_base_below(const storage::Log& log, Offset offset) {
-  const auto segments = log.segments();
+  const std::span segments(log.segments());
   const auto next = std::ranges::lower_bound(
       segments, offset, {},
       [](const storage::LogSegment& each) { return each.files->base_offset; });

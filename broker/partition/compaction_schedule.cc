@@ -9,7 +9,7 @@ namespace millrace::broker {
 storage::Compactable CompactionSchedule::find_due(Now now) const {
   if (!replica_.has_usable_log() || now.mono < next_pass_) return {};
   const storage::Log& log = *replica_.log;
-  const auto found = log.compactable(now.wall, replica_.high_watermark);
+  const auto found = log.compactor().compactable(now.wall, replica_.high_watermark);
   const bool lacks_space =
       log.refusal() || (last_error_ && last_error_->code == ErrorCode::kNoSpace);
   const bool is_due = found.is_due(log.config()) || (lacks_space && found.dirty_ratio > 0);
@@ -18,7 +18,7 @@ storage::Compactable CompactionSchedule::find_due(Now now) const {
 
 bool CompactionSchedule::save_segments(Now now) {
   return replica_.has_usable_log() && now.mono >= next_pass_ &&
-         replica_.log->save_for_compaction(now.wall, replica_.high_watermark);
+         replica_.log->compactor().save_due_segments(now.wall, replica_.high_watermark);
 }
 
 void CompactionSchedule::on_pass_ended(const storage::Compaction& pass, const Error* error,
@@ -51,8 +51,8 @@ void CompactionSchedule::on_truncated() {
 std::optional<CompactionStats> CompactionSchedule::stats() const {
   if (!replica_.log || !replica_.log->config().compacts) return std::nullopt;
   const storage::Log& log = *replica_.log;
-  const Offset end = std::max(log.compaction().compacted_end(), log.log_start());
-  return CompactionStats{end, log.dirty_ratio(replica_.high_watermark),
+  const Offset end = std::max(log.compactor().state().compacted_end(), log.log_start());
+  return CompactionStats{end, log.compactor().dirty_ratio(replica_.high_watermark),
                          last_error_ ? last_error_->message : ""};
 }
 

@@ -19,7 +19,7 @@ class CompactionSchedule {
   [[nodiscard]] storage::Compactable find_due(Now now) const;
   /// If compaction is due, starts writing the index files of the full segments, which compaction
   /// needs, without waiting for the next checkpoint. Returns true if compaction has to wait for
-  /// these writes. See storage::Log::save_for_compaction().
+  /// these writes. See storage::LogCompactor::save_due_segments().
   bool save_segments(Now now);
   /// Records the outcome of a compaction pass. `error` is null unless the pass has failed.
   /// `is_complete` is true if the pass ran to its end.

@@ -106,7 +106,7 @@ void FetchJob::take(Partition& partition, PlannedRead start, Result<storage::Rea
     // A planned read is empty if the next batch does not fit.
     full_ = bytes_ > 0 && (read->bytes.empty() || left() < request_.max_bytes / kFullParts);
     if (request_.read_committed && !planted(Bug::kAbortedNotListed))
-      part.aborted = partition.replica().log->aborted_in(*start.plan, *read);
+      part.aborted = storage::aborted_in(partition.replica().log->producers(), *start.plan, *read);
     part.records = std::move(read->bytes);
   }
   response_.parts.push_back(std::move(part));

@@ -90,7 +90,7 @@ void FollowerRole::maybe_attach(Offset acked_end) {
       is_all_written(log()) && log().durable_log_start() == log().log_start() && !is_truncating;
   if (leader_.node == kNoNode || !is_settled || context_.now.mono < retry_at_) return;
   if (log().refusal() && log().refusal()->code != ErrorCode::kNoSpace) return;
-  if (log().damage()) return maybe_drop_corruption();
+  if (log().corruption()) return maybe_drop_corruption();
   if (!leader_.is_connected) return;
   history_.session = SessionNumber(history_.session.value() + 1);
   reported_room_ = history_.has_room;
@@ -108,7 +108,7 @@ void FollowerRole::maybe_attach(Offset acked_end) {
                                       .acked_end = acked_end,
                                       .has_room = history_.has_room,
                                       .window = {kInSyncWindowBytes, kCatchUpWindowBytes},
-                                      .purged_end = log().compaction().marks.purged_end,
+                                      .purged_end = log().compactor().state().marks.purged_end,
                                       .reports_log_start = true,
                                       .is_slow = is_slow_});
   state_ = State::kAttaching;
@@ -181,7 +181,7 @@ void FollowerRole::reject(const std::string& why) {
 /// on again. Does nothing while the replica is in the ISR or the ELR.
 void FollowerRole::maybe_drop_corruption() {
   if (replica_.is_electable()) return;
-  const Offset first = log().damage()->first_offset;
+  const Offset first = log().corruption()->first_offset;
   if (first > log().log_start() && first < log().log_end()) return begin_truncation(first);
   begin_restart(log().log_start());
 }
@@ -204,11 +204,13 @@ void FollowerRole::maybe_plan_truncation() {
       {replica_.id, log().plan_truncate(*truncate_at_, context_.now.wall)});
 }
 
-void FollowerRole::on_truncation_located(std::optional<Offset> located, Result<storage::Cut> cut) {
+void FollowerRole::on_truncation_located(std::optional<Offset> located,
+                                         Result<storage::TruncationPoint> cut) {
   if (state_ != State::kTruncating || located != truncate_at_) return;  // the leader has changed
   // The corruption begins earlier than was known.
-  if (!cut && !replica_.is_electable() && log().damage()) return begin_restart(log().log_start());
-  if (!cut && is_read_failure(cut.error()) && !log().damage()) {
+  if (!cut && !replica_.is_electable() && log().corruption())
+    return begin_restart(log().log_start());
+  if (!cut && is_read_failure(cut.error()) && !log().corruption()) {
     if (*located < log().log_start() || *located >= log().log_end()) return wait({});
     context_.read_failures.push_back({replica_.id, *located, cut.error()});
     is_truncation_blocked_ = true;
@@ -234,7 +236,7 @@ Status FollowerRole::append(const ReplicaData& data) {
     return fail(ErrorCode::kCorruptMessage, "the data does not match its checksum");
   // Remember whether the leader's compaction removed records before this follower received them.
   const auto if_missed = [&](Offset end) { return data.from < end ? end : Offset(0); };
-  log().note_compaction(
+  log().compactor().raise_marks(
       {if_missed(data.compaction.reason_end), if_missed(data.compaction.purged_end)});
   ASSIGN_OR_RETURN(const Offset end, log().append_replicated(batches, context_.now.wall));
   unwritten_.push_back({end, data.data_class, data.batches.size()});

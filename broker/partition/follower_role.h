@@ -72,7 +72,7 @@ class FollowerRole {
   void on_data(const ReplicaData& data);
   /// Called when the I/O pool has found the file position for the truncation at offset `located`,
   /// which advance() requested.
-  void on_truncation_located(std::optional<Offset> located, Result<storage::Cut> cut);
+  void on_truncation_located(std::optional<Offset> located, Result<storage::TruncationPoint> cut);
 
   /// Called when a truncation or a reset of the log has become durable.
   void on_truncated();

@@ -36,7 +36,7 @@ void IndexCache::enforce_limits(const Partitions& partitions) {
   for (const auto& [id, partition] : partitions) {
     storage::Log* const log = partition->replica().log.get();
     if (log == nullptr) continue;
-    for (const storage::LoadedIndex& index : log->loaded_indexes()) {
+    for (const storage::LoadedIndex& index : log->segments().loaded_indexes()) {
       cached.push_back({log, index});
       bytes_ += index.bytes;
     }

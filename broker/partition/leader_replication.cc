@@ -35,7 +35,7 @@ void LeaderReplication::attach(NodeId follower, const AttachRequest& request,
   if (response.outcome != AttachOutcome::kStart) return;
   if (is_superseded(replica_.context.brokers, follower, request.broker_epoch) ||
       !followers_.attach(follower, request, log.written_end(), replica_.context.now.mono,
-                         log.compaction().marks.purged_end)) {
+                         log.compactor().state().marks.purged_end)) {
     response.outcome = AttachOutcome::kNotHere;
     return;
   }
@@ -52,7 +52,7 @@ std::optional<storage::ReadPlan> LeaderReplication::plan_send(NodeId follower,
   if (found == followers_.sessions().end()) return std::nullopt;
   const FollowerProgress& progress = found->second;
   if (!progress.needs_records(log.written_end())) return std::nullopt;
-  bool has_missed_tombstones = progress.has_missed_tombstones(log.compaction().marks);
+  bool has_missed_tombstones = progress.has_missed_tombstones(log.compactor().state().marks);
   if (planted(Bug::kDeletionsNotMissed)) has_missed_tombstones = false;
   if (progress.next() < first_offset_to_send() || has_missed_tombstones) {
     reset_follower(follower, first_offset_to_send());
@@ -108,7 +108,7 @@ bool LeaderReplication::send_records(NodeId follower, const storage::ReadResult&
   ReplicaData data = empty_data_for(follower, progress);
   data.checksum = batches_checksum(replica_.id, batches);
   data.batches = read.bytes;
-  data.compaction = log.compaction().marks;
+  data.compaction = log.compactor().state().marks;
   replica_.context.send_to_node(follower, std::move(data));
   progress.on_sent(read.next, replica_.high_watermark, log.log_start());
   return true;

@@ -29,7 +29,7 @@ void LeaderRole::start_epoch() {
   if (planted(Bug::kProducersForgotten)) replica_.log->expire_producers(TimestampMs(INT64_MAX));
   // The size of the uncommitted records of earlier leaders is unknown; the log's size bounds it.
   if (replica_.high_watermark < replica_.epoch_start)
-    uncommitted_.add(replica_.epoch_start, replica_.log->bytes());
+    uncommitted_.add(replica_.epoch_start, replica_.log->segments().bytes());
   maybe_record_epoch();
 }
 

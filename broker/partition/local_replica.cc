@@ -43,7 +43,7 @@ Offset LocalReplica::acked_end() const {
   Offset end = log->config().durability == storage::Durability::kMemory ? log->written_end()
                                                                         : log->durable_end();
   if (planted(Bug::kAckedBeforeSync)) end = log->written_end();
-  return log->damage() ? std::min(end, log->damage()->first_offset) : end;
+  return log->corruption() ? std::min(end, log->corruption()->first_offset) : end;
 }
 
 Offset LocalReplica::last_stable_offset() const {

@@ -82,7 +82,7 @@ struct LocalReplica {
   }
   [[nodiscard]] bool has_usable_log() const { return log && !directory_error; }
   /// Whether the log is corrupt, lost, or in a failed directory.
-  [[nodiscard]] bool is_offline() const { return !has_usable_log() || log->damage(); }
+  [[nodiscard]] bool is_offline() const { return !has_usable_log() || log->corruption(); }
   /// Whether all records of earlier leaders are committed. Until then a new leader's high watermark
   /// may be lower than one that clients have already seen.
   [[nodiscard]] bool is_high_watermark_current() const;

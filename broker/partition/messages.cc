@@ -7,7 +7,7 @@ ColdDone run_cold(storage::FileSystem& files, const ColdJob& job, storage::ReadM
     return ColdDone{job.id, storage::read_now(files, *plan, memory)};
   }
   if (const auto* plan = std::get_if<storage::TruncationPlan>(&job.work)) {
-    return ColdDone{job.id, storage::locate_cut(files, *plan)};
+    return ColdDone{job.id, storage::locate_truncation(files, *plan)};
   }
   if (const auto* plan = std::get_if<storage::ScrubPlan>(&job.work)) {
     return ColdDone{job.id, storage::scrub(files, *plan)};

@@ -208,8 +208,8 @@ struct ReplicaInfoResponse {
 /// The I/O pool has finished a ColdJob.
 struct ColdDone {
   std::uint64_t job_id = 0;
-  std::variant<Result<storage::ReadResult>, Result<storage::FoundRecord>, Result<storage::Cut>,
-               Result<storage::ScrubStep>, Result<ScannedKeys>>
+  std::variant<Result<storage::ReadResult>, Result<storage::FoundRecord>,
+               Result<storage::TruncationPoint>, Result<storage::ScrubStep>, Result<ScannedKeys>>
       result;
 };
 

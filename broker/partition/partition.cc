@@ -47,7 +47,7 @@ void Partition::on_metadata(const LeaderAndIsr& leadership, const storage::LogCo
   if (storage::Log* const log = replica_.log.get()) {
     log->set_config(config);
     // A new log counts as scrubbed.
-    if (log->bytes() == 0 && log->scrub_progress() == storage::ScrubProgress())
+    if (log->segments().bytes() == 0 && log->scrub_progress() == storage::ScrubProgress())
       log->note_scrub({.completed = context_.now.wall});
   }
   change_leadership(leadership);
@@ -229,7 +229,7 @@ void Partition::handle(const storage::DirectoryFenced& event) {
                         "the log directory failed and is out of use: " + event.error.message});
 }
 
-void Partition::on_truncation_located(Result<storage::Cut> cut) {
+void Partition::on_truncation_located(Result<storage::TruncationPoint> cut) {
   if (!replica_.has_usable_log()) return;
   const auto located = std::exchange(follower_history_.locating, std::nullopt);
   if (FollowerRole* const role = follower()) {

@@ -53,7 +53,7 @@ class Partition {
   void on_replica_message(NodeId from, const ReplicaMessage& message);
   void on_stream_changed(const ReplicaStreamChanged& changed);
   /// The I/O pool has carried out this replica's PendingTruncation.
-  void on_truncation_located(Result<storage::Cut> cut);
+  void on_truncation_located(Result<storage::TruncationPoint> cut);
   [[nodiscard]] EpochEndResponse end_of_epoch(const EpochEndRequest& request) const;
 
   /// Whether on_tick() has a timeout to check.
@@ -101,7 +101,9 @@ class Partition {
   void handle(const storage::LogTruncated& event);
   void handle(const storage::FileReplaced& /*event*/) {}
   void handle(const storage::SegmentSaved& event) { replica_.log->on_saved(event); }
-  void handle(const storage::SegmentsReplaced& event) { replica_.log->on_replaced(event); }
+  void handle(const storage::SegmentsReplaced& event) {
+    replica_.log->compactor().on_replaced(event);
+  }
   void handle(const storage::LogWriteFailed& event);
   void handle(const storage::DirectoryFenced& event);
 

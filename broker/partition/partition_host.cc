@@ -313,7 +313,7 @@ void PartitionHost::handle(ReplicaInfoRequest request) {
   } else if (const auto& fenced = partition->replica().directory_error) {
     response.error = Error{ErrorCode::kStorageError, fenced->message};
   } else {
-    response.bytes = partition->replica().log->bytes();
+    response.bytes = partition->replica().log->segments().bytes();
     response.compaction = partition->compaction().stats();
     response.oldest_transaction = oldest_transaction(partition->replica());
     response.scrub = partition->repair().stats();

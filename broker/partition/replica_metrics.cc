@@ -61,8 +61,8 @@ PartitionStats ReplicaMetrics::stats() const {
   if (replica_.log) {
     stats.log_start = replica_.log->log_start();
     stats.log_end = replica_.log->log_end();
-    stats.bytes = replica_.log->bytes();
-    stats.segments = replica_.log->segment_count();
+    stats.bytes = replica_.log->segments().bytes();
+    stats.segments = replica_.log->segments().size();
     stats.markers_at_end = replica_.markers_before(replica_.high_watermark);
     stats.retention = retention_stats(*replica_.log, write_rate_.per_second());
   }

@@ -48,7 +48,7 @@ PlannedRead plan_fetch(LocalReplica& replica, const PartitionFetch& part,
   }
   read.part.log_start = log.log_start();
   read.part.lowest_fetch_offset = log.lowest_fetch_offset();
-  read.part.compaction = log.compaction().marks;
+  read.part.compaction = log.compactor().state().marks;
   const Offset offset = part.offset >= read.part.lowest_fetch_offset
                             ? std::max(part.offset, log.log_start())
                             : part.offset;
@@ -86,8 +86,8 @@ std::variant<OffsetLookupResponse, FindByTime> look_up_offset(LocalReplica& repl
   TimestampMs wanted(request.timestamp);
   if (!allowed) {
     response.error = allowed.error();
-  } else if (request.needs_whole_log && replica.log->damage()) {
-    const storage::Damage& damage = *replica.log->damage();
+  } else if (request.needs_whole_log && replica.log->corruption()) {
+    const storage::LogCorruption& damage = *replica.log->corruption();
     response.error = Error{ErrorCode::kStorageError,
                            fmt::format("{} is corrupt from offset {} on: {}", damage.file,
                                        damage.first_offset.value(), damage.what)};

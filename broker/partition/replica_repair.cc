@@ -53,7 +53,7 @@ void ReplicaRepair::on_scrub_response(NodeId from, const ScrubResponse& response
 // --- Repair ---
 
 void ReplicaRepair::on_read_failure(Offset offset, const Error& error) {
-  if (!replica_.log || replica_.log->damage()) return;
+  if (!replica_.log || replica_.log->corruption()) return;
   if (!corruption_) ++context_.output.damage_found;
   if (corruption_ && offset >= corruption_->offset) return;
   corruption_ = {offset, error.message};
@@ -106,8 +106,8 @@ void ReplicaRepair::maybe_mark_corrupt() {
   storage::Log& log = *replica_.log;
   const bool is_in_log =
       corruption_->offset >= log.log_start() && corruption_->offset < log.log_end();
-  if (is_in_log && !log.damage() && !log.truncating())
-    log.mark_damaged(corruption_->offset, corruption_->reason);
+  if (is_in_log && !log.corruption() && !log.truncating())
+    log.mark_corrupt(corruption_->offset, corruption_->reason);
   corruption_.reset();
 }
 
@@ -115,7 +115,7 @@ ScrubStats ReplicaRepair::stats() const {
   if (!replica_.log) return {};
   ScrubStats stats;
   stats.completed = replica_.log->scrub_progress().completed;
-  if (const auto& damage = replica_.log->damage()) {
+  if (const auto& damage = replica_.log->corruption()) {
     stats.damage =
         damage->what.starts_with(damage->file)
             ? damage->what

@@ -26,7 +26,7 @@ std::optional<storage::ScrubPlan> ReplicaScrub::plan(storage::Log& log, Now now)
   if (!pass_) {
     const bool skips_active = planted(Bug::kActiveSegmentUnscrubbed);
     pass_.emplace(log.scrub_progress().next,
-                  skips_active ? log.segments().back().files->base_offset : log.written_end());
+                  skips_active ? log.segments().active().files->base_offset : log.written_end());
   }
   if (!pass_->is_done(log)) {
     is_planned_ = true;

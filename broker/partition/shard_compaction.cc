@@ -46,7 +46,7 @@ void ShardCompaction::on_tick(const Partitions& partitions, Now now, ShardOutput
   const Offset tombstone_limit =
       leader != nullptr ? leader->replication().tombstone_limit() : log.log_end();
   auto pass = std::make_unique<storage::Compaction>(
-      log.plan_compaction(most, tombstone_limit, now.wall), limits_.key_map_bytes);
+      log.compactor().begin_pass(most, tombstone_limit, now.wall), limits_.key_map_bytes);
   output.compactions.push_back({std::move(pass), nullptr, limits_.bytes_per_second});
 }
 
@@ -69,7 +69,7 @@ void ShardCompaction::on_done(CompactionDone done, Partition* partition, Now now
   if (std::exchange(is_dropped_, false)) partition = nullptr;
   const bool is_replacement = done.next && done.next->has_value();
   const bool has_log = partition != nullptr && partition->replica().has_usable_log();
-  if (has_log && is_replacement && partition->replica().log->replace(**done.next)) {
+  if (has_log && is_replacement && partition->replica().log->compactor().replace(**done.next)) {
     waiting_ = std::move(done.job);
     return;
   }
@@ -77,7 +77,7 @@ void ShardCompaction::on_done(CompactionDone done, Partition* partition, Now now
   if (partition == nullptr) return;
   const bool has_failed = !done.next && done.next.error().code != ErrorCode::kShuttingDown &&
                           has_log &&
-                          partition->replica().log->is_compacting(done.job.pass->number());
+                          partition->replica().log->compactor().is_current(done.job.pass->number());
   if (has_failed)
     output.failed_compactions.push_back(
         {partition->replica().topic, partition->replica().id, done.next.error()});
@@ -89,7 +89,7 @@ void ShardCompaction::on_done(CompactionDone done, Partition* partition, Now now
 void ShardCompaction::after(const Partition& partition, ShardOutput& output) {
   if (!waiting_ || waiting_->pass->id() != partition.replica().id) return;
   if (partition.replica().directory_error) return forget(partition.replica().id);
-  if (partition.replica().log->replacing()) return;
+  if (partition.replica().log->compactor().is_replacing()) return;
   output.compactions.push_back(std::move(*waiting_));
   waiting_.reset();
 }

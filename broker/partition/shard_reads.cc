@@ -132,7 +132,8 @@ void ShardReads::on_done(ColdDone done) {
   if (const auto* truncation = std::get_if<Truncation>(&waiting)) {
     Partition* const partition = find_(truncation->id);
     if (partition == nullptr) return;  // deleted meanwhile
-    partition->on_truncation_located(std::move(std::get<Result<storage::Cut>>(done.result)));
+    partition->on_truncation_located(
+        std::move(std::get<Result<storage::TruncationPoint>>(done.result)));
     publish_changes_(*partition);
     return;
   }

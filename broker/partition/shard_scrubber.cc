@@ -49,7 +49,8 @@ void ShardScrubber::queue_due_replicas(const Partitions& partitions, Now now) {
   double bytes = 0;
   bool is_urgent = false;
   for (const auto& [id, partition] : partitions) {
-    if (const auto& log = partition->replica().log) bytes += static_cast<double>(log->bytes());
+    if (const auto& log = partition->replica().log)
+      bytes += static_cast<double>(log->segments().bytes());
     if (!is_due(*partition, now)) continue;
     is_urgent = is_urgent || partition->repair().is_scrub_urgent();
     due.emplace_back(!partition->repair().is_scrub_urgent(),

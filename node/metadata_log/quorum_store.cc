@@ -146,9 +146,10 @@ Status QuorumStore::open_log(Offset first, TimestampMs now) {
   if (!planted(Bug::kDamageCut)) input.recorded_end = state_.content().durable_end;
   input.now = now;
   ASSIGN_OR_RETURN(auto state, storage::recover_log(files_, input));
-  if (state.damage) {
-    return damaged(directory_, fmt::format("byte {} of {} is damaged ({})", state.damage->position,
-                                           state.damage->file, state.damage->what));
+  if (state.corruption) {
+    return damaged(directory_,
+                   fmt::format("byte {} of {} is damaged ({})", state.corruption->position,
+                               state.corruption->file, state.corruption->what));
   }
   const Offset end = state.segments.back().end_offset;
   if (end < state_.content().durable_end && !planted(Bug::kDamageCut)) {
@@ -274,7 +275,7 @@ Status QuorumStore::append(const std::vector<raft::Entry>& entries, TimestampMs 
 
 Status QuorumStore::truncate(Offset end, TimestampMs now) {
   const auto plan = log_->plan_truncate(end, now);
-  ASSIGN_OR_RETURN(const auto cut, storage::locate_cut(files_, plan));
+  ASSIGN_OR_RETURN(const auto cut, storage::locate_truncation(files_, plan));
   CHECK(cut.end == end && log_->truncate(cut));
   return writer_.carry_out(*log_);
 }

@@ -97,7 +97,7 @@ Result<PartitionStore::Opened> PartitionStore::open_all(
   open.reserve(logs.size());
   for (const auto& each : logs) {
     open.push_back(each.open);
-    const bool may_lack = each.log->damage() || has_lost_journal;
+    const bool may_lack = each.log->corruption() || has_lost_journal;
     if (may_lack && has_other_replicas(image, each.open.id))
       opened.incomplete.push_back(each.open.id);
   }

@@ -7,14 +7,14 @@ namespace millrace::node {
 namespace {
 
 void report_damage(const storage::Log& log, const std::string& topic) {
-  if (!log.damage()) return;
+  if (!log.corruption()) return;
   log_error(
       "a partition is damaged: it refuses writes and serves the records before the corruption",
       {{"topic", topic},
        {"partition", log.id().partition.value()},
-       {"file", log.damage()->file},
-       {"position", log.damage()->position},
-       {"what", log.damage()->what}});
+       {"file", log.corruption()->file},
+       {"position", log.corruption()->position},
+       {"what", log.corruption()->what}});
 }
 
 Result<RecoveredLog> recover_one(storage::FileSystem& files, const LogToRecover& each) {

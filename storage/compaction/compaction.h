@@ -22,8 +22,8 @@
 #include "storage/segment/log_segment.h"
 
 /// Log compaction keeps only the last record of each key. It has three steps, like truncation:
-/// Log::plan_compaction on the log's loop; Compaction::run on any thread, because its I/O takes
-/// long; Log::replace on the loop again, once for each finished segment.
+/// LogCompactor::begin_pass on the log's loop; Compaction::run on any thread, because its I/O takes
+/// long; LogCompactor::replace on the loop again, once for each finished segment.
 ///
 /// Offsets and the end offset of a segment never change. An empty batch is kept if it holds
 /// information that its neighbours do not: the end of a segment, the start of a leader epoch, or a

@@ -74,8 +74,4 @@ inline constexpr std::size_t kSumEntriesMax = 1 << 20;
 /// files.
 inline constexpr std::uint64_t kCheckpointBytes = 64 << 20;
 
-/// Indexes of sealed segments that a log keeps in memory, beside those whose files are not saved
-/// yet.
-inline constexpr std::size_t kLoadedIndexesMax = 2;
-
 }  // namespace millrace::storage

@@ -56,7 +56,7 @@ void World::truncate() {
   if (log.written_end() != log.log_end()) return;
   const auto span = static_cast<std::uint64_t>(log.log_end() - log.log_start()) + 1;
   const Offset wanted = log.log_start() + static_cast<std::int64_t>(random_.below(span));
-  const auto cut = locate_cut(disk_, log.plan_truncate(wanted, TimestampMs(now_ms_)));
+  const auto cut = locate_truncation(disk_, log.plan_truncate(wanted, TimestampMs(now_ms_)));
   if (!cut) violation(*partition, "locating a cut: " + to_string(cut.error()));
   const Offset start = log.log_start();
   if (!log.truncate(*cut)) return;
@@ -111,7 +111,7 @@ void World::note_high_watermark() {
 void World::check_restart(Partition& partition) const {
   Model& model = partition.model;
   const Log& log = *partition.log;
-  const bool is_new = log.log_start() == log.log_end() && !log.damage() &&
+  const bool is_new = log.log_start() == log.log_end() && !log.corruption() &&
                       std::find(model.restarts.begin(), model.restarts.end(), log.log_end()) !=
                           model.restarts.end();
   if (!is_new) return;
@@ -137,13 +137,13 @@ void World::heal_and_check() {
   bool is_healed = false;
   for (Partition& partition : partitions_) {
     Log& log = *partition.log;
-    if (partition.model.is_damaged && !log.damage())
+    if (partition.model.is_damaged && !log.corruption())
       violation(partition, "the second start knows nothing of the damage");
     check(partition);
-    if (!log.damage()) continue;
-    const Offset first = log.damage()->first_offset;
+    if (!log.corruption()) continue;
+    const Offset first = log.corruption()->first_offset;
     if (first >= log.log_start() && random_.chance(1, 2)) {
-      const auto cut = locate_cut(disk_, log.plan_truncate(first, TimestampMs(now_ms_)));
+      const auto cut = locate_truncation(disk_, log.plan_truncate(first, TimestampMs(now_ms_)));
       if (!cut || !log.truncate(*cut)) violation(partition, "damage cannot be cut");
       partition.model.acked = std::min(partition.model.acked, cut->end);
       if (cut->end < log.log_start()) partition.model.restarts.push_back(log.log_start());

@@ -410,9 +410,9 @@ void World::recover_log(Partition& partition, const FoundPartition& found) {
   if (mutant_ == Mutant::kRecoveryTrustsTail) input.recovery_point = Offset(INT64_MAX / 2);
   auto state = storage::recover_log(disk_, input);
   if (!state) violation(partition, "recovery: " + to_string(state.error()));
-  if (state->damage && !may_be_damaged(partition))
-    violation(partition, "damage without a flip: " + state->damage->what);
-  if (state->damage) ++totals_.flips_reported;
+  if (state->corruption && !may_be_damaged(partition))
+    violation(partition, "damage without a flip: " + state->corruption->what);
+  if (state->corruption) ++totals_.flips_reported;
   partition.log = std::make_unique<Log>(std::move(*state), partition.model.config);
   trace(&partition, "recovered");
   if (writer_) {
@@ -426,7 +426,7 @@ void World::recover_log(Partition& partition, const FoundPartition& found) {
 void World::check(Partition& partition) {
   Model& model = partition.model;
   Log& log = *partition.log;
-  if (log.damage()) model.is_damaged = true;
+  if (log.corruption()) model.is_damaged = true;
   check_restart(partition);
   check_acked(partition);
   check_high_watermark(partition);
@@ -488,7 +488,7 @@ bool World::may_be_damaged(const Partition& partition) const {
 
 void World::check_acked(const Partition& partition) {
   const Model& model = partition.model;
-  if (partition.log->damage()) return;  // said, and kept
+  if (partition.log->corruption()) return;  // said, and kept
   const Offset end = partition.log->log_end();
   if (end < model.acked) {
     violation(partition,

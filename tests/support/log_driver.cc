@@ -100,7 +100,7 @@ void LogDriver::deliver() {
     void operator()(const LogTruncated& event) const { log.on_truncated(event); }
     void operator()(const SegmentSaved& event) const { log.on_saved(event); }
     void operator()(const FileReplaced&) const {}
-    void operator()(const SegmentsReplaced& event) const { log.on_replaced(event); }
+    void operator()(const SegmentsReplaced& event) const { log.compactor().on_replaced(event); }
     void operator()(const LogWriteFailed& event) const { log.on_write_failed(event); }
     void operator()(const DirectoryFenced& event) const { log.on_fenced(event.error); }
   };
@@ -111,6 +111,12 @@ void LogDriver::deliver() {
 void LogDriver::write() {
   for (WriteOp& op : log_->take_ops()) writer_->submit(std::move(op));
   deliver();
+}
+
+void LogDriver::release_indexes() {
+  const SegmentList& segments = log_->segments();
+  while (!segments.loaded_indexes().empty())
+    log_->release_index(segments.loaded_indexes().back().segment_base);
 }
 
 void LogDriver::commit() {
@@ -139,7 +145,7 @@ AppendResult LogDriver::put(const BatchSpec& spec) {
 }
 
 Offset LogDriver::truncate(Offset end) {
-  const auto cut = locate_cut(disk_, log_->plan_truncate(end, now));
+  const auto cut = locate_truncation(disk_, log_->plan_truncate(end, now));
   must(cut);
   CHECK(log_->truncate(*cut));
   commit();

@@ -64,6 +64,8 @@ class LogDriver {
   void commit();
   /// ... and save sums and indexes.
   void checkpoint();
+  /// Drops the indexes of all saved segments from memory.
+  void release_indexes();
   /// append and commit
   storage::AppendResult put(const BatchSpec& spec = {});
 

@@ -44,7 +44,7 @@ Result<DirectoryActor::Logs> DirectoryActor::open(const controller::MetadataImag
   for (const auto& each : assigned) {
     if (lost_.contains(each.id)) continue;
     ASSIGN_OR_RETURN(auto log, recover(image, each, true, now));
-    if (const auto& damage = log->damage()) {
+    if (const auto& damage = log->corruption()) {
       lost_.insert(each.id);
       loss_ = fmt::format("{} at byte {}, from offset {} on: {}", damage->file, damage->position,
                           damage->first_offset.value(), damage->what);

@@ -81,7 +81,7 @@ class DirectoryLife {
   }
   void truncate(Offset end, std::size_t number = 0) {
     storage::Log& log = *logs_[number];
-    const auto cut = locate_cut(files_, log.plan_truncate(end, TimestampMs(4'000)));
+    const auto cut = locate_truncation(files_, log.plan_truncate(end, TimestampMs(4'000)));
     REQUIRE_OK(cut);
     REQUIRE(log.truncate(*cut));
     commit();
@@ -114,7 +114,7 @@ class DirectoryLife {
     const auto* saved = std::get_if<storage::SegmentSaved>(&event);
     if (saved != nullptr && saved->log.id == log.id()) log.on_saved(*saved);
     const auto* replaced = std::get_if<storage::SegmentsReplaced>(&event);
-    if (replaced != nullptr) log.on_replaced(*replaced);
+    if (replaced != nullptr) log.compactor().on_replaced(*replaced);
   }
 
   SimFileSystem& files_;

@@ -46,7 +46,7 @@ void append(DirectoryLife& life, std::size_t number, int count, std::int32_t epo
 std::string describe(sim::SimFileSystem& files, const DirectoryLife& life) {
   std::string text;
   for (const auto& log : life.logs()) {
-    REQUIRE_FALSE(log->damage().has_value());
+    REQUIRE_FALSE(log->corruption().has_value());
     text +=
         fmt::format("{} start {} end {} producers {}\n", log->directory(), log->log_start().value(),
                     log->log_end().value(), log->producers().producers().size());

@@ -88,7 +88,7 @@ TEST_CASE("recovery: what was there is there again") {
   auto input = driver.input();
   if (recovery_point >= 0) input.recovery_point = Offset(recovery_point);
   REQUIRE_OK(driver.reopen(input));
-  REQUIRE_FALSE(driver.log().damage().has_value());
+  REQUIRE_FALSE(driver.log().corruption().has_value());
   const auto after = *driver.read(Offset(0));
   REQUIRE(after.size() == before.size());
   for (std::size_t i = 0; i < after.size(); ++i) REQUIRE(after[i].bytes == before[i].bytes);
@@ -106,7 +106,7 @@ TEST_CASE("recovery: index files are built again when they are missing or wrong"
   const auto check = [&] {
     auto state = recover_log(driver.disk(), input);
     REQUIRE_OK(state);
-    REQUIRE_FALSE(state->damage.has_value());
+    REQUIRE_FALSE(state->corruption.has_value());
     Log log(std::move(*state), {});
     REQUIRE(log.log_end() == Offset(60));
     // Every offset and time is found through the rebuilt files.
@@ -165,15 +165,15 @@ TEST_CASE("recovery: one flipped bit below the recorded end is damage, at every 
       write_file(driver.disk(), path, flipped);
       const auto state = recover_log(driver.disk(), input);
       REQUIRE_OK(state);
-      REQUIRE(state->damage.has_value());
-      REQUIRE(state->damage->file == path);
+      REQUIRE(state->corruption.has_value());
+      REQUIRE(state->corruption->file == path);
       // It names the batch that holds the byte.
       std::size_t at = 0;
       std::uint64_t position = 0;
       while (batches[at].header.base_offset < Offset(base)) ++at;
       while (position + batches[at].bytes.size() <= i) position += batches[at++].bytes.size();
-      REQUIRE(state->damage->position == position);
-      REQUIRE(state->damage->first_offset == batches[at].header.base_offset);
+      REQUIRE(state->corruption->position == position);
+      REQUIRE(state->corruption->first_offset == batches[at].header.base_offset);
       REQUIRE(read_file(driver.disk(), path) == flipped);  // kept as it is
     }
     write_file(driver.disk(), path, bytes);
@@ -220,7 +220,7 @@ TEST_CASE("recovery: one flipped bit at or above the recorded end is torn, at ev
         write_file(driver.disk(), segment->first, flipped);
         auto state = recover_log(driver.disk(), input);
         REQUIRE_OK(state);
-        REQUIRE_FALSE(state->damage.has_value());
+        REQUIRE_FALSE(state->corruption.has_value());
         const Offset end = state->segments.back().end_offset;
         // Without its sum nothing covers the leader epoch; such a batch is kept whole.
         const bool epoch_byte = !with_sums && i >= 12 && i < 16;
@@ -265,7 +265,7 @@ TEST_CASE("recovery: a file torn at any byte ends with its last whole batch", "[
       input.recorded_end = Offset(whole);
       auto state = recover_log(driver.disk(), input);
       REQUIRE_OK(state);
-      REQUIRE_FALSE(state->damage.has_value());
+      REQUIRE_FALSE(state->corruption.has_value());
       REQUIRE(state->segments.back().end_offset == Offset(whole));
       REQUIRE(driver.disk().size_of(path_of(0, ".log")) == good_bytes);
       // One more was promised: then it is damage, and nothing is touched.
@@ -274,8 +274,8 @@ TEST_CASE("recovery: a file torn at any byte ends with its last whole batch", "[
       input.recorded_end = Offset(whole + 1);
       state = recover_log(driver.disk(), input);
       REQUIRE_OK(state);
-      REQUIRE(state->damage.has_value());
-      REQUIRE(state->damage->first_offset == Offset(whole));
+      REQUIRE(state->corruption.has_value());
+      REQUIRE(state->corruption->first_offset == Offset(whole));
       REQUIRE(read_file(driver.disk(), path_of(0, ".log")) == torn);
     }
   }
@@ -286,8 +286,8 @@ TEST_CASE("recovery: a damaged log serves what lies below and takes no writes") 
   fill(driver, 4);
   REQUIRE(driver.disk().flip_bit(path_of(0, ".log"), 300, 0));
   REQUIRE_OK(driver.recover(driver.input()));
-  REQUIRE(driver.log().damage().has_value());
-  const Offset first = driver.log().damage()->first_offset;
+  REQUIRE(driver.log().corruption().has_value());
+  const Offset first = driver.log().corruption()->first_offset;
   REQUIRE(first > Offset(0));
   REQUIRE(driver.read(Offset(0), 1 << 20, first)->back().header.end_offset() == first);
   REQUIRE_ERROR(driver.read(first), ErrorCode::kStorageError);
@@ -304,7 +304,7 @@ TEST_CASE("recovery: what was promised and is missing is damage") {
   const auto damage = [&] {
     auto state = recover_log(driver.disk(), input);
     REQUIRE_OK(state);
-    return state->damage;
+    return state->corruption;
   };
   std::vector<std::string> logs;
   for (const auto& path : driver.disk().files())
@@ -352,7 +352,7 @@ TEST_CASE("recovery: reads no more than what lies past the recovery point") {
   // Damage in the middle of an old segment is not met: it is found when it is read.
   REQUIRE(driver.disk().flip_bit(path_of(0, ".log"), 100, 0));
   REQUIRE_OK(driver.recover(input));
-  REQUIRE_FALSE(driver.log().damage().has_value());
+  REQUIRE_FALSE(driver.log().corruption().has_value());
   REQUIRE_ERROR(driver.read(Offset(0)), ErrorCode::kCorruptMessage);
 }
 
@@ -366,8 +366,8 @@ TEST_CASE("recovery: an old segment that lost its end is not believed") {
   write_file(driver.disk(), path_of(0, ".log"), bytes);
   const auto state = recover_log(driver.disk(), input);
   REQUIRE_OK(state);
-  REQUIRE(state->damage.has_value());
-  REQUIRE(state->damage->file == path_of(0, ".log"));
+  REQUIRE(state->corruption.has_value());
+  REQUIRE(state->corruption->file == path_of(0, ".log"));
 }
 
 TEST_CASE("recovery: a segment that is missing between others is damage, not a gap") {
@@ -382,8 +382,8 @@ TEST_CASE("recovery: a segment that is missing between others is damage, not a g
   REQUIRE_OK(driver.disk().remove_file(segments[1]));
   const auto state = recover_log(driver.disk(), input);
   REQUIRE_OK(state);
-  REQUIRE(state->damage.has_value());
-  REQUIRE(state->damage->file == segments[0]);
+  REQUIRE(state->corruption.has_value());
+  REQUIRE(state->corruption->file == segments[0]);
 }
 
 TEST_CASE("recovery: everything that it keeps is durable") {
@@ -400,7 +400,7 @@ TEST_CASE("recovery: everything that it keeps is durable") {
   input.recorded_end = Offset(40);
   const auto state = recover_log(driver.disk(), input);
   REQUIRE_OK(state);
-  REQUIRE_FALSE(state->damage.has_value());
+  REQUIRE_FALSE(state->corruption.has_value());
   REQUIRE(state->segments.back().end_offset == Offset(40));
 }
 
@@ -436,7 +436,7 @@ TEST_CASE("recovery: unknown files stay, half-finished deletions are finished") 
   REQUIRE_OK(driver.disk().remove_file(path_of(0, ".sum")));  // a deletion was under way
   const auto state = recover_log(driver.disk(), input);
   REQUIRE_OK(state);
-  REQUIRE_FALSE(state->damage.has_value());
+  REQUIRE_FALSE(state->corruption.has_value());
   REQUIRE(state->log_start == Offset(30));
   REQUIRE(state->segments.front().files->base_offset <= Offset(30));
   REQUIRE(state->segments.front().end_offset > Offset(30));
@@ -479,7 +479,7 @@ TEST_CASE("recovery: interrupted at every call, it comes to the same end") {
     if (reached) REQUIRE_FALSE(first.has_value());
     const auto second = recover_log(driver.disk(), input);
     REQUIRE_OK(second);
-    REQUIRE_FALSE(second->damage.has_value());
+    REQUIRE_FALSE(second->corruption.has_value());
     REQUIRE(second->segments.back().end_offset == Offset(30));
     if (!reached) break;
   }

@@ -19,7 +19,7 @@ struct SalvagedLog : sim::LogDriver {
     checkpoint();
     closed = input();
     for (const auto& segment : log().segments()) files.push_back(*segment.files);
-    batch_bytes = log().bytes() / 6;
+    batch_bytes = log().segments().bytes() / 6;
   }
   std::vector<SegmentSurvey> survey() {
     auto surveys = survey_log(disk(), {id(), "t", kDirectory, Offset(12), Offset(12), Offset(0)});
@@ -29,7 +29,7 @@ struct SalvagedLog : sim::LogDriver {
   /// After a start: the first offsets of the batches that have records.
   std::vector<std::int64_t> readable() {
     REQUIRE_OK(recover(closed));
-    REQUIRE_FALSE(log().damage());
+    REQUIRE_FALSE(log().corruption());
     REQUIRE(log().log_end() == Offset(12));
     const auto batches = read(Offset(0));
     REQUIRE_OK(batches);
@@ -108,7 +108,7 @@ TEST_CASE("a start that finds a lost checksum file forgets no later leader epoch
   const auto epochs = f.log().epochs().entries();
   REQUIRE_OK(f.disk().remove_file(f.log().segments()[1].files->path(".sum")));
   REQUIRE_OK(f.recover(closed));
-  REQUIRE(f.log().damage());
+  REQUIRE(f.log().corruption());
   const auto surveys = survey_log(f.disk(), {sim::LogDriver::id(), "t", sim::LogDriver::kDirectory,
                                              Offset(8), Offset(8), Offset(0)});
   REQUIRE(surveys->at(0).lost.empty());
@@ -145,7 +145,7 @@ TEST_CASE("a lost range within a transaction may hold its marker, unless its hea
   f.checkpoint();
   const bool is_header_hit = GENERATE(false, true);
   REQUIRE(f.disk().flip_bit(f.log().segments()[0].files->path(".log"),
-                            f.log().bytes() / 3 + (is_header_hit ? 30 : 68), 0));
+                            f.log().segments().bytes() / 3 + (is_header_hit ? 30 : 68), 0));
   const auto surveys = survey_log(f.disk(), {sim::LogDriver::id(), "t", sim::LogDriver::kDirectory,
                                              Offset(3), Offset(3), Offset(0)});
   REQUIRE(surveys->at(0).lost.at(0).may_hold_marker == is_header_hit);

@@ -120,7 +120,7 @@ struct Node {
     }
     auto state = storage::recover_log(*files, input);
     REQUIRE_OK(state);
-    REQUIRE_FALSE(state->damage.has_value());
+    REQUIRE_FALSE(state->corruption.has_value());
     auto& owned = logs[static_cast<std::size_t>(index)];
     owned.log = std::make_unique<storage::Log>(std::move(*state), config);
     owned.acked = owned.log->durable_end().value();

@@ -70,9 +70,9 @@ std::map<Offset, KeyValue> read_all(sim::SimFileSystem& files, Log& log) {
 bool compact(sim::SimFileSystem& files, DirectoryLife& life, TimestampMs now,
              std::size_t key_map_bytes = 1 << 20) {
   Log& log = life.log();
-  const Compactable what = log.compactable(now, log.log_end());
+  const Compactable what = log.compactor().compactable(now, log.log_end());
   if (!what.is_due(log.config())) return true;
-  Compaction pass(log.plan_compaction(what, log.log_end(), now), key_map_bytes);
+  Compaction pass(log.compactor().begin_pass(what, log.log_end(), now), key_map_bytes);
   FreePace pace;
   for (;;) {
     const auto next = pass.run(files, pace);
@@ -81,9 +81,9 @@ bool compact(sim::SimFileSystem& files, DirectoryLife& life, TimestampMs now,
       return false;
     }
     if (!*next) break;
-    if (!log.replace(**next)) return false;
+    if (!log.compactor().replace(**next)) return false;
     life.commit();
-    if (log.replacing()) return false;
+    if (log.compactor().is_replacing()) return false;
   }
   log.end_compaction(pass.number(), pass.end(), now);
   life.commit();
@@ -112,7 +112,7 @@ TEST_CASE("compaction leaves the last value of each key at its offset") {
 
   REQUIRE(compact(files, life, TimestampMs(1'000)));
   REQUIRE(life.log().log_end() == end);
-  REQUIRE(life.log().compaction().compacted_end() == end);
+  REQUIRE(life.log().compactor().state().compacted_end() == end);
   const std::map<Offset, KeyValue> expected{
       {Offset(13), {"once", std::nullopt}}, {Offset(60), {"a", "a29"}}, {Offset(61), {"b", "b29"}}};
   REQUIRE(read_all(files, life.log()) == expected);
@@ -125,7 +125,7 @@ TEST_CASE("compaction leaves the last value of each key at its offset") {
   REQUIRE(compact(files, life, TimestampMs(2'000)));
   const std::map<Offset, KeyValue> without{{Offset(61), {"b", "b29"}}, {Offset(62), {"a", "new"}}};
   REQUIRE(read_all(files, life.log()) == without);
-  REQUIRE(life.log().compaction().marks.purged_end == Offset(14));
+  REQUIRE(life.log().compactor().state().marks.purged_end == Offset(14));
 }
 
 TEST_CASE("full segments are saved at once when compaction is due with them") {
@@ -134,19 +134,19 @@ TEST_CASE("full segments are saved at once when compaction is due with them") {
   DirectoryLife life(files, {kPartition}, kConfig);
   append(life, {{"a", "1"}});
   const TimestampMs now(1'000);
-  REQUIRE_FALSE(life.log().save_for_compaction(now, Offset(1)));
+  REQUIRE_FALSE(life.log().compactor().save_due_segments(now, Offset(1)));
   life.log().roll();
   append(life, {{"a", "2"}});
-  REQUIRE(life.log().compactable(now, Offset(2)).segments == 0);
-  REQUIRE_FALSE(life.log().save_for_compaction(now, Offset(0)));  // not committed
+  REQUIRE(life.log().compactor().compactable(now, Offset(2)).segments == 0);
+  REQUIRE_FALSE(life.log().compactor().save_due_segments(now, Offset(0)));  // not committed
   REQUIRE_FALSE(life.writer().wants_checkpoint());
-  REQUIRE(life.log().save_for_compaction(now, Offset(2)));
+  REQUIRE(life.log().compactor().save_due_segments(now, Offset(2)));
   life.write();
   REQUIRE(life.writer().wants_checkpoint());
   life.checkpoint();
   REQUIRE_FALSE(life.writer().wants_checkpoint());
-  REQUIRE_FALSE(life.log().save_for_compaction(now, Offset(2)));
-  REQUIRE(life.log().compactable(now, Offset(2)).segments == 1);
+  REQUIRE_FALSE(life.log().compactor().save_due_segments(now, Offset(2)));
+  REQUIRE(life.log().compactor().compactable(now, Offset(2)).segments == 1);
 }
 
 TEST_CASE("compaction keeps apart what retention deletes at different times") {
@@ -172,10 +172,10 @@ TEST_CASE("compaction keeps apart what retention deletes at different times") {
   };
   for (std::int64_t day = 1; day <= 10; ++day) write_day(day);
   REQUIRE(compact(files, life, TimestampMs(10 * kDay)));
-  REQUIRE(life.log().segment_count() == (deletes ? 5 : 2));
+  REQUIRE(life.log().segments().size() == (deletes ? 5 : 2));
   write_day(11);
   REQUIRE(compact(files, life, TimestampMs(11 * kDay)));
-  REQUIRE(life.log().segment_count() == (deletes ? 5 : 2));  // the first ones do not grow
+  REQUIRE(life.log().segments().size() == (deletes ? 5 : 2));  // the first ones do not grow
   REQUIRE(life.log().apply_retention(TimestampMs(12 * kDay), life.log().log_end()) == deletes);
   REQUIRE(life.log().log_start() == Offset(deletes ? 6 : 0));
 }
@@ -225,9 +225,10 @@ TEST_CASE("a damaged batch stops compaction and changes nothing") {
   for (int i = 0; i < 20; ++i) append(life, {{"a", std::string(50, 'x')}});
   life.log().roll();
   life.checkpoint();
-  const std::size_t segments = life.log().segment_count();
-  const Compactable what = life.log().compactable(TimestampMs(1'000), life.log().log_end());
-  Compaction pass(life.log().plan_compaction(what, Offset(0), TimestampMs(1'000)), 1 << 20);
+  const std::size_t segments = life.log().segments().size();
+  const Compactable what =
+      life.log().compactor().compactable(TimestampMs(1'000), life.log().log_end());
+  Compaction pass(life.log().compactor().begin_pass(what, Offset(0), TimestampMs(1'000)), 1 << 20);
   const auto names = files.files();
   const std::string file = "/d/settings-0/00000000000000000000.log";
   const auto handle = files.open(file, OpenMode::kReadWrite);
@@ -240,7 +241,7 @@ TEST_CASE("a damaged batch stops compaction and changes nothing") {
   REQUIRE(stopped.error().code == ErrorCode::kCorruptMessage);
   REQUIRE(stopped.error().message.find(file) != std::string::npos);
   REQUIRE(files.files() == names);
-  REQUIRE(life.log().segment_count() == segments);
+  REQUIRE(life.log().segments().size() == segments);
 }
 
 TEST_CASE("compaction without space leaves the old segments alone") {
@@ -306,7 +307,7 @@ struct Model {
     for (const auto& [offset, record] : read) {
       REQUIRE(written.at(offset) == record);
       seen[record.first] = offset;
-      if (offset < log.compaction().compacted_end()) REQUIRE(++below[record.first] == 1);
+      if (offset < log.compactor().state().compacted_end()) REQUIRE(++below[record.first] == 1);
     }
     for (const auto& [key, offset] : last) {
       const auto found = seen.find(key);
@@ -314,7 +315,7 @@ struct Model {
       if (found == seen.end()) {
         INFO("key " << key << " at " << offset.value());
         REQUIRE(is_deleted);
-        REQUIRE(offset < log.compaction().marks.purged_end);
+        REQUIRE(offset < log.compactor().state().marks.purged_end);
       } else {
         REQUIRE(found->second == offset);
       }
@@ -370,7 +371,7 @@ class Follower {
     ++epoch_;
     model_.cut(end);
     while (log.log_end() > end) {
-      const auto cut = locate_cut(files_, log.plan_truncate(end, now_));
+      const auto cut = locate_truncation(files_, log.plan_truncate(end, now_));
       REQUIRE_OK(cut);
       static_cast<void>(log.truncate(*cut));
       life_->commit();
@@ -379,9 +380,9 @@ class Follower {
 
   void compact() {
     Log& log = life_->log();
-    const Compactable what = log.compactable(now_, log.log_end());
+    const Compactable what = log.compactor().compactable(now_, log.log_end());
     if (!what.is_due(log.config())) return;
-    Compaction pass(log.plan_compaction(what, log.log_end(), now_), KeyMap::kBytesMin);
+    Compaction pass(log.compactor().begin_pass(what, log.log_end(), now_), KeyMap::kBytesMin);
     FreePace pace;
     for (;;) {
       const auto next = pass.run(files_, pace);
@@ -390,7 +391,8 @@ class Follower {
         log.end_compaction(pass.number(), next ? pass.end() : kNoOffset, now_);
         return life_->commit();
       }
-      if (!log.replace(**next)) return log.end_compaction(pass.number(), kNoOffset, now_);
+      if (!log.compactor().replace(**next))
+        return log.end_compaction(pass.number(), kNoOffset, now_);
       if (random_.chance(1, 10)) lose_end();
       life_->commit();
     }
@@ -408,7 +410,7 @@ class Follower {
     files_.stop_failing();
     random_.chance(1, 2) ? files_.power_cut() : files_.end_process();
     life_.emplace(files_, std::vector{kPartition}, config_);
-    if (const auto& damage = life_->log().damage()) FAIL(damage->file + ": " + damage->what);
+    if (const auto& damage = life_->log().corruption()) FAIL(damage->file + ": " + damage->what);
     follow();
   }
 

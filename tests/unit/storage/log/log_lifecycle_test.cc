@@ -25,11 +25,11 @@ std::string name_of_file(std::int64_t offset, const char* suffix) {
 TEST_CASE("rolling: by size, before the segment grows beyond") {
   LogDriver driver({.segment_bytes = 3 * 78});
   for (int i = 0; i < 7; ++i) driver.put();
-  REQUIRE(driver.log().segment_count() == 3);
+  REQUIRE(driver.log().segments().size() == 3);
   driver.put({.value_bytes = 500});  // larger than a segment: one of its own
-  REQUIRE(driver.log().segment_count() == 4);
+  REQUIRE(driver.log().segments().size() == 4);
   driver.put();
-  REQUIRE(driver.log().segment_count() == 5);
+  REQUIRE(driver.log().segments().size() == 5);
 }
 
 TEST_CASE("rolling: by age of the first record, less the jitter") {
@@ -37,15 +37,15 @@ TEST_CASE("rolling: by age of the first record, less the jitter") {
   driver.put();
   driver.now = TimestampMs(1'900);
   driver.put();
-  REQUIRE(driver.log().segment_count() == 1);
+  REQUIRE(driver.log().segments().size() == 1);
   driver.now = TimestampMs(1'901);
   driver.put();
-  REQUIRE(driver.log().segment_count() == 2);
+  REQUIRE(driver.log().segments().size() == 2);
   SECTION("an empty segment has no age") {
     driver.log().roll();
     driver.now = TimestampMs(99'000);
     driver.put();
-    REQUIRE(driver.log().segment_count() == 3);
+    REQUIRE(driver.log().segments().size() == 3);
   }
   SECTION("the age survives recovery") {
     driver.put({.timestamp = 1'900});
@@ -54,7 +54,7 @@ TEST_CASE("rolling: by age of the first record, less the jitter") {
     driver.now = TimestampMs(2'500);
     REQUIRE_OK(driver.reopen());
     driver.put();
-    REQUIRE(driver.log().segment_count() == 3);  // its first record says 1000
+    REQUIRE(driver.log().segments().size() == 3);  // its first record says 1000
   }
 }
 
@@ -63,7 +63,7 @@ TEST_CASE("rolling: by the timestamps of records, whenever they are written") {
   driver.now = TimestampMs(50'000);
   const auto segments_with = [&](std::int64_t timestamp) {
     driver.put({.timestamp = timestamp});
-    return driver.log().segment_count();
+    return driver.log().segments().size();
   };
   REQUIRE(segments_with(10'000) == 1);
   REQUIRE(segments_with(10'900) == 1);
@@ -73,7 +73,7 @@ TEST_CASE("rolling: by the timestamps of records, whenever they are written") {
   REQUIRE(segments_with(11'801) == 2);
   SECTION("the largest of a batch counts") {
     driver.put({.records = 2, .timestamp = 11'801, .timestamp_step = 1});
-    REQUIRE(driver.log().segment_count() == 3);
+    REQUIRE(driver.log().segments().size() == 3);
   }
   SECTION("after recovery, too") {
     driver.log().close();
@@ -95,7 +95,7 @@ TEST_CASE("rolling: by the timestamps of records, whenever they are written") {
     input.recovery_point = driver.log().log_end();
     REQUIRE_OK(driver.reopen(input));
     driver.truncate(Offset(2));
-    REQUIRE(driver.log().segment_count() == 1);
+    REQUIRE(driver.log().segments().size() == 1);
     REQUIRE(segments_with(12'000) == 2);
   }
   SECTION("after a write that failed") {
@@ -117,18 +117,18 @@ TEST_CASE("rolling: with append time the records' own timestamps mean nothing") 
   driver.now = TimestampMs(50'000);
   driver.append_time = driver.now;
   for (const std::int64_t timestamp : {1'000, 9'000, 49'000}) driver.put({.timestamp = timestamp});
-  REQUIRE(driver.log().segment_count() == 1);
+  REQUIRE(driver.log().segments().size() == 1);
   driver.append_time = driver.now = TimestampMs(51'001);
   driver.put({.timestamp = 1'000});
-  REQUIRE(driver.log().segment_count() == 2);
+  REQUIRE(driver.log().segments().size() == 2);
 }
 
 TEST_CASE("rolling: a full index") {
   LogDriver driver({.index_interval_bytes = 0, .index_bytes_max = 24});
   for (int i = 0; i < 3; ++i) driver.put({.timestamp = 1'000});  // an index entry each
-  REQUIRE(driver.log().segment_count() == 1);
+  REQUIRE(driver.log().segments().size() == 1);
   driver.put();
-  REQUIRE(driver.log().segment_count() == 2);
+  REQUIRE(driver.log().segments().size() == 2);
 }
 
 TEST_CASE("rolling: saves indexes and a snapshot, and forgets old snapshots") {
@@ -180,7 +180,7 @@ TEST_CASE("checkpointing: by itself, so that recovery has little to read") {
     for (const WriteOp& op : driver.log().take_ops())
       if (std::holds_alternative<SealSegmentOp>(op)) at.push_back(bytes);
   }
-  REQUIRE(driver.log().segment_count() == 1);
+  REQUIRE(driver.log().segments().size() == 1);
   REQUIRE(at.size() >= 8);
   REQUIRE(at.size() < 16);
   for (std::size_t i = 0; i < at.size(); ++i) {
@@ -195,7 +195,7 @@ TEST_CASE("deleting: records go with whole segments, the start moves at once") {
   for (int i = 0; i < 5; ++i) driver.put({.records = 2});
   driver.log().delete_records(Offset(5));
   REQUIRE(driver.log().log_start() == Offset(5));
-  REQUIRE(driver.log().segment_count() == 3);
+  REQUIRE(driver.log().segments().size() == 3);
   REQUIRE_ERROR(driver.read(Offset(4)), ErrorCode::kOffsetOutOfRange);
   REQUIRE(driver.read(Offset(5))->front().header.base_offset == Offset(4));
   driver.log().delete_records(Offset(3));  // never back
@@ -206,13 +206,13 @@ TEST_CASE("deleting: records go with whole segments, the start moves at once") {
   SECTION("and stays where it is after recovery") {
     REQUIRE_OK(driver.reopen());
     REQUIRE(driver.log().log_start() == Offset(5));
-    REQUIRE_FALSE(driver.log().damage().has_value());
+    REQUIRE_FALSE(driver.log().corruption().has_value());
   }
   SECTION("everything") {
     driver.log().delete_records(Offset(10));
     driver.commit();
     REQUIRE(driver.log().log_start() == driver.log().log_end());
-    REQUIRE(driver.log().segment_count() == 1);
+    REQUIRE(driver.log().segments().size() == 1);
     REQUIRE_FALSE(has_file(driver, name_of_file(8, ".log")));
     REQUIRE(driver.put().first_offset == Offset(10));
   }
@@ -225,7 +225,7 @@ TEST_CASE("retention: what has readers to come has limits of its own") {
                     .retention_groups_max_ms = 5'000,
                     .retention_groups_max_bytes = 350});
   for (int i = 0; i < 5; ++i) driver.put({.timestamp = 1'000 + i * 100});
-  const std::uint64_t batch = driver.log().bytes() / 5;
+  const std::uint64_t batch = driver.log().segments().bytes() / 5;
   REQUIRE(batch * 4 < 350);
   REQUIRE_FALSE(driver.log().apply_retention(TimestampMs(5'900), Offset(5), Offset(0)));
   REQUIRE(driver.log().apply_retention(TimestampMs(5'900), Offset(5), Offset(2)));
@@ -257,7 +257,7 @@ TEST_CASE("retention: by time, up to the high watermark, oldest first") {
   SECTION("the active segment rolls first") {
     REQUIRE(driver.log().apply_retention(TimestampMs(9'999), Offset(5)));
     REQUIRE(driver.log().log_start() == Offset(5));
-    REQUIRE(driver.log().segment_count() == 1);
+    REQUIRE(driver.log().segments().size() == 1);
     driver.commit();
     REQUIRE_FALSE(driver.log().apply_retention(TimestampMs(99'999), Offset(5)));
     REQUIRE(driver.put().first_offset == Offset(5));
@@ -287,7 +287,7 @@ TEST_CASE("retention: history that is written now goes as if it had been written
   REQUIRE_OK(follower.log().append_replicated(SharedBytes::own(std::move(run)), follower.now));
   follower.commit();
   for (LogDriver* each : {&leader, &follower}) {
-    REQUIRE(each->log().segment_count() == 6);
+    REQUIRE(each->log().segments().size() == 6);
     REQUIRE(each->log().apply_retention(each->now, Offset(6)));
     REQUIRE(each->log().log_start() == Offset(5));
   }
@@ -332,7 +332,7 @@ TEST_CASE("retention: a size of 0 keeps nothing that is committed") {
   REQUIRE(driver.log().apply_retention(driver.now, Offset(5)));
   driver.commit();
   REQUIRE(driver.log().log_start() == Offset(5));
-  REQUIRE(driver.log().bytes() == 0);
+  REQUIRE(driver.log().segments().bytes() == 0);
   REQUIRE_FALSE(driver.log().apply_retention(driver.now, Offset(5)));
   REQUIRE(driver.put().first_offset == Offset(5));
 }

@@ -56,7 +56,7 @@ TEST_CASE("reading: at most max_bytes, but at least one batch") {
   if (sealed) {
     driver.log().roll();
     driver.checkpoint();
-    driver.log().release_indexes();
+    driver.release_indexes();
   }
   const auto sizes = *driver.read(Offset(0));
   for (std::int64_t from = 0; from < 12; ++from) {
@@ -116,9 +116,9 @@ TEST_CASE("reading: nothing at or above the limit, nothing that is not written")
   REQUIRE(bases(*driver.read(Offset(0), 1 << 20, Offset(4))) == Bases{0, 2});
   REQUIRE(bases(*driver.read(Offset(3), 1 << 20, Offset(6))) == Bases{2, 4});
   // Appended, in the active segment and in one that was rolled meanwhile.
-  const auto segments = driver.log().segment_count();
+  const auto segments = driver.log().segments().size();
   for (int i = 0; i < 6; ++i) REQUIRE_OK(driver.append({.records = 2}));
-  REQUIRE(driver.log().segment_count() > segments + 1);
+  REQUIRE(driver.log().segments().size() > segments + 1);
   REQUIRE(bases(*driver.read(Offset(0), 1 << 20, driver.log().log_end())) == Bases{0, 2, 4, 6});
   driver.write();
   REQUIRE(driver.read(Offset(0))->size() == 10);
@@ -132,7 +132,7 @@ TEST_CASE("reading: from the page cache, or not at all") {
   REQUIRE_OK(plan);
   REQUIRE(read_cached(**plan, memory)->next == Offset(6));
   driver.checkpoint();
-  driver.log().release_indexes();
+  driver.release_indexes();
   const auto sealed = driver.log().plan_read(Offset(0), Offset(6), 1000);
   REQUIRE_OK(sealed);
   REQUIRE((*sealed)->index == nullptr);
@@ -147,7 +147,7 @@ TEST_CASE("reading: from the page cache, or not at all") {
 TEST_CASE("reading: indexes of sealed segments stay until they are saved, then few") {
   LogDriver driver({.segment_bytes = 100});
   for (int i = 0; i < 8; ++i) driver.put();
-  REQUIRE(driver.log().segment_count() == 8);
+  REQUIRE(driver.log().segments().size() == 8);
   const auto in_memory = [&] {
     int count = 0;
     for (std::int64_t i = 0; i < 7; ++i)
@@ -159,7 +159,7 @@ TEST_CASE("reading: indexes of sealed segments stay until they are saved, then f
   REQUIRE(in_memory() == static_cast<int>(kLoadedIndexesMax));
   REQUIRE(driver.read(Offset(0))->size() == 8);
   REQUIRE(in_memory() == static_cast<int>(kLoadedIndexesMax));
-  driver.log().release_indexes();
+  driver.release_indexes();
   REQUIRE(in_memory() == 0);
 }
 
@@ -170,7 +170,7 @@ TEST_CASE("reading: a batch whose checksum is missing is not passed over") {
   for (int i = 0; i < 6; ++i) driver.put({.records = 2, .value_bytes = 40});
   driver.log().roll();
   driver.checkpoint();
-  driver.log().release_indexes();
+  driver.release_indexes();
   const std::string path = segment_path(0, ".sum");
   auto sums = decode_sums(**read_whole_file(driver.disk(), path));
   REQUIRE(sums.size() == 6);
@@ -225,7 +225,7 @@ TEST_CASE("reading: no byte leaves without its checksums") {
     if (sealed) {
       driver.log().roll();
       driver.checkpoint();
-      driver.log().release_indexes();
+      driver.release_indexes();
     } else {
       driver.log().flush();  // the simulated disk flips what is durable in the file
       driver.commit();
@@ -281,7 +281,7 @@ TEST_CASE("timestamps: the first record that is not older") {
   }
   if (sealed) {
     driver.checkpoint();
-    driver.log().release_indexes();
+    driver.release_indexes();
   }
   for (std::int64_t wanted = 890; wanted < 7'100; wanted += 5) {
     CAPTURE(wanted);

@@ -61,7 +61,7 @@ TEST_CASE("log as a follower: has the leader's bytes, epochs and producers") {
     REQUIRE(follower.log().producers().producers() == leader.log().producers().producers());
   };
   check();
-  REQUIRE(follower.log().segment_count() > 3);
+  REQUIRE(follower.log().segments().size() > 3);
   REQUIRE_OK(follower.reopen());
   check();
 }
@@ -72,7 +72,7 @@ TEST_CASE("log as a follower: a run is one write for each segment") {
   REQUIRE_OK(driver.log().append_replicated(run, driver.now));
   const auto ops = driver.log().take_ops();
   const auto appends = appends_of(ops);
-  REQUIRE(appends.size() == driver.log().segment_count());
+  REQUIRE(appends.size() == driver.log().segments().size());
   REQUIRE(appends.size() < 5);
   std::size_t sums = 0;
   for (const AppendOp& op : appends) {
@@ -105,7 +105,7 @@ TEST_CASE("log as a follower: gaps are kept, in reads and over a restart") {
       REQUIRE(read->back().header.end_offset() == Offset(193));
     }
     REQUIRE_OK(driver.reopen());
-    REQUIRE_FALSE(driver.log().damage().has_value());
+    REQUIRE_FALSE(driver.log().corruption().has_value());
     REQUIRE(driver.log().log_end() == Offset(193));
   }
 }
@@ -179,7 +179,7 @@ TEST_CASE("log as a follower: a run that finds no space is taken back to what wa
     driver.commit();
     REQUIRE(driver.log().durable_end() == Offset(40));
     REQUIRE_OK(driver.reopen());
-    REQUIRE_FALSE(driver.log().damage().has_value());
+    REQUIRE_FALSE(driver.log().corruption().has_value());
     REQUIRE(driver.read(Offset(0))->size() == 40);
   }
 }

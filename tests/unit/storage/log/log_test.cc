@@ -130,7 +130,7 @@ TEST_CASE("log: a failed write takes back everything at and above the good end")
   const auto producers = driver.log().producers().producers();
   const auto epochs = driver.log().epochs().entries();
   const auto described = driver.log().describe();
-  const auto bytes = driver.log().bytes();
+  const auto bytes = driver.log().segments().bytes();
   const auto largest = driver.log().max_timestamp().timestamp;
 
   driver.epoch = LeaderEpoch(2);
@@ -139,17 +139,17 @@ TEST_CASE("log: a failed write takes back everything at and above the good end")
         driver.append({.value_bytes = 100, .timestamp = 9'000, .producer = 1, .sequence = i}));
     REQUIRE_OK(driver.append({.timestamp = 9'000, .producer = 2, .sequence = i}));
   }
-  REQUIRE(driver.log().segment_count() > 3);
+  REQUIRE(driver.log().segments().size() > 3);
   driver.disk().set_capacity(0);
   driver.write();
   REQUIRE(driver.log().log_end() == Offset(2));
-  REQUIRE(driver.log().bytes() == bytes);
+  REQUIRE(driver.log().segments().bytes() == bytes);
   REQUIRE(driver.log().max_timestamp().timestamp == largest);
   REQUIRE(driver.log().producers().producers() == producers);
   // The new epoch began with the first append that failed: its leader is still the leader.
   REQUIRE(driver.log().epochs().entries().size() == epochs.size() + 1);
   REQUIRE(driver.log().epochs().entries().back() == EpochEntry{LeaderEpoch(2), Offset(2)});
-  REQUIRE(driver.log().segment_count() == 2);  // the second was created before the write
+  REQUIRE(driver.log().segments().size() == 2);  // the second was created before the write
   REQUIRE_ERROR(driver.append(), ErrorCode::kNoSpace);
   const auto read = driver.read(Offset(0));
   REQUIRE_OK(read);
@@ -164,7 +164,7 @@ TEST_CASE("log: a failed write takes back everything at and above the good end")
     REQUIRE(driver.read(Offset(0))->size() == 3);
     REQUIRE_OK(driver.reopen());
     REQUIRE(driver.log().log_end() == Offset(3));
-    REQUIRE_FALSE(driver.log().damage().has_value());
+    REQUIRE_FALSE(driver.log().corruption().has_value());
   }
 }
 

@@ -51,13 +51,13 @@ struct TransactionalLog {
   void compact() {
     Log& log = driver.log();
     driver.checkpoint();
-    const Compactable what = log.compactable(driver.now, log.log_end());
+    const Compactable what = log.compactor().compactable(driver.now, log.log_end());
     if (what.segments == 0) return;
-    Compaction pass(log.plan_compaction(what, log.log_end(), driver.now), 1 << 20);
+    Compaction pass(log.compactor().begin_pass(what, log.log_end(), driver.now), 1 << 20);
     sim::FreePace pace;
     for (auto next = pass.run(driver.disk(), pace); next.value();
          next = pass.run(driver.disk(), pace)) {
-      REQUIRE(log.replace(**next));
+      REQUIRE(log.compactor().replace(**next));
       driver.commit();
     }
     log.end_compaction(pass.number(), pass.end(), driver.now);
@@ -72,7 +72,7 @@ struct TransactionalLog {
     for (Offset next = log.log_start(); next < end;) {
       const ReadPlan plan = *log.plan_read(next, end, 400).value();
       const ReadResult read = read_now(driver.disk(), plan).value();
-      std::vector<AbortedTransaction> listed = log.aborted_in(plan, read);
+      std::vector<AbortedTransaction> listed = aborted_in(log.producers(), plan, read);
       std::set<ProducerId> aborted;
       const std::vector<std::uint8_t> bytes = read.bytes.flatten();
       for (ByteView rest(bytes); !rest.empty();) {
@@ -153,7 +153,7 @@ TEST_CASE("compaction removes aborted records, and later their markers") {
   }
   t.check();
   REQUIRE(t.driver.read(Offset(0))->size() < 70);
-  REQUIRE(t.driver.log().compaction().marks.purged_end > Offset(100));
+  REQUIRE(t.driver.log().compactor().state().marks.purged_end > Offset(100));
   REQUIRE(t.driver.log().producers().aborted().unfiled().size() < 50);
 }
 
@@ -179,11 +179,11 @@ TEST_CASE("a marker goes a pass after its records, and raises the mark that copi
   write_and_compact();
   REQUIRE_FALSE(has(2));
   REQUIRE(has(3));
-  const Offset copied = t.driver.log().compaction().marks.purged_end;
+  const Offset copied = t.driver.log().compactor().state().marks.purged_end;
   REQUIRE(copied > Offset(3));
   write_and_compact();
   REQUIRE_FALSE(has(3));
-  REQUIRE(t.driver.log().compaction().marks.has_lost_deletions_for(Offset(3), copied));
+  REQUIRE(t.driver.log().compactor().state().marks.has_lost_deletions_for(Offset(3), copied));
   t.check();
 }
 

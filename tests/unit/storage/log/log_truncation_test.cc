@@ -37,7 +37,7 @@ TEST_CASE("log truncation: in a gap the log ends with the last batch before it")
     const std::int64_t expected = whole == 0 ? 0 : (whole - 1) * 10 + 3;
     REQUIRE(driver.truncate(Offset(end)) == Offset(expected));
     REQUIRE_OK(driver.reopen());
-    REQUIRE_FALSE(driver.log().damage().has_value());
+    REQUIRE_FALSE(driver.log().corruption().has_value());
     REQUIRE(driver.log().log_end() == Offset(expected));
     REQUIRE_OK(driver.log().append_replicated(make_run({{.base = 100}}), driver.now));
     driver.commit();
@@ -56,7 +56,7 @@ TEST_CASE("log truncation: down to the log start, which may lie inside a batch")
     REQUIRE_FALSE(driver.log().truncating());
     REQUIRE(driver.put().first_offset == Offset(start));
     REQUIRE_OK(driver.reopen());
-    REQUIRE_FALSE(driver.log().damage().has_value());
+    REQUIRE_FALSE(driver.log().corruption().has_value());
     REQUIRE(driver.log().log_end() == Offset(start + 1));
   }
 }
@@ -76,7 +76,7 @@ TEST_CASE("log truncation: an epoch that begins meanwhile is not forgotten by th
   {
     DirectoryLife life = open(files);
     append(life, 6);
-    const auto cut = locate_cut(files, life.log().plan_truncate(Offset(3), TimestampMs(1)));
+    const auto cut = locate_truncation(files, life.log().plan_truncate(Offset(3), TimestampMs(1)));
     REQUIRE_OK(cut);
     REQUIRE(life.log().truncate(*cut));
     life.log().start_epoch(LeaderEpoch(9));
@@ -109,7 +109,7 @@ TEST_CASE("log truncation: a run in the journal does not come back beyond the tr
       files.power_cut();
     }
     DirectoryLife life = open(files);
-    REQUIRE_FALSE(life.log().damage().has_value());
+    REQUIRE_FALSE(life.log().corruption().has_value());
     REQUIRE(life.log().log_end() == Offset(2));
   }
 }
@@ -132,18 +132,18 @@ TEST_CASE("log truncation: truncating at the corruption makes the log usable aga
   REQUIRE_OK(files.sync_directory("/d/orders-0"));
   {
     DirectoryLife life = open(files);
-    REQUIRE(life.log().damage().has_value());
-    const Offset first = life.log().damage()->first_offset;
+    REQUIRE(life.log().corruption().has_value());
+    const Offset first = life.log().corruption()->first_offset;
     REQUIRE(first > Offset(0));
     REQUIRE(life.log().acked_end() == Offset(20));
     life.truncate(first);
-    REQUIRE_FALSE(life.log().damage().has_value());
+    REQUIRE_FALSE(life.log().corruption().has_value());
     REQUIRE(life.log().log_end() == first);
     append(life, 30);
     files.power_cut();
   }
   DirectoryLife life = open(files);
-  REQUIRE_FALSE(life.log().damage().has_value());
+  REQUIRE_FALSE(life.log().corruption().has_value());
   REQUIRE(life.log().log_end() >= Offset(30));
 }
 
@@ -163,7 +163,7 @@ TEST_CASE("log truncation: it waits for a recovery point that a checkpoint could
   files.power_cut();
   files.set_capacity(std::nullopt);
   DirectoryLife life = open(files);
-  REQUIRE(!life.log().damage());
+  REQUIRE(!life.log().corruption());
   REQUIRE(life.log().log_end() >= Offset(3));
 }
 

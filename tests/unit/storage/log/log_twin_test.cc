@@ -102,7 +102,7 @@ class Pair {
   void compare() {
     Log& log = driver_.log();
     log.check_invariants();
-    REQUIRE_FALSE(log.damage().has_value());
+    REQUIRE_FALSE(log.corruption().has_value());
     REQUIRE(log.log_end().value() == twin_.end());
     REQUIRE(log.log_start().value() == twin_.start);
     compare_read();

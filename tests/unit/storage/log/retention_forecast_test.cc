@@ -31,7 +31,7 @@ TEST_CASE("retention by size deletes a record when the forecast said") {
   LogDriver driver({.segment_bytes = 100, .retention_ms = INT64_MAX, .retention_bytes = 1'000});
   driver.put();
   Log& log = driver.log();
-  const auto one_batch_a_second = static_cast<double>(log.bytes());
+  const auto one_batch_a_second = static_cast<double>(log.segments().bytes());
   driver.put();
   REQUIRE(forecast_record(log.segments(), log.config(), Offset(0), {}).deleted_by_size_in_ms ==
           kNeverMs);

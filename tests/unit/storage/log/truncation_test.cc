@@ -15,7 +15,7 @@ TEST_CASE("truncation: whole batches go, from the one that holds the offset") {
     for (int i = 0; i < 10; ++i) driver.put({.records = 2});
     if (released) {
       driver.checkpoint();
-      driver.log().release_indexes();
+      driver.release_indexes();
     }
     const auto before = *driver.read(Offset(0));
     REQUIRE(driver.truncate(Offset(end)) == Offset(end / 2 * 2));
@@ -27,7 +27,7 @@ TEST_CASE("truncation: whole batches go, from the one that holds the offset") {
     for (int i = 0; i < 10; ++i) driver.put({.records = 3, .fill = 'w'});
     REQUIRE(driver.read(Offset(0))->size() == after.size() + 10);
     REQUIRE_OK(driver.reopen());
-    REQUIRE_FALSE(driver.log().damage().has_value());
+    REQUIRE_FALSE(driver.log().corruption().has_value());
     REQUIRE(driver.read(Offset(0))->size() == after.size() + 10);
   }
 }
@@ -37,24 +37,26 @@ TEST_CASE("truncation: the log refuses appends until it is done") {
   driver.put();
   driver.put();
   const auto plan = driver.log().plan_truncate(Offset(1), driver.now);
-  const auto cut = locate_cut(driver.disk(), plan);
+  const auto cut = locate_truncation(driver.disk(), plan);
   REQUIRE_OK(cut);
   REQUIRE(driver.log().truncate(*cut));
   REQUIRE_ERROR(driver.append(), ErrorCode::kStorageError);
   driver.log().roll();  // nor does it roll
   driver.commit();
-  REQUIRE(driver.log().segment_count() == 1);
+  REQUIRE(driver.log().segments().size() == 1);
   REQUIRE(driver.put().first_offset == Offset(1));
 }
 
 TEST_CASE("truncation: a plan of another generation is turned down") {
   LogDriver driver;
   for (int i = 0; i < 4; ++i) driver.put();
-  const auto cut = locate_cut(driver.disk(), driver.log().plan_truncate(Offset(1), driver.now));
+  const auto cut =
+      locate_truncation(driver.disk(), driver.log().plan_truncate(Offset(1), driver.now));
   driver.truncate(Offset(3));
   REQUIRE_FALSE(driver.log().truncate(*cut));
   REQUIRE(driver.log().log_end() == Offset(3));
-  const auto below = locate_cut(driver.disk(), driver.log().plan_truncate(Offset(1), driver.now));
+  const auto below =
+      locate_truncation(driver.disk(), driver.log().plan_truncate(Offset(1), driver.now));
   driver.log().delete_records(Offset(2));
   REQUIRE_FALSE(driver.log().truncate(*below));
 }

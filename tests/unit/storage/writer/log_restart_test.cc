@@ -87,7 +87,7 @@ TEST_CASE("restart: the log is empty at its new start, wherever that is") {
     }
     for (int start = 0; start < 2; ++start) {
       DirectoryLife life = open(files);
-      REQUIRE_FALSE(life.log().damage().has_value());
+      REQUIRE_FALSE(life.log().corruption().has_value());
       REQUIRE(life.log().log_start() == Offset(offset));
       REQUIRE(epochs_in(files, life.log()) == std::vector<LeaderEpoch>(8, LeaderEpoch(1)));
       files.power_cut();
@@ -124,7 +124,7 @@ TEST_CASE("restart: a power cut at any call leaves the old log or the new one") 
         files.power_cut();
       }
       DirectoryLife life = open(files);
-      REQUIRE_FALSE(life.log().damage().has_value());
+      REQUIRE_FALSE(life.log().corruption().has_value());
       const bool is_new = life.log().log_start() == Offset(offset);
       REQUIRE((is_new || !is_done));
       REQUIRE(life.log().log_end() == Offset(is_new ? offset : 16));
@@ -159,16 +159,16 @@ TEST_CASE("restart: damage is known until then, and one generation of it is kept
     for (int start = 0; start < 3; ++start) {
       CAPTURE(start);
       const DirectoryLife life = open(files);
-      REQUIRE(life.logs()[0]->damage().has_value());
-      REQUIRE(life.logs()[0]->damage()->file == damaged);
+      REQUIRE(life.logs()[0]->corruption().has_value());
+      REQUIRE(life.logs()[0]->corruption()->file == damaged);
       files.power_cut();
     }
     DirectoryLife life = open(files);
     const Offset end = life.log().acked_end();
-    const auto behind = life.log().damage()->behind.size();
+    const auto behind = life.log().corruption()->behind.size();
     REQUIRE(behind > 0);
     life.log().restart_at(end);
-    REQUIRE_FALSE(life.log().damage().has_value());
+    REQUIRE_FALSE(life.log().corruption().has_value());
     life.commit();
     REQUIRE_FALSE(life.log().truncating());
     const auto kept = names_with(files, ".log.damaged-");
@@ -186,7 +186,7 @@ TEST_CASE("restart: one overtakes another, and a truncation") {
     DirectoryLife life = open(files);
     append(life, 10, 3);
     Log& log = life.log();
-    const auto cut = locate_cut(files, log.plan_truncate(Offset(6), TimestampMs(1)));
+    const auto cut = locate_truncation(files, log.plan_truncate(Offset(6), TimestampMs(1)));
     REQUIRE_OK(cut);
     REQUIRE(log.truncate(*cut));
     life.write();

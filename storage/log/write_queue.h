@@ -1,0 +1,48 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "storage/segment/log_segment.h"
+#include "storage/write_op.h"
+
+namespace millrace::storage {
+
+/// The operations that a Log and its parts have for the directory's writer, in order, and the
+/// generation in which they make them (see LogRef). Owner: the Log.
+class WriteQueue {
+ public:
+  explicit WriteQueue(const TopicPartitionId& id) : ref_{id} {}
+
+  [[nodiscard]] const LogRef& ref() const { return ref_; }
+  [[nodiscard]] bool empty() const { return ops_.empty(); }
+
+  void add(WriteOp&& op) { ops_.push_back(std::move(op)); }
+  void replace_file(std::string path, std::string_view text) {
+    add(ReplaceFileOp{ref_, std::move(path), {text.begin(), text.end()}});
+  }
+  /// For `is_awaited`, see SealSegmentOp.
+  void save_indexes(const LogSegment& segment, bool is_awaited) {
+    add(SealSegmentOp{ref_, segment.files, segment.bytes, segment.index->encode_offsets(),
+                      segment.index->encode_times(), is_awaited});
+  }
+  void delete_files(std::vector<std::string> paths, Offset log_start) {
+    if (!paths.empty()) add(DeleteSegmentsOp{ref_, {}, log_start, std::move(paths)});
+  }
+  std::vector<WriteOp> take() { return std::exchange(ops_, {}); }
+
+  void begin_generation() { ++ref_.generation; }
+  /// Begins a generation, and drops the operations that the writer would drop.
+  void on_write_failed() {
+    begin_generation();
+    std::erase_if(ops_, [](const WriteOp& op) { return !survives_failure(op); });
+  }
+
+ private:
+  LogRef ref_;
+  std::vector<WriteOp> ops_;
+};
+
+}  // namespace millrace::storage
