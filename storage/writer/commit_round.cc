@@ -13,7 +13,7 @@ struct DirectoryWriter::RoundLog {
   std::optional<TruncateOp> truncation;
   std::vector<DeleteSegmentsOp> deletions;
   std::vector<ReplaceSegmentsOp> replacements;
-  std::optional<Restart> restart;
+  std::optional<PendingRestart> restart;
 };
 
 class DirectoryWriter::Round final : public CommitRound {
@@ -44,7 +44,7 @@ class DirectoryWriter::Round final : public CommitRound {
 };
 
 std::unique_ptr<CommitRound> DirectoryWriter::start_round() {
-  if (round_out_ || fenced_ || waiting_.empty()) return nullptr;
+  if (is_round_running_ || fenced_ || waiting_.empty()) return nullptr;
   // Enough for the smallest journal to take a round into each half.
   const std::uint64_t budget = std::min(kJournalRoundBytesMax, journal_.record_bytes_max() / 2);
   auto round = std::make_unique<Round>(files_, journal_);
@@ -52,9 +52,9 @@ std::unique_ptr<CommitRound> DirectoryWriter::start_round() {
   std::size_t scarce_syncs = 0;
   std::vector<TopicPartitionId> taken;
   for (const TopicPartitionId& id : waiting_) {
-    LogState& log = logs_.at(id);
+    WriterLog& log = logs_.at(id);
     // What a checkpoint took along is not saved before it is done: a flush has to wait for it.
-    if (log.flushing && checkpoint_out_) continue;
+    if (log.flushing && is_checkpoint_running_) continue;
     const bool fits_journal = !log.flushing && log.pending_bytes <= kJournalBytesPerFileMax &&
                               journal_bytes_used + log.pending_bytes <= budget;
     const bool saves_bandwidth = fits_journal && is_bandwidth_scarce_ &&
@@ -84,7 +84,7 @@ std::unique_ptr<CommitRound> DirectoryWriter::start_round() {
     move_into(into.compactions, log.pending.compactions);
     // What was written in memory durability is not synced by a round that nobody asked for it.
     const Offset written = log.restart ? log.restart->record.offset : log.written_end;
-    const Offset end = log.flushing || !log.written_unasked ? written : log.durable_end;
+    const Offset end = log.flushing || !log.has_memory_writes ? written : log.durable_end;
     into.ends.push_back({id, end});
     if (through_journal) move_into(into.extents, log.pending.extents);
     if (log.flushing) take_everything(id, log, *round);
@@ -107,24 +107,24 @@ std::unique_ptr<CommitRound> DirectoryWriter::start_round() {
     return nullptr;
   }
   for (const TopicPartitionId& id : taken) {
-    LogState& log = logs_.at(id);
+    WriterLog& log = logs_.at(id);
     log.pending = {};
     log.pending_bytes = 0;
-    if (std::exchange(log.flushing, false)) log.written_unasked = false;
+    if (std::exchange(log.flushing, false)) log.has_memory_writes = false;
     log.dirty.clear();
     waiting_.erase(id);
   }
   if (!round->record.extents.empty()) ++counters_.journal_rounds;
   counters_.round_syncs += round->sync_files.size() + round->sync_directories.size() + 1;
   counters_.journal_bytes += journal_bytes(round->record);
-  round_out_ = true;
+  is_round_running_ = true;
   return round;
 }
 
 /// The record of a flush names an end: it brings the sums of everything below, and the round syncs
 /// it. What a truncation in the same round cuts is not part of it: its sums would be taken for
 /// those of the batches that come in its place.
-void DirectoryWriter::take_everything(const TopicPartitionId& id, LogState& log, Round& round) {
+void DirectoryWriter::take_everything(const TopicPartitionId& id, WriterLog& log, Round& round) {
   const auto is_cut = [&](Offset base, const SumEntry& entry) {
     if (!log.truncation) return false;
     const Offset cut_base = log.truncation->segment->base_offset;
@@ -160,22 +160,22 @@ void DirectoryWriter::give_back(Round& round) {
 
 void DirectoryWriter::finish_round(std::unique_ptr<CommitRound> done) {
   auto& round = static_cast<Round&>(*done);
-  round_out_ = false;
+  is_round_running_ = false;
   ++counters_.rounds;
   if (!check(round.status)) return;
   for (RoundLog& each : round.logs) {
     const auto found = logs_.find(each.ref.id);
     if (found == logs_.end()) continue;
-    LogState& log = found->second;
+    WriterLog& log = found->second;
     if (each.restart) {
-      restarts_.push_back(std::move(*each.restart));
+      file_changes_.add(std::move(*each.restart));
       continue;
     }
     // A cut that came while the round was out took back part of what it made durable.
     log.durable_end = std::max(log.durable_end, std::min(each.end, log.written_end));
-    for (auto& deletion : each.deletions) deletions_.push_back(std::move(deletion));
-    for (auto& replacement : each.replacements) replacements_.push_back(std::move(replacement));
-    if (each.truncation) truncations_.push_back(std::move(*each.truncation));
+    for (auto& deletion : each.deletions) file_changes_.add(std::move(deletion));
+    for (auto& replacement : each.replacements) file_changes_.add(std::move(replacement));
+    if (each.truncation) file_changes_.add(std::move(*each.truncation));
     events_.push_back(LogDurable{each.ref, std::min(each.end, log.written_end), each.log_start});
   }
   change_files();

@@ -1,14 +1,19 @@
 #include "storage/writer/directory_writer.h"
 
 #include <algorithm>
-#include <array>
 
-#include "storage/segment/sum.h"
 #include "storage/whole_file.h"
+#include "storage/writer/log_restart.h"
 
 namespace millrace::storage {
 
 namespace {
+
+/// A checkpoint begins when the journal file in use is this full and the other one is not free yet:
+/// soon after the turn, so that the rounds have nearly a whole file to go on with meanwhile.
+constexpr double kCheckpointFill = 0.05;
+/// ... or when so many small files wait for one.
+constexpr std::size_t kDeferredFilesMax = 8192;
 
 /// Where in its file a partition's pieces of write-back end, from 0 to below kWriteBackBytes:
 /// evenly apart for the partitions of one topic.
@@ -26,32 +31,29 @@ DirectoryWriter::DirectoryWriter(FileSystem& files, std::string directory, Journ
     : files_(files),
       directory_(std::move(directory)),
       journal_(std::move(journal)),
-      deleted_files_(files, std::move(unlink_later)) {}
+      offset_checkpoints_(files, directory_, logs_),
+      file_changes_(files, logs_, deferred_, offset_checkpoints_, std::move(unlink_later)) {}
 
 DirectoryWriter::~DirectoryWriter() = default;
 
 void DirectoryWriter::add_log(const OpenLog& log) {
-  LogState state;
+  WriterLog state;
   state.directory = log.directory;
   state.written_end = state.durable_end = log.durable_end;
   state.log_start = log.log_start;
   state.checkpointed_end = log.durable_end;
   state.high_watermark = state.stored_high_watermark = log.high_watermark;
   logs_[log.id] = std::move(state);
-  // The same partition was here before, and the file may still have what was committed then.
-  if (gone_.contains(log.id)) check(write_high_watermarks());
+  check(offset_checkpoints_.on_log_added(log.id));
 }
 
 void DirectoryWriter::remove_log(const TopicPartitionId& id) {
   const auto found = logs_.find(id);
   if (found == logs_.end()) return;
-  forget_deferred(found->second.directory);
+  erase_directory(deferred_, found->second.directory);
   waiting_.erase(id);
-  gone_.insert(id);
-  std::erase_if(deletions_, [&](const DeleteSegmentsOp& op) { return op.log.id == id; });
-  std::erase_if(replacements_, [&](const ReplaceSegmentsOp& op) { return op.log.id == id; });
-  std::erase_if(truncations_, [&](const TruncateOp& op) { return op.log.id == id; });
-  std::erase_if(restarts_, [&](const Restart& restart) { return restart.record.id == id; });
+  offset_checkpoints_.on_log_removed(id);
+  file_changes_.on_log_removed(id);
   logs_.erase(found);
 }
 
@@ -73,11 +75,6 @@ bool DirectoryWriter::note_removed(const TopicPartitionId& id) {
   return true;
 }
 
-void DirectoryWriter::forget_deferred(const std::string& directory) {
-  std::erase_if(deferred_,
-                [&](const auto& file) { return file.first.starts_with(directory + "/"); });
-}
-
 void DirectoryWriter::submit(WriteOp op) {
   if (fenced_) return;
   const LogRef ref = std::visit([](const auto& each) { return each.log; }, op);
@@ -90,22 +87,7 @@ void DirectoryWriter::submit(WriteOp op) {
   std::visit([&](auto& each) { execute(found->second, each); }, op);
 }
 
-DirectoryWriter::SegmentState* DirectoryWriter::segment(
-    LogState& log, const std::shared_ptr<SegmentFiles>& files) {
-  SegmentState& state = log.segments[files->base_offset];
-  state.files = files;
-  if (!files->log) {
-    auto opened = files_.open(files->path(".log"), OpenMode::kReadWrite);
-    if (!opened) {
-      fence(opened.error());
-      return nullptr;
-    }
-    files->log = std::move(*opened);
-  }
-  return &state;
-}
-
-void DirectoryWriter::execute(LogState& log, CreateSegmentOp& op) {
+void DirectoryWriter::execute(WriterLog& log, CreateSegmentOp& op) {
   auto opened = files_.open(op.segment->path(".log"), OpenMode::kCreateReadWrite);
   if (!opened) return fence(opened.error());
   op.segment->log = std::move(*opened);
@@ -116,9 +98,10 @@ void DirectoryWriter::execute(LogState& log, CreateSegmentOp& op) {
     (void)op.segment->log->allocate(0, op.preallocate_bytes, true).has_value();
 }
 
-void DirectoryWriter::execute(LogState& log, AppendOp& op) {
-  SegmentState* state = segment(log, op.segment);
-  if (state == nullptr) return;
+void DirectoryWriter::execute(WriterLog& log, AppendOp& op) {
+  const auto opened = log.open_segment(files_, op.segment);
+  if (!opened) return fence(opened.error());
+  WriterSegment* const state = *opened;
   std::vector<ByteView> pieces;
   pieces.reserve(op.bytes.pieces().size());
   for (const auto& piece : op.bytes.pieces()) pieces.push_back(piece.view());
@@ -138,11 +121,11 @@ void DirectoryWriter::execute(LogState& log, AppendOp& op) {
     events_.push_back(LogWritten{op.log, op.end_offset});
   }
   if (op.durability == Durability::kMemory) {
-    log.written_unasked = true;
+    log.has_memory_writes = true;
     return;
   }
-  // After a switch from memory a round has to bring along what was never asked to be durable.
-  log.flushing = log.flushing || log.written_unasked;
+  // After a switch from Durability::kMemory, the round has to sync the earlier writes too.
+  log.flushing = log.flushing || log.has_memory_writes;
   const TopicPartitionId id = op.log.id;
   const Offset base = op.segment->base_offset;
   if (log.pending.sums.empty() || log.pending.sums.back().segment_base != base)
@@ -159,7 +142,7 @@ void DirectoryWriter::execute(LogState& log, AppendOp& op) {
   want_round(id, log, op.log);
 }
 
-void DirectoryWriter::maybe_start_write_back(const TopicPartitionId& id, SegmentState& segment) {
+void DirectoryWriter::maybe_start_write_back(const TopicPartitionId& id, WriterSegment& segment) {
   const std::uint64_t shift = write_back_shift(id);
   const auto pieces_to = [&](std::uint64_t end) { return (end + shift) / kWriteBackBytes; };
   if (pieces_to(segment.written_to) == pieces_to(segment.write_back_to)) return;
@@ -168,17 +151,18 @@ void DirectoryWriter::maybe_start_write_back(const TopicPartitionId& id, Segment
   segment.write_back_to = segment.written_to;
 }
 
-void DirectoryWriter::write_failed(LogState& log, const AppendOp& op, const Error& error) {
+void DirectoryWriter::write_failed(WriterLog& log, const AppendOp& op, const Error& error) {
   if (error.code != ErrorCode::kNoSpace) return fence(error);
-  // Whatever part of it was written goes again; cutting needs no space.
+  // A partial write is removed; truncating needs no space.
   if (!check(op.segment->log->truncate(op.position))) return;
   log.generation_min = op.log.generation + 1;
   events_.push_back(LogWriteFailed{op.log, error, log.written_end});
 }
 
-void DirectoryWriter::execute(LogState& log, SealSegmentOp& op) {
-  SegmentState* state = segment(log, op.segment);
-  if (state == nullptr) return;
+void DirectoryWriter::execute(WriterLog& log, SealSegmentOp& op) {
+  const auto opened = log.open_segment(files_, op.segment);
+  if (!opened) return fence(opened.error());
+  WriterSegment* const state = *opened;
   deferred_[op.segment->path(".index")] = std::move(op.offset_index);
   deferred_[op.segment->path(".timeindex")] = std::move(op.time_index);
   state->unsynced = true;
@@ -186,25 +170,19 @@ void DirectoryWriter::execute(LogState& log, SealSegmentOp& op) {
   checkpoint_awaited_ = checkpoint_awaited_ || op.is_awaited;
 }
 
-void DirectoryWriter::execute(LogState&, ReplaceFileOp& op) {
+void DirectoryWriter::execute(WriterLog&, ReplaceFileOp& op) {
   deferred_[op.path] = std::move(op.content);
   events_.push_back(FileReplaced{op.log, op.path});
 }
 
-/// Removes a file that may exist, or may wait to be written.
-Status DirectoryWriter::discard(const std::string& path) {
-  deferred_.erase(path);
-  return deleted_files_.remove(path);
-}
-
-void DirectoryWriter::execute(LogState& log, DeleteSegmentsOp& op) {
+void DirectoryWriter::execute(WriterLog& log, DeleteSegmentsOp& op) {
   if (log.restarting) return;  // nothing is left to delete, and the log may begin lower
   if (const auto snapshot = deferred_.find(op.urgent_snapshot); snapshot != deferred_.end()) {
     const Status written = replace_whole_file(files_, snapshot->first, snapshot->second);
     // On a full disk the deletion goes on, as it frees space, and a checkpoint writes the snapshot.
     if (!written && written.error().code != ErrorCode::kNoSpace) return fence(written.error());
     // A running checkpoint may still write an older snapshot of the same name over this one.
-    if (written && !checkpoint_out_) deferred_.erase(snapshot);
+    if (written && !is_checkpoint_running_) deferred_.erase(snapshot);
   }
   log.log_start = std::max(log.log_start, op.log_start);
   log.pending.starts.push_back({op.log.id, log.log_start});
@@ -212,17 +190,17 @@ void DirectoryWriter::execute(LogState& log, DeleteSegmentsOp& op) {
   log.deletions.push_back(std::move(op));
 }
 
-void DirectoryWriter::execute(LogState& log, FlushOp& op) {
+void DirectoryWriter::execute(WriterLog& log, FlushOp& op) {
   if (log.restarting) return;  // nothing is left to sync
   log.flushing = true;
   want_round(op.log.id, log, op.log);
 }
 
-void DirectoryWriter::execute(LogState& log, NoteHighWatermarkOp& op) {
+void DirectoryWriter::execute(WriterLog& log, NoteHighWatermarkOp& op) {
   log.high_watermark = op.high_watermark;
 }
 
-void DirectoryWriter::execute(LogState& log, ReplaceSegmentsOp& op) {
+void DirectoryWriter::execute(WriterLog& log, ReplaceSegmentsOp& op) {
   const Offset base = op.segment ? op.segment->base_offset : Offset(0);
   const Offset end = op.segment ? op.end : base;
   log.pending.compactions.push_back({op.log.id, base, end, op.number, op.marks});
@@ -230,13 +208,72 @@ void DirectoryWriter::execute(LogState& log, ReplaceSegmentsOp& op) {
   if (op.segment) log.replacements.push_back(std::move(op));
 }
 
-void DirectoryWriter::want_round(const TopicPartitionId& id, LogState& log, const LogRef& ref) {
+void DirectoryWriter::execute(WriterLog& log, TruncateOp& op) {
+  want_round(op.log.id, log, op.log);
+  log.queue_truncation(std::move(op));
+}
+
+void DirectoryWriter::execute(WriterLog& log, RestartOp& op) {
+  const auto done = restarts_done(files_, log.directory);
+  if (!done) return fence(done.error());
+  want_round(op.log.id, log, op.log);
+  log.queue_restart(std::move(op), *done);
+}
+
+/// A log that has more segments to delete requests another round, after which deletion continues.
+void DirectoryWriter::change_files() {
+  if (!quiet() || fenced_ || !check(file_changes_.apply(events_))) return;
+  for (const DeleteSegmentsOp& op : file_changes_.deletions()) waiting_.insert(op.log.id);
+}
+
+bool DirectoryWriter::wants_checkpoint() const {
+  if (is_checkpoint_running_ || fenced_) return false;
+  const bool low = journal_.fill() > kCheckpointFill && !journal_.other_is_free();
+  const bool much = counters_.bytes_written - bytes_checkpointed_ >= kCheckpointEveryBytes;
+  return checkpoint_awaited_ || journal_full_ || file_changes_.lacks_space() || low || much ||
+         deferred_.size() > kDeferredFilesMax;
+}
+
+std::unique_ptr<Checkpoint> DirectoryWriter::start_checkpoint() {
+  if (is_checkpoint_running_ || fenced_) return nullptr;
+  is_checkpoint_running_ = true;
+  bytes_checkpointed_ = counters_.bytes_written;
+  releasable_filling_ =
+      file_changes_.needs_journal() ? std::nullopt : std::optional(journal_.filling());
+  // A compaction that waits for the checkpoint will return the space that this borrows.
+  const bool may_borrow = std::exchange(checkpoint_awaited_, false);
+  return std::make_unique<Checkpoint>(files_, logs_, std::exchange(deferred_, {}),
+                                      may_borrow ? directory_ : "");
+}
+
+void DirectoryWriter::finish_checkpoint(std::unique_ptr<Checkpoint> checkpoint) {
+  is_checkpoint_running_ = false;
+  ++counters_.checkpoints;
+  complete_checkpoint(*checkpoint);
+  change_files();
+}
+
+/// After a lack of space the journal keeps its records, and the next checkpoint tries again.
+void DirectoryWriter::complete_checkpoint(Checkpoint& checkpoint) {
+  if (const Status& status = checkpoint.status(); !status) {
+    if (status.error().code != ErrorCode::kNoSpace) return fence(status.error());
+    return checkpoint.restore(logs_, deferred_);
+  }
+  checkpoint.complete(logs_, events_);
+  const Status written = offset_checkpoints_.write_all();
+  if (!written && written.error().code == ErrorCode::kNoSpace) return;
+  if (!check(written) || !releasable_filling_) return;
+  journal_.release_before(*releasable_filling_);
+  journal_full_ = false;
+}
+
+void DirectoryWriter::want_round(const TopicPartitionId& id, WriterLog& log, const LogRef& ref) {
   log.ref = ref;
   waiting_.insert(id);
 }
 
 bool DirectoryWriter::idle() const {
-  return waiting_.empty() && !round_out_ && !checkpoint_out_;
+  return waiting_.empty() && !is_round_running_ && !is_checkpoint_running_;
 }
 
 void DirectoryWriter::fence(const Error& error) {

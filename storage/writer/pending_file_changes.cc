@@ -1,3 +1,5 @@
+#include "storage/writer/pending_file_changes.h"
+
 #include <algorithm>
 
 #include "storage/compaction/compaction_state.h"
@@ -5,96 +7,47 @@
 #include "storage/compaction/segment_swap.h"
 #include "storage/segment/sum.h"
 #include "storage/whole_file.h"
-#include "storage/writer/directory_writer.h"
 #include "storage/writer/log_restart.h"
 
-/// How a DirectoryWriter truncates, restarts, deletes and replaces segments. The journal records
-/// each change first, or a crash in the middle would look like corruption. The files change when
-/// that commit round is done.
 namespace millrace::storage {
 
-void DirectoryWriter::execute(LogState& log, TruncateOp& op) {
-  const auto above = [&](Offset base, std::uint64_t position) {
-    return base > op.segment->base_offset ||
-           (base == op.segment->base_offset && position >= op.size);
-  };
-  std::erase_if(log.pending.extents, [&](const JournalExtent& extent) {
-    return above(extent.segment_base, extent.position);
-  });
-  for (JournalExtent& extent : log.pending.extents) {
-    if (extent.segment_base == op.segment->base_offset) extent.cut(op.size, op.end_offset);
-  }
-  for (auto& sums : log.pending.sums) {
-    std::erase_if(sums.entries,
-                  [&](const SumEntry& entry) { return above(sums.segment_base, entry.position); });
-  }
-  log.written_end = op.end_offset;
-  log.durable_end = std::min(log.durable_end, op.end_offset);
-  log.high_watermark = std::min(log.high_watermark, op.end_offset);
-  log.pending.cuts.push_back({op.log.id, op.segment->base_offset, op.size, op.end_offset});
-  want_round(op.log.id, log, op.log);
-  log.truncation = std::move(op);
+void PendingFileChanges::on_log_removed(const TopicPartitionId& id) {
+  std::erase_if(deletions_, [&](const DeleteSegmentsOp& op) { return op.log.id == id; });
+  std::erase_if(replacements_, [&](const ReplaceSegmentsOp& op) { return op.log.id == id; });
+  std::erase_if(truncations_, [&](const TruncateOp& op) { return op.log.id == id; });
+  std::erase_if(restarts_, [&](const PendingRestart& restart) { return restart.record.id == id; });
 }
 
-/// Drops the work that waits for a commit round, since its records are being removed. What a
-/// checkpoint has to save stays until the files change: a power cut before the round leaves the old
-/// log.
-void DirectoryWriter::execute(LogState& log, RestartOp& op) {
-  const auto done = restarts_done(files_, log.directory);
-  if (!done) return fence(done.error());
-  if (log.restart && !op.damaged_from) op.damaged_from = log.restart->op.damaged_from;
-  log.pending = {};
-  log.pending_bytes = 0;
-  log.dirty.clear();
-  log.deletions.clear();
-  log.replacements.clear();
-  log.truncation.reset();
-  log.flushing = log.written_unasked = false;
-  log.restarts = std::max(log.restarts, *done) + 1;
-  const Offset offset = op.segment->base_offset;
-  log.high_watermark = std::min(log.high_watermark, offset);
-  const JournalRestart record{op.log.id, offset, log.restarts, op.damaged_from.value_or(kNoOffset)};
-  log.pending.restarts.push_back(record);
-  log.restarting = true;
-  want_round(op.log.id, log, op.log);
-  log.restart = Restart{std::move(op), record};
+Status PendingFileChanges::apply(std::vector<WriterEvent>& events) {
+  RETURN_IF_ERROR(apply_deletions());
+  const Status applied = apply_other_changes(events);
+  lacks_space_ = !applied && applied.error().code == ErrorCode::kNoSpace;
+  return lacks_space_ ? Status() : applied;
 }
 
-/// Applies the file changes that commit rounds have recorded. They wait for a checkpoint in
-/// progress, which may still save checksums of the affected files or sync them.
-void DirectoryWriter::change_files() {
-  if (!quiet() || fenced_) return;
-  if (!check(make_deletions())) return;
-  const Status made = make_changes();
-  changes_lack_space_ = !made && made.error().code == ErrorCode::kNoSpace;
-  if (!changes_lack_space_) check(made);
-}
-
-/// A log that has more segments to delete requests another round, after which deletion continues.
-Status DirectoryWriter::make_deletions() {
+Status PendingFileChanges::apply_deletions() {
   std::size_t budget = kDeletionsPerRoundMax;
   for (DeleteSegmentsOp& op : std::exchange(deletions_, {})) {
-    LogState& log = logs_.at(op.log.id);
+    WriterLog& log = logs_.at(op.log.id);
     // A truncation, restart or compaction may use the same names again.
     std::size_t unlimited = SIZE_MAX;
-    RETURN_IF_ERROR(
-        remove_segments(log, op, has_other_file_changes(op.log.id) ? unlimited : budget));
+    RETURN_IF_ERROR(remove_segments(log, op, has_other_changes(op.log.id) ? unlimited : budget));
     if (op.segments.empty() && op.stale_files.empty()) continue;
-    want_round(op.log.id, log, log.ref);
     deletions_.push_back(std::move(op));
   }
   return {};
 }
 
-bool DirectoryWriter::has_other_file_changes(const TopicPartitionId& id) const {
+bool PendingFileChanges::has_other_changes(const TopicPartitionId& id) const {
   const auto is_of_log = [&](const auto& op) { return op.log.id == id; };
   return std::ranges::any_of(replacements_, is_of_log) ||
          std::ranges::any_of(truncations_, is_of_log) ||
-         std::ranges::any_of(restarts_, is_of_log, &Restart::op);
+         std::ranges::any_of(restarts_, is_of_log, &PendingRestart::op);
 }
 
 /// Removes files, the oldest segment first, erases them from `op` and subtracts them from `budget`.
-Status DirectoryWriter::remove_segments(LogState& log, DeleteSegmentsOp& op, std::size_t& budget) {
+Status PendingFileChanges::remove_segments(WriterLog& log, DeleteSegmentsOp& op,
+                                           std::size_t& budget) {
   const std::size_t count = std::min(budget, op.segments.size());
   budget -= count;
   for (const auto& files : std::span(op.segments).first(count)) {
@@ -108,56 +61,47 @@ Status DirectoryWriter::remove_segments(LogState& log, DeleteSegmentsOp& op, std
   return {};
 }
 
-/// Each change can be repeated if it was interrupted.
-Status DirectoryWriter::make_changes() {
+Status PendingFileChanges::apply_other_changes(std::vector<WriterEvent>& events) {
   for (; !replacements_.empty(); replacements_.erase(replacements_.begin())) {
     const ReplaceSegmentsOp& op = replacements_.front();
-    const auto found = logs_.find(op.log.id);
-    if (found == logs_.end()) continue;
-    RETURN_IF_ERROR(make_replacement(found->second, op));
-    events_.push_back(SegmentsReplaced{op.log, op.segment});
+    RETURN_IF_ERROR(apply_replacement(logs_.at(op.log.id), op));
+    events.push_back(SegmentsReplaced{op.log, op.segment});
   }
   RETURN_IF_ERROR(lower_checkpoints());
   for (; !truncations_.empty(); truncations_.erase(truncations_.begin())) {
     const TruncateOp& op = truncations_.front();
-    const auto found = logs_.find(op.log.id);
-    if (found == logs_.end()) continue;
-    RETURN_IF_ERROR(apply_truncation(found->second, op));
-    events_.push_back(LogTruncated{op.log, op.end_offset});
+    RETURN_IF_ERROR(apply_truncation(logs_.at(op.log.id), op));
+    events.push_back(LogTruncated{op.log, op.end_offset});
   }
   for (; !restarts_.empty(); restarts_.erase(restarts_.begin())) {
-    const Restart& restart = restarts_.front();
-    const auto found = logs_.find(restart.op.log.id);
-    if (found == logs_.end()) continue;
-    RETURN_IF_ERROR(make_restart(found->second, restart));
-    events_.push_back(LogTruncated{restart.op.log, restart.record.offset});
+    const PendingRestart& restart = restarts_.front();
+    RETURN_IF_ERROR(apply_restart(logs_.at(restart.op.log.id), restart));
+    events.push_back(LogTruncated{restart.op.log, restart.record.offset});
   }
   return {};
 }
 
 /// The checkpoint files must never hold an offset beyond the end of a log. For a log that restarts,
 /// the journal records how far it is checkpointed.
-Status DirectoryWriter::lower_checkpoints() {
-  bool ends_too_high = changes_lack_space_;  // lowered in memory, perhaps not in the file
+Status PendingFileChanges::lower_checkpoints() {
+  bool ends_too_high = lacks_space_;  // lowered in memory, perhaps not in the file
   bool high_watermarks_too_high = false;
   const auto lower = [&](const TopicPartitionId& id, Offset end, bool is_restart) {
-    const auto found = logs_.find(id);
-    if (found == logs_.end()) return;
-    LogState& log = found->second;
+    WriterLog& log = logs_.at(id);
     high_watermarks_too_high = high_watermarks_too_high || log.stored_high_watermark > end;
     if (is_restart || log.checkpointed_end <= end) return;
     log.checkpointed_end = end;
     ends_too_high = true;
   };
   for (const TruncateOp& op : truncations_) lower(op.log.id, op.end_offset, false);
-  for (const Restart& restart : restarts_) lower(restart.record.id, restart.record.offset, true);
-  if (ends_too_high) return write_checkpoints();
-  return high_watermarks_too_high ? write_high_watermarks() : Status();
+  for (const PendingRestart& restart : restarts_)
+    lower(restart.record.id, restart.record.offset, true);
+  if (ends_too_high) return checkpoints_.write_all();
+  return high_watermarks_too_high ? checkpoints_.write_high_watermarks() : Status();
 }
 
-Status DirectoryWriter::apply_truncation(LogState& log, const TruncateOp& op) {
-  SegmentState* state = segment(log, op.segment);
-  if (state == nullptr) return fail(*fenced_);
+Status PendingFileChanges::apply_truncation(WriterLog& log, const TruncateOp& op) {
+  ASSIGN_OR_RETURN(WriterSegment* const state, log.open_segment(files_, op.segment));
   // The last segment first: whatever a crash leaves has no hole.
   for (auto files = op.removed.rbegin(); files != op.removed.rend(); ++files) {
     for (const char* suffix : kRemovalOrder) RETURN_IF_ERROR(discard((*files)->path(suffix)));
@@ -184,7 +128,7 @@ Status DirectoryWriter::apply_truncation(LogState& log, const TruncateOp& op) {
   return files_.sync_directory(log.directory);
 }
 
-Status DirectoryWriter::make_replacement(LogState& log, const ReplaceSegmentsOp& op) {
+Status PendingFileChanges::apply_replacement(WriterLog& log, const ReplaceSegmentsOp& op) {
   for (const auto& files : op.replaced) {
     log.segments.erase(files->base_offset);
     for (const char* suffix : kSegmentSuffixes) deferred_.erase(files->path(suffix));
@@ -197,7 +141,7 @@ Status DirectoryWriter::make_replacement(LogState& log, const ReplaceSegmentsOp&
   return {};
 }
 
-Status DirectoryWriter::truncate_checksums(SegmentState& segment, std::uint64_t size) {
+Status PendingFileChanges::truncate_checksums(WriterSegment& segment, std::uint64_t size) {
   std::erase_if(segment.unsaved_sums,
                 [&](const SumEntry& entry) { return entry.position >= size; });
   const std::string path = segment.files->path(".sum");
@@ -213,17 +157,23 @@ Status DirectoryWriter::truncate_checksums(SegmentState& segment, std::uint64_t 
   return file->sync();
 }
 
-Status DirectoryWriter::make_restart(LogState& log, const Restart& restart) {
+Status PendingFileChanges::apply_restart(WriterLog& log, const PendingRestart& restart) {
   // First, so that no checkpoint looks for files that are gone when this has to be done again.
-  forget_deferred(log.directory);
+  erase_directory(deferred_, log.directory);
   log.segments.clear();
   log.new_files = log.directory_unsynced = false;
   const Offset offset = restart.record.offset;
   log.written_end = log.durable_end = log.log_start = log.checkpointed_end = offset;
   RETURN_IF_ERROR(restart_files(files_, log.directory, restart.record, deleted_files_));
-  if (segment(log, restart.op.segment) == nullptr) return fail(*fenced_);
+  RETURN_IF_ERROR(log.open_segment(files_, restart.op.segment));
   log.restarting = log.restart.has_value();  // another one may wait for its round
   return {};
+}
+
+/// Removes a file that may exist, or may wait to be written.
+Status PendingFileChanges::discard(const std::string& path) {
+  deferred_.erase(path);
+  return deleted_files_.remove(path);
 }
 
 }  // namespace millrace::storage

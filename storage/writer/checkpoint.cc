@@ -1,0 +1,132 @@
+#include "storage/writer/checkpoint.h"
+
+#include <algorithm>
+#include <array>
+
+#include "storage/segment/sum.h"
+#include "storage/whole_file.h"
+#include "storage/writer/space_reserve.h"
+
+namespace millrace::storage {
+
+Checkpoint::Checkpoint(FileSystem& files, WriterLogs& logs, DeferredFiles deferred,
+                       std::string reserve_directory)
+    : files_(files),
+      deferred_(std::move(deferred)),
+      reserve_directory_(std::move(reserve_directory)) {
+  for (auto& [id, log] : logs) {
+    for (auto& [base, state] : log.segments) {
+      if (!state.unsynced && state.unsaved_sums.empty()) continue;
+      if (!state.files->log) continue;
+      parts_.push_back({id, state.files, std::exchange(state.unsaved_sums, {}),
+                        std::exchange(state.sealed_at, std::nullopt), state.written_to});
+      state.unsynced = false;
+    }
+    if (std::exchange(log.directory_unsynced, false)) directories_.insert(log.directory);
+    synced_ends_[id] = log.written_end;
+  }
+}
+
+void Checkpoint::run(const RunAll& run_all) {
+  constexpr std::uint64_t kFirstLoanBytes = 128 << 10;
+  bool lacks_space = attempt(run_all);
+  if (!lacks_space || reserve_directory_.empty()) return;
+  for (auto bytes = kFirstLoanBytes;
+       lacks_space && borrow_from_reserve(files_, reserve_directory_, bytes); bytes *= 2)
+    lacks_space = attempt(run_all);
+  if (lacks_space) refill_reserve(files_, reserve_directory_);
+}
+
+/// Returns whether the attempt lacked space, and may be tried again.
+bool Checkpoint::attempt(const RunAll& run_all) {
+  status_ = write_and_sync(run_all);
+  if (status_ || status_.error().code != ErrorCode::kNoSpace) return false;
+  const Status undone = undo_checksums();
+  if (!undone) status_ = undone;
+  return undone.has_value();
+}
+
+/// Writes everything before it syncs anything: write-back that has begun for all files takes half
+/// the time of one after the other, because the file system commits them together.
+Status Checkpoint::write_and_sync(const RunAll& run_all) {
+  Steps writes;
+  for (Part& part : parts_) writes.add([this, &part] { return write(part); });
+  RETURN_IF_ERROR(writes.run(run_all));
+  Steps syncs;
+  for (const Part& part : parts_) syncs.add([&part] { return sync(part); });
+  for (const auto& [path, content] : deferred_) {
+    syncs.add([this, &path = path, &content = content] {
+      return replace_whole_file(files_, path, content);
+    });
+  }
+  RETURN_IF_ERROR(syncs.run(run_all));
+  for (const Part& part : parts_) {
+    if (part.checksum_file && part.checksums_at == 0) directories_.insert(part.files->directory);
+  }
+  Steps names;
+  for (const std::string& path : directories_)
+    names.add([this, path] { return files_.sync_directory(path); });
+  return names.run(run_all);
+}
+
+Status Checkpoint::write(Part& part) {
+  part.files->log->start_write_back(0, part.written_to);
+  if (part.checksums.empty()) return {};
+  ASSIGN_OR_RETURN(part.checksum_file,
+                   files_.open(part.files->path(".sum"), OpenMode::kCreateReadWrite));
+  ASSIGN_OR_RETURN(part.checksums_at, part.checksum_file->size());
+  const auto bytes = encode_sums(part.checksums);
+  const std::array<ByteView, 1> pieces{bytes};
+  RETURN_IF_ERROR(part.checksum_file->write_at(part.checksums_at, pieces));
+  part.checksum_file->start_write_back(part.checksums_at, bytes.size());
+  return {};
+}
+
+/// The next checkpoint writes them again, and a checksum file has each entry once. Synced, or a log
+/// that is truncated before then could find its old entries after a power cut.
+Status Checkpoint::undo_checksums() {
+  for (const Part& part : parts_) {
+    if (!part.checksum_file) continue;
+    RETURN_IF_ERROR(part.checksum_file->truncate(part.checksums_at));
+    RETURN_IF_ERROR(part.checksum_file->sync());
+  }
+  return {};
+}
+
+Status Checkpoint::sync(const Part& part) {
+  if (part.checksum_file) RETURN_IF_ERROR(part.checksum_file->sync());
+  return part.files->log->sync();
+}
+
+void Checkpoint::complete(WriterLogs& logs, std::vector<WriterEvent>& events) const {
+  for (const auto& part : parts_) {
+    const auto found = logs.find(part.id);
+    if (found == logs.end() || !part.sealed_at) continue;
+    events.push_back(SegmentSaved{found->second.ref, part.files->base_offset, *part.sealed_at});
+  }
+  for (const auto& [id, end] : synced_ends_) {
+    const auto found = logs.find(id);
+    if (found == logs.end()) continue;
+    // Only PendingFileChanges lowers it for a truncation, because that waits until the file is
+    // written.
+    WriterLog& log = found->second;
+    log.checkpointed_end = std::max(log.checkpointed_end, std::min(end, log.written_end));
+  }
+}
+
+void Checkpoint::restore(WriterLogs& logs, DeferredFiles& deferred) {
+  for (auto& [path, content] : deferred_) deferred.try_emplace(path, std::move(content));
+  for (auto& part : parts_) {
+    const auto log = logs.find(part.id);
+    if (log == logs.end()) continue;
+    const auto state = log->second.segments.find(part.files->base_offset);
+    if (state == log->second.segments.end()) continue;
+    state->second.unsynced = true;
+    if (!state->second.sealed_at) state->second.sealed_at = part.sealed_at;
+    auto& sums = state->second.unsaved_sums;
+    sums.insert(sums.begin(), part.checksums.begin(), part.checksums.end());
+    log->second.directory_unsynced = true;
+  }
+}
+
+}  // namespace millrace::storage

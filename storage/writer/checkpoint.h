@@ -1,0 +1,61 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "storage/steps.h"
+#include "storage/writer/writer_log.h"
+
+namespace millrace::storage {
+
+/// Frees journal space: writes the checksums and the deferred files, and syncs all that was written
+/// before it began. The DirectoryWriter makes it, any thread runs it beside the commit rounds, and
+/// the writer completes it.
+class Checkpoint {
+ public:
+  /// Takes the unsaved state out of `logs`. On a full disk it borrows from the space reserve of
+  /// `reserve_directory`, unless that is empty.
+  Checkpoint(FileSystem& files, WriterLogs& logs, DeferredFiles deferred,
+             std::string reserve_directory);
+
+  /// Blocks.
+  void run(const RunAll& run_all);
+  [[nodiscard]] const Status& status() const { return status_; }
+  /// After success: raises the recovery points, and adds the saved segments to `events`.
+  void complete(WriterLogs& logs, std::vector<WriterEvent>& events) const;
+  /// After kNoSpace: returns the unsaved state for the next checkpoint.
+  void restore(WriterLogs& logs, DeferredFiles& deferred);
+
+ private:
+  struct Part {
+    TopicPartitionId id;
+    std::shared_ptr<SegmentFiles> files;
+    std::vector<SumEntry> checksums;
+    std::optional<std::uint64_t> sealed_at;
+    std::uint64_t written_to = 0;
+    // Set by run():
+    std::shared_ptr<File> checksum_file = nullptr;
+    std::uint64_t checksums_at = 0;  // the size of that file before
+  };
+
+  bool attempt(const RunAll& run_all);
+  Status write_and_sync(const RunAll& run_all);
+  Status write(Part& part);
+  Status undo_checksums();
+  static Status sync(const Part& part);
+
+  FileSystem& files_;
+  DeferredFiles deferred_;
+  const std::string reserve_directory_;
+  std::vector<Part> parts_;
+  std::set<std::string> directories_;
+  std::map<TopicPartitionId, Offset> synced_ends_;
+  Status status_;
+};
+
+}  // namespace millrace::storage

@@ -1,0 +1,72 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "storage/write_op.h"
+#include "storage/writer/journal.h"
+
+namespace millrace::storage {
+
+struct WriterSegment {
+  std::shared_ptr<SegmentFiles> files;
+  std::vector<SumEntry> unsaved_sums;  // checksums that are not in their file yet
+  std::uint64_t write_back_to = 0;     // where the next write-back begins
+  std::uint64_t written_to = 0;
+  bool unsynced = false;                   // written since the last checkpoint
+  std::optional<std::uint64_t> sealed_at;  // index files wait for the checkpoint
+};
+
+struct PendingRestart {
+  RestartOp op;
+  JournalRestart record;
+};
+
+/// What the DirectoryWriter, its owner, knows of one log.
+struct WriterLog {
+  std::string directory;
+  std::uint32_t generation_min = 0;
+  Offset written_end;
+  Offset durable_end;
+  Offset log_start;
+  Offset checkpointed_end;  // in the recovery-point file
+  Offset high_watermark;
+  Offset stored_high_watermark;  // the file has at most this value
+  std::uint64_t restarts = 0;    // the number of the last one
+  std::map<Offset, WriterSegment> segments;
+  bool directory_unsynced = false;  // since the last checkpoint
+  // For the next round:
+  JournalRecord pending;
+  std::uint64_t pending_bytes = 0;
+  bool new_files = false;          // whose names are not durable yet
+  bool flushing = false;           // the next round syncs all segments that need it
+  bool has_memory_writes = false;  // with Durability::kMemory, since the last flush
+  LogRef ref;
+  std::vector<Offset> dirty;  // segments with bytes that a round has to make durable
+  std::vector<DeleteSegmentsOp> deletions;
+  std::vector<ReplaceSegmentsOp> replacements;
+  std::optional<TruncateOp> truncation;
+  std::optional<PendingRestart> restart;
+  bool restarting = false;  // until its files have changed, nothing else is done for the log
+
+  /// Adds the segment if it is new, and opens its file if that is not open.
+  Result<WriterSegment*> open_segment(FileSystem& file_system,
+                                      const std::shared_ptr<SegmentFiles>& files);
+  /// Queues the truncation for the next round, and drops the truncated bytes from that round.
+  void queue_truncation(TruncateOp op);
+  /// Queues the restart in the place of all other work for the next round. `restarts_on_disk` is
+  /// the number of the last restart that the log's directory records.
+  void queue_restart(RestartOp op, std::uint64_t restarts_on_disk);
+};
+
+using WriterLogs = std::map<TopicPartitionId, WriterLog>;
+/// The contents of small files by their paths, which the next checkpoint writes.
+using DeferredFiles = std::map<std::string, std::vector<std::uint8_t>>;
+
+void erase_directory(DeferredFiles& files, const std::string& directory);
+
+}  // namespace millrace::storage
