@@ -13,6 +13,7 @@
 #include "base/ids.h"
 #include "broker/conditions/key_scan.h"
 #include "broker/replication/messages.h"
+#include "broker/shard_report.h"
 #include "storage/compaction/compaction.h"
 #include "storage/log/truncation.h"
 #include "storage/scrub.h"
@@ -31,13 +32,6 @@ using Request = std::variant<Command, QuorumCommand>;
 }  // namespace millrace::controller
 
 namespace millrace::broker {
-
-/// Why the members of a group have to join its next generation.
-struct GroupRebalance {
-  std::string group_id;
-  std::int32_t generation = 0;  // the last one
-  std::string reason;
-};
 
 class ClientQuota;    // broker/client_quota.h
 struct ShardMessage;  // broker/shard_message.h
@@ -97,34 +91,6 @@ struct Reply {
   bool is_last = false;
 };
 
-/// A client's attempt to authenticate, for the log. Contains no secrets.
-struct AuthenticationReport {
-  std::string principal;  // the identity that the client claims; empty if it failed earlier
-  std::string mechanism;
-  std::string client_host;
-  std::string listener;
-  std::string refusal;  // why authentication failed; empty on success
-};
-
-/// An operation that a client was denied, or a change that it was allowed to make, for the audit
-/// log. Contains no secrets.
-struct AuditReport {
-  enum class Kind : std::uint8_t {
-    kDenial,
-    kChange,        // the client may create, delete or alter the resource; that can still fail
-    kAccessChange,  // the ACL or user that the client asks to change; `rule` is empty
-  };
-  Kind kind = Kind::kDenial;
-  std::string principal;
-  std::string client_host;
-  std::string api;
-  std::string operation;
-  std::string resource;
-  std::string rule;  // the ACL or setting that decided
-
-  friend bool operator==(const AuditReport&, const AuditReport&) = default;
-};
-
 /// Searches segments, one after the other, for the first record with at least `timestamp`.
 struct FindByTime {
   std::vector<storage::ReadPlan> plans;
@@ -150,30 +116,6 @@ struct CompactionJob {
   /// The I/O rate limit of the pass: log.cleaner.io.max.bytes.per.second when it began.
   double bytes_per_second = 1e8;
 };
-/// Compaction of a partition stopped, and is tried again later.
-struct FailedCompaction {
-  std::string topic;
-  TopicPartitionId id;
-  Error error;
-};
-
-/// A replica with records that cannot be read. Another replica becomes the leader; this one leaves
-/// the ISR as soon as enough others are in sync, and copies the records again.
-struct CorruptReplica {
-  std::string topic;
-  TopicPartitionId id;
-  std::string reason;
-  /// The leader epoch in which the leader has scrubbed its whole log for this replica, if any.
-  LeaderEpoch scrubbed_in = kNoLeaderEpoch;
-};
-
-/// A replica has rejected a replication message that contradicts its state.
-struct InconsistentMessage {
-  NodeId from;
-  std::string topic;
-  PartitionIndex partition;
-  std::string reason;
-};
 
 struct ColdDone;        // broker/partition/messages.h
 struct GroupStoreJob;   // broker/groups/group_store.h
@@ -182,14 +124,6 @@ struct PasswordJob;     // broker/sasl/password_check.h
 struct BearerTokenJob;  // broker/sasl/bearer_token.h
 /// Performs the disk reads of a ColdJob. Blocks; may be called from any thread.
 ColdDone run_cold(storage::FileSystem& files, const ColdJob& job, storage::ReadMemory& memory);
-
-/// A warning about a partition for the operator. Logged once per process.
-struct PartitionWarning {
-  std::string topic;
-  PartitionIndex partition;
-  std::string message;  // the consequence, and what to do
-  std::string reason;
-};
 
 /// Identifies a connection to the source of a mirror. Never reused within a shard.
 using SourceConnectionId = Strong<struct SourceConnectionIdTag, std::uint64_t>;
@@ -202,12 +136,6 @@ struct SourceRequest {
   std::string mirror;
   std::optional<HostPort> broker;  // not set: one of the bootstrap servers in the mirror's file
   BytesChain frame;                // without its length
-};
-
-/// Something that keeps a mirror from copying, for the node's log.
-struct MirrorProblem {
-  std::string mirror;
-  std::string message;
 };
 
 /// The services that the shell provides to a shard. All calls return at once, and none calls back
@@ -223,23 +151,14 @@ class ShardPorts {
   virtual void write(storage::WriteOp op) = 0;
   virtual void run_cold(ColdJob job) = 0;
   virtual void run_compaction(CompactionJob job) = 0;
-  virtual void on_failed_compaction(const FailedCompaction& /*failed*/) {}
   /// The partition is deleted or no longer assigned to this node. Its log is destroyed, this shard
   /// sends no further operation for it, and its directory may be removed.
   virtual void release_partition(TopicPartitionId id) = 0;
-  /// Stored records cannot be read, or are corrupt; `why` names the file. Called for every failed
-  /// read: clients get an error each time, but the shell should log it only once.
-  virtual void on_unreadable(const Error& why) = 0;
-  /// The shard has reported the replica to the controller, to have it evicted from the ISR.
-  virtual void on_corrupt_replica(const CorruptReplica& /*replica*/) {}
   /// Hands a request to the node that leads the quorum; answered by CommandDone with `token`.
   virtual void submit(std::uint64_t token, controller::Request request) = 0;
   /// Sends a message to a partition on another node. Without a stream the message is dropped
   /// silently; both nodes learn of a lost stream through ReplicaStreamChanged.
   virtual void replicate(NodeId to, ReplicaMessage message) = 0;
-  /// A replica has rejected an inconsistent message from another node, and has changed nothing. May
-  /// be called repeatedly; the shell should log it only once.
-  virtual void on_inconsistent_message(const InconsistentMessage& message) = 0;
   /// Answered by GroupStoreDone with the job's token, in order.
   virtual void run_store(GroupStoreJob job) = 0;
   /// For the I/O pool; answered by PasswordChecked. One at a time.
@@ -252,14 +171,9 @@ class ShardPorts {
   virtual void send_to_source(SourceRequest request) = 0;
   /// Does nothing if the connection has failed or was never opened.
   virtual void close_source_connection(SourceConnectionId connection) = 0;
-  virtual void on_mirror_problem(const MirrorProblem& /*problem*/) {}
-  virtual void on_authentication(const AuthenticationReport& /*report*/) {}
-  virtual void on_audit(const AuditReport& /*report*/) {}
-  /// A group begins a rebalance. For the log.
-  virtual void on_rebalance(const GroupRebalance& /*rebalance*/) {}
+  virtual void report(const ShardReport& report) = 0;
   /// The shard has freed memory that it will not need again soon.
   virtual void return_memory() {}
-  virtual void on_warning(const PartitionWarning& /*warning*/) {}
 };
 
 }  // namespace millrace::broker

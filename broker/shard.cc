@@ -303,11 +303,6 @@ class Shard::Impl {
   void drain_output() {
     dispatcher_.finish_event();
     host_.finish_event();
-    drain_work();
-    drain_reports();
-  }
-
-  void drain_work() {
     drain(context_.output.writes, [&](auto& op) { ports_.write(std::move(op)); });
     drain(context_.output.cold_jobs, [&](auto& job) { ports_.run_cold(std::move(job)); });
     drain(context_.output.compactions, [&](auto& job) { ports_.run_compaction(std::move(job)); });
@@ -331,22 +326,7 @@ class Shard::Impl {
           [&](auto& each) { ports_.send_to_source(std::move(each)); });
     drain(context_.output.closed_source_connections,
           [&](SourceConnectionId id) { ports_.close_source_connection(id); });
-  }
-
-  void drain_reports() {
-    drain(context_.output.failed_compactions,
-          [&](const auto& each) { ports_.on_failed_compaction(each); });
-    drain(context_.output.unreadable, [&](const auto& each) { ports_.on_unreadable(each); });
-    drain(context_.output.damaged, [&](const auto& each) { ports_.on_corrupt_replica(each); });
-    drain(context_.output.inconsistent_messages,
-          [&](const auto& each) { ports_.on_inconsistent_message(each); });
-    drain(context_.output.rebalances, [&](const auto& each) { ports_.on_rebalance(each); });
-    drain(context_.output.warnings, [&](const auto& each) { ports_.on_warning(each); });
-    drain(context_.output.mirror_problems,
-          [&](const auto& each) { ports_.on_mirror_problem(each); });
-    drain(context_.output.authentications,
-          [&](const auto& each) { ports_.on_authentication(each); });
-    drain(context_.output.audit, [&](const auto& each) { ports_.on_audit(each); });
+    drain(context_.output.reports, [&](const ShardReport& each) { ports_.report(each); });
   }
 
   /// A coordinator may be on the node that leads the partition.

@@ -55,17 +55,8 @@ struct ShardOutput {
   std::vector<TopicPartitionId> released_partitions;
   std::vector<SourceRequest> source_requests;
   std::vector<SourceConnectionId> closed_source_connections;
+  std::vector<ShardReport> reports;
 
-  // For the node's log and its metrics.
-  std::vector<FailedCompaction> failed_compactions;
-  std::vector<Error> unreadable;  // see ShardPorts::on_unreadable
-  std::vector<CorruptReplica> damaged;
-  std::vector<InconsistentMessage> inconsistent_messages;
-  std::vector<GroupRebalance> rebalances;
-  std::vector<PartitionWarning> warnings;
-  std::vector<MirrorProblem> mirror_problems;
-  std::vector<AuthenticationReport> authentications;
-  std::vector<AuditReport> audit;
   // Counted since the start; these are not drained.
   std::uint64_t isr_shrinks = 0;
   std::uint64_t isr_expands = 0;

@@ -37,8 +37,8 @@ kafka::KafkaError CoordinatorLog::check_available() const {
 }
 
 void CoordinatorLog::warn(std::string message, std::string reason) {
-  shard_.output.warnings.push_back(
-      {std::string(topic_), id_.partition, std::move(message), std::move(reason)});
+  shard_.output.reports.emplace_back(
+      PartitionWarning{std::string(topic_), id_.partition, std::move(message), std::move(reason)});
 }
 
 // --- Loading ---

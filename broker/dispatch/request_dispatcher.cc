@@ -135,7 +135,8 @@ void RequestDispatcher::close_revoked_sessions() {
 void RequestDispatcher::finish_event() {
   shard_.output.password_check = handlers_.clients().password_checks().take_next();
   shard_.output.record_check = handlers_.record_checks().take_next();
-  shard_.output.audit = handlers_.audit().take();
+  for (AuditReport& report : handlers_.audit().take())
+    shard_.output.reports.emplace_back(std::move(report));
 }
 
 ShardCounters RequestDispatcher::counters() {

@@ -41,7 +41,7 @@ void ActiveGroupCoordinator::flush() {
     shard_.output.send(ShardIndex(to.shard),
                        GroupCoordinatorResponse{to.token, to.slot, std::move(response)});
   for (auto& rebalance : actions.take_rebalances()) {
-    shard_.output.rebalances.push_back(std::move(rebalance));
+    shard_.output.reports.emplace_back(std::move(rebalance));
     ++rebalance_count_;
   }
 }

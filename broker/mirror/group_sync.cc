@@ -297,7 +297,7 @@ void GroupSync::end_round() {
   }
   for (const std::string& problem : found_problems_) {
     if (std::ranges::count(problems_, problem) == 0)
-      context_.shard.output.mirror_problems.push_back({name_, problem});
+      context_.shard.output.reports.emplace_back(MirrorProblem{name_, problem});
   }
   problems_ = std::exchange(found_problems_, {});
   results_metadata_end_ = is_complete ? round_metadata_end_ : kNoOffset;

@@ -85,7 +85,7 @@ void MirrorFetcher::on_tick() {
     entry.copy.on_tick();
     auto problem = entry.copy.take_lasting_problem();
     if (problem && logged++ < kMirrorProblemsMax)
-      context_.shard.output.mirror_problems.push_back({name_, std::move(*problem)});
+      context_.shard.output.reports.emplace_back(MirrorProblem{name_, std::move(*problem)});
   }
   std::erase_if(throttled_until_, [&](const auto& each) { return each.second <= context_.now(); });
   send_requests();

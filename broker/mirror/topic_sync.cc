@@ -64,7 +64,7 @@ void TopicSync::on_result(const controller::CommandResult& result, std::size_t t
 void TopicSync::finish(Duration pause) {
   for (const std::string& problem : found_problems_) {
     if (std::ranges::count(problems_, problem) == 0)
-      context_.shard.output.mirror_problems.push_back({name_, problem});
+      context_.shard.output.reports.emplace_back(MirrorProblem{name_, problem});
   }
   problems_ = std::exchange(found_problems_, {});
   unsubmitted_.reset();

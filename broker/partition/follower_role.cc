@@ -170,8 +170,8 @@ void FollowerRole::on_reset(const AttachResponse& response) {
 }
 
 void FollowerRole::reject(const std::string& why) {
-  context_.output.inconsistent_messages.push_back(
-      {leader_.node, replica_.topic, replica_.id.partition, why});
+  context_.output.reports.emplace_back(
+      InconsistentMessage{leader_.node, replica_.topic, replica_.id.partition, why});
   wait(context_.now.mono + kAttachTimeout);
 }
 

@@ -49,8 +49,9 @@ struct PartitionContext {
 
   ShardConditions conditions{};
 
-  // PartitionHost::finish_event() processes and clears the next two lists.
+  // PartitionHost::finish_event() processes and clears the next three lists.
   std::vector<ReadFailure> read_failures{};
+  std::vector<CorruptReplica> corrupt_replicas{};
   std::vector<PendingTruncation> truncations{};
 
   [[nodiscard]] BrokerEpoch own_broker_epoch() const {

@@ -50,21 +50,22 @@ void PartitionHost::finish_event() {
       partition->repair().maybe_report();
       if (partition->repair().can_be_replaced()) continue;  // the log reports the repair instead
     }
-    context_.output.unreadable.push_back(std::move(failure.error));
+    context_.output.reports.emplace_back(UnreadableRecords{std::move(failure.error)});
   }
   reads_.start_requested_reads();
-  if (!context_.output.damaged.empty()) report_corrupt_replicas();
+  if (!context_.corrupt_replicas.empty()) report_corrupt_replicas();
 }
 
 void PartitionHost::report_corrupt_replicas() {
   const BrokerStates& brokers = context_.brokers;
   const auto self = brokers.find(context_.node);
   if (self == brokers.end() || self->second.is_fenced)
-    return context_.output.damaged.clear();  // reported again later
+    return context_.corrupt_replicas.clear();  // reported again later
   controller::ReportUnreadable command{context_.node, self->second.epoch, {}};
-  for (const auto& each : context_.output.damaged) {
+  for (CorruptReplica& each : std::exchange(context_.corrupt_replicas, {})) {
     command.partitions.push_back(each.id);
     if (each.scrubbed_in != kNoLeaderEpoch) command.scrubbed_in[each.id] = each.scrubbed_in;
+    context_.output.reports.emplace_back(std::move(each));
   }
   context_.output.commands.emplace_back(kCorruptionReportToken,
                                         controller::Command{std::move(command)});

@@ -87,7 +87,7 @@ void ReplicaRepair::maybe_report() {
   const bool is_leader_scrubbed = can_leave_isr_only_after_scrub() && has_scrubbed_leader();
   if (!is_leader_scrubbed && !can_be_replaced()) return;
   next_report_ = context_.now.mono + kCorruptionReportInterval;
-  context_.output.damaged.push_back(
+  context_.corrupt_replicas.push_back(
       {replica_.topic, replica_.id, corruption_->reason,
        is_leader_scrubbed ? replica_.leadership.leader_epoch : kNoLeaderEpoch});
 }

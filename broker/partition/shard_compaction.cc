@@ -79,8 +79,8 @@ void ShardCompaction::on_done(CompactionDone done, Partition* partition, Now now
                           has_log &&
                           partition->replica().log->compactor().is_current(done.job.pass->number());
   if (has_failed)
-    output.failed_compactions.push_back(
-        {partition->replica().topic, partition->replica().id, done.next.error()});
+    output.reports.emplace_back(
+        FailedCompaction{partition->replica().topic, partition->replica().id, done.next.error()});
   partition->compaction().on_pass_ended(*done.job.pass, has_failed ? &done.next.error() : nullptr,
                                         done.next && !is_replacement, now);
   next_ = now.mono;  // another partition may be due

@@ -29,7 +29,7 @@ std::string ClientSessions::next_nonce() {
 void ClientSessions::report_authentication(AuthenticationReport report) {
   auto& counted = counters_.authentications[report.mechanism];
   ++(report.refusal.empty() ? counted.accepted : counted.refused);
-  shard_.output.authentications.push_back(std::move(report));
+  shard_.output.reports.emplace_back(std::move(report));
 }
 
 std::vector<ClientSessions::RevokedSession> ClientSessions::revoke_outdated_sessions() {

@@ -151,13 +151,13 @@ void DeadLetterWriter::on_written(KafkaError error, Offset end) {
 void DeadLetterWriter::pause(Duration time, const std::string& problem) {
   retry_at_ = shard_.now.mono + time;
   if (problem.empty() || std::exchange(problem_, problem) == problem) return;
-  shard_.output.warnings.push_back(
-      {shard_.metadata.image().topic(id_.partition.topic_id)->name, id_.partition.partition,
-       fmt::format(
-           "the share group '{}' cannot write dead letters to the topic '{}' ({}), and will stop "
-           "in this partition; fix that topic, or delete the group's {}",
-           id_.group, config_.dead_letter_topic, problem, controller::kDeadLetterTopic),
-       problem});
+  shard_.output.reports.emplace_back(PartitionWarning{
+      shard_.metadata.image().topic(id_.partition.topic_id)->name, id_.partition.partition,
+      fmt::format(
+          "the share group '{}' cannot write dead letters to the topic '{}' ({}), and will stop "
+          "in this partition; fix that topic, or delete the group's {}",
+          id_.group, config_.dead_letter_topic, problem, controller::kDeadLetterTopic),
+      problem});
 }
 
 }  // namespace millrace::broker

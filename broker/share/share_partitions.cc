@@ -45,11 +45,11 @@ SharePartition* SharePartitions::find_or_create(const SharePartitionId& id) {
     return partitions_.emplace(id, std::move(made)).first->second.get();
   }
   if (!std::exchange(has_warned_of_limit_, true)) {
-    shard_.output.warnings.push_back(
-        {shard_.metadata.image().topic(id.partition.topic_id)->name, id.partition.partition,
-         "further share groups get no records from this event loop until others stop; add nodes or "
-         "cores",
-         fmt::format("it serves {} share-partitions", kSharePartitionsMax)});
+    shard_.output.reports.emplace_back(PartitionWarning{
+        shard_.metadata.image().topic(id.partition.topic_id)->name, id.partition.partition,
+        "further share groups get no records from this event loop until others stop; add nodes or "
+        "cores",
+        fmt::format("it serves {} share-partitions", kSharePartitionsMax)});
   }
   return nullptr;
 }

@@ -167,12 +167,12 @@ void ShareState::on_opened(const ShareStateStored& response) {
   if (!snapshot) {
     home_retry_at_ = shard_.now.mono + kShareLocateInterval;
     if (std::exchange(has_warned_, true)) return;
-    shard_.output.warnings.push_back(
-        {kShareStateTopic, location_->home,
-         fmt::format("the share group '{}' gets no records from one partition, because its state "
-                     "cannot be decoded; upgrade this node, or reset the group's offsets",
-                     id_.group),
-         snapshot.error().message});
+    shard_.output.reports.emplace_back(PartitionWarning{
+        kShareStateTopic, location_->home,
+        fmt::format("the share group '{}' gets no records from one partition, because its state "
+                    "cannot be decoded; upgrade this node, or reset the group's offsets",
+                    id_.group),
+        snapshot.error().message});
     return;
   }
   const ReplyAddress reply_to =

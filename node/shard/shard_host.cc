@@ -1,13 +1,10 @@
 #include "node/shard/shard_host.h"
 
-#include <fmt/format.h>
-
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 
 #include "controller/metadata/command.h"
-#include "node/log/log.h"
 #include "node/memory/allocator.h"
 #include "node/shard/charge_cold_job.h"
 
@@ -154,30 +151,6 @@ void ShardHost::run_compaction(broker::CompactionJob job) {
   exits_.compact(index_, std::move(job));
 }
 
-void ShardHost::on_failed_compaction(const broker::FailedCompaction& failed) {
-  const std::string& why = failed.error.message;
-  warn_once("compaction " + failed.topic + " " + why.substr(0, why.find(" at byte ")),
-            "a partition cannot be compacted: it keeps old values of its keys; tried again later",
-            {{"topic", failed.topic}, {"partition", failed.id.partition.value()}, {"reason", why}});
-}
-
-/// Once for each file: the message names a byte of it as well.
-void ShardHost::on_unreadable(const Error& why) {
-  warn_once("unreadable " + why.message.substr(0, why.message.find(" at byte ")),
-            "stored records cannot be read, and are not repaired yet: millrace cluster health says "
-            "what the replica waits for",
-            {{"reason", why.message}});
-}
-
-void ShardHost::on_corrupt_replica(const broker::CorruptReplica& replica) {
-  warn_once("damaged " + replica.topic + " " + replica.reason,
-            "a replica has damaged records: another replica will lead, and this one copies the "
-            "records again as soon as enough others are in sync",
-            {{"topic", replica.topic},
-             {"partition", replica.id.partition.value()},
-             {"reason", replica.reason}});
-}
-
 void ShardHost::submit(std::uint64_t token, controller::Request request) {
   exits_.submit(index_, token, std::move(request));
 }
@@ -185,14 +158,6 @@ void ShardHost::submit(std::uint64_t token, controller::Request request) {
 void ShardHost::replicate(NodeId to, broker::ReplicaMessage message) {
   replica_messages_.emplace_back(to, std::move(message));
   end_turn_later();
-}
-
-void ShardHost::on_inconsistent_message(const broker::InconsistentMessage& message) {
-  const auto source = fmt::format("node {} for {}-{}", message.from.value(), message.topic,
-                                  message.partition.value());
-  warn_once("inconsistent " + source,
-            "rejected an inconsistent replication message; the replica is unchanged",
-            {{"reason", fmt::format("from {}: {}", source, message.reason)}});
 }
 
 void ShardHost::run_store(broker::GroupStoreJob job) {
@@ -236,36 +201,8 @@ void ShardHost::close_source_connection(broker::SourceConnectionId connection) {
   sources_.close(connection);
 }
 
-void ShardHost::on_mirror_problem(const broker::MirrorProblem& problem) {
-  if (!mirror_lines_.allow(clock_.now())) return;
-  log_warn(
-      "a mirror cannot copy; millrace mirror status shows what is affected",
-      {{"mirror", problem.mirror}, {"reason", problem.message}, mirror_lines_.take_suppressed()});
-}
-
-void ShardHost::on_authentication(const broker::AuthenticationReport& report) {
-  audit_log_.write(report, clock_.now());
-}
-
-void ShardHost::on_audit(const broker::AuditReport& report) {
-  audit_log_.write(report, clock_.now());
-}
-
-void ShardHost::on_rebalance(const broker::GroupRebalance& rebalance) {
-  log_info("a group rebalances", {{"group", rebalance.group_id},
-                                  {"generation", rebalance.generation},
-                                  {"reason", rebalance.reason}});
-}
-
 void ShardHost::return_memory() {
   pool_.post_background([] { return_freed_memory(); });
-}
-
-void ShardHost::on_warning(const broker::PartitionWarning& warning) {
-  const std::int32_t partition = warning.partition.value();
-  warn_once(warning.topic + "-" + std::to_string(partition) + " " + warning.message,
-            warning.message,
-            {{"topic", warning.topic}, {"partition", partition}, {"reason", warning.reason}});
 }
 
 void ShardHost::end_turn_later() {

@@ -6,14 +6,13 @@
 #include <vector>
 
 #include "broker/shard.h"
-#include "node/audit/audit_log.h"
 #include "node/disk/read_throttle.h"
 #include "node/kafka_listener/request_handler.h"
-#include "node/log/log.h"
 #include "node/loops/io_pool.h"
 #include "node/loops/loop.h"
 #include "node/mirror/source_connections.h"
 #include "node/oauth/identity_provider.h"
+#include "node/shard/report_log.h"
 
 namespace millrace::node {
 
@@ -74,25 +73,17 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   void write(storage::WriteOp op) override;
   void run_cold(broker::ColdJob job) override;
   void run_compaction(broker::CompactionJob job) override;
-  void on_failed_compaction(const broker::FailedCompaction& failed) override;
   void release_partition(TopicPartitionId id) override;
-  void on_unreadable(const Error& why) override;
-  void on_corrupt_replica(const broker::CorruptReplica& replica) override;
   void submit(std::uint64_t token, controller::Request request) override;
   void replicate(NodeId to, broker::ReplicaMessage message) override;
-  void on_inconsistent_message(const broker::InconsistentMessage& message) override;
   void run_store(broker::GroupStoreJob job) override;
   void check_password(broker::PasswordJob job) override;
   void check_bearer_token(broker::BearerTokenJob job) override;
   void check_records(broker::RecordCheckJob job) override;
   void send_to_source(broker::SourceRequest request) override;
   void close_source_connection(broker::SourceConnectionId connection) override;
-  void on_mirror_problem(const broker::MirrorProblem& problem) override;
-  void on_authentication(const broker::AuthenticationReport& report) override;
-  void on_audit(const broker::AuditReport& report) override;
-  void on_rebalance(const broker::GroupRebalance& rebalance) override;
+  void report(const broker::ShardReport& report) override { report_log_.write(report); }
   void return_memory() override;
-  void on_warning(const broker::PartitionWarning& warning) override;
 
   [[nodiscard]] broker::Now now() const { return {clock_.now(), clock_.wall_now()}; }
   void post_after(Duration delay, std::vector<broker::ShardMessage> messages);
@@ -122,8 +113,7 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   std::vector<TopicPartitionId> released_partitions_;
   std::vector<std::pair<NodeId, broker::ReplicaMessage>> replica_messages_;
   bool end_turn_scheduled_ = false;
-  AuditLog audit_log_;
-  LineLimit mirror_lines_{20, std::chrono::minutes(1)};
+  ReportLog report_log_{clock_};
 };
 
 }  // namespace millrace::node

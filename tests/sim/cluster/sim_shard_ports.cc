@@ -80,16 +80,14 @@ void SimShardPorts::release_partition(TopicPartitionId id) {
                   [this, id] { context_.directory.release_partition(id); });
 }
 
-void SimShardPorts::on_unreadable(const Error& why) {
-  on_corruption(why.message);
-}
-
-void SimShardPorts::on_corrupt_replica(const broker::CorruptReplica& replica) {
-  on_corruption(replica.reason);
-}
-
-void SimShardPorts::on_inconsistent_message(const broker::InconsistentMessage& message) {
-  context_.oracle.violate(fmt::format("node {}: {}", context_.machine.id.value(), message.reason));
+void SimShardPorts::report(const broker::ShardReport& report) {
+  if (const auto* const records = std::get_if<broker::UnreadableRecords>(&report))
+    on_corruption(records->error.message);
+  if (const auto* const replica = std::get_if<broker::CorruptReplica>(&report))
+    on_corruption(replica->reason);
+  if (const auto* const message = std::get_if<broker::InconsistentMessage>(&report))
+    context_.oracle.violate(
+        fmt::format("node {}: {}", context_.machine.id.value(), message->reason));
 }
 
 void SimShardPorts::submit(std::uint64_t token, controller::Request request) {

@@ -72,9 +72,7 @@ class SimShardPorts final : public broker::ShardPorts {
   void check_bearer_token(broker::BearerTokenJob job) override;
   void check_records(broker::RecordCheckJob job) override;
   void release_partition(TopicPartitionId id) override;
-  void on_unreadable(const Error& why) override;
-  void on_corrupt_replica(const broker::CorruptReplica& replica) override;
-  void on_inconsistent_message(const broker::InconsistentMessage& message) override;
+  void report(const broker::ShardReport& report) override;
   void submit(std::uint64_t token, controller::Request request) override;
   void replicate(NodeId to, broker::ReplicaMessage message) override;
   void send_to_source(broker::SourceRequest request) override;

@@ -64,25 +64,24 @@ class BrokerHarness::Ports final : public broker::ShardPorts {
       return sent.shard == shard_ && sent.request.connection == connection;
     });
   }
-  void on_mirror_problem(const broker::MirrorProblem& problem) override {
-    harness_.mirror_problems.push_back(problem);
+  void report(const broker::ShardReport& report) override {
+    const auto collect = [&]<class Kind>(std::vector<Kind>& reports) {
+      if (const auto* const found = std::get_if<Kind>(&report)) reports.push_back(*found);
+    };
+    collect(harness_.mirror_problems);
+    collect(harness_.authentications);
+    collect(harness_.warnings);
+    collect(harness_.audit);
+    if (const auto* const records = std::get_if<broker::UnreadableRecords>(&report))
+      harness_.unreadable.push_back(records->error);
   }
-  void on_authentication(const broker::AuthenticationReport& report) override {
-    harness_.authentications.push_back(report);
-  }
-  void on_warning(const broker::PartitionWarning& warning) override {
-    harness_.warnings.push_back(warning);
-  }
-  void on_audit(const broker::AuditReport& report) override { harness_.audit.push_back(report); }
   void release_partition(TopicPartitionId id) override {
     harness_.writer_->remove_log(id);
     CHECK(harness_.directory_->delete_partition(id) || harness_.lost.contains(id));
     harness_.opened_.erase(id);
     harness_.released_partitions_.insert(id);
   }
-  void on_unreadable(const Error& why) override { harness_.unreadable.push_back(why); }
   void replicate(NodeId /*to*/, broker::ReplicaMessage /*message*/) override {}
-  void on_inconsistent_message(const broker::InconsistentMessage& /*message*/) override {}
   void submit(std::uint64_t token, controller::Request request) override {
     ++harness_.commands_seen_;
     harness_.commands_.push_back({shard_, token, std::move(request)});

@@ -282,7 +282,11 @@ bool ReplicaGroup::run(NodeId id) {
     if (is_connected(id, to) && on_message(id, to, message))
       under_way_.push_back({id, to, std::move(message)});
   }
-  for (auto& why : outbox.inconsistent_messages) refused.push_back(std::move(why));
+  bool is_corrupt = false;
+  for (const ShardReport& report : outbox.reports) {
+    if (const auto* const why = std::get_if<InconsistentMessage>(&report)) refused.push_back(*why);
+    is_corrupt = is_corrupt || std::holds_alternative<CorruptReplica>(report);
+  }
   for (auto& job : outbox.cold_jobs) node.cold_jobs.push_back(std::move(job));
   const bool reads = !node.cold_jobs.empty() && !hung_reads.contains(id);
   for (const auto& job : reads ? std::exchange(node.cold_jobs, {}) : std::vector<ColdJob>())
@@ -291,7 +295,7 @@ bool ReplicaGroup::run(NodeId id) {
     const auto& command = std::get<controller::Command>(request).body;
     if (const auto* change = std::get_if<controller::AlterPartitions>(&command)) carry_out(*change);
   }
-  if (!outbox.damaged.empty()) evict_corrupt_replica(id);
+  if (is_corrupt) evict_corrupt_replica(id);
   return run_disk(id) || has_worked || reads;
 }
 
