@@ -1,6 +1,7 @@
 # Simulates whole clusters with replicated partitions; see docs/testing.md. The parts of node/ that need no thread are
 # the production code.
-file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
+list(FILTER sources EXCLUDE REGEX "/planted_bugs\\.cc$")
 list(APPEND sources
   ${CMAKE_SOURCE_DIR}/node/disk/hung_disk.cc
   ${CMAKE_SOURCE_DIR}/node/lease/lease_keeper.cc
@@ -28,6 +29,8 @@ millrace_add_test(sim_conditions TIMEOUT 1200 SECONDS 15 LABELS sim COMMAND sim_
 millrace_add_test(sim_conditions_long TIMEOUT 1200 LABELS soak exhaustive COMMAND sim_cluster --conditions --from 51 --seeds 700 --every-kind)
 millrace_add_test(sim_zones TIMEOUT 1200 SECONDS 15 LABELS sim COMMAND sim_cluster --zones --from 6 --seeds 35)
 millrace_add_test(sim_zones_long TIMEOUT 1200 LABELS soak exhaustive COMMAND sim_cluster --zones --from 41 --seeds 700)
+millrace_add_test(sim_all TIMEOUT 1200 SECONDS 15 LABELS sim COMMAND sim_cluster --all --from 1 --seeds 15)
+millrace_add_test(sim_all_long TIMEOUT 3600 LABELS soak exhaustive COMMAND sim_cluster --all --from 16 --seeds 500 --every-kind)
 millrace_add_test(sim_cluster_failed_once TIMEOUT 1200 LABELS sim quick
   COMMAND sim_cluster --list ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
 

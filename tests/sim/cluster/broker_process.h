@@ -28,7 +28,7 @@ namespace millrace::sim {
 /// and session. Messages between its loops, threads and disk are delayed and keep their order, as
 /// in node/. No task runs after the process has ended.
 ///
-/// Owner: the ClusterWorld.
+/// Owner: the SimCluster.
 class BrokerProcess final : public ReplicaNetwork::Process {
  public:
   struct Surroundings {

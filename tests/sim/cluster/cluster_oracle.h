@@ -19,7 +19,7 @@ using BatchNumber = std::int64_t;
 /// every committed image and the durable end of every replica. The names I1 to I10 are those of
 /// docs/invariants.md.
 ///
-/// Owner: the ClusterWorld.
+/// Owner: the SimCluster.
 class ClusterOracle {
  public:
   using OnViolation = std::function<void(const std::string&)>;

@@ -106,14 +106,21 @@ ClusterPlan ClusterPlan::without(const TroubleNames& names) const {
   return plan;
 }
 
-/// Conditional writers share nothing with the other clients, which would take most of the time.
-ClusterPlan ClusterPlan::for_scenario(Scenario scenario) const {
+ClusterPlan ClusterPlan::with(ScenarioFlags flags) const {
   ClusterPlan plan = *this;
-  if (scenario == Scenario::kZones) plan.prepare_zones();
-  if (scenario != Scenario::kConditions) return plan;
-  plan.has_group = plan.has_mixed_group = plan.has_transactions = false;
-  plan.partitions = 1;
-  plan.producer_pause = milliseconds(120);
+  if (flags.all) {
+    flags.mirror = flags.share = flags.conditions = true;
+    plan.has_group = plan.has_mixed_group = plan.has_transactions = true;
+  }
+  plan.scenarios = flags;
+  if (flags.zones) plan.prepare_zones();
+  // The other clients would take most of the time.
+  const bool has_only_conditions = flags == ScenarioFlags{.conditions = true};
+  if (has_only_conditions) plan.has_group = plan.has_mixed_group = plan.has_transactions = false;
+  if (has_only_conditions || flags.all) {
+    plan.partitions = 1;
+    plan.producer_pause = milliseconds(120);
+  }
   return plan;
 }
 

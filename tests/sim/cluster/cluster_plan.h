@@ -76,10 +76,19 @@ using TroubleCounts = std::array<std::uint64_t, kClusterTroubles.size()>;
 using TroubleNames = std::vector<std::string>;
 
 /// What runs on the cluster beside the clients that the seed selects.
-enum class Scenario { kNone, kMirror, kShareGroups, kConditions, kZones };
+struct ScenarioFlags {
+  bool mirror = false;
+  bool share = false;
+  bool conditions = false;
+  bool zones = false;
+  bool all = false;  // the first three, with both consumer groups and transactions in every seed
+
+  friend bool operator==(const ScenarioFlags&, const ScenarioFlags&) = default;
+};
 
 /// The cluster, workload and faults that a seed selects. Not every run has every kind of fault.
 struct ClusterPlan {
+  ScenarioFlags scenarios;
   int brokers = 3;
   std::size_t shards = 1;
   std::int32_t partitions = 1;
@@ -109,8 +118,8 @@ struct ClusterPlan {
   static ClusterPlan draw(Random& random);
   /// Returns this plan without the named faults, to find out which ones a failure needs.
   [[nodiscard]] ClusterPlan without(const TroubleNames& names) const;
-  /// Returns this plan with the workload that suits the scenario.
-  [[nodiscard]] ClusterPlan for_scenario(Scenario scenario) const;
+  /// Returns this plan with the workload that suits the scenarios.
+  [[nodiscard]] ClusterPlan with(ScenarioFlags flags) const;
   /// Draws the next fault. Returns nullopt if this run has no faults.
   [[nodiscard]] std::optional<ClusterTrouble> next(Random& random) const;
   /// Keeps only the actions of operators: shutdowns, reassignments and preferred elections.

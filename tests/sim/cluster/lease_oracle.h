@@ -10,7 +10,7 @@ namespace millrace::sim {
 
 /// Checks what the lease promises to producers with acks=1: Z1 and Z2 of docs/invariants.md.
 ///
-/// Owner: the ClusterWorld.
+/// Owner: the SimCluster.
 class LeaseOracle {
  public:
   explicit LeaseOracle(const ClusterOracle& oracle) : oracle_(oracle) {}

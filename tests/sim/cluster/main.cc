@@ -26,12 +26,27 @@ constexpr std::uint64_t kReplayEvery = 50;
 
 /// The kinds of fault that are disabled.
 TroubleNames without;
-Scenario scenario = Scenario::kNone;
+ScenarioFlags scenarios;
+
+struct ScenarioOption {
+  const char* name;
+  bool ScenarioFlags::* flag;
+  const char* help;
+};
+constexpr auto kScenarioOptions = std::to_array<ScenarioOption>({
+    {"--mirror", &ScenarioFlags::mirror, "also mirror a topic from a scripted source"},
+    {"--share", &ScenarioFlags::share, "also run share groups"},
+    {"--conditions", &ScenarioFlags::conditions, "also run conditional writers"},
+    {"--all", &ScenarioFlags::all, "these three, with groups and transactions in every seed"},
+    {"--zones", &ScenarioFlags::zones, "six brokers in three zones, with cuts and spikes"},
+});
 
 std::string replay_command(std::uint64_t seed) {
-  constexpr std::array kFlags{"", "--mirror ", "--share ", "--conditions ", "--zones "};
-  return fmt::format("./dev sim --cluster {}--seed {}",
-                     kFlags.at(static_cast<std::size_t>(scenario)), seed);
+  std::string options;
+  for (const ScenarioOption& option : kScenarioOptions) {
+    if (scenarios.*option.flag) options += fmt::format("{} ", option.name);
+  }
+  return fmt::format("./dev sim --cluster {}--seed {}", options, seed);
 }
 
 struct Violation {
@@ -50,7 +65,7 @@ ClusterRun run_seed(std::uint64_t seed, bool is_traced) {
       fmt::format("sim: seed {}: a check failed\nreplay: {}\n", seed, replay_command(seed));
   words.copy(last_words, sizeof last_words - 1);
   const ClusterWorld* shown = nullptr;
-  ClusterWorld world(seed, without, scenario, [&shown](const std::string& what) {
+  ClusterWorld world(seed, without, scenarios, [&shown](const std::string& what) {
     throw Violation{what + "\n" + (shown == nullptr ? "" : shown->describe())};
   });
   shown = &world;
@@ -82,7 +97,7 @@ int replay(std::uint64_t seed, bool is_traced) {
   return 0;
 }
 
-/// Replays the seeds that once failed: one per line, each with a comment.
+/// Replays the seeds that once failed: one per line, followed by the options of its scenarios.
 int replay_list(const std::string& path) {
   std::ifstream file(path);
   if (!file) {
@@ -94,6 +109,8 @@ int replay_list(const std::string& path) {
   for (std::string line; std::getline(file, line);) {
     if (line.empty() || line[0] == '#') continue;
     ++count;
+    for (const ScenarioOption& option : kScenarioOptions)
+      scenarios.*option.flag = line.find(option.name) != std::string::npos;
     if (!try_seed(std::stoull(line))) code = 1;
   }
   fmt::print("{} seeds of {} replayed\n", count, path);
@@ -125,19 +142,10 @@ struct Exploration {
 /// Prints how often each kind of fault occurred. Returns false if one never did.
 bool tell_kinds(const ClusterRun& runs) {
   bool all = true;
-  const auto tell = [&](std::string_view name, std::uint64_t count) {
+  for (const auto& [name, count] : runs.counts.by_name) {
     all = all && count > 0;
     fmt::print("{}: {}\n", name, count);
-  };
-  for (std::size_t i = 0; i < runs.troubles.size(); ++i)
-    tell(kClusterTroubles[i].name, runs.troubles[i]);
-  for (std::size_t i = 0; i < runs.rots.size(); ++i) tell(kRotNames[i], runs.rots[i]);
-  for (std::size_t i = 0; scenario == Scenario::kMirror && i < runs.mirror.size(); ++i)
-    tell(kMirrorEventNames[i], runs.mirror[i]);
-  for (std::size_t i = 0; scenario == Scenario::kConditions && i < runs.conditions.size(); ++i)
-    tell(kConditionEventNames[i], runs.conditions[i]);
-  if (scenario == Scenario::kShareGroups)
-    tell("records finished by share groups", runs.shared_records);
+  }
   return all;
 }
 
@@ -146,13 +154,7 @@ void add(ClusterRun& all, const ClusterRun& run) {
   all.simulated += run.simulated;
   all.acked_records += run.acked_records;
   all.leader_changes += run.leader_changes;
-  all.commits += run.commits;
-  all.shared_records += run.shared_records;
-  all.transactions += run.transactions;
-  for (std::size_t i = 0; i < run.troubles.size(); ++i) all.troubles[i] += run.troubles[i];
-  for (std::size_t i = 0; i < run.rots.size(); ++i) all.rots[i] += run.rots[i];
-  for (std::size_t i = 0; i < run.mirror.size(); ++i) all.mirror[i] += run.mirror[i];
-  for (std::size_t i = 0; i < run.conditions.size(); ++i) all.conditions[i] += run.conditions[i];
+  for (const auto& [name, count] : run.counts.by_name) all.counts.add(name, count);
 }
 
 int explore(const Exploration& wanted) {
@@ -179,9 +181,9 @@ int explore(const Exploration& wanted) {
   const bool has_all = tell_kinds(all);
   fmt::print(
       "{} seeds from {}, {} failed; {} events, {} records acknowledged, {} changes of leaders, "
-      "{} commits of groups, {} transactions, {:.1f} h simulated, {:.0f} times real time\n",
-      done, wanted.from, failures, all.events, all.acked_records, all.leader_changes, all.commits,
-      all.transactions, seconds_of(all.simulated) / 3600, seconds_of(all.simulated) / elapsed());
+      "{:.1f} h simulated, {:.0f} times real time\n",
+      done, wanted.from, failures, all.events, all.acked_records, all.leader_changes,
+      seconds_of(all.simulated) / 3600, seconds_of(all.simulated) / elapsed());
   return failures == 0 && (has_all || !wanted.every_kind) ? 0 : 1;
 }
 
@@ -204,24 +206,8 @@ int main_of(int argc, char** argv) {
   app.add_flag("--rot", wanted.rot_only,
                "skip seeds that have no rounds of damage for the scrubber");
   app.add_flag("--transactions", wanted.transactions_only, "skip seeds that have no transactions");
-  auto* const mirror = app.add_flag_callback(
-      "--mirror", [] { scenario = Scenario::kMirror; },
-      "also mirror a topic from a scripted source, and promote it");
-  auto* const share =
-      app.add_flag_callback(
-             "--share", [] { scenario = Scenario::kShareGroups; }, "also run share groups")
-          ->excludes(mirror);
-  auto* const conditions = app.add_flag_callback(
-                                  "--conditions", [] { scenario = Scenario::kConditions; },
-                                  "also run conditional writers")
-                               ->excludes(mirror)
-                               ->excludes(share);
-  app.add_flag_callback(
-         "--zones", [] { scenario = Scenario::kZones; },
-         "six brokers in three zones, with cuts and spikes between them")
-      ->excludes(mirror)
-      ->excludes(share)
-      ->excludes(conditions);
+  for (const ScenarioOption& option : kScenarioOptions)
+    app.add_flag(option.name, scenarios.*option.flag, option.help);
   app.add_option("--without", without, "kinds of trouble that do not happen, by name");
   app.add_option("--list", list, "replay the seeds in this file");
   app.add_flag("--mutants", mutants, "which planted bugs ordinary seeds find");
@@ -229,7 +215,7 @@ int main_of(int argc, char** argv) {
   CLI11_PARSE(app, argc, argv);
   std::signal(SIGABRT, say_last_words);
   if (mutants || !mutant.empty())
-    return find_mutants(wanted.from, mutant, scenario, [&](std::uint64_t one) {
+    return find_mutants(wanted.from, mutant, scenarios, [&](std::uint64_t one) {
       return wanted.next(one) != one || try_seed(one).has_value();
     });
   if (seed) return replay(*seed, is_traced);

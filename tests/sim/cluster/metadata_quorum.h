@@ -21,7 +21,7 @@ namespace millrace::sim {
 /// of brokers and their responses are delayed or lost. The real quorum is simulated by
 /// tests/sim/quorum_world.h.
 ///
-/// Owner: the ClusterWorld.
+/// Owner: the SimCluster.
 class MetadataQuorum {
  public:
   using Done = absl::AnyInvocable<void(controller::CommandResult)>;

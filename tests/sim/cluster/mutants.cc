@@ -88,24 +88,19 @@ std::vector<Mutant> all_mutants() {
   return mutants;
 }
 
-std::vector<Mutant> mirror_mutants() {
-  std::vector<Mutant> mutants{
-      {.name = "old-seal-counted", .controller = controller::Bug::kOldSealCounted}};
-  for (const auto& [bug, name] : broker::kMirrorBugs) mutants.push_back({name, bug});
-  return mutants;
-}
-
-std::vector<Mutant> mutants_of(Scenario scenario) {
-  if (scenario == Scenario::kNone) return all_mutants();
-  if (scenario == Scenario::kMirror) return mirror_mutants();
-  using Bugs = std::span<const broker::NamedBug>;
-  Bugs bugs = broker::kConditionBugs;
-  if (scenario == Scenario::kShareGroups) bugs = broker::kShareBugs;
-  if (scenario == Scenario::kZones) bugs = broker::kLeaseBugs;
+std::vector<Mutant> mutants_of(ScenarioFlags scenarios) {
   std::vector<Mutant> mutants;
-  mutants.reserve(bugs.size());
-  for (const auto& [bug, name] : bugs) mutants.push_back({name, bug});
-  return mutants;
+  const auto add = [&](std::span<const broker::NamedBug> bugs) {
+    for (const auto& [bug, name] : bugs) mutants.push_back({name, bug});
+  };
+  if (scenarios.mirror || scenarios.all) {
+    mutants.push_back({.name = "old-seal-counted", .controller = controller::Bug::kOldSealCounted});
+    add(broker::kMirrorBugs);
+  }
+  if (scenarios.share || scenarios.all) add(broker::kShareBugs);
+  if (scenarios.conditions || scenarios.all) add(broker::kConditionBugs);
+  if (scenarios.zones) add(broker::kLeaseBugs);
+  return mutants.empty() ? all_mutants() : mutants;
 }
 
 /// Runs the seed in a child process, because failed checks abort. The child exits with 0 if the
@@ -155,10 +150,10 @@ std::optional<std::uint64_t> seed_that_finds(const Mutant& mutant, std::uint64_t
 
 }  // namespace
 
-int find_mutants(std::uint64_t from, const std::string& name, Scenario scenario,
+int find_mutants(std::uint64_t from, const std::string& name, ScenarioFlags scenarios,
                  const std::function<bool(std::uint64_t)>& is_well) {
   std::size_t found = 0;
-  auto mutants = mutants_of(scenario);
+  auto mutants = mutants_of(scenarios);
   std::erase_if(mutants, [&](const auto& each) { return !name.empty() && each.name != name; });
   for (const auto& mutant : mutants) {
     const auto seed = seed_that_finds(mutant, from, is_well);
@@ -171,7 +166,7 @@ int find_mutants(std::uint64_t from, const std::string& name, Scenario scenario,
   return found == mutants.size() && !mutants.empty() ? 0 : 1;
 }
 #else
-int find_mutants(std::uint64_t, const std::string&, Scenario,
+int find_mutants(std::uint64_t, const std::string&, ScenarioFlags,
                  const std::function<bool(std::uint64_t)>&) {
   fmt::print("this build has no planted bugs; sim_cluster_planted has\n");
   return 2;

@@ -1,8 +1,10 @@
+#include "tests/sim/cluster/replica_check.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "tests/sim/cluster/cluster_world.h"
+#include "broker/topic_traits.h"
 #include "tests/sim/cluster/stored_batches.h"
 
 namespace millrace::sim {
@@ -51,27 +53,39 @@ bool agree(const Committed& a, const Committed& b) {
   return a.is_compacted ? agree_where_whole(part(a), part(b)) : part(a) == part(b);
 }
 
+bool is_compacted(const controller::Topic& topic) {
+  const auto policy = topic.configs.find("cleanup.policy");
+  return broker::is_internal_topic(topic.name) ||
+         (policy != topic.configs.end() && policy->second.starts_with("compact"));
+}
+
+/// Requires: the replicas have the same log end, which is committed.
+bool have_same_transactions(const broker::PartitionStats& a, const broker::PartitionStats& b) {
+  const auto [lower, higher] = std::minmax(a.last_stable_offset, b.last_stable_offset);
+  const Offset start = std::max(a.log_start, b.log_start);
+  if (lower == higher || start == Offset(0) || lower > start) return lower == higher;
+  // One replica knows of a transaction whose first records are deleted. The other may never have
+  // had those, but with the same log start it has the transaction's later records.
+  return a.log_start != b.log_start || higher < a.log_end;
+}
+
 }  // namespace
 
-/// I4: below both high watermarks two replicas are the same.
-void ClusterWorld::compare_replicas() {
+void compare_replicas(SimCluster& cluster) {
   std::map<TopicPartitionId, std::vector<Committed>> replicas;
-  for (auto& [id, broker] : brokers_) {
-    if (!broker.process) continue;
-    for (const auto& stats : broker.process->partition_stats()) {
-      if (stats.is_offline || stats.high_watermark <= stats.log_start) continue;
-      auto batches = stored_batches(*broker.machine.disk, stats.topic, stats.id.partition);
-      if (batches.empty()) continue;
-      // A follower may receive a high watermark before it has written the records below it.
-      const Offset end = std::min(stats.high_watermark, batches.back().header.end_offset());
-      replicas[stats.id].push_back(
-          {id, stats.log_start, end, is_compacted(stats.topic), std::move(batches)});
-    }
+  for (const auto& [id, stats] : cluster.all_replicas()) {
+    if (stats.is_offline || stats.high_watermark <= stats.log_start) continue;
+    auto batches = stored_batches(cluster.disk(id), stats.topic, stats.id.partition);
+    if (batches.empty()) continue;
+    // A follower may receive a high watermark before it has written the records below it.
+    const Offset end = std::min(stats.high_watermark, batches.back().header.end_offset());
+    replicas[stats.id].push_back(
+        {id, stats.log_start, end, is_compacted(*cluster.topic(stats.topic)), std::move(batches)});
   }
   for (const auto& [id, all] : replicas) {
     for (std::size_t i = 1; i < all.size(); ++i) {
       if (agree(all[0], all[i]) && agree(all[i - 1], all[i])) continue;
-      oracle_.violate(fmt::format(
+      cluster.violate(fmt::format(
           "I4: replicas of partition {} on nodes {}, {} and {} differ below "
           "their high watermarks",
           id.partition.value(), all[0].node.value(), all[i - 1].node.value(), all[i].node.value()));
@@ -79,13 +93,26 @@ void ClusterWorld::compare_replicas() {
   }
 }
 
-bool ClusterWorld::has_converged() const {
-  std::map<TopicPartitionId, std::vector<broker::PartitionStats>> replicas;
-  for (const auto& [id, broker] : brokers_) {
-    if (!broker.process) continue;
-    for (auto& stats : broker.process->partition_stats())
-      replicas[stats.id].push_back(std::move(stats));
+void compare_open_transactions(const SimCluster& cluster) {
+  auto replicas = cluster.all_replicas();
+  std::erase_if(replicas, [](const auto& each) {
+    const broker::PartitionStats& stats = each.second;
+    return stats.is_offline || !stats.is_in_sync || stats.high_watermark != stats.log_end;
+  });
+  for (const auto& [node, a] : replicas) {
+    for (const auto& [other, b] : replicas) {
+      if (a.id != b.id || a.log_end != b.log_end || have_same_transactions(a, b)) continue;
+      cluster.violate(fmt::format(
+          "T9: {}-{} ends at {} with last stable offset {} on node {}, and {} on node {}", a.topic,
+          a.id.partition.value(), a.log_end.value(), a.last_stable_offset.value(), node.value(),
+          b.last_stable_offset.value(), other.value()));
+    }
   }
+}
+
+bool has_converged(const SimCluster& cluster) {
+  std::map<TopicPartitionId, std::vector<broker::PartitionStats>> replicas;
+  for (auto& [node, stats] : cluster.all_replicas()) replicas[stats.id].push_back(std::move(stats));
   return !replicas.empty() && std::all_of(replicas.begin(), replicas.end(), [](const auto& each) {
     const auto& all = each.second;
     const auto leader =

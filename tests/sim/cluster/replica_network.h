@@ -21,7 +21,7 @@ namespace millrace::sim {
 /// arrive in order, or else the stream is lost and each end is notified after its own delay. Links
 /// can be cut in one direction.
 ///
-/// Owner: the ClusterWorld.
+/// Owner: the SimCluster.
 class ReplicaNetwork {
  public:
   /// One end of a stream, as the shards of a process know it. Stream numbers are never used twice.
