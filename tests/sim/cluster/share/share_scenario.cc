@@ -13,6 +13,8 @@
 #include "proto/kafka/messages/produce.h"
 #include "proto/kafka/records/batch_builder.h"
 #include "proto/kafka/records/record_reader.h"
+#include "tests/sim/cluster/conditions/condition_scenario.h"
+#include "tests/sim/cluster/mirror/mirror_oracle.h"
 #include "tests/sim/cluster/transactions/transactional_producer.h"
 
 namespace millrace::sim {
@@ -80,7 +82,8 @@ void ShareScenario::start() {
   configure(kCommittedWorkersGroup, true);
   cluster_.run_for(milliseconds(200));
   add_queues(kWorkersGroup, cluster_.clients().topic);
-  add_queues(kCommittedWorkersGroup, kTransactionalTopic);
+  for (const char* topic : {kTransactionalTopic, kConditionalTopic, kMirroredTopic})
+    add_queues(kCommittedWorkersGroup, topic);
   for (const auto& queue : queues_) {
     for (auto count = random_.between(2, 3); count > 0; --count) add_member(*queue);
   }
@@ -184,7 +187,7 @@ void ShareScenario::await_no_lag(const SharedQueue& queue) {
 
 /// The oracle cannot tell which records compaction, transactions or lost responses have finished.
 void ShareScenario::check_none_skipped(const SharedQueue& queue) {
-  if (has_delivery_limit_ || cluster_.clients().is_compacted || queue.on_record) return;
+  if (has_delivery_limit_ || cluster_.clients().is_compacted || queue.topic != kMainTopic) return;
   const Offset first = starts_at_latest_ ? queue.oracle.first_delivered() : Offset(0);
   if (first == kNoOffset) return;
   Offset log_start(0);

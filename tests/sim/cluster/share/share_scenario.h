@@ -12,8 +12,8 @@
 namespace millrace::sim {
 
 /// Runs share groups while the cluster suffers its faults: one on the cluster's topic, and one with
-/// read_committed on the transactional topic if there is one. In the end it checks that they have
-/// finished every record, and resets the first.
+/// read_committed on the transactional, conditional and mirrored topics of the run. In the end it
+/// checks that they have finished every record, and resets the first.
 class ShareScenario final : public Scenario {
  public:
   explicit ShareScenario(const ScenarioContext& context);

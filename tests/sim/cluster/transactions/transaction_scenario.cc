@@ -20,13 +20,14 @@ controller::NewTopic TransactionScenario::topic(const ClusterPlan& plan) {
   topic.configs = {{"segment.bytes", "2000"},
                    {"retention.ms", "-1"},
                    {"cleanup.policy", plan.is_compacted ? "compact" : "delete"}};
+  if (plan.scenarios.conditions) topic.configs.emplace_back("millrace.conditions", "true");
   return topic;
 }
 
 void TransactionScenario::start() {
   for (int number = 1; number <= kTransactionalProducers; ++number)
-    producers_.push_back(std::make_unique<TransactionalProducer>(cluster_.clients(), random_.fork(),
-                                                                 oracle_, number));
+    producers_.push_back(std::make_unique<TransactionalProducer>(
+        cluster_.clients(), random_.fork(), oracle_, number, cluster_.plan().scenarios.conditions));
   start_readers();
 }
 

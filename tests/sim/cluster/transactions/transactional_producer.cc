@@ -9,6 +9,7 @@
 #include "proto/kafka/messages/offset_fetch.h"
 #include "proto/kafka/messages/txn_offset_commit.h"
 #include "proto/kafka/records/batch_builder.h"
+#include "proto/kafka/records/condition_headers.h"
 
 namespace millrace::sim {
 namespace {
@@ -28,11 +29,13 @@ bool ends_producer(KafkaError error) {
 }  // namespace
 
 TransactionalProducer::TransactionalProducer(const ClientSurroundings& around, Random random,
-                                             TransactionOracle& oracle, int number)
+                                             TransactionOracle& oracle, int number,
+                                             bool has_conditions)
     : around_(around),
       random_(random),
       oracle_(oracle),
       number_(number),
+      has_conditions_(has_conditions),
       name_(fmt::format("transactor-{}", number)),
       client_(std::make_unique<ClusterClient>(around, random_.fork())) {
   start_anew();
@@ -46,6 +49,7 @@ TransactionalProducer::TransactionalProducer(const ClientSurroundings& around, R
 void TransactionalProducer::start_anew() {
   if (transaction_) oracle_.on_given_up(*transaction_);
   transaction_.reset();
+  last_offsets_.clear();
   sequences_.clear();
   has_new_epochs_ = random_.chance(1, 2);
   steps_ = {[this] { init(); }};
@@ -177,8 +181,12 @@ kafka::ProduceRequest TransactionalProducer::batch_for(PartitionIndex partition)
        .transactional = true});
   const std::string value = std::to_string(*transaction_);
   const TransactionNumber owner = will_commit_ ? *transaction_ : last_committed_;
-  for (const std::string& key : {fmt::format("once {}", owner), std::to_string(number_)})
-    builder.add(TimestampMs(1), as_bytes(key), as_bytes(value));
+  builder.add(TimestampMs(1), as_bytes(fmt::format("once {}", owner)), as_bytes(value));
+  const auto last = last_offsets_.find(partition);
+  const std::string after = last == last_offsets_.end() ? "" : std::to_string(last->second.value());
+  std::vector<kafka::BatchBuilder::Header> headers;
+  if (!after.empty()) headers.emplace_back(kafka::kIfKeyUnchangedHeader, as_bytes(after));
+  builder.add(TimestampMs(1), as_bytes(std::to_string(number_)), as_bytes(value), headers);
   kafka::ProduceRequest request;
   request.transactional_id = name_;
   request.acks = -1;
@@ -192,7 +200,10 @@ void TransactionalProducer::produce(PartitionIndex partition) {
   call<kafka::ProduceResponse>(
       partition.value(), produce_version(), batch_for(partition),
       [this, partition](const auto& response) {
-        const KafkaError error = response.responses.at(0).partition_responses.at(0).error_code;
+        const auto& result = response.responses.at(0).partition_responses.at(0);
+        const KafkaError error = result.error_code;
+        if (has_conditions_ && error == KafkaError::kInvalidRecord)
+          return on_condition_refused(result.error_message.value_or(""));
         // A leader that was replaced while it was paused lacks the later batches, and cannot know
         // that.
         if (error == KafkaError::kOutOfOrderSequenceNumber &&
@@ -200,9 +211,17 @@ void TransactionalProducer::produce(PartitionIndex partition) {
           return KafkaError::kNotLeaderOrFollower;
         if (error != KafkaError::kNone) return error;
         sequences_[partition] += 2;
+        if (has_conditions_) last_offsets_[partition] = result.base_offset + 1;
         oracle_.on_stored(*transaction_, partition);
         return error;
       });
+}
+
+/// The offset may be too old for the leader to check. The producer then aborts, as clients do.
+KafkaError TransactionalProducer::on_condition_refused(const std::string& message) {
+  if (message.starts_with(kafka::kConflictMessagePrefix))
+    oracle_.violate(fmt::format("C3: {}, the only writer of its key, got a {}", name_, message));
+  return KafkaError::kTransactionAbortable;
 }
 
 void TransactionalProducer::add_offsets() {

@@ -26,10 +26,12 @@ inline constexpr std::int32_t kTransactionalPartitions = 2;
 /// key, one with the producer's key. A transaction that will abort uses the key of the last
 /// committed one instead of its own; compaction must keep the committed record. The producer tries
 /// nodes until one responds, so it also reaches stale leaders and coordinators.
+///
+/// With conditions, a batch requires that the producer's key is unchanged since its last batch.
 class TransactionalProducer {
  public:
   TransactionalProducer(const ClientSurroundings& around, Random random, TransactionOracle& oracle,
-                        int number);
+                        int number, bool has_conditions);
 
   /// Stops before the next request, even if a transaction is open.
   void finish() { is_finished_ = true; }
@@ -57,6 +59,7 @@ class TransactionalProducer {
   void fetch_offset();
   void add_partition(PartitionIndex partition);
   void produce(PartitionIndex partition);
+  kafka::KafkaError on_condition_refused(const std::string& message);
   void add_offsets();
   void commit_offset();
   void end(bool is_commit);
@@ -69,6 +72,7 @@ class TransactionalProducer {
   Random random_;
   TransactionOracle& oracle_;
   const int number_;
+  const bool has_conditions_;
   const std::string name_;  // its transactional id and its group
   bool has_new_epochs_ = false;
   std::unique_ptr<ClusterClient> client_;
@@ -78,6 +82,7 @@ class TransactionalProducer {
   std::deque<Step> steps_;
   kafka::ProducerIdAndEpoch producer_;
   std::map<PartitionIndex, std::int32_t> sequences_;
+  std::map<PartitionIndex, Offset> last_offsets_;  // of the producer's key, only with conditions
   std::optional<TransactionNumber> transaction_;
   bool will_commit_ = false;
   TransactionNumber last_committed_ = -1;
