@@ -19,7 +19,7 @@ import packages
 import stack_template
 from cloud import PASSWORD, STACK, zone_of
 from stack_template import harness
-from tls_files import Security
+from harness.tls_files import Security
 
 DOMAIN = "millrace.test"
 BOOT_SECONDS = 260

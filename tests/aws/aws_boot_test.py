@@ -10,7 +10,7 @@ from account import DOMAIN, STACK, Account
 from packages import NEWER_VERSION, empty_package
 from stack_template import harness
 
-import namespaces  # found through stack_template
+from harness import namespaces  # found through stack_template
 
 
 @namespaces.required

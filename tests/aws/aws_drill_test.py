@@ -9,8 +9,8 @@ from account import Account
 from packages import NEWER_VERSION
 from stack_template import harness
 
-import acked_writers  # this and the next two are found through stack_template
-import namespaces
+from harness import acked_writers  # this and the next two are found through stack_template
+from harness import namespaces
 from moves_test import Reader
 
 TOPIC = "orders"

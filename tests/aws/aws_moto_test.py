@@ -21,7 +21,7 @@ import stack_template
 from account import Account, Instance
 from stack_template import harness
 
-import namespaces  # found through stack_template
+from harness import namespaces  # found through stack_template
 
 PINS = pathlib.Path(__file__).parent / "moto_pins"
 AWS = os.environ.get("MILLRACE_AWS", "/usr/bin/aws")

@@ -12,7 +12,7 @@ from cloud import FOREIGN_IMAGE
 from stack_template import harness
 from workstation import EXISTING_VPC, Workstation, documented
 
-import namespaces  # found through stack_template
+from harness import namespaces  # found through stack_template
 
 ON_A_NODE = "millrace --command-config /etc/millrace/node-client.properties"
 LONG_ONLY = unittest.skipUnless(harness.LONG, "./dev soak aws_trial_long runs it")

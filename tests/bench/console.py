@@ -26,7 +26,7 @@ import confluent_kafka
 import group_wire
 import harness
 import wire
-from quorum_cluster import QuorumCluster
+from harness.quorum_cluster import QuorumCluster
 
 OVERVIEW = ("session", "cluster", "history?range=hour", "groups?sort=lag_ms&order=desc&limit=5", "topics?sort=bytes_in&order=desc&limit=5")
 REFRESH_SECONDS = 2
@@ -97,7 +97,7 @@ def fill(cluster: QuorumCluster, topics: int, groups: int) -> None:
 
 
 def first_view_ms(node: harness.Node) -> float:
-    from browser import Browser
+    from harness.browser import Browser
     with contextlib.closing(Browser()) as browser:
         browser.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": WATCH_FIRST_VIEW})
         # The first view must find no cached report, and a request that checked for one would fill the cache again.

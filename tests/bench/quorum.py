@@ -22,7 +22,7 @@ sys.path.insert(0, str(ROOT / "tests" / "integration"))
 import figures  # noqa: E402
 import harness  # noqa: E402
 from node import cpu_seconds, resident_mb, timed_start, wait_for_ready  # noqa: E402
-from quorum_cluster import QuorumCluster  # noqa: E402
+from harness.quorum_cluster import QuorumCluster  # noqa: E402
 from saturation import Saturation  # noqa: E402
 from wire import Connection  # noqa: E402
 

@@ -17,7 +17,7 @@ import types
 
 from figures import DIRECTORY, Figures
 from node import harness, load, resident_mb
-from quorum_cluster import QuorumCluster
+from harness.quorum_cluster import QuorumCluster
 
 QUOTA = 2_000_000
 THROTTLE = 10_000_000

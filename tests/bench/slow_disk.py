@@ -19,8 +19,8 @@ import confluent_kafka
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
 import harness  # noqa: E402  (the path above makes these importable)
-import namespaces  # noqa: E402
-from volatile_disk import VolatileDisk, cluster_on  # noqa: E402
+from harness import namespaces  # noqa: E402
+from harness.volatile_disk import VolatileDisk, cluster_on  # noqa: E402
 
 RECORDS_S = 2_000
 PARTITIONS = 12

@@ -10,7 +10,7 @@ import typing
 import urllib.request
 from collections.abc import Callable, Iterator
 
-import zone_network as network
+from harness import zone_network as network
 
 WATCHED_TOPICS = ("events", "plain")
 ISR_SECONDS = 5  # after a brief fault, until every ISR is full

@@ -5,7 +5,7 @@ import json
 from mirror import start_kafka
 from support import Run, harness, require, wait_until
 
-import share_workers  # isort: skip  (support makes it importable)
+from harness import share_workers  # isort: skip  (support makes it importable)
 
 JOBS = ("accept", "reject", "release", "reject", "accept", "release")
 GIVEN_UP = sum(job != "accept" for job in JOBS)

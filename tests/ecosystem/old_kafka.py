@@ -5,7 +5,7 @@ import unittest
 from support import HERE, Program, Run, free_ports, harness, jars, properties, require
 from zookeeper_server import start_zookeeper
 
-import mirrors  # isort: skip  (support makes it importable)
+from harness import mirrors  # isort: skip  (support makes it importable)
 
 RELEASES = ("2.1.1", "2.8.2", "3.9.1")
 

@@ -7,8 +7,8 @@ import tempfile
 import unittest
 
 import harness
-import prometheus
 import yaml
+from harness import prometheus
 
 CONTROLLER = "kafka_controller_kafkacontroller_"
 REPLICAS = "kafka_server_replicamanager_"

@@ -15,12 +15,11 @@ import tempfile
 import unittest
 
 import harness
-import namespaces
-import prometheus
-from identity_provider import IdentityProvider
-from light_load import LightLoad
-from prometheus import Prometheus
-from quorum_cluster import QuorumCluster
+from harness import namespaces, prometheus
+from harness.identity_provider import IdentityProvider
+from harness.light_load import LightLoad
+from harness.prometheus import Prometheus
+from harness.quorum_cluster import QuorumCluster
 
 EXT4_IOC_SHUTDOWN = 0x8004587D
 

@@ -12,8 +12,8 @@ import sys
 import unittest
 
 import harness
-from counter_writers import CounterWriters
-from quorum_cluster import QuorumCluster
+from harness.counter_writers import CounterWriters
+from harness.quorum_cluster import QuorumCluster
 
 PAGE = harness.ROOT / "docs" / "operations" / "conditional-append.md"
 KILLS = 20 if harness.LONG else 2

@@ -7,11 +7,11 @@ import tempfile
 import unittest
 
 import harness
-import namespaces
-from browser import Browser, http_request
-from securing import AUTHORIZER
+from harness import namespaces
+from harness.browser import Browser, http_request
+from harness.securing import AUTHORIZER
+from harness.tls_files import Authority
 from selenium.webdriver.common.keys import Keys
-from tls_files import Authority
 
 ANN, ADMIN = "ann:pässword: with a colon", "admin:correct horse"
 OTHER_ADDRESS = "192.0.2.1"  # which is not loopback, on the loopback device of the test's own network

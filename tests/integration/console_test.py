@@ -9,10 +9,10 @@ import unittest
 
 import confluent_kafka
 import harness
-import mirrors
-from browser import Browser, http_request
-from light_load import LightLoad
-from quorum_cluster import QuorumCluster
+from harness import mirrors
+from harness.browser import Browser, http_request
+from harness.light_load import LightLoad
+from harness.quorum_cluster import QuorumCluster
 from selenium.webdriver.common.keys import Keys
 
 MARKUP = "<img src=x onerror=alert(1)>"

@@ -10,9 +10,9 @@ import sys
 import unittest
 
 import harness
-import java_peers
-from members import CLIENTS, Load, Members
-from quorum_cluster import QuorumCluster
+from harness import java_peers
+from harness.members import CLIENTS, Load, Members
+from harness.quorum_cluster import QuorumCluster
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "bench"))
 import group_wire  # noqa: E402

@@ -9,7 +9,7 @@ import unittest
 
 import confluent_kafka
 import harness
-from quorum_cluster import QuorumCluster
+from harness.quorum_cluster import QuorumCluster
 
 VALUES = [b"%d-" % number * 50 for number in range(3_000)]
 

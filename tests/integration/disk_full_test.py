@@ -14,7 +14,7 @@ import tempfile
 import unittest
 
 import harness
-from acked_writers import AckedWriters, librdkafka
+from harness.acked_writers import AckedWriters, librdkafka
 
 DISK_BYTES = 96 << 20
 LEFT_BYTES = 8 << 20

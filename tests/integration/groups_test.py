@@ -18,7 +18,7 @@ import unittest
 
 import confluent_kafka
 import harness
-from quorum_cluster import QuorumCluster
+from harness.quorum_cluster import QuorumCluster
 
 PEERS = pathlib.Path(__file__).resolve().parent / "peers"
 TOPIC = "work"

@@ -6,9 +6,9 @@ import subprocess
 import unittest
 
 import harness
-import namespaces
-from acked_writers import AckedWriters, librdkafka
-from volatile_disk import VolatileDisk, cluster_on
+from harness import namespaces
+from harness.acked_writers import AckedWriters, librdkafka
+from harness.volatile_disk import VolatileDisk, cluster_on
 
 TOPIC = "events"
 PARTITIONS = 3

@@ -12,7 +12,7 @@ import time
 import unittest
 
 import harness
-from acked_writers import AckedWriters, librdkafka
+from harness.acked_writers import AckedWriters, librdkafka
 
 KILLS = 5
 PARTITIONS = 4

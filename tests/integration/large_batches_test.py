@@ -6,7 +6,7 @@ import pathlib
 import unittest
 
 import confluent_kafka
-from quorum_cluster import QuorumCluster
+from harness.quorum_cluster import QuorumCluster
 
 TOPIC = "large"
 RECORD_BYTES = 12 << 20

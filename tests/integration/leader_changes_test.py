@@ -11,7 +11,7 @@ import unittest
 
 import confluent_kafka
 import harness
-from quorum_cluster import QuorumCluster
+from harness.quorum_cluster import QuorumCluster
 
 TOPIC = "changes"
 PARTITIONS = 6

@@ -12,7 +12,7 @@ import tempfile
 import unittest
 
 import harness
-import namespaces
+from harness import namespaces
 
 CLUSTER = harness.ROOT / "deploy" / "local" / "cluster.py"
 

@@ -13,11 +13,11 @@ import unittest
 
 import confluent_kafka
 import harness
-import mirrors
-from kafka_cluster import PLAIN_PASSWORDS, KafkaCluster
-from quorum_cluster import QuorumCluster
-from securing import AUTHORIZER
-from tls_files import Authority, Security
+from harness import mirrors
+from harness.kafka_cluster import PLAIN_PASSWORDS, KafkaCluster
+from harness.quorum_cluster import QuorumCluster
+from harness.securing import AUTHORIZER
+from harness.tls_files import Authority, Security
 
 PAGE = (harness.ROOT / "docs/operations/migration.md").read_text()
 PLAIN, COMPACTED, TRANSACTIONAL = TOPICS = "orders", "orders.state", "orders.paid"

@@ -13,14 +13,11 @@ import subprocess
 import time
 import unittest
 
-import dashboards
 import harness
-import metrics_reference
-import mirrors
-import prometheus
-from identity_provider import IdentityProvider
-from light_load import LightLoad
-from quorum_cluster import QuorumCluster
+from harness import dashboards, metrics_reference, mirrors, prometheus
+from harness.identity_provider import IdentityProvider
+from harness.light_load import LightLoad
+from harness.quorum_cluster import QuorumCluster
 
 
 class MonitoringTest(unittest.TestCase):

@@ -17,12 +17,12 @@ import threading
 import unittest
 import urllib.request
 
-import acked_writers
 import confluent_kafka
 import harness
-from acked_writers import AckedWriters
 from confluent_kafka.admin import AdminClient
-from quorum_cluster import QuorumCluster
+from harness import acked_writers
+from harness.acked_writers import AckedWriters
+from harness.quorum_cluster import QuorumCluster
 
 TOPIC = "moved"
 PARTITIONS = 6

@@ -11,9 +11,9 @@ import unittest
 
 import confluent_kafka
 import harness
-import namespaces
-from acked_writers import AckedWriters, librdkafka
-from volatile_disk import VolatileDisk, cluster_on
+from harness import namespaces
+from harness.acked_writers import AckedWriters, librdkafka
+from harness.volatile_disk import VolatileDisk, cluster_on
 
 CUTS = int(os.environ.get("MILLRACE_POWER_CUTS", 200 if harness.LONG else 4))
 SEED = int(os.environ.get("MILLRACE_SEED", time.time()))

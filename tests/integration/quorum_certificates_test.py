@@ -6,7 +6,7 @@ import json
 import unittest
 
 import harness
-from quorum_cluster import QuorumCluster
+from harness.quorum_cluster import QuorumCluster
 
 USAGE = 2
 # Long enough for a cluster to form on a machine that is busy.

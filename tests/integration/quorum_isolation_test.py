@@ -9,9 +9,9 @@ import re
 import unittest
 
 import harness
-import namespaces
-from quorum_cluster import QuorumCluster, QuorumNode
-from topic_writer import TopicWriter
+from harness import namespaces
+from harness.quorum_cluster import QuorumCluster, QuorumNode
+from harness.topic_writer import TopicWriter
 
 NODES = (1, 2, 3)
 STEPPED_DOWN = "does not lead the metadata quorum any more"

@@ -9,8 +9,8 @@ import socket
 import unittest
 
 import harness
-import namespaces
-from quorum_cluster import QuorumCluster
+from harness import namespaces
+from harness.quorum_cluster import QuorumCluster
 
 NODES = (1, 2, 3)
 # Enough for the nodes to start, but shorter than the timeout for a name server.

@@ -10,7 +10,7 @@ import shutil
 import unittest
 
 import harness
-from quorum_cluster import QuorumCluster
+from harness.quorum_cluster import QuorumCluster
 
 CONSENT = "--i-understand-that-committed-changes-may-be-lost"
 

@@ -9,7 +9,7 @@ import unittest
 import zlib
 
 import harness
-from quorum_cluster import QuorumCluster, QuorumNode
+from harness.quorum_cluster import QuorumCluster, QuorumNode
 
 USAGE, FAILURE = 2, 1
 LOG = "__cluster_metadata-0"

@@ -10,8 +10,8 @@ import time
 import unittest
 
 import harness
-from quorum_cluster import QuorumCluster
-from topic_writer import TopicWriter
+from harness.quorum_cluster import QuorumCluster
+from harness.topic_writer import TopicWriter
 
 STALL_SECONDS = 15
 

@@ -5,7 +5,7 @@ import re
 import unittest
 
 import harness
-from quorum_cluster import QuorumCluster
+from harness.quorum_cluster import QuorumCluster
 
 
 class QuorumToolsTest(unittest.TestCase):

@@ -13,7 +13,7 @@ import urllib.error
 import urllib.request
 
 import harness
-from quorum_cluster import QuorumCluster
+from harness.quorum_cluster import QuorumCluster
 
 
 def page(node, path):

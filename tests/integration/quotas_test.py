@@ -18,7 +18,7 @@ import unittest
 import urllib.request
 
 import harness
-from quorum_cluster import QuorumCluster
+from harness.quorum_cluster import QuorumCluster
 from tour_test import blocks
 
 PAGE = "docs/operations/quotas.md"

@@ -15,7 +15,7 @@ import urllib.request
 
 import confluent_kafka
 import harness
-import mirrors
+from harness import mirrors
 
 GOLDEN = harness.ROOT / "tests" / "golden" / "release"
 MADE_AT_EACH_START = {".lock", ".reserve"}

@@ -11,10 +11,10 @@ import signal
 import time
 import unittest
 
-import acked_writers
 import harness
-from acked_writers import AckedWriters
-from quorum_cluster import QuorumCluster
+from harness import acked_writers
+from harness.acked_writers import AckedWriters
+from harness.quorum_cluster import QuorumCluster
 
 TOPIC = "replicated"
 PARTITIONS = 6

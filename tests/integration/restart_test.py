@@ -7,7 +7,7 @@ import subprocess
 import unittest
 
 import harness
-from quorum_cluster import QuorumCluster
+from harness.quorum_cluster import QuorumCluster
 
 TIMEOUT_SECONDS = 10  # of the reader; a restart takes less
 

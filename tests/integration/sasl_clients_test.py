@@ -11,8 +11,7 @@ import time
 import unittest
 
 import harness
-import java_peers
-import quorum_cluster
+from harness import java_peers, quorum_cluster
 
 PEERS = pathlib.Path(__file__).resolve().parent / "peers"
 MECHANISMS = ["SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"]

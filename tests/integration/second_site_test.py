@@ -7,8 +7,8 @@ import unittest
 
 import confluent_kafka
 import harness
-import mirrors
-from quorum_cluster import QuorumCluster
+from harness import mirrors
+from harness.quorum_cluster import QuorumCluster
 
 
 class SecondSiteTest(unittest.TestCase):

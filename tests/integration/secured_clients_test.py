@@ -9,9 +9,9 @@ import subprocess
 import unittest
 
 import harness
-import java_peers
-from securing import AUTHORIZER
-from tls_files import Security, TlsNode
+from harness import java_peers
+from harness.securing import AUTHORIZER
+from harness.tls_files import Security, TlsNode
 
 PEERS = pathlib.Path(__file__).resolve().parent / "peers"
 PASSWORD = "pencil and paper"

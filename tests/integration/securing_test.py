@@ -4,8 +4,8 @@
 import unittest
 
 import harness
-from quorum_cluster import QuorumCluster
-from securing import secure_under_load
+from harness.quorum_cluster import QuorumCluster
+from harness.securing import secure_under_load
 
 
 class SecuringTest(unittest.TestCase):

@@ -10,9 +10,9 @@ import subprocess
 import unittest
 
 import harness
-from members import CLIENTS
-from quorum_cluster import QuorumCluster
-from share_workers import PARTITIONS, Jobs, Workers
+from harness.members import CLIENTS
+from harness.quorum_cluster import QuorumCluster
+from harness.share_workers import PARTITIONS, Jobs, Workers
 
 ROUNDS = 12 if harness.LONG else 1
 

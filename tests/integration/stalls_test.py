@@ -16,11 +16,9 @@ import time
 import unittest
 
 import harness
-import java_peers
-import namespaces
-import zone_network
-from kafka_cluster import LOG4J
-from zone_cluster import NODES, ZONES, ZoneCluster, ZoneNode, around, zone_of
+from harness import java_peers, namespaces, zone_network
+from harness.kafka_cluster import LOG4J
+from harness.zone_cluster import NODES, ZONES, ZoneCluster, ZoneNode, around, zone_of
 
 MODE = os.environ.get("MILLRACE_STALLS", "")
 PARTITIONS = 6

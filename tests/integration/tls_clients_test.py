@@ -13,9 +13,9 @@ import time
 import types
 import unittest
 
-import acked_writers
 import harness
-from tls_files import Authority, Security, TlsNode, put
+from harness import acked_writers
+from harness.tls_files import Authority, Security, TlsNode, put
 
 EXCHANGES = 3
 STALLED_HANDSHAKES = 10_000

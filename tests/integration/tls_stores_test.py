@@ -6,7 +6,7 @@ import tempfile
 import unittest
 
 import harness
-from tls_files import put
+from harness.tls_files import put
 
 HOST = "subjectAltName=IP:127.0.0.1"
 AUTHORITY = "basicConstraints=CA:TRUE"

@@ -18,10 +18,10 @@ import unittest
 import uuid
 
 import harness
-import java_peers
 import jwt
 from cryptography.hazmat.primitives import serialization
-from identity_provider import SECRET, IdentityProvider
+from harness import java_peers
+from harness.identity_provider import SECRET, IdentityProvider
 from tour_test import blocks
 
 PAGE = "docs/operations/tokens.md"

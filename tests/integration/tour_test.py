@@ -11,7 +11,7 @@ import subprocess
 import unittest
 
 import harness
-import quorum_cluster
+from harness import quorum_cluster
 
 BLOCK = re.compile(r"^```(\w*)\n(.*?)^```", re.MULTILINE | re.DOTALL)
 ENDLESS = 124  # the exit code of timeout

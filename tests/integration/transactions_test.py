@@ -6,9 +6,9 @@ import unittest
 
 import confluent_kafka
 import harness
-import overwriter
-from copiers import Copiers
-from quorum_cluster import QuorumCluster
+from harness import overwriter
+from harness.copiers import Copiers
+from harness.quorum_cluster import QuorumCluster
 
 ROUND = 3000 if harness.LONG else 1500  # records
 

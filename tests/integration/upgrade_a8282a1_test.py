@@ -9,17 +9,16 @@ MILLRACE_OLD_BIN is a folder with the programs of that release. Without it the t
 
 import unittest
 
-import acked_writers
 import confluent_kafka
 import groups_test
 import harness
-import released
-from acked_writers import AckedWriters
-from copiers import Copiers
-from members import Load, Members
-from quorum_cluster import QuorumCluster
-from securing import secure_under_load
-from topic_writer import TopicWriter
+from harness import acked_writers, released
+from harness.acked_writers import AckedWriters
+from harness.copiers import Copiers
+from harness.members import Load, Members
+from harness.quorum_cluster import QuorumCluster
+from harness.securing import secure_under_load
+from harness.topic_writer import TopicWriter
 
 TOPIC = "old"
 GROUP = "workers"

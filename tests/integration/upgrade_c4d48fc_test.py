@@ -12,12 +12,11 @@ import pathlib
 import subprocess
 import unittest
 
-import acked_writers
 import harness
-import released
-from acked_writers import AckedWriters
-from quorum_cluster import QuorumCluster
-from topic_writer import TopicWriter
+from harness import acked_writers, released
+from harness.acked_writers import AckedWriters
+from harness.quorum_cluster import QuorumCluster
+from harness.topic_writer import TopicWriter
 
 FOLLOWER = pathlib.Path(__file__).resolve().parent / "peers" / "follower.py"
 TOPIC = "old"

@@ -13,13 +13,12 @@ import pathlib
 import unittest
 
 import harness
-import mirrors
-import released
-from browser import http_request
-from counter_writers import CounterWriters
-from quorum_cluster import QuorumCluster
-from share_workers import Jobs, Workers
-from upgrade_load import UpgradeLoad
+from harness import mirrors, released
+from harness.browser import http_request
+from harness.counter_writers import CounterWriters
+from harness.quorum_cluster import QuorumCluster
+from harness.share_workers import Jobs, Workers
+from harness.upgrade_load import UpgradeLoad
 
 NETWORK_ACL = ("acl", "create", "--deny-principal", "*", "--deny-host", "127.0.0.0/8", "--topic", "closed")
 CREATE_MIRROR = ("mirror", "create", "source", "--topics", "mirrored")

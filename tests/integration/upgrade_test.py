@@ -12,13 +12,11 @@ import pathlib
 import unittest
 
 import harness
-import mirrors
-import overwriter
-import released
-from counter_writers import CounterWriters
-from quorum_cluster import QuorumCluster
-from share_workers import Jobs, Workers
-from upgrade_load import UpgradeLoad
+from harness import mirrors, overwriter, released
+from harness.counter_writers import CounterWriters
+from harness.quorum_cluster import QuorumCluster
+from harness.share_workers import Jobs, Workers
+from harness.upgrade_load import UpgradeLoad
 
 
 def stamp_of(node: harness.Node) -> str:

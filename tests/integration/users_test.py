@@ -9,7 +9,7 @@ import tempfile
 import unittest
 
 import harness
-import quorum_cluster
+from harness import quorum_cluster
 
 CLUSTER = "AAAAAAAAAAAAAAAAAAAAAQ"
 

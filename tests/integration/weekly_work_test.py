@@ -7,7 +7,7 @@ import time
 import unittest
 
 import harness
-from quorum_cluster import QuorumCluster
+from harness.quorum_cluster import QuorumCluster
 
 HOUR_MS = 3_600_000
 

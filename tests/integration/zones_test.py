@@ -10,9 +10,8 @@ import urllib.request
 
 import confluent_kafka
 import harness
-import namespaces
-import zone_network
-from zone_cluster import NODES, ZoneCluster, around, zone_of
+from harness import namespaces, zone_network
+from harness.zone_cluster import NODES, ZoneCluster, around, zone_of
 
 PARTITIONS = 6
 LEASE_SECONDS = 3

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 from . import clients, machine, network, profiler, systems
 
-import tls_files  # isort: skip  (systems makes it importable)
+from harness import tls_files  # isort: skip  (systems makes it importable)
 
 NODES = 3
 RACKS = "abc"

@@ -19,7 +19,7 @@ import unittest
 
 from . import catch_up, clients, clusters, compaction, machine, page_cache, plots, profiler, profiles, replicated, report, results, run, systems, tls, workloads
 
-import released  # isort: skip  (systems makes it importable)
+from harness import released  # isort: skip  (systems makes it importable)
 
 SPARE_BYTES = 1 << 30  # for journals, page tables, and everybody else
 SCRATCH_PREFIX = "compare-data-"

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 from . import clients, machine, run, systems, workloads
 
-import tls_files  # isort: skip  (systems makes it importable)
+from harness import tls_files  # isort: skip  (systems makes it importable)
 
 CONNECTIONS = systems.ROOT / "tests" / "bench" / "tls_connections.py"
 CONNECTIONS_PER_CLIENT = 50

@@ -7,8 +7,8 @@ import unittest
 import uuid
 
 import harness
-from securing import AUTHORIZER
-from tls_files import Authority
+from harness.securing import AUTHORIZER
+from harness.tls_files import Authority
 
 LOG4J = harness.ROOT / "tests" / "bench" / "compare" / "log4j2.properties"
 PLAIN_PASSWORDS = {"plain": "of a super user", "shop": "battery staple"}

@@ -24,7 +24,7 @@ import urllib.error
 import urllib.request
 import uuid
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 BIN = pathlib.Path(os.environ.get("MILLRACE_BIN", ROOT / "build" / "release" / "bin"))
 sys.path.insert(0, str(ROOT / "tests" / "clients"))
 import fetch  # noqa: E402  (the path above makes it importable)

@@ -1,10 +1,10 @@
 """The clients that run during an upgrade, with the features of millrace.version 3."""
 
-import acked_writers
-from acked_writers import AckedWriters
-from copiers import Copiers
-from members import Load, Members
-from topic_writer import TopicWriter
+from harness import acked_writers
+from harness.acked_writers import AckedWriters
+from harness.copiers import Copiers
+from harness.members import Load, Members
+from harness.topic_writer import TopicWriter
 
 RECORDS = 500  # for the copiers, at each step
 

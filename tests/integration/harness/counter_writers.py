@@ -6,9 +6,9 @@ import pathlib
 import subprocess
 
 import harness
-import java_peers
+from harness import java_peers
 
-PEER = pathlib.Path(__file__).resolve().parent / "peers" / "counter_peer.py"
+PEER = pathlib.Path(__file__).resolve().parents[1] / "peers" / "counter_peer.py"
 
 
 def command_of(client: str) -> list:

@@ -9,10 +9,10 @@ import unittest
 
 import confluent_kafka
 import harness
-import java_peers
-from quorum_cluster import QuorumCluster
+from harness import java_peers
+from harness.quorum_cluster import QuorumCluster
 
-PEERS = pathlib.Path(__file__).resolve().parent / "peers"
+PEERS = pathlib.Path(__file__).resolve().parents[1] / "peers"
 CLIENTS = ("java", "confluent-kafka", "franz-go")
 RECORD_PAUSE_SECONDS = 0.01 if harness.LONG else 0.1  # each record costs a Produce, a Fetch and an OffsetCommit of each group
 

@@ -65,7 +65,7 @@ class TopicWriter:
         self.stop()
         assert len(self.created) > 5 and self.altered, f"only {len(self.created)} topics were created"
         for node in self.cluster.nodes:
-            harness.wait_until(lambda: self.is_all_known(node, self.created), f"node {node.number} to know every topic")
+            harness.wait_until(lambda node=node: self.is_all_known(node, self.created), f"node {node.number} to know every topic")
         self.cluster.wait_for_one_view()
         for name, retention in self.altered.items():
             [row] = self.cluster.items(self.cluster.addresses(), "topic", "describe", name)

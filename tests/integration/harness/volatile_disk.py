@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 
 import harness
-from quorum_cluster import QuorumCluster, QuorumNode
+from harness.quorum_cluster import QuorumCluster, QuorumNode
 
 
 class VolatileDisk:

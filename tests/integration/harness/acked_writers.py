@@ -8,9 +8,9 @@ import pathlib
 import subprocess
 
 import harness
-import java_peers
+from harness import java_peers
 
-PEERS = pathlib.Path(__file__).resolve().parent / "peers"
+PEERS = pathlib.Path(__file__).resolve().parents[1] / "peers"
 
 
 def librdkafka():
@@ -89,7 +89,7 @@ class AckedWriters:
         """Every writer got another `count` acks, so the node serves again."""
         before = self.acks()
         for number, (process, path) in enumerate(self.writers):
-            harness.wait_until(lambda: process.poll() is not None or self.acks()[number] >= before[number] + count,
+            harness.wait_until(lambda process=process, number=number: process.poll() is not None or self.acks()[number] >= before[number] + count,
                                f"{count} more acks", seconds=60)
             if process.poll() is not None:
                 self.test.fail(f"a writer ended early, with {process.returncode}: {pathlib.Path(f'{path}.log').read_text()[-3000:]}")

@@ -4,10 +4,10 @@ import json
 import pathlib
 import socket
 
-import acked_writers
 import harness
-from acked_writers import AckedWriters
-from tls_files import Security
+from harness import acked_writers
+from harness.acked_writers import AckedWriters
+from harness.tls_files import Security
 
 AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 TOPIC = "secured"

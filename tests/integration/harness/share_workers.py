@@ -8,8 +8,8 @@ import threading
 
 import confluent_kafka
 import harness
-import java_peers
-from members import PEERS
+from harness import java_peers
+from harness.members import PEERS
 
 PARTITIONS = 3
 DELIVERY_LIMIT = 5

@@ -6,9 +6,9 @@ import subprocess
 
 import confluent_kafka
 import harness
-import java_peers
+from harness import java_peers
 
-PEERS = pathlib.Path(__file__).resolve().parent / "peers"
+PEERS = pathlib.Path(__file__).resolve().parents[1] / "peers"
 PARTITIONS = 3
 CLIENTS = ("confluent-debian", "confluent-newest", "java", "franz-go")
 

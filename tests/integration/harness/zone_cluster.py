@@ -2,8 +2,8 @@
 
 import unittest
 
-import zone_network
-from quorum_cluster import QuorumCluster, QuorumNode
+from harness import zone_network
+from harness.quorum_cluster import QuorumCluster, QuorumNode
 
 NODES = range(1, 7)
 ZONES = (1, 2, 3)

@@ -7,7 +7,7 @@ import tempfile
 
 import harness
 
-SOURCES = sorted((pathlib.Path(__file__).resolve().parent / "peers").glob("*.java"))
+SOURCES = sorted((pathlib.Path(__file__).resolve().parents[1] / "peers").glob("*.java"))
 
 
 @functools.cache
