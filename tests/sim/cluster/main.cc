@@ -104,13 +104,14 @@ int replay_list(const std::string& path) {
     fmt::print("cannot read {}\n", path);
     return 2;
   }
+  const ScenarioFlags given = scenarios;
   int code = 0;
   std::uint64_t count = 0;
   for (std::string line; std::getline(file, line);) {
     if (line.empty() || line[0] == '#') continue;
     ++count;
     for (const ScenarioOption& option : kScenarioOptions)
-      scenarios.*option.flag = line.find(option.name) != std::string::npos;
+      scenarios.*option.flag = given.*option.flag || line.find(option.name) != std::string::npos;
     if (!try_seed(std::stoull(line))) code = 1;
   }
   fmt::print("{} seeds of {} replayed\n", count, path);
@@ -140,7 +141,7 @@ struct Exploration {
 };
 
 /// Prints how often each kind of fault occurred. Returns false if one never did.
-bool tell_kinds(const ClusterRun& runs) {
+bool print_counts(const ClusterRun& runs) {
   bool all = true;
   for (const auto& [name, count] : runs.counts.by_name) {
     all = all && count > 0;
@@ -178,7 +179,7 @@ int explore(const Exploration& wanted) {
     }
     add(all, *run);
   }
-  const bool has_all = tell_kinds(all);
+  const bool has_all = print_counts(all);
   fmt::print(
       "{} seeds from {}, {} failed; {} events, {} records acknowledged, {} changes of leaders, "
       "{:.1f} h simulated, {:.0f} times real time\n",

@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "broker/topic_traits.h"
+#include "tests/sim/cluster/mirror/mirror_oracle.h"
 #include "tests/sim/cluster/stored_batches.h"
 
 namespace millrace::sim {
@@ -56,17 +58,32 @@ bool agree(const Committed& a, const Committed& b) {
 bool is_compacted(const controller::Topic& topic) {
   const auto policy = topic.configs.find("cleanup.policy");
   return broker::is_internal_topic(topic.name) ||
-         (policy != topic.configs.end() && policy->second.starts_with("compact"));
+         (policy != topic.configs.end() && policy->second.find("compact") != std::string::npos);
 }
 
-/// Requires: the replicas have the same log end, which is committed.
-bool have_same_transactions(const broker::PartitionStats& a, const broker::PartitionStats& b) {
-  const auto [lower, higher] = std::minmax(a.last_stable_offset, b.last_stable_offset);
-  const Offset start = std::max(a.log_start, b.log_start);
-  if (lower == higher || start == Offset(0) || lower > start) return lower == higher;
-  // One replica knows of a transaction whose first records are deleted. The other may never have
-  // had those, but with the same log start it has the transaction's later records.
-  return a.log_start != b.log_start || higher < a.log_end;
+/// Whether a transactional batch above the log start has no marker after it.
+bool stores_open_transaction(SimFileSystem& disk, const broker::PartitionStats& replica) {
+  std::set<ProducerId> open;
+  for (const StoredAt& batch : stored_batches(disk, replica.topic, replica.id.partition)) {
+    const kafka::BatchHeader& header = batch.header;
+    if (header.is_control()) {
+      open.erase(header.producer_id);
+    } else if (header.is_transactional() && header.end_offset() > replica.log_start) {
+      open.insert(header.producer_id);
+    }
+  }
+  return !open.empty();
+}
+
+/// The source of a mirror may delete the first records of an open transaction before `higher` has
+/// them. `lower` then has a lower last stable offset, but only while it stores later records of
+/// that transaction.
+bool is_explained_by_deletion(SimFileSystem& disk_of_lower, const broker::PartitionStats& lower,
+                              const broker::PartitionStats& higher) {
+  const Offset start = std::max(lower.log_start, higher.log_start);
+  return lower.topic == kMirroredTopic && start > Offset(0) && lower.last_stable_offset <= start &&
+         (lower.log_start < start || higher.last_stable_offset < higher.log_end) &&
+         stores_open_transaction(disk_of_lower, lower);
 }
 
 }  // namespace
@@ -74,13 +91,14 @@ bool have_same_transactions(const broker::PartitionStats& a, const broker::Parti
 void compare_replicas(SimCluster& cluster) {
   std::map<TopicPartitionId, std::vector<Committed>> replicas;
   for (const auto& [id, stats] : cluster.all_replicas()) {
-    if (stats.is_offline || stats.high_watermark <= stats.log_start) continue;
+    const controller::Topic* const topic = cluster.topic(stats.topic);
+    if (topic == nullptr || stats.is_offline || stats.high_watermark <= stats.log_start) continue;
     auto batches = stored_batches(cluster.disk(id), stats.topic, stats.id.partition);
     if (batches.empty()) continue;
     // A follower may receive a high watermark before it has written the records below it.
     const Offset end = std::min(stats.high_watermark, batches.back().header.end_offset());
     replicas[stats.id].push_back(
-        {id, stats.log_start, end, is_compacted(*cluster.topic(stats.topic)), std::move(batches)});
+        {id, stats.log_start, end, is_compacted(*topic), std::move(batches)});
   }
   for (const auto& [id, all] : replicas) {
     for (std::size_t i = 1; i < all.size(); ++i) {
@@ -93,7 +111,7 @@ void compare_replicas(SimCluster& cluster) {
   }
 }
 
-void compare_open_transactions(const SimCluster& cluster) {
+void compare_open_transactions(SimCluster& cluster) {
   auto replicas = cluster.all_replicas();
   std::erase_if(replicas, [](const auto& each) {
     const broker::PartitionStats& stats = each.second;
@@ -101,7 +119,9 @@ void compare_open_transactions(const SimCluster& cluster) {
   });
   for (const auto& [node, a] : replicas) {
     for (const auto& [other, b] : replicas) {
-      if (a.id != b.id || a.log_end != b.log_end || have_same_transactions(a, b)) continue;
+      if (a.id != b.id || a.log_end != b.log_end || a.last_stable_offset >= b.last_stable_offset ||
+          is_explained_by_deletion(cluster.disk(node), a, b))
+        continue;
       cluster.violate(fmt::format(
           "T9: {}-{} ends at {} with last stable offset {} on node {}, and {} on node {}", a.topic,
           a.id.partition.value(), a.log_end.value(), a.last_stable_offset.value(), node.value(),

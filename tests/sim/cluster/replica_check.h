@@ -9,7 +9,7 @@ void compare_replicas(SimCluster& cluster);
 
 /// T9: the same records give the same open transactions, whether a replica has appended them,
 /// copied them from a compacted log, or read them after a restart.
-void compare_open_transactions(const SimCluster& cluster);
+void compare_open_transactions(SimCluster& cluster);
 
 /// Whether every replica on a running broker has caught up with its leader.
 [[nodiscard]] bool has_converged(const SimCluster& cluster);

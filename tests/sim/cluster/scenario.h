@@ -29,8 +29,8 @@ struct ScenarioContext {
   TransactionOracle& transactions;
 };
 
-/// The clients and checks of one feature. Any set of scenarios can share a run. A new one gets a
-/// folder, and a row in the table of cluster_world.cc. Owner: the ClusterWorld.
+/// The clients and checks of one feature. Any set of scenarios can share a run. CONTRIBUTING.md
+/// says how to add one. Owner: the ClusterWorld.
 class Scenario {
  public:
   virtual ~Scenario() = default;
@@ -45,7 +45,7 @@ class Scenario {
   virtual void on_recovered() {}
   /// The main workload still runs. The scenario that has started last finishes first.
   virtual void finish() {}
-  /// All producers have stopped, and all replicas have caught up.
+  /// The main workload has stopped, and its records are checked.
   virtual void check_idle() {}
   /// For checks that may leave a broker down or a partition offline.
   virtual void check_last() {}

@@ -12,7 +12,7 @@
 namespace millrace::sim {
 
 /// Checks the invariants of a consumer group against the responses that its members received. The
-/// names G1 to G5 are those of docs/invariants.md; group_check.cc has G7.
+/// names G1 to G5 are those of docs/invariants.md; group_scenario.cc has G7.
 ///
 /// Owner: the GroupScenario.
 class GroupOracle {

@@ -65,6 +65,9 @@ void TransactionScenario::finish() {
 
 void TransactionScenario::add_counts(EventCounts& counts) const {
   counts.add("transactions committed", oracle_.commits());
+  if (!cluster_.plan().scenarios.conditions) return;
+  for (const auto& each : producers_)
+    counts.add("conditional batch stored in a transaction", each->conditions_met());
 }
 
 std::string TransactionScenario::describe() const {

@@ -211,6 +211,7 @@ void TransactionalProducer::produce(PartitionIndex partition) {
           return KafkaError::kNotLeaderOrFollower;
         if (error != KafkaError::kNone) return error;
         sequences_[partition] += 2;
+        conditions_met_ += last_offsets_.count(partition);
         if (has_conditions_) last_offsets_[partition] = result.base_offset + 1;
         oracle_.on_stored(*transaction_, partition);
         return error;

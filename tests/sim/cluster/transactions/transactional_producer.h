@@ -35,6 +35,7 @@ class TransactionalProducer {
 
   /// Stops before the next request, even if a transaction is open.
   void finish() { is_finished_ = true; }
+  [[nodiscard]] std::uint64_t conditions_met() const { return conditions_met_; }
   [[nodiscard]] std::string describe() const;
 
  private:
@@ -84,6 +85,7 @@ class TransactionalProducer {
   std::map<PartitionIndex, std::int32_t> sequences_;
   std::map<PartitionIndex, Offset> last_offsets_;  // of the producer's key, only with conditions
   std::optional<TransactionNumber> transaction_;
+  std::uint64_t conditions_met_ = 0;
   bool will_commit_ = false;
   TransactionNumber last_committed_ = -1;
   std::optional<kafka::ProduceRequest> late_batch_;
