@@ -90,6 +90,22 @@ HealthReasons broken_links(const ClusterSnapshot& cluster) {
   return reasons;
 }
 
+HealthReasons silent_brokers(const ClusterSnapshot& cluster) {
+  HealthReasons reasons;
+  for (const BrokerState& broker : cluster.brokers) {
+    const bool is_reported = broker.is_fenced || cluster.unreachable_leaders.contains(broker.id);
+    if (is_reported || is_running(cluster, broker.id) || !is_link_broken_to(cluster, broker.id))
+      continue;
+    const std::string subject = "node " + to_string(broker.id);
+    reasons.push_back({"node_unreachable",
+                       subject,
+                       subject + " does not respond to the other nodes",
+                       0,
+                       {broker.id}});
+  }
+  return reasons;
+}
+
 HealthReasons slow_links(const ClusterSnapshot& cluster) {
   std::map<NodeId, std::int32_t> slowest_ms;
   for (const auto& [node, condition] : cluster.conditions) {

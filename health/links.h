@@ -13,6 +13,9 @@ namespace millrace::health {
 /// as cover all such links.
 HealthReasons broken_links(const ClusterSnapshot& cluster);
 
+/// node_unreachable: a broker that is not fenced yet has sent no report, and no node reaches it.
+HealthReasons silent_brokers(const ClusterSnapshot& cluster);
+
 /// link_slow: round trips between two nodes are slow.
 HealthReasons slow_links(const ClusterSnapshot& cluster);
 

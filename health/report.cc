@@ -35,6 +35,7 @@ HealthReport evaluate_health(const ClusterSnapshot& cluster) {
   add(late_transactions(cluster.late_transactions));
   add(damaged_replicas(cluster.damaged_replicas));
   add(unreachable_nodes(cluster.unreachable_leaders));
+  add(silent_brokers(cluster));
   add(topics_refusing_writes(cluster.topics));
   add(topics_without_margin(cluster.topics));
   add(under_replicated_topics(cluster.topics));

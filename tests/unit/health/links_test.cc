@@ -35,6 +35,13 @@ TEST_CASE("a link counts as broken only if both of its nodes run") {
   REQUIRE(reasons[1].message.find("start") == std::string::npos);
 }
 
+TEST_CASE("a silent broker makes the cluster unhealthy before it is fenced") {
+  ClusterSnapshot cluster = with_link_to_third({kNoNode, true});
+  REQUIRE(silent_brokers(cluster).empty());
+  cluster.brokers.back().is_fenced = false;
+  REQUIRE(evaluate_health(cluster).reasons.at(0).kind == "node_unreachable");
+}
+
 TEST_CASE("slow links and differing metadata are reported once for the node that has them") {
   const ClusterSnapshot cluster = with_link_to_third({kNoNode, false, 1200, true});
   REQUIRE(slow_links(cluster).size() == 1);
