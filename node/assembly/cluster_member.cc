@@ -213,7 +213,15 @@ void ClusterMember::start_quorum() {
 
 QuorumStanding ClusterMember::standing() const {
   QuorumStanding standing{options_.node_id, quorum_.core().term().value(), {}, {}};
-  for (const auto& voter : quorum_.voters()) standing.voters.push_back(voter.id);
+  for (const auto& voter : quorum_.voters()) {
+    standing.voters.push_back(voter.id);
+    const auto peer = monitor_.peers().find(voter.id);
+    const bool is_reformatted = voter.id == options_.node_id
+                                    ? voter != quorum_.self()
+                                    : peer != monitor_.peers().end() && peer->second.as_of &&
+                                          peer->second.directory != voter.directory;
+    if (is_reformatted) standing.reformatted.push_back(voter.id);
+  }
   if (others_) standing.reached = others_->reached();
   standing.obstacle = formation_obstacle(monitor_);
   return standing;

@@ -32,6 +32,12 @@ std::string describe(const QuorumStanding& standing) {
   }
   const auto known = fmt::format("node {}, at epoch {} of voters {},", node, standing.epoch,
                                  list_of(standing.voters));
+  if (!standing.reformatted.empty()) {
+    return fmt::format(
+        "{} finds a new disk without a vote in {}: start a majority of the voters with their old "
+        "disks; if those are lost, see docs/operations/recovery.md",
+        known, list_of(standing.reformatted));
+  }
   if (missing.empty()) return known + " reaches all of them, which are to elect a leader";
   return fmt::format("{} does not reach {}: start the nodes that are down, or check the network",
                      known, list_of(missing));

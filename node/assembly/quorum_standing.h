@@ -14,8 +14,9 @@ struct QuorumStanding {
   NodeId node;
   std::int32_t epoch = 0;
   std::vector<NodeId> voters;
-  std::set<NodeId> reached;  // nodes that it is connected to
-  std::string obstacle{};    // see formation_obstacle()
+  std::set<NodeId> reached;           // nodes that it is connected to
+  std::string obstacle{};             // see formation_obstacle()
+  std::vector<NodeId> reformatted{};  // voters whose node now has another directory
 };
 
 /// For the operator who has to mend it: which node says so, its epoch, the voters, and which of

@@ -257,6 +257,15 @@ void fill_numbers(NodeConfig& config) {
   config.journal_bytes = 2 * number("millrace.journal.bytes");
 }
 
+void warn_of_short_session(NodeConfig& config) {
+  constexpr std::int64_t kSessionMsMin = 1000;
+  if (config.settings.get_long("broker.session.timeout.ms") >= kSessionMsMin) return;
+  config.warnings.push_back(
+      fmt::format("broker.session.timeout.ms is below {}: the lease of a leader is no longer than "
+                  "that, so this node may reject produce requests between two heartbeats; raise it",
+                  kSessionMsMin));
+}
+
 }  // namespace
 
 Result<NodeConfig> make_node_config(const std::vector<Property>& properties) {
@@ -302,6 +311,7 @@ Result<NodeConfig> make_node_config(const std::vector<Property>& properties) {
   for (auto& warning : access_warnings(config.settings))
     config.warnings.push_back(std::move(warning));
   warn_of_skipped_address_limits(config, sources);
+  warn_of_short_session(config);
   config.log_level =
       parse_log_level(config.settings.text("millrace.log.level")).value_or(LogLevel::kInfo);
   fill_numbers(config);

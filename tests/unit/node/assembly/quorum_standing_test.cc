@@ -18,6 +18,10 @@ TEST_CASE("what a node knows of a quorum without a leader") {
        "check the network"},
       {{NodeId(2), 7, voters, {NodeId(1), NodeId(3)}},
        "node 2, at epoch 7 of voters 1, 2, 3, reaches all of them, which are to elect a leader"},
+      {{NodeId(2), 7, voters, {NodeId(1), NodeId(3)}, "", {NodeId(2), NodeId(3)}},
+       "node 2, at epoch 7 of voters 1, 2, 3, finds a new disk without a vote in 2, 3: start a "
+       "majority of the voters with their old disks; if those are lost, see "
+       "docs/operations/recovery.md"},
       {{NodeId(1), 1, {NodeId(1)}, {}},
        "node 1, at epoch 1 of voters 1, reaches all of them, which are to elect a leader"},
       {{NodeId(4), 0, {}, {}},

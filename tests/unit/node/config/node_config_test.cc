@@ -30,6 +30,12 @@ TEST_CASE("an entry of max.connections.per.ip.overrides without an address is a 
       "--set: max.connections.per.ip.overrides: the entry 'app.test:5' has no effect"));
 }
 
+TEST_CASE("a broker session that is too short for a lease is a warning") {
+  const auto config = make_node_config({{"broker.session.timeout.ms", "100", "--set"}});
+  REQUIRE_OK(config);
+  REQUIRE(config->warnings.at(0).starts_with("broker.session.timeout.ms is below 1000"));
+}
+
 TEST_CASE("later settings win, and what has no effect is a warning") {
   const auto config = make_node_config({{"node.id", "2", "f:1"},
                                         {"num.network.threads", "9", "f:2"},
