@@ -50,6 +50,13 @@ class Client {
     return Client(std::move(options));
   }
 
+  /// Another client of the same cluster, with this bootstrap server.
+  [[nodiscard]] Client through(Endpoint node) const {
+    ClientOptions options = options_;
+    options.bootstrap = {std::move(node)};
+    return Client(std::move(options));
+  }
+
   /// A session with a bootstrap server, the same one for every call until it breaks. Fails within
   /// the timeout with what is wrong with the first server.
   Answer<SessionPtr> any_node();

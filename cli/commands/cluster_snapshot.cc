@@ -84,6 +84,45 @@ void add_node_reports(Client& client, const std::vector<NodeView>& brokers,
   add_cut_off_nodes(client, brokers, cluster);
 }
 
+Answer<health::ClusterSnapshot> read_from_bootstrap_node(Client& client,
+                                                         std::vector<std::string>& notes) {
+  CLI_LET(quorum, read_quorum(client));
+  if (quorum && !quorum->tells_times)
+    notes.emplace_back("this cluster does not report when voters last fetched");
+  CLI_LET(brokers, registered_brokers(client));
+  if (!brokers.tells_fenced)
+    notes.emplace_back("this cluster does not report which brokers are fenced");
+  CLI_LET(metadata, read_all_metadata(client));
+  CLI_LET(configs, read_min_isr_configs(client, metadata.topics));
+  auto cluster = snapshot_of(brokers.nodes, quorum, metadata.topics, configs);
+  add_node_reports(client, brokers.nodes, quorum, metadata, cluster);
+  if (std::ranges::any_of(cluster.conditions,
+                          [](const auto& node) { return node.second.has_authorizer; }))
+    cluster.unenforced_acls = read_unenforced_acls(client, notes);
+  if (configs.size() < metadata.topics.size()) {
+    notes.push_back(
+        fmt::format("the settings of {} topics may not be read by this user: whether these topics "
+                    "can lose a replica is not known",
+                    metadata.topics.size() - configs.size()));
+  }
+  return cluster;
+}
+
+/// The quorum may have a leader on the other side of a cut.
+std::optional<Client> find_node_with_quorum(Client& client,
+                                            const health::ClusterSnapshot& cluster) {
+  if (health::broken_links(cluster).empty()) return std::nullopt;
+  const auto brokers = registered_brokers(client);
+  if (!brokers) return std::nullopt;
+  for (const NodeView& node : brokers->nodes) {
+    if (!cluster.conditions.contains(node.id)) continue;
+    const Endpoint address{node.host, static_cast<std::uint16_t>(node.port)};
+    Client quick = client.through(address).with_timeout(std::chrono::seconds(1));
+    if (describe_quorum(quick)) return client.through(address);
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 health::ClusterSnapshot snapshot_of(const std::vector<NodeView>& brokers,
@@ -118,26 +157,13 @@ Answer<std::map<std::string, TopicConfigs>> read_min_isr_configs(
 
 Answer<health::ClusterSnapshot> read_cluster_snapshot(Client& client,
                                                       std::vector<std::string>& notes) {
-  CLI_LET(quorum, read_quorum(client));
-  if (quorum && !quorum->tells_times)
-    notes.emplace_back("this cluster does not report when voters last fetched");
-  CLI_LET(brokers, registered_brokers(client));
-  if (!brokers.tells_fenced)
-    notes.emplace_back("this cluster does not report which brokers are fenced");
-  CLI_LET(metadata, read_all_metadata(client));
-  CLI_LET(configs, read_min_isr_configs(client, metadata.topics));
-  auto cluster = snapshot_of(brokers.nodes, quorum, metadata.topics, configs);
-  add_node_reports(client, brokers.nodes, quorum, metadata, cluster);
-  if (std::ranges::any_of(cluster.conditions,
-                          [](const auto& node) { return node.second.has_authorizer; }))
-    cluster.unenforced_acls = read_unenforced_acls(client, notes);
-  if (configs.size() < metadata.topics.size()) {
-    notes.push_back(
-        fmt::format("the settings of {} topics may not be read by this user: whether these topics "
-                    "can lose a replica is not known",
-                    metadata.topics.size() - configs.size()));
-  }
-  return cluster;
+  CLI_LET(cluster, read_from_bootstrap_node(client, notes));
+  if (cluster.quorum.leader != kNoNode) return std::move(cluster);
+  auto other = find_node_with_quorum(client, cluster);
+  if (!other) return std::move(cluster);
+  notes.emplace_back(
+      "the bootstrap server does not reach the quorum's leader, so this is another node's view");
+  return read_from_bootstrap_node(*other, notes);
 }
 
 }  // namespace millrace::cli

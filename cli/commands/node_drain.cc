@@ -23,7 +23,10 @@ Outcome drain_nodes(Context& context) {
       cordoned = cordon_nodes(**client, nodes, false);
     if (!cordoned) return Outcome::failed(cordoned.error());
   }
-  return drain(context, **client, nodes, parse_reassign_options(context.invocation()));
+  Outcome outcome = drain(context, **client, nodes, parse_reassign_options(context.invocation()));
+  if (context.invocation().has("--cordon") && !context.invocation().has("--dry-run"))
+    outcome.notes.emplace_back("the named nodes get no new replicas until millrace node uncordon");
+  return outcome;
 }
 
 }  // namespace

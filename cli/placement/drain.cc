@@ -37,6 +37,27 @@ std::string named(const std::vector<PlacedPartition>& partitions) {
   return more == 0 ? text : fmt::format("{} and {} more", text, more);
 }
 
+std::size_t rack_count(const ClusterPlacement& placement, const PlacedPartition& partition) {
+  std::set<std::string> racks;
+  for (const auto& host : placement.hosts) {
+    if (is_among(partition.replicas, host.id)) racks.insert(host.rack);
+  }
+  return racks.size();
+}
+
+void warn_of_fewer_racks(const ClusterPlacement& placement, std::vector<PlacedPartition> moves,
+                         Outcome& outcome) {
+  std::erase_if(moves, [&](const PlacedPartition& move) {
+    return rack_count(placement, move) >=
+           rack_count(placement, *placement.find(move.topic, move.partition));
+  });
+  if (moves.empty()) return;
+  outcome.notes.push_back(
+      fmt::format("the drain leaves {} in fewer racks, so that the loss of a rack may stop writes; "
+                  "to move only leadership, use millrace node demote",
+                  named(moves)));
+}
+
 }  // namespace
 
 DrainPlan plan_drain(const ClusterPlacement& placement, const std::vector<NodeId>& nodes) {
@@ -88,12 +109,13 @@ Outcome drain(Context& context, Client& client, const std::vector<NodeId>& nodes
                                     [&](NodeId id) { return is_among(nodes, id); });
                });
   auto outcome = run_reassignments(context, client, *placement, plan.moves, all);
+  warn_of_fewer_racks(*placement, plan.moves, outcome);
   if (!plan.stuck.empty()) {
     outcome.errors.push_back(
         {ExitCode::kFailed, "NO_OTHER_NODE", "",
          fmt::format("there is no other node for {} partition{}: {}", plan.stuck.size(),
                      plan.stuck.size() == 1 ? "" : "s", named(plan.stuck)),
-         "start more nodes, or ask for fewer replicas with millrace topic alter "
+         "start or uncordon more nodes, or ask for fewer replicas with millrace topic alter "
          "--replication-factor"});
   }
   if (!plan.unavailable.empty()) {
