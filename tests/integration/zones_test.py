@@ -43,14 +43,13 @@ class Writer(threading.Thread):
                            f"every partition to acknowledge with acks={self.acks}", 60)
 
 
-@namespaces.required
-class ZonesTest(unittest.TestCase):
-    def setUp(self):
+class ZonesUnderLoad(unittest.TestCase):
+    def start(self, cluster):
         zone_network.build(NODES)
-        self.cluster = ZoneCluster(self)
+        self.cluster = cluster
         self.cluster.start()
         self.cluster.lead(1)
-        self.outside = self.cluster.node(2)  # all faults hit zone 1
+        self.outside = self.cluster.node(2)  # no fault hits zone 2
         self.outside.create_topic("t", PARTITIONS)
         self.cluster.wait_for_replicas("t")
         self.writers = [Writer(self.cluster.address, acks) for acks in ("1", "all")]
@@ -58,21 +57,14 @@ class ZonesTest(unittest.TestCase):
             self.addCleanup(writer.join)
             self.addCleanup(writer.stopping.set)
 
-    def test_faults_of_the_zone_that_leads_the_quorum(self):
-        self.check_spike()
-        self.cluster.lead(1)
-        self.check_cut()
-        self.cluster.lead(1)
-        self.check_demotion()
-
     def leaders(self):
         return [(row["leader_id"], row["leader_epoch"]) for row in self.cluster.partitions("t", self.outside.address)]
 
     def leading_zones(self):
         return {zone_of(leader) for leader, _ in self.leaders()}
 
-    def health(self):
-        return json.loads(self.outside.millrace("cluster", "health", "-o", "json", check=False).stdout)["items"][0]
+    def health(self, through=None):
+        return json.loads((through or self.outside).millrace("cluster", "health", "-o", "json", check=False).stdout)["items"][0]
 
     def wait_for_progress(self):
         for writer in self.writers:
@@ -87,12 +79,23 @@ class ZonesTest(unittest.TestCase):
         self.assertEqual([value for _, _, value in every if value not in stored], [])
         return [made for _, made, value in one if value not in stored]
 
+
+@namespaces.required
+class ZonesTest(ZonesUnderLoad):
+    def test_faults_of_the_zone_that_leads_the_quorum(self):
+        self.start(ZoneCluster(self))
+        self.check_spike()
+        self.cluster.lead(1)
+        self.check_cut()
+        self.cluster.lead(1)
+        self.check_demotion()
+
     def check_spike(self):
         self.wait_for_progress()
         before = self.leaders()
         zone_network.spike(around(1), 3)
         self.assertEqual(self.lost(), [])
-        self.assertEqual(self.leaders(), before)
+        self.assertEqual(self.leaders(), before, "".join(f"\nnode {node.number}:\n{node.log_tail(15)}" for node in self.cluster.nodes))
 
     def check_cut(self):
         with zone_network.cut(around(1)):
@@ -103,6 +106,7 @@ class ZonesTest(unittest.TestCase):
             self.assertIn("\nmillrace_lease_expired 1", self.cluster.node(1).metrics())
             harness.wait_until(lambda: {each["subject"] for each in self.health()["reasons"] if each["kind"] == "link_broken"} == {"node 1", "node 4"},
                                lambda: f"health to name the broken links: {self.health()}")
+            self.assertNotIn("no_quorum_leader", [each["kind"] for each in self.health(self.cluster.node(4))["reasons"]])
         self.assertEqual([made - began for made in self.lost() if made > began + LEASE_SECONDS], [])
         with zone_network.cut(zone_network.between([zone_network.address_of(5)], [zone_network.address_of(6)])):
             harness.wait_until(lambda: "node 5 runs, but has no working connection with node 6" in self.console(), "the console to name the link")
@@ -115,7 +119,10 @@ class ZonesTest(unittest.TestCase):
         harness.wait_until(lambda: 1 in self.leading_zones(), "zone 1 to lead again", 60)
         self.outside.millrace("node", "demote", "--rack", "az-a")
         harness.wait_until(lambda: self.leading_zones() == {2, 3} and self.cluster.leader() != 1, "zone 1 to lead nothing")
-        self.outside.millrace("node", "drain", "4", "--cordon", "--wait", "1m")
+        self.assertIn("fewer racks", self.outside.millrace("node", "drain", "1", "4", "--dry-run").stderr)
+        notes = self.outside.millrace("node", "drain", "4", "--cordon", "--wait", "1m").stderr
+        self.assertIn("node uncordon", notes)
+        self.assertNotIn("fewer racks", notes)
         self.outside.create_topic("later", PARTITIONS)
         later = self.cluster.partitions("later", self.outside.address)
         self.assertEqual(set(itertools.chain.from_iterable(row["replicas"] for row in later)), {1, 2, 3, 5, 6})

@@ -1,8 +1,9 @@
 """Six nodes in three zones on a zone_network. Zone Z has the voter Z and the node Z + 3."""
 
+import pathlib
 import unittest
 
-from harness import zone_network
+from harness import BIN, zone_network
 from harness.quorum_cluster import QuorumCluster, QuorumNode
 
 NODES = range(1, 7)
@@ -32,8 +33,8 @@ class ZoneNode(QuorumNode):
 class ZoneCluster(QuorumCluster):
     node_class = ZoneNode
 
-    def __init__(self, test: unittest.TestCase) -> None:
-        super().__init__(test, len(ZONES))
+    def __init__(self, test: unittest.TestCase, programs: pathlib.Path = BIN) -> None:
+        super().__init__(test, len(ZONES), programs)
         for number in NODES[len(ZONES):]:
             self.add(number)
 
