@@ -111,6 +111,13 @@ Result<std::unique_ptr<ConsumerGroup>> to_consumer_group(const Group& classic,
   group->set_epochs({epoch, epoch, 0, classic.changed_at});
   for (const auto& [member_id, member] : classic.members)
     RETURN_IF_ERROR(add_classic_member(*group, member, classic.protocol, config, image));
+  // A member that revokes partitions has to be below the target epoch, or no new epoch would be
+  // left to fence its late commits for them.
+  const auto is_revoking = [](const auto& each) {
+    return !each.second.assignment.revoking.empty();
+  };
+  if (std::ranges::any_of(group->members(), is_revoking))
+    group->set_epochs({epoch + 1, epoch + 1, 0, classic.changed_at});
   group->mark_all_changed();
   return group;
 }
