@@ -15,6 +15,19 @@ FetchJob::Find PartitionHost::finder() {
   return [this](const TopicPartitionId& id) { return find(id); };
 }
 
+namespace {
+
+/// The deletion of an open transaction's records advances the last stable offset without a new high
+/// watermark. Readers with read_committed that wait for that transaction have to wake up.
+template <class Deletion>
+void delete_and_note_stable_offset(LocalReplica& replica, Deletion deletion) {
+  const Offset before = replica.last_stable_offset();
+  deletion();
+  if (replica.last_stable_offset() > before) replica.changes.has_ended_transaction = true;
+}
+
+}  // namespace
+
 void PartitionHost::wake(const std::vector<ReplyAddress>& fetches) {
   for (const ReplyAddress& reply_to : fetches)
     context_.output.send(reply_to.shard, WatchFired{reply_to.token});
@@ -296,7 +309,7 @@ void PartitionHost::handle(AdvanceLogStartRequest request) {
     return;
   }
   if (LeaderRole* const leader = partition->leader()) {
-    leader->delete_records(request);
+    delete_and_note_stable_offset(partition->replica(), [&] { leader->delete_records(request); });
   } else {
     const Error error = partition->replica().check_leader(kNoLeaderEpoch).error();
     context_.output.send(
@@ -391,7 +404,8 @@ void PartitionHost::on_tick() {
   if (now.mono >= next_retention_) {
     next_retention_ = now.mono + retention_interval_;
     for (auto& [id, partition] : partitions_) {
-      partition->apply_retention();
+      delete_and_note_stable_offset(partition->replica(),
+                                    [&each = *partition] { each.apply_retention(); });
       publish_changes(*partition);
     }
   }

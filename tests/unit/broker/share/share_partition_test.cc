@@ -257,6 +257,20 @@ TEST_CASE("share-partition: read_committed gets neither aborted nor open records
   REQUIRE(f.progress() == Progress{4, 0});
 }
 
+TEST_CASE("share-partition: a reader that waits for an open transaction notices its deletion") {
+  ShareFixture f;
+  REQUIRE(f.set("share.isolation.level", "read_committed") == kOk);
+  Transactor producer(f, true);
+  producer.write();
+  Worker a(f, "a");
+  REQUIRE(a.poll().empty());
+  f.broker.ask<kafka::DeleteRecordsResponse>(
+      2,
+      kafka::DeleteRecordsRequest{{{"orders", {{PartitionIndex(0), Offset(1), {}}}, {}}}, 1'000});
+  REQUIRE(a.poll().empty());
+  REQUIRE(f.progress() == Progress{1, 0});
+}
+
 TEST_CASE("share-partition: deleted records are counted as lost, and held ones can be accepted") {
   ShareFixture f;
   for (int i = 0; i < 4; ++i) f.produce(5);
