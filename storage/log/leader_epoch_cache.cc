@@ -45,13 +45,15 @@ void LeaderEpochCache::truncate_from_start(Offset start) {
 }
 
 LeaderEpochCache LeaderEpochCache::from(std::vector<EpochEntry> entries) {
-  LeaderEpochCache cache;
-  for (const EpochEntry& entry : entries) {
-    if (cache.entries_.empty() || (entry.epoch > cache.entries_.back().epoch &&
-                                   entry.start_offset > cache.entries_.back().start_offset)) {
-      cache.entries_.push_back(entry);
-    }
+  std::size_t kept = 0;
+  for (const EpochEntry entry : entries) {
+    if (kept == 0 || (entry.epoch > entries[kept - 1].epoch &&
+                      entry.start_offset > entries[kept - 1].start_offset))
+      entries[kept++] = entry;
   }
+  entries.resize(kept);
+  LeaderEpochCache cache;
+  cache.entries_ = std::move(entries);
   return cache;
 }
 

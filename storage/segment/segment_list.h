@@ -46,7 +46,7 @@ class SegmentList {
   using Files = std::vector<std::shared_ptr<SegmentFiles>>;
 
   explicit SegmentList(std::vector<LogSegment> segments);
-  SegmentList(SegmentList&&) = default;
+  SegmentList(SegmentList&&) = default;  // NOLINT(*-noexcept-move-*): moving a deque allocates
   SegmentList& operator=(SegmentList&&) = default;
 
   [[nodiscard]] const LogSegment* begin() const { return segments_.data(); }

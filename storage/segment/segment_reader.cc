@@ -18,7 +18,7 @@ using kafka::kBatchHeaderBytes;
 
 /// Read beside the bytes asked for: the index may lead to small batches before the first, and what
 /// is skipped should not cost the end of the answer.
-constexpr std::size_t kSlackBytes = 8 * 1024;
+constexpr std::size_t kSlackBytes = 8 << 10;
 /// So many damaged headers in a row are passed over: more than lie between two index entries at the
 /// default index.interval.bytes.
 constexpr int kDamagedHeadersMax = 128;

@@ -136,7 +136,7 @@ Result<std::uint64_t> filling_of(File& file) {
 /// Emptied by length: nothing of an earlier life can be read as a record afterwards.
 Status make_empty(File& file, std::uint64_t bytes) {
   RETURN_IF_ERROR(file.truncate(0));
-  if (const auto allocated = file.allocate(0, bytes, false); !allocated) {
+  if (auto allocated = file.allocate(0, bytes, false); !allocated) {
     if (allocated.error().code != ErrorCode::kNoSpace) return allocated;
     return fail(ErrorCode::kNoSpace,
                 fmt::format("{}; each of the two journal files takes {} bytes: free that much, or "
