@@ -6,6 +6,7 @@
 #include "broker/planted.h"
 #include "broker/replication/batches_checksum.h"
 #include "broker/replication/divergence.h"
+#include "controller/metadata/leadership.h"
 
 namespace millrace::broker {
 
@@ -135,8 +136,16 @@ std::optional<controller::IsrChange> LeaderReplication::propose_isr(bool has_cor
   const PartitionContext& context = replica_.context;
   const LeaderLogState ends{replica_.log->written_end(), replica_.high_watermark,
                             replica_.epoch_start, replica_.log->log_start(), has_corruption};
-  return followers_.propose(replica_.id, ends, context.brokers, context.isr_limits,
-                            context.now.mono);
+  // The controller is about to elect one of the followers that this leader cannot reach. Without
+  // them in the ISR, the partition would accept no writes until the cut ends.
+  constexpr Duration kReplacementTime = std::chrono::seconds(10);
+  IsrLimits limits = context.isr_limits;
+  if (controller::is_cut_off_from_isr(replica_.leadership.isr,
+                                      replica_.leadership.min_insync_replicas,
+                                      context.lease.unreachable))
+    limits.lag_max =
+        std::min(limits.lag_max, Duration::max() - kReplacementTime) + kReplacementTime;
+  return followers_.propose(replica_.id, ends, context.brokers, limits, context.now.mono);
 }
 
 Offset LeaderReplication::tombstone_limit() const {

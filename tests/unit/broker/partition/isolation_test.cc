@@ -95,6 +95,17 @@ TEST_CASE("a leader stops acknowledging if its followers could commit without it
   REQUIRE(answer_to(group, 1));
 }
 
+TEST_CASE("a leader that is cut off keeps its followers in the ISR while it may be replaced") {
+  ReplicaGroup group;
+  for (const NodeId follower : {kTwo, kThree}) group.set_connected(kOne, follower, false);
+  group.append("a");
+  group.set_lease(kOne, {.unreachable = {kTwo, kThree}});
+  group.pass(std::chrono::seconds(14));
+  REQUIRE(group.role.isr.size() == 3);
+  group.pass(std::chrono::seconds(3));
+  REQUIRE(group.role.isr.size() == 1);
+}
+
 TEST_CASE("the end of the lease fails waiting appends, those with acks=all after a grace time") {
   ReplicaGroup group;
   group.slow_disks = {kOne};
