@@ -98,6 +98,10 @@ void ZoneScenario::cut() {
 }
 
 void ZoneScenario::spike() {
+  // A heartbeat from the last moments of a cut can move a leader after the cut has ended.
+  expect_within(
+      seconds(30), [&] { return holds_everywhere(is_at_rest); },
+      "Z3: the preferred leaders do not return");
   const int zone = static_cast<int>(random_.below(4));  // 3: between all zones
   const Duration length = std::chrono::milliseconds(random_.between(1'000, 3'000));
   const auto leader_changes = cluster_.oracle().leader_changes();
