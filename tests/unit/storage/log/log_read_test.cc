@@ -90,7 +90,7 @@ TEST_CASE("reading: who follows reads every byte once") {
   // Small and large batches beside what one read takes, and large ones behind small ones.
   const std::size_t value_bytes = GENERATE(5'000U, 30'000U, 90'000U);
   const bool mixed = GENERATE(false, true);
-  constexpr std::size_t kReadBytes = 64 * 1024;
+  constexpr std::size_t kReadBytes = 64 << 10;
   LogDriver driver({.segment_bytes = 1 << 20});
   for (int i = 0; i < 40; ++i)
     driver.put({.records = 2, .value_bytes = mixed && i % 2 == 0 ? 10 : value_bytes});
@@ -106,7 +106,7 @@ TEST_CASE("reading: who follows reads every byte once") {
   }
   REQUIRE(returned > 40 * value_bytes);  // two records in each
   // The header of a batch that is larger than a read may be read by itself.
-  constexpr std::size_t kHeaderReadBytes = 8 * 1024;
+  constexpr std::size_t kHeaderReadBytes = 8 << 10;
   REQUIRE(memory.taken <= returned + reads * kHeaderReadBytes);
 }
 
@@ -277,7 +277,7 @@ TEST_CASE("timestamps: the first record that is not older") {
                 .timestamp = first,
                 .timestamp_step = 10,
                 .compression = i % 2 == 0 ? kafka::Compression::kNone : kafka::Compression::kGzip});
-    for (int j = 0; j < 3; ++j) stamps.push_back(first + j * 10);
+    for (int j = 0; j < 3; ++j) stamps.push_back(first + j * 10L);
   }
   if (sealed) {
     driver.checkpoint();

@@ -129,7 +129,6 @@ TEST_CASE("log: a failed write takes back everything at and above the good end")
   driver.put({.timestamp = 2'000, .producer = 1, .sequence = 1});
   const auto producers = driver.log().producers().producers();
   const auto epochs = driver.log().epochs().entries();
-  const auto described = driver.log().describe();
   const auto bytes = driver.log().segments().bytes();
   const auto largest = driver.log().max_timestamp().timestamp;
 
