@@ -21,7 +21,7 @@ void LeaseOracle::on_published(NodeId node, const controller::MetadataImage& ima
 
 void LeaseOracle::on_acked(const TopicPartitionId& id, NodeId leader, BatchNumber number,
                            MonotonicTime sent_at) {
-  if (!faults_.empty()) acked_.push_back({id, number, sent_at, faults_.rbegin()->first});
+  acked_.push_back({id, number, sent_at});
   const auto& epochs = epochs_[id];
   for (auto later = epochs.rbegin(); later != epochs.rend() && later->second.leader != leader;
        ++later) {
@@ -40,11 +40,16 @@ void LeaseOracle::check_losses(const TopicPartitionId& id,
   std::map<MonotonicTime, MonotonicTime> first_lost;  // by fault
   for (const Acked& each : acked_) {
     if (each.id != id || stored.contains(each.number)) continue;
+    // A cut also loses what was still on its way to the followers.
+    constexpr std::chrono::milliseconds kReplicationTime{100};
+    auto fault = faults_.upper_bound(each.sent_at + kReplicationTime);
+    if (fault == faults_.begin()) continue;
+    --fault;
     const Duration loss =
-        each.sent_at - first_lost.try_emplace(each.fault, each.sent_at).first->second;
-    if (loss < faults_.at(each.fault)) continue;
+        each.sent_at - first_lost.try_emplace(fault->first, each.sent_at).first->second;
+    if (loss < fault->second) continue;
     oracle_.violate(fmt::format("Z2: fault {} has lost the records with acks=1 of at least {} ms",
-                                std::distance(faults_.begin(), faults_.find(each.fault)) + 1,
+                                std::distance(faults_.begin(), fault) + 1,
                                 loss / std::chrono::milliseconds(1)));
   }
 }

@@ -34,7 +34,6 @@ class LeaseOracle {
     TopicPartitionId id;
     BatchNumber number;
     MonotonicTime sent_at;
-    MonotonicTime fault;  // the start of the last one
   };
 
   const ClusterOracle& oracle_;

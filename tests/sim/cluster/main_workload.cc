@@ -36,7 +36,8 @@ void MainWorkload::start() {
         cluster_.clients(), random_.fork(), id.partition, number, plan.producer_pause));
     plain_producers_.push_back(std::make_unique<PlainProducer>(
         cluster_.clients(), random_.fork(), id.partition,
-        plan.is_orderly ? plan.producer_pause / 4 : 4 * plan.producer_pause));
+        plan.is_orderly ? plan.producer_pause / 4 : 4 * plan.producer_pause,
+        plan.has_only_zone_faults));
     consumers_.push_back(
         std::make_unique<Consumer>(cluster_.clients(), random_.fork(), id.partition));
   }

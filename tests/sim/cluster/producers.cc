@@ -186,8 +186,11 @@ std::string IdempotentProducer::describe() const {
 }
 
 PlainProducer::PlainProducer(const ClientSurroundings& around, Random random,
-                             PartitionIndex partition, Duration pause)
-    : client_(around, random), id_{around.topic_id, partition}, pause_(pause) {
+                             PartitionIndex partition, Duration pause, bool uses_only_acks_1)
+    : client_(around, random),
+      id_{around.topic_id, partition},
+      pause_(pause),
+      uses_only_acks_1_(uses_only_acks_1) {
   go_on();
 }
 
@@ -203,7 +206,8 @@ void PlainProducer::send(NodeId leader) {
   auto& oracle = client_.around().oracle;
   const auto records = static_cast<std::int32_t>(client_.random().between(1, kRecordsMax));
   const auto number = oracle.new_batch(id_, ClusterOracle::kNoOrder, records);
-  const bool waits_for_all = client_.random().chance(client_.around().is_orderly ? 1 : 3, 4);
+  const bool waits_for_all =
+      client_.random().chance(client_.around().is_orderly ? 1 : 3, 4) && !uses_only_acks_1_;
   client_.ask<kafka::ProduceResponse>(
       leader, kVersion,
       request_for(id_, waits_for_all ? -1 : 1,

@@ -62,8 +62,10 @@ class IdempotentProducer {
 /// batch was not stored.
 class PlainProducer {
  public:
+  /// With `uses_only_acks_1`, no timeout of a request with acks=all makes the producer leave a
+  /// leader that has been replaced.
   PlainProducer(const ClientSurroundings& around, Random random, PartitionIndex partition,
-                Duration pause);
+                Duration pause, bool uses_only_acks_1);
 
   void finish() { is_finishing_ = true; }
 
@@ -74,6 +76,7 @@ class PlainProducer {
   ClusterClient client_;
   const TopicPartitionId id_;
   const Duration pause_;
+  const bool uses_only_acks_1_;
   std::optional<ClusterClient::Leader> leader_;
   bool is_finishing_ = false;
 };
