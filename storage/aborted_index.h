@@ -68,6 +68,7 @@ class AbortedIndex {
   /// Removes the entries with a marker at or after `end`.
   void truncate_from_end(Offset end);
 
+  [[nodiscard]] std::uint64_t bytes() const { return entries_.size() * sizeof(AbortedTransaction); }
   [[nodiscard]] bool empty() const { return entries_.empty(); }
   [[nodiscard]] const std::vector<AbortedFile>& files() const { return files_; }
   /// The entries that are in no file.

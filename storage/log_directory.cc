@@ -20,6 +20,7 @@ namespace {
 constexpr const char* kMetaFile = "/meta.properties";
 constexpr const char* kMaterialisedFile = "/materialised-offset";
 constexpr const char* kCleanFile = "/.clean-shutdown";
+constexpr std::string_view kCheckpointedText = "checkpointed\n";
 constexpr const char* kPartitionFile = "/partition.metadata";
 constexpr const char* kJournalFiles[] = {"/journal.0", "/journal.1"};
 constexpr std::string_view kDeleteSuffix = "-delete";
@@ -175,7 +176,12 @@ Result<std::unique_ptr<LogDirectory>> LogDirectory::open(FileSystem& files, cons
   ASSIGN_OR_RETURN(directory->was_clean_, files.exists(path + kCleanFile));
   RETURN_IF_ERROR(directory->read_checkpoints());
   RETURN_IF_ERROR(directory->read_high_watermarks());
-  RETURN_IF_ERROR(directory->redo_journal(run_all));
+  // An operator may have removed a checkpoint file, whose offsets the journal also has.
+  const auto marker = read_whole_file(files, path + kCleanFile).value_or(std::nullopt);
+  directory->was_checkpointed_ = marker && as_text(*marker) == kCheckpointedText &&
+                                 files.exists(path + kRecoveryPointFile).value_or(false) &&
+                                 files.exists(path + kLogStartFile).value_or(false);
+  if (!directory->was_checkpointed_) RETURN_IF_ERROR(directory->redo_journal(run_all));
   return directory;
 }
 
@@ -316,8 +322,9 @@ Status LogDirectory::forget_clean_end() {
   return files_.sync_directory(path_);
 }
 
-Status LogDirectory::mark_clean() {
-  return replace_whole_file(files_, path_ + kCleanFile, as_bytes("clean\n"));
+Status LogDirectory::mark_clean(bool is_checkpointed) {
+  return replace_whole_file(files_, path_ + kCleanFile,
+                            as_bytes(is_checkpointed ? kCheckpointedText : "clean\n"));
 }
 
 Result<Materialised> LogDirectory::materialise(const std::vector<AssignedPartition>& assigned,

@@ -115,6 +115,8 @@ class LogDirectory {
   }
   /// Whether the last process ended in order.
   [[nodiscard]] bool was_clean() const { return was_clean_; }
+  /// Whether it also ended with a complete checkpoint. The journal is not read then.
+  [[nodiscard]] bool was_checkpointed() const { return was_checkpointed_; }
 
   /// Makes sure that each assigned partition has its directory, and notes that this is so up to
   /// metadata offset `upto`. Directories of partitions that are not assigned are renamed to
@@ -138,7 +140,8 @@ class LogDirectory {
   Result<Journal> create_journal(std::uint64_t bytes, const std::vector<OpenLog>& logs);
 
   /// Notes that all logs are closed and synced, until the next create_journal().
-  Status mark_clean();
+  /// `is_checkpointed`: see DirectoryWriter::is_checkpointed().
+  Status mark_clean(bool is_checkpointed = false);
 
  private:
   LogDirectory(FileSystem& files, std::string path) : files_(files), path_(std::move(path)) {}
@@ -165,6 +168,7 @@ class LogDirectory {
   std::vector<std::string> unreadable_;
   std::int64_t materialised_offset_ = -1;
   bool was_clean_ = false;
+  bool was_checkpointed_ = false;
 };
 
 }  // namespace millrace::storage

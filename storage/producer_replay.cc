@@ -3,10 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 #include "base/crc32c.h"
 #include "proto/kafka/records/batch_header.h"
 #include "storage/read_ahead.h"
+#include "storage/segment/index_files.h"
+#include "storage/segment/sum.h"
 #include "storage/whole_file.h"
 
 namespace millrace::storage {
@@ -52,6 +55,7 @@ Result<Offset> load_snapshot(FileSystem& files, const ProducerReplay& replay,
     state.aborted() = std::move(*aborted);
     state.markers().restore(snapshot->markers);
     for (const auto& [id, entry] : snapshot->producers) state.restore(id, entry, replay.now);
+    state.on_snapshot(snapshot->has_batches);
     return *at;
   }
   return replay.log_start;
@@ -63,24 +67,45 @@ struct ReplayStart {
   std::uint64_t position;
 };
 
-/// So that everything from `from` on is seen, and kReplayLookBackBytes before it, which may begin
+/// Returns the position of a batch that begins at or before both `offset` and `position`.
+std::uint64_t find_batch(FileSystem& files, const TopicPartitionId& id,
+                         const ReplaySegment& segment, Offset offset, std::uint64_t position) {
+  const Offset base = segment.files->base_offset;
+  if (offset <= base || position == 0) return 0;
+  const auto relative =
+      static_cast<std::uint32_t>(std::min<std::int64_t>(offset - base, INT32_MAX));
+  const auto search = [&](const SegmentIndex& index) {
+    return index.entry_at_or_before(std::min(position, index.floor_position(relative)));
+  };
+  if (segment.index && (!segment.index->is_tail() || search(*segment.index) > 0))
+    return search(*segment.index);
+  // The files may be corrupt, or belong to a compacted segment by now.
+  const auto loaded = load_index(files, *segment.files, segment.bytes);
+  const auto sum = loaded
+                       ? find_sum((*loaded)->sums(), static_cast<std::uint32_t>(search(**loaded)))
+                       : std::nullopt;
+  std::array<std::uint8_t, kafka::kBatchHeaderBytes> header{};
+  const bool is_right = sum && segment.files->log->read_at(sum->position, header) &&
+                        sum_of(id, header) == sum->crc &&
+                        kafka::read_batch_header(header).base_offset <= offset;
+  return is_right ? sum->position : 0;
+}
+
+/// So that everything from `from` on is seen, and `look_back` bytes before it, which may begin
 /// in an earlier segment.
-ReplayStart find_start(const std::vector<ReplaySegment>& segments, Offset from) {
+ReplayStart find_start(FileSystem& files, const ProducerReplay& replay, Offset from,
+                       std::uint64_t look_back) {
+  const auto& segments = replay.segments;
   std::size_t number = 0;
   while (number + 1 < segments.size() && segments[number + 1].files->base_offset <= from) ++number;
-  const Offset base = segments[number].files->base_offset;
-  std::uint64_t position = 0;
-  if (segments[number].index && from > base) {
-    position = segments[number].index->floor_position(static_cast<std::uint32_t>(from - base));
-  }
-  std::uint64_t look_back = kReplayLookBackBytes;
+  std::uint64_t position = find_batch(files, replay.id, segments[number], from, UINT64_MAX);
+  if (look_back == 0) return {number, position};
   for (; position < look_back && number > 0; --number) {
     look_back -= position;
     position = segments[number - 1].bytes;
   }
-  const auto& index = segments[number].index;
   position -= std::min(position, look_back);
-  return {number, index ? index->entry_at_or_before(position) : 0};
+  return {number, find_batch(files, replay.id, segments[number], from, position)};
 }
 
 Result<std::optional<kafka::TransactionMarker>> marker_at(File& file, std::uint64_t position,
@@ -108,7 +133,7 @@ Status replay_segment(const ReplaySegment& segment, std::uint64_t position, Offs
       if (header.end_offset() > from) {
         ASSIGN_OR_RETURN(const auto marker, marker_at(*segment.files->log, position, header));
         state.update(header, replay.now, marker);
-      } else {
+      } else if (state.snapshot_lacks_batches()) {
         state.recall(header);
       }
     }
@@ -124,8 +149,9 @@ Result<ProducerState> replay_producers(FileSystem& files, const ProducerReplay& 
   ProducerState state(replay.producers_max);
   state.markers().set_log_start(replay.log_start);
   ASSIGN_OR_RETURN(const Offset from, load_snapshot(files, replay, state));
-  if (replay.segments.empty()) return state;
-  ReplayStart start = find_start(replay.segments, from);
+  const std::uint64_t look_back = state.snapshot_lacks_batches() ? kReplayLookBackBytes : 0;
+  if (replay.segments.empty() || (from == replay.end && look_back == 0)) return state;
+  ReplayStart start = find_start(files, replay, from, look_back);
   for (; start.segment < replay.segments.size(); ++start.segment) {
     RETURN_IF_ERROR(
         replay_segment(replay.segments[start.segment], start.position, from, replay, state));

@@ -19,7 +19,7 @@ namespace millrace::storage {
 struct ReplaySegment {
   std::shared_ptr<SegmentFiles> files;
   std::uint64_t bytes;
-  std::shared_ptr<const SegmentIndex> index;  // to begin inside; null: from its first batch
+  std::shared_ptr<const SegmentIndex> index;  // null: it is loaded if needed
 };
 
 struct ProducerReplay {
@@ -32,10 +32,11 @@ struct ProducerReplay {
   TimestampMs now;          // when the producers are taken to have been seen last
   Offset purged_end{0};     // compaction may have removed markers below it
   Offset compacted_end{0};  // ... and has removed the aborted records
+  TopicPartitionId id{};
 };
 
-/// A snapshot knows the last batch of each producer alone. So much of the log before it is read as
-/// well, to know again the batches that clients may still have in flight.
+/// Before millrace.version 5, a snapshot has only the last batch of each producer. This much of the
+/// log before it is then read too, to find the batches that clients may still retry.
 inline constexpr std::uint64_t kReplayLookBackBytes = 4 << 20;
 
 /// A snapshot that is missing or broken, or one of whose files is, is passed over for an older one,

@@ -24,16 +24,72 @@ constexpr std::uint32_t kMarkerCountBit = 1U << 31;
 constexpr std::size_t kMarkerCountBytes = 4;
 constexpr std::size_t kMarkerRangeBytes = 8 + 8;
 
+// Before those, from millrace.version 5 on: the count of earlier batches with this bit, and each
+// batch.
+constexpr std::uint32_t kBatchCountBit = 1U << 30;
+constexpr std::size_t kBatchCountBytes = 4;
+constexpr std::size_t kEarlierBatchBytes = 4 + 4 + 8 + 4 + 8;
+
+void write_batch(std::uint8_t* at, const ProducerBatch& batch) {
+  store_be(at, batch.last_sequence.value());
+  store_be(at + 4, batch.last_offset.value());
+  store_be(at + 12, batch.offset_delta);
+  store_be(at + 16, batch.timestamp.value());
+}
+
+ProducerBatch read_batch(const std::uint8_t* at) {
+  return {Sequence(load_be<std::int32_t>(at)), Offset(load_be<std::int64_t>(at + 4)),
+          load_be<std::int32_t>(at + 12), TimestampMs(load_be<std::int64_t>(at + 16))};
+}
+
+void write_earlier_batches(const ProducerState& state, std::vector<std::uint8_t>& bytes) {
+  const std::size_t begin = bytes.size();
+  bytes.resize(begin + kBatchCountBytes);
+  std::uint32_t count = 0;
+  std::uint32_t number = 0;
+  for (const auto& [id, entry] : state.producers()) {
+    for (std::size_t i = 0; i + 1 < entry.batches.size(); ++i, ++count) {
+      bytes.resize(bytes.size() + kEarlierBatchBytes);
+      std::uint8_t* const at = bytes.data() + bytes.size() - kEarlierBatchBytes;
+      store_be(at, number);
+      write_batch(at + 4, entry.batches[i]);
+    }
+    ++number;
+  }
+  store_be(bytes.data() + begin, count | kBatchCountBit);
+}
+
+/// Returns the bytes that follow the earlier batches; all of them if the snapshot has none.
+Result<ByteView> read_earlier_batches(ByteView bytes, ProducerSnapshot& into) {
+  const std::uint32_t field =
+      bytes.size() < kBatchCountBytes ? 0 : load_be<std::uint32_t>(bytes.data());
+  into.has_batches = (field & (kBatchCountBit | kMarkerCountBit)) == kBatchCountBit;
+  if (!into.has_batches) return bytes;
+  bytes = bytes.subspan(kBatchCountBytes);
+  const auto wrong = [] {
+    return fail(ErrorCode::kCorrupt,
+                "the earlier batches in the producer snapshot do not fit its entries");
+  };
+  for (std::uint32_t left = field & ~kBatchCountBit; left > 0;
+       --left, bytes = bytes.subspan(kEarlierBatchBytes)) {
+    if (bytes.size() < kEarlierBatchBytes ||
+        load_be<std::uint32_t>(bytes.data()) >= into.producers.size())
+      return wrong();
+    auto& batches = into.producers[load_be<std::uint32_t>(bytes.data())].second.batches;
+    if (batches.empty() || batches.size() == kBatchesRemembered) return wrong();
+    batches.reserve(kBatchesRemembered);
+    batches.insert(batches.end() - 1, read_batch(bytes.data() + 4));
+  }
+  return bytes;
+}
+
 void write_entry(std::uint8_t* at, ProducerId id, const ProducerEntry& entry) {
   const ProducerBatch last = entry.batches.empty()
                                  ? ProducerBatch{kNoSequence, kNoOffset, 0, entry.last_seen}
                                  : entry.batches.back();
   store_be(at, id.value());
   store_be(at + 8, entry.epoch.value());
-  store_be(at + 10, last.last_sequence.value());
-  store_be(at + 14, last.last_offset.value());
-  store_be(at + 22, last.offset_delta);
-  store_be(at + 26, last.timestamp.value());
+  write_batch(at + 10, last);
   store_be(at + 34, entry.coordinator_epoch.value());
   store_be(at + 38, (planted(Bug::kOpenNotSaved) ? kNoOffset : entry.open_from).value());
 }
@@ -41,11 +97,7 @@ void write_entry(std::uint8_t* at, ProducerId id, const ProducerEntry& entry) {
 std::pair<ProducerId, ProducerEntry> read_entry(const std::uint8_t* at) {
   ProducerEntry entry;
   entry.epoch = ProducerEpoch(load_be<std::int16_t>(at + 8));
-  ProducerBatch last;
-  last.last_sequence = Sequence(load_be<std::int32_t>(at + 10));
-  last.last_offset = Offset(load_be<std::int64_t>(at + 14));
-  last.offset_delta = load_be<std::int32_t>(at + 22);
-  last.timestamp = TimestampMs(load_be<std::int64_t>(at + 26));
+  const ProducerBatch last = read_batch(at + 10);
   if (last.last_offset != kNoOffset) entry.batches.push_back(last);
   entry.coordinator_epoch = LeaderEpoch(load_be<std::int32_t>(at + 34));
   entry.open_from = Offset(load_be<std::int64_t>(at + 38));
@@ -125,7 +177,8 @@ std::string snapshot_path(const std::string& directory, Offset offset) {
   return fmt::format("{}/{:020}.snapshot", directory, offset.value());
 }
 
-std::vector<std::uint8_t> encode_producer_snapshot(const ProducerState& state, bool with_markers) {
+std::vector<std::uint8_t> encode_producer_snapshot(const ProducerState& state, bool with_markers,
+                                                   bool with_batches) {
   std::vector<std::uint8_t> bytes(kEntriesAt);
   std::int32_t count = 0;
   for (const auto& [id, entry] : state.producers()) {
@@ -133,6 +186,7 @@ std::vector<std::uint8_t> encode_producer_snapshot(const ProducerState& state, b
     write_entry(bytes.data() + bytes.size() - kEntryBytes, id, entry);
     ++count;
   }
+  if (with_batches && count > 0) write_earlier_batches(state, bytes);
   if (with_markers && !state.markers().ranges().empty()) write_markers(state.markers(), bytes);
   if (!state.aborted().empty()) write_aborted(state.aborted(), bytes);
   store_be(bytes.data(), kSnapshotVersion);
@@ -158,7 +212,9 @@ Result<ProducerSnapshot> decode_producer_snapshot(ByteView bytes) {
   snapshot.producers.reserve(count);
   for (std::uint32_t i = 0; i < count; ++i)
     snapshot.producers.push_back(read_entry(bytes.data() + kEntriesAt + i * kEntryBytes));
-  ASSIGN_OR_RETURN(const ByteView aborted, read_markers(bytes.subspan(entries_end), snapshot));
+  ASSIGN_OR_RETURN(const ByteView markers,
+                   read_earlier_batches(bytes.subspan(entries_end), snapshot));
+  ASSIGN_OR_RETURN(const ByteView aborted, read_markers(markers, snapshot));
   if (!aborted.empty()) RETURN_IF_ERROR(read_aborted(aborted, snapshot));
   return snapshot;
 }

@@ -27,6 +27,11 @@ bool has_sequence(const kafka::BatchHeader& header) {
   return header.base_sequence != kNoSequence && !header.is_control();
 }
 
+IdleProducer idle_key(ProducerId producer, const ProducerEntry& entry) {
+  return {entry.last_seen, entry.batches.empty() ? entry.last_seen : entry.batches.back().timestamp,
+          producer};
+}
+
 }  // namespace
 
 Sequence ProducerBatch::first_sequence() const {
@@ -76,14 +81,42 @@ const ProducerEntry* ProducerState::find(ProducerId producer) const {
   return found == producers_.end() ? nullptr : &found->second;
 }
 
+std::set<IdleProducer>& ProducerState::idle_set_of(const ProducerEntry& entry) {
+  const bool is_new =
+      !entry.batches.empty() && entry.batches.back().first_sequence() == Sequence(0);
+  return is_new ? new_ : established_;
+}
+
+void ProducerState::make_room() {
+  const IdleProducer* const oldest_new = new_.empty() ? nullptr : &*new_.begin();
+  const IdleProducer* const oldest_other = established_.empty() ? nullptr : &*established_.begin();
+  const IdleProducer* const chosen =
+      evicts_new_producer(oldest_new, oldest_other, new_.size(), producers_.size()) ? oldest_new
+                                                                                    : oldest_other;
+  if (chosen != nullptr) evict(chosen->id);
+}
+
+void ProducerState::evict(ProducerId producer) {
+  forget(producers_.find(producer));
+  ++eviction_count_;
+}
+
+void ProducerState::on_snapshot(bool has_batches) {
+  has_changed_ = false;
+  snapshot_lacks_batches_ = !has_batches && std::ranges::any_of(producers_, [](const auto& each) {
+    const auto& batches = each.second.batches;
+    return !batches.empty() && batches.back().first_sequence() != Sequence(0);
+  });
+}
+
 ProducerEntry& ProducerState::unlist(ProducerId producer) {
+  has_changed_ = true;
   auto found = producers_.find(producer);
   if (found == producers_.end()) {
-    if (producers_.size() >= producers_max_ && !by_silence_.empty())
-      forget(producers_.find(by_silence_.begin()->second));
+    if (producers_.size() >= producers_max_) make_room();
     return producers_[producer];
   }
-  by_silence_.erase({found->second.last_seen, producer});
+  idle_set_of(found->second).erase(idle_key(producer, found->second));
   open_.erase({found->second.open_from, producer});
   return found->second;
 }
@@ -92,7 +125,7 @@ void ProducerState::enlist(ProducerId producer, const ProducerEntry& entry) {
   if (entry.is_in_transaction()) {
     open_.emplace(entry.open_from, producer);
   } else {
-    by_silence_.emplace(entry.last_seen, producer);
+    idle_set_of(entry).insert(idle_key(producer, entry));
   }
 }
 
@@ -112,6 +145,7 @@ std::optional<ProducerEntry> ProducerState::update(
   entry.epoch = header.producer_epoch;
   if (has_sequence(header)) {
     if (entry.batches.size() == kBatchesRemembered) entry.batches.erase(entry.batches.begin());
+    if (!entry.batches.empty()) entry.batches.reserve(kBatchesRemembered);
     entry.batches.push_back({last_sequence_of(header), header.last_offset(),
                              header.last_offset_delta, header.max_timestamp});
   }
@@ -180,14 +214,16 @@ void ProducerState::recall(const kafka::BatchHeader& header) {
   if (!has_sequence(header)) return;
   auto& batches = found->second.batches;
   if (batches.empty() || header.last_offset() >= batches.back().last_offset) return;
+  if (batches.size() == kBatchesRemembered) batches.erase(batches.begin());
+  batches.reserve(kBatchesRemembered);
   batches.insert(std::prev(batches.end()), {last_sequence_of(header), header.last_offset(),
                                             header.last_offset_delta, header.max_timestamp});
-  if (batches.size() > kBatchesRemembered) batches.erase(batches.begin());
 }
 
 void ProducerState::expire(TimestampMs now, std::int64_t expiry_ms) {
-  while (!by_silence_.empty() && now - by_silence_.begin()->first >= expiry_ms) {
-    forget(producers_.find(by_silence_.begin()->second));
+  for (const std::set<IdleProducer>* idle : {&new_, &established_}) {
+    while (!idle->empty() && now - idle->begin()->last_seen >= expiry_ms)
+      forget(producers_.find(idle->begin()->id));
   }
 }
 

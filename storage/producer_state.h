@@ -54,9 +54,30 @@ struct ProducerEntry {
   friend bool operator==(const ProducerEntry&, const ProducerEntry&) = default;
 };
 
+/// An upper bound on the memory of one producer in one ProducerState.
+inline constexpr std::uint64_t kProducerEntryBytes = 384;
+
+/// A producer without an open transaction. The least recently used one sorts first.
+struct IdleProducer {
+  TimestampMs last_seen;
+  TimestampMs last_timestamp;  // decides after a restart, when all were last seen at the same time
+  ProducerId id;
+  friend auto operator<=>(const IdleProducer&, const IdleProducer&) = default;
+};
+
+/// Whether the oldest of the producers that have sent only their first batch is evicted before the
+/// oldest of the others. A flood of new producers thus displaces itself. New ones keep a quarter of
+/// the entries, so that a retry of a first batch is still recognized. Null: there is none of that
+/// kind.
+inline bool evicts_new_producer(const IdleProducer* oldest_new, const IdleProducer* oldest_other,
+                                std::size_t new_count, std::size_t all_count) {
+  return oldest_new != nullptr &&
+         (oldest_other == nullptr || new_count > all_count / 4 || *oldest_new < *oldest_other);
+}
+
 /// Sequence numbers of a partition's idempotent producers (KIP-98, KIP-185): finds duplicates, gaps
-/// and fenced epochs. Owned by the Log. Bounded: beyond `producers_max` the producer that was
-/// silent longest is forgotten; its next batch is then taken as a new producer's, with any
+/// and fenced epochs. Owned by the Log. Bounded: beyond `producers_max` a producer is evicted
+/// (see evicts_new_producer); its next batch is then taken as a new producer's, with any
 /// sequence. Producers in a transaction are never forgotten. Iterates in order of producer id.
 ///
 /// It also knows their transactions: which are open, and which were aborted.
@@ -96,6 +117,22 @@ class ProducerState {
   /// Forgets the producers whose open transaction has no batch at or above `offset`.
   void forget_transactions_below(Offset offset);
 
+  /// Requires: the producer is among new_producers() or established_producers().
+  void evict(ProducerId producer);
+  [[nodiscard]] std::uint64_t eviction_count() const { return eviction_count_; }
+  [[nodiscard]] const std::set<IdleProducer>& new_producers() const { return new_; }
+  [[nodiscard]] const std::set<IdleProducer>& established_producers() const { return established_; }
+
+  /// Whether the state differs from its last snapshot, in the format with or without earlier
+  /// batches.
+  [[nodiscard]] bool needs_snapshot(bool with_batches) const {
+    return has_changed_ || (with_batches && snapshot_lacks_batches_);
+  }
+  /// The state was written to a snapshot, or read from one.
+  void on_snapshot(bool has_batches);
+  /// Whether that snapshot may lack batches that a producer can still retry.
+  [[nodiscard]] bool snapshot_lacks_batches() const { return snapshot_lacks_batches_; }
+
   /// Adds one entry of a snapshot.
   void restore(ProducerId producer, ProducerEntry entry, TimestampMs now);
 
@@ -127,20 +164,26 @@ class ProducerState {
     Offset marker_offset;
   };
 
-  /// The entry, made if need be, and out of the two sets until enlist().
+  /// The entry, made if need be, and out of the three sets until enlist().
   ProducerEntry& unlist(ProducerId producer);
+  std::set<IdleProducer>& idle_set_of(const ProducerEntry& entry);
+  void make_room();
   void enlist(ProducerId producer, const ProducerEntry& entry);
   void close_transaction(ProducerEntry& entry, const kafka::TransactionMarker& marker, Offset at);
   void forget(std::map<ProducerId, ProducerEntry>::iterator at);
 
   std::uint32_t producers_max_;
   std::map<ProducerId, ProducerEntry> producers_;
-  /// Invariant: every producer is in one of these two.
-  std::set<std::pair<TimestampMs, ProducerId>> by_silence_;  // in no transaction; by last_seen
+  /// Invariant: every producer is in one of these three.
+  std::set<IdleProducer> new_;  // have sent only their first batch
+  std::set<IdleProducer> established_;
   std::set<std::pair<Offset, ProducerId>> open_;
   std::deque<Closing> closing_;  // by marker offset
   AbortedIndex aborted_;
   RecentMarkers markers_;
+  std::uint64_t eviction_count_ = 0;
+  bool has_changed_ = false;
+  bool snapshot_lacks_batches_ = false;
 };
 
 /// `<directory>/<20 digits of offset>.snapshot`
@@ -149,13 +192,15 @@ std::string snapshot_path(const std::string& directory, Offset offset);
 /// The file's content in Kafka's format, version 1: the last batch of each producer below its
 /// offset. Layout: docs/formats/producer_snapshot.md.
 std::vector<std::uint8_t> encode_producer_snapshot(const ProducerState& state,
-                                                   bool with_markers = false);
+                                                   bool with_markers = false,
+                                                   bool with_batches = false);
 
 struct ProducerSnapshot {
   std::vector<std::pair<ProducerId, ProducerEntry>> producers;
   std::vector<AbortedFile> aborted_files;
   std::vector<AbortedTransaction> aborted;  // behind those of the files
   std::vector<RecentMarkers::Range> markers;
+  bool has_batches = false;  // all that were remembered, not only the last of each producer
 };
 /// Errors: kCorrupt (CRC, length, version).
 Result<ProducerSnapshot> decode_producer_snapshot(ByteView bytes);

@@ -58,7 +58,9 @@ class Recovery {
     RETURN_IF_ERROR(store_compaction());
     RETURN_IF_ERROR(drop_snapshots_above(end));
     RETURN_IF_ERROR(rebuild_producers(end));
-    RETURN_IF_ERROR(files_.sync_directory(input_.directory));
+    RETURN_IF_ERROR(shrink_active_index());
+    if (!is_checkpointed_ || has_removed_files_)
+      RETURN_IF_ERROR(files_.sync_directory(input_.directory));
     return std::move(state_);
   }
 
@@ -68,12 +70,17 @@ class Recovery {
   }
   SegmentFiles files_of(Offset base) const { return {input_.directory, base, nullptr}; }
 
+  Status remove_file(const std::string& path) {
+    has_removed_files_ = true;
+    return files_.remove_file(path);
+  }
+
   Status list() {
     ASSIGN_OR_RETURN(const auto names, files_.list(input_.directory));
     for (const std::string& name : names) {
       // A compaction that the journal knows of has given its files their names before.
       if (name.ends_with(kDeletedSuffix) || name.find(kCompactedMark) != std::string::npos) {
-        RETURN_IF_ERROR(files_.remove_file(in_directory(name)));
+        RETURN_IF_ERROR(remove_file(in_directory(name)));
       } else if (const auto base = offset_in(name, ".log")) {
         bases_.push_back(*base);
       } else if (const auto at = offset_in(name, ".snapshot")) {
@@ -168,14 +175,18 @@ class Recovery {
         ASSIGN_OR_RETURN(const bool trusted, segment_.trust(segment, base_of(i + 1)));
         if (trusted) continue;
       }
+      const bool last = i + 1 == state_.segments.size();
+      is_checkpointed_ =
+          last && input_.is_checkpointed && segment_.try_open_checkpointed(segment, state_.epochs);
+      if (is_checkpointed_) return {};
       const Offset from = i == first ? input_.recovery_point.value_or(Offset(0)) : Offset(0);
       ASSIGN_OR_RETURN(ScanEnd end, segment_.read(segment, from, state_.epochs));
       if (!end.fault) judge_neighbour(i, end);
       if (end.fault) return end_at(i, end);
       RETURN_IF_ERROR(segment_.make_durable(segment));
-      const bool last = i + 1 == state_.segments.size();
       if (last) return segment_.drop_stale_index(segment, end);
       RETURN_IF_ERROR(segment_.save_index(segment));
+      segment.saved = true;
       segment.index.reset();
     }
     return {};
@@ -280,6 +291,10 @@ class Recovery {
           entry.epoch > epochs.latest())
         epochs.assign(entry.epoch, entry.start_offset);
     }
+    // Entries below the log start do no harm.
+    LeaderEpochCache stored = LeaderEpochCache::from(stored_epochs_);
+    stored.truncate_from_start(state_.log_start);
+    if (is_checkpointed_ && stored.entries() == epochs.entries()) return {};
     const std::string text = format_epoch_checkpoint(epochs.entries());
     const std::string path = in_directory("leader-epoch-checkpoint");
     ASSIGN_OR_RETURN(const auto before, read_whole_file(files_, path));
@@ -292,7 +307,7 @@ class Recovery {
   Status drop_snapshots_above(Offset end) {
     auto& snapshots = state_.snapshots;
     while (!state_.corruption && !snapshots.empty() && snapshots.back() > end) {
-      RETURN_IF_ERROR(files_.remove_file(snapshot_path(input_.directory, snapshots.back())));
+      RETURN_IF_ERROR(remove_file(snapshot_path(input_.directory, snapshots.back())));
       snapshots.pop_back();
     }
     return {};
@@ -307,11 +322,23 @@ class Recovery {
                           input_.config.producers_max,
                           input_.now,
                           state_.compaction.marks.purged_end,
-                          state_.compaction.compacted_end()};
+                          state_.compaction.compacted_end(),
+                          input_.id};
     for (const LogSegment& segment : state_.segments)
       replay.segments.push_back({segment.files, segment.bytes, segment.index});
     ASSIGN_OR_RETURN(state_.producers, replay_producers(files_, replay));
     return remove_unused_aborted_files();
+  }
+
+  Status shrink_active_index() {
+    LogSegment& active = state_.segments.back();
+    if (is_checkpointed_ || state_.corruption ||
+        active.index->bytes() <= input_.active_index_bytes_max)
+      return {};
+    if (const Status saved = segment_.save_index(active); !saved)
+      return saved.error().code == ErrorCode::kNoSpace ? Status() : saved;
+    *active.index = active.index->tail(active.saved_bytes);
+    return {};
   }
 
   /// Left by a truncation, or written before the snapshot that would have named them.
@@ -319,7 +346,7 @@ class Recovery {
     const auto& used = state_.producers.aborted().files();
     for (const Offset at : aborted_files_) {
       if (std::ranges::binary_search(used, at, {}, &AbortedFile::first_marker)) continue;
-      RETURN_IF_ERROR(files_.remove_file(AbortedFile{at, at}.path(input_.directory)));
+      RETURN_IF_ERROR(remove_file(AbortedFile{at, at}.path(input_.directory)));
     }
     return {};
   }
@@ -333,6 +360,8 @@ class Recovery {
   std::vector<Offset> aborted_files_;
   std::vector<EpochEntry> stored_epochs_;
   bool is_compaction_lost_ = false;
+  bool is_checkpointed_ = false;  // as the input says, and the active segment confirms
+  bool has_removed_files_ = false;
   LogState state_;
 };
 

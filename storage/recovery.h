@@ -27,6 +27,11 @@ struct RecoveryInput {
   /// As the last life noted it, see LogDirectory::found().
   std::optional<Offset> high_watermark = std::nullopt;
   CompactionMarks compaction{};  // that the journal knows of
+  /// See LogDirectory::was_checkpointed(). Recovery then checks only the end of the log, and syncs
+  /// nothing.
+  bool is_checkpointed = false;
+  /// If the active segment's index is larger, recovery saves it and keeps only its tail.
+  std::uint64_t active_index_bytes_max = UINT64_MAX;
 };
 
 /// Opens a partition's directory after the journal was redone; creates its first segment if there

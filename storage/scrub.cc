@@ -6,6 +6,7 @@
 
 #include "storage/log/log.h"
 #include "storage/planted.h"
+#include "storage/segment/index_files.h"
 #include "storage/segment/segment_reader.h"
 #include "storage/segment/sum.h"
 
@@ -74,9 +75,10 @@ std::optional<ScrubPlan> ScrubPass::plan(Log& log) const {
   ScrubPlan plan{std::move(**read)};
   const LogSegment& segment = *segment_with(log, *plan.read.files);
   plan.read.limit = std::min(plan.read.limit, segment.end_offset);
-  plan.is_saved = segment.saved && !(planted(Bug::kScrubTrustsLoadedSums) && segment.index);
+  plan.is_saved = !plan.read.index || (segment.saved && !planted(Bug::kScrubTrustsLoadedSums));
   if (plan.is_saved) {
-    const bool is_same = files_.lock() == segment.files && generation_ == plan.read.generation;
+    const bool is_same = files_.lock() == segment.files && generation_ == plan.read.generation &&
+                         index_end_ == plan.read.end;
     plan.read.index = is_same ? index_ : nullptr;
   }
   return plan;
@@ -93,6 +95,7 @@ void ScrubPass::on_step(const ScrubPlan& plan, ScrubStep step) {
   files_ = plan.read.files;
   generation_ = plan.read.generation;
   index_ = std::move(step.index);
+  index_end_ = plan.read.end;
 }
 
 }  // namespace millrace::storage

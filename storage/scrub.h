@@ -55,6 +55,7 @@ class ScrubPass {
   std::weak_ptr<SegmentFiles> files_;
   std::uint32_t generation_ = 0;
   std::shared_ptr<const SegmentIndex> index_;
+  std::uint64_t index_end_ = 0;  // the bytes of the segment that it covers
 };
 
 }  // namespace millrace::storage

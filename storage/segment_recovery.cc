@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "storage/compaction/segment_rewrite.h"
+#include "storage/segment/index_files.h"
 #include "storage/segment/segment_reader.h"
 #include "storage/segment/sum.h"
 #include "storage/whole_file.h"
@@ -13,18 +14,16 @@ namespace {
 
 using Bytes = std::vector<std::uint8_t>;
 
+/// Of a larger last batch, a start after a checkpoint checks only the header.
+constexpr std::uint64_t kVerifiedBatchBytesMax = 16 << 10;
+
 /// The last entry of a file of entries of one size; nothing when the file is missing, empty or ends
 /// inside an entry.
 Result<std::optional<Bytes>> last_entry(FileSystem& files, const std::string& path,
                                         std::size_t entry_bytes) {
-  auto file = files.open(path, OpenMode::kRead);
-  if (!file && file.error().code == ErrorCode::kNotFound) return std::optional<Bytes>();
-  if (!file) return fail(file.error());
-  ASSIGN_OR_RETURN(const auto size, (*file)->size());
-  if (size < entry_bytes || size % entry_bytes != 0) return std::optional<Bytes>();
-  Bytes entry(entry_bytes);
-  ASSIGN_OR_RETURN(const auto got, (*file)->read_at(size - entry_bytes, entry));
-  return got == entry_bytes ? std::optional(std::move(entry)) : std::nullopt;
+  ASSIGN_OR_RETURN(const auto file, EntryFile::open(files, path, entry_bytes));
+  ASSIGN_OR_RETURN(Bytes entry, file.read_last(1));
+  return entry.empty() || file.ends_inside_entry() ? std::nullopt : std::optional(std::move(entry));
 }
 
 void take_max_timestamp(LogSegment& segment, SegmentIndex::TimeEntry last) {
@@ -76,6 +75,86 @@ Result<bool> SegmentRecovery::trust(LogSegment& segment, Offset next_base) {
   segment.end_offset = last.end_offset();
   segment.saved = true;
   return true;
+}
+
+bool SegmentRecovery::try_open_checkpointed(LogSegment& segment,
+                                            const LeaderEpochCache& epochs) const {
+  LogSegment opened = segment;
+  opened.end_offset = acked_end_;
+  opened.saved_bytes = segment.bytes;
+  if (!load_tail(opened, epochs).value_or(false) || !note_first_times(opened)) return false;
+  segment = std::move(opened);
+  return true;
+}
+
+/// The tail begins with the last offset entry, or with the segment if that has none.
+Result<bool> SegmentRecovery::load_tail(LogSegment& segment, const LeaderEpochCache& epochs) const {
+  const SegmentFiles& paths = *segment.files;
+  ASSIGN_OR_RETURN(const auto offsets,
+                   EntryFile::open(files_, paths.path(".index"), kOffsetEntryBytes));
+  ASSIGN_OR_RETURN(const auto times,
+                   EntryFile::open(files_, paths.path(".timeindex"), kTimeEntryBytes));
+  ASSIGN_OR_RETURN(const auto sums, EntryFile::open(files_, paths.path(".sum"), kSumEntryBytes));
+  segment.index = std::make_shared<SegmentIndex>();
+  if (segment.bytes == 0)
+    return paths.base_offset == acked_end_ && offsets.bytes() + times.bytes() + sums.bytes() == 0;
+  for (const EntryFile* file : {&offsets, &times, &sums}) {
+    if (!file->exists() || file->ends_inside_entry()) return false;
+  }
+  ASSIGN_OR_RETURN(const Bytes last_offset, offsets.read_last(1));
+  const std::uint32_t position =
+      last_offset.empty() ? 0 : load_be<std::uint32_t>(last_offset.data() + 4);
+  ASSIGN_OR_RETURN(const auto first, header_at(segment, position));
+  if (!first || first->batch_length < 0 || position + first->total_bytes() > segment.bytes)
+    return false;
+  const std::size_t batches_max =
+      1 + (segment.bytes - position - first->total_bytes()) / kafka::kBatchHeaderBytes;
+  ASSIGN_OR_RETURN(const Bytes last_times, times.read_last(batches_max + 1));
+  ASSIGN_OR_RETURN(const Bytes last_sums, sums.read_last(batches_max));
+  const std::vector<SumEntry> checksums = decode_sums(last_sums);
+  SegmentIndex& index = *segment.index =
+      SegmentIndex::decode(last_offset, last_times, {}, segment.bytes);
+  for (const SumEntry& entry : checksums) {
+    if (entry.position >= position) index.add_sum(entry);
+  }
+  if (checksums.size() * kSumEntryBytes != last_sums.size() ||
+      index.times().size() * kTimeEntryBytes != last_times.size() || index.sums().empty() ||
+      index.sums().front().position != position)
+    return false;
+  index.set_head({offsets.count() - index.offsets().size(), times.count() - index.times().size(),
+                  sums.count() - index.sums().size()});
+  if (!index.times().empty()) take_max_timestamp(segment, index.times().back());
+  segment.bytes_since_entry = static_cast<std::uint32_t>(segment.bytes - position);
+  return index.is_tail() == (position > 0) && verify_tail(segment, *first, epochs);
+}
+
+bool SegmentRecovery::verify_tail(const LogSegment& segment, const kafka::BatchHeader& first,
+                                  const LeaderEpochCache& epochs) const {
+  const SegmentIndex& index = *segment.index;
+  const SumEntry sum = index.sums().front();
+  Bytes head(kafka::kBatchHeaderBytes);
+  bool is_good =
+      segment.files->log->read_at(sum.position, head) && sum_of(input_.id, head) == sum.crc &&
+      segment.max_timestamp_offset < acked_end_ &&
+      (index.offsets().empty() ||
+       first.last_offset() == segment.files->base_offset + index.offsets().front().relative_offset);
+  if (!is_good) return false;
+  std::size_t batches = 0;
+  const auto check = [&](const kafka::BatchHeader& header, std::uint64_t, std::uint32_t) {
+    ++batches;
+    const bool is_deleted = header.last_offset() < input_.log_start.value_or(Offset(0));
+    is_good = is_good && header.max_timestamp <= segment.max_timestamp &&
+              (is_deleted || header.leader_epoch == epochs.epoch_at(header.last_offset()));
+  };
+  SegmentScan walk{input_.id,         *segment.files->log, sum.position, segment.bytes,
+                   first.base_offset, index.sums(),        acked_end_};
+  if (first.total_bytes() > kVerifiedBatchBytesMax) {
+    check(first, sum.position, sum.crc);
+    walk.position += first.total_bytes();
+    walk.next_offset = first.end_offset();
+  }
+  const ScanEnd end = walk.run(check);
+  return is_good && !end.fault && end.next_offset == acked_end_ && batches == index.sums().size();
 }
 
 Result<ScanEnd> SegmentRecovery::read(LogSegment& segment, Offset from, LeaderEpochCache& epochs) {
@@ -175,7 +254,7 @@ Status SegmentRecovery::save_index(LogSegment& segment) {
   };
   RETURN_IF_ERROR(save(".index", segment.index->encode_offsets()));
   RETURN_IF_ERROR(save(".timeindex", segment.index->encode_times()));
-  segment.saved = true;
+  segment.saved_bytes = segment.bytes;
   return {};
 }
 

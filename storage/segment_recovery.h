@@ -21,6 +21,11 @@ class SegmentRecovery {
   /// word. False when that batch or the index files are not what they should be: read() it.
   Result<bool> trust(LogSegment& segment, Offset next_base);
 
+  /// Opens the active segment of a checkpointed log from the ends of its files, with the tail of
+  /// its index. Returns false, and changes nothing, if they disagree with each other, the acked end
+  /// or `epochs`.
+  bool try_open_checkpointed(LogSegment& segment, const LeaderEpochCache& epochs) const;
+
   /// Reads a segment from the batch at or before `from` on: fills in its end, index and timestamps,
   /// and the epochs that begin in it. Changes no file.
   Result<ScanEnd> read(LogSegment& segment, Offset from, LeaderEpochCache& epochs);
@@ -29,7 +34,7 @@ class SegmentRecovery {
   /// everything that a log holds after recovery counts as durable.
   Status make_durable(const LogSegment& segment);
 
-  /// Writes the index files of a segment that is sealed, if they are not right.
+  /// Writes the index files of a segment, if they are not right.
   Status save_index(LogSegment& segment);
 
   /// Cuts a segment after what read() found good; make_durable() makes that durable.
@@ -47,6 +52,9 @@ class SegmentRecovery {
   Result<Start> start_of(const LogSegment& segment, const SegmentIndex& old, Offset from) const;
   ScanEnd scan(LogSegment& segment, const SegmentIndex& old, const Start& start,
                LeaderEpochCache& epochs) const;
+  Result<bool> load_tail(LogSegment& segment, const LeaderEpochCache& epochs) const;
+  [[nodiscard]] bool verify_tail(const LogSegment& segment, const kafka::BatchHeader& first,
+                                 const LeaderEpochCache& epochs) const;
   Status note_first_times(LogSegment& segment) const;
 
   FileSystem& files_;

@@ -47,14 +47,18 @@ Result<std::optional<std::vector<std::uint8_t>>> read_whole_file(FileSystem& fil
   return std::optional(std::move(bytes));
 }
 
-Status replace_whole_file(FileSystem& files, const std::string& path, ByteView content) {
+Status write_and_rename(FileSystem& files, const std::string& path, ByteView content) {
   const std::string temporary = path + ".tmp";
   ASSIGN_OR_RETURN(const auto file, files.open(temporary, OpenMode::kCreateReadWrite));
   RETURN_IF_ERROR(file->truncate(0));
   const std::array<ByteView, 1> pieces{content};
   RETURN_IF_ERROR(file->write_at(0, pieces));
   RETURN_IF_ERROR(file->sync());
-  RETURN_IF_ERROR(files.rename(temporary, path));
+  return files.rename(temporary, path);
+}
+
+Status replace_whole_file(FileSystem& files, const std::string& path, ByteView content) {
+  RETURN_IF_ERROR(write_and_rename(files, path, content));
   return files.sync_directory(directory_of(path));
 }
 

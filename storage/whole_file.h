@@ -19,6 +19,8 @@ Result<std::optional<std::vector<std::uint8_t>>> read_whole_file(FileSystem& fil
 /// to
 /// `<path>.tmp`, synced, renamed, directory synced.
 Status replace_whole_file(FileSystem& files, const std::string& path, ByteView content);
+/// The same without the sync of the directory.
+Status write_and_rename(FileSystem& files, const std::string& path, ByteView content);
 
 /// Removes a file that may be missing; not durable before its directory is synced. Errors: kIo.
 Status remove_if_there(FileSystem& files, const std::string& path);

@@ -80,12 +80,16 @@ struct AppendOp {
 /// and reports SegmentSaved. Sent when the segment gets no more appends, for the active one when it
 /// is checkpointed, and again when compaction waits for it.
 struct SealSegmentOp {
+  /// Who waits for the files. If anybody does, the next checkpoint begins at once.
+  enum class Waiter : std::uint8_t { kNone, kCompaction, kIndexCache };
+
   LogRef log;
   std::shared_ptr<SegmentFiles> segment;
   std::uint64_t size;
   std::vector<std::uint8_t> offset_index;
   std::vector<std::uint8_t> time_index;
-  bool is_awaited = false;  // the next checkpoint begins at once, and brings earlier ones along
+  Waiter waiter = Waiter::kNone;
+  bool is_tail = false;  // the files keep their entries before these
 };
 
 /// Replaces a small file as a whole: written beside it, synced, renamed, directory synced; reports

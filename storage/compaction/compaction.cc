@@ -7,6 +7,7 @@
 #include "proto/kafka/records/compression.h"
 #include "storage/compaction/surviving_records.h"
 #include "storage/planted.h"
+#include "storage/segment/index_files.h"
 #include "storage/segment/read_plan.h"
 #include "storage/segment/segment_reader.h"
 #include "storage/whole_file.h"

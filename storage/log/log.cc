@@ -70,7 +70,7 @@ Result<AppendResult> Log::append(kafka::ValidatedBatch batch, LeaderEpoch epoch,
   const Offset first = log_end();
   const SharedBytes header = kafka::assign(batch, first, epoch, append_time);
   if (needs_roll(batch.header, now)) roll();
-  if (epochs_.assign(epoch, first)) write_epochs();
+  if (epochs_.assign(epoch, first) || has_unsaved_epochs_) write_epochs();
   AppendOp op = begin_append(now);
   add_batch(op, batch.header, header.view(), batch.bytes.view(), now);
   op.bytes = BytesChain(header);
@@ -119,10 +119,10 @@ bool Log::needs_roll(const kafka::BatchHeader& next, TimestampMs now) const {
   if (segment.bytes == 0) return false;
   const bool is_full = segment.bytes + next.total_bytes() > config().segment_bytes ||
                        next.last_offset() - segment.files->base_offset > kRelativeOffsetMax;
-  const bool is_index_full =
-      segment.index->offsets().size() * kOffsetEntryBytes >= config().index_bytes_max ||
-      segment.index->times().size() * kTimeEntryBytes >= config().index_bytes_max ||
-      segment.index->sums().size() >= kSumEntriesMax;
+  const SegmentIndex::EntryCounts entries = segment.index->counts();
+  const bool is_index_full = entries.offsets * kOffsetEntryBytes >= config().index_bytes_max ||
+                             entries.times * kTimeEntryBytes >= config().index_bytes_max ||
+                             entries.sums >= kSumEntriesMax;
   const std::int64_t segment_ms =
       std::min(config().segment_ms - config().segment_jitter_ms,
                config().compacts ? config().max_compaction_lag_ms : INT64_MAX);
@@ -148,8 +148,9 @@ void Log::add_batch(AppendOp& op, const kafka::BatchHeader& header, ByteView hea
   appended_bytes_ += header.total_bytes();
 }
 
+/// The file is written with the first record, because recovery drops an epoch without records.
 void Log::start_epoch(LeaderEpoch epoch) {
-  if (epoch > epochs_.latest() && epochs_.assign(epoch, log_end())) write_epochs();
+  if (epoch > epochs_.latest() && epochs_.assign(epoch, log_end())) has_unsaved_epochs_ = true;
 }
 
 /// Runs before the batches are appended: a checkpoint in between must not move the recovery point
@@ -158,7 +159,7 @@ void Log::record_leader_epochs(std::span<const ReplicatedBatch> batches) {
   const LeaderEpochCache before = epochs_;
   for (const ReplicatedBatch& batch : batches)
     epochs_.assign(batch.header.leader_epoch, batch.header.base_offset);
-  if (epochs_.entries() != before.entries()) write_epochs();
+  if (epochs_.entries() != before.entries() || has_unsaved_epochs_) write_epochs();
 }
 
 void Log::write_epochs() {
@@ -191,12 +192,16 @@ Result<std::optional<ReadPlan>> Log::plan_read(Offset from, Offset limit, std::s
   std::size_t number = segments_.number_of(from);
   // Compaction and deletion may leave offsets that no segment holds.
   while (from >= segments_[number].end_offset && number + 1 < segments_.size()) ++number;
-  return std::optional(segments_.plan_read(ref(), number, from, limit, max_bytes));
+  std::optional plan(segments_.plan_read(ref(), number, from, limit, max_bytes));
+  plan->loaded_index_bytes_max = config().loaded_index_bytes_max;
+  return plan;
 }
 
 std::vector<ReadPlan> Log::plan_find_by_time(TimestampMs timestamp, Offset limit) {
-  return segments_.plan_find_by_time(ref(), timestamp, log_start(),
-                                     std::min(limit, readable_end()));
+  auto plans =
+      segments_.plan_find_by_time(ref(), timestamp, log_start(), std::min(limit, readable_end()));
+  for (ReadPlan& plan : plans) plan.loaded_index_bytes_max = config().loaded_index_bytes_max;
+  return plans;
 }
 
 bool Log::outdated(const ReadPlan& plan) const {
@@ -206,7 +211,7 @@ bool Log::outdated(const ReadPlan& plan) const {
   const LogSegment& segment = segments_.holding(plan.files->base_offset);
   if (segment.files != plan.files) return true;
   // The read may have loaded the index files of the segment's replacement.
-  return !plan.index && compactor_.is_replacing() && segment.index;
+  return !plan.index && compactor_.is_replacing() && segment.saved && segment.index;
 }
 
 FoundRecord Log::max_timestamp() const {
@@ -271,7 +276,9 @@ TruncationPlan Log::plan_truncate(Offset end, TimestampMs now) {
                        config().producers_max,
                        now,
                        compaction.marks.purged_end,
-                       compaction.compacted_end()}};
+                       compaction.compacted_end(),
+                       id()}};
+  plan.read.end = segments_[number].bytes;
   if (const auto& index = segments_[number].index)
     plan.read.index = std::make_shared<const SegmentIndex>(*index);
   for (std::size_t i = 0; i <= number; ++i) {
@@ -290,7 +297,6 @@ void Log::begin_truncation(Offset end) {
   written_end_ = end;
   high_watermark_ = std::min(high_watermark_, end);
   recovered_high_watermark_ = std::min(recovered_high_watermark_, end);
-  checkpointed_end_ = kNoOffset;
   checkpointed_bytes_ = 0;
 }
 
@@ -355,9 +361,9 @@ void Log::note_scrub(const ScrubProgress& progress) {
 
 // --- Maintenance ---
 
-void Log::seal_active() {
+void Log::seal_active(SealSegmentOp::Waiter waiter) {
   segments_.seal_active();
-  writes_.save_indexes(segments_.active(), false);
+  writes_.save_indexes(segments_.active(), waiter);
 }
 
 void Log::roll() {
@@ -377,11 +383,20 @@ void Log::roll_if_old(TimestampMs now) {
 }
 
 void Log::checkpoint() {
-  if (!context_.is_writable() || checkpointed_end_ == log_end()) return;
-  checkpointed_end_ = log_end();
-  checkpointed_bytes_ = segments_.active().bytes;
-  if (checkpointed_bytes_ > 0) seal_active();  // appends may follow: the files are replaced whole
+  if (!context_.is_writable() || log_end() == Offset(0)) return;
+  const std::uint64_t bytes = segments_.active().bytes;
+  if (std::exchange(checkpointed_bytes_, bytes) != bytes) seal_active();  // appends may follow
   producers_.take_snapshot(writes_);
+}
+
+void Log::save_and_shrink_index() {
+  if (!context_.is_writable()) return;
+  for (const LogSegment& segment : std::span(segments_.begin(), segments_.end() - 1)) {
+    if (!segment.saved) writes_.save_indexes(segment, SealSegmentOp::Waiter::kIndexCache);
+  }
+  if (segments_.active().saved_bytes == segments_.active().bytes) return;
+  seal_active(SealSegmentOp::Waiter::kIndexCache);
+  shrinks_index_when_saved_ = true;
 }
 
 void Log::maybe_checkpoint() {
@@ -430,6 +445,13 @@ void Log::on_truncated(const LogTruncated& event) {
     producers_.take_snapshot(writes_);
 }
 
+void Log::on_saved(const SegmentSaved& event) {
+  const bool is_active = event.base_offset == segments_.active().files->base_offset;
+  if (is_active && truncating()) return;  // the truncation is about to remove these files
+  segments_.on_saved(event.base_offset, event.size);
+  if (is_active && std::exchange(shrinks_index_when_saved_, false)) segments_.shrink_active_index();
+}
+
 void Log::on_write_failed(const LogWriteFailed& event) {
   if (event.log != ref()) return;
   CHECK_MSG(!truncating(), "a write failed, but none was in progress: " + describe());
@@ -437,6 +459,7 @@ void Log::on_write_failed(const LogWriteFailed& event) {
             "a failed write did not start at the written end of the log");
   writes_.on_write_failed();
   segments_.undo_unwritten(written_end_);
+  checkpointed_bytes_ = segments_.active().saved_bytes;
   producers_.undo_unwritten(written_end_);
   epochs_.truncate_from_end(written_end_ + 1);  // the leader's epoch stays, even without records
   // The writer may have dropped these operations with the old generation. The flush makes it report

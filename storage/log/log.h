@@ -124,11 +124,15 @@ class Log {
   [[nodiscard]] FoundRecord max_timestamp() const;
   /// Keeps an index that a read has loaded.
   void install(const ReadPlan& plan, std::shared_ptr<SegmentIndex> index) {
-    segments_.install_index(*plan.files, std::move(index));
+    segments_.install_index(plan, std::move(index));
   }
   /// To be called once a second.
   void age_indexes() { segments_.age_indexes(); }
   void release_index(Offset segment_base) { segments_.release_index(segment_base); }
+  /// Drops the entries of the active segment's index that are in its files.
+  void shrink_index() { segments_.shrink_active_index(); }
+  /// Has all indexes saved at once, and then does the same.
+  void save_and_shrink_index();
 
   // --- Removal of records ---
 
@@ -185,14 +189,17 @@ class Log {
   /// The last operations of a controlled shutdown: checkpoint and flush.
   void close();
   void expire_producers(TimestampMs now) { producers_.expire(now); }
+  /// Requires: the log knows the producer, which has no open transaction.
+  void evict_producer(ProducerId producer) { producers_.evict(producer); }
 
   // --- The writer. Events of an older generation are ignored. ---
 
+  [[nodiscard]] bool has_ops() const { return !writes_.empty(); }
   std::vector<WriteOp> take_ops();
   void on_written(const LogWritten& event);
   void on_durable(const LogDurable& event);
   void on_truncated(const LogTruncated& event);
-  void on_saved(const SegmentSaved& event) { segments_.on_saved(event.base_offset, event.size); }
+  void on_saved(const SegmentSaved& event);
   /// Undoes the unwritten appends, and refuses further ones until resume().
   void on_write_failed(const LogWriteFailed& event);
   /// The directory has failed: the log refuses appends until the process restarts.
@@ -214,7 +221,7 @@ class Log {
   [[nodiscard]] Offset readable_end() const;
   void move_log_start(Offset offset);
   void begin_truncation(Offset end);
-  void seal_active();
+  void seal_active(SealSegmentOp::Waiter waiter = SealSegmentOp::Waiter::kNone);
   void maybe_checkpoint();
 
   LogContext context_;
@@ -223,7 +230,7 @@ class Log {
   LogProducers producers_;
   LogCompactor compactor_;
   LeaderEpochCache epochs_;
-  bool has_unsaved_epochs_ = false;  // they have changed during a truncation
+  bool has_unsaved_epochs_ = false;  // after start_epoch(), or a change during a truncation
   ScrubProgress scrub_;
   Offset written_end_ = log_end();
   Offset durable_end_ = log_end();
@@ -232,8 +239,8 @@ class Log {
   Offset high_watermark_ = recovered_high_watermark_;
   Offset sent_high_watermark_ = high_watermark_;  // to the writer
   std::uint64_t appended_bytes_ = 0;
-  Offset checkpointed_end_ = kNoOffset;
-  std::uint64_t checkpointed_bytes_ = 0;  // of the active segment
+  std::uint64_t checkpointed_bytes_ = segments_.active().saved_bytes;  // of the active segment
+  bool shrinks_index_when_saved_ = false;
 };
 
 }  // namespace millrace::storage

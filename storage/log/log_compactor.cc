@@ -33,7 +33,7 @@ bool LogCompactor::save_due_segments(TimestampMs now, Offset high_watermark) {
   if (!what.is_due(log_.config) && !(log_.refusal && what.dirty_ratio > 0)) return false;
   for (std::size_t i = what.segments; i-- > 0;) {
     if (segments_[i].saved) continue;
-    writes_.save_indexes(segments_[i], true);
+    writes_.save_indexes(segments_[i], SealSegmentOp::Waiter::kCompaction);
     return true;
   }
   return false;

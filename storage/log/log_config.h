@@ -56,6 +56,10 @@ struct LogConfig {
   std::int64_t producer_expiry_ms = 86'400'000;
   /// Whether producer snapshots hold the RecentMarkers: from millrace.version 4 on.
   bool snapshots_markers = false;
+  /// Whether they hold all remembered batches of each producer: from millrace.version 5 on.
+  bool snapshots_batches = false;
+  /// See ReadPlan::loaded_index_bytes_max.
+  std::uint64_t loaded_index_bytes_max = UINT64_MAX;
   /// The batches below this offset, up to this leader epoch, are copies that a mirror has appended.
   /// The offset is kStillMirrored until the topic is promoted, and 0 for other topics.
   Offset copied_end{0};

@@ -31,12 +31,16 @@ void LogProducers::undo_unwritten(Offset written_end) {
 
 void LogProducers::take_snapshot(WriteQueue& writes) {
   const Offset end = segments_.active().end_offset;
-  if (!snapshots_.empty() && snapshots_.back() == end) return;
+  const bool with_batches = log_.config.snapshots_batches;
+  const bool exists = !snapshots_.empty() && snapshots_.back() == end;
+  if (exists && !state_.needs_snapshot(with_batches)) return;
   for (auto& [file, bytes] : state_.aborted().take_full_files())
     writes.add(ReplaceFileOp{writes.ref(), file.path(log_.directory), std::move(bytes)});
-  writes.add(ReplaceFileOp{writes.ref(), snapshot_path(log_.directory, end),
-                           encode_producer_snapshot(state_, log_.config.snapshots_markers)});
-  snapshots_.push_back(end);
+  writes.add(
+      ReplaceFileOp{writes.ref(), snapshot_path(log_.directory, end),
+                    encode_producer_snapshot(state_, log_.config.snapshots_markers, with_batches)});
+  state_.on_snapshot(with_batches);
+  if (!exists) snapshots_.push_back(end);
   writes.delete_files(drop_unneeded_snapshots(), log_.log_start);
 }
 

@@ -42,8 +42,9 @@ class LogProducers {
   void on_written(Offset written_end);
   void undo_unwritten(Offset written_end);
   void on_committed(Offset high_watermark) { state_.note_committed(high_watermark); }
+  void evict(ProducerId producer) { state_.evict(producer); }
   void expire(TimestampMs now) { state_.expire(now, log_.config.producer_expiry_ms); }
-  /// Writes a snapshot at the log end, unless there is one.
+  /// Writes a snapshot at the log end, unless there is a current one.
   void take_snapshot(WriteQueue& writes);
 
   /// Requires: the segments below the new log start have been removed.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "storage/segment/index_files.h"
 #include "storage/segment/segment_reader.h"
 
 namespace millrace::storage {
@@ -32,8 +33,10 @@ Result<TruncationPoint> at_segment_base(FileSystem& files, const TruncationPlan&
 Result<TruncationPoint> locate_truncation(FileSystem& files, const TruncationPlan& plan) {
   if (plan.read.from == plan.read.files->base_offset) return at_segment_base(files, plan);
   ReadPlan read = plan.read;
-  if (!read.index) {
-    ASSIGN_OR_RETURN(read.index, load_index(files, *read.files, read.end));
+  if (!read.index || read.index->is_tail()) {
+    ASSIGN_OR_RETURN(const auto saved, load_index(files, *read.files, read.end));
+    if (read.index) *saved = read.index->with_head(std::move(*saved));
+    read.index = saved;
   }
   const Offset base = read.files->base_offset;
   // The walk begins at a batch that stays: the time index then covers everything before it.

@@ -23,10 +23,9 @@ class WriteQueue {
   void replace_file(std::string path, std::string_view text) {
     add(ReplaceFileOp{ref_, std::move(path), {text.begin(), text.end()}});
   }
-  /// For `is_awaited`, see SealSegmentOp.
-  void save_indexes(const LogSegment& segment, bool is_awaited) {
+  void save_indexes(const LogSegment& segment, SealSegmentOp::Waiter waiter) {
     add(SealSegmentOp{ref_, segment.files, segment.bytes, segment.index->encode_offsets(),
-                      segment.index->encode_times(), is_awaited});
+                      segment.index->encode_times(), waiter, segment.index->is_tail()});
   }
   void delete_files(std::vector<std::string> paths, Offset log_start) {
     if (!paths.empty()) add(DeleteSegmentsOp{ref_, {}, log_start, std::move(paths)});

@@ -26,8 +26,10 @@ struct LogSegment {
   bool saved = false;                       // sealed, and its index files are complete and synced
   /// Always there for the active segment and for one that is not saved; for a saved one only while
   /// it is in use (kLoadedIndexesMax). Never changed in place once the segment is sealed: plans
-  /// share it.
+  /// share it. It may be a tail until the segment is saved.
   std::shared_ptr<SegmentIndex> index;
+  std::uint64_t saved_bytes =
+      0;  // until then, the index files cover the batches below this position
 };
 
 /// How old its youngest record is counted to be; kNoTimestamp where nobody knows.

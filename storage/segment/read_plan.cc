@@ -2,7 +2,9 @@
 
 #include "proto/kafka/records/batch_header.h"
 #include "proto/kafka/records/record_scanner.h"
+#include "storage/segment/index_files.h"
 #include "storage/segment/segment_reader.h"
+#include "storage/whole_file.h"
 
 namespace millrace::storage {
 
@@ -54,6 +56,10 @@ Result<ReadResult> read_cached(const ReadPlan& plan, ReadMemory& memory) {
 
 Result<ReadResult> read_now(FileSystem& files, const ReadPlan& plan, ReadMemory& memory) {
   if (plan.index) return carry_out(plan, plan.index, ReadFrom::kDisk, memory);
+  if (const auto part = load_index_part(files, plan); part && *part) {
+    // Only the whole index can show that the segment is corrupt.
+    if (auto result = carry_out(plan, *part, ReadFrom::kDisk, memory)) return result;
+  }
   ASSIGN_OR_RETURN(auto index, load_index(files, *plan.files, plan.end));
   ASSIGN_OR_RETURN(ReadResult result, carry_out(plan, index, ReadFrom::kDisk, memory));
   result.loaded = std::move(index);
@@ -68,13 +74,11 @@ Result<ReadResult> read_now(FileSystem& files, const ReadPlan& plan) {
 Result<FoundRecord> find_by_time(FileSystem& files, const ReadPlan& plan, TimestampMs timestamp) {
   ReadPlan step = plan;
   if (!step.index) {
-    ASSIGN_OR_RETURN(const auto index, load_index(files, *step.files, step.end));
-    const Offset base = step.files->base_offset;
-    if (const auto older = index->floor_offset_by_time(timestamp))
-      step.from = std::max(step.from, base + *older + 1);
-    step.position =
-        std::min(step.end, index->read_position(static_cast<std::uint32_t>(step.from - base)));
-    step.index = index;
+    ASSIGN_OR_RETURN(const auto times, read_whole_file(files, plan.files->path(".timeindex")));
+    const auto older =
+        times ? SegmentIndex::decode({}, *times, {}, plan.end).floor_offset_by_time(timestamp)
+              : std::nullopt;
+    if (older) step.from = std::max(step.from, plan.files->base_offset + *older + 1);
   }
   while (step.from < step.limit) {
     ASSIGN_OR_RETURN(const ReadResult read, read_now(files, step));
@@ -84,6 +88,7 @@ Result<FoundRecord> find_by_time(FileSystem& files, const ReadPlan& plan, Timest
                        find_in_batches(piece.view(), plan.from, timestamp));
       if (found.offset != kNoOffset) return found;
     }
+    if (read.loaded) step.index = read.loaded;
     step.from = read.next;
     step.position = read.next_position;
   }

@@ -32,6 +32,8 @@ struct ReadPlan {
   std::shared_ptr<const SegmentIndex> index;
   /// A first batch larger than that is left out, and nothing is returned.
   std::uint64_t first_batch_bytes_max = std::numeric_limits<std::uint64_t>::max();
+  /// Of a larger index, a read loads only the part that it needs.
+  std::uint64_t loaded_index_bytes_max = UINT64_MAX;
 };
 
 struct ReadResult {
@@ -41,6 +43,7 @@ struct ReadResult {
   /// Set when the index was read: hand it to Log::install.
   std::shared_ptr<SegmentIndex> loaded;
   bool has_empty_batch = false;  // one that compaction has left without records
+  std::size_t memory_bytes = 0;  // of the block that `bytes` keeps alive
 };
 
 /// Reads from the page cache only. Errors: kWouldBlock (use read_now), kCorruptMessage (the first

@@ -122,6 +122,32 @@ void SegmentIndex::cut(std::uint32_t relative_offset, std::uint64_t position) {
   std::erase_if(sums_, [&](const SumEntry& entry) { return entry.position >= position; });
 }
 
+SegmentIndex SegmentIndex::tail(std::uint64_t saved_bytes) const {
+  constexpr std::ptrdiff_t kSavedEntriesKept = 2;  // for readers that are nearly at the end
+  const auto unsaved = std::ranges::lower_bound(offsets_, saved_bytes, {}, &OffsetEntry::position);
+  if (unsaved - offsets_.begin() <= kSavedEntriesKept) return *this;
+  const auto first = unsaved - kSavedEntriesKept;
+  SegmentIndex tail = sums_between(first->position, UINT64_MAX);
+  tail.offsets_.assign(first, offsets_.end());
+  // The time entry before has the largest timestamp of the head.
+  const auto time =
+      std::ranges::lower_bound(times_, first->relative_offset, {}, &TimeEntry::relative_offset);
+  tail.times_.assign(time == times_.begin() ? time : time - 1, times_.end());
+  const EntryCounts all = counts();
+  tail.head_ = {all.offsets - tail.offsets_.size(), all.times - tail.times_.size(),
+                all.sums - tail.sums_.size()};
+  return tail;
+}
+
+SegmentIndex SegmentIndex::with_head(SegmentIndex saved) const {
+  saved.cut(offsets_.front().relative_offset, offsets_.front().position);
+  for (const OffsetEntry& entry : offsets_) saved.add_offset(entry);
+  for (const TimeEntry& entry : times_) saved.add_time(entry);
+  saved.sums_.reserve(saved.sums_.size() + sums_.size());
+  saved.sums_.insert(saved.sums_.end(), sums_.begin(), sums_.end());
+  return saved;
+}
+
 std::vector<std::uint8_t> SegmentIndex::encode_offsets() const {
   std::vector<std::uint8_t> bytes(offsets_.size() * kOffsetEntryBytes);
   std::uint8_t* at = bytes.data();

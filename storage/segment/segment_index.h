@@ -17,6 +17,9 @@ inline constexpr std::size_t kTimeEntryBytes = 12;
 /// (`.index`, `.timeindex`), and the sum of every batch. The active segment's grows in memory and
 /// reaches the disk when the segment is sealed or checkpointed; a sealed segment's is read when it
 /// is needed. Invariant: positions, offsets and timestamps strictly grow within each list.
+///
+/// A *tail* is an index whose first entries are only in the files. It begins with an offset entry,
+/// and has all checksums from that batch on.
 class SegmentIndex {
  public:
   struct OffsetEntry {
@@ -28,6 +31,12 @@ class SegmentIndex {
     TimestampMs timestamp;          // the largest up to and with this batch
     std::uint32_t relative_offset;  // last offset of the batch that has it
     friend bool operator==(const TimeEntry&, const TimeEntry&) = default;
+  };
+
+  struct EntryCounts {
+    std::size_t offsets = 0;
+    std::size_t times = 0;
+    std::size_t sums = 0;
   };
 
   /// Ignored unless both values grow.
@@ -68,6 +77,23 @@ class SegmentIndex {
   /// Drops everything about bytes at or after `position` and offsets at or after `relative_offset`.
   void cut(std::uint32_t relative_offset, std::uint64_t position);
 
+  /// Returns the tail that remains if the files cover the batches below `saved_bytes`.
+  [[nodiscard]] SegmentIndex tail(std::uint64_t saved_bytes) const;
+  /// Returns the whole index, with the missing entries from `saved`. Requires: is_tail().
+  [[nodiscard]] SegmentIndex with_head(SegmentIndex saved) const;
+  /// Declares that the files have so many entries before these.
+  void set_head(const EntryCounts& head) { head_ = head; }
+  [[nodiscard]] bool is_tail() const { return head_.sums > 0; }
+  /// Reads from a lower relative offset need the files.
+  [[nodiscard]] std::uint32_t first_covered_offset() const {
+    return is_tail() ? offsets_.front().relative_offset : 0;
+  }
+  /// Includes the entries that are only in the files.
+  [[nodiscard]] EntryCounts counts() const {
+    return {head_.offsets + offsets_.size(), head_.times + times_.size(),
+            head_.sums + sums_.size()};
+  }
+
   [[nodiscard]] const std::vector<OffsetEntry>& offsets() const { return offsets_; }
   [[nodiscard]] const std::vector<TimeEntry>& times() const { return times_; }
   [[nodiscard]] const std::vector<SumEntry>& sums() const { return sums_; }
@@ -94,6 +120,7 @@ class SegmentIndex {
   std::vector<OffsetEntry> offsets_;
   std::vector<TimeEntry> times_;
   std::vector<SumEntry> sums_;
+  EntryCounts head_;
 };
 
 }  // namespace millrace::storage

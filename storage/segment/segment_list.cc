@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "storage/segment/sum.h"
+
 namespace millrace::storage {
 
 LogSegment make_empty_segment(const std::string& directory, Offset base) {
@@ -81,9 +83,12 @@ void SegmentList::roll(const std::string& directory) {
 
 void SegmentList::on_saved(Offset base, std::uint64_t bytes) {
   LogSegment& segment = segments_[number_of(base)];
+  if (&segment == &active() && segment.files->base_offset == base && bytes <= segment.bytes)
+    segment.saved_bytes = bytes;
   const bool is_current = segment.files->base_offset == base && segment.bytes == bytes;
   if (!is_current || &segment == &active() || segment.saved) return;
   segment.saved = true;
+  if (segment.index->is_tail()) return segment.index.reset();
   add_loaded_index(segment);
 }
 
@@ -107,6 +112,7 @@ SegmentList::Files SegmentList::truncate(std::size_t number, SegmentPrefix kept)
   LogSegment& segment = segments_.back();
   segment.index = std::move(kept.index);
   segment.saved = false;
+  segment.saved_bytes = 0;
   segment.bytes = kept.bytes;
   segment.end_offset = kept.end_offset;
   segment.max_timestamp = kept.max_timestamp;
@@ -151,6 +157,10 @@ ReadPlan SegmentList::plan_read(const LogRef& log, std::size_t number, Offset fr
                 .index = nullptr};
   if (segment.index == nullptr) return plan;
   const auto relative = static_cast<std::uint32_t>(plan.from - base);
+  if (relative < segment.index->first_covered_offset()) {
+    plan.end = segment.saved_bytes;
+    return plan;
+  }
   plan.position = std::min(segment.index->read_position(relative), plan.end);
   if (&segment != &active()) {
     plan.index = segment.index;
@@ -179,7 +189,11 @@ std::vector<ReadPlan> SegmentList::plan_find_by_time(const LogRef& log, Timestam
     if (segment.end_offset <= from || base >= limit || segment.max_timestamp < timestamp) continue;
     const auto older =
         segment.index ? segment.index->floor_offset_by_time(timestamp) : std::nullopt;
-    const Offset first = older ? std::max(from, base + *older + 1) : from;
+    Offset first = std::max(from, older ? base + *older + 1 : base);
+    if (segment.index && first < base + segment.index->first_covered_offset()) {
+      plans.push_back(plan_read(log, number, first, limit, kStepBytes));
+      first = base + segment.index->first_covered_offset();
+    }
     ReadPlan& plan = plans.emplace_back(plan_read(log, number, first, limit, kStepBytes));
     if (&segment != &active()) continue;
     // The search may continue to the end of the segment.
@@ -192,9 +206,18 @@ std::vector<ReadPlan> SegmentList::plan_find_by_time(const LogRef& log, Timestam
 
 // --- Indexes ---
 
-void SegmentList::install_index(const SegmentFiles& files, std::shared_ptr<SegmentIndex> index) {
+void SegmentList::install_index(const ReadPlan& plan, std::shared_ptr<SegmentIndex> index) {
+  const SegmentFiles& files = *plan.files;
   LogSegment& segment = segments_[number_of(files.base_offset)];
-  if (segment.files.get() != &files || segment.index != nullptr) return;
+  if (segment.files.get() != &files) return;
+  if (segment.index != nullptr) {
+    // The tail may have become shorter since the read began.
+    if (segment.index->is_tail() && index->agrees() &&
+        find_sum(index->sums(), segment.index->offsets().front().position))
+      segment.index = std::make_shared<SegmentIndex>(segment.index->with_head(*index));
+    return;
+  }
+  if (plan.end != segment.bytes) return;  // the segment was still active
   segment.index = std::move(index);
   add_loaded_index(segment);
 }
@@ -222,6 +245,17 @@ void SegmentList::age_indexes() {
 void SegmentList::release_index(Offset segment_base) {
   segments_[number_of(segment_base)].index.reset();
   erase_loaded_index(segment_base);
+}
+
+std::uint64_t SegmentList::unsaved_index_bytes() const {
+  std::uint64_t bytes = 0;
+  for (const LogSegment& segment : segments_) bytes += segment.saved ? 0 : segment.index->bytes();
+  return bytes;
+}
+
+void SegmentList::shrink_active_index() {
+  LogSegment& segment = segments_.back();
+  segment.index = std::make_shared<SegmentIndex>(segment.index->tail(segment.saved_bytes));
 }
 
 void SegmentList::check_invariants() const {

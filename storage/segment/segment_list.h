@@ -39,7 +39,7 @@ LogSegment make_empty_segment(const std::string& directory, Offset base);
 /// Invariants:
 ///  1. There is at least one segment. Segments are sorted and do not overlap.
 ///  2. A batch lies in the segment whose base offset is the largest at or below its own.
-///  3. The active segment and those that are not saved have their index in memory.
+///  3. The active segment and those that are not saved have their index, or its tail, in memory.
 ///  4. A read plan covers no byte of an append that is not written yet.
 class SegmentList {
  public:
@@ -94,7 +94,7 @@ class SegmentList {
 
   // Indexes of saved segments.
   /// Keeps an index that a read has loaded, unless its segment was removed meanwhile.
-  void install_index(const SegmentFiles& files, std::shared_ptr<SegmentIndex> index);
+  void install_index(const ReadPlan& plan, std::shared_ptr<SegmentIndex> index);
   /// Keeps the segment's index in memory until the segment is replaced, outside kLoadedIndexesMax.
   void pin_index(std::size_t number, const std::shared_ptr<const SegmentIndex>& index);
   /// The least recently used comes first.
@@ -102,6 +102,11 @@ class SegmentList {
   void age_indexes();
   /// Requires: the index is among loaded_indexes().
   void release_index(Offset segment_base);
+
+  // Indexes of the active segment and of those that are not saved yet.
+  [[nodiscard]] std::uint64_t unsaved_index_bytes() const;
+  /// Drops the entries of the active segment's index that are in its files.
+  void shrink_active_index();
 
   void check_invariants() const;
   [[nodiscard]] std::string describe() const;

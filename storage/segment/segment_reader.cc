@@ -7,7 +7,6 @@
 #include "storage/planted.h"
 #include "storage/read_ahead.h"
 #include "storage/segment/sum.h"
-#include "storage/whole_file.h"
 
 namespace millrace::storage {
 
@@ -81,6 +80,7 @@ Status SegmentReader::fill(std::size_t count) {
   block_ = std::move(block);
   block_start_ = position_;
   filled_ = got;
+  block_bytes_ = size;
   return {};
 }
 
@@ -170,17 +170,8 @@ Result<ReadResult> SegmentReader::collect() {
   result.bytes.append(whole.slice(static_cast<std::size_t>(begin - block_start_),
                                   static_cast<std::size_t>(position_ - begin)));
   result.next_position = position_;
+  result.memory_bytes = block_bytes_;
   return result;
-}
-
-Result<std::shared_ptr<SegmentIndex>> load_index(FileSystem& files, const SegmentFiles& segment,
-                                                 std::uint64_t segment_bytes, OpenMode mode) {
-  ASSIGN_OR_RETURN(const auto offsets, read_whole_file(files, segment.path(".index"), mode));
-  ASSIGN_OR_RETURN(const auto times, read_whole_file(files, segment.path(".timeindex"), mode));
-  ASSIGN_OR_RETURN(const auto sums, read_whole_file(files, segment.path(".sum"), mode));
-  const std::vector<std::uint8_t> none;
-  return std::make_shared<SegmentIndex>(SegmentIndex::decode(
-      offsets.value_or(none), times.value_or(none), sums.value_or(none), segment_bytes));
 }
 
 }  // namespace millrace::storage

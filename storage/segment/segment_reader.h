@@ -66,11 +66,7 @@ class SegmentReader {
   std::shared_ptr<std::uint8_t[]> block_;
   std::uint64_t block_start_ = 0;
   std::size_t filled_ = 0;
+  std::size_t block_bytes_ = 0;
 };
-
-/// Reads the index files of a segment. What they lack is missing from the result.
-Result<std::shared_ptr<SegmentIndex>> load_index(FileSystem& files, const SegmentFiles& segment,
-                                                 std::uint64_t segment_bytes,
-                                                 OpenMode mode = OpenMode::kRead);
 
 }  // namespace millrace::storage

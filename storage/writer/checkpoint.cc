@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "storage/segment/index_files.h"
 #include "storage/segment/sum.h"
 #include "storage/whole_file.h"
 #include "storage/writer/space_reserve.h"
@@ -54,10 +55,9 @@ Status Checkpoint::write_and_sync(const RunAll& run_all) {
   RETURN_IF_ERROR(writes.run(run_all));
   Steps syncs;
   for (const Part& part : parts_) syncs.add([&part] { return sync(part); });
-  for (const auto& [path, content] : deferred_) {
-    syncs.add([this, &path = path, &content = content] {
-      return replace_whole_file(files_, path, content);
-    });
+  for (const auto& [path, file] : deferred_) {
+    syncs.add([this, &path = path, &file = file] { return replace(path, file); });
+    directories_.insert(directory_of(path));
   }
   RETURN_IF_ERROR(syncs.run(run_all));
   for (const Part& part : parts_) {
@@ -67,6 +67,12 @@ Status Checkpoint::write_and_sync(const RunAll& run_all) {
   for (const std::string& path : directories_)
     names.add([this, path] { return files_.sync_directory(path); });
   return names.run(run_all);
+}
+
+Status Checkpoint::replace(const std::string& path, const DeferredFile& file) {
+  if (!file.is_index_tail) return write_and_rename(files_, path, file.content);
+  ASSIGN_OR_RETURN(const auto joined, join_index_file(files_, path, file.content));
+  return write_and_rename(files_, path, joined);
 }
 
 Status Checkpoint::write(Part& part) {

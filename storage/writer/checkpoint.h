@@ -45,6 +45,7 @@ class Checkpoint {
 
   bool attempt(const RunAll& run_all);
   Status write_and_sync(const RunAll& run_all);
+  Status replace(const std::string& path, const DeferredFile& file);
   Status write(Part& part);
   Status undo_checksums();
   static Status sync(const Part& part);

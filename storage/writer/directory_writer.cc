@@ -37,6 +37,7 @@ DirectoryWriter::DirectoryWriter(FileSystem& files, std::string directory, Journ
 DirectoryWriter::~DirectoryWriter() = default;
 
 void DirectoryWriter::add_log(const OpenLog& log) {
+  has_later_operations_ = true;
   WriterLog state;
   state.directory = log.directory;
   state.written_end = state.durable_end = log.durable_end;
@@ -60,6 +61,7 @@ void DirectoryWriter::remove_log(const TopicPartitionId& id) {
 bool DirectoryWriter::note_removed(const TopicPartitionId& id) {
   CHECK(quiet());
   if (fenced_) return true;
+  has_later_operations_ = true;
   JournalRecord record;
   record.restarts.push_back({.id = id, .offset = Offset(0), .number = kReplicaRemoved});
   if (!journal_.has_room(journal_bytes(record))) {
@@ -77,6 +79,7 @@ bool DirectoryWriter::note_removed(const TopicPartitionId& id) {
 
 void DirectoryWriter::submit(WriteOp op) {
   if (fenced_) return;
+  has_later_operations_ = true;
   const LogRef ref = std::visit([](const auto& each) { return each.log; }, op);
   const auto found = logs_.find(ref.id);
   // The log is gone, or this was queued behind a write that failed.
@@ -163,22 +166,24 @@ void DirectoryWriter::execute(WriterLog& log, SealSegmentOp& op) {
   const auto opened = log.open_segment(files_, op.segment);
   if (!opened) return fence(opened.error());
   WriterSegment* const state = *opened;
-  deferred_[op.segment->path(".index")] = std::move(op.offset_index);
-  deferred_[op.segment->path(".timeindex")] = std::move(op.time_index);
+  deferred_[op.segment->path(".index")] = {std::move(op.offset_index), op.is_tail};
+  deferred_[op.segment->path(".timeindex")] = {std::move(op.time_index), op.is_tail};
   state->unsynced = true;
   state->sealed_at = op.size;
-  checkpoint_awaited_ = checkpoint_awaited_ || op.is_awaited;
+  checkpoint_awaited_ = checkpoint_awaited_ || op.waiter != SealSegmentOp::Waiter::kNone;
+  // A compaction will return the space that the checkpoint borrows.
+  may_borrow_space_ = may_borrow_space_ || op.waiter == SealSegmentOp::Waiter::kCompaction;
 }
 
 void DirectoryWriter::execute(WriterLog&, ReplaceFileOp& op) {
-  deferred_[op.path] = std::move(op.content);
+  deferred_[op.path] = {std::move(op.content)};
   events_.push_back(FileReplaced{op.log, op.path});
 }
 
 void DirectoryWriter::execute(WriterLog& log, DeleteSegmentsOp& op) {
   if (log.restarting) return;  // nothing is left to delete, and the log may begin lower
   if (const auto snapshot = deferred_.find(op.urgent_snapshot); snapshot != deferred_.end()) {
-    const Status written = replace_whole_file(files_, snapshot->first, snapshot->second);
+    const Status written = replace_whole_file(files_, snapshot->first, snapshot->second.content);
     // On a full disk the deletion goes on, as it frees space, and a checkpoint writes the snapshot.
     if (!written && written.error().code != ErrorCode::kNoSpace) return fence(written.error());
     // A running checkpoint may still write an older snapshot of the same name over this one.
@@ -240,8 +245,9 @@ std::unique_ptr<Checkpoint> DirectoryWriter::start_checkpoint() {
   bytes_checkpointed_ = counters_.bytes_written;
   releasable_filling_ =
       file_changes_.needs_journal() ? std::nullopt : std::optional(journal_.filling());
-  // A compaction that waits for the checkpoint will return the space that this borrows.
-  const bool may_borrow = std::exchange(checkpoint_awaited_, false);
+  has_later_operations_ = is_round_running_ || !waiting_.empty();
+  has_released_journal_ = checkpoint_awaited_ = false;
+  const bool may_borrow = std::exchange(may_borrow_space_, false);
   return std::make_unique<Checkpoint>(files_, logs_, std::exchange(deferred_, {}),
                                       may_borrow ? directory_ : "");
 }
@@ -264,6 +270,7 @@ void DirectoryWriter::complete_checkpoint(Checkpoint& checkpoint) {
   if (!written && written.error().code == ErrorCode::kNoSpace) return;
   if (!check(written) || !releasable_filling_) return;
   journal_.release_before(*releasable_filling_);
+  has_released_journal_ = true;
   journal_full_ = false;
 }
 

@@ -87,6 +87,8 @@ class DirectoryWriter {
   DirectoryWriter(FileSystem& files, std::string directory, Journal journal,
                   DeletedFiles::UnlinkLater unlink_later = nullptr);
   ~DirectoryWriter();
+  DirectoryWriter(const DirectoryWriter&) = delete;  // the parts refer to each other
+  DirectoryWriter& operator=(const DirectoryWriter&) = delete;
 
   void add_log(const OpenLog& log);
   /// Later operations of this log are dropped. Its files are no longer touched once quiet(): rename
@@ -125,6 +127,10 @@ class DirectoryWriter {
   [[nodiscard]] bool quiet() const { return !is_round_running_ && !is_checkpoint_running_; }
   /// No operation waits for a round, and none is running.
   [[nodiscard]] bool idle() const;
+  /// Whether the last checkpoint has saved everything, so that a start would not need the journal.
+  [[nodiscard]] bool is_checkpointed() const {
+    return has_released_journal_ && !has_later_operations_ && !fenced_;
+  }
   [[nodiscard]] const std::optional<Error>& fenced() const { return fenced_; }
   [[nodiscard]] const WriterCounters& counters() const { return counters_; }
 
@@ -171,6 +177,9 @@ class DirectoryWriter {
   bool is_bandwidth_scarce_ = false;
   bool checkpoint_awaited_ = false;       // see SealSegmentOp
   std::uint64_t bytes_checkpointed_ = 0;  // of counters_.bytes_written, when the last one began
+  bool may_borrow_space_ = false;         // for the next checkpoint
+  bool has_released_journal_ = false;     // of the last checkpoint
+  bool has_later_operations_ = false;     // that it does not cover
   WriterCounters counters_;
 };
 

@@ -64,8 +64,12 @@ struct WriterLog {
 };
 
 using WriterLogs = std::map<TopicPartitionId, WriterLog>;
-/// The contents of small files by their paths, which the next checkpoint writes.
-using DeferredFiles = std::map<std::string, std::vector<std::uint8_t>>;
+struct DeferredFile {
+  std::vector<std::uint8_t> content;
+  bool is_index_tail = false;  // see join_index_file()
+};
+/// Small files by their paths, which the next checkpoint writes.
+using DeferredFiles = std::map<std::string, DeferredFile>;
 
 void erase_directory(DeferredFiles& files, const std::string& directory);
 

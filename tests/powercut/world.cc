@@ -110,6 +110,19 @@ void World::settle() {
   }
 }
 
+/// A controlled shutdown. Now and then a log is not closed, as on a full disk.
+void World::shut_down() {
+  for (auto& partition : partitions_) {
+    if (random_.chance(7, 8)) partition.log->close();
+    pump_log(partition);
+  }
+  settle();
+  start_or_finish_checkpoint();
+  if (checkpoint_) start_or_finish_checkpoint();
+  deliver();
+  must(directory_->mark_clean(writer_->is_checkpointed()), "mark the shutdown as clean");
+}
+
 /// Power goes.
 void World::stop() {
   for (auto& partition : partitions_) partition.log.reset();
@@ -127,6 +140,7 @@ void World::flip_and_check() {
   for (auto& partition : partitions_) pump_log(partition);
   deliver();
   settle();
+  if (random_.chance(1, 4)) shut_down();
   stop();
   std::vector<std::string> segments;
   for (const std::string& path : disk_.files()) {
@@ -161,6 +175,8 @@ void World::step() {
     start_or_finish_round();
   } else if (draw < 72) {
     start_or_finish_checkpoint();
+  } else if (draw < 75) {
+    if (Partition* partition = pick()) partition->log->save_and_shrink_index();
   } else if (draw < 80) {
     if (Partition* partition = pick()) partition->log->roll();
   } else if (draw < 84) {
@@ -321,6 +337,7 @@ void World::create_partition() {
   model.config.durability = random_.chance(1, 4) ? Durability::kMemory : Durability::kFsync;
   model.config.segment_bytes = random_.chance(1, 2) ? 4096 : 100'000;
   model.config.index_interval_bytes = 512;
+  if (random_.chance(1, 2)) model.config.loaded_index_bytes_max = 0;
   model.is_follower = random_.chance(1, 2);
   must(directory_->create_partitions({model.partition}), "create a partition");
   must(directory_->note_upto(metadata_offset_), "note the materialised offset");
@@ -346,6 +363,7 @@ void World::delete_partition() {
 }
 
 void World::cut_and_recover() {
+  if (random_.chance(1, 4)) shut_down();
   stop();
   trace(nullptr, "power cut");
   ++totals_.cuts;
@@ -406,6 +424,8 @@ void World::recover_log(Partition& partition, const FoundPartition& found) {
   RecoveryInput input{partition.model.partition.id, found.path,          partition.model.config,
                       found.recovery_point,         found.recorded_end,  found.log_start,
                       TimestampMs(now_ms_),         found.high_watermark};
+  input.is_checkpointed = !writer_ && directory_->was_checkpointed();
+  input.active_index_bytes_max = partition.model.config.loaded_index_bytes_max;
   if (mutant_ == Mutant::kDamageTakenForTorn) input.recorded_end.reset();
   if (mutant_ == Mutant::kRecoveryTrustsTail) input.recovery_point = Offset(INT64_MAX / 2);
   auto state = storage::recover_log(disk_, input);

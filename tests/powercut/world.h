@@ -114,6 +114,7 @@ class World {
                            ByteView stored) const;
   void check_acked(const Partition& partition);
   void flip_and_check();
+  void shut_down();
   void stop();
   [[nodiscard]] bool may_be_damaged(const Partition& partition) const;
   void settle();

@@ -100,6 +100,7 @@ class SimFile final : public File {
     RETURN_IF_ERROR(alive());
     if (position >= inode_->cached.size()) return std::size_t{0};
     const auto count = std::min<std::uint64_t>(into.size(), inode_->cached.size() - position);
+    disk_.bytes_read += count;
     const auto stored = is_uncached_ ? inode_->uncached() : std::vector<std::uint8_t>();
     std::copy_n(
         (is_uncached_ ? stored : inode_->cached).begin() + static_cast<std::ptrdiff_t>(position),

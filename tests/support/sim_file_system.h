@@ -85,6 +85,7 @@ class SimFileSystem final : public storage::FileSystem {
   [[nodiscard]] std::vector<std::string> files() const;
   [[nodiscard]] std::uint64_t size_of(const std::string& path) const;
 
+  std::uint64_t bytes_read = 0;
   /// What File::start_read asked for: position and bytes.
   std::vector<std::pair<std::uint64_t, std::uint64_t>> started_reads;
   /// The same of File::start_write_back.
