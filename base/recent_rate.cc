@@ -16,4 +16,10 @@ void RecentRate::observe(double total, MonotonicTime now) {
   total_ = total;
 }
 
+double RecentRate::per_second_at(MonotonicTime now) const {
+  RecentRate later = *this;
+  if (observed_at_ < now) later.observe(total_, now);
+  return later.per_second();
+}
+
 }  // namespace millrace

@@ -17,6 +17,9 @@ class RecentRate {
   /// 0 until the second observation.
   [[nodiscard]] double per_second() const { return weight_ > 0 ? weighted_ / weight_ : 0; }
 
+  /// The rate at `now`, if the counter has not grown since the last observation.
+  [[nodiscard]] double per_second_at(MonotonicTime now) const;
+
  private:
   Duration memory_;
   std::optional<MonotonicTime> observed_at_;

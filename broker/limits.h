@@ -17,6 +17,15 @@ inline constexpr std::uint64_t kUnwrittenBytesMax = 256ULL << 20;
 /// that fits the CPU cache costs one pass through memory instead of three, and does not block the
 /// loop for long. See docs/benchmarks.md.
 inline constexpr std::size_t kFetchResponseBytes = 1 << 20;
+/// One shard adds at most this fraction of the free memory for records to a response, but at least
+/// kScarceFetchBytes. Consumers that stop reading thus get less and less of it.
+inline constexpr std::uint64_t kFetchMemoryParts = 8;
+inline constexpr std::uint64_t kScarceFetchBytes = 128 << 10;
+/// How long a fetch waits for memory before it responds without records, well within the clients'
+/// request timeouts, and how often it checks.
+inline constexpr std::chrono::seconds kFetchMemoryWaitMax{5};
+inline constexpr std::chrono::milliseconds kFetchMemoryRetry{2};
+
 /// Concurrent disk reads in each of a shard's queues (ShardReads). Further reads wait.
 inline constexpr std::size_t kColdReadsMax = 64;
 /// A queue starts no further disk read while those in flight may return this many bytes.
@@ -231,6 +240,8 @@ inline constexpr std::size_t kTransactionalIdBytesMax = 32'000;
 /// At the limit, a new id evicts the one that has been idle longest.
 inline constexpr std::size_t kTransactionalIdsMax = 100'000;
 inline constexpr std::size_t kTransactionalIdsBytesMax = 16 << 20;
+/// An estimate of the memory that one transactional id takes.
+inline constexpr std::size_t kTransactionalIdEntryBytes = 512;
 /// The share of those limits at which the node warns.
 inline constexpr double kTransactionalIdsWarningRatio = 0.8;
 /// The maximum number of partitions in one transaction.

@@ -101,6 +101,7 @@ void MetadataView::add_if_hosted(const controller::Topic& topic, PartitionIndex 
               state.isr,    state.elr,          state.min_isr};
   one.config = for_partition(traits(topic).log, topic, index);
   one.config.snapshots_markers = image_->version_level() >= controller::kRecentMarkersVersion;
+  one.config.snapshots_batches = image_->version_level() >= controller::kProducerBatchesVersion;
 }
 
 BrokerStates MetadataView::broker_states() const {

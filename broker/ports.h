@@ -89,6 +89,8 @@ struct Reply {
   /// The connection is closed when this reply and all earlier ones have reached the client. The
   /// code that sets this flag has already reported the reason.
   bool is_last = false;
+  std::size_t charged_bytes =
+      0;  // of `frame`, that already count against ShardConfig::record_memory
 };
 
 /// Searches segments, one after the other, for the first record with at least `timestamp`.

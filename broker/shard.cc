@@ -43,7 +43,8 @@ class Shard::Impl {
               *context_.config.read_memory,
               std::chrono::milliseconds(
                   context_.config.settings->get_long("replica.lag.time.max.ms")),
-              CompactionLimits::from(*context_.config.settings)),
+              CompactionLimits::from(*context_.config.settings), context_.limits,
+              context_.config.record_memory),
         throttles_(context_.config.node_id, index, context_.config.shard_count,
                    *context_.config.settings),
         groups_(context_),
@@ -103,6 +104,8 @@ class Shard::Impl {
     counters_.compaction_bytes_written = host_.compaction_work().bytes_written;
     counters_.index_cache_bytes = host_.index_cache().bytes();
     counters_.condition_index_bytes = host_.condition_index_bytes();
+    counters_.producers = host_.producers().producers();
+    counters_.producers_evicted = host_.producers().evictions();
     counters_.scrubbed_bytes = host_.scrubbed_bytes();
     counters_.is_disk_slow = !context_.metadata.disk().reason.empty();
     counters_.is_disk_hung = !context_.metadata.disk().hang.empty();
@@ -110,6 +113,20 @@ class Shard::Impl {
     transactions_.add_counters(counters_);
     counters_.share_sessions = shares_.session_count();
     return counters_;
+  }
+
+  ShardMemory memory() {
+    const Settings& settings =
+        context_.metadata.is_there() ? context_.metadata.settings() : *context_.config.settings;
+    return {
+        .indexes = {host_.index_cache().bytes(), host_.index_cache().budget()},
+        .producers = {host_.producers().producers() * storage::kProducerEntryBytes,
+                      context_.limits.producers() * storage::kProducerEntryBytes},
+        .aborted_transactions = {host_.producers().aborted_bytes()},
+        .conditions = {host_.condition_index_bytes(), static_cast<std::uint64_t>(settings.get_long(
+                                                          "millrace.conditions.index.bytes"))},
+        .groups = {groups_.memory_bytes(), context_.limits.group_bytes()},
+        .transactional_ids = {transactions_.id_count() * kTransactionalIdEntryBytes}};
   }
 
   void visit_partitions(const TopicPartitionId& from,
@@ -391,7 +408,14 @@ void Shard::on_tick(Now now) {
 }
 
 std::optional<MonotonicTime> Shard::next_deadline() const {
-  return impl_->dispatcher().next_deadline();
+  const auto of_requests = impl_->dispatcher().next_deadline();
+  const auto of_partitions = impl_->host().next_deadline();
+  return of_partitions && (!of_requests || *of_partitions < *of_requests) ? of_partitions
+                                                                          : of_requests;
+}
+
+ShardMemory Shard::memory() const {
+  return impl_->memory();
 }
 
 void Shard::close(Now now) {

@@ -49,6 +49,7 @@ class Shard {
   /// Parts of counters(), for a caller that needs no copy of the rest.
   [[nodiscard]] const std::map<std::string, TopicCounters>& topic_counters() const;
   [[nodiscard]] std::size_t group_count() const;
+  [[nodiscard]] ShardMemory memory() const;
   /// Per partition, for /metrics; sorted by topic and partition.
   [[nodiscard]] std::vector<PartitionStats> partition_stats() const;
   /// Visits the partitions from this id on, in the order of their ids, until `visit` returns false.

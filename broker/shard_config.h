@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/ids.h"
+#include "base/memory_budget.h"
 #include "base/node_link.h"
 #include "storage/file_system.h"
 #include "storage/log/retention_forecast.h"
@@ -59,6 +60,8 @@ struct ShardConfig {
   std::function<std::vector<ClientUsage>(std::size_t)> top_clients = nullptr;
   /// Returns the state of the links to the other nodes. Does not block.
   std::function<std::vector<NodeLink>()> links = nullptr;
+  /// For the records in the responses of all shards; null: no limit.
+  std::shared_ptr<MemoryBudget> record_memory = nullptr;
 };
 
 /// Counted since the start, by topic name where it says so. Read by node for /metrics.
@@ -109,6 +112,20 @@ struct AuthenticationCounters {
   std::uint64_t accepted = 0;
   std::uint64_t refused = 0;
 };
+/// The memory that a shard holds, by purpose.
+struct ShardMemory {
+  struct Use {
+    std::uint64_t bytes = 0;
+    std::uint64_t limit = 0;  // 0: the purpose has no budget in bytes
+  };
+  Use indexes;
+  Use producers;
+  Use aborted_transactions;
+  Use conditions;
+  Use groups;
+  Use transactional_ids;
+};
+
 struct ShardCounters {
   std::map<std::string, TopicCounters> topics;      // the empty name has the sum of deleted topics
   std::map<std::string, RequestCounters> requests;  // by API name
@@ -126,8 +143,12 @@ struct ShardCounters {
   BytesByRack fetched_bytes;  // of records, by consumers
   std::uint64_t compaction_bytes_read = 0;
   std::uint64_t compaction_bytes_written = 0;
-  std::uint64_t index_cache_bytes = 0;      // a gauge
-  std::uint64_t condition_index_bytes = 0;  // a gauge
+  std::uint64_t index_cache_bytes = 0;         // a gauge
+  std::uint64_t condition_index_bytes = 0;     // a gauge
+  std::uint64_t waiting_fetch_partitions = 0;  // a gauge
+  std::uint64_t producers = 0;                 // a gauge: the sum over the replicas
+  std::uint64_t producers_evicted = 0;
+  std::uint64_t group_requests_refused = 0;  // for lack of memory
   std::uint64_t scrubbed_bytes = 0;
   std::uint64_t damage_found = 0;  // replicas, by any read
   bool is_disk_slow = false;

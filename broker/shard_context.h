@@ -1,5 +1,6 @@
 #pragma once
 
+#include "broker/memory_limits.h"
 #include "broker/metadata_view.h"
 #include "broker/shard_config.h"
 #include "broker/shard_output.h"
@@ -18,8 +19,15 @@ struct ShardContext {
     return shard_of(id, config.shard_count);
   }
 
+  /// Returns 1 if the partition's topic does not exist.
+  [[nodiscard]] std::size_t partition_count_of(const TopicPartitionId& id) const {
+    const controller::Topic* const topic = metadata.image().topic(id.topic_id);
+    return topic == nullptr ? 1 : topic->partitions.size();
+  }
+
   const ShardIndex index;
   const ShardConfig config;
+  const MemoryLimits limits{*config.settings, config.shard_count};
   MetadataView metadata;
   ShardOutput output;
   Now now{};  // the time of the event that is being handled

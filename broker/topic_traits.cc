@@ -40,6 +40,11 @@ storage::LogConfig resolve_log(const Settings& settings, const SettingMap& confi
   log.preallocate_bytes = settings.topic_bool(configs, "preallocate") ? log.segment_bytes : 0;
   log.producers_max =
       static_cast<std::uint32_t>(settings.get_long("millrace.producers.per.partition.max"));
+  // With the default cache every index is loaded whole.
+  constexpr std::int64_t kCachedIndexesMin = 32;
+  constexpr std::int64_t kSmallIndexBytes = 64 << 10;
+  log.loaded_index_bytes_max = static_cast<std::uint64_t>(std::max(
+      kSmallIndexBytes, settings.get_long("millrace.index.cache.bytes") / kCachedIndexesMin));
   log.producer_expiry_ms = settings.get_long("producer.id.expiration.ms");
   return log;
 }

@@ -246,7 +246,9 @@ std::vector<SettingValue> Settings::values(std::string_view name) const {
   if (const auto found = set_.find(name); found != set_.end()) {
     for (const auto& [source, text] : found->second) values.push_back({text, source, spec.name});
   }
-  values.push_back({std::string(spec.fallback), SettingSource::kDefault, spec.name});
+  // A node sets the defaults that depend on its machine.
+  if (values.empty() || values.back().source != SettingSource::kDefault)
+    values.push_back({std::string(spec.fallback), SettingSource::kDefault, spec.name});
   return values;
 }
 

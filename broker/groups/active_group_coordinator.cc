@@ -3,6 +3,7 @@
 #include <span>
 
 #include "broker/groups/group_descriptions.h"
+#include "broker/groups/group_memory.h"
 #include "broker/limits.h"
 #include "controller/metadata/codec.h"
 
@@ -100,7 +101,9 @@ void ActiveGroupCoordinator::on_request(const GroupCoordinatorRequest& request) 
 void ActiveGroupCoordinator::request_lags() {
   next_lag_request_ = shard_.now.mono + kLagInterval;
   const controller::MetadataImage& image = shard_.metadata.image();
+  memory_bytes_ = 0;
   for (const auto& [name, group] : groups().all()) {
+    memory_bytes_ += memory_of(group);
     for (const auto& [partition, committed] : group.offsets) {
       if (const auto* const topic = image.topic(std::string_view(partition.first)))
         lags_.track(name, {topic->id, partition.second}, committed.offset);

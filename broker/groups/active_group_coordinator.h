@@ -51,6 +51,10 @@ class ActiveGroupCoordinator final : public Coordinator {
   [[nodiscard]] MonotonicTime next_lag_request() const { return next_lag_request_; }
   void on_lag(const LagResponse& response) { lags_.on_response(response, shard_.now); }
 
+  /// An estimate: what request_lags() has last measured, and what requests may have added since.
+  [[nodiscard]] std::uint64_t memory_bytes() const { return memory_bytes_; }
+  void add_memory(std::uint64_t bytes) { memory_bytes_ += bytes; }
+
   [[nodiscard]] const GroupTable& groups() const { return coordinator_.context().groups; }
   void add_stats(std::vector<GroupStats>& into) const;
   void add_summaries(std::vector<GroupSummary>& into) const;
@@ -69,6 +73,7 @@ class ActiveGroupCoordinator final : public Coordinator {
   GroupCoordinator coordinator_;
   LagTracker lags_;
   MonotonicTime next_lag_request_;
+  std::uint64_t memory_bytes_ = 0;
   OffsetCleaner cleaner_;
 };
 

@@ -4,6 +4,7 @@
 
 #include "broker/coordination/coordinator_topics.h"
 #include "broker/groups/group_descriptions.h"
+#include "broker/groups/group_memory.h"
 #include "broker/groups/group_progress.h"
 #include "broker/limits.h"
 
@@ -51,8 +52,31 @@ void GroupHost::on_message(GroupCoordinatorMessage&& message) {
       message);
 }
 
+/// New groups get only three quarters of the budget, so that a flood of them does not lock out the
+/// new members of existing groups.
+bool GroupHost::try_reserve_memory(const GroupCoordinatorRequest& request) {
+  ActiveGroupCoordinator& coordinator = *runtime_.find_loaded(request.id);
+  const GroupGrowth growth = growth_of(coordinator.groups(), request.request);
+  const std::uint64_t budget = shard_.limits.group_bytes();
+  if (growth.bytes == 0 ||
+      memory_bytes() + growth.bytes <= (growth.is_new_group ? budget - budget / 4 : budget)) {
+    coordinator.add_memory(growth.bytes);
+    return true;
+  }
+  ++refusal_count_;
+  shard_.output.reports.emplace_back(
+      PartitionWarning{kOffsetsTopic, request.id.partition,
+                       "new groups, members or offsets are refused for lack of memory; delete "
+                       "unused groups, or raise millrace.groups.bytes",
+                       fmt::format("the groups of this event loop take {} of its {} bytes",
+                                   memory_bytes(), budget)});
+  return false;
+}
+
 void GroupHost::handle(const GroupCoordinatorRequest& request) {
-  const KafkaError error = runtime_.check_available(request.id);
+  KafkaError error = runtime_.check_available(request.id);
+  if (error == KafkaError::kNone && !try_reserve_memory(request))
+    error = KafkaError::kCoordinatorNotAvailable;
   if (error == KafkaError::kNone) return runtime_.find_loaded(request.id)->on_request(request);
   shard_.output.send(request.reply_to.shard,
                      GroupCoordinatorResponse{request.reply_to.token, request.slot,
@@ -136,7 +160,14 @@ std::size_t GroupHost::group_count() const {
   return groups;
 }
 
+std::uint64_t GroupHost::memory_bytes() const {
+  std::uint64_t bytes = 0;
+  runtime_.for_each([&](const auto& coordinator) { bytes += coordinator.memory_bytes(); });
+  return bytes;
+}
+
 void GroupHost::add_counters(ShardCounters& counters) const {
+  counters.group_requests_refused = refusal_count_;
   counters.groups = group_count();
   counters.rebalances = rebalance_count_;
 }

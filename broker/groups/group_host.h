@@ -39,6 +39,7 @@ class GroupHost {
                  const kafka::TransactionMarker& marker);
 
   [[nodiscard]] std::size_t group_count() const;
+  [[nodiscard]] std::uint64_t memory_bytes() const;
   void add_counters(ShardCounters& counters) const;
   [[nodiscard]] std::vector<GroupStats> stats() const;
   [[nodiscard]] std::vector<GroupSummary> summaries() const;
@@ -49,6 +50,7 @@ class GroupHost {
   void handle(const GroupCoordinatorRequest& request);
   void handle(const ShardGroupsRequest& request);
   void handle(const LagResponse& response);
+  bool try_reserve_memory(const GroupCoordinatorRequest& request);
   void report_progress();
   void request_lags();
 
@@ -57,6 +59,7 @@ class GroupHost {
   TopicCatalog topics_;
   Random random_;
   std::uint64_t rebalance_count_ = 0;
+  std::uint64_t refusal_count_ = 0;
   CoordinatorRuntime<ActiveGroupCoordinator> runtime_;
   GroupStoreUpdater store_updater_;
   MonotonicTime last_event_;

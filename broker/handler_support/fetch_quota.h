@@ -4,8 +4,9 @@
 
 #include "broker/client_quota.h"
 #include "broker/requests/handler_context.h"
+#include "proto/kafka/codec/writer.h"
 
-/// What Fetch and ShareFetch have to do for consumer_byte_rate.
+/// What Fetch and ShareFetch have to do for consumer_byte_rate and the memory limit.
 namespace millrace::broker {
 
 /// Returns fetch.max.bytes, or less if the client's quota requires that.
@@ -21,6 +22,14 @@ inline void charge_fetched_bytes(const HandlerContext& context, const Call& call
                                  std::size_t bytes) {
   if (call.context.quota != nullptr && bytes > 0)
     call.context.quota->charge_fetched_bytes(bytes, context.now().mono);
+}
+
+/// Notes the records of a response that keep their memory charge, because the encoder does not copy
+/// them.
+inline void note_charged_records(Call& call, const BytesChain& records) {
+  for (const SharedBytes& piece : records.pieces()) {
+    if (piece.size() >= kafka::Writer::kReferenceBytesMin) call.charged_bytes += piece.size();
+  }
 }
 
 }  // namespace millrace::broker

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/handler_support/fetch_quota.h"
 #include "broker/handler_support/share_forwarding.h"
 
 namespace millrace::broker {
@@ -145,6 +146,7 @@ bool PendingShareRequest::try_finish(HandlerContext& context) {
   if (is_misdirected && !has_records) {
     context.close(call_, kAskElsewhere);
   } else {
+    for (const auto& [id, result] : results_) note_charged_records(call_, result.acquired.batches);
     reply(context);
   }
   return true;

@@ -58,8 +58,11 @@ class PendingFetch final : public PendingRequest {
     std::optional<ShardIndex> first_owner;
     for (const std::size_t slot : order()) {
       const FetchSlot& one = scope_.slots[slot];
-      responses_[slot] = {};
       if (one.refusal != KafkaError::kNone) continue;
+      const ShardIndex owner = context.owner_of(one.id);
+      if (!first_owner) first_owner = owner;
+      if (withheld_ && owner != *first_owner) continue;
+      responses_[slot] = {};
       PartitionFetch part;
       part.slot = static_cast<std::uint32_t>(slot);
       part.id = one.id;
@@ -67,11 +70,10 @@ class PendingFetch final : public PendingRequest {
       part.last_fetched_epoch = one.asked.last_fetched_epoch;
       part.offset = one.asked.fetch_offset;
       part.max_bytes = static_cast<std::size_t>(std::max(0, one.asked.max_bytes));
-      const ShardIndex owner = context.owner_of(one.id);
-      if (!first_owner) first_owner = owner;
       asks[owner].parts.push_back(part);
     }
-    owners_ = outstanding_ = asks.size();
+    outstanding_ = asks.size();
+    if (!withheld_) owners_ = outstanding_;
     for (auto& [shard, ask] : asks) {
       ask.reply_to = context.reply_address(token_);
       ask.max_bytes = std::max<std::size_t>(1, answer_bytes_max() / owners_);
@@ -80,6 +82,7 @@ class PendingFetch final : public PendingRequest {
       ask.read_committed = read_committed_;
       ask.from_follower = !rack_.empty();
       ask.hides_empty_batches = true;
+      ask.memory = withheld_ ? FetchMemory::kAwaited : FetchMemory::kIfFree;
       context.send_to_shard(shard, std::move(ask));
     }
     return owners_ == 0;
@@ -177,8 +180,9 @@ class PendingFetch final : public PendingRequest {
     }
     return order;
   }
-  /// Only the owner of the first partition may answer with a batch of any size. The partition to
-  /// ask first when it had nothing, and the batches of the others were too large.
+  /// If the response has no records, returns the first partition whose batch was too large or found
+  /// no memory. Its owner is then asked alone: it may wait for memory, and return a batch of any
+  /// size.
   [[nodiscard]] std::optional<std::size_t> withheld_slot() const {
     std::optional<std::size_t> withheld;
     for (const std::size_t slot : order()) {
@@ -202,7 +206,10 @@ class PendingFetch final : public PendingRequest {
     }
   }
   bool watch(HandlerContext& context) {
-    if (context.counters().pending_fetch >= kWaitingFetchesMax) return false;
+    if (context.counters().pending_fetch >= kWaitingFetchesMax ||
+        context.counters().waiting_fetch_partitions >= context.limits().waiting_fetch_partitions())
+      return false;
+    context.counters().waiting_fetch_partitions += responses_.size();
     ++context.counters().pending_fetch;
     state_ = State::kWaiting;
     std::uint64_t bytes = 0;
@@ -230,6 +237,7 @@ class PendingFetch final : public PendingRequest {
       context.send_to_shard(shard, WatchCancel{context.reply_address(token_)});
     watching_.clear();
     --context.counters().pending_fetch;
+    context.counters().waiting_fetch_partitions -= responses_.size();
   }
 
   [[nodiscard]] FetchResponse::PartitionData answer_of(std::size_t slot);
@@ -248,7 +256,7 @@ class PendingFetch final : public PendingRequest {
   State state_ = State::kReading;
   std::size_t owners_ = 0;
   std::size_t outstanding_ = 0;
-  std::optional<std::size_t> withheld_;  // the slot that is asked first, its batch being too large
+  std::optional<std::size_t> withheld_;  // see withheld_slot()
   std::vector<ShardIndex> watching_;
 };
 
@@ -310,6 +318,7 @@ void PendingFetch::reply(HandlerContext& context) {
     const FetchSlot& one = scope_.slots[slot];
     FetchResponse::PartitionData data = answer_of(slot);
     record_bytes += data.records->size();
+    note_charged_records(call_, *data.records);
     count(context, one, data);
     if (!has_records && has_to_ask_elsewhere(context.metadata(), one.id, data.error_code))
       return context.close(call_, kAskElsewhere);

@@ -96,7 +96,8 @@ void MirrorFetcher::on_tick() {
 void MirrorFetcher::send_requests() {
   Entries without_leader;
   std::map<HostPort, std::map<Need, Entries>> by_leader;
-  waits_for_room_ = context_.uncommitted_bytes >= kUncommittedCopyBytesMax;
+  waits_for_room_ = context_.uncommitted_bytes >=
+                    context_.shard.limits.uncommitted_copy_bytes(kUncommittedCopyBytesMax);
   for (auto& [id, entry] : entries_) {
     waits_for_room_ = waits_for_room_ || !entry.copy.has_room();
     const Need need = entry.copy.need();
@@ -119,8 +120,9 @@ void MirrorFetcher::send_to_leader(const HostPort& broker, std::map<Need, Entrie
 }
 
 bool MirrorFetcher::may_fetch_from(const HostPort& broker) const {
-  return context_.uncommitted_bytes < kUncommittedCopyBytesMax && context_.now() >= next_fetch_ &&
-         !throttled_until_.contains(broker);
+  return context_.uncommitted_bytes <
+             context_.shard.limits.uncommitted_copy_bytes(kUncommittedCopyBytesMax) &&
+         context_.now() >= next_fetch_ && !throttled_until_.contains(broker);
 }
 
 MirrorFetcher::Batch MirrorFetcher::begin_requests(const Entries& entries) {

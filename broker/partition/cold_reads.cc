@@ -8,11 +8,15 @@ namespace millrace::broker {
 
 namespace {
 
-/// Only a ReadPlan and a KeyScan hold records. The first batch may exceed this size.
+/// Only a ReadPlan and a KeyScan hold records. A read returns at least one batch, which is taken to
+/// have the default message.max.bytes.
 std::uint64_t result_bytes_max(const ColdJob& job) {
+  constexpr std::size_t kBatchBytes = 1 << 20;
   const auto* plan = std::get_if<storage::ReadPlan>(&job.work);
   if (const auto* scan = std::get_if<KeyScan>(&job.work)) plan = &scan->read;
-  return plan == nullptr ? 0 : std::min<std::uint64_t>(plan->max_bytes, plan->end - plan->position);
+  return plan == nullptr ? 0
+                         : std::min<std::uint64_t>(std::max(plan->max_bytes, kBatchBytes),
+                                                   plan->end - plan->position);
 }
 
 }  // namespace
@@ -32,8 +36,7 @@ void ColdReads::finish(std::uint64_t id, ShardOutput& output) {
 }
 
 void ColdReads::start_queued(ShardOutput& output) {
-  while (!queued_.empty() && running_.size() < kColdReadsMax &&
-         running_bytes_ < kColdReadBytesMax) {
+  while (!queued_.empty() && running_.size() < kColdReadsMax && running_bytes_ < bytes_max_) {
     ColdJob job = std::move(queued_.extract(queued_.begin()).mapped());
     const std::uint64_t bytes = result_bytes_max(job);
     running_.emplace(job.id, bytes);

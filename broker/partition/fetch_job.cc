@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "broker/limits.h"
 #include "broker/planted.h"
 #include "proto/kafka/records/empty_batches.h"
 
@@ -15,7 +16,28 @@ namespace {
 /// the last byte would read batches that do not fit.
 constexpr std::size_t kFullParts = 16;
 
+/// Returns the same bytes, which keep the charge for as long as any of them lives.
+BytesChain with_charge(BytesChain records, MemoryCharge charge) {
+  const auto owner =
+      std::make_shared<std::pair<BytesChain, MemoryCharge>>(std::move(records), std::move(charge));
+  BytesChain charged;
+  for (const SharedBytes& piece : owner->first.pieces())
+    charged.append(SharedBytes(owner, piece.view()));
+  return charged;
+}
+
 }  // namespace
+
+/// Returns whether there is memory for another read. Before the first, it limits the response to a
+/// share of what is free.
+bool FetchJob::try_admit() {
+  if (!budget_) return true;
+  if (is_behind_others_ || !budget_->try_admit()) return false;
+  if (bytes_ == 0)
+    request_.max_bytes = std::min(
+        request_.max_bytes, std::max(kScarceFetchBytes, budget_->available() / kFetchMemoryParts));
+  return true;
+}
 
 std::size_t FetchJob::left() const {
   return request_.max_bytes > bytes_ ? request_.max_bytes - bytes_ : 0;
@@ -28,6 +50,7 @@ std::size_t FetchJob::room_for(const PartitionFetch& part) const {
 }
 
 std::optional<storage::ReadPlan> FetchJob::run(const Find& find, storage::ReadMemory& memory) {
+  awaits_memory_ = false;
   while (next_ < request_.parts.size()) {
     const PartitionFetch& part = request_.parts[next_];
     Partition* const partition = find(part.id);
@@ -45,6 +68,13 @@ std::optional<storage::ReadPlan> FetchJob::run(const Find& find, storage::ReadMe
       ++next_;
       continue;
     }
+    if (!try_admit()) {
+      awaits_memory_ = bytes_ == 0 && request_.memory == FetchMemory::kAwaited;
+      if (awaits_memory_) return std::nullopt;
+      full_ = true;
+      continue;
+    }
+    start.plan->max_bytes = room_for(part);
     start.plan->first_batch_bytes_max =
         bytes_ == 0 ? std::max(left(), request_.first_batch_bytes_max) : left();
     auto read = storage::read_cached(*start.plan, memory);
@@ -65,6 +95,8 @@ void FetchJob::on_read(const Find& find, Result<storage::ReadResult> read) {
   if (partition == nullptr || is_outdated(partition->replica(), *start.plan))
     return;  // run() plans again
   if (read && read->loaded) partition->replica().log->install(*start.plan, read->loaded);
+  // Many disk reads may have been admitted together. These records are in the page cache now.
+  if (read && budget_ && budget_->used() >= budget_->limit() + budget_->limit() / 4) return;
   take(*partition, std::move(start), std::move(read));
 }
 
@@ -108,6 +140,8 @@ void FetchJob::take(Partition& partition, PlannedRead start, Result<storage::Rea
     if (request_.read_committed && !planted(Bug::kAbortedNotListed))
       part.aborted = storage::aborted_in(partition.replica().log->producers(), *start.plan, *read);
     part.records = std::move(read->bytes);
+    if (budget_ && !part.records.empty())
+      part.records = with_charge(std::move(part.records), {budget_, read->memory_bytes});
   }
   response_.parts.push_back(std::move(part));
   ++next_;

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/memory_budget.h"
 #include "broker/partition/messages.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/replica_reads.h"
@@ -19,11 +20,24 @@ class FetchJob {
   /// Returns null if the partition is not on this shard.
   using Find = std::function<Partition*(const TopicPartitionId&)>;
 
-  explicit FetchJob(ShardFetchRequest request)
-      : request_(std::move(request)), response_{request_.reply_to.token, {}} {}
+  /// The records count against `budget` until their last copy is destroyed, unless it is null.
+  explicit FetchJob(ShardFetchRequest request, std::shared_ptr<MemoryBudget> budget = nullptr)
+      : request_(std::move(request)),
+        response_{request_.reply_to.token, {}},
+        budget_(request_.memory == FetchMemory::kUncounted ? nullptr : std::move(budget)) {}
+
+  /// Set while earlier fetches wait for memory: the job then takes none.
+  void set_behind_others(bool is_behind) { is_behind_others_ = is_behind; }
+  /// Whether the last run() stopped for lack of memory. The job holds no records then.
+  [[nodiscard]] bool awaits_memory() const { return awaits_memory_; }
+  void stop_waiting() { request_.memory = FetchMemory::kIfFree; }
+  /// Requires: the job waits for a disk read.
+  [[nodiscard]] const TopicPartitionId& current_partition() const {
+    return request_.parts[next_].id;
+  }
 
   /// Continues as far as the page cache allows. Returns the plan of the disk read to wait for, or
-  /// nothing if the response is complete.
+  /// nothing if the response is complete or the job awaits memory.
   std::optional<storage::ReadPlan> run(const Find& find, storage::ReadMemory& memory);
   /// Accepts the result of the disk read that run() returned. The caller then calls run() again.
   void on_read(const Find& find, Result<storage::ReadResult> read);
@@ -42,10 +56,14 @@ class FetchJob {
   /// Adds the read to the response and advances to the next partition, unless this partition has to
   /// be read again from a later offset.
   void take(Partition& partition, PlannedRead start, Result<storage::ReadResult> read);
+  bool try_admit();
   bool hide_empty_batches(storage::ReadResult& read, PartitionFetchResult& part);
 
   ShardFetchRequest request_;
   ShardFetchResponse response_;
+  std::shared_ptr<MemoryBudget> budget_;
+  bool is_behind_others_ = false;
+  bool awaits_memory_ = false;
   std::vector<ReadFailure> unreadable_;
   std::size_t next_ = 0;
   std::size_t bytes_ = 0;

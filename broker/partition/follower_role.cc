@@ -107,7 +107,7 @@ void FollowerRole::maybe_attach(Offset acked_end) {
                                       .log_end = log().log_end(),
                                       .acked_end = acked_end,
                                       .has_room = history_.has_room,
-                                      .window = {kInSyncWindowBytes, kCatchUpWindowBytes},
+                                      .window = replica_.context.replication_window(),
                                       .purged_end = log().compactor().state().marks.purged_end,
                                       .reports_log_start = true,
                                       .is_slow = is_slow_});

@@ -11,45 +11,78 @@ namespace {
 
 constexpr std::uint64_t kReturnedBytesMin = 1 << 20;
 
-struct CachedIndex {
-  storage::Log* log;
-  storage::LoadedIndex index;
-};
+/// A smaller index is hardly more than its tail, and not worth the syncs.
+constexpr std::uint64_t kShrunkIndexBytesMin = 4 << 10;
+/// Each time costs a checkpoint.
+constexpr std::chrono::milliseconds kIndexSaveInterval{500};
 
 }  // namespace
 
-void IndexCache::on_second(const Partitions& partitions) {
-  for (const auto& [id, partition] : partitions) {
-    if (storage::Log* const log = partition->replica().log.get()) log->age_indexes();
-  }
-  enforce_limits(partitions);
+void IndexCache::on_second(Partition& partition) {
+  storage::Log* const log = partition.replica().log.get();
+  if (log == nullptr) return;
+  log->age_indexes();
+  for (auto loaded = log->segments().loaded_indexes();
+       !loaded.empty() && loaded.front().idle_seconds >= kIndexIdleTime.count();
+       loaded = log->segments().loaded_indexes())
+    log->release_index(loaded.front().segment_base);
+  count(partition);
 }
 
-void IndexCache::on_loaded(std::uint64_t bytes, const Partitions& partitions) {
-  bytes_ += bytes;
-  if (bytes_ > budget_) enforce_limits(partitions);
+void IndexCache::count(Partition& partition) {
+  const storage::SegmentList& segments = partition.replica().log->segments();
+  std::uint64_t bytes = segments.unsaved_index_bytes();
+  for (const storage::LoadedIndex& index : segments.loaded_indexes()) bytes += index.bytes;
+  const std::uint64_t before = std::exchange(partition.account().index_bytes, bytes);
+  bytes_ += bytes - before;
+  released_bytes_ += before - std::min(before, bytes);
 }
 
-void IndexCache::enforce_limits(const Partitions& partitions) {
-  std::vector<CachedIndex> cached;
-  bytes_ = 0;
+void IndexCache::enforce_budget(const Partitions& partitions, MonotonicTime now) {
+  if (bytes_ <= budget_) return;
+  const bool may_save = now >= next_save_;
+  if (may_save) next_save_ = now + kIndexSaveInterval;
+  shrink_active(partitions, may_save);
+  release_loaded(partitions);
+}
+
+void IndexCache::shrink_active(const Partitions& partitions, bool may_save) {
+  std::vector<std::pair<std::uint64_t, Partition*>> large;
+  std::uint64_t total = 0;
   for (const auto& [id, partition] : partitions) {
-    storage::Log* const log = partition->replica().log.get();
-    if (log == nullptr) continue;
-    for (const storage::LoadedIndex& index : log->segments().loaded_indexes()) {
-      cached.push_back({log, index});
-      bytes_ += index.bytes;
-    }
+    if (partition->account().index_bytes < kShrunkIndexBytesMin) continue;
+    total += large
+                 .emplace_back(partition->replica().log->segments().unsaved_index_bytes(),
+                               partition.get())
+                 .first;
   }
-  // Room for further indexes, so that not every load walks all partitions.
-  const std::uint64_t bytes_max = bytes_ > budget_ ? budget_ - budget_ / 4 : budget_;
-  std::ranges::sort(cached, std::greater<>(),
-                    [](const CachedIndex& each) { return each.index.idle_seconds; });
-  for (const auto& [log, index] : cached) {
-    if (bytes_ <= bytes_max && index.idle_seconds < kIndexIdleTime.count()) return;
-    log->release_index(index.segment_base);
-    bytes_ -= index.bytes;
-    released_bytes_ += index.bytes;
+  std::ranges::sort(large, std::greater<>(), [](const auto& each) { return each.first; });
+  for (const auto& [bytes, partition] : large) {
+    if (total <= budget_ / 2 || bytes < kShrunkIndexBytesMin) return;
+    storage::Log& log = *partition->replica().log;
+    log.shrink_index();
+    // Most of it may have been loaded from the files by a read.
+    if (may_save && log.segments().unsaved_index_bytes() > bytes / 2) log.save_and_shrink_index();
+    partition->replica().flush_writes();
+    count(*partition);
+    total -= bytes;
+  }
+}
+
+void IndexCache::release_loaded(const Partitions& partitions) {
+  std::vector<std::pair<storage::LoadedIndex, Partition*>> loaded;
+  for (const auto& [id, partition] : partitions) {
+    if (partition->account().index_bytes == 0) continue;
+    for (const storage::LoadedIndex& index : partition->replica().log->segments().loaded_indexes())
+      loaded.emplace_back(index, partition.get());
+  }
+  std::ranges::sort(loaded, std::greater<>(),
+                    [](const auto& each) { return each.first.idle_seconds; });
+  for (const auto& [index, partition] : loaded) {
+    // Leaves room for further indexes, so that not every load visits all partitions.
+    if (bytes_ <= budget_ - budget_ / 4) return;
+    partition->replica().log->release_index(index.segment_base);
+    count(*partition);
   }
 }
 

@@ -9,9 +9,10 @@
 
 namespace millrace::broker {
 
-/// Limits the memory that the indexes of sealed segments use on one shard. The cache releases each
-/// index that no read has used for kIndexIdleTime, and the least recently used indexes while over
-/// budget. The logs own the indexes, and a read reloads a released index. Owned by the
+/// Limits the memory of the indexes on one shard. The cache releases the index of a saved segment
+/// when no read has used it for kIndexIdleTime. Over budget, it has the largest indexes of active
+/// segments saved and shortened until those take half of the budget, and then releases the least
+/// recently used others. The logs own the indexes, and a read loads what it lacks. Owned by the
 /// PartitionHost.
 class IndexCache {
  public:
@@ -20,27 +21,28 @@ class IndexCache {
   /// Sets this shard's share of millrace.index.cache.bytes.
   void set_budget(std::uint64_t bytes) { budget_ = bytes; }
 
-  /// Adds a second to the idle time of every loaded index, and releases the indexes that have been
-  /// idle for kIndexIdleTime or exceed the budget. The owner has to call this function once a
-  /// second.
-  void on_second(const Partitions& partitions);
-  /// Called when a read has loaded an index of size `bytes` into memory. Releases the least
-  /// recently used indexes if the cache is now over budget.
-  void on_loaded(std::uint64_t bytes, const Partitions& partitions);
+  [[nodiscard]] std::uint64_t budget() const { return budget_; }
+  /// To be called once a second for each partition that has had an event or has a loaded index.
+  void on_second(Partition& partition);
+  /// Counts the partition's indexes again.
+  void count(Partition& partition);
+  void forget(Partition& partition) { bytes_ -= partition.account().index_bytes; }
+  void enforce_budget(const Partitions& partitions, MonotonicTime now);
 
-  /// Returns the size of the loaded indexes, as of the last on_second() or on_loaded().
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
   /// Whether the cache has released enough index memory that the allocator should return memory to
   /// the operating system. Returns true at most once per kMemoryReturnInterval.
   bool take_memory_to_return(MonotonicTime now);
 
  private:
-  void enforce_limits(const Partitions& partitions);
+  void shrink_active(const Partitions& partitions, bool may_save);
+  void release_loaded(const Partitions& partitions);
 
   std::uint64_t budget_ = UINT64_MAX;
   std::uint64_t bytes_ = 0;
   std::uint64_t released_bytes_ = 0;
   MonotonicTime next_return_;
+  MonotonicTime next_save_;
 };
 
 }  // namespace millrace::broker

@@ -69,6 +69,9 @@ struct PartitionFetch {
   Offset offset;
   std::size_t max_bytes = 0;
 };
+/// How a fetch uses ShardConfig::record_memory. A request that already holds records must not wait,
+/// or such requests could wait for each other.
+enum class FetchMemory : std::uint8_t { kUncounted, kIfFree, kAwaited };
 struct ShardFetchRequest {
   ReplyAddress reply_to;
   std::vector<PartitionFetch> parts;  // all owned by the receiver, in the order to fill them
@@ -79,6 +82,7 @@ struct ShardFetchRequest {
   bool from_follower = false;   // a follower may respond, up to its own high watermark
   /// For consumers: batches without records are skipped, and the read continues after them.
   bool hides_empty_batches = false;
+  FetchMemory memory = FetchMemory::kUncounted;
 };
 /// Says that nobody waits for the response to a ShardFetchRequest any more. It may still be sent.
 struct ShardFetchCancel {

@@ -363,6 +363,11 @@ void Partition::on_second() {
   if (const FollowerRole* const role = follower()) repair_.maybe_request_scrub(*role);
 }
 
+bool Partition::needs_seconds() const {
+  return repair_.has_corruption() ||
+         (replica_.log && !replica_.log->segments().loaded_indexes().empty());
+}
+
 void Partition::apply_retention() {
   if (!replica_.has_usable_log()) return;
   const TimestampMs now = context_.now.wall;

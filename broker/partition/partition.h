@@ -14,6 +14,16 @@
 
 namespace millrace::broker {
 
+/// What the shard has last counted for a partition, so that it can keep its sums without visiting
+/// idle partitions.
+struct ShardAccount {
+  bool is_active = false;  // the partition gets the next on_second()
+  std::uint64_t index_bytes = 0;
+  std::size_t producers = 0;
+  std::uint64_t evictions = 0;
+  std::uint64_t aborted_bytes = 0;
+};
+
 /// One replica of one partition: a log and a high watermark (LocalReplica) with a LeaderRole or a
 /// FollowerRole. The Partition changes the role when the metadata does, and passes each event to
 /// the part that it concerns. Owned by the PartitionHost of the shard that owns the partition.
@@ -61,6 +71,9 @@ class Partition {
   void on_tick();
   /// Retries after a full disk, measures the write rate, and repeats a ScrubRequest.
   void on_second();
+  /// Whether on_second() has work even if the partition has no further event.
+  [[nodiscard]] bool needs_seconds() const;
+  [[nodiscard]] ShardAccount& account() { return account_; }
   /// Deletes old segments and forgets idle producers.
   void apply_retention();
   /// To be called before the partition is destroyed. Fails the waiting requests with `error`, and,
@@ -134,6 +147,7 @@ class Partition {
   ReplicaRepair repair_{replica_};
   CompactionSchedule compaction_{replica_, repair_};
   ReplicaMetrics metrics_{replica_};
+  ShardAccount account_;
 };
 
 }  // namespace millrace::broker

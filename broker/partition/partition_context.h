@@ -4,8 +4,10 @@
 #include <utility>
 #include <vector>
 
+#include "base/memory_budget.h"
 #include "broker/conditions/leader_conditions.h"
 #include "broker/lease.h"
+#include "broker/memory_limits.h"
 #include "broker/partition/messages.h"
 #include "broker/replication/isr_changes.h"
 #include "broker/replication/leader_and_isr.h"
@@ -38,6 +40,8 @@ struct PartitionContext {
   const NodeId node;
   ShardOutput& output;
   IsrLimits isr_limits{};
+  const MemoryLimits limits{};
+  const std::shared_ptr<MemoryBudget> record_memory = nullptr;  // see ShardConfig
   Now now{};  // the time of the event that is being handled
 
   BrokerStates brokers{};
@@ -57,6 +61,10 @@ struct PartitionContext {
   [[nodiscard]] BrokerEpoch own_broker_epoch() const {
     const auto self = brokers.find(node);
     return self == brokers.end() ? kNoBrokerEpoch : self->second.epoch;
+  }
+  [[nodiscard]] ReplicationWindow replication_window() const {
+    return {limits.replication_window(kInSyncWindowBytes, brokers.size()),
+            limits.replication_window(kCatchUpWindowBytes, brokers.size())};
   }
   template <class Message>
   void send_to_node(NodeId to, Message&& message) const {

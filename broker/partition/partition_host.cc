@@ -54,6 +54,12 @@ void PartitionHost::publish_changes(Partition& partition) {
   replication_.after(partition);
   compaction_.after(partition, context_.output);
   partition.repair().maybe_report();
+  producers_.count(partition);
+  mark_active(partition);
+}
+
+void PartitionHost::mark_active(Partition& partition) {
+  if (!std::exchange(partition.account().is_active, true)) active_.insert(partition.replica().id);
 }
 
 void PartitionHost::finish_event() {
@@ -61,11 +67,13 @@ void PartitionHost::finish_event() {
     if (Partition* const partition = find(failure.id)) {
       partition->repair().on_read_failure(failure.from, failure.error);
       partition->repair().maybe_report();
+      mark_active(*partition);
       if (partition->repair().can_be_replaced()) continue;  // the log reports the repair instead
     }
     context_.output.reports.emplace_back(UnreadableRecords{std::move(failure.error)});
   }
   reads_.start_requested_reads();
+  producers_.enforce(partitions_);
   if (!context_.corrupt_replicas.empty()) report_corrupt_replicas();
 }
 
@@ -128,6 +136,10 @@ void PartitionHost::on_metadata(const HostedPartitions& changed, std::vector<Ope
       context_.output.released_partitions.push_back(log.id);
       continue;
     }
+    if (Partition* const replaced = find(log.id)) {
+      index_cache_.forget(*replaced);
+      producers_.forget(*replaced);
+    }
     partitions_[log.id] =
         std::make_unique<Partition>(log.id, std::move(log.topic), std::move(log.log), context_);
   }
@@ -183,6 +195,9 @@ void PartitionHost::remove(const TopicPartitionId& id) {
   leaving_.erase(id);
   replication_.forget(id);
   compaction_.forget(id);
+  active_.erase(id);
+  index_cache_.forget(partition);
+  producers_.forget(partition);
   partitions_.erase(id);
   context_.output.released_partitions.push_back(id);
 }
@@ -365,15 +380,17 @@ void PartitionHost::fence(const storage::DirectoryFenced& event) {
 }
 
 void PartitionHost::handle(ColdDone done) {
-  const auto loaded_bytes = [](const auto& result) -> std::uint64_t {
-    if constexpr (requires { result->loaded; }) {
-      if (result && result->loaded) return result->loaded->bytes();
-    }
-    return 0;
+  const auto has_index = [](const auto& result) {
+    if constexpr (requires { result->loaded; }) return result && result->loaded;
+    return false;
   };
-  const std::uint64_t index_bytes = std::visit(loaded_bytes, done.result);
+  Partition* const partition =
+      std::visit(has_index, done.result) ? find(reads_.partition_of(done.job_id)) : nullptr;
   reads_.on_done(std::move(done));
-  if (index_bytes > 0) index_cache_.on_loaded(index_bytes, partitions_);
+  if (partition == nullptr || !partition->replica().log) return;
+  mark_active(*partition);
+  index_cache_.count(*partition);
+  index_cache_.enforce_budget(partitions_, context_.now.mono);
 }
 
 void PartitionHost::handle(CompactionDone done) {
@@ -393,24 +410,40 @@ void PartitionHost::on_tick() {
     if (LeaderRole* const leader = partition.leader()) leader->expire_waiting();
     publish_changes(partition);
   }
-  if (now.mono >= next_second_) {
-    next_second_ = now.mono + std::chrono::seconds(1);
-    index_cache_.on_second(partitions_);
-    for (auto& [id, partition] : partitions_) {
-      partition->on_second();
-      publish_changes(*partition);
-    }
-  }
-  if (now.mono >= next_retention_) {
-    next_retention_ = now.mono + retention_interval_;
-    for (auto& [id, partition] : partitions_) {
-      delete_and_note_stable_offset(partition->replica(),
-                                    [&each = *partition] { each.apply_retention(); });
-      publish_changes(*partition);
-    }
-  }
+  if (now.mono >= next_second_) on_second();
+  if (now.mono >= next_retention_) apply_retention();
   compaction_.on_tick(partitions_, now, context_.output);
+  reads_.resume_fetches();
   reads_.maybe_scrub();
+}
+
+std::optional<MonotonicTime> PartitionHost::next_deadline() const {
+  if (!reads_.has_fetches_without_memory()) return std::nullopt;
+  return context_.now.mono + kFetchMemoryRetry;
+}
+
+void PartitionHost::on_second() {
+  next_second_ = context_.now.mono + std::chrono::seconds(1);
+  for (const TopicPartitionId& id : std::exchange(active_, {})) {
+    Partition& partition = *find(id);
+    index_cache_.on_second(partition);
+    partition.on_second();
+    publish_changes(partition);
+    if (partition.repair().is_scrub_urgent()) reads_.check_scrubs_soon();
+    partition.account().is_active = false;
+    if (partition.needs_seconds()) mark_active(partition);
+  }
+  index_cache_.enforce_budget(partitions_, context_.now.mono);
+}
+
+void PartitionHost::apply_retention() {
+  next_retention_ = context_.now.mono + retention_interval_;
+  for (auto& [id, partition] : partitions_) {
+    LocalReplica& replica = partition->replica();
+    delete_and_note_stable_offset(replica, [&each = *partition] { each.apply_retention(); });
+    producers_.count(*partition);
+    if (replica.log && replica.log->has_ops()) publish_changes(*partition);
+  }
 }
 
 void PartitionHost::close() {

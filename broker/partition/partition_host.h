@@ -13,6 +13,7 @@
 #include "broker/partition/index_cache.h"
 #include "broker/partition/messages.h"
 #include "broker/partition/partition.h"
+#include "broker/partition/producer_budget.h"
 #include "broker/partition/shard_compaction.h"
 #include "broker/partition/shard_reads.h"
 #include "broker/partition/shard_replication.h"
@@ -26,16 +27,17 @@ namespace millrace::broker {
 /// and used on its loop. When a call returns, all resulting work is in the ShardOutput.
 class PartitionHost {
  public:
-  /// `unwritten_bytes_max`: see kUnwrittenBytesMax.
+  /// `record_memory`: see ShardConfig.
   /// `replica_lag_max`: replica.lag.time.max.ms.
   PartitionHost(ShardIndex self, NodeId node, std::size_t shard_count, ShardOutput& output,
                 storage::ReadMemory& read_memory, Duration replica_lag_max,
-                const CompactionLimits& compaction = {},
-                std::uint64_t unwritten_bytes_max = kUnwrittenBytesMax)
+                const CompactionLimits& compaction = {}, const MemoryLimits& limits = {},
+                std::shared_ptr<MemoryBudget> record_memory = nullptr)
       : self_(self),
-        context_{node, output, {replica_lag_max, kReplicaStallMax}},
+        context_{
+            node, output, {replica_lag_max, kReplicaStallMax}, limits, std::move(record_memory)},
         shard_count_(shard_count),
-        unwritten_bytes_max_(unwritten_bytes_max),
+        unwritten_bytes_max_(limits.unwritten_bytes()),
         replication_(
             context_, finder(), [this](Partition& partition) { publish_changes(partition); },
             read_memory),
@@ -87,6 +89,8 @@ class PartitionHost {
   /// Handles a request or an event for this shard's partitions. Ignores response messages.
   void on_message(PartitionMessage&& message);
   void on_tick();
+  /// Returns when on_tick() is needed ahead of its time.
+  [[nodiscard]] std::optional<MonotonicTime> next_deadline() const;
   void close();
 
   /// Completes the output of the event; the Shard calls it before it drains the output.
@@ -101,6 +105,7 @@ class PartitionHost {
   [[nodiscard]] const storage::Compaction::Work& compaction_work() const {
     return compaction_.work();
   }
+  [[nodiscard]] const ProducerBudget& producers() const { return producers_; }
   [[nodiscard]] IndexCache& index_cache() { return index_cache_; }
   [[nodiscard]] std::uint64_t condition_index_bytes() const {
     return context_.conditions.memory.bytes();
@@ -127,6 +132,9 @@ class PartitionHost {
   Partition* find(const TopicPartitionId& id);
   [[nodiscard]] FetchJob::Find finder();
   void publish_changes(Partition& partition);
+  void mark_active(Partition& partition);
+  void on_second();
+  void apply_retention();
   void wake(const std::vector<ReplyAddress>& fetches);
   void remove_unassigned(const std::optional<std::set<TopicPartitionId>>& scope,
                          const std::set<TopicPartitionId>& kept,
@@ -146,6 +154,7 @@ class PartitionHost {
   std::map<TopicPartitionId, std::uint64_t> unwritten_;  // only partitions with unwritten bytes
   std::uint64_t unwritten_bytes_ = 0;                    // their sum
   std::set<TopicPartitionId> with_waiters_;
+  std::set<TopicPartitionId> active_;  // see ShardAccount::is_active
   std::set<TopicPartitionId> offline_;
   std::set<TopicPartitionId> leaving_;  // unassigned, but still handing over to a new leader
   Watches watches_;
@@ -156,6 +165,7 @@ class PartitionHost {
   ShardCompaction compaction_;
   ShardReads reads_;
   IndexCache index_cache_;
+  ProducerBudget producers_{context_.limits.producers()};
 };
 
 }  // namespace millrace::broker

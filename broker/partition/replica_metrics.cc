@@ -34,9 +34,14 @@ void ReplicaMetrics::measure_write_rate() {
                         replica_.context.now.mono);
 }
 
+/// An idle replica is not measured, and any other has been within the last two seconds.
+double ReplicaMetrics::write_rate() const {
+  return write_rate_.per_second_at(replica_.context.now.mono - std::chrono::seconds(2));
+}
+
 LagResponse ReplicaMetrics::lag(const LagRequest& request, Offset retention_groups_end) const {
   const storage::Log& log = *replica_.log;
-  const storage::ForecastConditions conditions{replica_.context.now.wall, write_rate_.per_second(),
+  const storage::ForecastConditions conditions{replica_.context.now.wall, write_rate(),
                                                retention_groups_end};
   LagResponse response{replica_.id,     replica_.leadership.leader_epoch, request.session,
                        log.log_start(), replica_.high_watermark,          {}};
@@ -64,7 +69,7 @@ PartitionStats ReplicaMetrics::stats() const {
     stats.bytes = replica_.log->segments().bytes();
     stats.segments = replica_.log->segments().size();
     stats.markers_at_end = replica_.markers_before(replica_.high_watermark);
-    stats.retention = retention_stats(*replica_.log, write_rate_.per_second());
+    stats.retention = retention_stats(*replica_.log, write_rate());
   }
   stats.is_leader = replica_.is_leader();
   stats.leader_epoch = replica_.leadership.leader_epoch;

@@ -30,6 +30,8 @@ class ReplicaMetrics {
   [[nodiscard]] LagResponse lag(const LagRequest& request, Offset retention_groups_end) const;
 
  private:
+  [[nodiscard]] double write_rate() const;
+
   const LocalReplica& replica_;
   RecentRate write_rate_{kWriteRateMemory};
 };

@@ -17,10 +17,35 @@ std::uint64_t ShardReads::start_cold(Work work, ColdWaiter waiter, ColdReads& qu
 }
 
 void ShardReads::fetch(ShardFetchRequest request) {
-  continue_fetch(FetchJob(std::move(request)), false);
+  resume_fetches();
+  FetchJob job(std::move(request), context_.record_memory);
+  job.set_behind_others(!without_memory_.empty());
+  continue_fetch(std::move(job), false);
+}
+
+void ShardReads::resume_fetches() {
+  while (!without_memory_.empty()) {
+    const bool has_expired = context_.now.mono >= without_memory_.front().deadline;
+    if (!has_expired && !context_.record_memory->try_admit()) return;
+    FetchJob job = std::move(without_memory_.front().job);
+    without_memory_.pop_front();
+    job.set_behind_others(false);
+    job.stop_waiting();
+    continue_fetch(std::move(job), false);
+  }
+}
+
+TopicPartitionId ShardReads::partition_of(std::uint64_t job_id) const {
+  const ColdWaiter& waiter = started_.at(job_id).waiter;
+  if (const auto* job = std::get_if<FetchJob>(&waiter)) return job->current_partition();
+  if (const auto* scan = std::get_if<KeyScan>(&waiter)) return scan->read.id;
+  return std::get<ReplicaFeed::ColdFeed>(waiter).id;
 }
 
 void ShardReads::cancel_fetch(const ReplyAddress& reply_to) {
+  std::erase_if(without_memory_, [&](const WaitingFetch& each) {
+    return key_of(each.job.reply_to()) == key_of(reply_to);
+  });
   const auto read = fetch_reads_.extract(key_of(reply_to));
   if (read.empty()) return;
   StartedRead& started = started_.at(read.mapped());
@@ -40,6 +65,8 @@ ColdReads& ShardReads::queue_for(const FetchJob& job, bool has_read_disk) {
 void ShardReads::continue_fetch(FetchJob job, bool has_read_disk) {
   auto plan = job.run(find_, read_memory_);
   for (auto& each : job.take_unreadable()) context_.read_failures.push_back(std::move(each));
+  if (job.awaits_memory())
+    return without_memory_.push_back({std::move(job), context_.now.mono + kFetchMemoryWaitMax});
   if (!plan) {
     context_.output.send(job.reply_to().shard, job.take_response());
     return;

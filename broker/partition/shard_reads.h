@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <string>
@@ -36,7 +37,7 @@ class ShardReads {
         read_memory_(read_memory) {}
 
   void fetch(ShardFetchRequest request);
-  /// Drops a fetch that waits for the disk, if there is one with this address.
+  /// Drops a fetch that waits for the disk or for memory, if there is one with this address.
   void cancel_fetch(const ReplyAddress& reply_to);
   void look_up(const OffsetLookupRequest& request);
   /// Starts the reads that the ReplicaFeed and the partitions have requested in this event.
@@ -44,6 +45,13 @@ class ShardReads {
   /// Starts the scrubber's next step, if one is due.
   void maybe_scrub();
   void on_done(ColdDone done);
+  /// Requires: the job is in flight, and is one that may load an index.
+  [[nodiscard]] TopicPartitionId partition_of(std::uint64_t job_id) const;
+  /// Continues the fetches that wait for memory, in order. To be called every kFetchMemoryRetry
+  /// while there are any.
+  void resume_fetches();
+  [[nodiscard]] bool has_fetches_without_memory() const { return !without_memory_.empty(); }
+  void check_scrubs_soon() { scrubber_.check_soon(); }
 
   void set_scrub_limits(const ScrubLimits& limits) { scrubber_.set_limits(limits); }
   [[nodiscard]] std::uint64_t scrubbed_bytes() const { return scrubber_.bytes_read(); }
@@ -66,6 +74,10 @@ class ShardReads {
     ColdReads* queue = nullptr;
     bool is_cancelled = false;
   };
+  struct WaitingFetch {
+    FetchJob job;
+    MonotonicTime deadline;
+  };
   using FetchKey = std::pair<ShardIndex, std::uint64_t>;
 
   static FetchKey key_of(const ReplyAddress& address) { return {address.shard, address.token}; }
@@ -85,14 +97,16 @@ class ShardReads {
   ReplicaFeed& feed_;
   storage::ReadMemory& read_memory_;
   // Reads of old records have queues of their own, so that no other read waits behind them.
-  ColdReads consumer_reads_{ColdReads::Throttling::kAllowed};
-  ColdReads catch_up_reads_{ColdReads::Throttling::kAllowed};
-  ColdReads undelayed_consumer_reads_{ColdReads::Throttling::kNever};
+  ColdReads consumer_reads_{ColdReads::Throttling::kAllowed, context_.limits.cold_read_bytes()};
+  ColdReads catch_up_reads_{ColdReads::Throttling::kAllowed, context_.limits.cold_read_bytes()};
+  ColdReads undelayed_consumer_reads_{ColdReads::Throttling::kNever,
+                                      context_.limits.cold_read_bytes()};
   // For in-sync followers, coordinators, lookups, truncations, scrubbing and key scans.
-  ColdReads undelayed_reads_{ColdReads::Throttling::kNever};
+  ColdReads undelayed_reads_{ColdReads::Throttling::kNever, context_.limits.cold_read_bytes()};
   std::uint64_t next_token_ = 1;
   std::map<std::uint64_t, StartedRead> started_;   // by the id of the ColdJob
   std::map<FetchKey, std::uint64_t> fetch_reads_;  // the id of the ColdJob that a fetch waits for
+  std::deque<WaitingFetch> without_memory_;  // at most one for each connection or share-partition
   ShardScrubber scrubber_;
 };
 

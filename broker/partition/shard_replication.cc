@@ -60,11 +60,11 @@ void ShardReplication::after(Partition& partition) {
   const TopicPartitionId& id = partition.replica().id;
   LeaderRole* const leader = partition.leader();
   if (leader != nullptr && !leader->replication().followers().sessions().empty()) {
-    with_followers_.insert(id);
+    unsettled_.insert(id);
     feed_.feed(partition);
     if (leader->replication().take_offsets_changed()) changed_offsets_.insert(id);
   } else {
-    with_followers_.erase(id);
+    unsettled_.erase(id);
   }
   if (partition.needs_ticks()) {
     ticking_.insert(id);
@@ -74,7 +74,7 @@ void ShardReplication::after(Partition& partition) {
 }
 
 void ShardReplication::forget(const TopicPartitionId& id) {
-  with_followers_.erase(id);
+  unsettled_.erase(id);
   changed_offsets_.erase(id);
   ticking_.erase(id);
 }
@@ -104,20 +104,25 @@ void ShardReplication::discount_own_stalls() {
       leader->followers().restart_lag_clock(follower, now);
   };
   if (now - next_isr_check_ >= kLeaderStallTime) {
-    for (const TopicPartitionId& id : with_followers_) restart_lag_clock(id, kNoNode);
+    for (const TopicPartitionId& id : unsettled_) restart_lag_clock(id, kNoNode);
   }
   for (const auto& [id, follower] : feed_.find_stalled_reads(kIsrCheckInterval))
     restart_lag_clock(id, follower);
 }
 
+/// Returns whether the ISR needs no further check before the partition's next event.
+bool ShardReplication::check_isr(Partition& partition) {
+  if (partition.leader() == nullptr || !partition.replica().has_usable_log()) return true;
+  if (partition.is_handing_over()) return false;
+  LeaderReplication& leader = partition.leader()->replication();
+  if (auto change = leader.propose_isr(partition.repair().has_corruption()))
+    isr_requests_.add(std::move(*change));
+  return leader.followers().is_isr_settled(partition.replica().log->written_end(),
+                                           context_.now.mono);
+}
+
 void ShardReplication::check_isrs() {
-  for (const TopicPartitionId& id : with_followers_) {
-    Partition& partition = *find_(id);
-    if (partition.leader() == nullptr || partition.is_handing_over()) continue;
-    if (auto change =
-            partition.leader()->replication().propose_isr(partition.repair().has_corruption()))
-      isr_requests_.add(std::move(*change));
-  }
+  std::erase_if(unsettled_, [this](const TopicPartitionId& id) { return check_isr(*find_(id)); });
   const auto self = context_.brokers.find(context_.node);
   if (self == context_.brokers.end()) return;
   if (auto command = isr_requests_.take_command(context_.node, self->second.epoch))

@@ -46,6 +46,7 @@ class ShardReplication {
   void take_credit(NodeId from, const ReplicaMessage& message);
   void on_unknown_partition(NodeId from, const ReplicaMessage& message);
   void discount_own_stalls();
+  bool check_isr(Partition& partition);
   void check_isrs();
 
   PartitionContext& context_;
@@ -53,7 +54,7 @@ class ShardReplication {
   const PublishChanges publish_changes_;
   ReplicaFeed feed_;
   IsrRequests isr_requests_;
-  std::set<TopicPartitionId> with_followers_;  // the partitions that this node leads and replicates
+  std::set<TopicPartitionId> unsettled_;        // led here, and their ISR may have to change
   std::set<TopicPartitionId> changed_offsets_;  // see LeaderReplication::take_offsets_changed()
   std::set<TopicPartitionId> ticking_;          // see Partition::needs_ticks()
   MonotonicTime next_isr_check_;

@@ -10,7 +10,10 @@ namespace {
 
 using Seconds = std::chrono::duration<double>;
 
-constexpr std::chrono::seconds kDueLookInterval{1};
+/// A check visits every replica, so it runs a hundred times in a scrub interval, within these
+/// bounds.
+constexpr std::chrono::seconds kDueCheckIntervalMin{1};
+constexpr std::chrono::seconds kDueCheckIntervalMax{60};
 /// The number of replicas that one check queues.
 constexpr std::size_t kDueReplicasMax = 100;
 /// The delay after a start, or a tenth of the interval if that is less. Replicas catch up first.
@@ -44,7 +47,7 @@ bool ShardScrubber::is_due(Partition& partition, Now now) const {
 }
 
 void ShardScrubber::queue_due_replicas(const Partitions& partitions, Now now) {
-  next_check_ = now.mono + kDueLookInterval;
+  checked_at_ = now.mono;
   std::vector<std::tuple<bool, TimestampMs, TopicPartitionId>> due;
   double bytes = 0;
   bool is_urgent = false;
@@ -58,6 +61,8 @@ void ShardScrubber::queue_due_replicas(const Partitions& partitions, Now now) {
   }
   const auto end = due.begin() + static_cast<std::ptrdiff_t>(std::min(due.size(), kDueReplicasMax));
   std::partial_sort(due.begin(), end, due.end());
+  wants_check_ = is_urgent;
+  has_more_due_ = end != due.end();
   due_.clear();
   for (auto each = due.begin(); each != end; ++each)
     due_.push_back(std::get<TopicPartitionId>(*each));
@@ -68,7 +73,12 @@ void ShardScrubber::queue_due_replicas(const Partitions& partitions, Now now) {
 
 std::optional<storage::ScrubPlan> ShardScrubber::next_step(const Partitions& partitions, Now now) {
   if (!started_at_) started_at_ = credited_at_ = now.mono;
-  if (now.mono >= next_check_) queue_due_replicas(partitions, now);
+  Duration pause = limits_.interval == Duration(0)
+                       ? kDueCheckIntervalMax
+                       : std::clamp<Duration>(limits_.interval / 100, kDueCheckIntervalMin,
+                                              kDueCheckIntervalMax);
+  if (wants_check_ || (has_more_due_ && due_.empty())) pause = kDueCheckIntervalMin;
+  if (now.mono >= checked_at_ + pause) queue_due_replicas(partitions, now);
   const Seconds passed = now.mono - std::exchange(credited_at_, now.mono);
   credit_ = std::min(credit_ + pace_ * passed.count(), pace_ * kScrubBurst.count());
   if (is_step_in_flight_ || credit_ < 0) return std::nullopt;

@@ -27,7 +27,12 @@ class ShardScrubber {
  public:
   using Partitions = std::map<TopicPartitionId, std::unique_ptr<Partition>>;
 
-  void set_limits(const ScrubLimits& limits) { limits_ = limits; }
+  void set_limits(const ScrubLimits& limits) {
+    limits_ = limits;
+    check_soon();
+  }
+  /// Called when a replica may have become due ahead of its time.
+  void check_soon() { wants_check_ = true; }
 
   /// Returns the step to begin now, if any. To be called on every tick and after on_step().
   std::optional<storage::ScrubPlan> next_step(const Partitions& partitions, Now now);
@@ -42,7 +47,9 @@ class ShardScrubber {
 
   ScrubLimits limits_;
   std::optional<MonotonicTime> started_at_;
-  MonotonicTime next_check_;
+  MonotonicTime checked_at_;
+  bool wants_check_ = true;
+  bool has_more_due_ = false;         // than the last check has queued
   std::deque<TopicPartitionId> due_;  // in order
   double pace_ = 0;                   // bytes a second
   double credit_ = 0;                 // the bytes that the rate limit allows now; may be negative

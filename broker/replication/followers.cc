@@ -155,6 +155,15 @@ void Followers::on_proposal_result(const IsrChangeResult& answer) {
   if (!is_outcome_unknown_) replicas_.withdraw_all();
 }
 
+bool Followers::is_isr_settled(Offset written_end, MonotonicTime now) const {
+  return !proposed_in_ && std::ranges::all_of(sessions_, [&](const auto& each) {
+    const FollowerProgress& session = each.second;
+    return !session.is_held_off(now) &&
+           (contains(role_.isr, each.first) ? session.acked_end() >= written_end
+                                            : !session.is_attached());
+  });
+}
+
 bool Followers::is_isr_attached() const {
   return std::all_of(role_.isr.begin(), role_.isr.end(), [&](NodeId node) {
     return node == self_ || sessions_.at(node).is_attached();

@@ -83,6 +83,9 @@ class Followers {
                                                const LeaderLogState& ends,
                                                const BrokerStates& brokers, const IsrLimits& limits,
                                                MonotonicTime now);
+  /// Whether propose() would return nothing at any later time, unless the partition has an event
+  /// first. Requires: it has just returned nothing.
+  [[nodiscard]] bool is_isr_settled(Offset written_end, MonotonicTime now) const;
   /// Handles the controller's response to an ISR proposal. Ignores a result that is not for the
   /// proposal in flight; such a result may belong to an earlier leader epoch of this node.
   void on_proposal_result(const IsrChangeResult& answer);

@@ -15,6 +15,7 @@ struct Call {
   const ApiEntry* api = nullptr;
   std::int16_t version = 0;
   std::int32_t correlation_id = 0;
+  std::size_t charged_bytes = 0;  // see Reply::charged_bytes
 };
 
 }  // namespace millrace::broker

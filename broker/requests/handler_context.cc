@@ -7,7 +7,8 @@ namespace millrace::broker {
 HandlerContext::HandlerContext(ShardContext& shard, std::span<const ApiEntry> apis)
     : shard_(shard),
       apis_(apis),
-      fetch_sessions_(Random(shard.config.seed), kFetchSessionsMax, kFetchSessionPartitionsMax) {}
+      fetch_sessions_(Random(shard.config.seed), kFetchSessionsMax,
+                      shard.limits.fetch_session_partitions()) {}
 
 TopicCounters& HandlerContext::topic_counters(const std::string& topic) {
   if (const auto found = counters_.topics.find(topic); found != counters_.topics.end())
@@ -28,7 +29,8 @@ std::int32_t HandlerContext::throttle_time_ms(const ClientQuota& quota) const {
 
 void HandlerContext::send_frame(const Call& call, Result<BytesChain> frame, bool is_last) {
   if (!frame) return close(call, "the response cannot be encoded: " + frame.error().message);
-  send_reply(call, {Reply::Kind::kSend, std::move(*frame), {}, std::nullopt, is_last});
+  send_reply(
+      call, {Reply::Kind::kSend, std::move(*frame), {}, std::nullopt, is_last, call.charged_bytes});
 }
 
 void HandlerContext::send_reply(const Call& call, Reply reply) {

@@ -40,6 +40,7 @@ class HandlerContext {
   [[nodiscard]] Now now() const { return shard_.now; }
   [[nodiscard]] MetadataView& metadata() { return shard_.metadata; }
   [[nodiscard]] const ShardConfig& config() const { return shard_.config; }
+  [[nodiscard]] const MemoryLimits& limits() const { return shard_.limits; }
   [[nodiscard]] std::span<const ApiEntry> apis() const { return apis_; }
   [[nodiscard]] ShardCounters& counters() { return counters_; }
   [[nodiscard]] TopicCounters& topic_counters(const std::string& topic);

@@ -33,12 +33,13 @@ Status ShareHome::replay(const kafka::BatchHeader& header, ByteView batch, Offse
 
 void ShareHome::handle(const SharePartitionId& id, const OpenShareState& request, Respond respond) {
   const ShareStateKey key{id, request.state_id};
-  if (states_.size() >= kShareStatesMax && !states_.contains(key)) {
+  const std::size_t states_max = shard_.limits.share_states(shard_.partition_count_of(log_.id()));
+  if (states_.size() >= states_max && !states_.contains(key)) {
     if (!std::exchange(has_warned_of_limit_, true)) {
       log_.warn(
           "share groups whose new state belongs here get no records; delete unused share groups, "
           "whose states are removed a day after their last change",
-          fmt::format("it has {} states", kShareStatesMax));
+          fmt::format("it has {} states", states_max));
     }
     return std::move(respond)({KafkaError::kCoordinatorNotAvailable});
   }

@@ -15,7 +15,8 @@ ShareHost::ShareHost(ShardContext& shard, SharePartitions::HighWatermarkOf high_
     : shard_(shard),
       client_(shard),
       sessions_(static_cast<std::size_t>(
-          shard.config.settings->get_long("group.share.max.share.sessions"))),
+                    shard.config.settings->get_long("group.share.max.share.sessions")),
+                shard.limits.share_session_partitions()),
       partitions_(shard, client_, std::move(high_watermark_of)),
       homes_(shard, kShareStateTopic, TokenOwner::kShareHomes, [this](CoordinatorLog& log) {
         return std::make_unique<ShareHome>(shard_, log, client_);

@@ -40,7 +40,7 @@ SharePartition* SharePartitions::find_or_create(const SharePartitionId& id) {
   if (SharePartition* const known = find(id)) return known;
   const std::optional<LeaderEpoch> epoch = own_leader_epoch(shard_, id.partition);
   if (!epoch) return nullptr;
-  if (partitions_.size() < kSharePartitionsMax) {
+  if (partitions_.size() < shard_.limits.share_partitions()) {
     auto made = std::make_unique<SharePartition>(shard_, client_, id, *epoch, config_of(id.group));
     return partitions_.emplace(id, std::move(made)).first->second.get();
   }
@@ -49,7 +49,7 @@ SharePartition* SharePartitions::find_or_create(const SharePartitionId& id) {
         shard_.metadata.image().topic(id.partition.topic_id)->name, id.partition.partition,
         "further share groups get no records from this event loop until others stop; add nodes or "
         "cores",
-        fmt::format("it serves {} share-partitions", kSharePartitionsMax)});
+        fmt::format("it serves {} share-partitions", shard_.limits.share_partitions())});
   }
   return nullptr;
 }

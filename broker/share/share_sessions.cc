@@ -63,11 +63,11 @@ ShareOutcome ShareSessions::update(const ShareSessionRequest& request, Session& 
                         "member to fewer topics",
                         kShareSessionPartitionsMax)};
   }
-  if (partition_count_ + new_count > kAllShareSessionsPartitionsMax) {
+  if (partition_count_ + new_count > partitions_max_) {
     return {KafkaError::kShareSessionLimitReached,
             fmt::format("the share sessions of this node would have more than {} partitions; run "
                         "fewer members, or subscribe them to fewer topics",
-                        kAllShareSessionsPartitionsMax)};
+                        partitions_max_)};
   }
   partition_count_ -= session.is_fetched.size();
   for (const TopicPartitionId& id : request.added) {

@@ -5,6 +5,7 @@
 #include <set>
 #include <vector>
 
+#include "broker/limits.h"
 #include "broker/share/messages.h"
 
 namespace millrace::broker {
@@ -14,7 +15,9 @@ namespace millrace::broker {
 /// it. Owned by the ShareHost of kShareSessionShard. Nothing survives a restart.
 class ShareSessions {
  public:
-  explicit ShareSessions(std::size_t sessions_max) : sessions_max_(sessions_max) {}
+  explicit ShareSessions(std::size_t sessions_max,
+                         std::size_t partitions_max = kAllShareSessionsPartitionsMax)
+      : sessions_max_(sessions_max), partitions_max_(partitions_max) {}
 
   /// Leaves the response's lock duration to the caller.
   ShareSessionResponse on_request(const ShareSessionRequest& request);
@@ -39,6 +42,7 @@ class ShareSessions {
   std::vector<TopicPartitionId> close(Sessions::iterator session);
 
   const std::size_t sessions_max_;
+  const std::size_t partitions_max_;
   Sessions sessions_;
   std::set<std::pair<ShareConnection, ShareMemberId>> by_connection_;
   std::size_t partition_count_ = 0;

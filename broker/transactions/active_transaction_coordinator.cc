@@ -25,7 +25,7 @@ void ActiveTransactionCoordinator::flush() {
         "transactional ids are near their limit, at which those idle longest are evicted: reuse "
         "ids, or lower transactional.id.expiration.ms",
         fmt::format("{} ids; the limit is {}, or {} bytes of names", transactions_.id_count(),
-                    kTransactionalIdsMax, kTransactionalIdsBytesMax));
+                    transactions_.ids_max(), transactions_.id_bytes_max()));
   }
 }
 

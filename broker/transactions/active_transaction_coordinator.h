@@ -21,7 +21,8 @@ class ActiveTransactionCoordinator final : public Coordinator {
       : shard_(shard),
         log_(log),
         evicted_ids_(evicted_ids),
-        transactions_(id_expiry),
+        transactions_(id_expiry,
+                      shard.limits.transactional_ids(shard.partition_count_of(log.id()))),
         markers_(log.id(), log.epoch()) {}
 
   void begin_loading() override { log_.load_from(StoredEnd()); }

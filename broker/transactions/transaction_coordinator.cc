@@ -108,8 +108,8 @@ void TransactionCoordinator::on_request(const std::string& id, TransactionReques
 }
 
 bool TransactionCoordinator::make_room(std::size_t id_bytes) {
-  while (entries_.size() - leaving_ids_ >= kTransactionalIdsMax ||
-         id_bytes_ - leaving_id_bytes_ + id_bytes > kTransactionalIdsBytesMax) {
+  while (entries_.size() - leaving_ids_ >= ids_max_ ||
+         id_bytes_ - leaving_id_bytes_ + id_bytes > id_bytes_max()) {
     if (idle_.empty()) return false;
     auto& [id, entry] = *entries_.find(std::string(idle_.begin()->second));
     store(id, entry, std::nullopt, {});
@@ -254,8 +254,9 @@ void TransactionCoordinator::on_outcome(std::uint64_t number, bool is_committed)
 // --- Operators ---
 
 double TransactionCoordinator::used_ratio() const {
-  return std::min(1.0, std::max(static_cast<double>(entries_.size()) / kTransactionalIdsMax,
-                                static_cast<double>(id_bytes_) / kTransactionalIdsBytesMax));
+  return std::min(1.0,
+                  std::max(static_cast<double>(entries_.size()) / static_cast<double>(ids_max_),
+                           static_cast<double>(id_bytes_) / static_cast<double>(id_bytes_max())));
 }
 
 const Transaction* TransactionCoordinator::find(const std::string& id) const {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "broker/coordination/coordinator.h"
+#include "broker/limits.h"
 #include "broker/ports.h"
 #include "broker/transactions/messages.h"
 #include "broker/transactions/transaction.h"
@@ -35,7 +36,8 @@ class TransactionCoordinator {
   using Answer = absl::AnyInvocable<void(const TransactionOutcome&)>;
 
   /// `id_expiry`: transactional.id.expiration.ms.
-  explicit TransactionCoordinator(Duration id_expiry) : id_expiry_(id_expiry) {}
+  explicit TransactionCoordinator(Duration id_expiry, std::size_t ids_max = kTransactionalIdsMax)
+      : id_expiry_(id_expiry), ids_max_(ids_max) {}
 
   void begin(Now now) { now_ = now; }
 
@@ -67,6 +69,11 @@ class TransactionCoordinator {
   [[nodiscard]] std::optional<Transaction> describe(const std::string& id) const;
   void list(std::vector<ListedTransaction>& into) const;
   [[nodiscard]] std::size_t id_count() const { return entries_.size(); }
+  [[nodiscard]] std::size_t ids_max() const { return ids_max_; }
+  [[nodiscard]] std::size_t id_bytes_max() const {
+    return std::max(kTransactionalIdBytesMax,
+                    kTransactionalIdsBytesMax * ids_max_ / kTransactionalIdsMax);
+  }
   /// Returns how full the coordinator is, from 0 to 1: the number of transactional ids or their
   /// total size, whichever is closer to its limit.
   [[nodiscard]] double used_ratio() const;
@@ -126,6 +133,7 @@ class TransactionCoordinator {
                              kafka::KafkaError undecided);
 
   const Duration id_expiry_;
+  const std::size_t ids_max_;
   Now now_{};
   Entries entries_;
   std::size_t id_bytes_ = 0;  // the total length of the keys of entries_

@@ -122,6 +122,12 @@ void TransactionHost::on_stream_changed(const ReplicaStreamChanged& changed) {
 
 // --- Metrics ---
 
+std::size_t TransactionHost::id_count() const {
+  std::size_t ids = 0;
+  runtime_.for_each([&](const auto& coordinator) { ids += coordinator.transactions().id_count(); });
+  return ids;
+}
+
 void TransactionHost::add_counters(ShardCounters& counters) const {
   counters.transactional_ids_evicted = evicted_ids_;
   runtime_.for_each([&](const auto& coordinator) {

@@ -28,6 +28,7 @@ class TransactionHost {
   void on_stream_changed(const ReplicaStreamChanged& changed);
   void on_tick() { runtime_.on_tick(); }
 
+  [[nodiscard]] std::size_t id_count() const;
   void add_counters(ShardCounters& counters) const;
   [[nodiscard]] std::string describe() const;
 

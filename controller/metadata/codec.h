@@ -39,6 +39,8 @@ inline constexpr std::int16_t kConditionsVersion = 4;
 /// From this level on, admin commands have ids, the metadata log has a history id, nodes can be
 /// demoted and cordoned, and heartbeats name unreachable nodes.
 inline constexpr std::int16_t kZoneFaultsVersion = 5;
+/// From this version on, producer snapshots hold the last five batches of each producer.
+inline constexpr std::int16_t kProducerBatchesVersion = 5;
 
 /// Kafka's feature by which clients choose their protocol of transactions: at level 2 each
 /// transaction has a producer epoch of its own (KIP-890). Nodes serve both at any level.

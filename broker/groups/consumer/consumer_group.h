@@ -70,6 +70,8 @@ class ConsumerGroup {
   /// Returns Kafka's name for the group's state.
   [[nodiscard]] const char* state_name() const;
 
+  /// Returns the size of the profiles and matches, as they are stored.
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }
   /// Both overloads return whether the group's records would stay within kConsumerGroupBytesMax if
   /// the given profile or matches were stored. Partition lists are not counted.
   [[nodiscard]] bool has_room_for(const std::string& member_id, const MemberProfile& profile) const;

@@ -103,6 +103,9 @@ void BrokerProcess::end(const std::string& why) {
 // --- Starting ---
 
 void BrokerProcess::make_shards() {
+  // On every third node, a fetch waits while another response is in memory.
+  const auto record_memory =
+      std::make_shared<MemoryBudget>(machine_.id.value() % 3 == 0 ? 1 : 1 << 30);
   for (std::size_t i = 0; i < machine_.shards; ++i) {
     broker::ShardConfig config;
     config.node_id = machine_.id;
@@ -112,6 +115,7 @@ void BrokerProcess::make_shards() {
     config.log_directory = DirectoryActor::kPath;
     config.seed = random_.next();
     config.read_memory = &read_memory_;
+    config.record_memory = record_memory;
     Line& line = lines_.emplace_back();
     line.ports = make_ports(i);
     line.shard = std::make_unique<broker::Shard>(ShardIndex(static_cast<std::uint16_t>(i)), config,

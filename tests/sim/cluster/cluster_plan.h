@@ -94,7 +94,8 @@ struct ClusterPlan {
   std::int32_t partitions = 1;
   std::int32_t min_isr = 2;
   std::int32_t segment_bytes = 0;
-  bool has_retention = false;  // by size
+  bool has_retention = false;      // by size
+  bool has_little_memory = false;  // active segments keep only the tail of their index
   bool is_compacted = false;
   Duration trouble_time{};
   Duration trouble_interval{};

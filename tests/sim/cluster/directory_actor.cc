@@ -76,6 +76,9 @@ Result<std::unique_ptr<storage::Log>> DirectoryActor::recover(
     input.recorded_end = old->recorded_end;
     input.log_start = old->log_start;
     input.compaction = old->compaction;
+    input.is_checkpointed = directory_->was_checkpointed();
+    input.active_index_bytes_max =
+        static_cast<std::uint64_t>(settings.get_long("millrace.index.cache.bytes"));
   }
   ASSIGN_OR_RETURN(auto state, storage::recover_log(disk_, input));
   return std::make_unique<storage::Log>(std::move(state), input.config);
@@ -129,6 +132,14 @@ void DirectoryActor::release_partition(const TopicPartitionId& id) {
   (void)directory_->remove_deleted();
   open_.erase(id);
   lost_.erase(id);
+}
+
+Status DirectoryActor::mark_clean() {
+  auto checkpoint = writer_->start_checkpoint();
+  checkpoint->run(run_all);
+  writer_->finish_checkpoint(std::move(checkpoint));
+  if (const auto& error = writer_->fenced()) return fail(*error);
+  return directory_->mark_clean(writer_->is_checkpointed());
 }
 
 void DirectoryActor::hang(Duration time) {

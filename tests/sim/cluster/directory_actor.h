@@ -73,7 +73,8 @@ class DirectoryActor {
     return held_.empty() && writer_->idle() && writer_->quiet();
   }
   [[nodiscard]] bool is_fenced() const { return writer_->fenced().has_value(); }
-  Status mark_clean() { return directory_->mark_clean(); }
+  /// Runs the last checkpoint first. Requires: is_idle().
+  Status mark_clean();
   [[nodiscard]] const node::SyncMeter& sync_meter() const { return sync_meter_; }
 
  private:

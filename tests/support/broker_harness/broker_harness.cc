@@ -130,6 +130,7 @@ void BrokerHarness::start() {
     config.read_memory = &read_memory_;
     config.loggers = options_.loggers;
     config.sasl = options_.sasl;
+    config.record_memory = options_.record_memory;
     ports_.push_back(std::make_unique<Ports>(*this, shard));
     shards_.push_back(std::make_unique<broker::Shard>(ShardIndex(static_cast<std::uint16_t>(shard)),
                                                       config, *ports_.back()));

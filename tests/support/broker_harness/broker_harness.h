@@ -33,6 +33,7 @@ struct BrokerOptions {
   broker::Loggers* loggers = nullptr;
   const broker::SaslConfig* sasl = nullptr;
   std::optional<std::int16_t> older_version{};  // millrace.version of a cluster not yet upgraded
+  std::shared_ptr<MemoryBudget> record_memory = nullptr;
 };
 
 class BrokerHarness {

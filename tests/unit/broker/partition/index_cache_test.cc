@@ -11,7 +11,7 @@ using std::chrono::seconds;
 
 /// Four partitions with one sealed segment of 100 batches each, whose indexes are not loaded.
 struct SealedSegments {
-  explicit SealedSegments(std::map<std::string, std::string> settings = {})
+  explicit SealedSegments(std::map<std::string, std::string> settings)
       : broker({.settings = std::move(settings)}) {
     const auto segment_bytes = 100 * sim::make_batch({}).bytes.size();
     id = broker.create_topic(
@@ -20,18 +20,24 @@ struct SealedSegments {
       for (int i = 0; i <= 100; ++i) sim::produce(broker, {.id = id, .partition = partition});
     }
     broker.restart(false);
+    broker.pass(seconds(2));
+    active_bytes = cached_bytes();
   }
   void read(std::int32_t partition) {
     REQUIRE(sim::fetch(broker, {.id = id, .partition = partition}).records->size() > 0);
   }
-  std::uint64_t cached_bytes() { return broker.shard(0).counters().index_cache_bytes; }
+  std::uint64_t cached_bytes() {
+    return broker.shard(0).counters().index_cache_bytes - active_bytes;
+  }
 
   sim::BrokerHarness broker;
   TopicId id;
+  std::uint64_t active_bytes = 0;
 };
 
 TEST_CASE("an index that no read has used for a minute is released") {
-  SealedSegments f;
+  // The scrubber's reads would use the indexes.
+  SealedSegments f(std::map<std::string, std::string>{{"millrace.scrub.interval.ms", "0"}});
   f.read(0);
   const std::uint64_t one_index = f.cached_bytes();
   REQUIRE(one_index >= 800);
@@ -53,6 +59,17 @@ TEST_CASE("the indexes of all partitions share one budget") {
     REQUIRE(f.cached_bytes() <= 3000);
     f.broker.pass(seconds(2));
   }
+}
+
+TEST_CASE("active segments count against the index budget") {
+  sim::BrokerHarness broker({.settings = {{"millrace.index.cache.bytes", "10000"}}});
+  const TopicId id = broker.create_topic("t", 2, {{"retention.ms", "-1"}});
+  for (int i = 0; i < 3'000; ++i) sim::produce(broker, {.id = id, .partition = i % 2});
+  broker.pass(seconds(3));
+  REQUIRE(broker.shard(0).counters().index_cache_bytes > 0);
+  REQUIRE(broker.shard(0).counters().index_cache_bytes < 10'000);
+  REQUIRE(sim::batches_in(sim::fetch(broker, {.id = id}).records).size() == 1'500);
+  REQUIRE(broker.shard(0).counters().index_cache_bytes < 10'000);
 }
 
 }  // namespace

@@ -102,6 +102,7 @@ TEST_CASE("a fetch that may be delayed holds and reads a limited number of bytes
       17);
   request.min_bytes = 2;  // lifts kFetchResponseBytes
   request.max_bytes = kFetchBytes;
+  request.session_epoch = 0;  // a new session reads its partitions in order
   const auto fetch_batches_of_first_partition = [&] {
     const auto response = broker.ask<kafka::FetchResponse>(17, request);
     REQUIRE(sim::batches_in(response.responses.at(0).partitions.at(1).records).size() == kBatches);

@@ -107,5 +107,16 @@ TEST_CASE("a late response does not withdraw the proposal that came after it") {
   REQUIRE(f.followers.replicas().high_watermark(Offset(0)) == Offset(100));
 }
 
+TEST_CASE("an ISR is settled only while time alone cannot change it") {
+  Fixture f({kLeader, kSecond}, 2);
+  REQUIRE_FALSE(f.followers.is_isr_settled(f.log_end, kBegin));
+  f.attach(kSecond, 100, kBegin);
+  REQUIRE(f.followers.is_isr_settled(f.log_end, kBegin));
+  REQUIRE(f.wanted(kBegin + seconds(1'000)).empty());
+  REQUIRE_FALSE(f.followers.is_isr_settled(f.log_end + 1, kBegin));
+  f.attach(kThird, 100, kBegin);
+  REQUIRE_FALSE(f.followers.is_isr_settled(f.log_end, kBegin));
+}
+
 }  // namespace
 }  // namespace millrace::broker
