@@ -277,6 +277,30 @@ groups:
           summary: "One write in a hundred takes more than 500 ms on {{ $labels.instance }}"
           runbook: docs/operations/alerts.md#produceslow
 
+      - alert: ProducerFlood
+        expr: increase(millrace_producers_evicted_total[1h]) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} sees more producers than it can remember"
+          runbook: docs/operations/alerts.md#producerflood
+
+      - alert: MemoryNearLimit
+        expr: sum without (purpose) (millrace_memory_used_bytes) / millrace_memory_limit_bytes > 0.9
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} uses over 90 % of its memory limit"
+          runbook: docs/operations/alerts.md#memorynearlimit
+
+      - alert: GroupMemoryNearLimit
+        expr: millrace_memory_used_bytes{purpose="groups"} / millrace_memory_budget_bytes > 0.6 or increase(millrace_group_memory_refusals_total[10m]) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} refuses new consumer groups, or soon will"
+          runbook: docs/operations/alerts.md#groupmemorynearlimit
+
       - alert: TransactionalIdsNearLimit
         expr: millrace_transactional_ids_used_ratio > 0.8
         for: 5m

@@ -86,7 +86,9 @@ ClientService::ClientService(Surroundings surroundings, Options options, Cluster
     : around_(surroundings),
       member_(member),
       sasl_(with_secret(around_.config.sasl)),
-      blocks_(std::make_shared<BlockPool>(kPooledBytesPerLoop * around_.config.loops)),
+      listener_options_(listener_options_of(around_.config, options.connections_max)),
+      blocks_(std::make_shared<BlockPool>(
+          std::min(kPooledBytesPerLoop * around_.config.loops, around_.config.memory_bytes / 32))),
       directory_(
           std::move(store), std::move(writer), around_.pool,
           [this](std::vector<storage::WriterEvent> events) { deliver(std::move(events)); },
@@ -162,7 +164,8 @@ void ClientService::make_shards(const Options& options) {
         [this](std::size_t count) {
           return listener_->client_quotas().top_clients(count, around_.clock.now());
         },
-        [this] { return member_.links(); }};
+        [this] { return member_.links(); },
+        listener_options_.memory.records};
     shards_.push_back(std::make_unique<ShardHost>(broker::ShardIndex(static_cast<std::uint16_t>(i)),
                                                   shard, *loops_[i], around_.clock, around_.pool,
                                                   around_.files, read_throttle_));
@@ -217,8 +220,7 @@ std::unique_ptr<KafkaListener> ClientService::make_listener() const {
   std::vector<KafkaListener::Part> parts;
   for (std::size_t i = 0; i < shards_.size(); ++i)
     parts.push_back({loops_[i].get(), shards_[i].get()});
-  return std::make_unique<KafkaListener>(
-      around_.clock, listener_options_of(around_.config, connections_by_files_), blocks_, parts);
+  return std::make_unique<KafkaListener>(around_.clock, listener_options_, blocks_, parts);
 }
 
 // --- Serving ---

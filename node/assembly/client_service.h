@@ -43,7 +43,7 @@ class ClientService {
   };
   struct Options {
     std::string cluster_id;
-    std::size_t connections_max = 0;  // as the descriptors allow
+    std::size_t connections_max = 0;  // as descriptors and memory allow
     std::uint64_t seed = 0;
     std::vector<std::shared_ptr<ListenerTls>> tls;  // of the listeners that have it
   };
@@ -99,6 +99,7 @@ class ClientService {
   std::deque<broker::AclAuthorizer> authorizers_;  // one for each shard, or none
   const broker::SaslConfig sasl_;
   NodeLoggers loggers_;
+  const KafkaListener::Options listener_options_;
   const std::shared_ptr<BlockPool> blocks_;
   std::atomic<bool> is_directory_offline_ = false;
   std::atomic<bool> has_refused_for_space_ = false;  // and not written since

@@ -45,6 +45,24 @@ std::map<std::string, std::size_t> per_ip_overrides_of(const Settings& settings)
   return overrides;
 }
 
+void apply_memory_limit(const NodeConfig& config, KafkaListener::Options& options) {
+  const auto in_flight =
+      static_cast<std::uint64_t>(config.settings.get_long("millrace.inflight.bytes"));
+  options.memory = ClientMemory(in_flight);
+  // A leader holds a request twice while it replicates the records, and gRPC copies them again.
+  for (const auto& [bytes, name] :
+       {std::pair(2 * in_flight, "twice millrace.inflight.bytes"),
+        std::pair(config.memory_bytes / 8, "an eighth of millrace.memory.bytes")}) {
+    if (bytes >= options.limits.request_bytes_max) continue;
+    options.limits.request_bytes_max = bytes;
+    options.limits.request_limit_name = name;
+  }
+  // Socket buffers count against a container's limit. Those of 512 slow consumers get a quarter.
+  constexpr std::uint64_t kKernelDefault = 4 << 20;
+  if (const std::uint64_t unsent = config.memory_bytes / 4 / 512; unsent < kKernelDefault)
+    options.unsent_bytes_max = static_cast<int>(unsent);
+}
+
 }  // namespace
 
 AdmissionLimits admission_limits_of(const Settings& settings,
@@ -76,7 +94,7 @@ KafkaListener::Options listener_options_of(const NodeConfig& config,
       std::chrono::seconds(settings.get_long("quota.window.size.seconds")),
       std::chrono::seconds(settings.get_long("controller.quota.window.num") *
                            settings.get_long("controller.quota.window.size.seconds"))};
-  options.memory_bytes = number("millrace.inflight.bytes");
+  apply_memory_limit(config, options);
   return options;
 }
 

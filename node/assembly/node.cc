@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/memory_needs.h"
 #include "node/assembly/client_service.h"
 #include "node/assembly/cluster_member.h"
 #include "node/assembly/drain.h"
@@ -23,6 +24,9 @@ namespace {
 
 /// Recovery says how far it is this often.
 constexpr auto kProgressInterval = std::chrono::seconds(2);
+
+/// Four times what a connection may hold outside the budgets.
+constexpr std::uint64_t kMemoryBytesPerConnection = 4 * FrameReader::kUnreservedBytes;
 
 constexpr const char* kRecovery = "partitions";
 constexpr const char* kRegistration = "registration";
@@ -95,6 +99,8 @@ Status Node::Impl::open_environment() {
   const auto limit = raise_descriptor_limit();
   RETURN_IF_ERROR(check_descriptors(limit));
   descriptors = share_descriptors(limit);
+  descriptors.connections =
+      std::min(descriptors.connections, config.memory_bytes / kMemoryBytesPerConnection);
   ASSIGN_OR_RETURN(sockets, open_sockets(config));
   if (!sockets.tls.empty()) tls_refresh = std::make_unique<TlsRefresh>(sockets.tls);
   pool = std::make_unique<IoPool>("io", config.io_threads);
@@ -193,6 +199,14 @@ Status Node::Impl::recover() {
                      report_progress(done, all);
                    }));
   log_count = opened.log_count;
+  if (config.memory_bytes < needed_memory_bytes(log_count)) {
+    log_warn(
+        "millrace.memory.bytes is too small for this node's replicas, so the node may exceed it; "
+        "give it more memory, or move replicas away",
+        {{"replicas", log_count},
+         {"limit", config.memory_bytes},
+         {"needed", needed_memory_bytes(log_count)}});
+  }
   incomplete = std::move(opened.incomplete);
   readiness.set_done(kRecovery);
   service = std::make_unique<ClientService>(
@@ -234,6 +248,7 @@ void Node::Impl::report_ready() {
                      {"directory", config.data_directory},
                      {"partitions", log_count},
                      {"loops", config.loops},
+                     {"memory_bytes", config.memory_bytes},
                      {"took_ms", took.count()}});
   service_manager.ready();
 }

@@ -121,7 +121,7 @@ void NodePages::show(Service service) {
       return ground_.files.space(ground_.config.data_directory).value_or(storage::Space());
     };
     console_->start({ground_.config.node_id, ground_.started, loop_, ground_.clock, *link_,
-                     service_.shards, *service_.listener, disk_space});
+                     service_.shards, *service_.listener, disk_space, ground_.config.memory_bytes});
   });
 }
 
@@ -144,6 +144,7 @@ void NodePages::sample(bool with_groups, absl::AnyInvocable<void(NodeSample) &&>
                              listener->sample(index),
                              cpu_seconds_of_this_thread(),
                              shard->mirror_stats()});
+      part.shards.back().memory = shard->memory();
       if (!with_groups) return part;
       part.shards.back().groups = shard->group_stats();
       part.shards.back().share_partitions = shard->share_stats();
@@ -173,6 +174,9 @@ void NodePages::add_node(NodeSample& sample) {
   sample.is_ready = ground_.readiness.is_ready();
   if (service_.listener != nullptr) {
     sample.listener = service_.listener->stats();
+    std::vector<broker::ShardMemory> shards;
+    for (const ShardSample& shard : sample.shards) shards.push_back(shard.memory);
+    sample.memory = report_memory(ground_.config.memory_bytes, service_.listener->memory(), shards);
     const ClientQuotas& quotas = service_.listener->client_quotas();
     sample.clients = quotas.top_clients(kClientsInMetricsMax, sample.now.mono);
     sample.throttled_seconds = quotas.throttled_seconds();

@@ -5,12 +5,12 @@
 
 #include <algorithm>
 #include <map>
-#include <thread>
 
 #include "base/check.h"
 #include "base/settings/address_limit.h"
 #include "base/settings/listener_prefix.h"
 #include "node/config/access_policy.h"
+#include "node/config/memory_settings.h"
 #include "node/config/problems.h"
 #include "node/config/sasl_settings.h"
 #include "node/config/security_names.h"
@@ -251,8 +251,6 @@ void fill_numbers(NodeConfig& config) {
     return static_cast<std::uint64_t>(config.settings.get_long(name));
   };
   config.node_id = NodeId(static_cast<std::int32_t>(number("node.id")));
-  config.loops = number("millrace.loops");
-  if (config.loops == 0) config.loops = std::max(1U, std::thread::hardware_concurrency());
   config.io_threads = number("millrace.io.threads");
   config.journal_bytes = 2 * number("millrace.journal.bytes");
 }
@@ -268,7 +266,8 @@ void warn_of_short_session(NodeConfig& config) {
 
 }  // namespace
 
-Result<NodeConfig> make_node_config(const std::vector<Property>& properties) {
+Result<NodeConfig> make_node_config(const std::vector<Property>& properties,
+                                    const MachineLimits& machine) {
   NodeConfig config;
   Sources sources;
   Problems problems;
@@ -278,6 +277,7 @@ Result<NodeConfig> make_node_config(const std::vector<Property>& properties) {
   problems.take(data_directory_of(config.settings, sources), config.data_directory);
   problems.take(http_of(config.settings, sources), config.http);
   problems.take(http_tls_of(config.settings, sources), config.http_tls);
+  problems.take(located(sources, apply_machine_limits(machine, config)));
   problems.take(check_rack(config.settings, sources));
   problems.take(check_connections_per_ip(config.settings, sources));
   problems.take(located(sources, access_policy_of(config.settings)), config.access);

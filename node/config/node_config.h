@@ -13,6 +13,7 @@
 #include "node/config/listeners.h"
 #include "node/config/quorum_config.h"
 #include "node/log/log_level.h"
+#include "node/loops/machine_limits.h"
 #include "node/oauth/provider_options.h"
 
 namespace millrace::node {
@@ -34,6 +35,7 @@ struct NodeConfig {
   std::optional<Endpoint> http;
   std::optional<TlsOptions> http_tls;
   std::string data_directory;
+  std::uint64_t memory_bytes = INT64_MAX;
   std::size_t loops = 1;
   std::size_t io_threads = 4;
   std::uint64_t journal_bytes = 0;  // both files
@@ -43,6 +45,7 @@ struct NodeConfig {
 /// Errors: kInvalidConfig with a sentence for each problem, on a line of its own if there are
 /// several. It names where the setting stands ("FILE:LINE" or --set) and, for an unknown key, the
 /// nearest known one.
-Result<NodeConfig> make_node_config(const std::vector<Property>& properties);
+Result<NodeConfig> make_node_config(const std::vector<Property>& properties,
+                                    const MachineLimits& machine = read_machine_limits());
 
 }  // namespace millrace::node

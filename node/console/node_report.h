@@ -10,6 +10,7 @@
 #include "broker/groups/group_details.h"
 #include "health/cluster_snapshot.h"
 #include "node/console/history.h"
+#include "node/metrics/memory_report.h"
 
 /// What only the individual nodes know, and report to the node that serves the console. Everything
 /// else comes from that node's metadata image. The encoding: docs/formats/console.md.
@@ -111,6 +112,7 @@ struct NodeSummary {
   /// False until the node has visited all its replicas once; their faults and sizes are unknown
   /// then.
   bool has_survey = true;
+  MemoryReport memory;
 
   friend bool operator==(const NodeSummary&, const NodeSummary&) = default;
 };

@@ -172,14 +172,19 @@ void NodeReporter::report_from_shards(std::function<NodeReport(const broker::Sha
       });
 }
 
-/// One shard would do, but a summary shall be late if any shard hangs.
 void NodeReporter::report_summary(const ClusterView& view, Done done) {
-  on_all_shards<broker::NodeStatus>(
+  using Part = std::pair<broker::NodeStatus, broker::ShardMemory>;
+  on_all_shards<Part>(
       [](const broker::Shard& shard, std::size_t index) {
-        return index == 0 ? shard.node_status() : broker::NodeStatus();
+        return Part(index == 0 ? shard.node_status() : broker::NodeStatus(), shard.memory());
       },
-      [this, view, done = std::move(done)](const std::vector<broker::NodeStatus>& status) mutable {
-        std::move(done)(shared_report({.summary = summary_of(view, status.front())}));
+      [this, view, done = std::move(done)](const std::vector<Part>& parts) mutable {
+        std::vector<broker::ShardMemory> shards;
+        std::ranges::transform(parts, std::back_inserter(shards), &Part::second);
+        NodeSummary summary = summary_of(view, parts.front().first);
+        summary.memory =
+            report_memory(context_.memory_limit_bytes, context_.listener.memory(), shards);
+        std::move(done)(shared_report({.summary = std::move(summary)}));
       });
 }
 

@@ -36,6 +36,7 @@ class NodeReporter {
     const KafkaListener& listener;
     /// Returns zeros after an error.
     std::function<storage::Space()> disk_space;
+    std::uint64_t memory_limit_bytes = 0;
   };
 
   /// The reporter adds this node's points to `history`, which outlives it.

@@ -71,6 +71,24 @@ ReplicaReport read_replica(const wire::Replica& from) {
                                                     TimestampMs(late.since())})};
 }
 
+void write_memory(const MemoryReport& from, wire::Memory& to) {
+  to.set_limit_bytes(from.limit_bytes);
+  to.set_resident_bytes(from.resident_bytes);
+  for (const MemoryReport::Purpose& purpose : from.purposes) {
+    auto& added = *to.add_purposes();
+    added.set_name(purpose.name);
+    added.set_bytes(purpose.bytes);
+    added.set_budget_bytes(purpose.budget_bytes);
+  }
+}
+
+MemoryReport read_memory(const wire::Memory& from) {
+  MemoryReport to{from.limit_bytes(), from.resident_bytes()};
+  for (const auto& purpose : from.purposes())
+    to.purposes.push_back({purpose.name(), purpose.bytes(), purpose.budget_bytes()});
+  return to;
+}
+
 void write_summary(const NodeSummary& from, wire::Summary& to) {
   to.set_version(from.version);
   to.set_started_at(from.started_at.value());
@@ -86,6 +104,7 @@ void write_summary(const NodeSummary& from, wire::Summary& to) {
     added.set_slow_round_trip_ms(link.slow_round_trip_ms);
     added.set_has_other_metadata(link.has_other_metadata);
   }
+  if (from.memory.limit_bytes > 0) write_memory(from.memory, *to.mutable_memory());
   to.set_disk_total_bytes(from.disk_total_bytes);
   to.set_disk_free_bytes(from.disk_free_bytes);
   to.set_log_bytes(from.log_bytes);
@@ -122,6 +141,7 @@ NodeSummary read_summary(const wire::Summary& from) {
     to.condition.links.push_back({NodeId(link.to()), link.is_broken(), link.slow_round_trip_ms(),
                                   link.has_other_metadata()});
   }
+  to.memory = read_memory(from.memory());
   to.disk_total_bytes = from.disk_total_bytes();
   to.disk_free_bytes = from.disk_free_bytes();
   to.log_bytes = from.log_bytes();

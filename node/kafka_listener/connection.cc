@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstring>
 
 namespace millrace::node {
@@ -22,16 +23,40 @@ bool overlaps_with_itself(std::optional<kafka::ApiKey> api) {
   return api == kafka::ApiKey::kProduce || api == kafka::ApiKey::kOffsetCommit;
 }
 
+/// Whether the response may be far larger than the request. A fetch waits for its memory in the
+/// shard.
+bool has_large_response(std::optional<kafka::ApiKey> api) {
+  using enum kafka::ApiKey;
+  constexpr std::array kLarge{kMetadata,
+                              kOffsetFetch,
+                              kDescribeGroups,
+                              kListGroups,
+                              kDescribeAcls,
+                              kDescribeConfigs,
+                              kDescribeLogDirs,
+                              kDescribeClientQuotas,
+                              kDescribeUserScramCredentials,
+                              kDescribeProducers,
+                              kDescribeTransactions,
+                              kListTransactions,
+                              kConsumerGroupDescribe,
+                              kDescribeTopicPartitions,
+                              kShareGroupDescribe,
+                              kDescribeShareGroupOffsets};
+  return api && std::ranges::count(kLarge, *api) > 0;
+}
+
 }  // namespace
 
 Connection::Connection(broker::ConnectionId id, std::unique_ptr<ByteStream> stream,
                        ConnectionHost& host, std::shared_ptr<BlockPool> pool,
-                       std::shared_ptr<MemoryBudget> budget, broker::RequestContext context)
+                       broker::RequestContext context)
     : id_(id),
       stream_(std::move(stream)),
       host_(host),
-      reader_(std::move(pool), std::move(budget)),
+      reader_(std::move(pool), host.memory()),
       quota_(host.quotas()),
+      reply_charge_(host.memory().responses, 0),
       context_(std::move(context)),
       opened_at_(host.now()),
       last_activity_(opened_at_) {
@@ -41,7 +66,6 @@ Connection::Connection(broker::ConnectionId id, std::unique_ptr<ByteStream> stre
 
 Connection::~Connection() {
   stream_->close();
-  host_.budget().release(reply_bytes_charged_);
 }
 
 void Connection::start() {
@@ -64,6 +88,8 @@ void Connection::on_readable() {
 
 /// How much was received, or 0 when there is no more now.
 std::size_t Connection::read_once() {
+  if (reader_.wants_reservation() && !host_.has_waiters(MemoryNeed::kRequest))
+    reader_.try_reserve();
   const auto scratch = host_.scratch();
   std::array<iovec, 2> buffers;
   const int used = reader_.next_buffers(scratch, buffers);
@@ -97,22 +123,26 @@ std::size_t Connection::read_once() {
   quota_.add_request_time(received_at_ - began);
   if (waiting_.size() != frames_before || !reader_.is_inside_frame()) receiving_.end();
   if (reader_.is_inside_frame()) receiving_.begin(last_activity_);
-  receiving_.moved(outcome.bytes);
+  receiving_.moved(outcome.bytes, last_activity_);
   dispatch();
   return outcome.bytes == asked ? outcome.bytes : 0;
 }
 
 FrameBounds Connection::frame_bounds() const {
   const auto& limits = host_.limits();
-  if (context_.is_authenticated) return {.bytes_max = limits.request_bytes_max};
-  return {.bytes_max = limits.unauthenticated_request_bytes_max, .bytes_min = 0};
+  if (context_.is_authenticated)
+    return {.bytes_max = limits.request_bytes_max, .limit_name = limits.request_limit_name};
+  return {.bytes_max = limits.unauthenticated_request_bytes_max,
+          .bytes_min = 0,
+          .limit_name = "before authentication"};
 }
 
 void Connection::dispatch() {
-  while (!closed_ && !draining_ && !waiting_.empty() && may_dispatch(waiting_.front())) {
+  while (!closed_ && !draining_ && !waiting_.empty() && may_dispatch(waiting_.front()) &&
+         try_admit_response(waiting_.front())) {
     const MonotonicTime began = host_.now();
     // Requests that wait for a quota must leave most of the memory to the other clients.
-    const bool may_hold = host_.budget().used() < host_.budget().soft_limit() / 2;
+    const bool may_hold = host_.memory().requests->used() < host_.memory().requests->limit() / 2;
     if (context_.is_authenticated &&
         !quota_.admit(waiting_.front().view(), context_.principal, may_hold, began))
       return;
@@ -140,9 +170,20 @@ bool Connection::may_dispatch(const SharedBytes& frame) const {
          replies_.unwritten_bytes() < limits.in_flight_bytes_max;
 }
 
+bool Connection::try_admit_response(const SharedBytes& frame) {
+  if (awaits_response_memory_) return false;
+  if (!has_large_response(api_of(frame)) || host_.memory().responses->try_admit()) return true;
+  awaits_response_memory_ = true;
+  host_.resume_later(*this, MemoryNeed::kResponse);
+  return false;
+}
+
+/// While the memory for requests is used up, a connection has one request at a time.
 bool Connection::may_read() const {
   return !draining_ && waiting_.empty() && !quota_.throttled_until() &&
-         (reader_.is_inside_frame() || !host_.budget().is_above_soft());
+         !reader_.needs_reservation() &&
+         (reader_.has_reservation() || replies_.in_flight() == 0 ||
+          host_.memory().requests->available() > 0);
 }
 
 void Connection::continue_reading() {
@@ -155,7 +196,9 @@ void Connection::continue_reading() {
   if (read_armed_) return;
   if (!may_read()) {
     receiving_.end();  // it is us who keep the client waiting
-    if (waiting_.empty() && !std::exchange(paused_, true)) host_.resume_later(*this);
+    if (waiting_.empty() && reader_.needs_reservation() &&
+        !std::exchange(awaits_request_memory_, true))
+      host_.resume_later(*this, MemoryNeed::kRequest);
     return;
   }
   if (reader_.is_inside_frame()) {
@@ -166,9 +209,39 @@ void Connection::continue_reading() {
   stream_->wait_readable();
 }
 
-void Connection::resume_reading() {
-  paused_ = false;
+bool Connection::try_resume(MemoryNeed need) {
+  if (need == MemoryNeed::kRequest) {
+    if (!draining_ && !reader_.try_reserve()) return false;
+    awaits_request_memory_ = false;
+  } else {
+    if (!host_.memory().responses->try_admit()) return false;
+    awaits_response_memory_ = false;
+    dispatch();
+  }
   continue_reading();
+  return true;
+}
+
+void Connection::release_unused_memory(MonotonicTime now) {
+  if (receiving_.pause(now) >= host_.limits().reservation_timeout)
+    reader_.maybe_release_reservation();
+}
+
+void Connection::close_if_blocking(Starvation starvation, MonotonicTime now) {
+  const auto has_paused = [&](const ProgressWindow& transfer) {
+    return transfer.is_on() && transfer.pause(now) >= host_.limits().starvation_timeout;
+  };
+  if (starvation.of_requests && reader_.has_reservation() && has_paused(receiving_)) {
+    close(CloseKind::kError,
+          fmt::format("the client has stopped after {} of the {} bytes of a request, and other "
+                      "clients need the memory (millrace.inflight.bytes)",
+                      reader_.received_bytes(), reader_.frame_bytes()));
+  } else if (starvation.of_responses && has_paused(sending_)) {
+    close(CloseKind::kError,
+          fmt::format("the client does not read its responses: {} bytes wait, and other clients "
+                      "need the memory (millrace.inflight.bytes)",
+                      replies_.unwritten_bytes()));
+  }
 }
 
 void Connection::end_throttle(MonotonicTime now) {
@@ -194,21 +267,17 @@ void Connection::reply(std::uint64_t sequence, broker::Reply reply) {
     farewell_ =
         reply.kind == broker::Reply::Kind::kSend ? Farewell::kWaitForClient : Farewell::kClose;
   }
-  const auto before = replies_.unwritten_bytes();
   replies_.fill(sequence, std::move(reply));
   timer_.on_reply(sequence, host_.now());
-  const auto added = replies_.unwritten_bytes() - before;
-  host_.budget().charge(added);
-  reply_bytes_charged_ += added;
+  reply_charge_.resize(replies_.uncharged_bytes());
   if (flush_scheduled_) return;
   flush_scheduled_ = true;
   host_.flush_later(*this);
 }
 
-void Connection::flush() {
-  flush_scheduled_ = false;
-  const MonotonicTime began = host_.now();
-  while (!closed_ && !write_armed_ && replies_.has_output()) {
+/// Writes until the socket is full.
+void Connection::write_replies() {
+  while (!closed_ && replies_.has_output()) {
     std::array<iovec, kPiecesPerWrite> pieces;
     const std::size_t used = replies_.gather(pieces);
     std::size_t asked = 0;
@@ -221,13 +290,19 @@ void Connection::flush() {
     last_activity_ = host_.now();
     replies_.written(outcome.bytes);
     sending_.begin(last_activity_);
-    sending_.moved(outcome.bytes);
-    release_reply_charge();
+    sending_.moved(outcome.bytes, last_activity_);
+    reply_charge_.resize(replies_.uncharged_bytes());
     if (outcome.bytes < asked) {
-      write_armed_ = true;
-      stream_->wait_writable();
+      if (!std::exchange(write_armed_, true)) stream_->wait_writable();
+      return;
     }
   }
+}
+
+void Connection::flush() {
+  flush_scheduled_ = false;
+  const MonotonicTime began = host_.now();
+  if (!write_armed_) write_replies();
   if (closed_) return;
   quota_.add_request_time(std::max(began, last_activity_) - began);
   timer_.on_write({began, std::max(began, last_activity_), replies_.in_flight()}, host_.times());
@@ -237,12 +312,6 @@ void Connection::flush() {
   close_if_drained();
 }
 
-void Connection::release_reply_charge() {
-  const auto left = replies_.unwritten_bytes();
-  host_.budget().release(reply_bytes_charged_ - left);
-  reply_bytes_charged_ = left;
-}
-
 void Connection::on_writable() {
   write_armed_ = false;
   flush();
@@ -250,6 +319,12 @@ void Connection::on_writable() {
 
 void Connection::sweep(MonotonicTime now) {
   end_throttle(now);  // the quotas may have changed
+  if (write_armed_) {
+    // The kernel reports a socket as writable only when much of its buffer is free, so a slow
+    // reader would look stalled.
+    write_replies();
+    flush();
+  }
   if (closed_) return;
   const auto& limits = host_.limits();
   if (farewell_ == Farewell::kWaiting) {

@@ -25,6 +25,15 @@ enum class CloseKind {
   kError,  // anything else; worth a log line
 };
 
+/// What a connection needs memory for.
+enum class MemoryNeed : std::uint8_t { kRequest, kResponse };
+
+/// Which budgets have refused clients and admitted none since the last sweep.
+struct Starvation {
+  bool of_requests = false;
+  bool of_responses = false;
+};
+
 /// What a connection needs from the loop it lives on. ConnectionSet implements it.
 class ConnectionHost {
  public:
@@ -34,14 +43,16 @@ class ConnectionHost {
   /// next call.
   [[nodiscard]] virtual MutableByteView scratch() = 0;
   [[nodiscard]] virtual const ConnectionLimits& limits() const = 0;
-  [[nodiscard]] virtual MemoryBudget& budget() = 0;
+  [[nodiscard]] virtual const ClientMemory& memory() const = 0;
+  /// Whether connections of this loop wait for such memory. They come first.
+  [[nodiscard]] virtual bool has_waiters(MemoryNeed need) const = 0;
   [[nodiscard]] virtual RequestHandler& handler() = 0;
   [[nodiscard]] virtual RequestTimes& times() = 0;
   [[nodiscard]] virtual ClientQuotas& quotas() = 0;
   /// Output has gathered: call flush() at the end of this turn.
   virtual void flush_later(class Connection& connection) = 0;
-  /// Reading stopped for want of memory: call resume_reading() when there is some.
-  virtual void resume_later(class Connection& connection) = 0;
+  /// The connection waits for memory: call try_resume() until it succeeds.
+  virtual void resume_later(class Connection& connection, MemoryNeed need) = 0;
   /// The client is throttled: call end_throttle() at that time.
   virtual void end_throttle_at(class Connection& connection, MonotonicTime when) = 0;
   /// The stream is closed; destroy the connection once no call into it is on the stack.
@@ -64,8 +75,7 @@ class ConnectionHost {
 class Connection final : private ByteStream::Events {
  public:
   Connection(broker::ConnectionId id, std::unique_ptr<ByteStream> stream, ConnectionHost& host,
-             std::shared_ptr<BlockPool> pool, std::shared_ptr<MemoryBudget> budget,
-             broker::RequestContext context);
+             std::shared_ptr<BlockPool> pool, broker::RequestContext context);
   ~Connection() override;
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
@@ -76,11 +86,16 @@ class Connection final : private ByteStream::Events {
   void reply(std::uint64_t sequence, broker::Reply reply);
   /// Writes what there is.
   void flush();
-  void resume_reading();
+  /// Returns false while there is still no memory.
+  bool try_resume(MemoryNeed need);
+  /// Gives up the memory for the rest of a request that is not arriving.
+  void release_unused_memory(MonotonicTime now);
   /// Continues with the requests, unless the client is still throttled.
   void end_throttle(MonotonicTime now);
   /// Checks the time limits; called every second or so.
   void sweep(MonotonicTime now);
+  /// Closes the connection if it has stalled with memory that others need.
+  void close_if_blocking(Starvation starvation, MonotonicTime now);
   /// Reads no further request; closes when the replies to those in flight are written.
   void drain();
   void close(CloseKind kind, const std::string& reason);
@@ -101,7 +116,8 @@ class Connection final : private ByteStream::Events {
   void close_if_drained();
   void discard_input();
   [[nodiscard]] FrameBounds frame_bounds() const;
-  void release_reply_charge();
+  bool try_admit_response(const SharedBytes& frame);
+  void write_replies();
 
   const broker::ConnectionId id_;
   const std::unique_ptr<ByteStream> stream_;
@@ -114,7 +130,7 @@ class Connection final : private ByteStream::Events {
   RequestTimer timer_;
   ConnectionQuota quota_;
   std::optional<MonotonicTime> throttle_timer_;  // the last time given to end_throttle_at()
-  std::uint64_t reply_bytes_charged_ = 0;
+  MemoryCharge reply_charge_;
   broker::RequestContext context_;
   const MonotonicTime opened_at_;
   MonotonicTime last_activity_;
@@ -123,7 +139,8 @@ class Connection final : private ByteStream::Events {
   bool read_armed_ = false;
   bool write_armed_ = false;
   bool flush_scheduled_ = false;
-  bool paused_ = false;
+  bool awaits_request_memory_ = false;
+  bool awaits_response_memory_ = false;
   bool draining_ = false;  // takes no further requests
   /// What follows the last reply of a connection that drains.
   enum class Farewell {

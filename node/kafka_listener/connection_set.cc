@@ -26,8 +26,8 @@ ConnectionSet::~ConnectionSet() = default;
 void ConnectionSet::add(broker::ConnectionId id, std::unique_ptr<ByteStream> stream,
                         broker::RequestContext context, Task on_gone) {
   ConnectionHost& host = *this;
-  auto connection = std::make_unique<Connection>(id, std::move(stream), host, shared_.pool,
-                                                 shared_.budget, std::move(context));
+  auto connection =
+      std::make_unique<Connection>(id, std::move(stream), host, shared_.pool, std::move(context));
   auto* raw = connection.get();
   CHECK(connections_.try_emplace(id, Entry{std::move(connection), std::move(on_gone)}).second);
   count_.store(connections_.size());
@@ -57,9 +57,10 @@ void ConnectionSet::flush_later(Connection& connection) {
   end_turn_later();
 }
 
-void ConnectionSet::resume_later(Connection& connection) {
-  paused_.push_back(connection.id());
-  if (paused_.size() == 1) hooks_.paused();
+void ConnectionSet::resume_later(Connection& connection, MemoryNeed need) {
+  const bool is_first = !has_paused();
+  paused_[static_cast<std::size_t>(need)].push_back(connection.id());
+  if (is_first) hooks_.paused();
 }
 
 void ConnectionSet::end_throttle_at(Connection& connection, MonotonicTime when) {
@@ -123,13 +124,37 @@ void ConnectionSet::for_each(Action action) {
 }
 
 void ConnectionSet::sweep() {
-  for_each([at = now()](Connection& connection) { connection.sweep(at); });
+  release_unused_memory();
+  for_each([at = now(), starvation = find_starvation()](Connection& connection) {
+    connection.sweep(at);
+    connection.close_if_blocking(starvation, at);
+  });
+}
+
+Starvation ConnectionSet::find_starvation() {
+  const auto is_starved = [](const MemoryBudget& budget, MemoryBudget::Decisions& last) {
+    const MemoryBudget::Decisions before = std::exchange(last, budget.decisions());
+    return budget.available() == 0 && last.refused > before.refused &&
+           last.admitted == before.admitted;
+  };
+  const bool of_records = is_starved(*memory().records, record_decisions_);
+  return {is_starved(*memory().requests, request_decisions_),
+          is_starved(*memory().responses, response_decisions_) || of_records};
+}
+
+void ConnectionSet::release_unused_memory() {
+  if (memory().requests->available() > 0 || now() < next_release_) return;
+  next_release_ = now() + limits_.reservation_timeout / 2;
+  for_each([at = now()](Connection& connection) { connection.release_unused_memory(at); });
 }
 
 void ConnectionSet::resume_paused() {
-  if (paused_.empty() || !shared_.budget->may_resume()) return;
-  for (const auto id : std::exchange(paused_, {})) {
-    if (auto* connection = find(id)) connection->resume_reading();
+  release_unused_memory();
+  for (const MemoryNeed need : {MemoryNeed::kRequest, MemoryNeed::kResponse}) {
+    for (auto& queue = paused_[static_cast<std::size_t>(need)]; !queue.empty(); queue.pop_front()) {
+      Connection* const connection = find(queue.front());
+      if (connection != nullptr && !connection->try_resume(need)) break;
+    }
   }
 }
 

@@ -3,7 +3,9 @@
 #include <absl/container/flat_hash_map.h>
 #include <absl/functional/any_invocable.h>
 
+#include <array>
 #include <atomic>
+#include <deque>
 #include <memory>
 #include <set>
 #include <vector>
@@ -22,7 +24,7 @@ class ConnectionSet final : private ConnectionHost {
  public:
   struct Shared {
     std::shared_ptr<BlockPool> pool;
-    std::shared_ptr<MemoryBudget> budget;
+    ClientMemory memory;
     std::shared_ptr<ClientQuotas> quotas = std::make_shared<ClientQuotas>();
   };
   /// What the set asks of its loop.
@@ -47,9 +49,11 @@ class ConnectionSet final : private ConnectionHost {
   void reply(broker::RequestId request, broker::Reply reply);
   /// Enforces the time limits.
   void sweep();
-  /// Lets connections read again that waited for memory, if there is some.
+  /// Lets the connections that wait for memory continue, in order, as far as there is some.
   void resume_paused();
-  [[nodiscard]] bool has_paused() const { return !paused_.empty(); }
+  [[nodiscard]] bool has_paused() const {
+    return has_waiters(MemoryNeed::kRequest) || has_waiters(MemoryNeed::kResponse);
+  }
   /// Lets the connections continue whose throttle time is over.
   void end_throttles();
   /// No further requests; connections close as their replies are written.
@@ -71,15 +75,20 @@ class ConnectionSet final : private ConnectionHost {
   MonotonicTime now() override { return clock_.now(); }
   MutableByteView scratch() override { return scratch_; }
   const ConnectionLimits& limits() const override { return limits_; }
-  MemoryBudget& budget() override { return *shared_.budget; }
+  const ClientMemory& memory() const override { return shared_.memory; }
+  bool has_waiters(MemoryNeed need) const override {
+    return !paused_[static_cast<std::size_t>(need)].empty();
+  }
   RequestHandler& handler() override { return handler_; }
   RequestTimes& times() override { return times_; }
   ClientQuotas& quotas() override { return *shared_.quotas; }
   void flush_later(Connection& connection) override;
   void end_throttle_at(Connection& connection, MonotonicTime when) override;
-  void resume_later(Connection& connection) override;
+  void resume_later(Connection& connection, MemoryNeed need) override;
   void on_closed(Connection& connection, CloseKind kind, const std::string& reason) override;
 
+  void release_unused_memory();
+  Starvation find_starvation();
   void end_turn_later();
   void end_turn();
   template <class Action>
@@ -94,7 +103,13 @@ class ConnectionSet final : private ConnectionHost {
   std::vector<std::uint8_t> scratch_;
   absl::flat_hash_map<broker::ConnectionId, Entry> connections_;
   std::vector<broker::ConnectionId> to_flush_;
-  std::vector<broker::ConnectionId> paused_;
+  std::array<std::deque<broker::ConnectionId>, 2> paused_;  // by MemoryNeed
+  MonotonicTime next_release_;
+  // Of the budgets, at the last sweep:
+  MemoryBudget::Decisions request_decisions_;
+  MemoryBudget::Decisions record_decisions_;
+  MemoryBudget::Decisions response_decisions_;
+
   std::set<std::pair<MonotonicTime, broker::ConnectionId>> throttle_ends_;
   std::vector<Entry> retired_;
   bool end_turn_scheduled_ = false;

@@ -28,24 +28,13 @@ std::string_view other_protocol(std::string_view start) {
 
 struct FrameReader::Frame {
   BlockPool::Block block;
-  std::shared_ptr<MemoryBudget> budget;
-  std::size_t bytes;
-
-  Frame(BlockPool::Block block, std::shared_ptr<MemoryBudget> budget, std::size_t bytes)
-      : block(std::move(block)), budget(std::move(budget)), bytes(bytes) {}
-  ~Frame() { budget->release(bytes); }
-  Frame(const Frame&) = delete;
-  Frame& operator=(const Frame&) = delete;
+  MemoryCharge charge;
 };
-
-FrameReader::~FrameReader() {
-  budget_->release(received_);
-}
 
 int FrameReader::next_buffers(MutableByteView scratch, std::span<iovec, 2> into) {
   int used = 0;
   if (has_block_) {
-    const std::size_t room = std::min(frame_bytes_, block_.capacity()) - received_;
+    const std::size_t room = block_bytes_ - received_;
     into[used++] = {block_.data() + received_, room};
     // Behind a frame whose memory is not all there yet, nothing else can follow.
     if (received_ + room < frame_bytes_) return used;
@@ -57,12 +46,12 @@ int FrameReader::next_buffers(MutableByteView scratch, std::span<iovec, 2> into)
 Status FrameReader::commit(MutableByteView scratch, std::size_t count, FrameBounds bounds,
                            std::deque<SharedBytes>& frames) {
   if (has_block_) {
-    const std::size_t room = std::min(frame_bytes_, block_.capacity()) - received_;
+    const std::size_t room = block_bytes_ - received_;
     const std::size_t in_place = std::min(count, room);
-    RETURN_IF_ERROR(account(in_place, frames));
+    account(in_place, frames);
     count -= in_place;
   }
-  CHECK(count <= scratch.size());
+  CHECK(count <= std::min(scratch.size(), kUnreservedBytes));
   return take_from_scratch(scratch.first(count), bounds, frames);
 }
 
@@ -81,11 +70,10 @@ Status FrameReader::take_from_scratch(ByteView bytes, FrameBounds bounds,
         continue;
       }
     }
-    const std::size_t part =
-        std::min(bytes.size(), std::min(frame_bytes_, block_.capacity()) - received_);
+    const std::size_t part = std::min(bytes.size(), block_bytes_ - received_);
     std::memcpy(block_.data() + received_, bytes.data(), part);
     bytes = bytes.subspan(part);
-    RETURN_IF_ERROR(account(part, frames));
+    account(part, frames);
   }
   return {};
 }
@@ -99,48 +87,57 @@ Status FrameReader::begin_frame(FrameBounds bounds) {
     const auto protocol = other_protocol(as_text(length_));
     if (!protocol.empty())
       return fail(ErrorCode::kMalformed, fmt::format("the client speaks {}", protocol));
-    return fail(
-        ErrorCode::kMessageTooLarge,
-        fmt::format("a request of {} bytes is above the limit of {}", stated, bounds.bytes_max));
+    return fail(ErrorCode::kMessageTooLarge,
+                fmt::format("a request of {} bytes is above the limit of {} ({})", stated,
+                            bounds.bytes_max, bounds.limit_name));
   }
   frame_bytes_ = static_cast<std::size_t>(stated);
-  auto block = pool_->acquire(std::min(frame_bytes_, kFirstBytes));
-  if (!block) return fail(ErrorCode::kLimitReached, "the system has no memory for the request");
-  block_ = std::move(*block);
+  if (!try_resize_block(std::min(frame_bytes_, kUnreservedBytes)))
+    return fail(ErrorCode::kLimitReached, "the system has no memory for the request");
   has_block_ = true;
-  received_ = 0;
   return {};
 }
 
-Status FrameReader::account(std::size_t count, std::deque<SharedBytes>& frames) {
-  if (!budget_->try_charge(count)) {
-    return fail(
-        ErrorCode::kLimitReached,
-        fmt::format("requests hold more than twice {} bytes of memory", budget_->soft_limit()));
-  }
+void FrameReader::account(std::size_t count, std::deque<SharedBytes>& frames) {
   received_ += count;
-  if (received_ < frame_bytes_) return received_ == block_.capacity() ? grow() : Status{};
-
-  auto frame = std::make_shared<Frame>(std::move(block_), budget_, frame_bytes_);
-  block_ = {};
+  if (received_ < frame_bytes_) return;
+  if (!has_reservation_) charge_ = {memory_.requests, block_.capacity()};
+  auto frame =
+      std::make_shared<Frame>(Frame{std::exchange(block_, {}), std::exchange(charge_, {})});
   const ByteView view(frame->block.data(), frame_bytes_);
   end_frame({std::move(frame), view}, frames);
-  return {};
 }
 
 void FrameReader::end_frame(SharedBytes frame, std::deque<SharedBytes>& frames) {
   frames.push_back(std::move(frame));
-  has_block_ = false;
+  has_block_ = has_reservation_ = has_lost_reservation_ = false;
   length_bytes_ = 0;
   received_ = 0;
 }
 
-Status FrameReader::grow() {
-  auto larger = pool_->acquire(frame_bytes_);
-  if (!larger) return fail(ErrorCode::kLimitReached, "the system has no memory for the request");
-  std::memcpy(larger->data(), block_.data(), received_);
-  block_ = std::move(*larger);
-  return {};
+bool FrameReader::try_resize_block(std::size_t bytes) {
+  auto block = pool_->acquire(bytes);
+  if (!block) return false;
+  if (received_ > 0) std::memcpy(block->data(), block_.data(), received_);
+  block_ = std::move(*block);
+  block_bytes_ = bytes;
+  return true;
+}
+
+bool FrameReader::try_reserve() {
+  if (!memory_.requests->try_admit() || !try_resize_block(frame_bytes_)) return false;
+  charge_ = {memory_.requests, block_.capacity()};
+  has_reservation_ = true;
+  return true;
+}
+
+void FrameReader::maybe_release_reservation() {
+  const std::size_t kept = std::min(frame_bytes_, received_ + kUnreservedBytes);
+  if (!has_reservation_ || kept > memory_.partial_requests->available() || !try_resize_block(kept))
+    return;
+  charge_ = {memory_.partial_requests, block_.capacity()};
+  has_reservation_ = false;
+  has_lost_reservation_ = true;
 }
 
 }  // namespace millrace::node

@@ -43,11 +43,10 @@ KafkaListener::KafkaListener(const Clock& clock, Options options, std::shared_pt
       options_(options),
       admission_(std::make_shared<Admission>(options.admission, options.bursts.traffic)),
       pool_(std::move(pool)),
-      budget_(std::make_shared<MemoryBudget>(options.memory_bytes)),
       quotas_(std::make_shared<ClientQuotas>(options.bursts)) {
   for (const auto& [loop, handler] : parts) {
     auto part = std::make_unique<LoopPart>(
-        *loop, clock, options.limits, ConnectionSet::Shared{pool_, budget_, quotas_}, *handler);
+        *loop, clock, options.limits, ConnectionSet::Shared{pool_, memory(), quotas_}, *handler);
     part->connections.set_hooks(
         {.later = [loop = loop](Task task) { boost::asio::post(loop->context(), std::move(task)); },
          .paused = [this, raw = part.get()] { resume_soon(*raw); },
@@ -85,7 +84,7 @@ KafkaListener::LoopPart& KafkaListener::emptiest() {
 }
 
 void KafkaListener::adopt(const BoundListener& listener, int descriptor, std::string ip) {
-  set_socket_options(descriptor);
+  set_socket_options(descriptor, options_.unsent_bytes_max);
   const broker::ConnectionId id(connections_created_.fetch_add(1) + 1);
   log_debug("a client connected", {{"client", ip}, {"listener", listener.name}});
   broker::RequestContext context;
@@ -181,7 +180,7 @@ DurationHistogram KafkaListener::produce_times(std::size_t part) const {
 }
 
 KafkaListener::Stats KafkaListener::stats() const {
-  Stats stats{0, connections_created_.load(), 0, budget_->used(), admission_->refusals()};
+  Stats stats{0, connections_created_.load(), 0, memory().used(), admission_->refusals()};
   for (const auto& part : parts_) {
     stats.connections += part->connections.connection_count();
     stats.closed_for_error += part->connections.error_count();

@@ -32,7 +32,9 @@ class KafkaListener {
     ConnectionLimits limits;
     AdmissionLimits admission;
     QuotaBursts bursts;
-    std::uint64_t memory_bytes = 256 << 20;  // see MemoryBudget
+    ClientMemory memory = ClientMemory();
+    /// What the kernel may hold for one connection without having sent it; 0: its default.
+    int unsent_bytes_max = 0;
   };
   /// A loop and who handles the requests of its connections.
   struct Part {
@@ -62,6 +64,7 @@ class KafkaListener {
   void set_quotas(const std::shared_ptr<const controller::Quotas>& quotas);
   /// Any thread may use the result.
   [[nodiscard]] const ClientQuotas& client_quotas() const { return *quotas_; }
+  [[nodiscard]] const ClientMemory& memory() const { return options_.memory; }
   /// Any thread: no further connections, no further requests; connections close as their replies
   /// are written.
   void drain();
@@ -88,7 +91,6 @@ class KafkaListener {
   const Options options_;
   const std::shared_ptr<Admission> admission_;
   const std::shared_ptr<BlockPool> pool_;
-  const std::shared_ptr<MemoryBudget> budget_;
   const std::shared_ptr<ClientQuotas> quotas_;
   std::vector<std::unique_ptr<LoopPart>> parts_;
   std::vector<std::unique_ptr<Acceptor>> acceptors_;  // on the first part's loop

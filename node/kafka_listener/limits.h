@@ -12,6 +12,8 @@ namespace millrace::node {
 struct ConnectionLimits {
   /// socket.request.max.bytes
   std::size_t request_bytes_max = 100 << 20;
+  /// The setting from which that limit follows.
+  const char* request_limit_name = "socket.request.max.bytes";
   /// Before authentication, on listeners that have it.
   std::size_t unauthenticated_request_bytes_max = 64 << 10;
   /// Requests handed over and not answered. More wait in the kernel's buffers.
@@ -32,6 +34,12 @@ struct ConnectionLimits {
   /// each such span of time, or finish.
   Duration progress_timeout = std::chrono::seconds(30);
   std::uint64_t progress_bytes_min = 64 << 10;
+  /// While the memory for requests is used up, a sender that pauses for this long loses its
+  /// reservation.
+  Duration reservation_timeout = std::chrono::milliseconds(250);
+  /// While no client gets memory at all, a connection that holds some and pauses for this long is
+  /// closed.
+  Duration starvation_timeout = std::chrono::seconds(5);
 };
 
 /// What connections.max.idle.ms says; negative, or longer than a clock runs: never.

@@ -12,11 +12,17 @@ class ProgressWindow {
   void begin(MonotonicTime now) {
     if (on_) return;
     on_ = true;
-    start_ = now;
+    start_ = step_at_ = now;
     bytes_ = 0;
   }
   void end() { on_ = false; }
-  void moved(std::size_t bytes) { bytes_ += bytes; }
+  void moved(std::size_t bytes, MonotonicTime now) {
+    if (bytes_ % kStepBytes + bytes >= kStepBytes) step_at_ = now;
+    bytes_ += bytes;
+  }
+  [[nodiscard]] bool is_on() const { return on_; }
+  /// How long the transfer has not moved by another kStepBytes.
+  [[nodiscard]] Duration pause(MonotonicTime now) const { return now - step_at_; }
 
   /// Whether the transfer has stalled. Opens the next window when the last one was good.
   [[nodiscard]] bool has_stalled(MonotonicTime now, const ConnectionLimits& limits) {
@@ -28,7 +34,10 @@ class ProgressWindow {
   }
 
  private:
+  static constexpr std::uint64_t kStepBytes = 8 << 10;
+
   bool on_ = false;
+  MonotonicTime step_at_{};
   MonotonicTime start_{};
   std::uint64_t bytes_ = 0;
 };

@@ -20,6 +20,8 @@ void ReplyQueue::fill(std::uint64_t sequence, broker::Reply reply) {
   if (reply.kind == broker::Reply::Kind::kSend) {
     slot.sends = true;
     slot.frame = std::move(reply.frame);
+    slot.uncharged_bytes = slot.frame.size() - std::min(slot.frame.size(), reply.charged_bytes);
+    uncharged_bytes_ += slot.uncharged_bytes;
     store_be<std::int32_t>(slot.length.data(), static_cast<std::int32_t>(slot.frame.size()));
     unwritten_bytes_ += slot.frame.size() + slot.length.size();
   }
@@ -28,6 +30,7 @@ void ReplyQueue::fill(std::uint64_t sequence, broker::Reply reply) {
 
 void ReplyQueue::pop() {
   request_bytes_ -= slots_.front().request_bytes;
+  uncharged_bytes_ -= slots_.front().uncharged_bytes;
   slots_.pop_front();
   ++first_sequence_;
 }

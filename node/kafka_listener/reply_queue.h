@@ -41,12 +41,15 @@ class ReplyQueue {
   [[nodiscard]] std::uint64_t request_bytes() const { return request_bytes_; }
   /// Reply bytes that wait to be written, whether or not it is their turn.
   [[nodiscard]] std::uint64_t unwritten_bytes() const { return unwritten_bytes_; }
+  /// The memory of the replies that no other budget counts. A reply is freed after its last byte.
+  [[nodiscard]] std::uint64_t uncharged_bytes() const { return uncharged_bytes_; }
   /// Whether gather() would give anything.
   [[nodiscard]] bool has_output() const { return !slots_.empty() && slots_.front().ready; }
 
  private:
   struct Slot {
     std::size_t request_bytes = 0;
+    std::size_t uncharged_bytes = 0;
     bool ready = false;
     bool sends = false;  // perhaps a frame without content
     std::array<std::uint8_t, 4> length{};
@@ -71,6 +74,7 @@ class ReplyQueue {
   std::size_t unanswered_ = 0;
   std::uint64_t request_bytes_ = 0;
   std::uint64_t unwritten_bytes_ = 0;
+  std::uint64_t uncharged_bytes_ = 0;
 };
 
 }  // namespace millrace::node

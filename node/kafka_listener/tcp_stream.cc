@@ -66,9 +66,11 @@ std::unique_ptr<ByteStream> make_tcp_stream(Loop& loop, int descriptor) {
   return std::make_unique<TcpStream>(loop, descriptor);
 }
 
-void set_socket_options(int descriptor) {
+void set_socket_options(int descriptor, int unsent_bytes_max) {
   set_option(descriptor, IPPROTO_TCP, TCP_NODELAY, 1);
   set_option(descriptor, SOL_SOCKET, SO_KEEPALIVE, 1);
+  if (unsent_bytes_max > 0)
+    set_option(descriptor, IPPROTO_TCP, TCP_NOTSENT_LOWAT, unsent_bytes_max);
 }
 
 }  // namespace millrace::node

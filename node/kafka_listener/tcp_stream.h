@@ -11,6 +11,6 @@ namespace millrace::node {
 std::unique_ptr<ByteStream> make_tcp_stream(Loop& loop, int descriptor);
 
 /// TCP_NODELAY and keepalive. Buffer sizes are left to the kernel, which tunes them.
-void set_socket_options(int descriptor);
+void set_socket_options(int descriptor, int unsent_bytes_max);
 
 }  // namespace millrace::node

@@ -1,6 +1,9 @@
 #include "node/memory/allocator.h"
 
 #include <malloc.h>
+#include <unistd.h>
+
+#include <fstream>
 
 namespace millrace::node {
 namespace {
@@ -19,6 +22,14 @@ void keep_freed_memory() {
 
 void return_freed_memory() {
   static_cast<void>(malloc_trim(0));
+}
+
+std::uint64_t anonymous_resident_bytes() {
+  std::uint64_t total = 0;
+  std::uint64_t resident = 0;
+  std::uint64_t of_files = 0;
+  std::ifstream("/proc/self/statm") >> total >> resident >> of_files;
+  return (resident - of_files) * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
 }
 
 }  // namespace millrace::node

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint>
+
 namespace millrace::node {
 
 /// Tells malloc to keep some freed memory of each arena. gRPC encrypts a frame of 1 MiB into slices
@@ -9,5 +11,8 @@ void keep_freed_memory();
 
 /// Returns the allocator's free pages to the system. Takes milliseconds; any thread.
 void return_freed_memory();
+
+/// Returns the resident memory of this process, without mapped files; 0 if it is unknown.
+std::uint64_t anonymous_resident_bytes();
 
 }  // namespace millrace::node

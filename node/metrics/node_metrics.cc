@@ -6,6 +6,7 @@
 #include "node/metrics/client_metrics.h"
 #include "node/metrics/cluster_metrics.h"
 #include "node/metrics/connection_metrics.h"
+#include "node/metrics/memory_metrics.h"
 #include "node/metrics/metrics_text.h"
 #include "node/metrics/mirror_metrics.h"
 #include "node/metrics/partition_metrics.h"
@@ -219,6 +220,7 @@ std::string render_metrics(const NodeSample& sample) {
   if (sample.replication) add_replication_metrics(text, *sample.replication);
   add_listener(text, sample.listener);
   add_certificates(text, sample.certificates);
+  add_memory_metrics(text, sample);
   add_capacity_metrics(text, sample);
   add_process_metrics(text, sample.start_time_seconds);
   return text.render();

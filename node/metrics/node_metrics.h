@@ -11,6 +11,7 @@
 #include "broker/share/share_stats.h"
 #include "node/kafka_listener/kafka_listener.h"
 #include "node/metadata/controller_sample.h"
+#include "node/metrics/memory_report.h"
 #include "node/oauth/identity_provider.h"
 #include "node/peer/peer_counters.h"
 #include "node/quorum/quorum_sample.h"
@@ -30,6 +31,7 @@ struct ShardSample {
   double cpu_seconds = 0;  // of its loop
   std::vector<broker::MirrorStats> mirrors{};
   std::vector<broker::SharePartitionStats> share_partitions{};  // only with the groups
+  broker::ShardMemory memory{};
 };
 
 /// The metrics of the connections to other nodes, for one scrape.
@@ -64,6 +66,7 @@ struct NodeSample {
   std::optional<PeerSample> peers;  // unset without a listener for other nodes
   std::optional<ReplicationCounters> replication;
   KafkaListener::Stats listener{};
+  MemoryReport memory;
   std::vector<broker::ClientUsage> clients;
   ByQuotaKey<double> throttled_seconds;
   std::vector<IdentityProvider::Stats> identity_providers;

@@ -129,7 +129,7 @@ void add_damage_and_slowness(MetricsText& text, const NodeSample& sample) {
     is_slow = is_slow || shard.counters.is_disk_slow;
     is_hung = is_hung || shard.counters.is_disk_hung;
   }
-  text.gauge("millrace_index_cache_bytes", "Memory of the loaded indexes of full segments.",
+  text.gauge("millrace_index_cache_bytes", "Memory of the indexes and checksums of segments.",
              number(index_bytes));
   text.counter("millrace_scrub_read_bytes_total", "Bytes that the scrubber has read.",
                number(read));

@@ -65,7 +65,7 @@ Status DirectoryHost::finish() {
   if (!thread_.finish()) {
     return fail(ErrorCode::kIo, "the log directory " + path_ + " is offline");
   }
-  return store_->mark_clean();
+  return store_->mark_clean(thread_.is_checkpointed());
 }
 
 }  // namespace millrace::node

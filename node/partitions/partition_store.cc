@@ -1,5 +1,6 @@
 #include "node/partitions/partition_store.h"
 
+#include "broker/memory_limits.h"
 #include "broker/topic_traits.h"
 #include "controller/metadata/codec.h"
 #include "controller/metadata/effective_settings.h"
@@ -15,6 +16,9 @@ using AssignedPartitions = std::vector<storage::AssignedPartition>;
 
 /// There until the cluster knows that this disk has taken the place of another.
 constexpr const char* kNewDiskFile = "/.new-disk";
+
+/// A smaller index is not worth the syncs that would save it.
+constexpr std::uint64_t kRecoveredIndexBytesMin = 4 << 10;
 
 void report_lost(const AssignedPartitions& lost) {
   for (const auto& each : lost) {
@@ -89,8 +93,10 @@ Result<PartitionStore::Opened> PartitionStore::open_all(
     return false;
   });
   const auto all = assigned.size();
-  ASSIGN_OR_RETURN(auto logs, recover_logs(files_, pool_, to_recover(image, assigned),
-                                           [&](std::size_t done) { progress(done, all); }));
+  ASSIGN_OR_RETURN(auto logs, recover_logs(
+                                  files_, pool_, to_recover(image, assigned),
+                                  [&](std::size_t done) { progress(done, all); },
+                                  broker::MemoryLimits(*options_.settings, 1).producers()));
   // Which of them had acknowledged more than they have now nobody can tell.
   const bool has_lost_journal = directory_->journal_damage() && !directory_->was_clean();
   std::vector<storage::OpenLog> open;
@@ -135,6 +141,8 @@ std::vector<LogToRecover> PartitionStore::to_recover(const controller::MetadataI
   std::map<TopicPartitionId, const storage::FoundPartition*> found;
   for (const auto& each : directory_->found()) found[each.id] = &each;
   const auto settings = controller::effective_settings(*options_.settings, image, options_.node_id);
+  const auto index_bytes =
+      static_cast<std::uint64_t>(settings.get_long("millrace.index.cache.bytes"));
   std::vector<LogToRecover> logs;
   logs.reserve(partitions.size());
   for (const auto& each : partitions) {
@@ -151,6 +159,9 @@ std::vector<LogToRecover> PartitionStore::to_recover(const controller::MetadataI
       log.input.log_start = old->second->log_start;
       log.input.high_watermark = old->second->high_watermark;
       log.input.compaction = old->second->compaction;
+      log.input.is_checkpointed = directory_->was_checkpointed();
+      log.input.active_index_bytes_max =
+          std::max(kRecoveredIndexBytesMin, index_bytes / partitions.size());
     }
     logs.push_back(std::move(log));
   }

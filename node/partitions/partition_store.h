@@ -84,7 +84,7 @@ class PartitionStore {
   bool release_partition(const TopicPartitionId& id, storage::DirectoryWriter& writer);
 
   /// After the last operation: the next start need not doubt the logs.
-  Status mark_clean() { return directory_->mark_clean(); }
+  Status mark_clean(bool is_checkpointed) { return directory_->mark_clean(is_checkpointed); }
 
   /// The space that the last life has kept for this start may be used; open_all() keeps some for
   /// the next one.

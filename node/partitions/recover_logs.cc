@@ -2,6 +2,7 @@
 
 #include "node/log/log.h"
 #include "node/writer/run_all.h"
+#include "storage/log/producer_eviction.h"
 
 namespace millrace::node {
 namespace {
@@ -29,10 +30,13 @@ Result<RecoveredLog> recover_one(storage::FileSystem& files, const LogToRecover&
 
 /// What the tasks write to; the mutex also puts the progress calls in a row.
 struct Shared {
+  std::size_t producers_max = 0;
   Mutex mutex;  // guards all below
   absl::AnyInvocable<void(std::size_t)> progress ABSL_GUARDED_BY(mutex);
   std::vector<RecoveredLog> done ABSL_GUARDED_BY(mutex);
   std::optional<Error> error ABSL_GUARDED_BY(mutex);
+  std::vector<storage::Log*> logs ABSL_GUARDED_BY(mutex);  // of `done`
+  std::size_t producers ABSL_GUARDED_BY(mutex) = 0;
 
   bool has_failed() {
     const MutexLock lock(mutex);
@@ -45,16 +49,21 @@ struct Shared {
       return;
     }
     done.push_back(std::move(*recovered));
+    // Snapshots still have the producers that were evicted after they were written.
+    producers += logs.emplace_back(done.back().log.get())->producers().producers().size();
+    if (producers > producers_max) producers = storage::evict_producers(logs, producers_max);
     progress(done.size());
   }
 };
 
 }  // namespace
 
-Result<std::vector<RecoveredLog>> recover_logs(
-    storage::FileSystem& files, IoPool& pool, std::vector<LogToRecover> logs,
-    absl::AnyInvocable<void(std::size_t done)> progress) {
+Result<std::vector<RecoveredLog>> recover_logs(storage::FileSystem& files, IoPool& pool,
+                                               std::vector<LogToRecover> logs,
+                                               absl::AnyInvocable<void(std::size_t done)> progress,
+                                               std::size_t producers_max) {
   Shared shared;
+  shared.producers_max = producers_max;
   {
     const MutexLock lock(shared.mutex);
     shared.progress = std::move(progress);

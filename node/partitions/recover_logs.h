@@ -26,10 +26,12 @@ struct RecoveredLog {
 };
 
 /// Recovers all of them side by side on the pool; the caller helps and waits. `progress` is called
-/// with the number done so far, from any thread, one call at a time. Errors: the first that
-/// occurred; a damaged log is not an error.
+/// with the number done so far, from any thread, one call at a time. The logs together keep about
+/// `producers_max` producers at most. Errors: the first that occurred; a damaged log is not an
+/// error.
 Result<std::vector<RecoveredLog>> recover_logs(storage::FileSystem& files, IoPool& pool,
                                                std::vector<LogToRecover> logs,
-                                               absl::AnyInvocable<void(std::size_t done)> progress);
+                                               absl::AnyInvocable<void(std::size_t done)> progress,
+                                               std::size_t producers_max = SIZE_MAX);
 
 }  // namespace millrace::node

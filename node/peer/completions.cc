@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "node/loops/machine_limits.h"
 #include "node/loops/threads.h"
 #include "node/peer/constants.h"
 
@@ -18,7 +19,8 @@ void discard_tag(void* tag) {
 }
 
 std::size_t default_grpc_threads() {
-  return std::clamp(std::thread::hardware_concurrency() / kCoresPerGrpcThread, 1U, kGrpcThreadsMax);
+  return std::clamp<std::size_t>(read_machine_limits().cores / kCoresPerGrpcThread, 1U,
+                                 kGrpcThreadsMax);
 }
 
 CompletionThreads::CompletionThreads(std::unique_ptr<grpc::CompletionQueue> queue,

@@ -51,6 +51,8 @@ class WriterThread {
   /// Carries out and commits everything submitted so far, writes a last checkpoint and ends the
   /// threads. Blocks. False when the directory is fenced. Idempotent.
   bool finish();
+  /// See DirectoryWriter::is_checkpointed(). Requires: finish() has returned.
+  [[nodiscard]] bool is_checkpointed() const { return writer_->is_checkpointed(); }
 
   /// Sets millrace.capacity.disk.bytes.per.second; 0 means unknown. Any thread.
   void set_capacity(std::uint64_t bytes_per_second) { capacity_ = bytes_per_second; }

@@ -47,6 +47,18 @@ Json disk_json(const NodeSummary& summary) {
           {"growth_in_6_hours", std::llround(summary.growth_in_6_hours)}};
 }
 
+Json memory_json(const MemoryReport& memory) {
+  if (memory.limit_bytes == 0) return nullptr;
+  Json purposes = Json::array();
+  for (const auto& [name, bytes, budget] : memory.purposes)
+    purposes.push_back({{"purpose", name},
+                        {"bytes", bytes},
+                        {"budget_bytes", budget > 0 ? Json(budget) : Json()}});
+  return {{"limit_bytes", memory.limit_bytes},
+          {"resident_bytes", memory.resident_bytes},
+          {"purposes", std::move(purposes)}};
+}
+
 const char* quorum_role(const ClusterView& view, NodeId node) {
   if (node == view.quorum_leader) return "leader";
   return std::ranges::count(view.voters, node) > 0 ? "voter" : "observer";
@@ -74,6 +86,7 @@ Json node_json(const ApiCall& call, const controller::Broker& broker) {
             {"connections", json_of(number_if(report != nullptr, summary.connections))},
             {"ack_p99_ms",
              rounded_if(summary.ack_p99_ms.has_value(), summary.ack_p99_ms.value_or(0), 100)},
+            {"memory", memory_json(summary.memory)},
             {"disk", disk_json(summary)}};
   add_traffic(summary.traffic, report != nullptr, node);
   return node;

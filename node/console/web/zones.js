@@ -2,6 +2,8 @@
 import { badge, bar, card, h, userText } from './dom.js';
 import { byteRate, bytes, count, counted, duration, sentence } from './format.js';
 
+const MEMORY_WARNING_SHARE = 0.9;
+const MEMORY_SHOWN_BYTES = 100000;
 const DISK_WARNING_SHARE = 0.85;
 const DISK_WARNING_SECONDS = 86400;
 const FORECAST_SECONDS_MAX = 365 * 86400;
@@ -29,6 +31,17 @@ function diskLine({ disk, started_at: startedAt }) {
   return h('div.disk', {}, bar(usedShare(disk), isTight ? 'warn' : 'plain'), h('span', {}, `${bytes(disk.free_bytes)} free${forecast}`));
 }
 
+function memoryLines({ memory }) {
+  if (!memory) return [];
+  const share = memory.resident_bytes / memory.limit_bytes;
+  const largest = memory.purposes.filter((each) => each.bytes >= MEMORY_SHOWN_BYTES).sort((a, b) => b.bytes - a.bytes);
+  return [
+    h('div.memory', {}, bar(Math.min(share, 1), share > MEMORY_WARNING_SHARE ? 'warn' : 'plain'),
+      h('span', {}, `Memory ${bytes(memory.resident_bytes)} of ${bytes(memory.limit_bytes)}`)),
+    h('div.node-figures', {}, largest.map((each) => `${each.purpose.replace('_', ' ')} ${bytes(each.bytes)}`).join(' · ')),
+  ];
+}
+
 function nodeItem(node, missing) {
   const restrictions = ['demoted', 'cordoned'].filter((name) => node[name]).join(', ');
   const state = node.fenced ? badge('bad', 'fenced') : missing ? badge('warn', 'no report') : restrictions ? badge('warn', restrictions) : null;
@@ -44,6 +57,7 @@ function nodeItem(node, missing) {
       h('span', {}, `Leads ${count(node.leaders)} of ${count(node.replicas)}`),
       h('span', {}, `Written ${byteRate(node.bytes_in)}`), h('span', {}, `Read ${byteRate(node.bytes_out)}`)),
     diskLine(node),
+    ...memoryLines(node),
     h('div.node-figures', {}, started));
 }
 

@@ -30,7 +30,6 @@ sys.path.insert(0, str(ROOT / "tests" / "clients"))
 import fetch  # noqa: E402  (the path above makes it importable)
 
 READY_SECONDS = 30
-START_SECONDS = 120  # a start after a kill takes some 60 syncs in a row, and other tests share the disk
 COMMAND_SECONDS = 90
 POLL_PAUSE_SECONDS_MAX = 0.5
 # Options for a JVM that lives for seconds and runs only pinned jars and our own classes.
@@ -127,7 +126,7 @@ class Node:
         self.wait_until_ready()
         return self
 
-    def wait_until_ready(self, seconds: float = START_SECONDS) -> None:
+    def wait_until_ready(self, seconds: float = READY_SECONDS) -> None:
         wait_until(self.is_ready, lambda: f"{self.directory.name} to be ready; /readyz: {self.readyz()}; its log: {self.log_tail(20)}", seconds)
 
     def readyz(self) -> tuple[int | None, str]:
@@ -170,6 +169,11 @@ class Node:
     def metrics(self):
         with urllib.request.urlopen(f"http://{self.http}/metrics", timeout=5) as answer:
             return answer.read().decode()
+
+    def process_counter(self, file: str, name: str) -> int:
+        """Returns a number of the process's `status` or `io` file; sizes in bytes."""
+        value, unit = re.search(rf"^{name}:\s+(\d+)( kB)?", pathlib.Path(f"/proc/{self.process.pid}/{file}").read_text(), re.MULTILINE).groups()
+        return int(value) * (1024 if unit else 1)
 
     def millrace(self, *arguments, check=True, stdin=None):
         """Runs the millrace command against this node; returns its completed process."""

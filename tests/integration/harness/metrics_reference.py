@@ -81,6 +81,7 @@ NOTES = {
     "millrace_late_transaction_first_offset": "Only while a transaction is [late](../operations/transactions.md#a-consumer-with-read_committed-is-stuck).",
     "millrace_(refused_)?logins_total": "Only for mechanisms that were tried. `SSL` is a certificate, `HTTP` a login at the HTTP port, and "
                                         "`other` a mechanism that the listener does not have.",
+    "millrace_memory_used_bytes": "See [the purposes](../operations/memory.md#budgets).",
     "millrace_mirror_lag_offsets": "As of the source's last response.",
     "millrace_mirror_lag_seconds": "It also grows while the source is unreachable.",
     "millrace_mirror_partitions": "`state` is `copying`, `promoting`, `forcing`, `promoted` or `failed`.",

@@ -37,7 +37,7 @@ inline constexpr std::int16_t kFetch = 1;
 /// A ConnectionSet with a manual clock, whose requests the test responds to.
 struct Bench {
   explicit Bench(ConnectionLimits limits = {}, std::uint64_t memory = 1 << 30)
-      : budget(std::make_shared<MemoryBudget>(memory)),
+      : budget(memory),
         set(clock, limits, {std::make_shared<BlockPool>(1 << 20), budget, quotas}, handler,
             {.later = [this](Task task) { tasks.push_back(std::move(task)); },
              .paused = [this] { ++pauses; },
@@ -67,7 +67,7 @@ struct Bench {
   std::vector<Task> tasks;
   int pauses = 0;
   int gone = 0;
-  std::shared_ptr<MemoryBudget> budget;
+  ClientMemory budget;
   std::shared_ptr<ClientQuotas> quotas = std::make_shared<ClientQuotas>();
   std::optional<MonotonicTime> throttle_timer;
   ConnectionSet set;

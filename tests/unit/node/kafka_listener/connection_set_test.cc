@@ -103,7 +103,7 @@ TEST_CASE("a client that does not read its replies gets no more, and is closed a
   peer.to_node += request(kProduce);
   bench.settle({&peer});
   REQUIRE(bench.handler.requests.size() == 9);
-  REQUIRE(bench.budget->used() > 4990);
+  REQUIRE(bench.budget.used() > 4990);
 
   bench.clock.elapsed += 29s;
   bench.set.sweep();
@@ -115,7 +115,7 @@ TEST_CASE("a client that does not read its replies gets no more, and is closed a
   REQUIRE(bench.gone == 1);
   REQUIRE(bench.set.error_count() == 1);
   bench.handler.requests.clear();
-  REQUIRE(bench.budget->used() == 0);
+  REQUIRE(bench.budget.used() == 0);
 }
 
 TEST_CASE("a slow reader that keeps up a minimum is left alone") {
@@ -322,35 +322,6 @@ TEST_CASE("a last reply without content closes at once") {
   REQUIRE(peer.from_node.empty());
 }
 
-TEST_CASE("above the node's memory limit no connection starts another request") {
-  FakePeer busy;
-  FakePeer other;
-  Bench bench({}, 10'000);
-  bench.connect(1, busy);
-  bench.connect(2, other);
-  busy.to_node = request(kProduce, 12'000);
-  bench.settle({&busy, &other});
-  REQUIRE(bench.handler.requests.size() == 1);
-  REQUIRE(bench.pauses == 1);
-  REQUIRE_FALSE(busy.wants_read);
-
-  other.to_node = request(kProduce);  // this one was armed before and pauses when it is read
-  bench.settle({&busy, &other});
-  const auto still = bench.handler.requests.size();
-  other.to_node += request(kProduce);
-  bench.settle({&busy, &other});
-  REQUIRE(bench.handler.requests.size() == still);
-  bench.set.resume_paused();
-  REQUIRE_FALSE(busy.wants_read);  // nothing was freed
-
-  while (!bench.handler.requests.empty()) bench.answer("ok");
-  bench.settle({&busy, &other});
-  bench.set.resume_paused();
-  bench.settle({&busy, &other});
-  REQUIRE(busy.wants_read);
-  REQUIRE_FALSE(bench.handler.requests.empty());
-}
-
 TEST_CASE("garbage closes the connection and disturbs no other") {
   FakePeer bad;
   FakePeer good;
@@ -396,7 +367,7 @@ TEST_CASE("replies to a connection that is gone are dropped") {
   bench.answer("too late");
   bench.settle({&peer});
   REQUIRE(peer.from_node.empty());
-  REQUIRE(bench.budget->used() == 0);
+  REQUIRE(bench.budget.used() == 0);
 }
 
 TEST_CASE("a reply that closes takes the connection down with its reason") {

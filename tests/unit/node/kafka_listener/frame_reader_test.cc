@@ -15,12 +15,13 @@ std::vector<std::uint8_t> framed(std::size_t bytes, std::uint8_t fill) {
 }
 
 struct Bench {
-  explicit Bench(std::uint64_t budget_bytes = 1 << 30)
-      : budget(std::make_shared<MemoryBudget>(budget_bytes)) {}
+  explicit Bench(std::uint64_t budget_bytes = 1 << 30) : budget(budget_bytes) {}
 
   /// Feeds `bytes` as a socket would that has `chunk` of them at a time.
   Status feed(ByteView bytes, std::size_t chunk, std::size_t limit = kLimit) {
     while (!bytes.empty()) {
+      if (reader.wants_reservation() && !reader.try_reserve())
+        return fail(ErrorCode::kLimitReached, "no memory");
       std::array<iovec, 2> into;
       const int used = reader.next_buffers(scratch, into);
       std::size_t moved = 0;
@@ -37,7 +38,7 @@ struct Bench {
 
   std::size_t bytes_min = FrameBounds().bytes_min;
   std::shared_ptr<BlockPool> pool = std::make_shared<BlockPool>(16 << 20);
-  std::shared_ptr<MemoryBudget> budget;
+  ClientMemory budget;
   std::vector<std::uint8_t> scratch = std::vector<std::uint8_t>(4096);
   std::deque<SharedBytes> frames;
   FrameReader reader{pool, budget};
@@ -74,7 +75,7 @@ TEST_CASE("frames come out whole however the stream is cut") {
     }
     REQUIRE_FALSE(bench.reader.is_inside_frame());
     bench.frames.clear();
-    REQUIRE(bench.budget->used() == 0);
+    REQUIRE(bench.budget.used() == 0);
   }
 }
 
@@ -83,6 +84,7 @@ TEST_CASE("the body of a large frame is received in place") {
   const auto stream = framed(1 << 20, 7);
   REQUIRE_OK(bench.feed(ByteView(stream).first(4096), 4096));
   std::array<iovec, 2> into;
+  REQUIRE(bench.reader.try_reserve());
   REQUIRE(bench.reader.next_buffers(bench.scratch, into) == 2);
   REQUIRE(into[0].iov_len == stream.size() - 4096);
   const auto* place = static_cast<const std::uint8_t*>(into[0].iov_base);
@@ -101,7 +103,7 @@ TEST_CASE("a stated length is judged before any memory is taken") {
   std::array<std::uint8_t, 4> bytes;
   store_be<std::int32_t>(bytes.data(), 2'147'483'647);
   REQUIRE_ERROR(bench.feed(bytes, 4), ErrorCode::kMessageTooLarge);
-  REQUIRE(bench.budget->used() == 0);
+  REQUIRE(bench.budget.used() == 0);
   REQUIRE(bench.reader.frame_bytes() == 0);
 }
 
@@ -114,36 +116,26 @@ TEST_CASE("the limit itself is allowed, one byte more is not") {
   REQUIRE_ERROR(bad.feed(at_limit, 4096, 65'535), ErrorCode::kMessageTooLarge);
 }
 
-TEST_CASE("memory follows what has arrived, not what was promised") {
+TEST_CASE("a stated length alone reserves nothing") {
   Bench bench;
   const auto stream = framed(64 << 20, 1);
-  REQUIRE_OK(bench.feed(ByteView(stream).first(1 << 20), 4096));
-  REQUIRE(bench.budget->used() == (1 << 20) - 4);
-  std::array<iovec, 2> into;
-  REQUIRE(bench.reader.next_buffers(bench.scratch, into) == 1);
-  REQUIRE(into[0].iov_len <= FrameReader::kFirstBytes);
-  REQUIRE_OK(bench.feed(ByteView(stream).subspan(1 << 20), 1 << 20));
+  REQUIRE_OK(bench.feed(ByteView(stream).first(4), 4096));
+  REQUIRE(bench.budget.used() == 0);
+  REQUIRE_OK(bench.feed(ByteView(stream).subspan(4), 1 << 20));
   REQUIRE(bench.frames.at(0).view()[12'345'678] == 1);
 }
 
-TEST_CASE("above the hard memory limit the frame is refused and everything given back") {
+TEST_CASE("a slice keeps the whole frame in the budget") {
   Bench bench(100'000);
-  const auto stream = framed(300'000, 1);
-  REQUIRE_ERROR(bench.feed(stream, 4096), ErrorCode::kLimitReached);
-  REQUIRE(bench.budget->used() <= 200'000);
-  {
-    const FrameReader gone(std::move(bench.pool), bench.budget);
-  }
-  Bench small(100'000);
-  REQUIRE_OK(small.feed(framed(90'000, 1), 4096));
-  REQUIRE(small.budget->used() == 90'000);
-  const auto slice = small.frames[0].slice(10, 5);
-  small.frames.clear();
-  REQUIRE(small.budget->used() == 90'000);  // the slice keeps the whole frame
+  REQUIRE_OK(bench.feed(framed(65'536, 1), 4096));
+  const auto slice = bench.frames[0].slice(10, 5);
+  bench.frames.clear();
+  REQUIRE(bench.budget.used() == 65'536);
+  REQUIRE_ERROR(bench.feed(framed(65'536, 1), 4096), ErrorCode::kLimitReached);
 }
 
 TEST_CASE("a reader that goes away in the middle of a frame gives its memory back") {
-  auto budget = std::make_shared<MemoryBudget>(1 << 20);
+  const ClientMemory budget(1 << 20);
   {
     Bench bench;
     FrameReader reader(bench.pool, budget);
@@ -151,9 +143,10 @@ TEST_CASE("a reader that goes away in the middle of a frame gives its memory bac
     const auto stream = framed(100'000, 1);
     std::memcpy(bench.scratch.data(), stream.data(), 4096);
     REQUIRE_OK(reader.commit(bench.scratch, 4096, {kLimit}, frames));
-    REQUIRE(budget->used() == 4092);
+    REQUIRE(reader.try_reserve());
+    REQUIRE(budget.used() >= 100'000);
   }
-  REQUIRE(budget->used() == 0);
+  REQUIRE(budget.used() == 0);
 }
 
 TEST_CASE("random bytes never do more than fail") {
