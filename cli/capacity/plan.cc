@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/memory_needs.h"
+
 namespace millrace::cli {
 namespace {
 
@@ -16,6 +18,8 @@ constexpr double kHoursAMonth = 730;
 constexpr double kOtherZones = (kZones - 1.0) / kZones;
 constexpr double kVolumeFillMax = 0.7;
 constexpr double kPageCacheShare = 0.75;
+/// With this much, the budget for requests and responses has its full size.
+constexpr std::uint64_t kProductionMemoryBytesMin = 1 << 30;
 // The throughput and IOPS that the base price of gp3 includes.
 constexpr std::int64_t kIncludedMibps = 125;
 constexpr std::int64_t kIncludedIops = 3000;
@@ -112,6 +116,13 @@ CapacityPlan completed(CapacityPlan plan, const Workload& load, const PlanChoice
   plan.strain = std::max(
       {plan.binding().used / choices.use_max,
        static_cast<double>(plan.needed_gib) / static_cast<double>(plan.volume_gib), share});
+  plan.needed_memory_bytes = std::max(
+      kProductionMemoryBytesMin, needed_memory_bytes(static_cast<std::uint64_t>(
+                                     rounded_up(static_cast<double>(load.partitions) * share))));
+  const double memory_used =
+      static_cast<double>(plan.needed_memory_bytes) / (type.memory_gib * kGiB);
+  plan.lacks_memory = memory_used > 1;
+  plan.strain = std::max(plan.strain, memory_used);
   plan.page_cache_seconds =
       type.memory_gib * kGiB * kPageCacheShare / (load.bytes_per_second * share);
   const double intake =

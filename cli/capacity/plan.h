@@ -74,6 +74,8 @@ struct CapacityPlan {
   std::vector<IngressLimit> limits;
   /// The largest ratio of what is needed to what may be used; up to 1 the plan fits.
   double strain = 0;
+  std::uint64_t needed_memory_bytes = 0;  // of each node
+  bool lacks_memory = false;
   double page_cache_seconds = 0;
   /// The time to copy all data of a node during the mean load; nothing if no bandwidth is left.
   std::optional<double> rebuild_seconds;

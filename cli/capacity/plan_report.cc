@@ -38,6 +38,7 @@ Json plan_json(const Workload& load, const CapacityPlan& plan, const Prices& pri
           {"volume_gib", plan.volume_gib},
           {"volume_mibps", plan.volume_mibps},
           {"volume_iops", plan.volume_iops},
+          {"needed_memory_bytes", plan.needed_memory_bytes},
           {"bytes_per_second", std::llround(load.bytes_per_second)},
           {"retained_bytes", std::llround(load.retained_bytes)},
           {"limits", std::move(limits)},
@@ -72,8 +73,10 @@ std::vector<std::string> plan_lines(const Workload& load, const CapacityPlan& pl
                   load.bytes_per_second / 1e6, load.peak_bytes_per_second / 1e6,
                   load.consumer_groups, bytes_text(std::llround(load.retained_bytes)),
                   load.replication),
-      fmt::format("memory:    consumers more than {} behind read from the disks",
-                  rough_time(plan.page_cache_seconds)),
+      fmt::format(
+          "memory:    each node needs {}; consumers more than {} behind read from the disks",
+          bytes_text(static_cast<std::int64_t>(plan.needed_memory_bytes)),
+          rough_time(plan.page_cache_seconds)),
       "recovery:  a new machine takes over the volume; a lost volume " +
           (plan.rebuild_seconds ? "is copied again in " + rough_time(*plan.rebuild_seconds)
                                 : "cannot be copied again"),
@@ -130,6 +133,9 @@ Problem why_it_does_not_fit(const Workload& load, const CapacityPlan& plan) {
   auto why = fmt::format("the peak takes {:.0f} % of the limit {}", 100 * plan.binding().used,
                          plan.binding().name);
   if (plan.rebuilds_too_slowly) why = "copying a lost volume takes longer than --rebuild-within";
+  if (plan.lacks_memory)
+    why = "each node needs " + bytes_text(static_cast<std::int64_t>(plan.needed_memory_bytes)) +
+          " of memory";
   if (plan.needed_gib > plan.volume_gib)
     why = fmt::format("each volume needs {} GiB", plan.needed_gib);
   if (load.replication > plan.nodes)
@@ -151,6 +157,8 @@ Shape plan_shape() {
                  {"volume_gib", kInteger, "size of each node's gp3 volume"},
                  {"volume_mibps", kInteger, "its throughput"},
                  {"volume_iops", kInteger, "its IOPS"},
+                 {"needed_memory_bytes", kInteger,
+                  "the memory limit that each node needs, without the page cache"},
                  {"bytes_per_second", kInteger, "mean ingress, compressed"},
                  {"retained_bytes", kInteger, "what retention keeps, counted once"},
                  {"limits",
