@@ -43,7 +43,7 @@ class MemoryBudget {
   std::atomic<std::uint64_t> refused_ = 0;
 };
 
-/// Bytes that count against a budget until this object is destroyed.
+/// Bytes that count against a budget until this object is destroyed. The budget may be null.
 class MemoryCharge {
  public:
   MemoryCharge() = default;
@@ -61,7 +61,7 @@ class MemoryCharge {
 
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
   void resize(std::uint64_t bytes) {
-    if (bytes != bytes_)
+    if (budget_ && bytes != bytes_)
       budget_->used_.fetch_add(bytes - std::exchange(bytes_, bytes), std::memory_order_relaxed);
   }
 

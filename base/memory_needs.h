@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 
 namespace millrace {
@@ -11,7 +12,7 @@ inline constexpr std::uint64_t kNodeMemoryBytesMin = 128 << 20;
 /// so each replica needs several times what it holds itself.
 constexpr std::uint64_t needed_memory_bytes(std::uint64_t replicas) {
   constexpr std::uint64_t kBytesPerReplica = 64 << 10;
-  return kNodeMemoryBytesMin + replicas * kBytesPerReplica;
+  return std::max(kNodeMemoryBytesMin, kNodeMemoryBytesMin / 2 + replicas * kBytesPerReplica);
 }
 
 }  // namespace millrace

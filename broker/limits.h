@@ -21,6 +21,12 @@ inline constexpr std::size_t kFetchResponseBytes = 1 << 20;
 /// kScarceFetchBytes. Consumers that stop reading thus get less and less of it.
 inline constexpr std::uint64_t kFetchMemoryParts = 8;
 inline constexpr std::uint64_t kScarceFetchBytes = 128 << 10;
+/// A fetch that has no more than this left to read needs no free memory, so consumers that are up
+/// to date never wait.
+inline constexpr std::uint64_t kSmallFetchBytes = 16 << 10;
+/// The memory that a request in progress takes for each partition, beside the records, as measured.
+inline constexpr std::uint64_t kAppendStateBytes = 1024;
+inline constexpr std::uint64_t kFetchStateBytes = 640;
 /// How long a fetch waits for memory before it responds without records, well within the clients'
 /// request timeouts, and how often it checks.
 inline constexpr std::chrono::seconds kFetchMemoryWaitMax{5};
@@ -38,9 +44,10 @@ inline constexpr std::chrono::seconds kIndexIdleTime{60};
 /// The minimum interval between a shard's requests to the allocator to return the memory of
 /// released indexes to the operating system.
 inline constexpr std::chrono::seconds kMemoryReturnInterval{10};
-/// Fetches of one shard that wait for data. A further fetch returns at once with the available
-/// data.
+/// Fetches of one shard that wait for data. A further fetch returns the available data after
+/// kUnwatchedFetchDelay, so that its client does not spin.
 inline constexpr std::size_t kWaitingFetchesMax = 50'000;
+inline constexpr std::chrono::milliseconds kUnwatchedFetchDelay{200};
 /// Requests that one shard handles at a time. A further request has its connection closed.
 inline constexpr std::size_t kPendingRequestsMax = 200'000;
 /// max.incremental.fetch.session.cache.slots of one shard.

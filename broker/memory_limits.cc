@@ -30,6 +30,8 @@ MemoryLimits::MemoryLimits(const Settings& settings, std::size_t shard_count) {
   group_bytes_ = bytes_of("millrace.groups.bytes") / shard_count;
 }
 
+// Each function first divides the memory limit by the share that resource-limits.md names.
+
 /// Above what the budget of requests admits, so that producers wait there instead of failing here.
 std::uint64_t MemoryLimits::unwritten_bytes() const {
   return std::min(kUnwrittenBytesMax, node_bytes_ / 2);

@@ -62,6 +62,10 @@ struct ShardConfig {
   std::function<std::vector<NodeLink>()> links = nullptr;
   /// For the records in the responses of all shards; null: no limit.
   std::shared_ptr<MemoryBudget> record_memory = nullptr;
+  /// For the state of Produce and Fetch requests in progress. The shell starts none while they are
+  /// used up.
+  std::shared_ptr<MemoryBudget> append_memory = nullptr;
+  std::shared_ptr<MemoryBudget> fetch_memory = nullptr;
 };
 
 /// Counted since the start, by topic name where it says so. Read by node for /metrics.

@@ -96,6 +96,11 @@ void ProducerState::make_room() {
   if (chosen != nullptr) evict(chosen->id);
 }
 
+void ProducerState::set_producers_max(std::uint32_t producers_max) {
+  producers_max_ = producers_max;
+  while (producers_.size() > std::max<std::size_t>(producers_max, open_.size())) make_room();
+}
+
 void ProducerState::evict(ProducerId producer) {
   forget(producers_.find(producer));
   ++eviction_count_;

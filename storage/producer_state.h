@@ -117,6 +117,8 @@ class ProducerState {
   /// Forgets the producers whose open transaction has no batch at or above `offset`.
   void forget_transactions_below(Offset offset);
 
+  /// Evicts the producers above the new limit. Requires: producers_max > 0.
+  void set_producers_max(std::uint32_t producers_max);
   /// Requires: the producer is among new_producers() or established_producers().
   void evict(ProducerId producer);
   [[nodiscard]] std::uint64_t eviction_count() const { return eviction_count_; }

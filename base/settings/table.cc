@@ -47,7 +47,7 @@ constexpr SettingSpec kSettings[] = {
   {"socket.listen.backlog.size", kInt, "50", kNode, kNoEffect, "Connections that wait to be accepted.", kFromOne},
   {"queued.max.requests", kInt, "500", kNode, kNoEffect, "Requests that wait; here bytes bound them, see millrace.inflight.bytes.", kFromOne},
   {"queued.max.request.bytes", kLong, "-1", kNode, kNoEffect, "Bytes of requests that wait; see millrace.inflight.bytes.", kFromMinusOne},
-  {"max.connections", kInt, "0", kCluster, kWorks, "Connections at a time; 0: as many as the limit of open files allows. Can begin with listener.name.NAME. to limit one listener.", kFromZero, "", "2147483647"},
+  {"max.connections", kInt, "0", kCluster, kWorks, "Connections at a time; 0: as many as the limit of open files allows, and at most one for each 128 KiB of millrace.memory.bytes. Can begin with listener.name.NAME. to limit one listener.", kFromZero, "", "2147483647"},
   {"max.connections.per.ip", kInt, "2147483647", kCluster, kWorks, "Connections at a time from one address. With 0 in the node's file, only the addresses in max.connections.per.ip.overrides can connect.", kFromZero},
   {"max.connections.per.ip.overrides", kString, "", kCluster, kWorks, "Other values of max.connections.per.ip for single addresses: ADDRESS:COUNT,... An entry with a host name is skipped with a warning."},
   {"max.connection.creation.rate", kInt, "2147483647", kCluster, kWorks, "New connections per second; further ones wait to be accepted. Can begin with listener.name.NAME. to limit one listener.", kFromZero},

@@ -60,7 +60,8 @@ Result<ScannedKeys> scan_keys(storage::FileSystem& files, const KeyScan& scan,
   }
   std::erase_if(scanned.keys, [&](const KeyAtOffset& key) { return key.offset >= scan.end; });
   // Compaction may have left no record at the last offsets of the range.
-  if (has_passed_end || read.bytes.empty() || read.next_position >= scan.read.end)
+  if (has_passed_end || read.bytes.empty() ||
+      (read.next_position >= scan.read.end && !scan.read.ends_early))
     scanned.end = scan.end;
   return scanned;
 }

@@ -22,6 +22,12 @@ std::uint64_t memory_of(const std::vector<std::string>& names) {
   return bytes;
 }
 
+std::uint64_t memory_of_offset(const Group* group, const NamedPartition& partition) {
+  if (group == nullptr) return 0;
+  const auto found = group->offsets.find(partition);
+  return found == group->offsets.end() ? 0 : memory_of(partition, found->second);
+}
+
 /// Returns the memory of the member with its subscription; 0 if the group has no such member.
 std::uint64_t memory_of_member(const Group& group, const std::string& id) {
   const auto with_protocols = [](const auto& protocols) {
@@ -39,8 +45,8 @@ std::uint64_t memory_of_member(const Group& group, const std::string& id) {
   return group.members.contains(id) ? with_protocols(group.members.at(id).protocols) : 0;
 }
 
-/// A member may double its size without a check, because a subscription varies with the partitions
-/// that it owns.
+/// An entry may double its size without a check, because a subscription varies with the partitions
+/// that its member owns.
 std::uint64_t growth_from(std::uint64_t before, std::uint64_t after) {
   return after > 2 * before ? after - before : 0;
 }
@@ -62,8 +68,7 @@ std::uint64_t growth_in(const Group* group, const Request& request) {
     return subscribes ? member_growth(request.member_id, bytes) : 0;
   } else if constexpr (requires { request.offsets; }) {
     for (const auto& [partition, committed] : request.offsets) {
-      if (group == nullptr || !group->offsets.contains(partition))
-        bytes += memory_of(partition, committed);
+      bytes += growth_from(memory_of_offset(group, partition), memory_of(partition, committed));
     }
   }
   return bytes;
@@ -75,6 +80,8 @@ std::uint64_t memory_of(const Group& group) {
   std::uint64_t bytes =
       kGroupEntryBytes + 2 * group.id.size() + group.pending_members.size() * kMemberEntryBytes;
   for (const auto& [partition, committed] : group.offsets) bytes += memory_of(partition, committed);
+  for (const NamedPartition& partition : group.pending.partitions())
+    bytes += memory_of(partition, group.pending.newest(partition));
   for (const auto& [id, member] : group.members)
     bytes += memory_of_member(group, id) + member.assignment.size();
   if (group.share) {

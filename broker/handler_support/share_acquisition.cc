@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "broker/limits.h"
+
 namespace millrace::broker {
 
 ShareAcquisition::ShareAcquisition(HandlerContext& context, Token token, ShareMemberId who,
@@ -51,6 +53,8 @@ void ShareAcquisition::advance(HandlerContext& context) {
     if (!may_wait_) end(context, false);
     return;
   }
+  // A request that may still wait is asked again at once after a read without memory.
+  if (may_wait_) budget_.awaits_memory_until = context.now().mono + kFetchMemoryWaitMax;
   const ShardIndex owner = context.owner_of(to_ask_.front().front());
   context.send_to_shard(owner, AcquireRequest{context.reply_address(token_), who_,
                                               std::move(to_ask_.front()), budget_});

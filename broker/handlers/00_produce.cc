@@ -332,6 +332,9 @@ void start_produce(HandlerContext& context, Call call, ProduceRequest request) {
   const Token token = context.pending().next_token();
   const ConnectionId connection = call.id.connection;
   auto producing = std::make_unique<PendingProduce>(std::move(call), request.acks);
+  std::uint64_t batches = 0;
+  for (const auto& topic : request.topic_data) batches += topic.partition_data.size();
+  producing->set_charge({context.config().append_memory, batches * kAppendStateBytes});
   Gate gate(context, producing->call(), request);
   for (const auto& asked : request.topic_data) {
     producing->add_topic(asked);

@@ -31,6 +31,23 @@ std::size_t bytes_with_records(const PartitionFetchResult& part) {
   return part.has_only_empty_batch ? 0 : part.records.size();
 }
 
+/// The response of a fetch that may not wait for records. Encoded, it takes far less memory than
+/// the fetch.
+class DelayedFetchResponse final : public PendingRequest {
+ public:
+  DelayedFetchResponse(const Call& call, const FetchResponse& response)
+      : PendingRequest(call),
+        frame_(kafka::encode_response(call.correlation_id, call.version, response)) {}
+
+  bool on_deadline(HandlerContext& context) override {
+    context.send_frame(call_, std::move(frame_), false);
+    return true;
+  }
+
+ private:
+  Result<BytesChain> frame_;
+};
+
 /// States: kReading until every owner has answered; then answered, or kWaiting until a watch fires
 /// (back to kReading) or the deadline comes (answered, after one more reading where something may
 /// have been overlooked).
@@ -54,6 +71,7 @@ class PendingFetch final : public PendingRequest {
   /// Begins to read. True when there is nobody to ask.
   bool read(HandlerContext& context) {
     state_ = State::kReading;
+    set_charge({context.config().fetch_memory, scope_.slots.size() * kFetchStateBytes});
     std::map<ShardIndex, ShardFetchRequest> asks;
     std::optional<ShardIndex> first_owner;
     for (const std::size_t slot : order()) {
@@ -104,11 +122,10 @@ class PendingFetch final : public PendingRequest {
     if (!withheld_ && (withheld_ = withheld_slot())) return read(context);
     cut_to_limit();
     withheld_.reset();
-    if (is_enough() || context.now().mono >= deadline_ || !watch(context)) {
-      reply(context);
-      return true;
-    }
-    return false;
+    const bool is_due = is_enough() || context.now().mono >= deadline_;
+    if (!is_due && watch(context)) return false;
+    reply(context, /*is_early=*/!is_due);
+    return true;
   }
 
   bool on_response(HandlerContext& context, WatchFired& /*fired*/) {
@@ -138,7 +155,7 @@ class PendingFetch final : public PendingRequest {
       context.send_to_shard(owner, ShardFetchCancel{context.reply_address(token_)});
   }
 
-  void reply(HandlerContext& context);
+  void reply(HandlerContext& context, bool is_early = false);
   /// Nothing to wait for: an error or an empty request answers at once, and so does a partition
   /// that has more than its part of an answer may take.
   [[nodiscard]] bool is_enough() const {
@@ -166,8 +183,7 @@ class PendingFetch final : public PendingRequest {
   /// A session sees to it by its own order.
   [[nodiscard]] std::size_t first_slot() const {
     constexpr std::uint64_t kSpread = 0x9E3779B97F4A7C15;  // 2^64 by the golden ratio
-    const bool is_cut_by_client = bytes_min_ > 1 || has_small_client_limit_;
-    if (scope_.session_id != 0 || is_cut_by_client) return 0;
+    if (scope_.session_id != 0 || has_small_client_limit_) return 0;
     return static_cast<std::size_t>((token_ * kSpread >> 32) % scope_.slots.size());
   }
   /// Slots as they are filled.
@@ -212,6 +228,7 @@ class PendingFetch final : public PendingRequest {
     context.counters().waiting_fetch_partitions += responses_.size();
     ++context.counters().pending_fetch;
     state_ = State::kWaiting;
+    set_charge({});  // it counts among the waiting partitions instead
     std::uint64_t bytes = 0;
     std::map<ShardIndex, WatchRequest> watches;
     for (std::size_t slot = 0; slot < responses_.size(); ++slot) {
@@ -306,7 +323,7 @@ void PendingFetch::count(HandlerContext& context, const FetchSlot& slot,
                          : by_rack.other) += data.records->size();
 }
 
-void PendingFetch::reply(HandlerContext& context) {
+void PendingFetch::reply(HandlerContext& context, bool is_early) {
   FetchResponse response;
   response.error_code = scope_.error;
   response.session_id = scope_.session_id;
@@ -338,7 +355,10 @@ void PendingFetch::reply(HandlerContext& context) {
     response.responses.back().partitions.push_back(std::move(data));
   }
   charge_fetched_bytes(context, call_, record_bytes);
-  context.reply(call_, response);
+  if (!is_early || has_records) return context.reply(call_, response);
+  context.pending().add(context.pending().next_token(),
+                        std::make_unique<DelayedFetchResponse>(call_, response),
+                        std::min(deadline_, context.now().mono + kUnwatchedFetchDelay));
 }
 
 /// A replica of Kafka's own protocol: ours replicate between nodes, on another port.

@@ -30,10 +30,10 @@ BytesChain with_charge(BytesChain records, MemoryCharge charge) {
 
 /// Returns whether there is memory for another read. Before the first, it limits the response to a
 /// share of what is free.
-bool FetchJob::try_admit() {
-  if (!budget_) return true;
+bool FetchJob::try_admit(const storage::ReadPlan& plan) {
+  if (!budget_ || memory_bytes_ + (plan.end - plan.position) <= kSmallFetchBytes) return true;
   if (is_behind_others_ || !budget_->try_admit()) return false;
-  if (bytes_ == 0)
+  if (bytes_ <= kSmallFetchBytes)
     request_.max_bytes = std::min(
         request_.max_bytes, std::max(kScarceFetchBytes, budget_->available() / kFetchMemoryParts));
   return true;
@@ -68,7 +68,7 @@ std::optional<storage::ReadPlan> FetchJob::run(const Find& find, storage::ReadMe
       ++next_;
       continue;
     }
-    if (!try_admit()) {
+    if (!try_admit(*start.plan)) {
       awaits_memory_ = bytes_ == 0 && request_.memory == FetchMemory::kAwaited;
       if (awaits_memory_) return std::nullopt;
       full_ = true;
@@ -96,7 +96,9 @@ void FetchJob::on_read(const Find& find, Result<storage::ReadResult> read) {
     return;  // run() plans again
   if (read && read->loaded) partition->replica().log->install(*start.plan, read->loaded);
   // Many disk reads may have been admitted together. These records are in the page cache now.
-  if (read && budget_ && budget_->used() >= budget_->limit() + budget_->limit() / 4) return;
+  if (read && budget_ && read->memory_bytes > kSmallFetchBytes &&
+      budget_->used() >= budget_->limit() + budget_->limit() / 4)
+    return;
   take(*partition, std::move(start), std::move(read));
 }
 
@@ -135,6 +137,7 @@ void FetchJob::take(Partition& partition, PlannedRead start, Result<storage::Rea
     if (request_.hides_empty_batches && read->has_empty_batch && !hide_empty_batches(*read, part))
       return;
     bytes_ += read->bytes.size();
+    memory_bytes_ += read->memory_bytes;
     // A planned read is empty if the next batch does not fit.
     full_ = bytes_ > 0 && (read->bytes.empty() || left() < request_.max_bytes / kFullParts);
     if (request_.read_committed && !planted(Bug::kAbortedNotListed))

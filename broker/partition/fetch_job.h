@@ -56,7 +56,7 @@ class FetchJob {
   /// Adds the read to the response and advances to the next partition, unless this partition has to
   /// be read again from a later offset.
   void take(Partition& partition, PlannedRead start, Result<storage::ReadResult> read);
-  bool try_admit();
+  bool try_admit(const storage::ReadPlan& plan);
   bool hide_empty_batches(storage::ReadResult& read, PartitionFetchResult& part);
 
   ShardFetchRequest request_;
@@ -67,7 +67,8 @@ class FetchJob {
   std::vector<ReadFailure> unreadable_;
   std::size_t next_ = 0;
   std::size_t bytes_ = 0;
-  bool full_ = false;  // the rest of max_bytes is too small to try another read
+  std::size_t memory_bytes_ = 0;  // of the blocks that hold them
+  bool full_ = false;             // the rest of max_bytes is too small to try another read
   std::optional<PlannedRead> waiting_;
 };
 

@@ -41,9 +41,12 @@ void IndexCache::count(Partition& partition) {
 void IndexCache::enforce_budget(const Partitions& partitions, MonotonicTime now) {
   if (bytes_ <= budget_) return;
   const bool may_save = now >= next_save_;
+  // The tails alone may exceed the budget, and not every load should visit all partitions then.
+  if (!may_save && bytes_ <= bytes_after_enforcing_ + budget_ / 8) return;
   if (may_save) next_save_ = now + kIndexSaveInterval;
   shrink_active(partitions, may_save);
   release_loaded(partitions);
+  bytes_after_enforcing_ = bytes_;
 }
 
 void IndexCache::shrink_active(const Partitions& partitions, bool may_save) {
@@ -78,9 +81,12 @@ void IndexCache::release_loaded(const Partitions& partitions) {
   }
   std::ranges::sort(loaded, std::greater<>(),
                     [](const auto& each) { return each.first.idle_seconds; });
+  std::uint64_t loaded_bytes = 0;
+  for (const auto& [index, partition] : loaded) loaded_bytes += index.bytes;
   for (const auto& [index, partition] : loaded) {
     // Leaves room for further indexes, so that not every load visits all partitions.
-    if (bytes_ <= budget_ - budget_ / 4) return;
+    if (bytes_ <= budget_ - budget_ / 4 || loaded_bytes <= budget_ / 4) return;
+    loaded_bytes -= index.bytes;
     partition->replica().log->release_index(index.segment_base);
     count(*partition);
   }

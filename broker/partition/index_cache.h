@@ -40,6 +40,7 @@ class IndexCache {
 
   std::uint64_t budget_ = UINT64_MAX;
   std::uint64_t bytes_ = 0;
+  std::uint64_t bytes_after_enforcing_ = 0;
   std::uint64_t released_bytes_ = 0;
   MonotonicTime next_return_;
   MonotonicTime next_save_;

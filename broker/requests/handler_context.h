@@ -100,11 +100,11 @@ class HandlerContext {
   void reply_nothing(const Call& call) { send_reply(call, {Reply::Kind::kNone, {}, {}}); }
   /// Closes the connection without a response; `reason` goes to the log.
   void close(const Call& call, std::string reason);
+  void send_frame(const Call& call, Result<BytesChain> frame, bool is_last);
   void send_reply(const Call& call, Reply reply);
 
  private:
   [[nodiscard]] std::int32_t throttle_time_ms(const ClientQuota& quota) const;
-  void send_frame(const Call& call, Result<BytesChain> frame, bool is_last);
 
   ShardContext& shard_;
   const std::span<const ApiEntry> apis_;

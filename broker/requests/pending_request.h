@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "base/memory_budget.h"
 #include "broker/any_response.h"
 #include "broker/requests/call.h"
 
@@ -37,9 +38,14 @@ class PendingRequest {
   virtual void on_abandoned(HandlerContext& /*context*/) {}
 
   [[nodiscard]] const Call& call() const { return call_; }
+  /// Keeps the charge for the request's state, in place of an earlier one.
+  void set_charge(MemoryCharge charge) { charge_ = std::move(charge); }
 
  protected:
   Call call_;
+
+ private:
+  MemoryCharge charge_;
 };
 
 /// A pending request that receives responses of one type.

@@ -76,6 +76,8 @@ struct ShareFetchBudget {
   std::int64_t bytes = 0;
   bool is_strict = false;
   bool has_records = false;
+  /// No read begins to wait for memory after this, or the waits of many partitions would add up.
+  MonotonicTime awaits_memory_until = MonotonicTime::max();
 
   [[nodiscard]] bool is_spent() const { return records <= 0 || bytes <= 0; }
 };

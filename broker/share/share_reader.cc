@@ -90,7 +90,9 @@ void ShareReader::read(Job& job, Offset from) {
   request.parts.push_back({0, id_, leader_epoch_, kNoLeaderEpoch, from, request.max_bytes});
   request.first_batch_bytes_max = job.budget.has_records ? bytes_left : SIZE_MAX;
   request.read_committed = config_.is_read_committed;
-  request.memory = job.budget.has_records ? FetchMemory::kIfFree : FetchMemory::kAwaited;
+  request.memory = job.budget.has_records || shard_.now.mono >= job.budget.awaits_memory_until
+                       ? FetchMemory::kIfFree
+                       : FetchMemory::kAwaited;
   read_request_ = request.reply_to;
   shard_.output.send(shard_.index, std::move(request));
 }

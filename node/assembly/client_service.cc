@@ -165,7 +165,9 @@ void ClientService::make_shards(const Options& options) {
           return listener_->client_quotas().top_clients(count, around_.clock.now());
         },
         [this] { return member_.links(); },
-        listener_options_.memory.records};
+        listener_options_.memory[MemoryUse::kRecords],
+        listener_options_.memory[MemoryUse::kAppends],
+        listener_options_.memory[MemoryUse::kFetches]};
     shards_.push_back(std::make_unique<ShardHost>(broker::ShardIndex(static_cast<std::uint16_t>(i)),
                                                   shard, *loops_[i], around_.clock, around_.pool,
                                                   around_.files, read_throttle_));

@@ -35,7 +35,7 @@ void lower_budgets(NodeConfig& config) {
                            Budget{"log.cleaner.dedupe.buffer.size", 16},
                            Budget{"millrace.conditions.index.bytes", 16, config.loops},
                            Budget{"millrace.journal.bytes", 4, 2}};
-  std::vector<const char*> raised;
+  std::vector<std::string> raised;
   double excess = 0;
   for (const auto& [setting, parts, copies] : budgets) {
     const std::uint64_t share = config.memory_bytes / parts / copies;
@@ -45,7 +45,7 @@ void lower_budgets(NodeConfig& config) {
       set_default(config.settings, setting, share);
       continue;
     }
-    raised.push_back(setting);
+    raised.push_back(fmt::format("{} (its share is {})", setting, share));
     excess += static_cast<double>(value - share) * static_cast<double>(copies);
   }
   if (excess <= static_cast<double>(config.memory_bytes) / 4) return;
@@ -72,7 +72,7 @@ Status apply_machine_limits(const MachineLimits& machine, NodeConfig& config) {
   if (config.memory_bytes > machine.memory_bytes) {
     config.warnings.push_back(fmt::format(
         "the container or machine has {} bytes of memory, but the node may use {} ({}, at least "
-        "{}), and may be killed under load; give it more memory",
+        "{}), and may be killed under load; give it more memory, or lower the setting",
         machine.memory_bytes, config.memory_bytes, kMemorySetting, kNodeMemoryBytesMin));
   }
   config.loops = unsigned_setting(config.settings, "millrace.loops");

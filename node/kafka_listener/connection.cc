@@ -23,8 +23,17 @@ bool overlaps_with_itself(std::optional<kafka::ApiKey> api) {
   return api == kafka::ApiKey::kProduce || api == kafka::ApiKey::kOffsetCommit;
 }
 
-/// Whether the response may be far larger than the request. A fetch waits for its memory in the
-/// shard.
+/// A sender is prompt if its last large request arrived within this time, or this one is so small.
+constexpr std::chrono::seconds kPromptTime{1};
+constexpr std::size_t kPromptBytes = 128 << 10;
+/// The large responses that may be in the making at once, before their sizes are known.
+constexpr std::uint64_t kUnsizedResponsesMax = 32;
+
+bool is_fetch(std::optional<kafka::ApiKey> api) {
+  return api == kafka::ApiKey::kFetch || api == kafka::ApiKey::kShareFetch;
+}
+
+/// Whether the response may be far larger than the request.
 bool has_large_response(std::optional<kafka::ApiKey> api) {
   using enum kafka::ApiKey;
   constexpr std::array kLarge{kMetadata,
@@ -46,6 +55,13 @@ bool has_large_response(std::optional<kafka::ApiKey> api) {
   return api && std::ranges::count(kLarge, *api) > 0;
 }
 
+/// The budget that must have room before such a request starts.
+std::optional<MemoryUse> memory_use_of(std::optional<kafka::ApiKey> api) {
+  if (api == kafka::ApiKey::kProduce) return MemoryUse::kAppends;
+  if (is_fetch(api)) return MemoryUse::kFetches;
+  return has_large_response(api) ? std::optional(MemoryUse::kResponses) : std::nullopt;
+}
+
 }  // namespace
 
 Connection::Connection(broker::ConnectionId id, std::unique_ptr<ByteStream> stream,
@@ -56,7 +72,7 @@ Connection::Connection(broker::ConnectionId id, std::unique_ptr<ByteStream> stre
       host_(host),
       reader_(std::move(pool), host.memory()),
       quota_(host.quotas()),
-      reply_charge_(host.memory().responses, 0),
+      reply_charge_(host.memory()[reply_use_], 0),
       context_(std::move(context)),
       opened_at_(host.now()),
       last_activity_(opened_at_) {
@@ -88,8 +104,8 @@ void Connection::on_readable() {
 
 /// How much was received, or 0 when there is no more now.
 std::size_t Connection::read_once() {
-  if (reader_.wants_reservation() && !host_.has_waiters(MemoryNeed::kRequest))
-    reader_.try_reserve();
+  if (reader_.wants_reservation() && may_reserve()) try_reserve();
+  const bool was_reserved = reader_.reservation().has_value();
   const auto scratch = host_.scratch();
   std::array<iovec, 2> buffers;
   const int used = reader_.next_buffers(scratch, buffers);
@@ -120,6 +136,8 @@ std::size_t Connection::read_once() {
     return 0;
   }
   received_at_ = last_activity_ = host_.now();
+  if (was_reserved)
+    is_prompt_ = !reader_.reservation() && received_at_ - reserved_at_ <= kPromptTime;
   quota_.add_request_time(received_at_ - began);
   if (waiting_.size() != frames_before || !reader_.is_inside_frame()) receiving_.end();
   if (reader_.is_inside_frame()) receiving_.begin(last_activity_);
@@ -139,10 +157,11 @@ FrameBounds Connection::frame_bounds() const {
 
 void Connection::dispatch() {
   while (!closed_ && !draining_ && !waiting_.empty() && may_dispatch(waiting_.front()) &&
-         try_admit_response(waiting_.front())) {
+         try_admit(waiting_.front())) {
     const MonotonicTime began = host_.now();
-    // Requests that wait for a quota must leave most of the memory to the other clients.
-    const bool may_hold = host_.memory().requests->used() < host_.memory().requests->limit() / 2;
+    // Requests that wait for a quota must leave memory to the other clients.
+    const MemoryBudget& requests = *host_.memory()[MemoryUse::kRequests];
+    const bool may_hold = requests.used() < requests.limit() / 4 * 3;
     if (context_.is_authenticated &&
         !quota_.admit(waiting_.front().view(), context_.principal, may_hold, began))
       return;
@@ -150,6 +169,7 @@ void Connection::dispatch() {
     waiting_.pop_front();
     last_api_ = api_of(frame);
     const auto sequence = replies_.open(frame.size());
+    update_reply_charge();
     timer_.on_dispatch(frame.view(), received_at_, began);
     host_.handler().on_request({id_, sequence}, context_, std::move(frame));
     const MonotonicTime handled = host_.now();
@@ -164,26 +184,69 @@ bool Connection::may_dispatch(const SharedBytes& frame) const {
   const auto api = api_of(frame);
   if (replies_.unanswered() > 0 && (api != last_api_ || !overlaps_with_itself(api))) return false;
   const auto& limits = host_.limits();
-  return api != kafka::ApiKey::kFetch && api != kafka::ApiKey::kShareFetch &&
-         replies_.in_flight() < limits.in_flight_requests_max &&
+  return !is_fetch(api) && replies_.in_flight() < limits.in_flight_requests_max &&
          replies_.request_bytes() + frame.size() <= limits.in_flight_bytes_max &&
          replies_.unwritten_bytes() < limits.in_flight_bytes_max;
 }
 
-bool Connection::try_admit_response(const SharedBytes& frame) {
-  if (awaits_response_memory_) return false;
-  if (!has_large_response(api_of(frame)) || host_.memory().responses->try_admit()) return true;
-  awaits_response_memory_ = true;
-  host_.resume_later(*this, MemoryNeed::kResponse);
+bool Connection::try_admit(const SharedBytes& frame) {
+  if (awaited_) return false;
+  const auto use = memory_use_of(api_of(frame));
+  if (!use || std::exchange(is_admitted_, false) ||
+      (!host_.has_waiters(*use) && host_.memory()[*use]->try_admit()))
+    return true;
+  await(*use);
   return false;
+}
+
+void Connection::await(MemoryUse use) {
+  awaited_ = use;
+  host_.resume_later(*this, use);
+}
+
+void Connection::update_reply_charge() {
+  const MemoryUse use = is_fetch(last_api_) ? MemoryUse::kFetches : MemoryUse::kResponses;
+  if (reply_charge_.bytes() == 0 && std::exchange(reply_use_, use) != use)
+    reply_charge_ = {host_.memory()[use], 0};
+  // Metadata is made at once, unless it waits for a new topic.
+  const bool is_unsized = replies_.unanswered() > 0 && last_api_ != kafka::ApiKey::kMetadata &&
+                          memory_use_of(last_api_) == MemoryUse::kResponses;
+  reply_charge_.resize(replies_.uncharged_bytes() +
+                       (is_unsized ? host_.memory()[use]->limit() / kUnsizedResponsesMax : 0));
+}
+
+/// A request would hold its memory for long behind a fetch that waits, or a response that is not
+/// read.
+bool Connection::may_reserve() const {
+  return !write_armed_ && (replies_.unanswered() == 0 || overlaps_with_itself(last_api_));
+}
+
+MemoryUse Connection::request_queue() const {
+  const std::size_t bytes = reader_.frame_bytes();
+  const bool is_prompt = (is_prompt_ || bytes <= kPromptBytes) &&
+                         bytes <= host_.memory()[MemoryUse::kPromptRequests]->limit() / 2;
+  return is_prompt ? MemoryUse::kPromptRequests : MemoryUse::kRequests;
+}
+
+/// A sender that may be slow leaves half of the budget for prompt requests free.
+bool Connection::try_reserve() {
+  const auto reserve_in = [&](MemoryUse use) {
+    return (awaited_ == use || !host_.has_waiters(use)) && reader_.try_reserve(use);
+  };
+  const MemoryBudget& prompt = *host_.memory()[MemoryUse::kPromptRequests];
+  const bool may_use_prompt = request_queue() == MemoryUse::kPromptRequests ||
+                              prompt.used() + reader_.frame_bytes() <= prompt.limit() / 2;
+  reserved_at_ = host_.now();
+  return reserve_in(MemoryUse::kRequests) ||
+         (may_use_prompt && reserve_in(MemoryUse::kPromptRequests));
 }
 
 /// While the memory for requests is used up, a connection has one request at a time.
 bool Connection::may_read() const {
   return !draining_ && waiting_.empty() && !quota_.throttled_until() &&
          !reader_.needs_reservation() &&
-         (reader_.has_reservation() || replies_.in_flight() == 0 ||
-          host_.memory().requests->available() > 0);
+         (reader_.reservation() || replies_.in_flight() == 0 ||
+          host_.memory()[MemoryUse::kRequests]->available() > 0);
 }
 
 void Connection::continue_reading() {
@@ -194,11 +257,11 @@ void Connection::continue_reading() {
     return;
   }
   if (read_armed_) return;
+  if (waiting_.empty() && reader_.needs_reservation() && !awaited_ && may_reserve() &&
+      !try_reserve())
+    await(request_queue());
   if (!may_read()) {
     receiving_.end();  // it is us who keep the client waiting
-    if (waiting_.empty() && reader_.needs_reservation() &&
-        !std::exchange(awaits_request_memory_, true))
-      host_.resume_later(*this, MemoryNeed::kRequest);
     return;
   }
   if (reader_.is_inside_frame()) {
@@ -209,15 +272,12 @@ void Connection::continue_reading() {
   stream_->wait_readable();
 }
 
-bool Connection::try_resume(MemoryNeed need) {
-  if (need == MemoryNeed::kRequest) {
-    if (!draining_ && !reader_.try_reserve()) return false;
-    awaits_request_memory_ = false;
-  } else {
-    if (!host_.memory().responses->try_admit()) return false;
-    awaits_response_memory_ = false;
-    dispatch();
-  }
+bool Connection::try_resume() {
+  if (draining_) return true;
+  if (waiting_.empty() ? !try_reserve() : !host_.memory()[*awaited_]->try_admit()) return false;
+  awaited_.reset();
+  is_admitted_ = !waiting_.empty();
+  dispatch();
   continue_reading();
   return true;
 }
@@ -231,12 +291,14 @@ void Connection::close_if_blocking(Starvation starvation, MonotonicTime now) {
   const auto has_paused = [&](const ProgressWindow& transfer) {
     return transfer.is_on() && transfer.pause(now) >= host_.limits().starvation_timeout;
   };
-  if (starvation.of_requests && reader_.has_reservation() && has_paused(receiving_)) {
+  const bool blocks_responses = starvation[reply_use_] || (reply_use_ == MemoryUse::kFetches &&
+                                                           starvation[MemoryUse::kRecords]);
+  if (reader_.reservation() && starvation[*reader_.reservation()] && has_paused(receiving_)) {
     close(CloseKind::kError,
           fmt::format("the client has stopped after {} of the {} bytes of a request, and other "
                       "clients need the memory (millrace.inflight.bytes)",
                       reader_.received_bytes(), reader_.frame_bytes()));
-  } else if (starvation.of_responses && has_paused(sending_)) {
+  } else if (blocks_responses && has_paused(sending_)) {
     close(CloseKind::kError,
           fmt::format("the client does not read its responses: {} bytes wait, and other clients "
                       "need the memory (millrace.inflight.bytes)",
@@ -269,7 +331,7 @@ void Connection::reply(std::uint64_t sequence, broker::Reply reply) {
   }
   replies_.fill(sequence, std::move(reply));
   timer_.on_reply(sequence, host_.now());
-  reply_charge_.resize(replies_.uncharged_bytes());
+  update_reply_charge();
   if (flush_scheduled_) return;
   flush_scheduled_ = true;
   host_.flush_later(*this);
@@ -291,7 +353,7 @@ void Connection::write_replies() {
     replies_.written(outcome.bytes);
     sending_.begin(last_activity_);
     sending_.moved(outcome.bytes, last_activity_);
-    reply_charge_.resize(replies_.uncharged_bytes());
+    update_reply_charge();
     if (outcome.bytes < asked) {
       if (!std::exchange(write_armed_, true)) stream_->wait_writable();
       return;

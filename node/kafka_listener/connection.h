@@ -25,14 +25,8 @@ enum class CloseKind {
   kError,  // anything else; worth a log line
 };
 
-/// What a connection needs memory for.
-enum class MemoryNeed : std::uint8_t { kRequest, kResponse };
-
 /// Which budgets have refused clients and admitted none since the last sweep.
-struct Starvation {
-  bool of_requests = false;
-  bool of_responses = false;
-};
+using Starvation = ByMemoryUse<bool>;
 
 /// What a connection needs from the loop it lives on. ConnectionSet implements it.
 class ConnectionHost {
@@ -45,14 +39,14 @@ class ConnectionHost {
   [[nodiscard]] virtual const ConnectionLimits& limits() const = 0;
   [[nodiscard]] virtual const ClientMemory& memory() const = 0;
   /// Whether connections of this loop wait for such memory. They come first.
-  [[nodiscard]] virtual bool has_waiters(MemoryNeed need) const = 0;
+  [[nodiscard]] virtual bool has_waiters(MemoryUse use) const = 0;
   [[nodiscard]] virtual RequestHandler& handler() = 0;
   [[nodiscard]] virtual RequestTimes& times() = 0;
   [[nodiscard]] virtual ClientQuotas& quotas() = 0;
   /// Output has gathered: call flush() at the end of this turn.
   virtual void flush_later(class Connection& connection) = 0;
   /// The connection waits for memory: call try_resume() until it succeeds.
-  virtual void resume_later(class Connection& connection, MemoryNeed need) = 0;
+  virtual void resume_later(class Connection& connection, MemoryUse use) = 0;
   /// The client is throttled: call end_throttle() at that time.
   virtual void end_throttle_at(class Connection& connection, MonotonicTime when) = 0;
   /// The stream is closed; destroy the connection once no call into it is on the stack.
@@ -87,7 +81,7 @@ class Connection final : private ByteStream::Events {
   /// Writes what there is.
   void flush();
   /// Returns false while there is still no memory.
-  bool try_resume(MemoryNeed need);
+  bool try_resume();
   /// Gives up the memory for the rest of a request that is not arriving.
   void release_unused_memory(MonotonicTime now);
   /// Continues with the requests, unless the client is still throttled.
@@ -116,7 +110,12 @@ class Connection final : private ByteStream::Events {
   void close_if_drained();
   void discard_input();
   [[nodiscard]] FrameBounds frame_bounds() const;
-  bool try_admit_response(const SharedBytes& frame);
+  bool try_admit(const SharedBytes& frame);
+  [[nodiscard]] bool may_reserve() const;
+  [[nodiscard]] MemoryUse request_queue() const;
+  bool try_reserve();
+  void await(MemoryUse use);
+  void update_reply_charge();
   void write_replies();
 
   const broker::ConnectionId id_;
@@ -130,6 +129,7 @@ class Connection final : private ByteStream::Events {
   RequestTimer timer_;
   ConnectionQuota quota_;
   std::optional<MonotonicTime> throttle_timer_;  // the last time given to end_throttle_at()
+  MemoryUse reply_use_ = MemoryUse::kResponses;
   MemoryCharge reply_charge_;
   broker::RequestContext context_;
   const MonotonicTime opened_at_;
@@ -139,8 +139,12 @@ class Connection final : private ByteStream::Events {
   bool read_armed_ = false;
   bool write_armed_ = false;
   bool flush_scheduled_ = false;
-  bool awaits_request_memory_ = false;
-  bool awaits_response_memory_ = false;
+  std::optional<MemoryUse> awaited_;  // the connection is in the queue of this budget
+  bool is_admitted_ = false;          // the first waiting request has had its turn in that queue
+  /// When the current frame got its reservation, and whether the last such frame arrived within
+  /// kPromptTime of it.
+  MonotonicTime reserved_at_;
+  bool is_prompt_ = false;
   bool draining_ = false;  // takes no further requests
   /// What follows the last reply of a connection that drains.
   enum class Farewell {

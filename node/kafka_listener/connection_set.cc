@@ -1,5 +1,7 @@
 #include "node/kafka_listener/connection_set.h"
 
+#include <algorithm>
+
 namespace millrace::node {
 namespace {
 
@@ -57,9 +59,9 @@ void ConnectionSet::flush_later(Connection& connection) {
   end_turn_later();
 }
 
-void ConnectionSet::resume_later(Connection& connection, MemoryNeed need) {
+void ConnectionSet::resume_later(Connection& connection, MemoryUse use) {
   const bool is_first = !has_paused();
-  paused_[static_cast<std::size_t>(need)].push_back(connection.id());
+  paused_[use].push_back(connection.id());
   if (is_first) hooks_.paused();
 }
 
@@ -132,28 +134,33 @@ void ConnectionSet::sweep() {
 }
 
 Starvation ConnectionSet::find_starvation() {
-  const auto is_starved = [](const MemoryBudget& budget, MemoryBudget::Decisions& last) {
-    const MemoryBudget::Decisions before = std::exchange(last, budget.decisions());
-    return budget.available() == 0 && last.refused > before.refused &&
-           last.admitted == before.admitted;
-  };
-  const bool of_records = is_starved(*memory().records, record_decisions_);
-  return {is_starved(*memory().requests, request_decisions_),
-          is_starved(*memory().responses, response_decisions_) || of_records};
+  Starvation starvation;
+  for (const MemoryShare& share : kMemoryShares) {
+    const MemoryBudget& budget = *memory()[share.use];
+    const MemoryBudget::Decisions now = budget.decisions();
+    const MemoryBudget::Decisions before = std::exchange(decisions_[share.use], now);
+    starvation[share.use] =
+        budget.available() == 0 && now.refused > before.refused && now.admitted == before.admitted;
+  }
+  return starvation;
+}
+
+bool ConnectionSet::has_paused() const {
+  return std::ranges::any_of(paused_.values, [](const auto& queue) { return !queue.empty(); });
 }
 
 void ConnectionSet::release_unused_memory() {
-  if (memory().requests->available() > 0 || now() < next_release_) return;
+  if (memory()[MemoryUse::kRequests]->available() > 0 || now() < next_release_) return;
   next_release_ = now() + limits_.reservation_timeout / 2;
   for_each([at = now()](Connection& connection) { connection.release_unused_memory(at); });
 }
 
 void ConnectionSet::resume_paused() {
   release_unused_memory();
-  for (const MemoryNeed need : {MemoryNeed::kRequest, MemoryNeed::kResponse}) {
-    for (auto& queue = paused_[static_cast<std::size_t>(need)]; !queue.empty(); queue.pop_front()) {
+  for (auto& queue : paused_.values) {
+    for (; !queue.empty(); queue.pop_front()) {
       Connection* const connection = find(queue.front());
-      if (connection != nullptr && !connection->try_resume(need)) break;
+      if (connection != nullptr && !connection->try_resume()) break;
     }
   }
 }

@@ -3,7 +3,6 @@
 #include <absl/container/flat_hash_map.h>
 #include <absl/functional/any_invocable.h>
 
-#include <array>
 #include <atomic>
 #include <deque>
 #include <memory>
@@ -51,9 +50,7 @@ class ConnectionSet final : private ConnectionHost {
   void sweep();
   /// Lets the connections that wait for memory continue, in order, as far as there is some.
   void resume_paused();
-  [[nodiscard]] bool has_paused() const {
-    return has_waiters(MemoryNeed::kRequest) || has_waiters(MemoryNeed::kResponse);
-  }
+  [[nodiscard]] bool has_paused() const;
   /// Lets the connections continue whose throttle time is over.
   void end_throttles();
   /// No further requests; connections close as their replies are written.
@@ -76,15 +73,13 @@ class ConnectionSet final : private ConnectionHost {
   MutableByteView scratch() override { return scratch_; }
   const ConnectionLimits& limits() const override { return limits_; }
   const ClientMemory& memory() const override { return shared_.memory; }
-  bool has_waiters(MemoryNeed need) const override {
-    return !paused_[static_cast<std::size_t>(need)].empty();
-  }
+  bool has_waiters(MemoryUse use) const override { return !paused_[use].empty(); }
   RequestHandler& handler() override { return handler_; }
   RequestTimes& times() override { return times_; }
   ClientQuotas& quotas() override { return *shared_.quotas; }
   void flush_later(Connection& connection) override;
   void end_throttle_at(Connection& connection, MonotonicTime when) override;
-  void resume_later(Connection& connection, MemoryNeed need) override;
+  void resume_later(Connection& connection, MemoryUse use) override;
   void on_closed(Connection& connection, CloseKind kind, const std::string& reason) override;
 
   void release_unused_memory();
@@ -103,13 +98,9 @@ class ConnectionSet final : private ConnectionHost {
   std::vector<std::uint8_t> scratch_;
   absl::flat_hash_map<broker::ConnectionId, Entry> connections_;
   std::vector<broker::ConnectionId> to_flush_;
-  std::array<std::deque<broker::ConnectionId>, 2> paused_;  // by MemoryNeed
+  ByMemoryUse<std::deque<broker::ConnectionId>> paused_;
+  ByMemoryUse<MemoryBudget::Decisions> decisions_;  // at the last sweep
   MonotonicTime next_release_;
-  // Of the budgets, at the last sweep:
-  MemoryBudget::Decisions request_decisions_;
-  MemoryBudget::Decisions record_decisions_;
-  MemoryBudget::Decisions response_decisions_;
-
   std::set<std::pair<MonotonicTime, broker::ConnectionId>> throttle_ends_;
   std::vector<Entry> retired_;
   bool end_turn_scheduled_ = false;

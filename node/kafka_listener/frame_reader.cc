@@ -101,7 +101,7 @@ Status FrameReader::begin_frame(FrameBounds bounds) {
 void FrameReader::account(std::size_t count, std::deque<SharedBytes>& frames) {
   received_ += count;
   if (received_ < frame_bytes_) return;
-  if (!has_reservation_) charge_ = {memory_.requests, block_.capacity()};
+  if (!reservation_) charge_ = {memory_[MemoryUse::kRequests], block_.capacity()};
   auto frame =
       std::make_shared<Frame>(Frame{std::exchange(block_, {}), std::exchange(charge_, {})});
   const ByteView view(frame->block.data(), frame_bytes_);
@@ -110,7 +110,8 @@ void FrameReader::account(std::size_t count, std::deque<SharedBytes>& frames) {
 
 void FrameReader::end_frame(SharedBytes frame, std::deque<SharedBytes>& frames) {
   frames.push_back(std::move(frame));
-  has_block_ = has_reservation_ = has_lost_reservation_ = false;
+  reservation_.reset();
+  has_block_ = has_lost_reservation_ = false;
   length_bytes_ = 0;
   received_ = 0;
 }
@@ -124,19 +125,20 @@ bool FrameReader::try_resize_block(std::size_t bytes) {
   return true;
 }
 
-bool FrameReader::try_reserve() {
-  if (!memory_.requests->try_admit() || !try_resize_block(frame_bytes_)) return false;
-  charge_ = {memory_.requests, block_.capacity()};
-  has_reservation_ = true;
+bool FrameReader::try_reserve(MemoryUse use) {
+  if (!memory_[use]->try_admit() || !try_resize_block(frame_bytes_)) return false;
+  charge_ = {memory_[use], block_.capacity()};
+  reservation_ = use;
   return true;
 }
 
 void FrameReader::maybe_release_reservation() {
   const std::size_t kept = std::min(frame_bytes_, received_ + kUnreservedBytes);
-  if (!has_reservation_ || kept > memory_.partial_requests->available() || !try_resize_block(kept))
+  if (!reservation_ || kept > memory_[MemoryUse::kPartialRequests]->available() ||
+      !try_resize_block(kept))
     return;
-  charge_ = {memory_.partial_requests, block_.capacity()};
-  has_reservation_ = false;
+  charge_ = {memory_[MemoryUse::kPartialRequests], block_.capacity()};
+  reservation_.reset();
   has_lost_reservation_ = true;
 }
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 
@@ -58,9 +59,10 @@ class FrameReader {
   }
   /// Whether the reader can take no further byte without a reservation.
   [[nodiscard]] bool needs_reservation() const { return has_block_ && received_ == block_bytes_; }
-  [[nodiscard]] bool has_reservation() const { return has_reservation_; }
+  /// The budget in which the frame is reserved, if it is.
+  [[nodiscard]] std::optional<MemoryUse> reservation() const { return reservation_; }
   /// Takes the memory for the whole frame. Returns false if the budget or the system has none.
-  bool try_reserve();
+  bool try_reserve(MemoryUse use = MemoryUse::kRequests);
   /// Keeps only the received bytes and room for kUnreservedBytes more, unless the budget for
   /// partial requests is used up.
   void maybe_release_reservation();
@@ -90,7 +92,7 @@ class FrameReader {
   BlockPool::Block block_;
   std::size_t block_bytes_ = 0;  // that the frame may fill
   MemoryCharge charge_;
-  bool has_reservation_ = false;
+  std::optional<MemoryUse> reservation_;
   bool has_lost_reservation_ = false;
 };
 

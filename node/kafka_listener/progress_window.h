@@ -13,11 +13,12 @@ class ProgressWindow {
     if (on_) return;
     on_ = true;
     start_ = step_at_ = now;
-    bytes_ = 0;
+    bytes_ = step_bytes_ = 0;
   }
   void end() { on_ = false; }
   void moved(std::size_t bytes, MonotonicTime now) {
-    if (bytes_ % kStepBytes + bytes >= kStepBytes) step_at_ = now;
+    if (step_bytes_ + bytes >= kStepBytes) step_at_ = now;
+    step_bytes_ = (step_bytes_ + bytes) % kStepBytes;
     bytes_ += bytes;
   }
   [[nodiscard]] bool is_on() const { return on_; }
@@ -40,6 +41,7 @@ class ProgressWindow {
   MonotonicTime step_at_{};
   MonotonicTime start_{};
   std::uint64_t bytes_ = 0;
+  std::uint64_t step_bytes_ = 0;  // not reset by a new window
 };
 
 }  // namespace millrace::node

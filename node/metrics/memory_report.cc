@@ -9,9 +9,6 @@ namespace millrace::node {
 MemoryReport report_memory(std::uint64_t limit_bytes, const ClientMemory& clients,
                            std::span<const broker::ShardMemory> shards) {
   using broker::ShardMemory;
-  const auto of_clients = [](const char* name, const MemoryBudget& budget) {
-    return MemoryReport::Purpose{name, budget.used(), budget.limit()};
-  };
   const auto of_shards = [&](const char* name, ShardMemory::Use ShardMemory::* use) {
     MemoryReport::Purpose sum{name};
     for (const ShardMemory& shard : shards) {
@@ -21,16 +18,15 @@ MemoryReport report_memory(std::uint64_t limit_bytes, const ClientMemory& client
     return sum;
   };
   MemoryReport report{limit_bytes, anonymous_resident_bytes()};
-  report.purposes = {of_clients("requests", *clients.requests),
-                     of_clients("partial_requests", *clients.partial_requests),
-                     of_clients("fetched_records", *clients.records),
-                     of_clients("responses", *clients.responses),
-                     of_shards("indexes", &ShardMemory::indexes),
+  report.purposes = {of_shards("indexes", &ShardMemory::indexes),
                      of_shards("producers", &ShardMemory::producers),
                      of_shards("aborted_transactions", &ShardMemory::aborted_transactions),
                      of_shards("conditions", &ShardMemory::conditions),
                      of_shards("groups", &ShardMemory::groups),
                      of_shards("transactional_ids", &ShardMemory::transactional_ids)};
+  for (const MemoryShare& share : kMemoryShares)
+    report.purposes.push_back(
+        {share.name, clients[share.use]->used(), clients[share.use]->limit()});
   std::uint64_t other = report.resident_bytes;
   for (const MemoryReport::Purpose& purpose : report.purposes)
     other -= std::min(other, purpose.bytes);

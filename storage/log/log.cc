@@ -25,6 +25,7 @@ Log::Log(LogState state, LogConfig config)
 
 void Log::set_config(const LogConfig& config) {
   context_.config = config;
+  producers_.apply_limit();
   producers_.forget_deleted_copies();
 }
 
@@ -177,7 +178,8 @@ Offset Log::readable_end() const {
 }
 
 Result<std::optional<ReadPlan>> Log::plan_read(Offset from, Offset limit, std::size_t max_bytes) {
-  if (from < log_start() || from > log_end()) {
+  // A consumer must not reset its position because acknowledged records are corrupt.
+  if (from < log_start() || from > std::max(log_end(), acked_end())) {
     return fail(ErrorCode::kOffsetOutOfRange,
                 fmt::format("offset {} is outside [{}, {}]", from.value(), log_start().value(),
                             log_end().value()));
@@ -394,7 +396,8 @@ void Log::save_and_shrink_index() {
   for (const LogSegment& segment : std::span(segments_.begin(), segments_.end() - 1)) {
     if (!segment.saved) writes_.save_indexes(segment, SealSegmentOp::Waiter::kIndexCache);
   }
-  if (segments_.active().saved_bytes == segments_.active().bytes) return;
+  const LogSegment& active = segments_.active();
+  if (active.saved_bytes == active.bytes || active.index->offsets().size() <= kTailEntries) return;
   seal_active(SealSegmentOp::Waiter::kIndexCache);
   shrinks_index_when_saved_ = true;
 }

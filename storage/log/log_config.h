@@ -50,7 +50,7 @@ struct LogConfig {
   Durability durability = Durability::kFsync;
   /// preallocate: disk space reserved when a segment is created; 0 for none.
   std::uint64_t preallocate_bytes = 0;
-  /// Producer ids that one partition remembers, 1 and more; see ProducerState. Given at creation.
+  /// Producer ids that one partition remembers, 1 and more; see ProducerState.
   std::uint32_t producers_max = 10'000;
   /// producer.id.expiration.ms, 1 and more.
   std::int64_t producer_expiry_ms = 86'400'000;

@@ -42,6 +42,7 @@ class LogProducers {
   void on_written(Offset written_end);
   void undo_unwritten(Offset written_end);
   void on_committed(Offset high_watermark) { state_.note_committed(high_watermark); }
+  void apply_limit() { state_.set_producers_max(log_.config.producers_max); }
   void evict(ProducerId producer) { state_.evict(producer); }
   void expire(TimestampMs now) { state_.expire(now, log_.config.producer_expiry_ms); }
   /// Writes a snapshot at the log end, unless there is a current one.

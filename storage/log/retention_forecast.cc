@@ -21,7 +21,8 @@ TimestampMs interpolated_time(const LogSegment& segment, std::int64_t place) {
 TimestampMs written_by(const LogSegment& segment, Offset offset) {
   const std::int64_t place = offset - segment.files->base_offset;
   if (place <= 0 && segment.first_timestamp != kNoTimestamp) return segment.first_timestamp;
-  if (segment.index == nullptr) return interpolated_time(segment, place);
+  if (segment.index == nullptr || place < segment.index->first_covered_offset())
+    return interpolated_time(segment, place);
   const auto& times = segment.index->times();
   const auto next = std::partition_point(
       times.begin(), times.end(), [&](const auto& entry) { return entry.relative_offset < place; });

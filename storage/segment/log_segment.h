@@ -28,8 +28,8 @@ struct LogSegment {
   /// it is in use (kLoadedIndexesMax). Never changed in place once the segment is sealed: plans
   /// share it. It may be a tail until the segment is saved.
   std::shared_ptr<SegmentIndex> index;
-  std::uint64_t saved_bytes =
-      0;  // until then, the index files cover the batches below this position
+  /// While the segment is not saved, its index files cover the batches below this position.
+  std::uint64_t saved_bytes = 0;
 };
 
 /// How old its youngest record is counted to be; kNoTimestamp where nobody knows.

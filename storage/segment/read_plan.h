@@ -34,6 +34,8 @@ struct ReadPlan {
   std::uint64_t first_batch_bytes_max = std::numeric_limits<std::uint64_t>::max();
   /// Of a larger index, a read loads only the part that it needs.
   std::uint64_t loaded_index_bytes_max = UINT64_MAX;
+  /// `end` is only where the saved index files end, and the segment may continue there.
+  bool ends_early = false;
 };
 
 struct ReadResult {

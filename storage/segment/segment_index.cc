@@ -123,10 +123,9 @@ void SegmentIndex::cut(std::uint32_t relative_offset, std::uint64_t position) {
 }
 
 SegmentIndex SegmentIndex::tail(std::uint64_t saved_bytes) const {
-  constexpr std::ptrdiff_t kSavedEntriesKept = 2;  // for readers that are nearly at the end
   const auto unsaved = std::ranges::lower_bound(offsets_, saved_bytes, {}, &OffsetEntry::position);
-  if (unsaved - offsets_.begin() <= kSavedEntriesKept) return *this;
-  const auto first = unsaved - kSavedEntriesKept;
+  if (unsaved - offsets_.begin() <= kTailEntries) return *this;
+  const auto first = unsaved - kTailEntries;
   SegmentIndex tail = sums_between(first->position, UINT64_MAX);
   tail.offsets_.assign(first, offsets_.end());
   // The time entry before has the largest timestamp of the head.

@@ -12,6 +12,8 @@ namespace millrace::storage {
 
 inline constexpr std::size_t kOffsetEntryBytes = 8;
 inline constexpr std::size_t kTimeEntryBytes = 12;
+/// The saved offset entries that a tail keeps, for readers that are nearly at the end.
+inline constexpr std::uint8_t kTailEntries = 2;
 
 /// What is known about the inside of one segment: sparse offset and time index in Kafka's formats
 /// (`.index`, `.timeindex`), and the sum of every batch. The active segment's grows in memory and

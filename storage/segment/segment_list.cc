@@ -158,6 +158,7 @@ ReadPlan SegmentList::plan_read(const LogRef& log, std::size_t number, Offset fr
   if (segment.index == nullptr) return plan;
   const auto relative = static_cast<std::uint32_t>(plan.from - base);
   if (relative < segment.index->first_covered_offset()) {
+    plan.ends_early = segment.saved_bytes < plan.end;
     plan.end = segment.saved_bytes;
     return plan;
   }

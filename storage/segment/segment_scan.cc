@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/crc32c.h"
 #include "storage/segment/sum.h"
 
 namespace millrace::storage {
@@ -10,7 +11,7 @@ namespace {
 
 constexpr std::size_t kWindowBytes = 1 << 20;
 
-/// A window over the file that moves forward and grows to the largest batch.
+/// A window over the file that moves forward.
 class Window {
  public:
   Window(File& file, std::uint64_t size) : file_(file), size_(size) {}
@@ -55,6 +56,21 @@ const char* fault_of(const kafka::BatchHeader& header, std::uint64_t bytes_left,
   return nullptr;
 }
 
+/// Reads piece by piece, because several threads may check huge batches at the same time.
+Result<const char*> crc_fault_of(Window& window, std::uint64_t position,
+                                 const kafka::BatchHeader& header) {
+  const std::uint64_t end = position + header.total_bytes();
+  std::uint32_t crc = 0;
+  for (position += kafka::kBatchCrcStart; position < end;) {
+    ASSIGN_OR_RETURN(const ByteView piece,
+                     window.at(position, std::min(kWindowBytes, end - position)));
+    if (piece.empty()) return "the file ends inside a batch";
+    crc = crc32c(piece, crc);
+    position += piece.size();
+  }
+  return crc == header.crc ? nullptr : "the batch does not match its CRC-32C";
+}
+
 /// What is wrong with its sum.
 const char* sum_fault_of(const kafka::BatchHeader& header, std::uint32_t sum,
                          std::optional<SumEntry> recorded, const ScanEnd& at, Offset acked_end) {
@@ -86,11 +102,9 @@ ScanEnd SegmentScan::run(const OnBatch& on_batch) {
       return stop(why);
     const auto recorded = find_sum(sums, static_cast<std::uint32_t>(end.position));
     if (const char* why = sum_fault_of(header, sum, recorded, end, acked_end)) return stop(why);
-    const auto batch = window.at(end.position, header.total_bytes());
-    if (!batch) return stop(batch.error().message, true);
-    if (batch->size() < header.total_bytes()) return stop("the file ends inside a batch");
-    if (!kafka::batch_crc_holds(header, *batch))
-      return stop("the batch does not match its CRC-32C");
+    const auto crc_fault = crc_fault_of(window, end.position, header);
+    if (!crc_fault) return stop(crc_fault.error().message, true);
+    if (*crc_fault != nullptr) return stop(*crc_fault);
     on_batch(header, end.position, sum);
     end.position += header.total_bytes();
     end.next_offset = header.end_offset();

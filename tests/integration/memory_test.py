@@ -75,6 +75,16 @@ class MemoryTest(unittest.TestCase):
     def test_a_burst_of_producers_is_served(self):
         self.serve_crowd(256 * MIB, 0, 64)
 
+    def test_requests_for_many_partitions_count_with_their_state(self):
+        node = self.start({"millrace.memory.bytes": 128 * MIB}, partitions=500)
+        clients = [self.connect(node) for _ in range(400)]
+        for request in (produce_request("t", range(400), record_batch()), fetch_request("t", range(500))):
+            for client in clients:
+                client.sendall(request)
+            with concurrent.futures.ThreadPoolExecutor(len(clients)) as pool:
+                self.assertTrue(all(pool.map(RawClient.response, clients)))
+        self.assertLess(node.process_counter("status", "VmHWM"), 128 * MIB)
+
     def test_stalled_clients_do_not_starve_the_others(self):
         node = self.start({"millrace.memory.bytes": 128 * MIB})
         client = self.connect(node)
@@ -140,7 +150,9 @@ class MemoryTest(unittest.TestCase):
 
         before = stop_and_list_files()
         node.start()
-        self.assertLess(node.process_counter("io", "rchar") / partitions, 32 << 10)
+        read_bytes = node.process_counter("io", "rchar") // partitions
+        print(f"a start with {partitions} replicas reads {read_bytes} bytes for each")
+        self.assertLess(read_bytes, 32 << 10)
         self.assertEqual(self.connect(node).produce(requests[5]), [5] * partitions)
         self.assertEqual(stop_and_list_files(), before)
 

@@ -28,7 +28,11 @@ function diskLine({ disk, started_at: startedAt }) {
   const secondsLeft = hasRates ? disk.seconds_until_full ?? Infinity : Infinity;
   const isTight = usedShare(disk) > DISK_WARNING_SHARE || secondsLeft < DISK_WARNING_SECONDS;
   const forecast = secondsLeft > FORECAST_SECONDS_MAX ? '' : `, full in ${duration(1000 * secondsLeft)}`;
-  return h('div.disk', {}, bar(usedShare(disk), isTight ? 'warn' : 'plain'), h('span', {}, `${bytes(disk.free_bytes)} free${forecast}`));
+  return h('div.disk', {}, bar(usedShare(disk), isTight ? 'warn' : 'plain'), h('span', {}, `Disk ${bytes(disk.free_bytes)} free${forecast}`));
+}
+
+function purposeText({ purpose, bytes: used, budget_bytes: budget }) {
+  return `${purpose.replace('_', ' ')} ${bytes(used)}${budget && used > budget / 2 ? ` of ${bytes(budget)}` : ''}`;
 }
 
 function memoryLines({ memory }) {
@@ -38,7 +42,7 @@ function memoryLines({ memory }) {
   return [
     h('div.memory', {}, bar(Math.min(share, 1), share > MEMORY_WARNING_SHARE ? 'warn' : 'plain'),
       h('span', {}, `Memory ${bytes(memory.resident_bytes)} of ${bytes(memory.limit_bytes)}`)),
-    h('div.node-figures', {}, largest.map((each) => `${each.purpose.replace('_', ' ')} ${bytes(each.bytes)}`).join(' · ')),
+    h('div.node-figures', {}, largest.map(purposeText).join(' · ')),
   ];
 }
 

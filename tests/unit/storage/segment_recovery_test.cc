@@ -72,6 +72,8 @@ TEST_CASE("clean restart: a flipped bit at the end of any file is repaired or re
   REQUIRE(driver.disk().flip_bit(path, driver.disk().size_of(path) - GENERATE(1U, 3U, 5U), 0));
   REQUIRE_OK(driver.recover(input));
   REQUIRE(driver.log().corruption().has_value() == !suffix.ends_with("index"));
+  if (driver.log().corruption())
+    REQUIRE_ERROR(driver.log().plan_read(Offset(50), Offset(50), 1), ErrorCode::kStorageError);
   if (!driver.log().corruption()) REQUIRE(driver.read(Offset(0), 1).value().size() == 50);
 }
 

@@ -56,6 +56,14 @@ TEST_CASE(
   REQUIRE(topic.broker.completed_cold_reads - reads_before < 100);
 }
 
+TEST_CASE("look-back: a scan that begins in the saved part of an index misses no later key") {
+  ConditionalTopic topic({}, {.settings = {{"millrace.index.cache.bytes", "0"}}});
+  fill_with_numbered_keys(topic, 600, 1, 1'000);
+  topic.broker.pass(std::chrono::seconds(2));
+  fill_with_numbered_keys(topic, 5, 1, 1'000);
+  require_refusal(topic.send_twice({unchanged("602", 500)}), "at offset 602");
+}
+
 TEST_CASE("look-back: an offset beyond the limit on bytes is too old, without a read") {
   ConditionalTopic topic({}, {.settings = {{"millrace.conditions.lookback.bytes", "10000"}}});
   fill_with_numbered_keys(topic, 100, 1, 1'000);

@@ -218,6 +218,8 @@ TEST_CASE("fetch: when too many wait, one more is answered at once with what the
   REQUIRE_FALSE(broker.take_reply(last));
   const RequestId more = ask();
   broker.settle();
+  REQUIRE_FALSE(broker.take_reply(more));
+  broker.pass(kUnwatchedFetchDelay);
   REQUIRE(broker.response_to<FetchResponse>(more, kVersion)
               .responses.at(0)
               .partitions.at(0)

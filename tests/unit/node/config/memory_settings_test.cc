@@ -32,7 +32,7 @@ TEST_CASE("memory settings: a limit that is too small is reported") {
               .starts_with("the container or machine has 67108864"));
   REQUIRE(make_node_config({{"millrace.inflight.bytes", "268435456", "--set"}}, {1, 256 << 20})
               ->warnings.at(0)
-              .starts_with("millrace.inflight.bytes: too large"));
+              .starts_with("millrace.inflight.bytes (its share is 67108864): too large"));
 }
 
 }  // namespace

@@ -32,6 +32,8 @@ TEST_CASE("producer eviction: idle established producers make room for new ones"
   for (int producer = 20; producer < 60; ++producer) driver.put({.producer = producer});
   REQUIRE(driver.log().producers().new_producers().size() == 6);
   REQUIRE(driver.put({.producer = 54}).duplicate);
+  driver.log().set_config({.producers_max = 3});
+  REQUIRE(driver.log().producers().producers().size() == 3);
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "storage/segment/index_files.h"
 
+#include "storage/log/retention_forecast.h"
 #include "storage/scrub.h"
 #include "tests/support/catch.h"
 #include "tests/support/log_driver.h"
@@ -92,6 +93,13 @@ TEST_CASE("index tail: a read loads only its part of a large index") {
     REQUIRE(driver.read(offset, 1'000, offset + 10).value().size() == 10);
     REQUIRE(driver.disk().bytes_read < 10'000);
   }
+}
+
+TEST_CASE("index tail: a record below the tail keeps its age") {
+  ShortIndexLog driver;
+  driver.add_and_shrink(101);
+  REQUIRE(forecast_record(driver.log().segments(), {}, Offset(10), {}).written_by ==
+          TimestampMs(1'010));
 }
 
 TEST_CASE("index tail: the scrubber continues while the files grow, and checks them") {
