@@ -53,6 +53,9 @@ ZoneScenario::Cut ZoneScenario::draw_cut() {
   const NodeId controller = cluster_.quorum().leader();
   const std::uint64_t some = random_.next();
   const std::uint64_t bits = some & random_.next();
+  // The first partition has its replicas on the voters, and the second has none there.
+  const controller::Partition any = *cluster_.image().partition(
+      {cluster_.clients().topic_id, PartitionIndex(static_cast<std::int32_t>(some % 2))});
   const std::vector<Cut> cuts{
       {"a zone", [=](NodeId a, NodeId b) { return zone_of(a) == zone && zone_of(b) != zone; }},
       {"two zones from each other",
@@ -62,8 +65,10 @@ ZoneScenario::Cut ZoneScenario::draw_cut() {
        [=](NodeId a, NodeId b) { return a == node && zone_of(b) != zone; }},
       {"a node from the controller",
        [=](NodeId a, NodeId b) { return a == node && b == controller; }},
-      {"a node from the replicas",
-       [=](NodeId a, NodeId b) { return a == node && controller::contains(state.replicas, b); }},
+      {"a leader from its followers",
+       [=](NodeId a, NodeId b) {
+         return a == any.leader && controller::contains(any.replicas, b);
+       }},
       {"all zones", [](NodeId a, NodeId b) { return zone_of(a) < zone_of(b); }, false},
       {"random links",
        [=](NodeId a, NodeId b) { return (bits >> (a.value() * 8 + b.value()) & 1U) != 0; }, false},
