@@ -12,11 +12,12 @@ bool LeaseState::doubts(NodeId node) const {
   return is_expired && std::ranges::count(confirming, node) == 0;
 }
 
-bool LeaseState::may_be_replaced(NodeId leader, std::span<const NodeId> isr,
-                                 std::span<const NodeId> elr, std::int32_t min_isr) const {
+bool LeaseState::may_be_replaced(NodeId leader, std::span<const NodeId> replicas,
+                                 std::span<const NodeId> isr, std::span<const NodeId> elr,
+                                 std::int32_t min_isr) const {
   const auto may_lead = [&](NodeId node) { return node != leader && doubts(node); };
   if (std::ranges::any_of(isr, may_lead) || std::ranges::any_of(elr, may_lead)) return true;
-  return controller::is_cut_off_from_isr(isr, min_isr, unreachable) &&
+  return controller::is_cut_off_from_isr(replicas, isr, min_isr, unreachable) &&
          !planted(Bug::kCutOffLeaderGoesOn);
 }
 

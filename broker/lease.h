@@ -20,8 +20,9 @@ struct LeaseState {
   /// Whether `node` may have begun to lead a partition without this node's knowledge.
   [[nodiscard]] bool doubts(NodeId node) const;
   /// Whether the leader of a partition with these replicas has to stop acknowledging.
-  [[nodiscard]] bool may_be_replaced(NodeId leader, std::span<const NodeId> isr,
-                                     std::span<const NodeId> elr, std::int32_t min_isr) const;
+  [[nodiscard]] bool may_be_replaced(NodeId leader, std::span<const NodeId> replicas,
+                                     std::span<const NodeId> isr, std::span<const NodeId> elr,
+                                     std::int32_t min_isr) const;
 
   friend bool operator==(const LeaseState&, const LeaseState&) = default;
 };

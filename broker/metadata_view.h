@@ -76,7 +76,7 @@ class MetadataView {
   [[nodiscard]] NodeId self() const { return self_; }
   /// Whether this node's lease does not cover its leadership of the partition.
   [[nodiscard]] bool lacks_lease(const controller::Partition& state) const {
-    return lease_.may_be_replaced(self_, state.isr, state.elr, state.min_isr);
+    return lease_.may_be_replaced(self_, state.replicas, state.isr, state.elr, state.min_isr);
   }
   /// See kStepDownTime.
   void set_stepping_down(bool is_stepping_down) { is_stepping_down_ = is_stepping_down; }

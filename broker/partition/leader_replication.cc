@@ -140,7 +140,7 @@ std::optional<controller::IsrChange> LeaderReplication::propose_isr(bool has_cor
   // them in the ISR, the partition would accept no writes until the cut ends.
   constexpr Duration kReplacementTime = std::chrono::seconds(10);
   IsrLimits limits = context.isr_limits;
-  if (controller::is_cut_off_from_isr(replica_.leadership.isr,
+  if (controller::is_cut_off_from_isr(replica_.leadership.replicas, replica_.leadership.isr,
                                       replica_.leadership.min_insync_replicas,
                                       context.lease.unreachable))
     limits.lag_max =

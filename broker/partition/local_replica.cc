@@ -84,8 +84,8 @@ Status LocalReplica::check_leader(LeaderEpoch epoch) const {
 }
 
 bool LocalReplica::lacks_lease() const {
-  return context.lease.may_be_replaced(context.node, leadership.isr, leadership.elr,
-                                       leadership.min_insync_replicas);
+  return context.lease.may_be_replaced(context.node, leadership.replicas, leadership.isr,
+                                       leadership.elr, leadership.min_insync_replicas);
 }
 
 Status LocalReplica::check_not_superseded() const {

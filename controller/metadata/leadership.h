@@ -26,13 +26,16 @@ inline constexpr std::int32_t kRepairCopiesMin = 2;
 /// Whether there are epochs left for another change.
 [[nodiscard]] bool has_next_epochs(const Partition& partition);
 
-/// Whether a leader that does not reach these nodes cannot commit, while the ISR members among them
-/// could commit without it. The leader then stops acknowledging, and the controller replaces it.
-[[nodiscard]] inline bool is_cut_off_from_isr(std::span<const NodeId> isr, std::int32_t min_isr,
+/// Whether a leader that does not reach these nodes cannot commit, while an ISR member among them
+/// could with the replicas among them. The leader then stops acknowledging, and the controller
+/// replaces it. Replicas outside the ISR count, because the cut itself may have removed them.
+[[nodiscard]] inline bool is_cut_off_from_isr(std::span<const NodeId> replicas,
+                                              std::span<const NodeId> isr, std::int32_t min_isr,
                                               std::span<const NodeId> unreachable) {
-  const auto beyond = std::ranges::count_if(
-      isr, [&](NodeId id) { return std::ranges::count(unreachable, id) > 0; });
-  return beyond >= min_isr && std::ssize(isr) - beyond < min_isr;
+  const auto is_beyond = [&](NodeId id) { return std::ranges::count(unreachable, id) > 0; };
+  const auto members = std::ranges::count_if(isr, is_beyond);
+  return members > 0 && std::ssize(isr) - members < min_isr &&
+         std::ranges::count_if(replicas, is_beyond) >= min_isr;
 }
 
 }  // namespace millrace::controller

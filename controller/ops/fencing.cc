@@ -205,11 +205,12 @@ MetadataTransaction replace_cut_off_leader(const MetadataImage& image,
       const auto follows = [&](NodeId member) {
         return stays(member) && alive.contains(member) && liveness.are_connected(next, member, now);
       };
-      return follows(next) && std::ranges::count_if(state.isr, follows) >= state.min_isr;
+      return follows(next) && std::ranges::count_if(state.replicas, follows) >= state.min_isr;
     };
-    const bool is_replaced = state.leader == heartbeat.id &&
-                             is_cut_off_from_isr(state.isr, state.min_isr, heartbeat.unreachable) &&
-                             std::ranges::any_of(state.isr, can_commit);
+    const bool is_replaced =
+        state.leader == heartbeat.id &&
+        is_cut_off_from_isr(state.replicas, state.isr, state.min_isr, heartbeat.unreachable) &&
+        std::ranges::any_of(state.isr, can_commit);
     return is_replaced ? elected(state, stays, can_commit, choice) : std::nullopt;
   });
 }

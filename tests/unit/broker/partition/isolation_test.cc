@@ -95,6 +95,18 @@ TEST_CASE("a leader stops acknowledging if its followers could commit without it
   REQUIRE(answer_to(group, 1));
 }
 
+TEST_CASE("a leader also stops if it has already removed one of its unreachable followers") {
+  ReplicaGroup group;
+  group.set_connected(kOne, kThree, false);
+  group.append("a");
+  group.pass(std::chrono::seconds(2));
+  REQUIRE(group.role.isr.size() == 2);
+  group.set_lease(kOne, {.unreachable = {kTwo}});
+  REQUIRE_FALSE(answer_to(group, 1));
+  group.set_lease(kOne, {.unreachable = {kTwo, kThree}});
+  REQUIRE(answer_to(group, 1));
+}
+
 TEST_CASE("a leader that is cut off keeps its followers in the ISR while it may be replaced") {
   ReplicaGroup group;
   for (const NodeId follower : {kTwo, kThree}) group.set_connected(kOne, follower, false);
