@@ -81,8 +81,9 @@ LIBRARIES = {
     # The operating system.
     r"(sys|net|netinet|arpa)/.*|(unistd|fcntl|dirent|pthread|poll|signal|netdb|ifaddrs)\.h|csignal":
         ["storage/posix", "node", "cli", "tests"],
-    r"thread|mutex|shared_mutex|condition_variable|future|atomic|semaphore|latch|barrier|stop_token|random":
+    r"thread|mutex|shared_mutex|condition_variable|future|semaphore|latch|barrier|stop_token|random":
         ["storage/posix", "node", "cli", "tests"],
+    r"atomic": ["base/memory_budget.h", "storage/posix", "node", "cli", "tests"],  # see decision 37
 }
 # Headers that are heavy to compile stay out of ours: each would be paid for in every file.
 HEAVY = r"(boost/asio|boost/beast|grpc|grpcpp|rocksdb|google/protobuf|spdlog|prometheus)[./].*|.*\.pb\.h"
