@@ -47,14 +47,24 @@ Result<std::optional<std::vector<std::uint8_t>>> read_whole_file(FileSystem& fil
   return std::optional(std::move(bytes));
 }
 
-Status write_and_rename(FileSystem& files, const std::string& path, ByteView content) {
-  const std::string temporary = path + ".tmp";
-  ASSIGN_OR_RETURN(const auto file, files.open(temporary, OpenMode::kCreateReadWrite));
+Result<StagedFile> stage_file(FileSystem& files, const std::string& path, ByteView content) {
+  ASSIGN_OR_RETURN(const auto file, files.open(path + ".tmp", OpenMode::kCreateReadWrite));
   RETURN_IF_ERROR(file->truncate(0));
   const std::array<ByteView, 1> pieces{content};
   RETURN_IF_ERROR(file->write_at(0, pieces));
-  RETURN_IF_ERROR(file->sync());
-  return files.rename(temporary, path);
+  return StagedFile{path, file};
+}
+
+Status sync_and_rename(FileSystem& files, std::span<const StagedFile> staged) {
+  for (const StagedFile& each : staged) RETURN_IF_ERROR(each.temporary->sync());
+  for (const StagedFile& each : staged)
+    RETURN_IF_ERROR(files.rename(each.path + ".tmp", each.path));
+  return {};
+}
+
+Status write_and_rename(FileSystem& files, const std::string& path, ByteView content) {
+  ASSIGN_OR_RETURN(const StagedFile staged, stage_file(files, path, content));
+  return sync_and_rename(files, {&staged, 1});
 }
 
 Status replace_whole_file(FileSystem& files, const std::string& path, ByteView content) {

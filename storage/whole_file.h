@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -21,6 +23,14 @@ Result<std::optional<std::vector<std::uint8_t>>> read_whole_file(FileSystem& fil
 Status replace_whole_file(FileSystem& files, const std::string& path, ByteView content);
 /// The same without the sync of the directory.
 Status write_and_rename(FileSystem& files, const std::string& path, ByteView content);
+
+/// The two halves of write_and_rename(), for callers that replace many files.
+struct StagedFile {
+  std::string path;
+  std::shared_ptr<File> temporary;
+};
+Result<StagedFile> stage_file(FileSystem& files, const std::string& path, ByteView content);
+Status sync_and_rename(FileSystem& files, std::span<const StagedFile> staged);
 
 /// Removes a file that may be missing; not durable before its directory is synced. Errors: kIo.
 Status remove_if_there(FileSystem& files, const std::string& path);

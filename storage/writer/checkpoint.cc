@@ -17,11 +17,11 @@ Checkpoint::Checkpoint(FileSystem& files, WriterLogs& logs, DeferredFiles deferr
       reserve_directory_(std::move(reserve_directory)) {
   for (auto& [id, log] : logs) {
     for (auto& [base, state] : log.segments) {
-      if (!state.unsynced && state.unsaved_sums.empty()) continue;
+      if (!state.unsynced && state.unsaved_sums.empty() && !state.sealed_at) continue;
       if (!state.files->log) continue;
       parts_.push_back({id, state.files, std::exchange(state.unsaved_sums, {}),
-                        std::exchange(state.sealed_at, std::nullopt), state.written_to});
-      state.unsynced = false;
+                        std::exchange(state.sealed_at, std::nullopt), state.written_to,
+                        std::exchange(state.unsynced, false)});
     }
     if (std::exchange(log.directory_unsynced, false)) directories_.insert(log.directory);
     synced_ends_[id] = log.written_end;
@@ -50,15 +50,18 @@ bool Checkpoint::attempt(const RunAll& run_all) {
 /// Writes everything before it syncs anything: write-back that has begun for all files takes half
 /// the time of one after the other, because the file system commits them together.
 Status Checkpoint::write_and_sync(const RunAll& run_all) {
+  constexpr int kFilesPerStep = 32;  // bounds the space and the descriptors of temporary files
   Steps writes;
   for (Part& part : parts_) writes.add([this, &part] { return write(part); });
   RETURN_IF_ERROR(writes.run(run_all));
   Steps syncs;
   for (const Part& part : parts_) syncs.add([&part] { return sync(part); });
-  for (const auto& [path, file] : deferred_) {
-    syncs.add([this, &path = path, &file = file] { return replace(path, file); });
-    directories_.insert(directory_of(path));
+  for (auto end = deferred_.cbegin(); end != deferred_.cend();) {
+    const auto begin = end;
+    std::ranges::advance(end, kFilesPerStep, deferred_.cend());
+    syncs.add([this, begin, end] { return replace(begin, end); });
   }
+  for (const auto& [path, file] : deferred_) directories_.insert(directory_of(path));
   RETURN_IF_ERROR(syncs.run(run_all));
   for (const Part& part : parts_) {
     if (part.checksum_file && part.checksums_at == 0) directories_.insert(part.files->directory);
@@ -69,14 +72,33 @@ Status Checkpoint::write_and_sync(const RunAll& run_all) {
   return names.run(run_all);
 }
 
-Status Checkpoint::replace(const std::string& path, const DeferredFile& file) {
-  if (!file.is_index_tail) return write_and_rename(files_, path, file.content);
-  ASSIGN_OR_RETURN(const auto joined, join_index_file(files_, path, file.content));
-  return write_and_rename(files_, path, joined);
+/// The files before a failure are still replaced, which frees the space of their old contents.
+Status Checkpoint::replace(DeferredFiles::const_iterator begin, DeferredFiles::const_iterator end) {
+  std::vector<StagedFile> staged;
+  for (; begin != end; ++begin) {
+    auto file = stage(begin->first, begin->second);
+    if (!file) {
+      RETURN_IF_ERROR(sync_and_rename(files_, staged));
+      return fail(file.error());
+    }
+    staged.push_back(std::move(*file));
+  }
+  return sync_and_rename(files_, staged);
+}
+
+Result<StagedFile> Checkpoint::stage(const std::string& path, const DeferredFile& file) {
+  std::vector<std::uint8_t> joined;
+  if (file.is_index_tail) {
+    ASSIGN_OR_RETURN(joined, join_index_file(files_, path, file.content));
+  }
+  const ByteView content = file.is_index_tail ? joined : file.content;
+  ASSIGN_OR_RETURN(StagedFile staged, stage_file(files_, path, content));
+  staged.temporary->start_write_back(0, content.size());
+  return staged;
 }
 
 Status Checkpoint::write(Part& part) {
-  part.files->log->start_write_back(0, part.written_to);
+  if (part.has_unsynced_records) part.files->log->start_write_back(0, part.written_to);
   if (part.checksums.empty()) return {};
   ASSIGN_OR_RETURN(part.checksum_file,
                    files_.open(part.files->path(".sum"), OpenMode::kCreateReadWrite));
@@ -101,7 +123,7 @@ Status Checkpoint::undo_checksums() {
 
 Status Checkpoint::sync(const Part& part) {
   if (part.checksum_file) RETURN_IF_ERROR(part.checksum_file->sync());
-  return part.files->log->sync();
+  return part.has_unsynced_records ? part.files->log->sync() : Status();
 }
 
 void Checkpoint::complete(WriterLogs& logs, std::vector<WriterEvent>& events) const {

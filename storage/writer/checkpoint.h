@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "storage/steps.h"
+#include "storage/whole_file.h"
 #include "storage/writer/writer_log.h"
 
 namespace millrace::storage {
@@ -38,6 +39,7 @@ class Checkpoint {
     std::vector<SumEntry> checksums;
     std::optional<std::uint64_t> sealed_at;
     std::uint64_t written_to = 0;
+    bool has_unsynced_records = false;
     // Set by run():
     std::shared_ptr<File> checksum_file = nullptr;
     std::uint64_t checksums_at = 0;  // the size of that file before
@@ -45,7 +47,8 @@ class Checkpoint {
 
   bool attempt(const RunAll& run_all);
   Status write_and_sync(const RunAll& run_all);
-  Status replace(const std::string& path, const DeferredFile& file);
+  Status replace(DeferredFiles::const_iterator begin, DeferredFiles::const_iterator end);
+  Result<StagedFile> stage(const std::string& path, const DeferredFile& file);
   Status write(Part& part);
   Status undo_checksums();
   static Status sync(const Part& part);

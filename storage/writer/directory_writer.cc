@@ -168,7 +168,6 @@ void DirectoryWriter::execute(WriterLog& log, SealSegmentOp& op) {
   WriterSegment* const state = *opened;
   deferred_[op.segment->path(".index")] = {std::move(op.offset_index), op.is_tail};
   deferred_[op.segment->path(".timeindex")] = {std::move(op.time_index), op.is_tail};
-  state->unsynced = true;
   state->sealed_at = op.size;
   checkpoint_awaited_ = checkpoint_awaited_ || op.waiter != SealSegmentOp::Waiter::kNone;
   // A compaction will return the space that the checkpoint borrows.

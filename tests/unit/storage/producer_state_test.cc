@@ -177,4 +177,22 @@ TEST_CASE("producer snapshots: Kafka's bytes, there and back") {
   }
 }
 
+TEST_CASE("producer snapshots: version 5 appends the earlier batches") {
+  ProducerState state(10);
+  state.update(batch(1, 9, 10, 20, 3), kNow);
+  state.update(batch(1, 9, 13, 23), kNow);
+  const auto bytes = encode_producer_snapshot(state, true, true);
+  const std::vector<std::uint8_t> after_entries{
+      0x40, 0, 0, 1,                 // one earlier batch
+      0,    0, 0, 0,                 // of the first entry
+      0,    0, 0, 12,                // last sequence
+      0,    0, 0, 0,  0, 0, 0, 22,   // last offset
+      0,    0, 0, 2,                 // offset delta
+      0,    0, 0, 0,  0, 0, 3, 0xfc  // timestamp 1020
+  };
+  REQUIRE(std::vector<std::uint8_t>(bytes.begin() + 10 + 46, bytes.end()) == after_entries);
+  REQUIRE(decode_producer_snapshot(bytes).value().producers.at(0).second.batches ==
+          state.producers().begin()->second.batches);
+}
+
 }  // namespace millrace::storage
