@@ -21,7 +21,7 @@ Controller::ResultPtr failure(Error error) {
 Error not_leading(bool changes) {
   // Who hears kNotController asks again; where something may have happened, that is for a person.
   return {changes ? ErrorCode::kTimedOut : ErrorCode::kNotController,
-          changes ? "this node stopped leading the quorum before the change was committed: it may "
+          changes ? "the leader of the quorum resigned before the change was committed: it may "
                     "or may not have happened; check, then retry at the quorum's leader"
                   : "this node does not lead the quorum; ask the one that does"};
 }
