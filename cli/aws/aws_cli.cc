@@ -32,6 +32,22 @@ std::vector<char*> argv_of(AwsCli::Words& words) {
   return argv;
 }
 
+/// These variables override the settings of a profile with which the aws command would prompt, or
+/// print what this program cannot read.
+AwsCli::Words aws_environment() {
+  const AwsCli::Words overrides{"AWS_CLI_AUTO_PROMPT=off", "AWS_CLI_ERROR_FORMAT=legacy",
+                                "AWS_CLI_OUTPUT_ENCODING=UTF-8", "AWS_PAGER="};
+  AwsCli::Words all = overrides;
+  for (char* const* each = environ; *each != nullptr; ++each) {
+    const std::string_view variable(*each);
+    const std::string_view name = variable.substr(0, variable.find('=') + 1);
+    if (std::ranges::none_of(overrides,
+                             [&](const std::string& own) { return own.starts_with(name); }))
+      all.emplace_back(variable);
+  }
+  return all;
+}
+
 std::string captured_text(const Descriptor& file) {
   std::string text;
   std::array<char, 65'536> buffer{};
@@ -61,7 +77,9 @@ Answer<AwsRun> run_captured(AwsCli::Words line, const std::string& input) {
   posix_spawn_file_actions_adddup2(&actions, out.number(), STDOUT_FILENO);
   posix_spawn_file_actions_adddup2(&actions, err.number(), STDERR_FILENO);
   pid_t child = 0;
-  const int error = posix_spawnp(&child, "aws", &actions, nullptr, argv_of(line).data(), environ);
+  AwsCli::Words environment = aws_environment();
+  const int error = posix_spawnp(&child, "aws", &actions, nullptr, argv_of(line).data(),
+                                 argv_of(environment).data());
   posix_spawn_file_actions_destroy(&actions);
   if (error != 0) return problem(cannot_run_aws(error));
   int status = 0;
@@ -141,7 +159,8 @@ Answer<std::optional<Json>> AwsCli::find(Words words, const std::string& absent)
 
 Problem AwsCli::become(Words words) const {
   auto line = command_line(std::move(words));
-  ::execvp("aws", argv_of(line).data());
+  Words environment = aws_environment();
+  ::execvpe("aws", argv_of(line).data(), argv_of(environment).data());
   return cannot_run_aws(errno);
 }
 

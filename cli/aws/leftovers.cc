@@ -1,5 +1,6 @@
 #include "cli/aws/leftovers.h"
 
+#include <absl/strings/str_split.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -36,11 +37,12 @@ Answer<void> add_resources_in_use(const AwsCli& aws, const StackDescription& sta
 }
 
 Answer<void> add_volumes(const AwsCli& aws, const std::string& name,
-                         const std::set<std::string>& in_use, Leftovers& found) {
+                         const std::set<std::string>& in_use, StackLeftovers& found) {
   CLI_LET(response, aws.call({"ec2", "describe-volumes", "--filters",
                               "Name=tag:millrace:cluster,Values=" + name}));
   for (const auto& volume : list_in(response, "Volumes")) {
     const auto id = text_in(volume, "VolumeId");
+    if (in_use.contains(id)) found.kept_volumes.insert(id);
     if (in_use.contains(id) || text_in(volume, "State").starts_with("delet")) continue;
     for (const auto& attachment : list_in(volume, "Attachments")) {
       if (text_in(attachment, "State") == "detached") continue;
@@ -53,7 +55,7 @@ Answer<void> add_volumes(const AwsCli& aws, const std::string& name,
     for (const auto& tag : list_in(volume, "Tags")) {
       if (text_in(tag, "Key") == "millrace:node") node = text_in(tag, "Value");
     }
-    found.push_back(
+    found.items.push_back(
         {"volume",
          id,
          fmt::format("{} GiB of node {} in {}, created {}", text_in(volume, "Size"), node,
@@ -126,19 +128,38 @@ Answer<void> add_retained_resources(const AwsCli& aws, const std::string& name, 
   return {};
 }
 
-Answer<void> add_node_parameters(const AwsCli& aws, const std::string& name, Leftovers& found) {
+/// Whether the boot step writes such a parameter, and no stack needs it. Users keep their own below
+/// the same path. `name` is relative to that path.
+bool is_unused_node_parameter(const std::string& name, const std::set<std::string>& in_use) {
+  const std::vector<std::string> parts = absl::StrSplit(name, '/');
+  const std::string& kind = parts.front();
+  if (parts.size() != (kind == "empty" ? 3U : 2U)) return false;
+  if (kind == "volumes") return parts[1].starts_with("vol-") && !in_use.contains(parts[1]);
+  const bool is_id =
+      parts[1].find_first_not_of("0123456789abcdef-") == std::string::npos && parts[1].size() >= 32;
+  return is_id && (kind == "authorities" || kind == "empty" || kind == "formed" ||
+                   kind == "restored" || kind == "served");
+}
+
+Answer<void> add_node_parameters(const AwsCli& aws, const std::string& name,
+                                 const std::set<std::string>& in_use, StackLeftovers& found) {
   const auto path = "/millrace/" + name;
   CLI_LET(response, aws.call({"ssm", "get-parameters-by-path", "--path", path, "--recursive"}));
-  const auto parameters = list_in(response, "Parameters");
-  if (parameters.empty()) return {};
-  Leftover all{
-      "parameters", path + "/", fmt::format("{} in Parameter Store", parameters.size()), {}};
-  for (std::size_t i = 0; i < parameters.size(); ++i) {
-    if (i % kParametersPerRequestMax == 0)
+  Leftover all{"parameters", path + "/", "", {}};
+  for (const Json& parameter : list_in(response, "Parameters")) {
+    const std::string full_name = text_in(parameter, "Name");
+    // A volume that another stack has taken over has that stack's tags by now.
+    const std::string id = full_name.substr(full_name.rfind('/') + 1);
+    if (id.starts_with("vol-") && in_use.contains(id)) found.kept_volumes.insert(id);
+    if (text_in(parameter, "Type") == "SecureString" || !full_name.starts_with(all.id) ||
+        !is_unused_node_parameter(full_name.substr(all.id.size()), in_use))
+      continue;
+    if (all.names.size() % kParametersPerRequestMax == 0)
       all.deletion.push_back({"ssm", "delete-parameters", "--names"});
-    all.deletion.back().push_back(text_in(parameters[i], "Name"));
+    all.deletion.back().push_back(all.names.emplace_back(full_name));
   }
-  found.push_back(std::move(all));
+  all.description = fmt::format("{} in Parameter Store", all.names.size());
+  if (!all.names.empty()) found.items.push_back(std::move(all));
   return {};
 }
 
@@ -149,16 +170,19 @@ Answer<void> add_packages(const AwsCli& aws, const std::string& name,
   if (!bucket || !bucket->exists) return {};
   CLI_LET(response, aws.call({"s3api", "list-objects-v2", "--bucket", bucket->name}));
   const auto objects = list_in(response, "Contents");
-  const auto own = std::ranges::count_if(
-      objects, [&](const Json& each) { return text_in(each, "Key").starts_with(name + "/"); });
-  if (own == 0) return {};
   const auto folder = fmt::format("s3://{}/{}/", bucket->name, name);
   if (std::ranges::any_of(in_use,
                           [&](const std::string& each) { return each.starts_with(folder); }))
     return {};
-  Leftover packages{
-      "packages", folder, fmt::format("{} uploaded", own), {{"s3", "rm", folder, "--recursive"}}};
-  if (own == std::ssize(objects)) {
+  Leftover packages{"packages", folder, "", {}};
+  for (const Json& object : objects) {
+    const auto url = fmt::format("s3://{}/{}", bucket->name, text_in(object, "Key"));
+    if (url.starts_with(folder) && (url.ends_with(".deb") || url == folder + "template.yaml"))
+      packages.deletion.push_back({"s3", "rm", packages.names.emplace_back(url)});
+  }
+  if (packages.names.empty()) return {};
+  packages.description = fmt::format("{} uploaded", packages.names.size());
+  if (packages.names.size() == objects.size()) {
     packages.description += ", and the bucket";
     packages.deletion.push_back({"s3api", "delete-bucket", "--bucket", bucket->name});
   }
@@ -179,10 +203,13 @@ Answer<StackLeftovers> find_leftovers(const AwsCli& aws, const std::string& stac
     found.stack_exists = true;
     CLI_TRY(add_resources_in_use(aws, stack, in_use));
   }
-  CLI_TRY(add_volumes(aws, stack_name, in_use, found.items));
+  CLI_TRY(add_volumes(aws, stack_name, in_use, found));
   if (found.stack_exists) return found;
   CLI_TRY(add_retained_resources(aws, stack_name, found.items));
-  CLI_TRY(add_node_parameters(aws, stack_name, found.items));
+  CLI_TRY(add_node_parameters(aws, stack_name, in_use, found));
+  if (!found.kept_volumes.empty())
+    std::erase_if(found.items, [](const Leftover& each) { return each.kind == "secret"; });
+
   CLI_TRY(add_packages(aws, stack_name, in_use, found.items));
   return found;
 }

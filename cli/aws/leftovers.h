@@ -1,5 +1,6 @@
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -13,19 +14,22 @@ struct Leftover {
   std::string id;
   std::string description;
   std::vector<AwsCli::Words> deletion;  // requests, in order
+  std::vector<std::string> names{};     // of the parameters or packages
 
   friend bool operator==(const Leftover&, const Leftover&) = default;
 };
 
 struct StackLeftovers {
   bool stack_exists = false;
-  std::vector<Leftover> items;  // volumes first
+  std::vector<Leftover> items;         // volumes first
+  std::set<std::string> kept_volumes;  // that a stack uses
 };
 
 /// Returns the resources that deleted stacks of this name have left, except those that a parameter
-/// of any stack names. While a stack of this name exists, returns only the volumes that it does not
-/// use. Problems: that stack is changing or has failed, so that it does not show which volumes it
-/// needs; one of the volumes is attached.
+/// of any stack names. The password and its own parameter stay with such a volume. While a stack of
+/// this name exists, returns only the volumes that it does not use. Problems: that stack is
+/// changing or has failed, so that it does not show which volumes it needs; one of the volumes is
+/// attached.
 Answer<StackLeftovers> find_leftovers(const AwsCli& aws, const std::string& stack_name);
 
 }  // namespace millrace::cli

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <ostream>
 
 #include "cli/aws/leftovers.h"
@@ -27,6 +28,29 @@ struct StackRequest {
   [[nodiscard]] std::string package_name() const { return package.substr(package.rfind('/') + 1); }
 };
 
+bool is_debian_package(const std::string& path) {
+  constexpr std::string_view kStart = "!<arch>\ndebian-binary";
+  std::string start(kStart.size(), '\0');
+  std::ifstream(path, std::ios::binary).read(start.data(), std::ssize(start));
+  return start == kStart;
+}
+
+/// The nodes read the package with their own role, so the user need not be allowed to.
+Answer<void> check_package_in_s3(const AwsCli& aws, const std::string& url, std::ostream& err) {
+  const std::string place = url.substr(std::string_view("s3://").size());
+  const std::size_t slash = place.find('/');
+  const auto found = aws.call({"s3api", "head-object", "--bucket", place.substr(0, slash), "--key",
+                               place.substr(slash + 1)});
+  if (found) return {};
+  const std::string& code = found.error().code;
+  if (code == "404" || code.starts_with("NoSuch"))
+    return problem(usage_problem("--package", fmt::format("the package '{}' does not exist", url),
+                                 "upload it, or give the path of a local file"));
+  if (code != "403" && code != "AccessDenied") return problem(found.error());
+  err << fmt::format("warning: you may not read {}, so whether it exists is unknown\n", url);
+  return {};
+}
+
 Answer<void> check_package(const StackRequest& request) {
   const auto name = request.package_name();
   const auto is_allowed = [](unsigned char c) {
@@ -47,6 +71,8 @@ Answer<void> check_package(const StackRequest& request) {
     return refusal("is not a file", build);
   if (request.uploads_package() && std::filesystem::is_empty(request.package, error))
     return refusal("is empty", build);
+  if (request.uploads_package() && !is_debian_package(request.package))
+    return refusal("is not a Debian package", build);
   const auto type = request.parameters.find("InstanceType");
   if (type != request.parameters.end() &&
       name.ends_with(processor_of(type->second) == "arm64" ? "_amd64.deb" : "_arm64.deb")) {
@@ -210,6 +236,7 @@ Answer<Outcome> create_stack(Context& context) {
     CLI_TRY(check_creation_failed(aws, request.name, *earlier));
     CLI_TRY(progress.skip_events(earlier->id));
   }
+  if (!request.uploads_package()) CLI_TRY(check_package_in_s3(aws, request.package, err));
   CLI_LET(sources, upload(aws, request, err));
   request.parameters["PackageUrl"] = sources.package_url;
   CLI_LET(id, start_operation(aws, earlier ? "update-stack" : "create-stack", request,

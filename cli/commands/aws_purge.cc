@@ -12,18 +12,33 @@
 namespace millrace::cli {
 namespace {
 
-Json leftover_json(const Leftover& leftover, const char* result) {
-  return {{"kind", leftover.kind},
-          {"id", leftover.id},
-          {"description", leftover.description},
-          {"result", result}};
+void add_leftover(Outcome& outcome, const Leftover& leftover, const char* result) {
+  Json names = Json::array();
+  for (const std::string& name : leftover.names) {
+    names.push_back({{"name", name}});
+    outcome.table_footer.push_back(fmt::format("{} {}", result, name));
+  }
+  outcome.items.push_back({{"kind", leftover.kind},
+                           {"id", leftover.id},
+                           {"description", leftover.description},
+                           {"result", result},
+                           {"contents", std::move(names)}});
+}
+
+void warn_of_volumes(std::ostream& err, const StackLeftovers& leftovers) {
+  if (!leftovers.stack_exists && !leftovers.kept_volumes.empty())
+    err << fmt::format("the password of admin stays, because another stack uses {}\n",
+                       fmt::join(leftovers.kept_volumes, ", "));
+  if (std::ranges::count(leftovers.items, "volume", &Leftover::kind) > 0)
+    err << "warning: all records on a deleted volume are lost for ever\n";
 }
 
 std::string what_is_purged(const std::string& name, const StackLeftovers& leftovers) {
   const auto count = std::ranges::count(leftovers.items, "volume", &Leftover::kind);
   const auto volumes = fmt::format("{} volume{}", count, count == 1 ? "" : "s");
   if (leftovers.stack_exists)
-    return fmt::format("{} that the running stack {} does not use", volumes, name);
+    return fmt::format("{} that the running stack {} does not use, with all records", volumes,
+                       name);
   return count == 0 ? "what is left of " + name
                     : fmt::format("what is left of {} ({} with all records)", name, volumes);
 }
@@ -31,8 +46,10 @@ std::string what_is_purged(const std::string& name, const StackLeftovers& leftov
 Answer<void> confirm_purge(Context& context, const AwsCli& aws, const std::string& name,
                            const StackLeftovers& leftovers) {
   if (context.invocation().has("--yes")) return {};
-  for (const auto& each : leftovers.items)
+  for (const auto& each : leftovers.items) {
     context.io().err << fmt::format("{} {}: {}\n", each.kind, each.id, each.description);
+    for (const std::string& part : each.names) context.io().err << "  " << part << "\n";
+  }
   CLI_TRY(confirm_deletion(context, what_is_purged(name, leftovers)));
   // The user may have taken a long time to confirm, so the list is read again.
   CLI_LET(now, find_leftovers(aws, name));
@@ -51,6 +68,7 @@ Answer<Outcome> purge_stack(Context& context) {
   CLI_LET(name, stack_name_of(context.invocation()));
   const AwsCli aws(context.invocation());
   CLI_LET(leftovers, find_leftovers(aws, name));
+  warn_of_volumes(context.io().err, leftovers);
   Outcome outcome;
   if (leftovers.items.empty()) {
     outcome.notes.push_back(fmt::format(
@@ -60,8 +78,7 @@ Answer<Outcome> purge_stack(Context& context) {
     return outcome;
   }
   if (context.invocation().has("--dry-run")) {
-    for (const auto& each : leftovers.items)
-      outcome.items.push_back(leftover_json(each, "would delete"));
+    for (const auto& each : leftovers.items) add_leftover(outcome, each, "would delete");
     return outcome;
   }
   CLI_TRY(confirm_purge(context, aws, name, leftovers));
@@ -71,7 +88,7 @@ Answer<Outcome> purge_stack(Context& context) {
     // as holding data.
     if (has_kept_volume && each.kind != "volume") break;
     if (auto deleted = delete_leftover(aws, each)) {
-      outcome.items.push_back(leftover_json(each, "deleted"));
+      add_leftover(outcome, each, "deleted");
     } else {
       if (each.kind == "volume") has_kept_volume = true;
       deleted.error().target = each.id;
@@ -101,7 +118,12 @@ Command aws_purge_command() {
                             "volume, secret, key, hosted_zone, parameters or packages"},
                            {"id", FieldType::kString, "its id or path in AWS"},
                            {"description", FieldType::kString, "description of the resource"},
-                           {"result", FieldType::kString, "deleted, or would delete"}},
+                           {"result", FieldType::kString, "deleted, or would delete"},
+                           {"contents",
+                            FieldType::kObjects,
+                            "the single parameters or packages",
+                            false,
+                            {{"name", FieldType::kString, "its name or URL"}}}},
                 .columns = {{"KIND", "kind"},
                             {"ID", "id"},
                             {"DESCRIPTION", "description"},

@@ -17,10 +17,7 @@ TOPIC = "orders"
 PARTITIONS = 6
 ADDED_NODES = (4, 5, 6) if harness.LONG else (4,)
 # A client detects a lost machine only by timeouts.
-# The writers refresh their metadata only after a failure, not on a timer as the readers do. If librdkafka 2.0 learns of a
-# new leader while a request to the old one is still in flight, it may send the next batch before it repeats that
-# request, and then ends with a fatal sequence error.
-IMPATIENT = {"socket.timeout.ms": "3000", "socket.connection.setup.timeout.ms": "3000"}
+IMPATIENT = {"socket.timeout.ms": "3000", "socket.connection.setup.timeout.ms": "3000", "topic.metadata.refresh.interval.ms": "2000"}
 
 
 @namespaces.required

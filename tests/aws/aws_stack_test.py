@@ -25,7 +25,8 @@ class StackTest(unittest.TestCase):
         self.workstation = Workstation(self.cloud)
         self.deploy, self.shell = self.workstation.deploy, self.workstation.run
         for name in (PACKAGE, PACKAGE.replace("amd64", "arm64"), PACKAGE.replace("deb13", "deb12"), "a b.deb"):
-            (self.workstation.directory / name).write_text("a package")
+            (self.workstation.directory / name).write_text("!<arch>\ndebian-binary")
+        (self.workstation.directory / "text.deb").write_text("Not Found")
 
     def create(self, flags="", **options):
         return self.shell(f"millrace aws create events --package {PACKAGE} {flags}", **options)
@@ -122,8 +123,29 @@ class StackTest(unittest.TestCase):
         self.assertIn(f"{attached} of events is attached to i-7, so nothing was deleted", self.shell("millrace aws purge events --yes", check=False).stderr)
         with self.cloud.state() as state:
             del state["volumes"][attached]
-        self.assertCountEqual(self.purged(), ["volume", "volume", "key", "secret", "parameters"])
+        self.assertCountEqual(self.purged(), ["volume", "volume", "key", "parameters"])
+        self.assertIn(f"/millrace/events/volumes/{volume}", self.cloud.read("parameters"))
         self.assertTrue(url in self.cloud.read("objects") and volume in self.cloud.read("volumes"))
+
+    def test_purge_names_what_it_deletes_and_leaves_the_parameters_of_users(self):
+        self.create()
+        self.shell(DELETE)
+        own = [name for name in self.cloud.read("parameters") if name.startswith("/millrace/")]
+        foreign = {f"/millrace/events/{name}": "x" for name in ("billing/password", "volumes/notes", "authorities/ours", "served")}
+        self.cloud.set(parameters={**self.cloud.read("parameters"), **foreign})
+        done = self.shell("millrace aws purge events --yes")
+        self.assertLessEqual(foreign.items(), self.cloud.read("parameters").items())
+        self.assertEqual([name in done.stdout for name in (*own, PACKAGE)], [True] * 4)
+        self.assertIn("all records", done.stderr)
+
+    def test_create_refuses_a_package_that_is_not_in_s3(self):
+        self.assertIn("does not exist", self.shell("millrace aws create events --package s3://bucket/none.deb", check=False).stderr)
+        self.assertEqual(self.workstation.stacks, [])
+
+    def test_the_aws_command_neither_prompts_nor_formats_its_errors(self):
+        script = 'mkdir own; printf "#!/bin/sh\\nenv | grep AWS_CLI >&2; exit 1" > own/aws; chmod +x own/aws; '
+        shown = self.shell(script + "AWS_CLI_AUTO_PROMPT=on PATH=own:$PATH millrace aws purge events", check=False).stderr
+        self.assertEqual([each in shown for each in ("AUTO_PROMPT=off", "ERROR_FORMAT=legacy")], [True, True], shown)
 
     def test_purge_deletes_nothing_if_the_list_changes_while_it_asks(self):
         self.create()
@@ -213,6 +235,7 @@ class StackTest(unittest.TestCase):
 
     def test_mistakes_are_refused_before_aws_is_asked(self):
         for arguments, sentence in ((f"1st --package {PACKAGE}", "not a valid name"), ("events --package none.deb", "is not a file"),
+                                    ("events --package text.deb", "is not a Debian package"),
                                     ("events --package ''", "does not end in .deb"), ("events --package 'a b.deb'", "rename it"),
                                     (f"events --package {PACKAGE.replace('deb13', 'deb12')}", "is for Debian 12"),
                                     (f"events --package {PACKAGE} --set VolumeGB=1", "did you mean VolumeGiB"),

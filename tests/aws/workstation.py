@@ -179,12 +179,16 @@ class Operations:
             copy.write_text(self.request["input"]) if source == "-" else shutil.copy(state["objects"].get(source, source), copy)
             state["objects"][url] = str(copy)
 
-    def s3_rm(self, url, recursive):
-        self.cloud.set(objects={name: path for name, path in self.cloud.read("objects").items() if not name.startswith(url)})
+    def s3_rm(self, url):
+        self.cloud.set(objects={name: path for name, path in self.cloud.read("objects").items() if name != url})
 
     def s3api_head_bucket(self, bucket, expected_bucket_owner):
         if self.cloud.read("buckets").get(bucket) != expected_bucket_owner:
             raise AwsError("403" if bucket in self.cloud.read("buckets") else "404")
+
+    def s3api_head_object(self, bucket, key):
+        if f"s3://{bucket}/{key}" not in self.cloud.read("objects"):
+            raise AwsError("404")
 
     def s3api_list_objects_v2(self, bucket):
         keys = [name.split("/", 3)[3] for name in self.cloud.read("objects") if name.split("/")[2] == bucket]
