@@ -39,9 +39,10 @@ constexpr SettingFamily kFamilies[] = {
   {
    "alter.config.policy.class.name client.quota.callback.class create.topic.policy.class.name",
    kRefused, "policy plugins are not supported, and without one everything would be allowed"},
-  {"config.providers", kRefused, "config providers are not supported"},
+  {"config.providers", kRefused, "only Kafka's providers for the environment, files and directories exist, and only in the node's file"},
   {
    "follower.fetch.last.tiered.offset.enable log.local.retention.bytes log.local.retention.ms "
+   "log.remote.copy.lag.bytes log.remote.copy.lag.ms "
    "remote.fetch.max.wait.ms remote.list.offsets.request.timeout.ms "
    "remote.log.index.file.cache.total.size.bytes remote.log.index.file.cache.ttl.ms "
    "remote.log.manager.copier.thread.pool.size remote.log.manager.copy.max.bytes.per.second "
@@ -87,6 +88,8 @@ constexpr SettingFamily kFamilies[] = {
    "group.streams.max.size group.streams.max.standby.replicas "
    "group.streams.min.assignment.interval.ms group.streams.min.heartbeat.interval.ms "
    "group.streams.min.session.timeout.ms group.streams.num.standby.replicas "
+   "group.streams.assignors group.streams.rack.aware.assignment.tags "
+   "group.streams.topology.description.plugin.class "
    "group.streams.session.timeout.ms offsets.commit.required.acks "
    "offsets.commit.timeout.ms offsets.load.buffer.size "
    "offsets.topic.compression.codec",
@@ -122,7 +125,6 @@ constexpr SettingFamily kFamilies[] = {
    "replica.socket.timeout.ms replication.quota.window.num replication.quota.window.size.seconds "
    "unclean.leader.election.interval.ms",
    kNoEffect, "replication needs no such setting"},
-  {"quota.window.num", kNoEffect, "a quota is a token bucket here, whose size is quota.window.size.seconds"},
   {"quota.consumer.default quota.producer.default", kNoEffect, "Kafka 3 has dropped it too; see millrace quota set --default-client-id"},
   {
    "auto.include.jmx.reporter "

@@ -63,7 +63,7 @@ std::string_view units_text(const SettingSpec& spec, std::string_view value) {
                         absl::ascii_isdigit(static_cast<unsigned char>(value.front())) &&
                         absl::ascii_isalpha(static_cast<unsigned char>(value.back()));
   if (has_unit && unit_of_setting(spec.name) == SettingUnit::kBytes)
-    return "; the millrace command also takes KiB, MiB, GiB and TiB";
+    return "; the millrace command also takes KiB, MiB, GiB and TiB, and KB to TB";
   if (has_unit && unit_of_setting(spec.name) == SettingUnit::kMilliseconds)
     return "; the millrace command also takes ms, s, m, h and d, as in 1h30m";
   return "";

@@ -1,31 +1,21 @@
 #include "cli/text/setting_value.h"
 
-#include <array>
-#include <charconv>
+#include <cmath>
 #include <cstdint>
 #include <optional>
 #include <utility>
 
 #include "base/settings/setting_unit.h"
 #include "cli/text/duration.h"
+#include "cli/text/quantity.h"
 
 namespace millrace::cli {
 namespace {
 
-constexpr std::array<std::pair<std::string_view, int>, 4> kSizeUnits = {
-    {{"KiB", 10}, {"MiB", 20}, {"GiB", 30}, {"TiB", 40}}};  // with their powers of two
-
 std::optional<std::int64_t> read_size(std::string_view text) {
-  std::int64_t number = 0;
-  const auto [unit, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || number < 0) return std::nullopt;
-  const std::string_view rest = text.substr(static_cast<std::size_t>(unit - text.data()));
-  for (const auto& [name, power] : kSizeUnits) {
-    if (rest != name) continue;
-    if (number > (INT64_MAX >> power)) return std::nullopt;
-    return number << power;
-  }
-  return std::nullopt;
+  const std::optional<double> bytes = read_bytes(text);
+  if (!bytes || *bytes >= 0x1p63) return std::nullopt;
+  return std::llround(*bytes);
 }
 
 }  // namespace

@@ -41,6 +41,8 @@ inline constexpr std::int16_t kConditionsVersion = 4;
 inline constexpr std::int16_t kZoneFaultsVersion = 5;
 /// From this version on, producer snapshots hold the last five batches of each producer.
 inline constexpr std::int16_t kProducerBatchesVersion = 5;
+/// From this millrace.version on topics can have the settings that Kafka 4.4 has added.
+inline constexpr std::int16_t kKafka44SettingsVersion = 5;
 
 /// Kafka's feature by which clients choose their protocol of transactions: at level 2 each
 /// transaction has a producer epoch of its own (KIP-890). Nodes serve both at any level.

@@ -10,10 +10,10 @@
 #include "controller/metadata/broker_flags.h"
 #include "controller/metadata/codec.h"
 #include "controller/metadata/group_settings.h"
+#include "controller/metadata/setting_versions.h"
 #include "controller/ops/internal_topics.h"
 #include "controller/ops/min_isr.h"
 #include "controller/ops/ops.h"
-#include "controller/ops/setting_versions.h"
 #include "controller/planted.h"
 
 namespace millrace::controller {

@@ -4,9 +4,9 @@
 #include <iterator>
 #include <set>
 
+#include "controller/metadata/setting_versions.h"
 #include "controller/ops/mirror_promotion.h"
 #include "controller/ops/refusal.h"
-#include "controller/ops/setting_versions.h"
 #include "controller/ops/topics.h"
 
 /// The SyncMirror command.

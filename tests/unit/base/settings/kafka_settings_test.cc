@@ -1,4 +1,4 @@
-// The table of settings against the one of Apache Kafka 4.3.1, see tests/golden/settings/README.md.
+// The table of settings against the one of Apache Kafka 4.4.0, see tests/golden/settings/README.md.
 #include <fstream>
 #include <map>
 #include <sstream>
@@ -16,7 +16,7 @@ struct KafkaSetting {
 };
 
 std::vector<KafkaSetting> kafka_settings() {
-  std::ifstream file(source_path("tests/golden/settings/kafka_4_3_1.tsv"));
+  std::ifstream file(source_path("tests/golden/settings/kafka_4_4_0.tsv"));
   std::vector<KafkaSetting> settings;
   for (std::string line; std::getline(file, line);) {
     std::istringstream fields(line);

@@ -67,7 +67,7 @@ TEST_CASE("the error for a size or a rate with a unit names the accepted units")
   for (const char* name : {"log.segment.bytes", "millrace.capacity.disk.bytes.per.second"}) {
     const auto result = settings.set(name, "125MB/s");
     REQUIRE_ERROR(result, ErrorCode::kInvalidConfig);
-    REQUIRE(result.error().message.ends_with("KiB, MiB, GiB and TiB"));
+    REQUIRE(result.error().message.ends_with("KiB, MiB, GiB and TiB, and KB to TB"));
   }
 }
 

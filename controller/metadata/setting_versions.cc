@@ -1,4 +1,4 @@
-#include "controller/ops/setting_versions.h"
+#include "controller/metadata/setting_versions.h"
 
 #include <fmt/format.h>
 
@@ -21,6 +21,8 @@ constexpr std::array kSettingVersions{
     SettingVersion{"share.", kShareGroupsVersion},
     SettingVersion{kDemotedSetting, kZoneFaultsVersion},
     SettingVersion{kCordonedSetting, kZoneFaultsVersion},
+    SettingVersion{"max.decompressed.message.bytes", kKafka44SettingsVersion},
+    SettingVersion{"remote.copy.lag.", kKafka44SettingsVersion},
 };
 
 }  // namespace

@@ -1,4 +1,4 @@
-#include "controller/ops/setting_versions.h"
+#include "controller/metadata/setting_versions.h"
 
 #include <fmt/format.h>
 
@@ -49,7 +49,7 @@ TEST_CASE("settings that the last release does not accept need a newer millrace.
   for (std::string line; std::getline(file, line);) released.insert(line);
 
   for (const auto& [line, name] : storable_settings()) {
-    INFO(line << ": see kSettingVersions in controller/ops/setting_versions.cc");
+    INFO(line << ": see kSettingVersions in controller/metadata/setting_versions.cc");
     REQUIRE(released.contains(line) == (version_of_setting(name) <= released_level));
   }
 }
