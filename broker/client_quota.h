@@ -18,8 +18,9 @@ class ClientQuota {
  public:
   virtual ~ClientQuota() = default;
 
-  /// The largest size that a fetch response should have, so that it takes no more than one burst.
-  [[nodiscard]] virtual std::size_t fetch_bytes_max() const = 0;
+  /// Returns the largest size that the response to a fetch should have. With 0 the response must
+  /// have no records, and the client is throttled for at most `delay_max`.
+  [[nodiscard]] virtual std::size_t admit_fetch(MonotonicTime now, Duration delay_max) = 0;
   /// Charges the records in a response, and throttles the client if it is above its quota.
   virtual void charge_fetched_bytes(std::size_t bytes, MonotonicTime now) = 0;
 

@@ -9,12 +9,15 @@
 /// What Fetch and ShareFetch have to do for consumer_byte_rate and the memory limit.
 namespace millrace::broker {
 
-/// Returns fetch.max.bytes, or less if the client's quota requires that.
-inline std::size_t fetch_bytes_max(HandlerContext& context, const Call& call) {
+/// Returns fetch.max.bytes, or less if the client's quota requires that; see
+/// ClientQuota::admit_fetch().
+inline std::size_t admit_fetch(HandlerContext& context, const Call& call,
+                               Duration delay_max = Duration::max()) {
   const auto bytes_max =
       static_cast<std::size_t>(context.metadata().settings().get_long("fetch.max.bytes"));
-  const ClientQuota* const quota = call.context.quota;
-  return quota == nullptr ? bytes_max : std::min(bytes_max, quota->fetch_bytes_max());
+  ClientQuota* const quota = call.context.quota;
+  return quota == nullptr ? bytes_max
+                          : std::min(bytes_max, quota->admit_fetch(context.now().mono, delay_max));
 }
 
 /// To be called before the reply, so that the response has the resulting throttle time.

@@ -4,6 +4,7 @@
 #include <numeric>
 #include <set>
 
+#include "broker/handler_support/fetch_admission.h"
 #include "broker/handler_support/fetch_quota.h"
 #include "broker/handler_support/fetch_scope.h"
 #include "broker/handler_support/leader_hints.h"
@@ -64,6 +65,7 @@ class PendingFetch final : public PendingRequest {
                                          static_cast<std::size_t>(std::max(0, request.max_bytes)))),
         bytes_min_(std::min<std::uint64_t>(
             bytes_max_, static_cast<std::uint64_t>(std::max(0, request.min_bytes)))),
+        is_above_quota_(bytes_max == 0),
         has_small_client_limit_(std::cmp_less_equal(request.max_bytes, kFetchResponseBytes)),
         read_committed_(request.isolation_level == kReadCommitted),
         rack_(request.rack_id) {}
@@ -96,7 +98,8 @@ class PendingFetch final : public PendingRequest {
       ask.reply_to = context.reply_address(token_);
       ask.max_bytes = std::max<std::size_t>(1, answer_bytes_max() / owners_);
       // One batch goes into an answer whatever its size, or it could never be read.
-      ask.first_batch_bytes_max = shard == *first_owner ? SIZE_MAX : bytes_max_ / owners_;
+      ask.first_batch_bytes_max =
+          shard == *first_owner && !is_above_quota_ ? SIZE_MAX : bytes_max_ / owners_;
       ask.read_committed = read_committed_;
       ask.from_follower = !rack_.empty();
       ask.hides_empty_batches = true;
@@ -119,7 +122,7 @@ class PendingFetch final : public PendingRequest {
       responses_[slot] = std::move(part);
     }
     if (--outstanding_ > 0) return false;
-    if (!withheld_ && (withheld_ = withheld_slot())) return read(context);
+    if (!withheld_ && !is_above_quota_ && (withheld_ = withheld_slot())) return read(context);
     cut_to_limit();
     withheld_.reset();
     const bool is_due = is_enough() || context.now().mono >= deadline_;
@@ -267,6 +270,7 @@ class PendingFetch final : public PendingRequest {
   std::vector<PartitionFetchResult> responses_;  // by slot
   const std::size_t bytes_max_;
   const std::uint64_t bytes_min_;
+  const bool is_above_quota_;  // the response has offsets and errors, but no records
   const bool has_small_client_limit_;
   const bool read_committed_;
   const std::string rack_;  // of the client; empty: it does not say
@@ -371,9 +375,8 @@ void refuse_all(FetchScope& scope, KafkaError error) {
   for (FetchSlot& slot : scope.slots) slot.refusal = error;
 }
 
-}  // namespace
-
-void start_fetch(HandlerContext& context, Call call, FetchRequest request) {
+void serve_fetch(HandlerContext& context, AdmittedFetch fetch) {
+  auto& [call, request, deadline, bytes_max] = fetch;
   FetchScope scope;
   if (is_follower(request)) {
     request.session_id = 0;
@@ -385,11 +388,6 @@ void start_fetch(HandlerContext& context, Call call, FetchRequest request) {
     choose_replicas(context, call, request.rack_id, scope);
   }
   const Token token = context.pending().next_token();
-  const MonotonicTime deadline =
-      context.now().mono +
-      std::min<Duration>(std::chrono::milliseconds(std::max(0, request.max_wait_ms)),
-                         kFetchWaitMax);
-  const std::size_t bytes_max = fetch_bytes_max(context, call);
   auto fetching = std::make_unique<PendingFetch>(std::move(call), token, request, std::move(scope),
                                                  bytes_max, deadline);
   if (fetching->read(context)) {
@@ -397,6 +395,15 @@ void start_fetch(HandlerContext& context, Call call, FetchRequest request) {
     return;
   }
   context.pending().add(token, std::move(fetching), deadline);
+}
+
+}  // namespace
+
+void start_fetch(HandlerContext& context, Call call, FetchRequest request) {
+  const Duration wait = std::clamp<Duration>(std::chrono::milliseconds(request.max_wait_ms),
+                                             Duration(0), kFetchWaitMax);
+  serve_within_quota(context, {std::move(call), std::move(request), context.now().mono + wait},
+                     serve_fetch);
 }
 
 }  // namespace millrace::broker

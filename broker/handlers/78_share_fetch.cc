@@ -65,7 +65,7 @@ void start_share_fetch(HandlerContext& context, Call call, kafka::ShareFetchRequ
   }
   fetch.budget = {request.max_records,
                   std::min<std::int64_t>(request.max_bytes,
-                                         static_cast<std::int64_t>(fetch_bytes_max(context, call))),
+                                         static_cast<std::int64_t>(admit_fetch(context, call))),
                   request.share_acquire_mode == kRecordLimitMode};
   fetch.wait = std::min<Duration>(std::chrono::milliseconds(request.max_wait_ms), kFetchWaitMax);
   PendingShareRequest::start(

@@ -90,10 +90,13 @@ KafkaListener::Options listener_options_of(const NodeConfig& config,
   options.limits.in_flight_bytes_max = number("millrace.connection.inflight.bytes");
   options.limits.idle_timeout = idle_timeout_of(settings.get_long("connections.max.idle.ms"));
   options.admission = admission_limits_of(settings, config.listeners.clients, connections_by_files);
-  options.bursts = {
-      std::chrono::seconds(settings.get_long("quota.window.size.seconds")),
-      std::chrono::seconds(settings.get_long("controller.quota.window.num") *
-                           settings.get_long("controller.quota.window.size.seconds"))};
+  options.bursts = {std::min<std::chrono::seconds>(
+                        std::chrono::hours(24),
+                        std::chrono::seconds(settings.get_long("quota.window.num") *
+                                             settings.get_long("quota.window.size.seconds"))),
+                    std::chrono::seconds(settings.get_long("controller.quota.window.num") *
+                                         settings.get_long("controller.quota.window.size.seconds")),
+                    std::chrono::seconds(settings.get_long("quota.window.size.seconds"))};
   apply_memory_limit(config, options);
   return options;
 }

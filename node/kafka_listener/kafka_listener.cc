@@ -41,7 +41,7 @@ KafkaListener::KafkaListener(const Clock& clock, Options options, std::shared_pt
                              const std::vector<Part>& parts)
     : clock_(clock),
       options_(options),
-      admission_(std::make_shared<Admission>(options.admission, options.bursts.traffic)),
+      admission_(std::make_shared<Admission>(options.admission, options.bursts.connections)),
       pool_(std::move(pool)),
       quotas_(std::make_shared<ClientQuotas>(options.bursts)) {
   for (const auto& [loop, handler] : parts) {

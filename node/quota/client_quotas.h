@@ -28,8 +28,9 @@ inline constexpr Duration kRequestTimeDelayMax = std::chrono::seconds(1);
 
 /// How much of its quota a client that was idle may use at once.
 struct QuotaBursts {
-  Duration traffic = std::chrono::seconds(1);  // of bytes, request time and connections
+  Duration traffic = std::chrono::seconds(1);  // of bytes and request time
   Duration mutations = std::chrono::seconds(11);
+  Duration connections = std::chrono::seconds(1);
 };
 
 /// One quota, as the connections on all loops share it. Any thread.
@@ -90,7 +91,6 @@ class ClientQuotas {
   }
   [[nodiscard]] ClientAccount open_account(std::string user, std::string client_id,
                                            MonotonicTime now);
-  [[nodiscard]] const QuotaBursts& bursts() const { return bursts_; }
 
   void count_throttle_time(QuotaKey key, double seconds) { throttled_seconds_[key] += seconds; }
   /// The sum of all delays since the start.

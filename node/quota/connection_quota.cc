@@ -23,13 +23,10 @@ std::string_view client_id_in(ByteView request) {
                                  std::min(static_cast<std::size_t>(length), kTrackedNameBytesMax));
 }
 
-std::optional<QuotaKey> byte_quota_of(ByteView request) {
-  if (request.size() < sizeof(std::int16_t)) return std::nullopt;
-  const auto api = static_cast<kafka::ApiKey>(load_be<std::int16_t>(request.data()));
-  if (api == kafka::ApiKey::kProduce) return QuotaKey::kProducerByteRate;
-  if (api == kafka::ApiKey::kFetch || api == kafka::ApiKey::kShareFetch)
-    return QuotaKey::kConsumerByteRate;
-  return std::nullopt;
+bool is_produce_request(ByteView request) {
+  return request.size() >= sizeof(std::int16_t) &&
+         static_cast<kafka::ApiKey>(load_be<std::int16_t>(request.data())) ==
+             kafka::ApiKey::kProduce;
 }
 
 }  // namespace
@@ -38,14 +35,14 @@ bool ConnectionQuota::admit(ByteView request, const std::string& principal, bool
                             MonotonicTime now) {
   if (throttled_until_) return false;
   update_account(principal, client_id_in(request), now);
-  const std::optional<QuotaKey> byte_quota = byte_quota_of(request);
+  constexpr QuotaKey kBytes = QuotaKey::kProducerByteRate;
+  const bool is_produce = is_produce_request(request);
   if (may_hold) {
     wait_for_earlier_debt(QuotaKey::kRequestPercentage, now);
-    if (byte_quota) wait_for_earlier_debt(*byte_quota, now);
+    if (is_produce) wait_for_earlier_debt(kBytes, now);
     if (throttled_until_) return false;
   }
-  if (byte_quota == QuotaKey::kProducerByteRate)
-    throttle(*byte_quota, charge(*byte_quota, static_cast<double>(request.size()), now), now);
+  if (is_produce) throttle(kBytes, charge(kBytes, static_cast<double>(request.size()), now), now);
   throttle(QuotaKey::kRequestPercentage, charge_request_time(now), now);
   return true;
 }
@@ -61,6 +58,7 @@ void ConnectionQuota::update_account(const std::string& principal, std::string_v
   account_ = quotas_.open_account(as_utf8(principal.substr(name_at, kTrackedNameBytesMax)),
                                   as_utf8(client_id_), now);
   has_waited_ = {};
+  fetch_turn_.reset();
 }
 
 void ConnectionQuota::wait_for_earlier_debt(QuotaKey key, MonotonicTime now) {
@@ -99,17 +97,28 @@ bool ConnectionQuota::end_throttle(MonotonicTime now) {
   return true;
 }
 
-std::size_t ConnectionQuota::fetch_bytes_max() const {
-  constexpr double kUnlimited = INT32_MAX;
-  const auto& bucket = account_.buckets[QuotaKey::kConsumerByteRate];
-  const double burst =
-      bucket ? bucket->per_second() * QuotaSeconds(quotas_.bursts().traffic).count() : kUnlimited;
-  return static_cast<std::size_t>(std::min(burst, kUnlimited));
+/// A fetch gets one second of the quota, and less the more connections wait for their turns.
+std::size_t ConnectionQuota::admit_fetch(MonotonicTime now, Duration delay_max) {
+  constexpr QuotaKey kKey = QuotaKey::kConsumerByteRate;
+  const auto& bucket = account_.buckets[kKey];
+  if (!bucket) return INT32_MAX;
+  const Duration debt = bucket->state().debt(now);
+  fetch_turn_ = std::min(fetch_turn_.value_or(MonotonicTime::max()), now + debt);
+  // The bucket would forget what is spent above its limit.
+  const Duration wait = std::max(*fetch_turn_ - now, debt - TokenBucket::kDebtMax / 2);
+  if (wait > Duration(0)) {
+    throttle(kKey, std::min({wait, delay_max, kFetchDelayMax}), now);
+    return 0;
+  }
+  return static_cast<std::size_t>(
+      std::clamp<double>(bucket->per_second() / (1 + QuotaSeconds(debt).count()), 1, INT32_MAX));
 }
 
 void ConnectionQuota::charge_fetched_bytes(std::size_t bytes, MonotonicTime now) {
   constexpr QuotaKey kKey = QuotaKey::kConsumerByteRate;
-  throttle(kKey, charge(kKey, static_cast<double>(bytes), now), now);
+  const Duration debt = charge(kKey, static_cast<double>(bytes), now);
+  fetch_turn_ = now + debt;
+  throttle(kKey, std::min(debt, kFetchDelayMax), now);
 }
 
 std::optional<double> ConnectionQuota::reserve_mutations(double partitions, bool may_refuse,

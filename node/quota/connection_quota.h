@@ -12,10 +12,14 @@ namespace millrace::node {
 /// It is far below the request timeouts of clients.
 inline constexpr Duration kFirstRequestWaitMax = std::chrono::seconds(5);
 
+/// The longest delay after a fetch. Heartbeats and acknowledgements may wait behind it.
+inline constexpr Duration kFetchDelayMax = std::chrono::milliseconds(500);
+
 /// Charges the requests of one connection to its client's account, and decides until when the
 /// connection is throttled. A request is served first and paid for afterwards. So that a client
 /// gains little by connecting again, its first request of each kind also waits for the debt that
-/// the client already has. Owned by the Connection, on its loop.
+/// the client already has. A consumer waits for that debt in short steps, and gets responses
+/// without records meanwhile. Owned by the Connection, on its loop.
 class ConnectionQuota final : public broker::ClientQuota {
  public:
   /// `quotas` outlives this object.
@@ -38,7 +42,7 @@ class ConnectionQuota final : public broker::ClientQuota {
   /// it has ended with this call.
   bool end_throttle(MonotonicTime now);
 
-  [[nodiscard]] std::size_t fetch_bytes_max() const override;
+  [[nodiscard]] std::size_t admit_fetch(MonotonicTime now, Duration delay_max) override;
   void charge_fetched_bytes(std::size_t bytes, MonotonicTime now) override;
   [[nodiscard]] std::optional<double> reserve_mutations(double partitions, bool may_refuse,
                                                         MonotonicTime now) override;
@@ -59,6 +63,9 @@ class ConnectionQuota final : public broker::ClientQuota {
   std::string client_id_;
   ClientAccount account_;  // without counters before the first request
   ByQuotaKey<bool> has_waited_;
+  /// When the debt that the connection has found is paid. It then gets records even if others have
+  /// made new debt, so all connections take turns.
+  std::optional<MonotonicTime> fetch_turn_;
   Duration unbilled_time_{0};
   std::optional<MonotonicTime> throttled_until_;
 };

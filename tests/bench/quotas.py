@@ -41,7 +41,7 @@ class Bench:
     @contextlib.contextmanager
     def fresh_node(self):
         with tempfile.TemporaryDirectory(prefix="quotas-", dir=DIRECTORY) as directory:
-            node = harness.Node(directory, {"log.retention.check.interval.ms": "1000"}).start()
+            node = harness.Node(directory, {"log.retention.check.interval.ms": "1000", "quota.window.num": "1"}).start()
             try:
                 yield node
             finally:

@@ -134,7 +134,7 @@ class ConsoleTest(unittest.TestCase):
         node = self.cluster.nodes[0]
         node.millrace("quota", "set", "--client-id", "<b>greedy", "producer_byte_rate=1000")
         self.browser.open(self.base, "clients", search="greedy")
-        node.millrace("produce", "orders", "-X", "client.id=<b>greedy", stdin="x" * 3000 + "\n")
+        node.millrace("produce", "orders", "-X", "client.id=<b>greedy", stdin="x" * 13_000 + "\n")
         self.browser.wait_for_text("producer_byte_rate 1 kB/s of client-id=<b>greedy", "tbody")
         self.assertTrue(self.browser.texts("tbody .warn"))
 

@@ -15,7 +15,9 @@ using kafka::KafkaError;
 
 /// Records what the handlers charge. Time does not pass.
 struct RecordedQuota final : ClientQuota {
-  [[nodiscard]] std::size_t fetch_bytes_max() const override { return bytes_max; }
+  [[nodiscard]] std::size_t admit_fetch(MonotonicTime /*now*/, Duration /*delay_max*/) override {
+    return bytes_max;
+  }
   void charge_fetched_bytes(std::size_t bytes, MonotonicTime /*now*/) override {
     fetched += bytes;
     delay = 1'500us;
@@ -65,6 +67,24 @@ TEST_CASE("quotas: a fetch is cut to the burst, and its response has the throttl
   REQUIRE(sim::batches_in(response.responses.at(0).partitions.at(0).records).size() == 1);
   REQUIRE(node.quota.fetched == sim::bytes_of(response));
   REQUIRE(response.throttle_time_ms == 2);
+}
+
+TEST_CASE("quotas: a fetch above the quota waits for its turn, or ends without records") {
+  NodeWithQuota node;
+  const TopicId id = node.broker.create_topic("t", 1, {{"retention.ms", "-1"}});
+  sim::produce(node.broker, {.id = id});
+  node.quota.bytes_max = 0;
+  node.quota.delay = 100ms;
+  auto request = sim::fetch_request({{.id = id}}, 17);
+  request.max_wait_ms = 2'000;
+  const RequestId sent = node.broker.send(node.broker.connection_of(0), 17, request);
+  node.broker.pass(1s);
+  node.quota.bytes_max = GENERATE(0U, 1U);
+  node.broker.pass(2s);
+  const auto response = node.broker.response_to<kafka::FetchResponse>(sent, 17);
+  const auto& partition = response.responses.at(0).partitions.at(0);
+  REQUIRE(sim::batches_in(partition.records).size() == node.quota.bytes_max);
+  REQUIRE(partition.high_watermark == Offset(1));
 }
 
 TEST_CASE("quotas: topics are created until the mutation quota is used up") {

@@ -1,5 +1,7 @@
 #include "node/quota/connection_quota.h"
 
+#include <numeric>
+
 #include "tests/support/catch.h"
 #include "tests/unit/node/kafka_listener/connection_bench.h"
 
@@ -78,15 +80,40 @@ TEST_CASE(
   REQUIRE(bench.serve(1s, {&second}) == (is_memory_short ? 0 : 1));
 }
 
-TEST_CASE("quotas: a throttled consumer is not idle, and continues when its quota is deleted") {
-  QuotaBench bench(QuotaKey::kConsumerByteRate, 1'000);
+TEST_CASE("quotas: consumers that share a quota take turns, with short delays") {
+  constexpr double kRate = 1'000'000;
+  const std::size_t count = GENERATE(1U, 48U, 400U);
+  const std::size_t batch_bytes = GENERATE(1U, 100'000U);
+  ClientQuotas quotas;
+  const controller::QuotaId id{{controller::EntityPart::of("ann")}, QuotaKey::kConsumerByteRate};
+  quotas.set_quotas(std::make_shared<const controller::Quotas>(controller::Quotas{{id, kRate}}));
+  std::vector<ConnectionQuota> connections(count, ConnectionQuota(quotas));
+  std::vector<double> shares(count);
+  Duration longest{0};
+  const std::string frame = request(kFetch).substr(4);
+  for (MonotonicTime now(0s); now < MonotonicTime(1'000s); now += 250ms) {
+    for (std::size_t i = 0; i < count; ++i) {
+      ConnectionQuota& quota = connections[i];
+      quota.end_throttle(now);
+      if (!quota.admit(as_bytes(frame), "User:ann", true, now)) continue;
+      if (const std::size_t allowed = quota.admit_fetch(now, 1h); allowed > 0) {
+        const std::size_t bytes = std::max(allowed, batch_bytes);
+        quota.charge_fetched_bytes(bytes, now);
+        shares[i] += static_cast<double>(bytes * count) / (1'000 * kRate);
+      }
+      longest = std::max(longest, quota.throttle_time(now));
+    }
+  }
+  REQUIRE(longest <= kFetchDelayMax);
+  REQUIRE(std::ranges::min(shares) > 0.8);
+  REQUIRE(std::accumulate(shares.begin(), shares.end(), 0.0) < 1.1 * static_cast<double>(count));
+}
+
+TEST_CASE("quotas: a throttled client is not idle, and continues when its quota is deleted") {
+  QuotaBench bench(QuotaKey::kProducerByteRate, 1'000);
   FakePeer peer;
   bench.connect(1, peer);
-  peer.to_node = request(kFetch);
-  bench.settle({&peer});
-  REQUIRE(bench.handler.quota->fetch_bytes_max() == 1'000);
-  bench.handler.quota->charge_fetched_bytes(101'000, bench.clock.now());
-  peer.to_node = request(kFetch) + request(kFetch).substr(0, 6);
+  peer.to_node = request(kProduce, 101'000) + request(kFetch) + request(kFetch).substr(0, 6);
   REQUIRE(bench.serve(60s, {&peer}) == 1);
   bench.set.sweep();
   REQUIRE(bench.handler.closed.empty());
