@@ -1,3 +1,3 @@
-millrace_library(millrace_security EXCLUDE oauth DEPS millrace_base OpenSSL::SSL)
+millrace_library(millrace_security EXCLUDE oauth DEPS millrace_base OpenSSL::SSL absl::strings)
 
 add_subdirectory(oauth)

@@ -11,6 +11,7 @@
 #include <cstring>
 #include <utility>
 
+#include "security/jks.h"
 #include "security/pem.h"
 #include "security/pem_text.h"
 #include "security/pkcs12.h"
@@ -39,11 +40,13 @@ std::size_t count_certificates(std::string_view pem) {
 Result<StoreContent> read_content(std::string_view bytes, const StorePasswords& passwords,
                                   bool needs_key) {
   const StoreFormat format = store_format(bytes);
-  if (format == StoreFormat::kJks)
-    return invalid_store("this is a JKS store, Java's own format", ErrorCode::kUnsupported);
+  if (format == StoreFormat::kJks) {
+    const std::string& of_key = passwords.key.empty() ? passwords.store : passwords.key;
+    return read_jks(bytes, passwords.store, needs_key ? std::optional(of_key) : std::nullopt);
+  }
   if (format == StoreFormat::kPkcs12) return read_pkcs12(bytes, passwords.store, passwords.key);
   const auto pem = normalize_pem(bytes);
-  if (pem.empty()) return invalid_store("this is neither PEM nor PKCS12");
+  if (pem.empty()) return invalid_store("this is neither PEM nor PKCS12 nor JKS");
   StoreContent content;
   content.certificates = certificates_in(pem);
   if (!pem.ends_with("-----\n") || content.certificates.size() < count_certificates(pem))

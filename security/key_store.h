@@ -16,10 +16,10 @@ inline constexpr std::size_t kStoreBytesMax = std::size_t{16} << 20;
 enum class StoreFormat {
   kPem,  // also used for unrecognised content
   kPkcs12,
-  kJks,  // or JCEKS: Java's own formats, which are recognised but not read
+  kJks,  // or JCEKS: Java's own formats
 };
 StoreFormat store_format(std::string_view bytes);
-/// The keytool command that converts a JKS file to PKCS #12.
+/// The keytool command that converts a JCEKS file to PKCS #12.
 std::string jks_conversion_command(const std::string& file);
 
 struct StorePasswords {
@@ -39,8 +39,8 @@ struct KeyPair {
 Result<std::string> read_store_file(const std::string& file);
 
 /// Returns the private key and certificates of a key store. This function and parse_trust_store()
-/// have the same errors: kUnsupported (JKS), kPermission (a wrong password), kInvalidConfig. Error
-/// messages neither name the store nor quote its content.
+/// have the same errors: kUnsupported (JCEKS), kPermission (a wrong password), kInvalidConfig.
+/// Error messages neither name the store nor quote its content.
 Result<KeyPair> parse_key_store(std::string_view bytes, const StorePasswords& passwords);
 /// Returns the certificates of a trust store, at least one. A private key in a PEM text is ignored.
 Result<std::vector<Certificate>> parse_trust_store(std::string_view bytes,

@@ -88,7 +88,8 @@ Answer<MetadataResponse> Client::metadata_of(const std::vector<std::string>& top
   });
 }
 
-Answer<SessionPtr> Client::advertised_node(const MetadataResponse& cluster, NodeId node) {
+Answer<SessionPtr> Client::advertised_node(const MetadataResponse& cluster, NodeId node,
+                                           std::optional<Deadline> deadline) {
   if (const auto found = nodes_.find(node); found != nodes_.end() && found->second->is_usable())
     return found->second;
   const auto broker = std::find_if(cluster.brokers.begin(), cluster.brokers.end(),
@@ -104,7 +105,8 @@ Answer<SessionPtr> Client::advertised_node(const MetadataResponse& cluster, Node
   auto opened = NodeSession::open(
       endpoint,
       {.node = to_string(node), .answered_by = session_ ? session_->endpoint().text() : ""},
-      options_.settings, options_.timeout, std::chrono::steady_clock::now() + options_.timeout);
+      options_.settings, options_.timeout,
+      deadline.value_or(std::chrono::steady_clock::now() + options_.timeout));
   if (!opened) return problem(std::move(opened).error());
   return nodes_[node] = std::move(*opened);
 }

@@ -98,7 +98,8 @@ class Client {
 
   /// Connects to a node at the address that it advertises, and again if it has hung up since: it
   /// may have restarted. Fails with the sentence about unreachable advertised addresses.
-  Answer<SessionPtr> advertised_node(const kafka::MetadataResponse& cluster, NodeId node);
+  Answer<SessionPtr> advertised_node(const kafka::MetadataResponse& cluster, NodeId node,
+                                     std::optional<Deadline> deadline = std::nullopt);
 
  private:
   static constexpr int kQuestionAttempts = 2;

@@ -10,10 +10,10 @@
 #include <map>
 
 #include "base/settings/properties.h"
-#include "cli/client/jaas.h"
 #include "cli/client/key_store.h"
 #include "cli/client/memory_file.h"
 #include "cli/text/nearest.h"
+#include "security/client/client_file.h"
 #include "security/pem_text.h"
 
 namespace millrace::cli {
@@ -30,7 +30,7 @@ constexpr std::array kSameNames{"acks",
                                 "linger.ms",
                                 "max.in.flight.requests.per.connection"};
 
-/// Translated below.
+/// Interpreted by parse_client_file().
 constexpr std::array kTranslatedNames{"bootstrap.servers",
                                       "sasl.jaas.config",
                                       "sasl.mechanism",
@@ -121,8 +121,6 @@ constexpr std::array kIgnoredNames{
 constexpr std::array kIgnoredFamilies{"sasl.kerberos.", "sasl.login.", "sasl.oauthbearer.",
                                       "partitioner.",   "share.",      "transaction."};
 
-using PropertyValues = std::map<std::string, std::string>;
-
 template <std::size_t N>
 bool has_name(const std::array<const char*, N>& names, const std::string& name) {
   return std::find(names.begin(), names.end(), name) != names.end();
@@ -152,134 +150,70 @@ Answer<void> check_name(const Property& property) {
       usage_problem(name, fmt::format("{}: there is no property {}", property.source, name), near));
 }
 
-std::string small_letters(std::string text) {
-  for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
-  return text;
+void add_if_set(Properties& properties, const char* name, const std::string& value) {
+  if (!value.empty()) properties.emplace_back(name, value);
 }
 
-std::string value_of(const PropertyValues& values, const char* name) {
-  const auto found = values.find(name);
-  return found == values.end() ? "" : found->second;
+/// librdkafka and the command's own client take only PEM files.
+Answer<void> add_stores(const ClientFile& file, Properties& properties) {
+  if (const TlsStoreOptions& trust = file.trust_store; trust.is_set()) {
+    CLI_LET(certificates, trust.pem.empty() ? trusted_certificates(trust.file, trust.password)
+                                            : make_memory_file(normalize_pem(trust.pem)));
+    properties.emplace_back("ssl.ca.location", certificates);
+  }
+  if (const TlsStoreOptions& own = file.key_store; own.is_set()) {
+    CLI_LET(store, own.pem.empty() ? Answer<std::string>(own.file)
+                                   : make_memory_file(normalize_pem(own.pem)));
+    CLI_LET(files, own_certificate(store, own.password, own.key_password));
+    properties.emplace_back("ssl.certificate.location", files.certificates);
+    properties.emplace_back("ssl.key.location", files.key);
+  }
+  add_if_set(properties, "ssl.ca.location", file.ca_file);
+  add_if_set(properties, "ssl.certificate.location", file.certificate_file);
+  add_if_set(properties, "ssl.key.location", file.key_file);
+  add_if_set(properties, "ssl.key.password", file.key_store.key_password);
+  return {};
 }
 
-/// Collects the equivalent -X properties.
-class Translation {
- public:
-  Translation(const PropertyValues& values, const std::string& file)
-      : values_(values), file_(file) {}
-
-  Answer<CommandConfig> run() {
-    for (const char* name : kSameNames) copy(name, value_of(values_, name));
-    copy("security.protocol", small_letters(value_of(values_, "security.protocol")));
-    copy("sasl.mechanism", value_of(values_, "sasl.mechanism"));
-    if (values_.contains("ssl.endpoint.identification.algorithm")) {
-      const auto algorithm =
-          small_letters(value_of(values_, "ssl.endpoint.identification.algorithm"));
-      add("ssl.endpoint.identification.algorithm", algorithm.empty() ? "none" : algorithm);
-    }
-    CLI_TRY(log_in());
-    copy("sasl.oauthbearer.client.id",
-         value_of(values_, "sasl.oauthbearer.client.credentials.client.id"));
-    copy("sasl.oauthbearer.client.secret",
-         value_of(values_, "sasl.oauthbearer.client.credentials.client.secret"));
-    CLI_TRY(trust());
-    CLI_TRY(identify());
-    copy("ssl.key.password", value_of(values_, "ssl.key.password"));
-    for (const auto& [name, value] : values_) {
-      if (is_own_name(name) && !has_name(kSameNames, name) && !has_name(kTranslatedNames, name))
-        add(name, value);
-    }
-    const auto servers = value_of(values_, "bootstrap.servers");
-    if (!servers.empty()) config_.bootstrap_servers = servers;
-    return std::move(config_);
+Answer<void> add_credentials(const ClientFile& file, const std::string& name,
+                             Properties& properties) {
+  constexpr std::array kModules{"", "ScramLoginModule", "PlainLoginModule",
+                                "OAuthBearerLoginModule"};
+  if (!has_name(kModules, file.login_module)) {
+    return problem(usage_problem(
+        "sasl.jaas.config",
+        name + ": sasl.jaas.config names a login module that this command does not have",
+        "it has ScramLoginModule, PlainLoginModule and OAuthBearerLoginModule"));
   }
-
- private:
-  void add(const std::string& name, const std::string& value) {
-    config_.properties.emplace_back(name, value);
-  }
-  void copy(const std::string& name, const std::string& value) {
-    if (!value.empty()) add(name, value);
-  }
-
-  Answer<void> log_in() {
-    const auto text = value_of(values_, "sasl.jaas.config");
-    if (text.empty()) return {};
-    const auto login = parse_jaas(text, file_);
-    if (!login) return problem(login.error());
-    if (login->module == "OAuthBearerLoginModule") {
-      copy("sasl.oauthbearer.client.id", login->username);
-      copy("sasl.oauthbearer.client.secret", login->password);
-      copy("sasl.oauthbearer.scope", login->scope);
-      return {};
-    }
-    if (login->module == "PlainLoginModule" && !values_.contains("sasl.mechanism"))
-      add("sasl.mechanism", "PLAIN");
-    add("sasl.username", login->username);
-    add("sasl.password", login->password);
-    return {};
-  }
-
-  Answer<void> trust() {
-    const auto inline_certificates = value_of(values_, "ssl.truststore.certificates");
-    const auto store = value_of(values_, "ssl.truststore.location");
-    if (inline_certificates.empty() && store.empty()) return {};
-    const auto file =
-        inline_certificates.empty()
-            ? trusted_certificates(store, value_of(values_, "ssl.truststore.password"))
-            : make_memory_file(normalize_pem(inline_certificates));
-    if (!file) return problem(file.error());
-    add("ssl.ca.location", *file);
-    return {};
-  }
-
-  Answer<void> identify() {
-    const auto chain = value_of(values_, "ssl.keystore.certificate.chain");
-    const auto key = value_of(values_, "ssl.keystore.key");
-    const auto store = value_of(values_, "ssl.keystore.location");
-    PemFiles files;
-    if (!chain.empty() && !key.empty()) {
-      const auto chain_file = make_memory_file(normalize_pem(chain));
-      const auto key_file = make_memory_file(normalize_pem(key));
-      if (!chain_file || !key_file)
-        return problem(chain_file ? key_file.error() : chain_file.error());
-      files = {*chain_file, *key_file};
-    } else if (!store.empty()) {
-      auto read = own_certificate(store, value_of(values_, "ssl.keystore.password"),
-                                  value_of(values_, "ssl.key.password"));
-      if (!read) return problem(read.error());
-      files = std::move(*read);
-    } else {
-      return {};
-    }
-    add("ssl.certificate.location", files.certificates);
-    add("ssl.key.location", files.key);
-    return {};
-  }
-
-  const PropertyValues& values_;
-  const std::string& file_;
-  CommandConfig config_;
-};
+  add_if_set(properties, "sasl.mechanism", file.mechanism);
+  add_if_set(properties, "sasl.username", file.user);
+  add_if_set(properties, "sasl.password", file.password);
+  add_if_set(properties, "sasl.oauthbearer.client.id", file.oauth_client_id);
+  add_if_set(properties, "sasl.oauthbearer.client.secret", file.oauth_client_secret);
+  add_if_set(properties, "sasl.oauthbearer.scope", file.oauth_scope);
+  return {};
+}
 
 }  // namespace
 
 Answer<CommandConfig> parse_command_config(std::string_view text, const std::string& name) {
-  const auto properties = parse_properties(text, name);
-  if (!properties) return problem(usage_problem("--command-config", properties.error().message));
-  PropertyValues values;
-  for (const auto& property : *properties) {
-    // The line itself may hold a password.
-    if (!property.problem.empty()) {
-      return problem(usage_problem(
-          "--command-config",
-          fmt::format("{}: not a line of the form key=value, or it has an invalid \\u escape",
-                      property.source)));
-    }
-    CLI_TRY(check_name(property));
-    values[property.key] = property.value;
+  const Result<ClientFile> file = parse_client_file(text, name);
+  if (!file) return problem(usage_problem("--command-config", file.error().message));
+  CommandConfig config;
+  for (const Property& other : file->others) {
+    CLI_TRY(check_name(other));
+    if (!has_name(kSameNames, other.key) && !is_own_name(other.key)) continue;
+    if (!other.problem.empty()) return problem(usage_problem(other.key, other.problem));
+    add_if_set(config.properties, other.key.c_str(), other.value);
   }
-  return Translation(values, name).run();
+  if (!file->bootstrap_servers.empty()) config.bootstrap_servers = file->bootstrap_servers;
+  add_if_set(config.properties, "security.protocol", file->protocol);
+  if (file->verifies_host)
+    config.properties.emplace_back("ssl.endpoint.identification.algorithm",
+                                   *file->verifies_host ? "https" : "none");
+  CLI_TRY(add_credentials(*file, name, config.properties));
+  CLI_TRY(add_stores(*file, config.properties));
+  return config;
 }
 
 Answer<CommandConfig> read_command_config(const std::string& path) {

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "cli/client/tls_context.h"
+#include "security/client/host_check.h"
 
 namespace millrace::cli {
 namespace {
@@ -113,9 +114,8 @@ struct Connection::Impl {
                                    Deadline deadline) {
     if (auto refused = configure_tls(tls_context, options)) return failed(Kind::kTls, *refused);
     tls.emplace(socket, tls_context);
-    if (!prepare_tls(tls->native_handle(), endpoint.host, options)) {
-      return failed(Kind::kTls, "the host name cannot be used for TLS");
-    }
+    expect_tls_host(tls->native_handle(), endpoint.host,
+                    options.verify_certificate && options.verify_host);
     auto done = run(deadline, [&](auto handler) {
       tls->async_handshake(asio::ssl::stream_base::client, handler);
     });

@@ -15,11 +15,10 @@ Problem unusable_store(const std::string& file, const Error& error) {
   std::string why = error.message;
   std::string hint;
   if (error.code == ErrorCode::kUnsupported) {
-    why = "it is in the format JKS, which only Java reads";
     hint = "convert it: " + jks_conversion_command(file);
   } else if (error.code == ErrorCode::kPermission) {
-    why = "its password is wrong";
-    hint = "it is set with ssl.truststore.password or ssl.keystore.password";
+    why = "its password is wrong, or the file is corrupt: " + why;
+    hint = "it is set with ssl.truststore.password, ssl.keystore.password or ssl.key.password";
   }
   return usage_problem(file, fmt::format("{} cannot be used: {}", file, why), std::move(hint));
 }

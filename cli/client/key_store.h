@@ -12,8 +12,8 @@ struct PemFiles {
   std::string key;
 };
 
-/// Returns a PEM file with the certificates of a trust store, which is PEM or PKCS #12. Problems:
-/// the store cannot be read, its password is wrong, or it is a JKS file.
+/// Returns a PEM file with the certificates of a trust store, which is PEM, PKCS #12 or JKS.
+/// Problems: the store cannot be read, or its password is wrong.
 Answer<std::string> trusted_certificates(const std::string& file, const std::string& password);
 
 /// The same for the client's certificate chain and private key in a key store.

@@ -56,11 +56,12 @@ constexpr const char* kLoginHint =
     "--command-config FILE takes it from a file; or give -X sasl.mechanism=SCRAM-SHA-256 -X "
     "sasl.username=NAME -X sasl.password=SECRET";
 
-constexpr std::array<std::pair<const char*, std::string TokenOptions::*>, 5> kTokenProperties{{
+constexpr std::array<std::pair<const char*, std::string TokenOptions::*>, 6> kTokenProperties{{
     {"sasl.oauthbearer.token.endpoint.url", &TokenOptions::url},
     {"sasl.oauthbearer.client.id", &TokenOptions::client_id},
     {"sasl.oauthbearer.client.secret", &TokenOptions::client_secret},
     {"sasl.oauthbearer.scope", &TokenOptions::scope},
+    {"sasl.oauthbearer.header.urlencode", &TokenOptions::encodes_credentials},
     {"https.ca.location", &TokenOptions::ca_file},
 }};
 
@@ -130,6 +131,8 @@ const std::vector<PropertySpec>& client_properties() {
       {"sasl.oauthbearer.client.secret", "text",
        "its secret; better in the file of --command-config"},
       {"sasl.oauthbearer.scope", "text", "the scope to request"},
+      {"sasl.oauthbearer.header.urlencode", "true or false",
+       "whether the client id and its secret are URL-encoded"},
       {"https.ca.location", "a PEM file", "certificates to trust for the token endpoint"},
       {"ssl.ca.location", "a PEM file", "certificates to trust instead of the system's"},
       {"ssl.certificate.location", "a PEM file", "the client certificate"},

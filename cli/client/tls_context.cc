@@ -20,12 +20,6 @@ std::optional<std::string> unusable(const char* what, const std::string& file,
   return std::string(what) + " " + file + " cannot be used: " + error.message();
 }
 
-bool is_address(const std::string& host) {
-  error_code error;
-  boost::asio::ip::make_address(host, error);
-  return !error;
-}
-
 std::optional<std::string> load_authorities(ssl::context& context, const TlsOptions& options) {
   error_code error;
   if (options.ca_file.empty()) {
@@ -61,14 +55,6 @@ std::optional<std::string> configure_tls(ssl::context& context, const TlsOptions
   context.set_verify_mode(options.verify_certificate ? ssl::verify_peer : ssl::verify_none, error);
   if (auto wrong = load_authorities(context, options)) return wrong;
   return load_own_certificate(context, options);
-}
-
-bool prepare_tls(SSL* handle, const std::string& host, const TlsOptions& options) {
-  const bool address = is_address(host);
-  if (!address && SSL_set_tlsext_host_name(handle, host.c_str()) != 1) return false;
-  if (!options.verify_certificate || !options.verify_host) return true;
-  if (address) return X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(handle), host.c_str()) == 1;
-  return SSL_set1_host(handle, host.c_str()) == 1;
 }
 
 }  // namespace millrace::cli

@@ -17,7 +17,4 @@ namespace millrace::cli {
 std::optional<std::string> configure_tls(boost::asio::ssl::context& context,
                                          const TlsOptions& options);
 
-/// Server name and host name check of one connection. Returns false when the name is refused.
-bool prepare_tls(SSL* handle, const std::string& host, const TlsOptions& options);
-
 }  // namespace millrace::cli

@@ -2,6 +2,7 @@
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/escaping.h>
+#include <absl/strings/numbers.h>
 #include <absl/strings/str_split.h>
 #include <fmt/format.h>
 
@@ -24,6 +25,13 @@ bool is_bearer_token(std::string_view text) {
     return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
            std::string_view("-._~+/=").find(c) != std::string_view::npos;
   });
+}
+
+/// Returns nothing for an invalid value.
+std::optional<bool> encodes_credentials(const TokenOptions& options) {
+  const auto text = absl::StripAsciiWhitespace(options.encodes_credentials);
+  bool encodes = false;
+  return text.empty() || absl::SimpleAtob(text, &encodes) ? std::optional(encodes) : std::nullopt;
 }
 
 /// The expiry only says when to get the next token; the node decides whether this one is valid.
@@ -59,6 +67,8 @@ Answer<void> TokenSource::check(const TokenOptions& options) {
                                  fmt::format("{}: {}", kTokenUrlProperty, scheme.error().message)));
   }
   if (*scheme == oauth::UrlScheme::kFile) return {};
+  if (!encodes_credentials(options))
+    return problem(usage_problem("-X", "sasl.oauthbearer.header.urlencode is not true or false"));
   if (options.client_id.empty()) return missing("sasl.oauthbearer.client.id");
   if (options.client_secret.empty()) return missing("sasl.oauthbearer.client.secret");
   return {};
@@ -99,11 +109,14 @@ Answer<AccessToken> TokenSource::read_file() const {
 Answer<AccessToken> TokenSource::request_token() const {
   std::string form = "grant_type=client_credentials";
   if (!options_.scope.empty()) form += "&scope=" + oauth::form_encoded(options_.scope);
-  const auto response =
-      oauth::fetch_url({.url = options_.url,
-                        .ca_file = options_.ca_file,
-                        .timeout = std::chrono::seconds(10),
-                        .form = {{options_.client_id, options_.client_secret, std::move(form)}}});
+  const auto encoded = [this](const std::string& text) {
+    return encodes_credentials(options_).value_or(false) ? oauth::form_encoded(text) : text;
+  };
+  const auto response = oauth::fetch_url(
+      {.url = options_.url,
+       .ca_file = options_.ca_file,
+       .timeout = std::chrono::seconds(10),
+       .form = {{encoded(options_.client_id), encoded(options_.client_secret), std::move(form)}}});
   if (!response) {
     return problem(no_token(response.error().message,
                             "check the URL; https.ca.location names a private CA of the provider"));
@@ -117,7 +130,9 @@ Answer<AccessToken> TokenSource::request_token() const {
     if (const std::string said = oauth::string_member(body, name); !said.empty())
       cause += ": " + oauth::printable(said);
   }
-  return problem(no_token(cause, "check the URL, the client id, the secret and the scope"));
+  return problem(no_token(cause,
+                          "check the URL, the client id, the secret and the scope; a secret with + "
+                          "or % may need sasl.oauthbearer.header.urlencode=true"));
 }
 
 }  // namespace millrace::cli

@@ -15,6 +15,8 @@ struct TokenOptions {
   std::string client_secret;
   std::string scope;
   std::string ca_file;
+  std::string
+      encodes_credentials{};  // "true": as RFC 6749, 2.3.1 demands; not all providers decode them
 };
 
 struct AccessToken {

@@ -9,6 +9,7 @@
 #include "base/settings/properties.h"
 #include "base/settings/settings.h"
 #include "cli/local_problem.h"
+#include "security/config_variables.h"
 #include "storage/log_directory.h"
 
 namespace millrace::cli {
@@ -23,17 +24,20 @@ Result<std::vector<Property>> read_config(storage::FileSystem& files, const std:
   std::vector<std::uint8_t> bytes(kPropertiesBytesMax + 1);
   ASSIGN_OR_RETURN(const auto got, file->read_at(0, bytes));
   bytes.resize(got);
-  return parse_properties(as_text(bytes), path);
+  auto properties = parse_properties(as_text(bytes), path);
+  if (properties) expand_variables(*properties);
+  return properties;
 }
 
 /// Only what a formation needs: the rest of the file is the node's to judge.
 Result<Settings> directory_settings(const std::vector<Property>& properties) {
   Settings settings;
   for (const auto& property : properties) {
-    if (!property.problem.empty()) return fail(ErrorCode::kInvalidConfig, property.problem);
-    if (property.key != kNodeId && property.key != kBrokerId && property.key != "log.dirs" &&
-        property.key != "log.dir")
+    // A secret in a variable may be known only to the node. A malformed line has no key.
+    if ((!property.key.empty() || property.problem.empty()) && property.key != kNodeId &&
+        property.key != kBrokerId && property.key != "log.dirs" && property.key != "log.dir")
       continue;
+    if (!property.problem.empty()) return fail(ErrorCode::kInvalidConfig, property.problem);
     auto warning = settings.set(property.key, property.value);
     if (!warning) return fail_in(property.source, warning.error());
   }

@@ -6,6 +6,8 @@
 #include <cstring>
 #include <fstream>
 
+#include "security/config_variables.h"
+
 namespace millrace::node {
 
 Result<std::vector<Property>> read_properties(const std::string& path) {
@@ -21,7 +23,9 @@ Result<std::vector<Property>> read_properties(const std::string& path) {
   if (file.bad()) {
     return fail(ErrorCode::kInvalidConfig, fmt::format("cannot read the configuration {}", path));
   }
-  return parse_properties(text, path);
+  auto properties = parse_properties(text, path);
+  if (properties) expand_variables(*properties);
+  return properties;
 }
 
 }  // namespace millrace::node

@@ -77,8 +77,7 @@ Result<ProviderOptions> provider_of(const Settings& settings, const std::string&
     return mechanism_setting_name(settings, listener, broker::SaslMechanism::kOauthBearer,
                                   fmt::format("sasl.oauthbearer.{}", key));
   };
-  for (const char* key :
-       {"jwks.endpoint.url", "expected.issuer", "expected.audience", "sub.claim.name"}) {
+  for (const char* key : {"jwks.endpoint.url", "expected.issuer", "sub.claim.name"}) {
     if (!settings.text(name(key)).empty()) continue;
     return fail(ErrorCode::kInvalidConfig,
                 fmt::format("{}: listener {} has OAUTHBEARER, and cannot check tokens without this "
@@ -106,7 +105,17 @@ Result<ProviderOptions> provider_of(const Settings& settings, const std::string&
       duration("jwks.endpoint.retry.backoff.max.ms"),
       {settings.text(name("expected.issuer")), settings.get_list(name("expected.audience")),
        settings.text(name("sub.claim.name")),
-       std::chrono::seconds(settings.get_long(name("clock.skew.seconds")))}};
+       std::chrono::seconds(settings.get_long(name("clock.skew.seconds"))),
+       settings.get_bool(name("allow.unverified.audience"))}};
+  if (settings.text(name("expected.audience")).empty() &&
+      !settings.get_bool(name("allow.unverified.audience"))) {
+    return fail(
+        ErrorCode::kInvalidConfig,
+        fmt::format("{}: listener {} has OAUTHBEARER, and cannot check tokens without this "
+                    "setting; set it, or set sasl.oauthbearer.allow.unverified.audience=true if "
+                    "the provider's tokens have no audience",
+                    name("expected.audience"), listener));
+  }
   if (const auto scheme = oauth::scheme_of(options.keys_url); !scheme)
     return fail_in(name("jwks.endpoint.url"), scheme.error());
   return options;

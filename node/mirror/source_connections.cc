@@ -21,6 +21,7 @@
 #include "node/mirror/source_tls.h"
 #include "node/tls/stores.h"
 #include "security/base64.h"
+#include "security/client/host_check.h"
 
 namespace millrace::node {
 namespace {

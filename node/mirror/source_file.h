@@ -37,7 +37,7 @@ struct SourceOptions {
   std::vector<std::string> ignored_lines{};
 };
 
-/// Reads the properties of a Kafka client, in Java's names. `file` is the name for messages.
+/// Reads the properties of a Kafka client. Blocks. `file` is the name for messages.
 Result<SourceOptions> parse_source_file(std::string_view text, const std::string& file);
 
 }  // namespace millrace::node

@@ -4,7 +4,6 @@
 #include <openssl/x509v3.h>
 
 #include "base/check.h"
-#include "base/ip_address.h"
 #include "node/tls/stores.h"
 #include "security/trust_store.h"
 
@@ -41,17 +40,6 @@ Result<std::shared_ptr<SSL_CTX>> make_source_tls_context(const SourceTlsOptions&
   RETURN_IF_ERROR(load_trusted_certificates(context.get(), options.trust_store));
   RETURN_IF_ERROR(load_client_certificate(context.get(), options.key_store));
   return context;
-}
-
-void expect_tls_host(SSL* connection, const std::string& host, bool verifies_host) {
-  const bool is_address = parse_ip_address(host).has_value();
-  if (!is_address) SSL_set_tlsext_host_name(connection, host.c_str());
-  if (!verifies_host) return;
-  const int is_set = is_address
-                         ? X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(connection), host.c_str())
-                         : SSL_set1_host(connection, host.c_str());
-  // No certificate is valid for this reserved name, so the handshake fails.
-  if (is_set != 1 || host.empty()) SSL_set1_host(connection, "invalid.invalid");
 }
 
 }  // namespace millrace::node

@@ -13,7 +13,4 @@ namespace millrace::node {
 /// Loads the stores. Blocks. Errors: kInvalidConfig.
 Result<std::shared_ptr<SSL_CTX>> make_source_tls_context(const SourceTlsOptions& options);
 
-/// Sends `host` as the server name, and requires a certificate for it if `verifies_host`.
-void expect_tls_host(SSL* connection, const std::string& host, bool verifies_host);
-
 }  // namespace millrace::node

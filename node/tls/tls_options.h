@@ -4,22 +4,12 @@
 #include <vector>
 
 #include "node/tls/principal_rules.h"
+#include "security/store_options.h"
 
 namespace millrace::node {
 
 /// Whether clients must present a certificate (ssl.client.auth).
 enum class ClientAuth { kNone, kRequested, kRequired };
-
-/// The source of certificates: a file or PEM text. `setting` is the name that messages use for it.
-struct TlsStoreOptions {
-  std::string file;
-  std::string pem;  // instead of a file; for a key store, the chain and the key
-  std::string password;
-  std::string key_password;
-  std::string setting;
-
-  [[nodiscard]] bool is_set() const { return !file.empty() || !pem.empty(); }
-};
 
 /// How a listener speaks TLS, as configured. Secrets are in here: never log it.
 struct TlsOptions {

@@ -26,6 +26,7 @@ Status check_issuer_and_audience(const nlohmann::json& claims, const ClaimRules&
     return refuse_claims(fmt::format(
         "the token's issuer '{}' is not sasl.oauthbearer.expected.issuer", printable(issuer)));
   }
+  if (rules.waives_audience && rules.audiences.empty()) return {};
   const auto is_expected = [&](const nlohmann::json& value) {
     return value.is_string() && std::ranges::count(rules.audiences, value.get<std::string>()) > 0;
   };

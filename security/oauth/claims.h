@@ -18,6 +18,7 @@ struct ClaimRules {
   std::vector<std::string> audiences;  // the token needs one of them
   std::string user_claim = "sub";
   Duration clock_skew = std::chrono::seconds(30);
+  bool waives_audience = false;  // only without `audiences`
 
   friend bool operator==(const ClaimRules&, const ClaimRules&) = default;
 };

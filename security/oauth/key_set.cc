@@ -38,17 +38,49 @@ std::string key_type_of(const nlohmann::json& key) {
   return type == "EC" ? string_member(key, "crv") : type;
 }
 
-bool is_signature_key(const nlohmann::json& key) {
-  const std::string use = string_member(key, "use");
-  return !string_member(key, "kid").empty() && (use.empty() || use == "sig") &&
-         std::ranges::count(kSignatureAlgorithms, key_type_of(key), &SignatureAlgorithm::key_type) >
-             0;
+/// Returns the public part of a key in the encoding of RFC 7518. Some providers use standard
+/// base64, or add or drop leading zeros, and Kafka accepts that.
+nlohmann::json normalized(const nlohmann::json& key) {
+  const std::string type = key_type_of(key);
+  const bool is_rsa = type == "RSA";
+  const std::size_t width = is_rsa ? 0 : (std::stoul(type.substr(2)) + 7) / 8;
+  nlohmann::json result{{"kty", is_rsa ? "RSA" : "EC"}};
+  if (!is_rsa) result["crv"] = type;
+  for (const char* name : {is_rsa ? "n" : "x", is_rsa ? "e" : "y"}) {
+    const std::string text = string_member(key, name);
+    std::string number;
+    if (!absl::WebSafeBase64Unescape(text, &number) && !absl::Base64Unescape(text, &number))
+      return nullptr;
+    number.erase(0, number.find_first_not_of('\0'));
+    if (number.empty()) return nullptr;
+    number.insert(0, width - std::min(width, number.size()), '\0');
+    result[name] = absl::WebSafeBase64Escape(number);
+  }
+  return result;
+}
+
+using Jwk = std::unique_ptr<cjose_jwk_t, decltype(&cjose_jwk_release)>;
+
+/// The error says why the key is skipped.
+Result<Jwk> import_key(const nlohmann::json& key) {
+  const std::string type = key_type_of(key);
+  if (const std::string use = string_member(key, "use"); !use.empty() && use != "sig")
+    return refuse_token(fmt::format("its use is '{}', not 'sig'", printable(use)));
+  if (std::ranges::count(kSignatureAlgorithms, type, &SignatureAlgorithm::key_type) == 0)
+    return refuse_token(
+        fmt::format("its type '{}' is not RSA, P-256, P-384 or P-521", printable(type)));
+  const std::string text = normalized(key).dump();
+  Jwk jwk(cjose_jwk_import(text.data(), text.size(), nullptr), cjose_jwk_release);
+  if (!jwk) return refuse_token("its numbers are missing or invalid");
+  if (type == "RSA" && cjose_jwk_get_keysize(jwk.get(), nullptr) < kRsaBitsMin)
+    return refuse_token(fmt::format("it has fewer than {} bits", kRsaBitsMin));
+  return jwk;
 }
 
 }  // namespace
 
 struct KeySet::Key {
-  std::unique_ptr<cjose_jwk_t, decltype(&cjose_jwk_release)> jwk;
+  Jwk jwk;
   std::string type;
   std::string algorithm;  // empty: any that fits the type
 
@@ -77,15 +109,14 @@ Result<KeySet> KeySet::parse(std::string_view json) {
     return fail(ErrorCode::kMalformed, fmt::format("the key set has more than {} keys", kKeysMax));
   KeySet set;
   for (const nlohmann::json& each : *keys) {
-    if (!is_signature_key(each)) continue;
-    const std::string text = each.dump();
-    Key key{{cjose_jwk_import(text.data(), text.size(), nullptr), cjose_jwk_release},
-            key_type_of(each),
-            string_member(each, "alg")};
-    if (!key.jwk ||
-        (key.type == "RSA" && cjose_jwk_get_keysize(key.jwk.get(), nullptr) < kRsaBitsMin))
-      continue;
-    set.keys_.emplace(string_member(each, "kid"), std::make_shared<const Key>(std::move(key)));
+    const std::string id = string_member(each, "kid");
+    if (id.empty()) continue;
+    if (auto jwk = import_key(each)) {
+      set.keys_.emplace(id, std::make_shared<const Key>(Key{std::move(*jwk), key_type_of(each),
+                                                            string_member(each, "alg")}));
+    } else {
+      set.skipped_[id] = jwk.error().message;
+    }
   }
   ERR_clear_error();
   return set;
@@ -115,6 +146,12 @@ Result<TokenHeader> read_token_header(std::string_view token) {
 Result<std::string> KeySet::verify(std::string_view token) const {
   ASSIGN_OR_RETURN(const TokenHeader header, read_token_header(token));
   const auto [first, last] = keys_.equal_range(header.key_id);
+  if (const auto skipped = skipped_.find(header.key_id);
+      first == last && skipped != skipped_.end()) {
+    return fail(ErrorCode::kNotFound,
+                fmt::format("the identity provider's key '{}' cannot be used: {}",
+                            printable(header.key_id), skipped->second));
+  }
   if (first == last) {
     return fail(
         ErrorCode::kNotFound,

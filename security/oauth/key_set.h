@@ -30,13 +30,14 @@ class KeySet {
   [[nodiscard]] bool contains(const std::string& key_id) const { return keys_.contains(key_id); }
 
   /// Returns the payload of a signed token (RFC 7515) if one of the keys has signed it. Errors:
-  /// kNotFound if no key has the token's key id, and otherwise kPermission.
+  /// kNotFound if no usable key has the token's key id, and otherwise kPermission.
   [[nodiscard]] Result<std::string> verify(std::string_view token) const;
 
  private:
   struct Key;
 
   std::multimap<std::string, std::shared_ptr<const Key>> keys_;  // by key id
+  std::map<std::string, std::string> skipped_;                   // the reasons, by key id
 };
 
 /// The header of a token, whose signature is not verified yet.

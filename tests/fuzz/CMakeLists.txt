@@ -18,7 +18,8 @@ millrace_fuzzer(fuzz_sasl_token sasl_token_fuzz.cc ${top}/broker/sasl/plain_toke
   ${top}/broker/sasl/bearer_token.cc
   RUNS 20000 DEPS millrace_controller millrace_security)
 millrace_fuzzer(fuzz_mirror_source mirror_source_fuzz.cc ${top}/broker/mirror/source_batches.cc ${top}/node/mirror/source_file.cc
-  RUNS 5000 DEPS millrace_records_test_support millrace_storage)
+  ${top}/node/tls/stores.cc
+  RUNS 5000 DEPS millrace_records_test_support millrace_security millrace_storage)
 millrace_fuzzer(fuzz_report_codec report_codec_fuzz.cc ${top}/node/console/history.cc ${top}/node/console/report_codec.cc
   RUNS 5000 DEPS millrace_base millrace_console_proto)
 millrace_fuzzer(fuzz_share_snapshot share_snapshot_fuzz.cc ${top}/broker/share/share_snapshot.cc ${top}/broker/share/share_window.cc
@@ -26,3 +27,6 @@ millrace_fuzzer(fuzz_share_snapshot share_snapshot_fuzz.cc ${top}/broker/share/s
 millrace_fuzzer(fuzz_access_token access_token_fuzz.cc RUNS 3000 DEPS millrace_oauth millrace::cjose absl::strings)
 millrace_fuzzer(fuzz_conditions conditions_fuzz.cc ${top}/broker/conditions/batch_conditions.cc
   RUNS 20000 DEPS millrace_storage absl::strings)
+millrace_fuzzer(fuzz_jks jks_fuzz.cc RUNS 3000 DEPS millrace_security)
+set_source_files_properties(jks_fuzz.cc PROPERTIES
+  COMPILE_DEFINITIONS MILLRACE_JKS_FILE="${top}/tests/golden/certificates/java_format.jks")

@@ -49,6 +49,26 @@ class TlsStoresTest(unittest.TestCase):
     def wait_for_log(self, text):
         harness.wait_until(lambda: text in self.node.log_tail(), text)
 
+    def test_a_node_a_mirror_and_the_command_read_jks_stores_and_variables(self):
+        self.sh("openssl pkcs12 -export -in node.pem -name node -out node.p12 -passout pass:changeit; "
+                "keytool -importkeystore -srckeystore node.p12 -srcstorepass changeit -srcalias node -destkeystore node.jks "
+                "-deststoretype JKS -deststorepass of-store -destkeypass of-the-key; "
+                "keytool -importcert -noprompt -file root.crt -keystore root.jks -storetype JKS -storepass of-trust; "
+                "printf 'store=of-store\nkey=of-the-key\n' > secrets")
+        stores = (f"ssl.keystore.location={self.folder}/node.jks\nssl.truststore.location={self.folder}/root.jks\n"
+                  f"ssl.keystore.password=${{file:{self.folder}/secrets:store}}\nssl.key.password=${{file:{self.folder}/secrets:key}}\n")
+        (self.folder / "server.properties").write_text(stores)
+        (self.folder / "old.properties").write_text(f"{stores}bootstrap.servers={self.secure}\nsecurity.protocol=SSL\n")
+        del self.node.settings["ssl.keystore.location"]
+        command = self.node.command
+        self.node.command = lambda: [*command(), "--config", str(self.folder / "server.properties")]
+        self.start(ssl_client_auth="required", millrace_mirror_sources_dir=self.folder)
+        variable = f"${{file:{self.folder}/secrets:key}}"
+        self.node.create_topic("t", millrace_retention_groups=variable)
+        self.assertIn(variable, self.node.millrace("topic", "describe", "t", "-o", "json").stdout)
+        self.node.millrace("-b", self.secure, "--command-config", str(self.folder / "old.properties"), "produce", "t", stdin="x")
+        self.node.millrace("mirror", "create", "old", "--topics", "none", "--dry-run")
+
     def test_a_renewal_without_the_host_is_not_taken(self):
         self.start()
         self.issue("node", "root", "subjectAltName=DNS:elsewhere.example")

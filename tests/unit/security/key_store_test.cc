@@ -26,8 +26,8 @@ StorePasswords golden_passwords() {
 }  // namespace
 
 TEST_CASE("key stores of every age are read, whatever their names say") {
-  for (const auto* name :
-       {"keytool_17.p12", "keytool_8.p12", "really_pkcs12.jks", "locked_key.pem"}) {
+  for (const auto* name : {"keytool_17.p12", "keytool_8.p12", "really_pkcs12.jks",
+                           "java_format.jks", "locked_key.pem"}) {
     INFO(name);
     const auto pair = parse_key_store(golden_store(name), golden_passwords());
     REQUIRE_OK(pair);
@@ -36,7 +36,7 @@ TEST_CASE("key stores of every age are read, whatever their names say") {
     REQUIRE(X509_check_private_key(pair->chain[0].get(), pair->key.get()) == 1);
     REQUIRE_OK(parse_key_store(to_pem(*pair->key) + to_pem(*pair->chain[0]), {}));
   }
-  for (const auto* name : {"trust_17.p12", "trust_8.p12", "locked_key.pem"}) {
+  for (const auto* name : {"trust_17.p12", "trust_8.p12", "java_format.jks", "locked_key.pem"}) {
     INFO(name);
     const auto trusted = parse_trust_store(golden_store(name), golden_passwords());
     REQUIRE_OK(trusted);
@@ -44,12 +44,18 @@ TEST_CASE("key stores of every age are read, whatever their names say") {
   }
 }
 
-TEST_CASE("a wrong password and Java's own formats have their own error codes") {
+TEST_CASE("a wrong password and the keys of JCEKS have their own error codes") {
   REQUIRE_ERROR(parse_key_store(golden_store("keytool_17.p12"), {"wrong", ""}),
                 ErrorCode::kPermission);
   REQUIRE_ERROR(parse_key_store(golden_store("locked_key.pem"), {}), ErrorCode::kPermission);
-  REQUIRE_ERROR(parse_key_store(golden_store("java_format.jks"), {}), ErrorCode::kUnsupported);
-  REQUIRE(store_format("\xce\xce\xce\xce") == StoreFormat::kJks);
+  std::string jks = golden_store("java_format.jks");
+  REQUIRE_ERROR(parse_key_store(jks, {"wrong", "changeit"}), ErrorCode::kPermission);
+  REQUIRE_ERROR(parse_key_store(jks, {"changeit", "wrong"}), ErrorCode::kPermission);
+  REQUIRE_OK(parse_key_store(jks, {"changeit", ""}));
+  for (std::size_t size = 0; size < jks.size(); ++size)
+    REQUIRE_ERROR(parse_trust_store(jks.substr(0, size), {}), ErrorCode::kInvalidConfig);
+  REQUIRE_ERROR(parse_key_store(jks.replace(0, 4, "\xce\xce\xce\xce"), {}),
+                ErrorCode::kUnsupported);
 }
 
 TEST_CASE("a PEM trust store trusts its CERTIFICATE blocks and nothing else") {

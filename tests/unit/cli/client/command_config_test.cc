@@ -154,10 +154,10 @@ TEST_CASE("command config: a PEM key store on one line is read, as a node reads 
   REQUIRE(content_of(config.at("ssl.key.location")).starts_with("-----BEGIN PRIVATE KEY-----\n"));
 }
 
-TEST_CASE("command config: a store of Java's old format says how to convert it") {
+TEST_CASE("command config: a JCEKS store with a secret key says how to convert it") {
   const test::TlsIdentity identity;
   const auto file = identity.certificate_file() + ".jks";
-  std::ofstream(file) << "\xFE\xED\xFE\xED";
+  std::ofstream(file) << std::string("\xCE\xCE\xCE\xCE\0\0\0\2\0\0\0\1\0\0\0\3", 16);
   const auto config = parse_command_config("ssl.truststore.location=" + file, "f");
   REQUIRE_FALSE(config.has_value());
   REQUIRE(config.error().hint.find("keytool -importkeystore") != std::string::npos);

@@ -41,7 +41,6 @@ TEST_CASE("the error for an unusable store says why, and quotes none of its cont
   auto locked = golden("locked_key.pem");
   locked.key_password = "nor this";
   for (const auto& [options, says] : std::vector<std::pair<TlsStoreOptions, std::string>>{
-           {golden("java_format.jks"), "keytool -importkeystore"},
            {golden("none.p12"), "No such file"},
            {wrong, "check its password"},
            {locked, "check ssl.key.password"},
