@@ -8,6 +8,7 @@
 #include <boost/beast/core.hpp>
 #include <boost/beast/http.hpp>
 #include <cerrno>
+#include <deque>
 #include <optional>
 
 #include "base/check.h"
@@ -33,6 +34,16 @@ struct SessionContext {
   std::shared_ptr<ListenerTls> tls;
   std::size_t session_count = 0;
   LineLimit refusal_lines{3, std::chrono::seconds(10)};
+  std::deque<beast::tcp_stream*> idle{};  // that wait for a request; the oldest first
+
+  /// Returns whether there is room for another session.
+  bool try_make_room() {
+    if (session_count < HttpServer::kConnectionsMax) return true;
+    if (idle.empty()) return false;
+    idle.front()->close();
+    idle.pop_front();
+    return true;
+  }
 };
 
 HttpClient http_client_of(const tcp::socket& socket) {
@@ -50,12 +61,16 @@ class Session : public std::enable_shared_from_this<Session> {
       : client_(http_client_of(socket)), stream_(std::move(socket)), context_(std::move(context)) {
     ++context_->session_count;
   }
-  ~Session() { --context_->session_count; }
+  ~Session() {
+    --context_->session_count;
+    set_idle(false);
+  }
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
   void start() {
     if (!context_->tls) return read();
+    set_idle(true);
     stream_.expires_after(kRequestTime);
     beast::async_detect_ssl(stream_, buffer_,
                             [self = shared_from_this()](const SystemError& error, bool is_tls) {
@@ -64,6 +79,11 @@ class Session : public std::enable_shared_from_this<Session> {
   }
 
  private:
+  void set_idle(bool is_idle) {
+    std::erase(context_->idle, &stream_);
+    if (is_idle) context_->idle.push_back(&stream_);
+  }
+
   void on_detected(bool is_tls) {
     std::shared_ptr<const TlsServer> server = context_->tls->current();
     if (!is_tls) {
@@ -101,6 +121,7 @@ class Session : public std::enable_shared_from_this<Session> {
   }
 
   void read() {
+    set_idle(true);
     parser_.emplace();
     parser_->header_limit(HttpServer::kHeaderBytesMax);
     parser_->body_limit(0);
@@ -113,8 +134,11 @@ class Session : public std::enable_shared_from_this<Session> {
   }
 
   void on_read(const SystemError& error) {
+    set_idle(false);
     if (error == http::error::body_limit) return reply({413, "text/plain", "no bodies, please\n"});
-    if (error == http::error::header_limit) return reply({431, "text/plain", "too long\n"});
+    if (error == http::error::header_limit)
+      return reply(
+          {431, "text/plain", "the headers have more than 60 KiB; delete this site's cookies\n"});
     if (error) return;  // closed, timed out, or not HTTP: there is nobody to tell
     const auto& received = parser_->get();
     HttpRequest request = parse_request_target(std::string(received.target()));
@@ -177,7 +201,7 @@ struct HttpServer::Impl : std::enable_shared_from_this<Impl> {
         [self = shared_from_this()](const SystemError& error, tcp::socket socket) {
           if (!self->acceptor.is_open()) return;
           if (error) return self->accept_later();
-          if (self->sessions->session_count < kConnectionsMax)
+          if (self->sessions->try_make_room())
             std::make_shared<Session>(std::move(socket), self->sessions)->start();
           self->accept();
         });

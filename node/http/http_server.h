@@ -20,8 +20,10 @@ class ListenerTls;
 /// Owner: the assembly; lives on `loop`. Create and destroy while the loop does not run.
 class HttpServer {
  public:
+  /// At this limit, a new connection replaces the one that has waited longest for a request.
   static constexpr std::size_t kConnectionsMax = 64;
-  static constexpr std::size_t kHeaderBytesMax = 8 << 10;
+  /// A proxy for single sign-on adds large cookies and tokens. Beast throws at a field of 64 KiB.
+  static constexpr std::size_t kHeaderBytesMax = 60 << 10;
 
   using Respond = absl::AnyInvocable<void(HttpResponse) &&>;
   /// `respond` must be called once, on the loop; destroying it

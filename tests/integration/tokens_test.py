@@ -15,6 +15,7 @@ import subprocess
 import tempfile
 import time
 import unittest
+import urllib.request
 import uuid
 
 import harness
@@ -63,6 +64,37 @@ class TokenTest(unittest.TestCase):
         properties = ("security.protocol=sasl_plaintext", "sasl.mechanism=OAUTHBEARER", "sasl.oauthbearer.client.id=admin",
                       f"sasl.oauthbearer.client.secret={secret}", f"sasl.oauthbearer.token.endpoint.url={provider.url}/token")
         return [word for each in properties for word in ("-X", each)]
+
+    def test_a_provider_without_audiences_and_with_unusual_keys(self):
+        provider = IdentityProvider(self)
+        [key] = provider.key_set()["keys"]
+        modulus = base64.b64encode(b"\0" + base64.urlsafe_b64decode(key["n"] + "==")).decode()
+        provider.key_set = lambda: {"keys": [{**key, "n": modulus}, {**key, "kid": "other", "use": "enc"}]}
+        provider.start()
+        node = self.make_node(provider, {"sasl.oauthbearer.expected.audience": ""})
+        self.assertIn("allow.unverified.audience", harness.run(node.command(), check=False).stderr)
+        node.settings["sasl.oauthbearer.allow.unverified.audience"] = "true"
+        node.start()
+        self.assertIsNone(authenticate(node.address, provider.token("app", aud=None)))
+        self.assertIn("issuer", authenticate(node.address, provider.token("app", aud=None, iss="another")))
+        skipped = jwt.encode(provider.claims("app"), provider.keys[key["kid"]], "RS256", {"kid": "other"})
+        self.assertIn("its use is 'enc'", authenticate(node.address, skipped))
+
+    def test_the_command_encodes_its_credentials_on_request(self):
+        provider = IdentityProvider(self)
+        provider.start()
+        node = self.make_node(provider).start()
+        for encodes in ("true", "false"):
+            node.millrace("topic", "list", *self.login_options(provider), "-X", "sasl.oauthbearer.client.id=a+b",
+                          "-X", f"sasl.oauthbearer.header.urlencode={encodes}")
+        self.assertEqual([user for user, _ in provider.issued], ["a%2Bb", "a+b"])
+
+    def test_the_http_port_serves_large_cookies_beside_idle_connections(self):
+        node = self.make_node(IdentityProvider(self)).start()
+        for _ in range(70):
+            self.enterContext(socket.create_connection(tuple(node.http.split(":"))))
+        with urllib.request.urlopen(urllib.request.Request(f"http://{node.http}/readyz", headers={"Cookie": "a" * 40_000}), timeout=30) as response:
+            self.assertEqual(response.status, 200)
 
     def start_peer(self, name, command, node, provider):
         """Returns the process, and a function that counts the records that it has written and read."""

@@ -83,7 +83,7 @@ TEST_CASE("a connection serves several requests") {
 TEST_CASE("what is not HTTP or too large ends the connection") {
   const Bench bench;
   REQUIRE_FALSE(has(bench.ask("\x16\x03\x01 garbage\r\n\r\n"), "200"));
-  REQUIRE(has(bench.ask("GET /" + std::string(20'000, 'a')), "431"));
+  REQUIRE(has(bench.ask("GET /" + std::string(HttpServer::kHeaderBytesMax, 'a')), "431"));
   REQUIRE(bench.ask("GET /silent HTTP/1.1\r\n\r\n").empty());
 }
 
