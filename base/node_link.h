@@ -13,6 +13,7 @@ struct NodeLink {
   std::int32_t slow_round_trip_ms = 0;  // 0 unless the link is slow
   /// The two nodes' histories, or their images at one offset, differ.
   bool has_other_metadata = false;
+  bool is_space_low = false;  // on the disk of the other node
 
   friend bool operator==(const NodeLink&, const NodeLink&) = default;
 };

@@ -49,7 +49,7 @@ class Shard::Impl {
                    *context_.config.settings),
         groups_(context_),
         transactions_(context_, groups_),
-        mirrors_(context_, host_.partitions(), offsets_topic),
+        mirrors_(context_, host_.partitions(), {offsets_topic, share_state_topic}),
         shares_(context_, [this](const TopicPartitionId& id) { return high_watermark_of(id); }) {}
 
   template <class Action>

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -75,6 +76,12 @@ class DirectoryLock {
 struct Space {
   std::uint64_t total_bytes;
   std::uint64_t free_bytes;  // for this process, not counting what is reserved for root
+
+  /// Whether writes that can wait should stop: a tenth is left, but at least 32 MiB and at most 10
+  /// GiB.
+  [[nodiscard]] bool is_low() const {
+    return free_bytes < std::clamp<std::uint64_t>(total_bytes / 10, 32ULL << 20, 10ULL << 30);
+  }
 };
 
 enum class OpenMode {

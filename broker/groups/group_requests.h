@@ -67,13 +67,19 @@ struct CommitOffsets {
   /// If set, the offsets take effect when this transaction commits.
   std::optional<TransactionalWrite> transaction{};
 };
-/// Stores the offsets that a group has in the source of a mirror. A copy replaces only a copy. The
-/// response is OffsetErrors: NON_EMPTY_GROUP if the group has members here, and DUPLICATE_RESOURCE
-/// if nothing was left to store but a client has committed one of the partitions here.
+/// Stores the offsets that a group has in the source of a mirror. The response is OffsetErrors,
+/// with the error of choose_copies() if nothing was left to store.
 struct CopyOffsets {
   std::string group_id;
   std::vector<std::pair<NamedPartition, CommittedOffset>> offsets;
+  /// The group has committed at the source since it last had members here.
+  bool runs_at_source = false;
+  /// A copy may replace a lower offset that a client has committed here. Otherwise it replaces only
+  /// a copy.
+  bool may_pass_commits = false;
 };
+/// The same for the start offsets of a share group.
+struct CopyShareOffsets : CopyOffsets {};
 /// The response to CommitOffsets or DeleteOffsets. `errors` is in the order of the request.
 struct OffsetErrors {
   kafka::KafkaError error = kafka::KafkaError::kNone;  // of the whole request
@@ -134,7 +140,8 @@ using GroupRequest =
                  kafka::LeaveGroupRequest, CommitOffsets, FetchOffsets, DeleteOffsets,
                  DescribeGroup, DeleteGroup, kafka::ConsumerGroupHeartbeatRequest,
                  DescribeConsumerGroup, CopyOffsets, kafka::ShareGroupHeartbeatRequest,
-                 DescribeShareGroup, LocateShareOffset, AlterShareOffsets, DeleteShareOffsets>;
+                 DescribeShareGroup, LocateShareOffset, AlterShareOffsets, DeleteShareOffsets,
+                 CopyShareOffsets>;
 using GroupResponse =
     std::variant<kafka::JoinGroupResponse, kafka::SyncGroupResponse, kafka::HeartbeatResponse,
                  kafka::LeaveGroupResponse, OffsetErrors, FetchedOffsets,

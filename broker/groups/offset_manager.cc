@@ -7,6 +7,7 @@
 #include "broker/groups/classic_rebalance.h"
 #include "broker/groups/consumer/consumer_writer.h"
 #include "broker/groups/consumer/member_commits.h"
+#include "broker/groups/copied_offsets.h"
 #include "broker/groups/subscription.h"
 #include "broker/planted.h"
 
@@ -120,24 +121,10 @@ void OffsetManager::store(const std::string& group_id, Offsets offsets,
 }
 
 void OffsetManager::copy(const GroupReplyAddress& from, const CopyOffsets& request) {
-  const Group* const group = groups_.find(request.group_id);
-  if (group != nullptr && group->member_count() > 0)
-    return actions_.reply(from, OffsetErrors{KafkaError::kNonEmptyGroup, {}});
-  CommitOffsets changed{request.group_id, -1, {}, {}, {}};
-  KafkaError outcome = KafkaError::kNone;
-  for (const auto& [partition, offset] : request.offsets) {
-    const CommittedOffset* own = nullptr;
-    if (group != nullptr && group->offsets.contains(partition)) own = &group->offsets.at(partition);
-    if (group != nullptr && group->is_changing(partition)) {
-      outcome = KafkaError::kUnstableOffsetCommit;  // that may be the commit of a client
-    } else if (own != nullptr && !own->is_copy && !planted(Bug::kCopyOverwritesCommit)) {
-      outcome = KafkaError::kDuplicateResource;
-    } else if (own == nullptr || own->offset != offset.offset || own->metadata != offset.metadata) {
-      changed.offsets.emplace_back(partition, offset).second.is_copy = true;
-    }
-  }
-  if (changed.offsets.empty()) return actions_.reply(from, OffsetErrors{outcome, {}});
-  commit(from, kafka::api_info(kafka::ApiKey::kOffsetCommit).max, changed);
+  ChosenCopies chosen = choose_copies(groups_.find(request.group_id), request);
+  if (chosen.offsets.empty()) return actions_.reply(from, OffsetErrors{chosen.error, {}});
+  commit(from, kafka::api_info(kafka::ApiKey::kOffsetCommit).max,
+         {request.group_id, -1, {}, {}, std::move(chosen.offsets)});
 }
 
 void OffsetManager::end_commit(const std::string& group_id, Offsets offsets, ProducerId producer,

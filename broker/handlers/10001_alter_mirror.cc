@@ -28,6 +28,10 @@ class PendingSourceCheck final : public PendingRequestFor<SourceCheckResponse> {
     response.source_cluster_id = std::move(checked.cluster_id);
     response.topics = std::move(checked.topics);
     response.problems = std::move(checked.problems);
+    response.warnings = std::move(checked.warnings);
+    response.topic_bytes = std::move(checked.topic_bytes);
+    for (const GroupCopyStats& group : checked.incomplete_groups)
+      response.incomplete_groups.push_back({group.id, group.missing_topics});
     context.reply(call_, response);
     return true;
   }
@@ -91,8 +95,8 @@ void start_alter_mirror(HandlerContext& context, Call call, kafka::AlterMirrorRe
   }
   const Token token = context.pending().next_token();
   const ReplyAddress reply_to = context.reply_address(token);
-  context.send_to_shard(reply_to.shard,
-                        SourceCheckRequest{reply_to, std::move(request.name), std::move(spec)});
+  context.send_to_shard(reply_to.shard, SourceCheckRequest{reply_to, std::move(request.name),
+                                                           std::move(spec), request.inspects});
   const Duration timeout = std::clamp<Duration>(std::chrono::milliseconds(request.timeout_ms),
                                                 Duration(0), kCommandWaitMax);
   context.pending().add(token, std::make_unique<PendingSourceCheck>(std::move(call)),

@@ -1,8 +1,11 @@
 #include "broker/handlers/10002_describe_mirrors.h"
 
+#include <absl/strings/str_split.h>
+
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <set>
 
 #include "broker/handler_support/simple_controller_request.h"
 #include "broker/mirror/messages.h"
@@ -41,12 +44,14 @@ DescribedMirror describe_mirror(const controller::MetadataImage& image, const st
 }
 
 void add_shard_stats(const MirrorStats& stats, DescribedMirror& mirror) {
-  constexpr std::array kGroupStates{"equal", "active", "behind", "moved", "error"};
+  constexpr std::array kGroupStates{"equal", "active",   "behind", "incomplete",
+                                    "moved", "diverged", "error"};
+  mirror.warnings.insert(mirror.warnings.end(), stats.warnings.begin(), stats.warnings.end());
   mirror.problems.insert(mirror.problems.end(), stats.problems.begin(), stats.problems.end());
   mirror.groups_metadata_end = std::max(mirror.groups_metadata_end, stats.groups_metadata_end);
   for (const GroupCopyStats& group : stats.groups)
-    mirror.groups.push_back(
-        {group.id, kGroupStates.at(static_cast<std::size_t>(group.state)), group.detail});
+    mirror.groups.push_back({group.id, kGroupStates.at(static_cast<std::size_t>(group.state)),
+                             group.detail, group.missing_topics});
   for (const CopyStats& copy : stats.partitions) {
     const auto topic = std::ranges::lower_bound(mirror.topics, copy.topic, {},
                                                 &DescribeMirrorsResponse::MirroredTopic::name);
@@ -54,7 +59,50 @@ void add_shard_stats(const MirrorStats& stats, DescribedMirror& mirror) {
     topic->partitions.push_back({copy.partition, copy.copied_end, copy.source_end, copy.lag,
                                  copy.behind_ms, std::llround(copy.copied_per_second),
                                  std::llround(copy.written_per_second), copy.open_transactions,
-                                 copy.problem, copy.waits_for});
+                                 copy.problem, copy.waits_for, copy.source_start});
+  }
+}
+
+/// A problem or a warning about one resource begins with "topic 'NAME': " or "group 'NAME': ".
+bool is_about_hidden_resource(const Access& access, std::string_view text) {
+  constexpr std::size_t kNameAt = std::string_view("topic '").size();
+  const auto name = [&] { return text.substr(kNameAt, text.find("': ") - kNameAt); };
+  if (text.starts_with("topic '")) return !access.topic(Operation::kDescribe, name());
+  return text.starts_with("group '") && !access.group(Operation::kDescribe, name());
+}
+
+/// Replaces a text that names one of `topics`, or a partition of one.
+void redact(std::string& text, const std::set<std::string>& topics) {
+  const std::vector<std::string> words = absl::StrSplit(text, absl::ByAnyChar(" ',:;"));
+  if (std::ranges::any_of(words, [&](const std::string& word) {
+        return topics.contains(word) || topics.contains(word.substr(0, word.rfind('-')));
+      }))
+    text = "the cause lies in a topic that this user may not describe";
+}
+
+/// A pattern is treated as a name, because it may be one.
+void hide_names(const Access& access, DescribedMirror& mirror) {
+  const auto hides_topic = [&](const std::string& name) {
+    return !access.topic(Operation::kDescribe, name);
+  };
+  const auto hides_group = [&](const std::string& name) {
+    return !access.group(Operation::kDescribe, name);
+  };
+  std::set<std::string> hidden;
+  std::erase_if(mirror.topics, [&](const auto& topic) {
+    return hides_topic(topic.name) && hidden.insert(topic.name).second;
+  });
+  std::erase_if(mirror.groups, [&](const auto& group) { return hides_group(group.group_id); });
+  std::erase_if(mirror.topic_patterns, hides_topic);
+  std::erase_if(mirror.excluded_topic_patterns, hides_topic);
+  std::erase_if(mirror.group_patterns, hides_group);
+  for (auto* findings : {&mirror.problems, &mirror.warnings})
+    std::erase_if(*findings,
+                  [&](const auto& text) { return is_about_hidden_resource(access, text); });
+  for (auto& topic : mirror.topics) redact(topic.reason, hidden);
+  for (auto& group : mirror.groups) {
+    std::erase_if(group.missing_topics, hides_topic);
+    redact(group.detail, hidden);
   }
 }
 
@@ -76,6 +124,9 @@ class PendingDescribeMirrors final : public FanOutRequest<MirrorStatsResponse> {
         const auto stats = std::ranges::find(shard.mirrors, name, &MirrorStats::name);
         if (stats != shard.mirrors.end()) add_shard_stats(*stats, described);
       }
+      // A promotion has to cover all topics, and a user who may start one can also create any ACL.
+      const Access access = context.access(call_).unaudited();
+      if (!access.cluster(Operation::kAlter)) hide_names(access, described);
     }
     context.reply(call_, response);
   }

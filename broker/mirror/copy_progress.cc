@@ -24,6 +24,7 @@ void CopyProgress::on_committed(const Step& step, MonotonicTime now) {
 
 void CopyProgress::fill(CopyStats& stats, TimestampMs now) const {
   stats.source_end = source_end_;
+  stats.source_start = source_start_;
   if (source_end_ != kNoOffset)
     stats.lag = std::max<std::int64_t>(0, source_end_ - std::max(stats.copied_end, source_start_));
   stats.behind_ms = std::max<std::int64_t>(0, now - caught_up_at_);

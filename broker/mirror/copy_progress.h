@@ -28,6 +28,7 @@ class CopyProgress {
   void on_fetched(Offset source_start, Offset source_end, MonotonicTime now);
   /// The copy is committed up to the end of `step`.
   void on_committed(const Step& step, MonotonicTime now);
+  void on_source_start(Offset start) { source_start_ = start; }
   void on_source_end(Offset end) { source_end_ = end; }
 
   [[nodiscard]] bool has_committed() const { return target_ != kNoOffset; }

@@ -27,13 +27,17 @@ struct SourceCheckRequest {
   ReplyAddress reply_to;
   std::string mirror;
   controller::MirrorSpec spec;
+  bool inspects = false;  // see SourceInspection
 };
 struct SourceCheckResponse {
   std::uint64_t token = 0;
   std::optional<Error> error{};  // the source cannot be used at all
   std::string cluster_id{};
-  std::vector<std::string> topics{};
+  std::vector<std::string> topics{};    // sorted
   std::vector<std::string> problems{};  // with single topics, or with ACLs
+  std::vector<std::string> warnings{};
+  std::vector<std::int64_t> topic_bytes{};  // for each of `topics`; -1 if unknown
+  std::vector<GroupCopyStats> incomplete_groups{};
 };
 
 struct MirrorMessage : std::variant<MirrorStatsRequest, MirrorStatsResponse, SourceCheckRequest,

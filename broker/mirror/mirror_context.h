@@ -31,6 +31,11 @@ struct MirrorContext {
 
   [[nodiscard]] MonotonicTime now() const { return shard.now.mono; }
   [[nodiscard]] const controller::MetadataImage& image() const { return shard.metadata.image(); }
+  /// Whether any mirror has created a topic of this name.
+  [[nodiscard]] bool has_copy_of(const std::string& name) const {
+    const controller::Topic* const topic = image().topic(name);
+    return topic != nullptr && topic->mirrored;
+  }
 };
 
 /// The requests of one object to partitions, coordinators and the controller. Responses that arrive

@@ -1,5 +1,7 @@
 #include "broker/mirror/mirror_fetcher.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <functional>
 #include <set>
@@ -116,7 +118,32 @@ void MirrorFetcher::send_requests() {
 void MirrorFetcher::send_to_leader(const HostPort& broker, std::map<Need, Entries>& needs) {
   if (needs.contains(Need::kLogStart)) return request_log_starts(broker, needs[Need::kLogStart]);
   if (needs.contains(Need::kLogEnd)) return request_log_ends(broker, needs[Need::kLogEnd]);
-  if (may_fetch_from(broker)) fetch(broker, std::move(needs[Need::kFetch]));
+  if (!may_fetch_from(broker)) return;
+  remove_partitions_without_space(needs[Need::kFetch]);
+  if (!needs[Need::kFetch].empty()) fetch(broker, std::move(needs[Need::kFetch]));
+}
+
+/// The last free space of each disk is left to the cluster's own topics.
+void MirrorFetcher::remove_partitions_without_space(Entries& entries) const {
+  const ShardConfig& config = context_.shard.config;
+  std::vector<NodeId> nodes;
+  if (const auto space = config.disk_space ? config.disk_space() : std::nullopt;
+      space && space->is_low())
+    nodes.push_back(config.node_id);
+  for (const NodeLink& link : config.links ? config.links() : std::vector<NodeLink>()) {
+    if (link.is_space_low) nodes.push_back(link.to);
+  }
+  if (nodes.empty()) return;
+  std::erase_if(entries, [&](const auto& each) {
+    const auto node =
+        std::ranges::find_first_of(nodes, context_.image().partition(each.first)->replicas);
+    if (node == nodes.end()) return false;
+    each.second->copy.wait_for_space(
+        fmt::format("the disk of node {} is nearly full, and the rest is left to this cluster's "
+                    "own topics; enlarge it, or free space there",
+                    node->value()));
+    return true;
+  });
 }
 
 bool MirrorFetcher::may_fetch_from(const HostPort& broker) const {
@@ -125,10 +152,11 @@ bool MirrorFetcher::may_fetch_from(const HostPort& broker) const {
          context_.now() >= next_fetch_ && !throttled_until_.contains(broker);
 }
 
-MirrorFetcher::Batch MirrorFetcher::begin_requests(const Entries& entries) {
+MirrorFetcher::Batch MirrorFetcher::begin_requests(const Entries& entries,
+                                                   std::chrono::milliseconds wait) {
   Batch batch;
   for (const auto& [id, entry] : entries)
-    batch[{entry->copy.topic(), id.partition}] = {id, entry->copy.begin_request()};
+    batch[{entry->copy.topic(), id.partition}] = {id, entry->copy.begin_request(wait)};
   return batch;
 }
 
@@ -244,11 +272,16 @@ void MirrorFetcher::request_log_ends(const HostPort& broker, const Entries& entr
 
 void MirrorFetcher::fetch(const HostPort& broker, Entries entries) {
   const auto is_starved = [](const auto& each) { return each.second->copy.is_starved(); };
-  if (std::ranges::any_of(entries, is_starved)) std::erase_if(entries, std::not_fn(is_starved));
+  const bool omits_others = std::ranges::any_of(entries, is_starved) &&
+                            std::erase_if(entries, std::not_fn(is_starved)) > 0;
+  std::chrono::milliseconds wait = kSourceFetchWait;
+  for (const auto& [id, entry] : entries) {
+    if (!omits_others) wait = std::max(wait, entry->copy.fetch_wait());
+  }
   std::ranges::sort(entries, {},
                     [](const auto& each) { return std::pair(each.second->served_in, each.first); });
   kafka::FetchRequest request;
-  request.max_wait_ms = static_cast<std::int32_t>(kSourceFetchWait.count());
+  request.max_wait_ms = static_cast<std::int32_t>(wait.count());
   request.min_bytes = 1;
   request.max_bytes = kSourceFetchBytesMax;
   if (bytes_per_second_ > 0) {
@@ -273,7 +306,7 @@ void MirrorFetcher::fetch(const HostPort& broker, Entries entries) {
   client_.connection_to(broker).send<kafka::FetchResponse>(
       has_ids ? kSourceFetchVersions : kSourceFetchByNameVersions,
       [request = std::move(request)](std::int16_t) { return request; },
-      for_batch<kafka::FetchResponse>(begin_requests(entries),
+      for_batch<kafka::FetchResponse>(begin_requests(entries, wait),
                                       [this, broker, names = std::move(names)](
                                           const kafka::FetchResponse& response, Batch& batch) {
                                         on_fetched(broker, response, names, batch);

@@ -48,7 +48,8 @@ class MirrorFetcher {
 
   void send_requests();
   void send_to_leader(const HostPort& broker, std::map<PartitionCopy::Need, Entries>& needs);
-  static Batch begin_requests(const Entries& entries);
+  static Batch begin_requests(const Entries& entries,
+                              std::chrono::milliseconds wait = kSourceFetchWait);
   /// Removes a partition from the batch, and returns it if its response still counts.
   Entry* take(Batch& batch, const std::string& topic, PartitionIndex index);
   /// Passes an error to the partitions that are left in the batch, and sends what is needed next.
@@ -59,6 +60,7 @@ class MirrorFetcher {
   void request_metadata(const Entries& entries);
   void request_log_starts(const HostPort& broker, const Entries& entries);
   void request_log_ends(const HostPort& broker, const Entries& entries);
+  void remove_partitions_without_space(Entries& entries) const;
   void fetch(const HostPort& broker, Entries entries);
   void on_fetched(const HostPort& broker, const kafka::FetchResponse& response,
                   const std::map<TopicId, std::string>& names, Batch& batch);

@@ -27,7 +27,7 @@ void MirrorHost::update(const std::string& name, const controller::Mirror& mirro
   running.fetcher.on_metadata(mirror, context_.image().topics_of_mirror(name));
   if (mirror.is_paused || context_.shard.index != ShardIndex(0)) return;
   if (!running.groups && !mirror.spec.groups.empty())
-    running.groups.emplace(context_, name, mirror, offsets_topic_);
+    running.groups.emplace(context_, name, mirror, group_topics_, running.group_history);
   if (!syncs_topics()) return running.topics.reset();
   if (!running.topics) running.topics.emplace(context_, name);
   if (needs_topic_sync(name)) running.topics->hurry();
@@ -117,37 +117,57 @@ void MirrorHost::begin_check(SourceCheckRequest request) {
                        mirror != nullptr ? std::optional(mirror->source_cluster_id) : std::nullopt);
 }
 
-bool MirrorHost::try_finish(SourceCheck& check) {
-  check.survey.on_tick();
-  std::optional<Result<SourceContents>>& result = check.survey.result();
-  if (!result) return false;
-  SourceCheckResponse response{check.request.reply_to.token};
-  if (*result) {
-    response.cluster_id = std::move((*result)->cluster_id);
-    response.problems = std::move((*result)->problems);
-    if (check.request.spec.copies_acls && context_.shard.config.authorizer == nullptr) {
-      response.problems.emplace_back(
-          "ACLs: this cluster has no authorizer to enforce them; set authorizer.class.name, or "
-          "leave out --acls");
-    }
-    for (controller::SourceTopic& source : (*result)->topics) {
-      const controller::Topic* const own = context_.image().topic(source.name);
-      if (own == nullptr || (own->mirrored && own->mirrored->mirror == check.request.mirror)) {
-        response.topics.push_back(std::move(source.name));
-      } else if (response.problems.size() < kMirrorProblemsMax) {
-        const std::string why =
-            own->is_read_only()
-                ? fmt::format(
-                      "mirror '{}' copies a topic of that name; leave it out with --exclude-topics",
-                      own->mirrored->mirror)
-                : controller::kTopicExistsHere;
-        response.problems.push_back(fmt::format("topic '{}': {}", source.name, why));
-      }
-    }
-  } else {
-    response.error = result->error();
+SourceCheckResponse MirrorHost::judge_survey(const SourceCheckRequest& request,
+                                             SourceContents contents) const {
+  SourceCheckResponse response{request.reply_to.token};
+  response.warnings = std::move(contents.warnings);
+  if (contents.tiered_topics > 0) {
+    response.warnings.push_back(
+        fmt::format("the source has {} of the topics in tiered storage; all their records are "
+                    "copied, but their sizes count only the source's disks",
+                    contents.tiered_topics));
   }
-  context_.shard.output.send(check.request.reply_to.shard, std::move(response));
+  response.cluster_id = std::move(contents.cluster_id);
+  response.problems = std::move(contents.problems);
+  if (request.spec.copies_acls && context_.shard.config.authorizer == nullptr) {
+    response.problems.emplace_back(
+        "ACLs: this cluster has no authorizer to enforce them; set authorizer.class.name, or "
+        "leave out --acls");
+  }
+  for (controller::SourceTopic& source : contents.topics) {
+    const controller::Topic* const own = context_.image().topic(source.name);
+    if (own == nullptr || (own->mirrored && own->mirrored->mirror == request.mirror)) {
+      response.topics.push_back(std::move(source.name));
+    } else if (response.problems.size() < kMirrorProblemsMax) {
+      const std::string why =
+          own->is_read_only()
+              ? fmt::format(
+                    "mirror '{}' copies a topic of that name; leave it out with --exclude-topics",
+                    own->mirrored->mirror)
+              : controller::kTopicExistsHere;
+      response.problems.push_back(fmt::format("topic '{}': {}", source.name, why));
+    }
+  }
+  return response;
+}
+
+bool MirrorHost::try_finish(SourceCheck& check) {
+  std::optional<SourceCheckResponse> response;
+  if (check.inspection) {
+    response = check.inspection->on_tick();
+  } else {
+    check.survey.on_tick();
+    std::optional<Result<SourceContents>>& result = check.survey.result();
+    if (!result) return false;
+    response = *result ? judge_survey(check.request, std::move(**result))
+                       : SourceCheckResponse{check.request.reply_to.token, result->error()};
+    if (*result && check.request.inspects) {
+      check.inspection.emplace(context_, check.request, std::move(*response));
+      return false;
+    }
+  }
+  if (!response) return false;
+  context_.shard.output.send(check.request.reply_to.shard, std::move(*response));
   return true;
 }
 
@@ -156,7 +176,10 @@ std::vector<MirrorStats> MirrorHost::stats() const {
   for (const auto& [name, running] : running_) {
     MirrorStats& stats = all.emplace_back(MirrorStats{name, running.applied.is_paused});
     running.fetcher.add_stats(stats);
-    if (running.topics) stats.problems = running.topics->problems();
+    if (running.topics) {
+      stats.problems = running.topics->problems();
+      stats.warnings = running.topics->warnings();
+    }
     if (running.groups) running.groups->add_stats(stats);
   }
   return all;

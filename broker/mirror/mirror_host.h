@@ -9,6 +9,7 @@
 #include "broker/mirror/group_sync.h"
 #include "broker/mirror/messages.h"
 #include "broker/mirror/mirror_fetcher.h"
+#include "broker/mirror/source_inspection.h"
 #include "broker/mirror/topic_sync.h"
 
 namespace millrace::broker {
@@ -20,8 +21,8 @@ class MirrorHost {
  public:
   /// `shard` and `partitions` outlive the host.
   MirrorHost(ShardContext& shard, const MirrorContext::Partitions& partitions,
-             OffsetsTopicCommand offsets_topic)
-      : context_{shard, partitions}, offsets_topic_(offsets_topic) {}
+             GroupTopicCommands group_topics)
+      : context_{shard, partitions}, group_topics_(group_topics) {}
 
   void on_metadata();
   void on_tick();
@@ -43,6 +44,7 @@ class MirrorHost {
     controller::Mirror applied;  // without its copied ACLs
     MirrorFetcher fetcher;
     std::optional<TopicSync> topics;
+    std::map<std::string, GroupSync::History> group_history;
     std::optional<GroupSync> groups;
   };
   struct SourceCheck {
@@ -53,6 +55,7 @@ class MirrorHost {
 
     SourceCheckRequest request;
     SourceSurvey survey;
+    std::optional<SourceInspection> inspection;
   };
 
   void update(const std::string& name, const controller::Mirror& mirror);
@@ -60,10 +63,12 @@ class MirrorHost {
   [[nodiscard]] bool needs_topic_sync(const std::string& name) const;
   void begin_check(SourceCheckRequest request);
   bool try_finish(SourceCheck& check);
+  SourceCheckResponse judge_survey(const SourceCheckRequest& request,
+                                   SourceContents contents) const;
   void send_reports();
 
   MirrorContext context_;
-  const OffsetsTopicCommand offsets_topic_;
+  const GroupTopicCommands group_topics_;
   InternalRequests requests_{context_};
   std::map<std::string, Running> running_;
   std::list<SourceCheck> checks_;

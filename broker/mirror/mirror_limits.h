@@ -18,6 +18,9 @@ inline constexpr std::int32_t kSourceFetchBytesMax = 2 << 20;
 inline constexpr std::int32_t kSourceFetchBytesMin = 16 << 10;
 /// How long the source may hold a fetch that finds no records.
 inline constexpr std::chrono::milliseconds kSourceFetchWait{500};
+/// Kafka 3.7 cancels a read from tiered storage at the end of that wait. The wait of a partition
+/// that gets none of its records therefore doubles, up to this.
+inline constexpr std::chrono::milliseconds kSourceFetchWaitMax{16'000};
 /// The time for one request to the source, including connecting and authenticating.
 inline constexpr std::chrono::seconds kSourceRequestTimeout{30};
 /// A partition reports a problem when the source has not responded for this long, or has responded
@@ -65,6 +68,10 @@ inline constexpr std::size_t kSyncedTopicsPerRequestMax = 500;
 /// How often committed offsets are copied, and how long a round waits for high watermarks.
 inline constexpr std::chrono::seconds kGroupSyncInterval{5};
 inline constexpr std::chrono::milliseconds kHighWatermarkWait{200};
+/// The pause after a round that has had to create an internal topic.
+inline constexpr std::chrono::seconds kGroupTopicWait{2};
+/// How long the check of a source may take for the sizes of topics and the needs of groups.
+inline constexpr std::chrono::seconds kSourceInspectionTime{3};
 /// The patterns in each list of a mirror.
 inline constexpr std::size_t kMirrorPatternsMax = 1'000;
 /// The problems that one node lists for a mirror, and the length of a text from the source in one.

@@ -26,20 +26,28 @@ struct CopyStats {
   std::vector<ProducerId> open_transactions{};
   std::string problem{};    // why nothing is being copied
   std::string waits_for{};  // why a promotion has not sealed the partition yet
+  Offset source_start = kNoOffset;
 };
 
+/// A later state hides an earlier one.
 enum class GroupCopyState : std::int8_t {
-  kEqual = 0,
-  kActive = 1,  // the group has members or an open transaction at the source
-  kBehind = 2,  // an offset at the source is beyond the copied records
-  kMoved = 3,   // the group has members or commits here
-  kError = 4,
+  kEqual,
+  kActive,      // the group has members or an open transaction at the source
+  kBehind,      // an offset at the source is beyond the copied records
+  kIncomplete,  // the group needs a topic that no mirror copies
+  kMoved,       // the group has members or commits here
+  kDiverged,    // the group has commits here, and has gone on at the source
+  kError,
 };
+
 /// A group that the node coordinates, as the last round of copying has found it.
 struct GroupCopyStats {
   std::string id;
   GroupCopyState state = GroupCopyState::kEqual;
   std::string detail{};
+  std::vector<std::string> missing_topics{};
+
+  void raise_state(GroupCopyState to, std::string why);
 };
 
 struct MirrorStats {
@@ -49,10 +57,14 @@ struct MirrorStats {
   std::uint64_t copied_bytes = 0;
   std::uint64_t skipped_offsets = 0;    // that the source deleted before they were copied
   std::vector<std::string> problems{};  // with topics, settings, ACLs and groups
+  std::vector<std::string> warnings{};  // about settings; they stop nothing
   std::vector<GroupCopyStats> groups{};
   /// The end of the metadata when the round that found `groups` began; kNoOffset unless that round
   /// has seen all groups.
   Offset groups_metadata_end = kNoOffset;
 };
+
+/// Adds a problem or a warning, unless the list has it already or has kMirrorProblemsMax entries.
+void add_finding(std::vector<std::string>& findings, const std::string& text);
 
 }  // namespace millrace::broker

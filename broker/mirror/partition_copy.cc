@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "broker/mirror/source_client.h"
+#include "broker/mirror/source_groups.h"
 #include "broker/planted.h"
 
 namespace millrace::broker {
@@ -58,7 +59,7 @@ void PartitionCopy::start_over() {
   is_compared_ = false;
   bound_needed_ = Need::kNothing;
   skip_to_ = Offset(0);
-  is_starved_ = false;
+  is_starved_ = waits_for_space_ = false;
   ticket_ = 0;
 }
 
@@ -109,7 +110,8 @@ Offset PartitionCopy::fetch_offset() const {
   return std::max(log_.end(), skip_to_);
 }
 
-std::uint64_t PartitionCopy::begin_request() {
+std::uint64_t PartitionCopy::begin_request(std::chrono::milliseconds wait) {
+  requested_wait_ = wait;
   requested_at_ = context_.now();
   return ticket_ = ++context_.last_ticket;
 }
@@ -132,6 +134,14 @@ void PartitionCopy::on_error(std::string problem) {
   retry_at_ = context_.now() + retry_delay_;
   retry_delay_ = std::min<Duration>(2 * retry_delay_, kCopyRetryMax);
   start_over();
+}
+
+/// Without a topic id, the log start offset may be that of a recreated topic.
+void PartitionCopy::wait_for_space(std::string problem) {
+  on_error(std::move(problem));
+  if (source_id_.is_zero()) return;
+  waits_for_space_ = true;
+  bound_needed_ = Need::kLogStart;
 }
 
 void PartitionCopy::clear_problem() {
@@ -207,7 +217,10 @@ bool PartitionCopy::on_fetched(const kafka::FetchResponse::PartitionData& data, 
       compare_last_batch(batches, data.high_watermark) && copy_batches(batches.valid, data);
   if (batches.error && failure_.empty()) on_error(batches.error->message);
   if (has_appended || data.high_watermark <= log_.end()) withheld_since_.reset();
+  if (data.high_watermark <= log_.end()) fetch_wait_ = kSourceFetchWait;
   if (!has_records && data.high_watermark > fetch_offset()) {
+    if (context_.now() - requested_at_ >= fetch_wait_ * 3 / 4)
+      fetch_wait_ = std::min(2 * fetch_wait_, kSourceFetchWaitMax);
     if (!withheld_since_) withheld_since_ = context_.now();
     is_starved_ = context_.now() - *withheld_since_ >= kSilentSourceTime;
   }
@@ -219,8 +232,8 @@ bool PartitionCopy::on_fetched(const kafka::FetchResponse::PartitionData& data, 
 void PartitionCopy::on_response_without_records() {
   if (!is_starved_) return;
   on_error(
-      fmt::format("the source returns no records at offset {}, although it has more; its log may "
-                  "be corrupt, so elect another leader there",
+      fmt::format("the source returns no records at offset {}, although it has more; its tiered "
+                  "storage may be slow, or its log may be corrupt, so elect another leader there",
                   fetch_offset().value()));
 }
 
@@ -328,7 +341,9 @@ bool PartitionCopy::append(std::span<const kafka::BatchView> batches,
                  batches.empty() ? step.copied_end : batches.front().header.base_offset);
   if (records < step.copied_end - kept_from) note_compacted_records();
   // A new copy begins wherever the source's log does.
-  const std::int64_t skipped = from > Offset(0) || progress_.has_committed() ? kept_from - from : 0;
+  const bool is_loss =
+      (from > Offset(0) || progress_.has_committed()) && !is_streams_repartition_topic(topic_);
+  const std::int64_t skipped = is_loss ? kept_from - from : 0;
   const Status sent =
       log_.append(batches, step.copied_end,
                   [this, step, skipped](const auto& bytes) { on_appended(bytes, step, skipped); });
@@ -360,6 +375,10 @@ void PartitionCopy::note_compacted_records() {
 }
 
 void PartitionCopy::on_log_start(Offset start) {
+  if (std::exchange(waits_for_space_, false)) {
+    bound_needed_ = Need::kNothing;
+    return progress_.on_source_start(start);
+  }
   if (start <= fetch_offset()) {
     bound_needed_ = Need::kLogEnd;
     return;
@@ -452,7 +471,8 @@ CopyStats PartitionCopy::stats() const {
   }
   stats.problem = problem_;
   const auto waited = std::chrono::floor<std::chrono::seconds>(context_.now() - requested_at_);
-  if (problem_.empty() && ticket_ != 0 && waited >= kSilentSourceTime)
+  if (problem_.empty() && ticket_ != 0 &&
+      waited >= kSilentSourceTime + requested_wait_ - kSourceFetchWait)
     stats.problem = fmt::format("the source has not responded for {} s", waited.count());
   if (state_ == MirrorState::kPromoting || state_ == MirrorState::kForcing)
     stats.waits_for = promotion_.waits_for();

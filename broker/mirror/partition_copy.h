@@ -59,13 +59,15 @@ class PartitionCopy {
   }
   [[nodiscard]] TopicId source_topic_id() const { return route_ ? route_->topic_id : TopicId(); }
   [[nodiscard]] Offset fetch_offset() const;
+  [[nodiscard]] std::chrono::milliseconds fetch_wait() const { return fetch_wait_; }
   /// Returns false while too many copies wait to be committed.
   [[nodiscard]] bool has_room() const { return log_.has_room(); }
   /// Whether the source has long returned no records although it has some. Other partitions may
   /// have filled the responses, so the next fetch has to leave those out.
   [[nodiscard]] bool is_starved() const { return is_starved_; }
-  /// Records that the needed request is in flight, and returns its ticket.
-  std::uint64_t begin_request();
+  /// Records that the needed request is in flight, and returns its ticket. The source may hold it
+  /// for `wait`.
+  std::uint64_t begin_request(std::chrono::milliseconds wait = kSourceFetchWait);
   /// Returns whether the response with this ticket still counts. If so, the caller has to pass it
   /// to one of the functions below.
   [[nodiscard]] bool end_request(std::uint64_t ticket);
@@ -80,6 +82,8 @@ class PartitionCopy {
   void on_log_end(Offset end);
   void on_source_error(kafka::KafkaError error);
   void on_error(std::string problem);
+  /// Replaces a fetch. The log start offset still follows the source, which frees space.
+  void wait_for_space(std::string problem);
 
   /// Returns the report that is due for the controller, if any.
   std::optional<controller::MirrorReport> take_report();
@@ -131,11 +135,14 @@ class PartitionCopy {
   Offset skip_to_{0};  // the source has no records between the end of the copy and this offset
   std::uint64_t ticket_ = 0;  // of the request in flight; 0: none
   MonotonicTime requested_at_;
+  Duration requested_wait_{0};
+  std::chrono::milliseconds fetch_wait_ = kSourceFetchWait;  // see kSourceFetchWaitMax
   MonotonicTime retry_at_;
   Duration retry_delay_ = kCopyRetryMin;
   std::optional<MonotonicTime> shorter_since_;
   std::optional<MonotonicTime> withheld_since_;  // the source has more, and returns no records
   bool is_starved_ = false;
+  bool waits_for_space_ = false;
   bool is_source_end_outdated_ = false;  // it was last seen before a forced promotion
   std::string problem_;
   std::optional<MonotonicTime> log_problem_at_;

@@ -23,6 +23,12 @@ std::string describe_source_error(kafka::KafkaError error,
   return fmt::format("{} ({})", text, as_utf8(message->substr(0, kSourceTextBytesMax)));
 }
 
+std::set<std::string> topic_names_in(const kafka::MetadataResponse& response) {
+  std::set<std::string> names;
+  for (const auto& topic : response.topics) names.insert(topic.name.value_or(""));
+  return names;
+}
+
 void SourceClient::request_metadata(std::optional<std::vector<std::string>> topics,
                                     OnMetadata done) {
   const auto make = [topics = std::move(topics)](std::int16_t version) {

@@ -3,6 +3,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,8 @@ namespace millrace::broker {
 /// Returns the error's name for a message, with the source's own text if it has sent one.
 std::string describe_source_error(kafka::KafkaError error,
                                   const std::optional<std::string>& message = std::nullopt);
+
+std::set<std::string> topic_names_in(const kafka::MetadataResponse& response);
 
 /// A Kafka client for the source of one mirror: it finds the brokers, and keeps one connection to
 /// each broker that is in use. Callbacks behave as those of SourceConnection.

@@ -54,6 +54,10 @@ class SourceConnection {
 
   [[nodiscard]] bool is_idle() const { return queue_.empty(); }
   [[nodiscard]] bool is_unused() const;
+  /// False while the connection is closed.
+  [[nodiscard]] bool offers(kafka::ApiKey key) const {
+    return offered_.contains(static_cast<std::int16_t>(key));
+  }
 
  private:
   static constexpr const char* kClientId = "millrace-mirror";

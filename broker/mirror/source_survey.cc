@@ -7,6 +7,7 @@
 
 #include "base/utf8.h"
 #include "broker/mirror/mirror_limits.h"
+#include "broker/mirror/mirror_stats.h"
 #include "broker/mirror/name_patterns.h"
 #include "broker/topic_traits.h"
 
@@ -67,15 +68,16 @@ std::function<void(Result<Response>)> SourceSurvey::or_fail(Handle handle) {
 
 SourceSurvey::SourceSurvey(MirrorContext& context, const std::string& mirror,
                            std::optional<std::string> cluster_id, controller::MirrorSpec spec)
-    : spec_(std::move(spec)), client_(context, mirror, std::move(cluster_id)) {
+    : metadata_(context.shard.metadata),
+      spec_(std::move(spec)),
+      client_(context, mirror, std::move(cluster_id)) {
   client_.request_metadata(
       std::nullopt,
       or_fail<kafka::MetadataResponse>([this](const auto& response) { on_topics(response); }));
 }
 
 void SourceSurvey::add_problem(const std::string& problem) {
-  if (contents_.problems.size() < kMirrorProblemsMax)
-    contents_.problems.push_back(as_utf8(problem));
+  add_finding(contents_.problems, problem);
 }
 
 void SourceSurvey::on_topics(const kafka::MetadataResponse& response) {
@@ -108,9 +110,7 @@ void SourceSurvey::request_settings() {
   const std::size_t end = std::min(selected_.size(), described_ + kSyncedTopicsPerRequestMax);
   kafka::DescribeConfigsRequest request;
   for (std::size_t i = described_; i < end; ++i) {
-    request.resources.push_back({kTopicConfigResource, selected_[i].name,
-                                 std::vector<std::string>(controller::kMirroredSettings.begin(),
-                                                          controller::kMirroredSettings.end())});
+    request.resources.push_back({kTopicConfigResource, selected_[i].name, std::nullopt});
   }
   client_.bootstrap().send<kafka::DescribeConfigsResponse>(
       kSourceConfigsVersions, [request = std::move(request)](std::int16_t) { return request; },
@@ -136,9 +136,10 @@ void SourceSurvey::on_settings(const kafka::DescribeConfigsResponse& response, s
       add_problem(fmt::format("topic '{}': the source responds to DescribeConfigs with {}",
                               topic.name, describe_source_error(error)));
     } else {
+      topic.configs = settings_.choose(metadata_, *result, contents_.warnings);
       for (const auto& config : result->configs) {
-        if (config.value && std::ranges::count(controller::kMirroredSettings, config.name) > 0)
-          topic.configs[config.name] = *config.value;
+        if (config.name == "remote.storage.enable" && config.value == "true")
+          ++contents_.tiered_topics;
       }
       contents_.topics.push_back(std::move(topic));
     }

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/mirror/copied_settings.h"
 #include "broker/mirror/source_client.h"
 #include "controller/metadata/mirror_commands.h"
 #include "proto/kafka/messages/describe_acls.h"
@@ -18,6 +19,8 @@ struct SourceContents {
   std::vector<controller::SourceTopic> topics{};  // sorted by name
   std::optional<std::vector<controller::Acl>> acls{};
   std::vector<std::string> problems{};  // what was left out, and why
+  std::vector<std::string> warnings{};
+  std::size_t tiered_topics = 0;
 };
 
 /// Reads the topics, their settings and the ACLs of a source, once. It has its own connection.
@@ -44,7 +47,9 @@ class SourceSurvey {
   template <class Response, class Handle>
   std::function<void(Result<Response>)> or_fail(Handle handle);
 
+  const MetadataView& metadata_;
   const controller::MirrorSpec spec_;
+  CopiedSettings settings_;
   SourceClient client_;
   std::vector<controller::SourceTopic> selected_;
   std::size_t described_ = 0;  // of `selected_`

@@ -26,6 +26,7 @@ void TopicSync::on_tick(const controller::Mirror& mirror) {
     return finish(kTopicSyncRetry);
   }
   found_problems_ = std::move((*result)->problems);
+  warnings_ = std::move((*result)->warnings);
   unsubmitted_ = std::move(**result);
   submit_next();
 }

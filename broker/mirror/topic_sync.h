@@ -20,6 +20,7 @@ class TopicSync {
   void on_tick(const controller::Mirror& mirror);
   /// What the last round could not copy, and why.
   [[nodiscard]] const std::vector<std::string>& problems() const { return problems_; }
+  [[nodiscard]] const std::vector<std::string>& warnings() const { return warnings_; }
 
  private:
   void submit_next();
@@ -33,6 +34,7 @@ class TopicSync {
   std::optional<SourceContents> unsubmitted_;  // set while commands are in flight
   std::vector<std::string> found_problems_;    // in the current round
   std::vector<std::string> problems_;
+  std::vector<std::string> warnings_;
   MonotonicTime next_round_;
   bool is_hurried_ = false;
 };

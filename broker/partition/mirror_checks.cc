@@ -31,6 +31,9 @@ Status check_client_batch(const LocalReplica& replica, const kafka::BatchHeader&
   if (known == nullptr || known->batches.empty() ||
       !is_copied_offset(log, known->batches.back().last_offset))
     return {};
+  // After a failback the copies have this cluster's own ids. The coordinator verifies that the id
+  // is one of those, and a batch of a new epoch is never taken for a duplicate.
+  if (header.is_transactional() && header.producer_epoch > known->epoch) return {};
   return fail(
       ErrorCode::kPolicyViolation,
       fmt::format("producer id {} has written to {}-{} in the cluster from which the topic "

@@ -3,12 +3,16 @@
 #include <algorithm>
 #include <chrono>
 #include <cmath>
+#include <numeric>
 #include <thread>
 
 #include "cli/commands/commands.h"
 #include "cli/commands/node_choice.h"
 #include "cli/mirror/mirror_view.h"
+#include "cli/output/table.h"
+#include "cli/placement/replica_sizes.h"
 #include "cli/text/quantity.h"
+#include "cli/text/rate.h"
 
 namespace millrace::cli {
 namespace {
@@ -25,7 +29,7 @@ std::vector<Option> mirror_spec_options(bool is_new) {
       patterns("--topics", "copy the topics whose whole name matches this regular expression",
                is_new),
       patterns("--exclude-topics", "but not those that match this one"),
-      patterns("--groups", "copy the committed offsets of the groups that match"),
+      patterns("--groups", "copy the offsets of the consumer groups and share groups that match"),
       {.names = "--acls",
        .text = "copy all ACLs on topics, groups and transactional ids",
        .kind = ValueKind::kFlag},
@@ -33,7 +37,7 @@ std::vector<Option> mirror_spec_options(bool is_new) {
        .value = "BYTES",
        .text = "limit for each node, per second, such as 50MB; 0 for none"},
       {.names = "--dry-run",
-       .text = "check the source from every node, change nothing",
+       .text = "check the source from every node, show the sizes, change nothing",
        .kind = ValueKind::kFlag}};
   if (!is_new)
     options.push_back({.names = "--no-acls",
@@ -50,25 +54,16 @@ Shape mirror_spec_shape() {
                   FieldType::kObjects,
                   "topics of the source that match",
                   false,
-                  {{"name", FieldType::kString, "name of the topic"}}},
+                  {{"name", FieldType::kString, "name of the topic"},
+                   {"bytes", FieldType::kInteger,
+                    "size of one replica of each partition on the disks of the source", true}}},
                  {"result", FieldType::kString, "created, altered, would create or would alter"}},
-      .columns = {{"MIRROR", "name"}, {"TOPIC", "topics.name"}, {"RESULT", "result"}},
+      .columns = {{"MIRROR", "name"},
+                  {"TOPIC", "topics.name"},
+                  {"RESULT", "result"},
+                  {"BYTES", "topics.bytes"}},
       .rows = "topics",
       .name = "topics.name"};
-}
-
-Answer<std::int64_t> parse_mirror_rate(std::string text) {
-  constexpr double kRateMin = 1'000;
-  constexpr double kRateMax = 1e15;
-  if (text == "0") return 0;
-  if (text.ends_with("/s")) text.resize(text.size() - 2);
-  const std::optional<double> bytes = read_bytes(text);
-  if (bytes && *bytes >= kRateMin && *bytes <= kRateMax) return std::llround(*bytes);
-  return problem(
-      usage_problem("--max-rate",
-                    fmt::format("--max-rate {} is not {}", text,
-                                bytes ? "between 1KB and 1000TB" : "a number with a unit of bytes"),
-                    "write, for example, 500KB, 50MB or 1GiB, or 0 for no limit"));
 }
 
 /// Overwrites the parts of the request that the command line names.
@@ -84,7 +79,7 @@ Answer<void> apply_spec_options(const Invocation& line, kafka::AlterMirrorReques
     return problem(usage_problem("--no-acls", "--acls and --no-acls contradict each other"));
   request.copies_acls = (request.copies_acls || line.has("--acls")) && !line.has("--no-acls");
   if (const auto rate = line.text("--max-rate")) {
-    CLI_LET(bytes, parse_mirror_rate(*rate));
+    CLI_LET(bytes, parse_rate(*rate, "--max-rate"));
     request.max_bytes_per_second = bytes;
   }
   return {};
@@ -101,6 +96,7 @@ Answer<kafka::AlterMirrorResponse> check_source(Context& context, kafka::AlterMi
   for (const NodeId id : nodes.ids) {
     CLI_LET(node, nodes.client->advertised_node(nodes.cluster, id));
     CLI_TRY(check_has_mirrors(*node));
+    request.inspects = id == nodes.ids.back();
     CLI_LET(response, node->ask<kafka::AlterMirrorResponse>([&](std::int16_t) { return request; }));
     if (response.error_code != kafka::KafkaError::kNone) {
       return problem(
@@ -138,6 +134,35 @@ bool wait_for_copies(Context& context, const std::string& name,
   }
 }
 
+std::string describe_source_size(Context& context, const std::vector<std::int64_t>& topic_bytes) {
+  if (std::ranges::min(topic_bytes) < 0)
+    return "not all sizes are known; they need Describe on the source cluster, and a prompt "
+           "response";
+  const double total =
+      std::min(std::accumulate(topic_bytes.begin(), topic_bytes.end(), 0.0), 0x1p62);
+  std::string text = fmt::format("the topics have {}, which is stored here once for each replica",
+                                 bytes_text(std::llround(total)));
+  const auto nodes = chosen_nodes(context);
+  if (!nodes) return text;
+  const ReplicaSizes sizes =
+      replica_sizes(*nodes->client, nodes->cluster, {nodes->ids.begin(), nodes->ids.end()});
+  std::int64_t free_bytes = 0;
+  for (const auto& [node, bytes] : sizes.usable) free_bytes += bytes;
+  return fmt::format("{}; the nodes have {} free in total", text, bytes_text(free_bytes));
+}
+
+void add_source_notes(const kafka::AlterMirrorRequest& request,
+                      const kafka::AlterMirrorResponse& source, bool is_dry,
+                      std::vector<std::string>& notes) {
+  for (const std::string& each : source.warnings) notes.push_back("warning: " + printable(each));
+  MirrorView planned{.name = request.name,
+                     .topic_patterns = request.topic_patterns,
+                     .excluded_topic_patterns = request.excluded_topic_patterns};
+  for (const auto& group : source.incomplete_groups)
+    planned.groups.push_back({.group_id = group.group_id, .missing_topics = group.missing_topics});
+  std::ranges::move(describe_missing_topics(planned, is_dry), std::back_inserter(notes));
+}
+
 /// `source` is what a check of the source has found.
 Answer<Outcome> submit_spec(Context& context, kafka::AlterMirrorRequest request,
                             const kafka::AlterMirrorResponse& source, Outcome outcome) {
@@ -158,7 +183,12 @@ Answer<Outcome> submit_spec(Context& context, kafka::AlterMirrorRequest request,
       outcome.notes.emplace_back("not all topics are created yet");
   }
   Json topics = Json::array();
-  for (const std::string& name : source.topics) topics.push_back({{"name", name}});
+  for (std::size_t i = 0; i < source.topics.size(); ++i) {
+    const bool has_size = i < source.topic_bytes.size() && source.topic_bytes[i] >= 0;
+    topics.push_back(
+        {{"name", source.topics[i]}, {"bytes", has_size ? Json(source.topic_bytes[i]) : Json()}});
+  }
+  add_source_notes(request, source, is_dry, outcome.notes);
   if (topics.empty()) {
     outcome.notes.emplace_back(
         "no topic matches yet. A pattern has to match the whole name, and the source lists only "
@@ -177,6 +207,8 @@ Answer<Outcome> submit_spec(Context& context, kafka::AlterMirrorRequest request,
 Answer<Outcome> check_and_submit(Context& context, kafka::AlterMirrorRequest request) {
   Outcome outcome;
   CLI_LET(source, check_source(context, request, outcome.notes));
+  if (!source.topic_bytes.empty())
+    outcome.notes.push_back(describe_source_size(context, source.topic_bytes));
   return submit_spec(context, std::move(request), source, std::move(outcome));
 }
 

@@ -60,6 +60,25 @@ std::vector<std::string> describe_losses(const MirrorView& mirror) {
   return losses;
 }
 
+/// What applications would lack here, apart from records.
+std::vector<std::string> describe_uncopied_state(const MirrorView& mirror) {
+  std::vector<std::string> lines;
+  std::vector<std::string> moved;
+  for (const auto& group : mirror.groups) {
+    if (group.state == "moved") moved.push_back(printable(group.group_id));
+    if (group.state != "equal" && group.state != "moved")
+      lines.push_back(
+          fmt::format("group '{}' cannot move yet: {}", printable(group.group_id), group.detail));
+  }
+  if (!moved.empty())
+    lines.push_back(fmt::format(
+        "these groups have run here, and keep their offsets instead of those of the source: {}",
+        fmt::join(moved, ", ")));
+  std::ranges::move(describe_missing_topics(mirror), std::back_inserter(lines));
+  for (const std::string& each : mirror.warnings) lines.push_back("warning: " + printable(each));
+  return lines;
+}
+
 std::string describe_obstacle(const MirrorView& mirror) {
   for (const MirroredTopicView& topic : mirror.topics) {
     if (!is_being_promoted(topic)) continue;
@@ -93,6 +112,8 @@ class PromotionRun {
     CLI_TRY(check_promoted());
     Outcome outcome;
     if (!is_forced && !mirror_.group_patterns.empty()) CLI_TRY(wait_for_groups(outcome));
+    if (!is_forced)
+      std::ranges::move(describe_uncopied_state(mirror_), std::back_inserter(outcome.notes));
     for (const MirroredTopicView& topic : mirror_.topics)
       outcome.items.push_back(
           {{"mirror", mirror_.name}, {"topic", topic.name}, {"result", "promoted"}});
@@ -200,11 +221,6 @@ class PromotionRun {
            fmt::format("start a consumer when millrace mirror status {} shows its group as equal",
                        request_.name)});
     }
-    for (const auto& group : mirror_.groups) {
-      if (group.state != "equal" && group.state != "moved")
-        outcome.notes.push_back(
-            fmt::format("group '{}' cannot move yet: {}", group.group_id, group.detail));
-    }
     return {};
   }
 
@@ -248,6 +264,8 @@ Answer<Outcome> promote_mirror(Context& context) {
   const bool is_forced = line.has("--force");
   if (is_forced) {
     for (const std::string& each : mirror.problems) context.io().err << printable(each) << "\n";
+    for (const std::string& each : describe_uncopied_state(mirror))
+      context.io().err << each << "\n";
     for (const std::string& loss : describe_losses(mirror)) context.io().err << loss << "\n";
     CLI_TRY(confirm_forced_promotion(context, fmt::format("mirror '{}'", request.name)));
   }

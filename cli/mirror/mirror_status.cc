@@ -22,6 +22,12 @@ Json text_or_null(const std::string& text) {
   return text.empty() ? Json() : Json(text);
 }
 
+Json objects_of(const char* field, const std::vector<std::string>& values) {
+  Json objects = Json::array();
+  for (const std::string& value : values) objects.push_back({{field, value}});
+  return objects;
+}
+
 /// Returns the sentence that best explains the state of the topic, or an empty one.
 std::string topic_detail(const MirroredTopicView& topic) {
   if (topic.state == "promoted") return describe_uncopied_records(topic);
@@ -48,7 +54,7 @@ struct CopyTotals {
   bool is_known = false;
   bool is_stalled = false;
   std::int64_t lag = 0;
-  std::int64_t source_end = 0;
+  std::int64_t source_offsets = 0;
   std::int64_t behind_ms = 0;
   std::int64_t gained_per_second = 0;
 
@@ -58,7 +64,7 @@ struct CopyTotals {
       is_known = is_known && partition.lag >= 0;
       is_stalled = is_stalled || !partition.problem.empty();
       lag += partition.lag;
-      source_end += partition.source_end.value();
+      source_offsets += partition.source_end - std::max(partition.source_start, Offset(0));
       behind_ms = std::max(behind_ms, partition.behind_ms);
       if (partition.problem.empty())
         gained_per_second += partition.copied_per_second - partition.written_per_second;
@@ -68,7 +74,8 @@ struct CopyTotals {
   /// Rounded down, so that 100 means that nothing is missing.
   [[nodiscard]] std::int64_t percent() const {
     if (lag == 0) return 100;
-    const double share = static_cast<double>(source_end - lag) / static_cast<double>(source_end);
+    const double share = static_cast<double>(source_offsets - lag) /
+                         static_cast<double>(std::max(source_offsets, lag));
     return std::clamp<std::int64_t>(static_cast<std::int64_t>(100 * share), 0, 99);
   }
   [[nodiscard]] Json seconds_left() const {
@@ -121,6 +128,7 @@ void add_group_lines(const MirrorView& mirror, std::vector<std::string>& lines) 
       lines.push_back(
           fmt::format("  {}: {}, {}", printable(group.group_id), group.state, group.detail));
   }
+  std::ranges::move(describe_missing_topics(mirror), std::back_inserter(lines));
 }
 
 Answer<Outcome> show_mirror_status(Context& context) {
@@ -131,27 +139,34 @@ Answer<Outcome> show_mirror_status(Context& context) {
     topics.push_back(mirrored_topic_item(mirror, topic));
   Json groups = Json::array();
   for (const auto& group : mirror.groups)
-    groups.push_back(
-        {{"id", group.group_id}, {"state", group.state}, {"detail", text_or_null(group.detail)}});
-  Json problems = Json::array();
+    groups.push_back({{"id", group.group_id},
+                      {"state", group.state},
+                      {"detail", text_or_null(group.detail)},
+                      {"missing_topics", objects_of("name", group.missing_topics)}});
+
   Outcome outcome;
   outcome.notes = view.notes;
   if (mirror.is_paused) outcome.table_footer.emplace_back("the mirror is paused");
   add_group_lines(mirror, outcome.table_footer);
+  const bool has_promoted =
+      std::ranges::count(mirror.topics, "promoted", &MirroredTopicView::state) > 0;
+  const char* const followed =
+      has_promoted ? "; only those on read-only topics still follow the source" : "";
   if (mirror.copies_acls)
     outcome.table_footer.push_back(fmt::format("ACLs: {} copied{}", mirror.copied_acls,
-                                               mirror.are_acls_paused ? ", paused" : ""));
-  for (const std::string& each : mirror.problems) {
-    problems.push_back({{"message", each}});
+                                               mirror.are_acls_paused ? ", paused" : followed));
+  for (const std::string& each : mirror.problems)
     outcome.table_footer.push_back("problem: " + printable(each));
-  }
+  for (const std::string& each : mirror.warnings)
+    outcome.table_footer.push_back("warning: " + printable(each));
   outcome.items.push_back({{"name", mirror.name},
                            {"paused", mirror.is_paused},
                            {"topics", std::move(topics)},
                            {"groups", std::move(groups)},
                            {"copied_acls", mirror.copied_acls},
                            {"acls_paused", mirror.are_acls_paused},
-                           {"problems", std::move(problems)}});
+                           {"problems", objects_of("message", mirror.problems)},
+                           {"warnings", objects_of("message", mirror.warnings)}});
   return outcome;
 }
 
@@ -192,8 +207,8 @@ std::vector<Field> mirrored_topic_fields() {
            true},
           {"lag_seconds", FieldType::kInteger, "since the copy last had all records of the source",
            true},
-          {"percent", FieldType::kInteger,
-           "share of the source's offsets that need no copying any more", true},
+          {"percent", FieldType::kInteger, "copied share of the offsets that the source still has",
+           true},
           {"seconds_left", FieldType::kInteger,
            "estimate until the lag is 0; null if it does not shrink", true},
           {"detail", FieldType::kString, "what is wrong, or what a promotion waits for", true},
@@ -217,8 +232,9 @@ Command mirror_status_command() {
       .details =
           "A group is equal if it has no members at the source and the same offsets here: its "
           "consumers can move. It is active while it has members, an open transaction or changing "
-          "offsets at the source, behind while it has read records that are not copied, and moved "
-          "once it has members or commits here. Groups are compared about every 5 s.",
+          "offsets at the source, behind while it has read records that are not copied, incomplete "
+          "while it needs a topic that is not copied, moved once it has members or commits here, "
+          "and diverged if it has also gone on at the source. Groups are compared about every 5 s.",
       .argument = mirror_argument(),
       .shape = {.fields = {{"name", FieldType::kString, "name of the mirror"},
                            {"paused", FieldType::kBoolean, "whether it is paused"},
@@ -229,8 +245,14 @@ Command mirror_status_command() {
                             "groups with offsets in these topics",
                             false,
                             {{"id", FieldType::kString, "id of the group"},
-                             {"state", FieldType::kString, "equal, active, behind, moved or error"},
-                             {"detail", FieldType::kString, "why it is not equal", true}}},
+                             {"state", FieldType::kString,
+                              "equal, active, behind, incomplete, moved, diverged or error"},
+                             {"detail", FieldType::kString, "why it is not equal", true},
+                             {"missing_topics",
+                              FieldType::kObjects,
+                              "that it needs and no mirror copies",
+                              false,
+                              {{"name", FieldType::kString, "name of the topic"}}}}},
                            {"copied_acls", FieldType::kInteger, "ACLs that the mirror has created"},
                            {"acls_paused", FieldType::kBoolean,
                             "whether mirror pause --acls is in effect"},
@@ -238,7 +260,12 @@ Command mirror_status_command() {
                             FieldType::kObjects,
                             "with topics, settings, ACLs or groups",
                             false,
-                            {{"message", FieldType::kString, "the cause, and what to do"}}}},
+                            {{"message", FieldType::kString, "the cause, and what to do"}}},
+                           {"warnings",
+                            FieldType::kObjects,
+                            "about settings that are not copied",
+                            false,
+                            {{"message", FieldType::kString, "the setting, and the cause"}}}},
                 .columns = {{"TOPIC", "topics.name"},
                             {"STATE", "topics.state"},
                             {"PARTITIONS", "topics.partition_count"},

@@ -1,10 +1,13 @@
 #include "cli/mirror/mirror_view.h"
 
+#include <absl/strings/str_replace.h>
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "cli/commands/node_choice.h"
+#include "cli/output/table.h"
 
 namespace millrace::cli {
 namespace {
@@ -30,6 +33,7 @@ void add_missing(std::vector<Item>& to, const std::vector<Item>& from, Key key) 
 
 void add_node_view(MirrorView& to, const MirrorView& from) {
   add_missing(to.problems, from.problems, std::identity());
+  add_missing(to.warnings, from.warnings, std::identity());
   add_missing(to.groups, from.groups, &kafka::DescribeMirrorsResponse::MirroredGroup::group_id);
   to.groups_metadata_end = std::min(to.groups_metadata_end, from.groups_metadata_end);
   for (const MirroredTopicView& topic : from.topics) {
@@ -134,6 +138,30 @@ std::string describe_uncopied_records(const MirroredTopicView& topic) {
 
 Argument mirror_argument() {
   return {.name = "MIRROR", .text = "name of the mirror", .min = 1, .max = 1};
+}
+
+std::vector<std::string> describe_missing_topics(const MirrorView& mirror, bool is_dry_run) {
+  std::vector<std::string> lines;
+  std::set<std::string> added;
+  for (const auto& group : mirror.groups) {
+    if (group.missing_topics.empty()) continue;
+    lines.push_back(
+        printable(fmt::format("warning: group '{}' needs topics that the mirror does not copy: {}",
+                              group.group_id, fmt::join(group.missing_topics, ", "))));
+    for (const std::string& topic : group.missing_topics)
+      added.insert(absl::StrReplaceAll(topic, {{".", "[.]"}}));
+  }
+  if (lines.empty()) return lines;
+  std::vector<std::string> patterns = mirror.topic_patterns;
+  patterns.insert(patterns.end(), added.begin(), added.end());
+  std::string command = is_dry_run ? "use" : "millrace mirror alter " + mirror.name;
+  for (const std::string& pattern : patterns)
+    command += fmt::format(" --topics '{}'", absl::StrReplaceAll(pattern, {{"'", "'\\''"}}));
+  lines.push_back("add them before the application starts here, or it loses its state: " +
+                  printable(command));
+  if (!mirror.excluded_topic_patterns.empty())
+    lines.emplace_back("if --exclude-topics matches one of them, change that option too");
+  return lines;
 }
 
 }  // namespace millrace::cli

@@ -58,4 +58,8 @@ std::string describe_uncopied_records(const MirroredTopicView& topic);
 /// The argument of a command that acts on one mirror.
 Argument mirror_argument();
 
+/// Returns a line for each group that needs topics which the mirror lacks, and the command that
+/// adds them all.
+std::vector<std::string> describe_missing_topics(const MirrorView& mirror, bool is_dry_run = false);
+
 }  // namespace millrace::cli

@@ -36,4 +36,10 @@ Status check_mirrors_version(std::int16_t version_level) {
                           kVersionFeature, kMirrorsVersion, version_level));
 }
 
+bool is_setting_of_site(std::string_view name) {
+  return name == "min.insync.replicas" || name == "unclean.leader.election.enable" ||
+         name == "millrace.durability" || name.ends_with(".throttled.replicas") ||
+         name.starts_with("remote.") || name.starts_with("local.retention.");
+}
+
 }  // namespace millrace::controller

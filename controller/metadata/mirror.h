@@ -20,20 +20,9 @@ inline constexpr std::int16_t kMirrorsVersion = 4;
 inline constexpr std::size_t kMirrorsMax = 32;
 inline constexpr std::size_t kMirrorNameBytesMax = 64;
 
-/// The topic settings that follow the source until the topic is promoted.
-inline constexpr std::array<std::string_view, 12> kMirroredSettings{
-    "cleanup.policy",
-    "delete.retention.ms",
-    "max.compaction.lag.ms",
-    "max.message.bytes",
-    "message.timestamp.after.max.ms",
-    "message.timestamp.before.max.ms",
-    "message.timestamp.type",
-    "min.cleanable.dirty.ratio",
-    "min.compaction.lag.ms",
-    "retention.bytes",
-    "retention.ms",
-    "segment.ms"};
+/// Whether a topic setting describes the cluster that holds the topic. All other settings follow
+/// the source until the topic is promoted.
+bool is_setting_of_site(std::string_view name);
 
 /// What the operator wants a mirror to copy. The patterns are RE2 expressions for whole names.
 struct MirrorSpec {

@@ -41,7 +41,7 @@ struct SourceTopic {
   std::string name;
   TopicId id;  // zero if the source has no topic ids
   std::int32_t partitions = 0;
-  SettingMap configs{};  // the effective values of kMirroredSettings
+  SettingMap configs{};  // values that the copy has to have
 
   friend bool operator==(const SourceTopic&, const SourceTopic&) = default;
 };

@@ -166,10 +166,14 @@ Status check_lags(const Settings& settings, const SettingMap& before, const Sett
   return fail(ErrorCode::kInvalidConfig, fmt::format("{} is larger than {}", kMinLag, kMaxLag));
 }
 
-/// The mirror would overwrite such a change.
+/// The mirror would overwrite such a change. Settings that a Kafka source may lack can be prepared
+/// for the promotion.
 Status check_mirrored_settings(const Topic& topic, const SettingMap& after) {
   if (!topic.mirrored || !topic.mirrored->follows_source()) return {};
-  for (const std::string_view name : kMirroredSettings) {
+  for (const SettingSpec& spec : all_settings()) {
+    const std::string_view name = spec.name;
+    if (is_setting_of_site(name) || name.starts_with("millrace.") || name == kDeadLetterTopicEnable)
+      continue;
     if (value_in(topic.configs, name) == value_in(after, name)) continue;
     return fail(ErrorCode::kPolicyViolation,
                 fmt::format("{} of topic '{}' follows the source of mirror '{}' until the topic is "

@@ -71,15 +71,43 @@ Result<MetadataTransaction> sync_topic(const Context& context, const MetadataIma
   return records;
 }
 
+/// From the first promotion on, applications run here, and the source must not change their rights.
+/// Only ACLs on topics that are not writable here still follow it.
+class FollowedAcls {
+ public:
+  FollowedAcls(const MetadataImage& image, const std::string& mirror) {
+    for (const Topic* topic : image.topics()) {
+      if (topic->is_read_only() && topic->mirrored->state != MirrorState::kForcing) continue;
+      writable_.insert(topic->name);
+      has_promoted_ = has_promoted_ || (topic->mirrored && topic->mirrored->mirror == mirror);
+    }
+  }
+
+  [[nodiscard]] bool contains(const Acl& acl) const {
+    if (!has_promoted_) return true;
+    if (acl.resource != ResourceType::kTopic) return false;
+    if (acl.pattern == PatternType::kLiteral)
+      return acl.name != "*" && !writable_.contains(acl.name);
+    const auto next = writable_.lower_bound(acl.name);
+    return next == writable_.end() || !next->starts_with(acl.name);
+  }
+
+ private:
+  std::set<std::string_view> writable_;
+  bool has_promoted_ = false;
+};
+
 /// An ACL that was here before the mirror saw it is not a copy, and is never removed.
-void sync_acls(const Context& context, const SyncMirror& command, const std::vector<Acl>& wanted,
+void sync_acls(const Context& context, const SyncMirror& command, std::vector<Acl> wanted,
                Plan& result) {
+  const FollowedAcls followed(context.image, command.name);
+  std::erase_if(wanted, [&](const Acl& acl) { return !followed.contains(acl); });
   Mirror mirror = *context.image.mirror(command.name);
   const std::set<Acl> at_source(wanted.begin(), wanted.end());
   std::set<Acl> copied;
   for (const Acl& acl : mirror.copied_acls) {
     if (!context.image.acls()->contains(acl)) continue;
-    if (at_source.contains(acl)) {
+    if (at_source.contains(acl) || !followed.contains(acl)) {
       copied.insert(acl);
     } else {
       result.records.emplace_back(AclRecord{acl, true});

@@ -46,6 +46,10 @@ Result<std::unique_ptr<ClusterMember>> ClusterMember::open(storage::FileSystem& 
                     log_dir, options.cluster_id.to_string(), recorded->to_string()));
   }
   Stored stored{{files, log_dir}, {files, log_dir}, {}, {}};
+  stored.is_space_low = [&files, log_dir] {
+    const auto space = files.space(log_dir);
+    return space && space->is_low();
+  };
   ASSIGN_OR_RETURN(stored.first_voters, stored.first_voters_file.read());
   ASSIGN_OR_RETURN(stored.history, recorded_history(*store));
   std::unique_ptr<ClusterMember> member(new ClusterMember(
@@ -330,6 +334,7 @@ void ClusterMember::exchange_statuses() {
   const bool has_applied_all = metadata_.image()->end_offset() == core.committed_end();
   const bool knows_quorum = core.state().log.end() > Offset(0) || !core.voters().empty();
   for (const NodeId node : others_->reached()) monitor_.watch(node, now);
+  monitor_.set_space_low(stored_.is_space_low());
   monitor_.tick({core.is_leaderless_voter() && has_applied_all, core.state().history, knows_quorum,
                  stored_.first_voters},
                 now);

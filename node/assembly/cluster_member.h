@@ -115,6 +115,7 @@ class ClusterMember {
     FirstVoters first_voters_file;
     std::vector<NodeId> first_voters;
     Uuid history;
+    std::function<bool()> is_space_low{};
   };
 
   ClusterMember(Loop& loop, const Clock& clock, Readiness& readiness, StopSignal& stop,

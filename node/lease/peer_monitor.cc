@@ -66,7 +66,8 @@ void PeerMonitor::tick(QuorumState quorum, MonotonicTime now) {
     return each.second.is_silent(now) && !is_expected(each.first);
   });
   for (auto& [node, peer] : peers_) {
-    const bool has_news = peer.sent.confirms_from != confirms_from(node) ||
+    const bool has_news = peer.sent.is_space_low != is_space_low_ ||
+                          peer.sent.confirms_from != confirms_from(node) ||
                           peer.sent.is_leaderless_voter != quorum_.is_leaderless_voter;
     if (has_news || now >= peer.next_request) send_status(node, peer, false, now);
   }
@@ -95,7 +96,8 @@ void PeerMonitor::send_status(NodeId to, Peer& peer, bool is_response, Monotonic
                .state_hash = image_->state_hash(),
                .history = quorum_.history,
                .knows_quorum = quorum_.knows_quorum,
-               .first_voters = quorum_.first_voters};
+               .first_voters = quorum_.first_voters,
+               .is_space_low = is_space_low_};
   send_(to, peer.sent);
 }
 
@@ -108,7 +110,8 @@ std::vector<NodeLink> PeerMonitor::links(MonotonicTime now) const {
       const auto ms = peer.slow_round_trips < kSlowRoundTrips
                           ? 0
                           : peer.round_trip / std::chrono::milliseconds(1);
-      links.push_back({node, false, static_cast<std::int32_t>(ms), peer.has_other_metadata});
+      links.push_back({node, false, static_cast<std::int32_t>(ms), peer.has_other_metadata,
+                       peer.status.is_space_low});
     }
   }
   return links;

@@ -76,6 +76,7 @@ class PeerMonitor {
   [[nodiscard]] const controller::MetadataImage& image() const { return *image_; }
   [[nodiscard]] const QuorumState& quorum() const { return quorum_; }
   [[nodiscard]] const std::map<NodeId, Peer>& peers() const { return peers_; }
+  void set_space_low(bool is_low) { is_space_low_ = is_low; }
   /// See PeerStatus::confirms_from.
   [[nodiscard]] Offset confirms_from(NodeId node) const;
   [[nodiscard]] std::vector<NodeLink> links(MonotonicTime now) const;
@@ -90,6 +91,7 @@ class PeerMonitor {
   Send send_;
   controller::ImagePtr image_ = controller::MetadataImage::empty();
   QuorumState quorum_;
+  bool is_space_low_ = false;
   LostLeaderships lost_;
   std::deque<std::pair<Offset, std::uint64_t>> recent_hashes_;  // by the end of the image
   std::map<NodeId, Peer> peers_;

@@ -96,6 +96,7 @@ struct PutFrame {
     into->set_state_hash(status.state_hash);
     into->set_history(bytes_of(status.history));
     into->set_knows_quorum(status.knows_quorum);
+    into->set_is_space_low(status.is_space_low);
     for (const NodeId voter : status.first_voters) into->add_first_voters(voter.value());
   }
 };
@@ -148,6 +149,7 @@ Result<Frame> peer_status_of(const wire::NodeStatus& from) {
   status.state_hash = from.state_hash();
   ASSIGN_OR_RETURN(status.history, uuid_of(from.history()));
   status.knows_quorum = from.knows_quorum();
+  status.is_space_low = from.is_space_low();
   for (const auto voter : from.first_voters()) status.first_voters.emplace_back(voter);
   return Frame(std::move(status));
 }

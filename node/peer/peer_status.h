@@ -32,6 +32,8 @@ struct PeerStatus {
   /// Set by storage format --automatic.
   std::vector<NodeId> first_voters;
 
+  bool is_space_low = false;  // see storage::Space::is_low()
+
   friend bool operator==(const PeerStatus&, const PeerStatus&) = default;
 };
 

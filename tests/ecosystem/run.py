@@ -20,6 +20,7 @@ PROGRAMS = {
     "streams": "Kafka Streams: counts of words, restored after the program was killed and its state deleted",
     "exactly_once": "Kafka Streams with exactly_once_v2 and an exactly-once source of Connect, while they and the node are killed",
     "flink": "Flink's exactly-once sink: each number once, although the job fails between two checkpoints",
+    "application": "a Kafka Streams application with exactly-once and a share group move from Apache Kafka, and the way back",
     "savepoint": "a Flink job takes a savepoint on Apache Kafka, and resumes from it on a promoted mirror",
     "old_kafka": "a mirror copies topics and a group from Kafka 2.1, 2.8 and 3.9 with ZooKeeper, and is promoted",
     "mirror": "MirrorMaker 2, from Apache Kafka and back: records, settings of topics, offsets of groups",

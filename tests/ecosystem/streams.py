@@ -40,9 +40,9 @@ def check(run: Run) -> None:
     run.say(f"{WORDS + 1} words are counted right; a killed program without its state directory restored them from {CHANGELOG}")
 
 
-def counts(run: Run) -> dict[str, int]:
+def counts(run: Run, address: str | None = None) -> dict[str, int]:
     """Returns the last count of each word. Each word is in one partition, so its last record has its latest count."""
-    printed = run.millrace("consume", "counts", "--exit-at-end", "--format", "%k %s\n")
+    printed = run.millrace("-b", address or run.node.address, "consume", "counts", "--exit-at-end", "--format", "%k %s\n")
     return {word: int(count) for word, count in (line.split() for line in printed.splitlines())}
 
 

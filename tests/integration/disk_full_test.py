@@ -8,13 +8,16 @@ the test.
 
 import errno
 import os
+import pathlib
 import shutil
 import subprocess
 import tempfile
 import unittest
 
 import harness
+from harness import mirrors
 from harness.acked_writers import AckedWriters, librdkafka
+from harness.quorum_cluster import QuorumCluster
 
 DISK_BYTES = 96 << 20
 LEFT_BYTES = 8 << 20
@@ -271,6 +274,34 @@ class OldValuesTest(DiskTest):
         harness.wait_until(lambda: os.path.getsize(self.node.inside(".reserve")) == reserved, "the reserve to be whole again")
         read = harness.run(["kcat", "-C", "-b", self.node.address, "-t", "values", "-e", "-q", "-f", "%k:%s\n"]).stdout
         self.assertEqual(read.splitlines(keepends=True)[-500:], lines[-500:])
+
+
+class MirrorTest(unittest.TestCase):
+    def test_a_mirror_waits_while_the_disk_of_a_leader_or_a_follower_is_nearly_full(self):
+        require_mounts()
+        cluster = QuorumCluster(self, 3)
+        directory = pathlib.Path(cluster.directory)
+        node, small, source = cluster.node(1), SmallDiskNode(directory / "small"), harness.Node(directory / "source").start()
+        self.addCleanup(source.kill)
+        self.addCleanup(small.release)
+        mirrors.allow_mirrors(cluster.nodes, directory)
+        small.hold()
+        shutil.copytree(cluster.node(3).data, small.inside(), dirs_exist_ok=True)
+        small.settings = {**cluster.node(3).settings, "log.dirs": str(small.data), "millrace.journal.bytes": str(4 << 20)}
+        cluster.node(3).command = small.command
+        small.fill(30 << 20)
+        cluster.start()
+        source.create_topic("t", 3)
+        source.millrace("produce", "t", stdin="record\n")
+        mirrors.write_source_file(directory, "old", source.address)
+        node.millrace("mirror", "create", "old", "--topics", "t")
+        mirrors.wait_for_status(node, "old", lambda now: str(now["topics"][0]["partitions"]).count("disk of node 3") == 3, "all leaders to wait")
+        small.free()
+        mirrors.wait_for_status(node, "old", lambda now: now["topics"][0]["lag"] == 0, "the copy")
+        small.fill(30 << 20)
+        mirrors.wait_for_status(node, "old", lambda now: str(now["topics"][0]["partitions"]).count("disk of node 3") == 3, "all leaders to wait")
+        source.millrace("topic", "delete-records", "t", "--before", "end", "--yes")
+        harness.wait_until(lambda: not node.millrace("consume", "t", "--exit-at-end").stdout, "the deletion to follow", pause=0.5)
 
 
 class NoRoomForPartitionsTest(DiskTest):

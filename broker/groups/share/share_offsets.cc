@@ -4,6 +4,7 @@
 #include <set>
 
 #include "broker/coordination/coordinator_topics.h"
+#include "broker/groups/copied_offsets.h"
 #include "broker/planted.h"
 
 namespace millrace::broker {
@@ -12,15 +13,16 @@ namespace {
 
 using kafka::KafkaError;
 
-/// Whether the group had begun to read the topic before it had this partition. Producers may find
-/// such a partition before the members do, so the group reads it from its beginning.
-bool is_added_later(const Group& group, const controller::Topic& topic, PartitionIndex index) {
+/// The number of partitions that the topic had when the group began to read it. Producers may find
+/// a later partition before the members do, so the group reads that from its beginning.
+std::int32_t first_partition_count(const Group& group, const controller::Topic& topic) {
+  auto count = static_cast<std::int32_t>(topic.partitions.size());
   for (auto each = group.offsets.lower_bound({topic.name, PartitionIndex(0)});
        each != group.offsets.end() && each->first.first == topic.name; ++each) {
-    const std::optional<ShareOffset> offset = share_offset_in(each->second, topic.id);
-    if (offset && offset->partition_count <= index.value()) return true;
+    if (const auto offset = share_offset_in(each->second, topic.id))
+      count = std::min(count, offset->partition_count);
   }
-  return false;
+  return count;
 }
 
 }  // namespace
@@ -28,6 +30,7 @@ bool is_added_later(const Group& group, const controller::Topic& topic, Partitio
 /// The home has the same preferred leader as the partition, so that storing an acknowledgement
 /// usually takes no more messages between nodes than a Produce request does.
 std::optional<ShareOffset> ShareOffsets::new_offset(const TopicPartitionId& id,
+                                                    std::int32_t partition_count,
                                                     SharePosition start) {
   const controller::MetadataImage& image = context_.topics.image();
   const controller::Topic* const homes = image.topic(std::string_view(kShareStateTopic));
@@ -43,7 +46,7 @@ std::optional<ShareOffset> ShareOffsets::new_offset(const TopicPartitionId& id,
       near.empty() ? state_id % homes->partitions.size() : near[state_id % near.size()];
   return ShareOffset{
       {ShareStateId(state_id), PartitionIndex(static_cast<std::int32_t>(home)), start},
-      static_cast<std::int32_t>(image.topic(id.topic_id)->partitions.size())};
+      partition_count};
 }
 
 void ShareOffsets::handle(const GroupReplyAddress& from, const LocateShareOffset& request) {
@@ -76,8 +79,9 @@ void ShareOffsets::handle(const GroupReplyAddress& from, const LocateShareOffset
     const bool is_wanted = group->second.share->subscribes_to(topic->name);
     if (!is_wanted || state_id != kNoShareState || !start)
       return actions_.reply(from, ShareStateLocated{.accepts_proposal = is_wanted});
-    if (is_added_later(group->second, *topic, partition.second)) start = SharePosition{Offset(0)};
-    offset = new_offset(request.partition, *start);
+    const std::int32_t count = first_partition_count(group->second, *topic);
+    if (count <= partition.second.value()) start = SharePosition{Offset(0)};
+    offset = new_offset(request.partition, count, *start);
     if (!offset) return refuse();
     if (planted(Bug::kStartNotStored))
       return actions_.reply(from, ShareStateLocated{.location = offset->location});
@@ -94,18 +98,47 @@ void ShareOffsets::handle(const GroupReplyAddress& from, const AlterShareOffsets
   if (group->member_count() > 0) return actions_.reply(from, KafkaError::kNonEmptyGroup);
   std::vector<std::pair<NamedPartition, CommittedOffset>> offsets;
   group->share->raise_epoch();
+  const controller::Topic* topic = nullptr;
+  std::int32_t count = 0;
   for (const auto& [id, start] : request.starts) {
-    const std::optional<ShareOffset> offset = new_offset(id, {start});
+    if (topic == nullptr || topic->id != id.topic_id) {
+      topic = context_.topics.image().topic(id.topic_id);
+      if (topic == nullptr) return actions_.reply(from, KafkaError::kCoordinatorNotAvailable);
+      count = first_partition_count(*group, *topic);
+    }
+    const std::optional<ShareOffset> offset = new_offset(id, count, {start});
     if (!offset) return actions_.reply(from, KafkaError::kCoordinatorNotAvailable);
-    offsets.emplace_back(
-        NamedPartition{context_.topics.image().topic(id.topic_id)->name, id.partition},
-        committed_offset_of(*offset, id.topic_id));
+    offsets.emplace_back(NamedPartition{topic->name, id.partition},
+                         committed_offset_of(*offset, id.topic_id));
   }
   // The group may be new, or a deletion of it may be in flight, so its epoch is written too.
   const auto reply = [this, from](KafkaError stored) { actions_.reply(from, stored); };
   if (offsets.empty()) return members_.write(*group, reply);
   members_.write(*group, [](KafkaError) {});
   offsets_.store(group->id, std::move(offsets), reply);
+}
+
+void ShareOffsets::handle(const GroupReplyAddress& from, const CopyShareOffsets& request) {
+  const auto refuse = [&](KafkaError error) { actions_.reply(from, OffsetErrors{error, {}}); };
+  Group* const group = members_.find_or_create(request.group_id);
+  if (group == nullptr) return refuse(KafkaError::kGroupIdNotFound);
+  ChosenCopies chosen = choose_copies(group, request);
+  if (chosen.offsets.empty()) return refuse(chosen.error);
+  // Partitions above those with an offset may have been added after the group last ran.
+  std::map<TopicId, std::int32_t> counts;
+  for (const auto& [partition, copy] : request.offsets)
+    counts[copy.topic_id] = std::max(counts[copy.topic_id], partition.second.value() + 1);
+  for (auto& [partition, copy] : chosen.offsets) {
+    const auto offset =
+        new_offset({copy.topic_id, partition.second}, counts[copy.topic_id], {copy.offset});
+    if (!offset) return refuse(KafkaError::kCoordinatorNotAvailable);
+    copy.metadata = committed_offset_of(*offset, copy.topic_id).metadata;
+  }
+  group->share->raise_epoch();
+  members_.write(*group, [](KafkaError) {});
+  offsets_.store(group->id, std::move(chosen.offsets), [this, from](KafkaError stored) {
+    actions_.reply(from, OffsetErrors{stored, {stored}});
+  });
 }
 
 void ShareOffsets::handle(const GroupReplyAddress& from, const DeleteShareOffsets& request) {

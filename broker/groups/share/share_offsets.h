@@ -19,11 +19,13 @@ class ShareOffsets {
 
   void handle(const GroupReplyAddress& from, const LocateShareOffset& request);
   void handle(const GroupReplyAddress& from, const AlterShareOffsets& request);
+  void handle(const GroupReplyAddress& from, const CopyShareOffsets& request);
   void handle(const GroupReplyAddress& from, const DeleteShareOffsets& request);
 
  private:
   /// Returns nothing while there is no __share_group_state.
-  std::optional<ShareOffset> new_offset(const TopicPartitionId& id, SharePosition start);
+  std::optional<ShareOffset> new_offset(const TopicPartitionId& id, std::int32_t partition_count,
+                                        SharePosition start);
 
   const GroupContext& context_;
   GroupActions& actions_;

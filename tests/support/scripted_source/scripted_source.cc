@@ -103,7 +103,9 @@ kafka::FetchResponse serve(ScriptedSource& source, const kafka::FetchRequest& re
   kafka::FetchResponse response;
   response.throttle_time_ms = std::exchange(source.next_throttle_ms, 0);
   if (response.throttle_time_ms > 0) return response;
-  const auto limit = static_cast<std::size_t>(std::min(request.max_bytes, source.fetch_bytes_max));
+  const auto limit = static_cast<std::size_t>(
+      request.max_wait_ms < source.read_ms ? 0
+                                           : std::min(request.max_bytes, source.fetch_bytes_max));
   std::size_t bytes = 0;
   for (const auto& topic : request.topics) {
     auto& results = response.responses.emplace_back();

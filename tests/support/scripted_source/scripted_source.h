@@ -88,6 +88,8 @@ class ScriptedSource {
   bool is_down = false;
   /// Offers only the API versions of Kafka 2.1, which has no topic ids.
   bool is_old = false;
+  /// A Fetch with a shorter wait gets no records, as from the tiered storage of Kafka 3.7.
+  std::int32_t read_ms = 0;
   /// The next Fetch gets an empty response with this throttle time.
   std::int32_t next_throttle_ms = 0;
   std::int32_t fetch_bytes_max = INT32_MAX;  // of a response

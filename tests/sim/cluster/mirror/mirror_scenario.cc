@@ -145,6 +145,8 @@ void MirrorScenario::commit_locally() {
   request.group_id = kMirroredGroup;
   request.topics.emplace_back().name = kMirroredTopic;
   request.topics[0].partitions.emplace_back().committed_metadata = kLocalMetadata;
+  request.topics[0].partitions[0].committed_offset =
+      Offset(1LL << 60);  // the source never passes it
   retry<kafka::OffsetCommitResponse>(8, request, [this](const auto& response) {
     return has_local_commit_ =
                response.topics.at(0).partitions.at(0).error_code == KafkaError::kNone;
@@ -349,7 +351,7 @@ void MirrorScenario::check_group(std::function<void()> done) {
         for (const auto& partition : response.topics.at(0).partitions) {
           if (partition.metadata == kLocalMetadata) continue;
           if (had_local_commit && partition.partition_index == PartitionIndex(0))
-            cluster_.violate("X7: a copy has replaced an offset that was committed here");
+            cluster_.violate("X7: a copy has replaced a higher offset that was committed here");
           oracle_.on_copied_offset(static_cast<std::size_t>(partition.partition_index.value()),
                                    partition.committed_offset);
         }

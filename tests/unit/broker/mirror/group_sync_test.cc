@@ -10,7 +10,7 @@ struct MirroredGroupFixture : MirrorFixture {
   MirroredGroupFixture() {
     at_source().append({10});
     group.offsets[{"t", 0}] = Offset(4);
-    group.offsets[{"not-mirrored", 0}] = Offset(1);
+
     source.groups["other"] = group;
     request.group_patterns = {"read.*"};
   }
@@ -25,6 +25,13 @@ struct MirroredGroupFixture : MirrorFixture {
     fetch.group_id = kGroup;
     fetch.topics = {{"t", {PartitionIndex(0)}, {}}};
     return broker.ask<kafka::OffsetFetchResponse>(7, fetch).topics.at(0).partitions.at(0);
+  }
+
+  void commit_here(std::int64_t offset) {
+    kafka::OffsetCommitRequest commit;
+    commit.group_id = kGroup;
+    commit.topics = {{"t", {}, {{PartitionIndex(0), Offset(offset), kNoLeaderEpoch, "", {}}}, {}}};
+    broker.ask<kafka::OffsetCommitResponse>(kCommitVersion, commit);
   }
 
   sim::ScriptedSource::Group& group = source.groups[kGroup];
@@ -96,12 +103,8 @@ TEST_CASE("mirror: offsets are not copied into a group that has moved here") {
   f.create();
   f.sync();
   SECTION("it has committed here") {
-    kafka::OffsetCommitRequest commit;
-    commit.group_id = kGroup;
-    commit.topics = {{"t", {}, {{PartitionIndex(0), Offset(4), kNoLeaderEpoch, "", {}}}, {}}};
-    f.broker.ask<kafka::OffsetCommitResponse>(kCommitVersion, commit);
+    f.commit_here(4);
     f.broker.restart(true);
-    f.group.offsets[{"t", 0}] = Offset(9);
     REQUIRE(f.sync() == "moved");
   }
   SECTION("it has a member here") {
@@ -112,6 +115,25 @@ TEST_CASE("mirror: offsets are not copied into a group that has moved here") {
     REQUIRE(f.status().groups.at(0).state == "moved");
   }
   REQUIRE(f.copied().committed_offset == Offset(4));
+}
+
+TEST_CASE(
+    "mirror: a copy passes a commit only if the group goes on at the source before the promotion") {
+  const auto [here, there, is_promoted, state, offset] =
+      GENERATE(table<int, int, bool, std::string, int>({{5, 9, false, "equal", 9},
+                                                        {8, 6, false, "diverged", 8},
+                                                        {1, 4, false, "diverged", 1},
+                                                        {5, 9, true, "diverged", 5}}));
+  MirroredGroupFixture f;
+  f.create();
+  f.sync();
+  if (is_promoted) f.promote();
+  f.commit_here(here);
+  f.group.offsets[{"t", 0}] = Offset(there);
+  REQUIRE(f.sync() == state);
+  f.run(MirrorAction::kPauseAcls);
+  REQUIRE(f.sync() == state);
+  REQUIRE(f.copied().committed_offset == Offset(offset));
 }
 
 }  // namespace

@@ -94,5 +94,15 @@ TEST_CASE("mirror: partitions below min.insync.replicas do not stop the others")
   f.require_equal();
 }
 
+TEST_CASE("mirror: fetches wait longer for a source that reads slowly") {
+  MirrorFixture f(1);
+  f.source.read_ms = 700;
+  f.source.fetch_bytes_max = 1;
+  for (int i = 0; i < 50; ++i) f.at_source().append();
+  f.create();
+  f.pass(std::chrono::seconds(3));
+  f.require_equal();
+}
+
 }  // namespace
 }  // namespace millrace::broker

@@ -1,5 +1,7 @@
 #include "broker/mirror/topic_sync.h"
 
+#include <absl/strings/str_join.h>
+
 #include "proto/kafka/messages/delete_topics.h"
 #include "tests/unit/broker/mirror/mirror_fixture.h"
 
@@ -126,6 +128,49 @@ TEST_CASE("mirror: a mirror removes only the ACLs that it has created") {
   f.run(MirrorAction::kResumeAcls);
   REQUIRE(f.broker.image().acls()->size() == 1);
   REQUIRE(f.broker.image().acls()->contains(own));
+}
+
+TEST_CASE("mirror: a setting that is not accepted here is reported, and stops nothing") {
+  MirrorFixture f;
+  f.source.topics["t"].configs = {{"vendor.option", "1"},
+                                  {"segment.bytes", "1"},
+                                  {"preallocate", "false"},
+                                  {"index.interval.bytes", "100"},
+                                  {"remote.storage.enable", "true"}};
+  f.create();
+  REQUIRE(f.broker.topic("t").configs == SettingMap{{"index.interval.bytes", "100"}});
+  REQUIRE(f.status().problems.empty());
+  REQUIRE(has_text(f.status().warnings.at(0), "segment.bytes"));
+  REQUIRE(has_text(f.status().warnings.at(1), "vendor.option"));
+
+  f.source.topics["t"].configs["index.interval.bytes"] = "4096";  // the default
+  f.pass(kTopicSyncRound);
+  REQUIRE(f.broker.topic("t").configs == SettingMap{{"index.interval.bytes", "4096"}});
+}
+
+TEST_CASE("mirror: each topic setting is copied or belongs to the site") {
+  std::set<std::string> copied;
+  std::set<std::string> of_site;
+  for (const SettingSpec& spec : all_settings()) {
+    if (spec.scope == SettingScope::kTopic)
+      (controller::is_setting_of_site(spec.name) ? of_site : copied).emplace(spec.name);
+  }
+  INFO("decide for a new setting in is_setting_of_site(), and add it here");
+  REQUIRE(absl::StrJoin(of_site, " ") ==
+          "follower.replication.throttled.replicas leader.replication.throttled.replicas "
+          "local.retention.bytes local.retention.ms millrace.durability min.insync.replicas "
+          "remote.copy.lag.bytes remote.copy.lag.ms remote.log.copy.disable "
+          "remote.log.delete.on.disable remote.storage.enable unclean.leader.election.enable");
+  REQUIRE(absl::StrJoin(copied, " ") ==
+          "cleanup.policy compression.gzip.level compression.lz4.level compression.type "
+          "compression.zstd.level delete.retention.ms errors.deadletterqueue.group.enable "
+          "file.delete.delay.ms flush.messages flush.ms index.interval.bytes max.compaction.lag.ms "
+          "max.decompressed.message.bytes max.message.bytes message.timestamp.after.max.ms "
+          "message.timestamp.before.max.ms message.timestamp.type millrace.conditions "
+          "millrace.retention.groups millrace.retention.groups.max.bytes "
+          "millrace.retention.groups.max.ms millrace.validate.records min.cleanable.dirty.ratio "
+          "min.compaction.lag.ms preallocate retention.bytes retention.ms segment.bytes "
+          "segment.index.bytes segment.jitter.ms segment.ms");
 }
 
 }  // namespace

@@ -72,6 +72,7 @@ TEST_CASE("the table has what Kafka 4.3 offers and our own, in the order of the 
                                      {79, "ShareAcknowledge", 1, 1, 2},
                                      {80, "AddRaftVoter", 0, 0, 1},
                                      {81, "RemoveRaftVoter", 0, 0, 0},
+                                     {84, "ReadShareGroupState", 0, 0, 0},
                                      {90, "DescribeShareGroupOffsets", 0, 0, 1},
                                      {91, "AlterShareGroupOffsets", 0, 0, 0},
                                      {92, "DeleteShareGroupOffsets", 0, 0, 0},
