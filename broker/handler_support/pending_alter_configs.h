@@ -8,6 +8,7 @@
 
 #include "broker/handler_support/config_resource.h"
 #include "broker/requests/controller_request.h"
+#include "controller/metadata/group_settings.h"
 
 namespace millrace::broker {
 
@@ -57,11 +58,36 @@ class PendingAlterConfigs final : public ControllerRequest {
   }
 
   /// Rejects the resource of the last add(), and removes it from the command.
-  void refuse_last(std::string why) {
-    response.responses.back().error_code = kafka::KafkaError::kInvalidRequest;
+  void refuse_last(std::string why, kafka::KafkaError error = kafka::KafkaError::kInvalidRequest) {
+    response.responses.back().error_code = error;
     response.responses.back().error_message = std::move(why);
     command.resources.pop_back();
     places_.pop_back();
+  }
+
+  /// The nodes write dead letters without a principal. So this rejects the resource of the last
+  /// add() if it changes what a group writes to a topic to which the client may not write.
+  void check_dead_letter_topic(const Access& access, const controller::MetadataImage& image) {
+    const controller::AlterConfig& resource = command.resources.back();
+    if (resource.resource != controller::ConfigResource::kGroup) return;
+    SettingMap settings = image.configs_of_group(resource.name);
+    bool has_changed = false;
+    for (const controller::ConfigChange& change : resource.changes) {
+      if (change.name != controller::kDeadLetterTopic &&
+          change.name != controller::kDeadLetterCopyRecord)
+        continue;
+      const bool is_deleted = change.operation == controller::ConfigOperation::kDelete;
+      // The controller ignores white space around a value.
+      const std::string value =
+          is_deleted ? ""
+                     : check_setting(controller::kDeadLetterTopicSpec, change.value.value_or(""))
+                           .value_or("");
+      has_changed = std::exchange(settings[change.name], value) != value || has_changed;
+    }
+    const std::string& topic = settings[std::string(controller::kDeadLetterTopic)];
+    if (has_changed && !topic.empty() && !access.topic(Operation::kWrite, topic))
+      refuse_last("the dead-letter topic of a group needs Write on that topic",
+                  kafka::KafkaError::kTopicAuthorizationFailed);
   }
 
   /// Rejects every occurrence of a resource that the request names more than once.

@@ -86,6 +86,7 @@ void PendingShareRequest::on_session(HandlerContext& context, ShareSessionRespon
   has_session_ = true;
   outcome_ = std::move(session.outcome);
   lock_duration_ = session.lock_duration;
+  awaits_deadline_ = outcome_.error == KafkaError::kShareSessionLimitReached;
   if (outcome_.is_error()) return;
   for (const TopicPartitionId& id : session.added)
     context.send_to_shard(context.owner_of(id), SharePartitionAdded{request_.who, id});
@@ -111,15 +112,22 @@ void PendingShareRequest::acknowledge(HandlerContext& context) {
 
 void PendingShareRequest::acquire(HandlerContext& context,
                                   std::vector<TopicPartitionId> partitions) {
-  const std::size_t refused = std::erase_if(partitions, [&](const TopicPartitionId& id) {
+  // Clients fetch again at once after any other error, such as that of a deleted topic.
+  bool has_other_leader = false;
+  std::erase_if(partitions, [&](const TopicPartitionId& id) {
     ShareOutcome outcome = check_partition(context, id);
     if (!outcome.is_error()) return false;
+    has_other_leader = has_other_leader || outcome.error == KafkaError::kNotLeaderOrFollower;
     results_[id].acquired.outcome = std::move(outcome);
     return true;
   });
-  if (partitions.empty()) return;
+  if (partitions.empty()) {
+    awaits_deadline_ = !has_other_leader && !request_.budget.is_spent() &&
+                       request_.acknowledgements.empty() && !results_.empty();
+    return;
+  }
   acquisition_.emplace(context, token_, request_.who, std::move(partitions), request_.budget);
-  if (has_waited_ || refused > 0) acquisition_->stop_waiting(context);
+  if (has_waited_ || has_other_leader) acquisition_->stop_waiting(context);
 }
 
 bool PendingShareRequest::on_deadline(HandlerContext& context) {
@@ -136,8 +144,7 @@ bool PendingShareRequest::try_finish(HandlerContext& context) {
   if (!has_session_ || outstanding_acknowledgements_ > 0 ||
       (acquisition_ && !acquisition_->has_ended()))
     return false;
-  // Clients retry this error at once, so its response waits for the deadline.
-  if (outcome_.error == KafkaError::kShareSessionLimitReached && !has_waited_) return false;
+  if (awaits_deadline_ && !has_waited_) return false;
   const bool has_records = std::ranges::any_of(
       results_, [](const auto& each) { return !each.second.acquired.ranges.empty(); });
   const bool is_misdirected = std::ranges::any_of(results_, [&](const auto& each) {

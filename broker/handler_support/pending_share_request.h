@@ -84,7 +84,8 @@ class PendingShareRequest : public PendingRequest {
   Duration lock_duration_{0};
   std::map<TopicId, bool> may_read_;
   bool has_session_ = false;
-  bool has_waited_ = false;  // the deadline has passed
+  bool has_waited_ = false;       // the deadline has passed
+  bool awaits_deadline_ = false;  // the client would repeat a failed request at once
   std::size_t outstanding_acknowledgements_ = 0;
   std::optional<ShareAcquisition> acquisition_;
 };

@@ -23,6 +23,7 @@ void start_alter_configs(HandlerContext& context, Call call, kafka::AlterConfigs
     for (const auto& config : resource.configs) {
       changes->push_back({config.name, controller::ConfigOperation::kSet, config.value});
     }
+    altering->check_dead_letter_topic(access, context.metadata().image());
   }
   submit_or_reply(context, std::move(altering));
 }

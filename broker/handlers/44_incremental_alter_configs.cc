@@ -108,6 +108,7 @@ void start_incremental_alter_configs(HandlerContext& context, Call call, Request
                           static_cast<controller::ConfigOperation>(config.config_operation),
                           value_to_store(context.config(), resource, config)});
     }
+    altering->check_dead_letter_topic(access, context.metadata().image());
   }
   submit_or_reply(context, std::move(altering));
 }

@@ -21,7 +21,7 @@ std::optional<std::string> why_no_dead_letters(MetadataView& metadata,
   if (!metadata.settings().topic_bool(topic.configs, controller::kDeadLetterTopicEnable))
     return fmt::format("it lacks {}=true", controller::kDeadLetterTopicEnable);
   if (metadata.traits(topic).log.compacts) return "it is compacted, and a letter may have no key";
-  if (topic.is_read_only()) return "it is a mirror";
+  if (topic.is_read_only()) return "it is a mirror that is not promoted";
   return std::nullopt;
 }
 

@@ -164,6 +164,7 @@ Acquired ShareWindow::acquire(const Acquisition& acquisition, Offset from,
     from = batch.end;
     if (!batch.is_deliverable) continue;
     acquire_available(acquisition, batch, acquired);
+    if (acquired.isolated_left > 0) continue;
     if (acquired.is_complete) break;
     acquire_new(acquisition, batch, acquired);
     if (acquired.records >= acquisition.records_max || end_.offset < batch.end) break;
@@ -172,8 +173,21 @@ Acquired ShareWindow::acquire(const Acquisition& acquisition, Offset from,
 }
 
 /// A record that kills its worker must not use up the deliveries of its neighbours. So from half
-/// the limit on a run is delivered alone and halved each time, and its last delivery has one
-/// record.
+/// the limit on, records with one delivery count are delivered without others and halved each time,
+/// whatever their batches. The last delivery has one record.
+std::int64_t ShareWindow::isolated_count(Runs::const_iterator run, std::int64_t records_max) const {
+  const std::int16_t count = run->second.delivery_count;
+  if (count + 1 == limits_.delivery_count_max) return 1;
+  const std::int64_t usual = std::max(records_max, run->second.end - run->first);
+  std::int64_t records = 0;
+  for (; run != runs_.end() && records < usual; ++run) {
+    if (!run->second.is_available()) continue;
+    if (run->second.delivery_count != count) break;
+    records += run->second.end - run->first;
+  }
+  return (std::min(records, usual) + 1) / 2;
+}
+
 void ShareWindow::acquire_available(const Acquisition& acquisition, const WindowBatch& batch,
                                     Acquired& into) {
   if (!has_available()) return;
@@ -190,16 +204,24 @@ void ShareWindow::acquire_available(const Acquisition& acquisition, const Window
       run = give_up(run, DeadLetterCause::kExhausted);
       continue;
     }
-    if (count >= (limit + 1) / 2) {
+    if (into.is_complete && count + 1 != into.ranges.back().delivery_count) {
+      into.isolated_left = 0;  // compaction has removed the rest
+    } else if (!into.is_complete && count >= (limit + 1) / 2) {
       into.is_complete = true;
       if (acquisition.has_records || into.records > 0) return;
-      records = count + 1 == limit ? 1 : (records + 1) / 2;
+      into.isolated_left = isolated_count(run, acquisition.records_max);
+      if (acquisition.is_strict)
+        into.isolated_left = std::min(into.isolated_left, acquisition.records_max);
     }
+    if (into.is_complete) records = std::min(records, into.isolated_left);
     if (acquisition.is_strict) records = std::min(records, acquisition.records_max - into.records);
     if (records == 0) return;
     const auto next = split_at(run->first + records);
     lock(acquisition, run, into);
-    if (into.is_complete) return;
+    if (into.is_complete) {
+      into.isolated_left -= records;
+      if (into.isolated_left == 0) return;
+    }
     run = next;
   }
 }

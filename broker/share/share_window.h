@@ -38,6 +38,8 @@ struct Acquired {
   bool has_new_records = false;
   /// The next records have failed several times. They go alone, so the response takes no others.
   bool is_complete = false;
+  /// How many more of those the response takes from later batches.
+  std::int64_t isolated_left = 0;
 };
 
 struct WindowLimits {
@@ -139,6 +141,8 @@ class ShareWindow {
   /// Finishes the available and the new records in a range, and returns their number.
   std::int64_t skip(Offset first, SharePosition end);
   void acquire_available(const Acquisition& acquisition, const WindowBatch& batch, Acquired& into);
+  [[nodiscard]] std::int64_t isolated_count(Runs::const_iterator run,
+                                            std::int64_t records_max) const;
   void acquire_new(const Acquisition& acquisition, const WindowBatch& batch, Acquired& into);
   void lock(const Acquisition& acquisition, Runs::iterator run, Acquired& into);
   [[nodiscard]] bool has_available() const { return unfinished_ > in_flight_ + archiving_; }

@@ -189,9 +189,11 @@ void ConsumerHeartbeat::stay(ConsumerGroup& group, ConsumerGroupHeartbeatRespons
 bool ConsumerHeartbeat::advance(ConsumerRebalance& rebalance, const ConsumerMember& member,
                                 MemberSession& session) const {
   const bool has_missed_epoch = report_.epoch != member.assignment.epoch;
-  // A member that is asked to revoke a partition that it never received would not react.
+  // A member that is asked to revoke a partition that it never received would not react. So the
+  // coordinator waits for its report, unless the member has lost the right to a topic.
   if (!report_.owned &&
-      (has_missed_epoch || context_.actions.now.mono < session.report_awaited_until))
+      (has_missed_epoch || (context_.actions.now.mono < session.report_awaited_until &&
+                            !rebalance.holds_hidden_topic(member, client_))))
     return has_missed_epoch || !planted(Bug::kAssignmentNotRepeated);
   const bool has_changed = rebalance.advance(member, report_);
   if (report_.owned || has_changed) {

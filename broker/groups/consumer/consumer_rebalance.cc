@@ -32,6 +32,13 @@ const char* removal_reason(const MemberSession& session, MonotonicTime now) {
   return nullptr;
 }
 
+RequestContext request_context_of(const GroupClient& client) {
+  RequestContext context;
+  context.principal = client.principal;
+  context.client_host = client.host;
+  return context;
+}
+
 }  // namespace
 
 std::optional<GroupError> check_limits(const ConsumerGroup& group, const GroupConfig& config,
@@ -118,13 +125,20 @@ void ConsumerRebalance::maybe_search(const ConsumerMember& member, const GroupCl
     const Duration pause = is_outdated ? times().heartbeat : actions_.config.pattern_refresh;
     if (actions_.now.mono < *pattern.searched_at + pause) return;
   }
-  RequestContext context;
-  context.principal = client.principal;
-  context.client_host = client.host;
-  pattern.search = topics_.begin_search(text, std::move(context));
+  pattern.search = topics_.begin_search(text, request_context_of(client));
   pattern.searched_version = topics_.version();
   pattern.searched_at = actions_.now.mono;
   advance_search(text);
+}
+
+bool ConsumerRebalance::holds_hidden_topic(const ConsumerMember& member,
+                                           const GroupClient& client) const {
+  if (member.profile.subscription.pattern.empty()) return false;
+  const RequestContext context = request_context_of(client);
+  return std::ranges::any_of(member.assignment.assigned, [&](const auto& each) {
+    const controller::Topic* const topic = topics_.image().topic(each.first.topic_id);
+    return topic != nullptr && !topics_.may_describe(context, topic->name);
+  });
 }
 
 void ConsumerRebalance::advance_search(const std::string& text) {

@@ -37,6 +37,9 @@ class ConsumerRebalance {
   void remove(const std::string& member_id, const std::string& reason);
   /// Matches the member's pattern against the topics again if a refresh is due.
   void maybe_search(const ConsumerMember& member, const GroupClient& client);
+  /// Whether a member with a pattern has a partition of a topic that it may not describe.
+  [[nodiscard]] bool holds_hidden_topic(const ConsumerMember& member,
+                                        const GroupClient& client) const;
   /// Detects changes of subscribed topics, and computes a new target assignment if one is due.
   void maybe_assign();
   /// Takes one step in reconciling the member with its target assignment. Returns whether the

@@ -75,7 +75,8 @@ TEST_CASE("share window: limits are rounded up to a batch, except the strict and
 TEST_CASE("share window: a record that kills every worker takes no other record with it") {
   const std::int64_t poison = GENERATE(0, 250, 499);
   WindowFixture f;
-  f.log_end = f.batch_size = 500;
+  f.log_end = 500;
+  f.batch_size = GENERATE(1, 500);
   for (auto ranges = f.acquire("a", 500); !ranges.empty(); ranges = f.acquire("a", 500)) {
     const bool kills = std::ranges::any_of(ranges, [&](const AcquiredRange& each) {
       return each.first <= Offset(poison) && Offset(poison) < each.end;
@@ -86,6 +87,20 @@ TEST_CASE("share window: a record that kills every worker takes no other record 
   }
   REQUIRE(f.window.counters().exhausted == 1);
   REQUIRE(f.window.counters().accepted == 499);
+}
+
+TEST_CASE("share window: failed records come back in halves, whatever their batches") {
+  WindowFixture f;
+  f.log_end = 200;
+  f.batch_size = GENERATE(1, 8, 200);
+  const bool is_strict = GENERATE(false, true);
+  for (int delivery = 1; delivery <= 3; ++delivery) {
+    f.acquire("a", 500);
+    for (std::int64_t offset = 0; offset < f.log_end; ++offset)
+      f.acknowledge("a", range_of(offset, offset + 1), AcknowledgeType::kRelease);
+  }
+  REQUIRE(f.acquire("a", 500, is_strict) == std::vector{range_of(0, 100, 4)});
+  REQUIRE(f.acquire("b", 500, is_strict) == std::vector{range_of(100, 150, 4)});
 }
 
 TEST_CASE("share window: malformed acknowledgements are refused") {
