@@ -41,6 +41,8 @@ class Context {
     invocation_.set_arguments(std::move(names));
   }
   [[nodiscard]] const Globals& globals() const { return invocation_.globals; }
+  /// For the clients of librdkafka that are opened afterwards.
+  void set_bootstrap(std::string servers) { invocation_.globals.bootstrap = std::move(servers); }
   [[nodiscard]] Io& io() { return io_; }
   [[nodiscard]] const Environment& environment() const { return environment_; }
   [[nodiscard]] bool interrupted() const {

@@ -32,11 +32,16 @@ health::TopicState topic_state_of(const MetadataTopic& topic,
   return state;
 }
 
-/// Returns nothing if the quorum has no leader.
+/// Returns nothing if the quorum has no leader. A node waits several seconds for one, which may be
+/// longer than the timeout. So the request gets its own connection, and the later requests show
+/// whether the node itself responds.
 Answer<std::optional<QuorumView>> read_quorum(Client& client) {
-  auto quorum = describe_quorum(client);
+  CLI_LET(node, client.any_node());
+  Client separate = client.through(node->endpoint());
+  auto quorum = describe_quorum(separate);
   if (quorum) return std::optional(std::move(*quorum));
-  if (quorum.error().code == kNoQuorumLeader) return std::optional<QuorumView>();
+  if (quorum.error().code == kNoQuorumLeader || quorum.error().exit == ExitCode::kTimedOut)
+    return std::optional<QuorumView>();
   return problem(quorum.error());
 }
 

@@ -18,9 +18,12 @@ namespace {
 using kafka::KafkaError;
 using kafka::MetadataResponse;
 
-/// A dead leader is replaced within this, even if its death has to be inferred from its silence.
+/// A leader whose process has ended is replaced within this.
 constexpr std::chrono::seconds kFailoverMax{5};
 constexpr std::chrono::milliseconds kLookAgain{100};
+/// A leader that does not respond for this long, plus these round trips, is looked up again.
+constexpr std::chrono::seconds kSilentLeaderTime{2};
+constexpr int kRoundTripsToConnect = 10;
 
 Answer<void> check_partitions_exist(const MetadataResponse::MetadataResponseTopic& topic,
                                     const std::vector<long long>& wanted) {
@@ -54,11 +57,21 @@ Answer<std::set<NodeId>> leaders_of(const MetadataResponse::MetadataResponseTopi
   return leaders;
 }
 
-/// `has_leaders`: false when a leader is missing or cannot be reached, which another may replace.
-Answer<void> look_at_topic(Client& client, const std::string& topic,
-                           const std::vector<long long>& partitions, bool& has_leaders) {
-  has_leaders = true;
+/// Another leader may replace one that is missing or silent.
+enum class Leaders : std::uint8_t { kPresent, kMissing, kSilent };
+
+/// Returns the addresses of the nodes that have responded.
+Answer<std::set<std::string>> look_at_topic(Client& client, const std::string& topic,
+                                            const std::vector<long long>& partitions,
+                                            Leaders& state) {
+  using Clock = std::chrono::steady_clock;
+  state = Leaders::kPresent;
+  CLI_LET(bootstrap, client.any_node());
+  std::set<std::string> addresses{bootstrap->endpoint().text()};
+  const auto began = Clock::now();
   auto metadata = client.metadata_of({topic});
+  const auto connect_time = std::min<Clock::duration>(
+      client.timeout(), kSilentLeaderTime + kRoundTripsToConnect * (Clock::now() - began));
   if (!metadata) return problem(std::move(metadata).error());
   if (partitions.empty()) CLI_TRY(check_leaders_have_listener(*metadata));
   for (const auto& found : metadata->topics) {
@@ -66,13 +79,19 @@ Answer<void> look_at_topic(Client& client, const std::string& topic,
       return problem(refused_by_node(found.error_code, "", topic, "cannot use topic " + topic));
     }
     CLI_TRY(check_partitions_exist(found, partitions));
-    has_leaders = false;
+    state = Leaders::kMissing;
     const auto leaders = leaders_of(found, partitions);
     if (!leaders) return problem(leaders.error());
-    for (const auto leader : *leaders) CLI_TRY(client.advertised_node(*metadata, leader));
-    has_leaders = true;
+    for (const auto leader : *leaders) {
+      const Deadline deadline = Clock::now() + connect_time;
+      const auto node = client.advertised_node(*metadata, leader, deadline);
+      if (!node && Clock::now() >= deadline) state = Leaders::kSilent;
+      if (!node) return problem(node.error());
+      addresses.insert((*node)->endpoint().text());
+    }
+    state = Leaders::kPresent;
   }
-  return {};
+  return addresses;
 }
 
 }  // namespace
@@ -85,13 +104,19 @@ Answer<void> check_topic_is_usable(Context& context, const std::string& topic,
   if (!client) return problem(std::move(client).error());
   const auto patience =
       std::min<std::chrono::milliseconds>(context.globals().timeout, kFailoverMax);
-  const auto deadline = std::chrono::steady_clock::now() + patience;
-  for (;;) {
-    bool has_leaders = false;
-    auto looked = look_at_topic(**client, topic, partitions, has_leaders);
-    const bool is_late = std::chrono::steady_clock::now() >= deadline;
-    if (looked || has_leaders || is_late || context.interrupted()) return looked;
-    std::this_thread::sleep_for(kLookAgain);
+  const auto began = std::chrono::steady_clock::now();
+  for (;; std::this_thread::sleep_for(kLookAgain)) {
+    Leaders state = Leaders::kPresent;
+    auto looked = look_at_topic(**client, topic, partitions, state);
+    if (looked) {
+      // librdkafka tries one server at a time, and waits 10 s for a silent one.
+      context.set_bootstrap(fmt::format("{}", fmt::join(*looked, ",")));
+      return {};
+    }
+    const bool is_late = std::chrono::steady_clock::now() - began >=
+                         (state == Leaders::kSilent ? context.globals().timeout : patience);
+    if (state == Leaders::kPresent || is_late || context.interrupted())
+      return problem(looked.error());
   }
 }
 

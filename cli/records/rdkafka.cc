@@ -231,4 +231,15 @@ Answer<std::vector<std::int32_t>> rd_partitions(rd_kafka_t* handle, const std::s
   return partitions;
 }
 
+std::string rd_authentication_hint(const std::string& refusal) {
+  constexpr int kFirstWithRightNonce = 0x02060100;
+  std::string hint = "the user may have been deleted, or have another password";
+  if (rd_kafka_version() >= kFirstWithRightNonce || refusal.find("SCRAM") == std::string::npos)
+    return hint;
+  return fmt::format(
+      "{}. Apache Kafka 4 also refuses the SCRAM messages of this machine's librdkafka {}; it "
+      "needs 2.6.1 or later, as in Debian 13",
+      hint, rd_kafka_version_str());
+}
+
 }  // namespace millrace::cli

@@ -65,4 +65,7 @@ Problem rd_problem(rd_kafka_resp_err_t error, const std::string& target,
 Answer<std::vector<std::int32_t>> rd_partitions(rd_kafka_t* handle, const std::string& topic,
                                                 std::chrono::milliseconds timeout);
 
+/// Returns the likely causes if a node has refused the authentication of librdkafka.
+std::string rd_authentication_hint(const std::string& refusal);
+
 }  // namespace millrace::cli

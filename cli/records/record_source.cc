@@ -66,7 +66,7 @@ Answer<void> check_reachable(const RdTrouble& trouble, const std::string& topic,
   if (const auto refusal = trouble.login_refusal(); !refusal.empty()) {
     return problem({ExitCode::kFailed, "SASL_AUTHENTICATION_FAILED", topic,
                     fmt::format("reading {} stopped: {}", topic, refusal),
-                    "the user may have been deleted, or have another password"});
+                    rd_authentication_hint(refusal)});
   }
   const auto since = trouble.down_since();
   if (!since || std::chrono::steady_clock::now() - *since < timeout) return {};
