@@ -141,7 +141,7 @@ class Shard::Impl {
   }
 
   [[nodiscard]] NodeStatus node_status() const {
-    return node_status_of(context_.config, context_.metadata.disk());
+    return node_status_of(context_.config, context_.metadata);
   }
 
   std::string describe() {

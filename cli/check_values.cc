@@ -9,6 +9,7 @@
 #include "base/settings/secrets.h"
 #include "cli/text/duration.h"
 #include "cli/text/nearest.h"
+#include "cli/text/rate.h"
 
 namespace millrace::cli {
 namespace {
@@ -53,6 +54,9 @@ Answer<void> check_one(const Option& option, const std::string& value) {
       return check_key_value(option, value);
     case ValueKind::kChoice:
       return check_choice(option.key(), value, option.choices);
+    case ValueKind::kRate:
+      CLI_TRY(parse_rate(value, option.key()));
+      return {};
     case ValueKind::kDuration:
       if (auto duration = parse_duration(value, option.key()); !duration) {
         return problem(std::move(duration).error());

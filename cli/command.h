@@ -13,7 +13,7 @@ namespace millrace::cli {
 
 class Context;
 
-enum class ValueKind { kFlag, kText, kInteger, kDuration, kKeyValue, kChoice };
+enum class ValueKind { kFlag, kText, kInteger, kDuration, kRate, kKeyValue, kChoice };
 
 struct Option {
   std::string names;  // "-p,--partition"; the last name is what code asks for

@@ -100,6 +100,7 @@ struct NodeCondition {
   bool has_authorizer = false;      // without one, the node allows every request
   std::string slow_disk{};          // why the disk counts as slow; empty if it does not
   std::vector<NodeLink> links{};
+  std::string throttles{};  // the followers that the node holds back, and the limits
 
   friend bool operator==(const NodeCondition&, const NodeCondition&) = default;
 };

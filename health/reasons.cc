@@ -281,6 +281,19 @@ HealthReasons slow_disks(const std::map<NodeId, NodeCondition>& nodes) {
   return reasons;
 }
 
+HealthReasons throttling_leaders(const std::map<NodeId, NodeCondition>& nodes) {
+  HealthReasons reasons;
+  for (const auto& [node, condition] : nodes) {
+    if (condition.throttles.empty()) continue;
+    reasons.push_back(
+        about(node, "throttled",
+              fmt::format("node {} throttles {}; a replica catches up only while its rate is above "
+                          "that of the producers, so raise or remove a throttle that is too low",
+                          node.value(), condition.throttles)));
+  }
+  return reasons;
+}
+
 HealthReasons damaged_replicas(const std::vector<ReplicaDamage>& damage) {
   std::map<std::pair<std::string, PartitionIndex>, std::size_t> damaged;
   for (const auto& each : damage) ++damaged[{each.topic, each.partition}];

@@ -54,6 +54,8 @@ HealthReasons unreachable_nodes(const std::map<NodeId, std::string>& why);
 HealthReasons full_disks(const std::map<NodeId, NodeCondition>& nodes);
 /// disk_slow: nodes that are demoted because their disk is slow or hung.
 HealthReasons slow_disks(const std::map<NodeId, NodeCondition>& nodes);
+/// throttled: leaders that send to a replica outside the ISR at a limited rate.
+HealthReasons throttling_leaders(const std::map<NodeId, NodeCondition>& nodes);
 /// damaged: a replica has corrupt records. The kind is damaged_waiting if the repair cannot begin
 /// yet. One reason per replica.
 HealthReasons damaged_replicas(const std::vector<ReplicaDamage>& damage);

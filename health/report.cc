@@ -40,6 +40,7 @@ HealthReport evaluate_health(const ClusterSnapshot& cluster) {
   add(topics_without_margin(cluster.topics));
   add(under_replicated_topics(cluster.topics));
   warn(slow_links(cluster));
+  warn(throttling_leaders(cluster.conditions));
   warn(restricted_brokers(cluster.brokers));
   warn(expiring_certificates(cluster.conditions));
   warn(unenforced_networks(cluster.unenforced_acls));

@@ -88,6 +88,10 @@ std::vector<ConfigRow> broker_config_rows(const Settings& settings,
   std::vector<ConfigRow> rows;
   for (const SettingSpec& spec : all_settings()) {
     if (spec.scope == SettingScope::kTopic) continue;
+    // As in Kafka. Cruise Control waits until a rate that it has deleted is no longer described.
+    const bool is_throttle = spec.name.ends_with(".throttled.rate") ||
+                             spec.name == "replica.alter.log.dirs.io.max.bytes.per.second";
+    if (is_throttle && !settings.is_set(spec.name)) continue;
     auto values = settings.values(spec.name);
     if (const auto in_force = controller::effective_default(settings, image, spec.name))
       values.front().text = std::to_string(*in_force);

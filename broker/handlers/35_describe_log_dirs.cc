@@ -43,7 +43,8 @@ class PendingDescribeLogDirs final : public FanOutRequest<ReplicaInfoResponse> {
 
   void finish(HandlerContext& context) override {
     DescribeLogDirsResponse response;
-    const NodeStatus status = node_status_of(context.config(), context.metadata().disk());
+    const NodeStatus status = node_status_of(context.config(), context.metadata());
+    response.throttle = status.throttles;
     response.has_authorizer = status.has_authorizer;
     response.hides_topics = response.has_authorizer && hides_topics(context, call_);
     auto& directory = response.results.emplace_back();

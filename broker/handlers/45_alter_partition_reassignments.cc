@@ -1,6 +1,7 @@
 #include "broker/handlers/45_alter_partition_reassignments.h"
 
 #include "broker/requests/controller_request.h"
+#include "controller/metadata/version_feature.h"
 
 namespace millrace::broker {
 
@@ -40,7 +41,16 @@ void start_alter_partition_reassignments(HandlerContext& context, Call call,
     moving->response.error_message = "not allowed to alter the cluster";
     return context.reply(call, moving->response);
   }
+  // An older controller could not even decode the command.
+  if (request.throttle >= 0 &&
+      context.metadata().image().version_level() < controller::kReassignmentThrottleVersion) {
+    moving->response.error_code = KafkaError::kUnsupportedVersion;
+    moving->response.error_message =
+        "a throttle needs millrace.version 5; see millrace feature raise";
+    return context.reply(call, moving->response);
+  }
   controller::MovePartitions command;
+  if (request.throttle >= 0) command.throttle = request.throttle;
   command.may_change_factor = request.allow_replication_factor_change;
   for (auto& topic : request.topics) {
     auto& answer = moving->response.responses.emplace_back();

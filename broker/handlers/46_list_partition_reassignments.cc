@@ -1,5 +1,6 @@
 #include "broker/handlers/46_list_partition_reassignments.h"
 
+#include "broker/replica_throttles.h"
 #include "controller/metadata/reassignment.h"
 
 namespace millrace::broker {
@@ -22,6 +23,18 @@ void add(const controller::Topic& topic, PartitionIndex index,
                                                replicas_in(state, state.adding),
                                                replicas_in(state, state.removing),
                                                {}});
+}
+
+void add_throttles(HandlerContext& context, ListPartitionReassignmentsResponse& response) {
+  const controller::MetadataImage& image = context.metadata().image();
+  std::map<TopicPartitionId, std::string> limits;
+  for (const ThrottledReplica& each : ReplicaThrottles::find_all(image, *context.config().settings))
+    limits[each.id] = each.describe_limit();
+  for (auto& topic : response.topics) {
+    const TopicId id = image.topic(topic.name)->id;
+    for (auto& partition : topic.partitions)
+      partition.throttle = limits[{id, partition.partition_index}];
+  }
 }
 
 }  // namespace
@@ -47,6 +60,7 @@ void start_list_partition_reassignments(HandlerContext& context, Call call,
         add(*topic, PartitionIndex(static_cast<std::int32_t>(i)), response);
     }
   }
+  add_throttles(context, response);
   context.reply(call, response);
 }
 

@@ -8,6 +8,7 @@
 #include "base/settings/settings.h"
 #include "base/settings/throttled_replicas.h"
 #include "broker/ports.h"
+#include "broker/replica_throttles.h"
 #include "controller/metadata/image.h"
 
 namespace millrace::broker {
@@ -17,6 +18,7 @@ struct ThrottleGroup {
   NodeId follower;
   bool has_leader_limit = false;
   bool has_follower_limit = false;
+  std::int64_t reassignment_throttle = 0;
 
   friend auto operator<=>(const ThrottleGroup&, const ThrottleGroup&) = default;
 };
@@ -43,28 +45,10 @@ class ThrottlePlanner {
                     const std::vector<controller::TopicChange>& changes);
 
  private:
-  struct TopicThrottles {
-    ThrottledReplicas leaders;
-    ThrottledReplicas followers;
-  };
-  struct ThrottledReplica {
-    TopicPartitionId id;
-    NodeId leader;
-    ThrottleGroup group;
-  };
-  using Rates = std::map<NodeId, double>;  // only nodes that have a limit
-
-  void update_topics(const std::vector<controller::TopicChange>& changes);
-  [[nodiscard]] Rates rates_of(const controller::MetadataImage& image, std::string_view name) const;
-  [[nodiscard]] std::vector<ThrottledReplica> throttled_replicas(
-      const controller::MetadataImage& image, const Rates& leader_rates,
-      const Rates& follower_rates) const;
-
   const NodeId self_;
   const ShardIndex shard_;
   const std::size_t shard_count_;
-  const Settings& node_settings_;
-  std::map<TopicId, TopicThrottles> topics_;  // only those that name throttled replicas
+  ReplicaThrottles throttles_;
 };
 
 }  // namespace millrace::broker

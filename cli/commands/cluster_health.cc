@@ -155,14 +155,15 @@ Outcome check_health(Context& context) {
 }
 
 std::vector<Field> reason_fields() {
-  return {{"kind", FieldType::kString,
-           "no_quorum_leader, voter_missing, few_voters, rack_decides, broker_fenced, no_leader, "
-           "log_offline, node_unreachable, disk_full, disk_slow, damaged, damaged_waiting, "
-           "certificate, no_authorizer, acl_network, writes_refused, "
-           "late_transaction, link_broken, link_slow, metadata_differs, demoted, cordoned, "
-           "no_margin or under_replicated"},
-          {"subject", FieldType::kString, "the affected node or topic"},
-          {"message", FieldType::kString, "what is wrong and what to do"}};
+  return {
+      {"kind", FieldType::kString,
+       "no_quorum_leader, voter_missing, few_voters, rack_decides, broker_fenced, no_leader, "
+       "log_offline, node_unreachable, disk_full, disk_slow, damaged, damaged_waiting, "
+       "certificate, no_authorizer, acl_network, writes_refused, "
+       "late_transaction, link_broken, link_slow, metadata_differs, demoted, cordoned, throttled, "
+       "no_margin or under_replicated"},
+      {"subject", FieldType::kString, "the affected node or topic"},
+      {"message", FieldType::kString, "what is wrong and what to do"}};
 }
 
 std::vector<Field> rack_fields() {

@@ -93,6 +93,7 @@ std::map<NodeId, NodeCondition> read_node_conditions(Client& client,
     if (!response->results.empty()) condition.slow_disk = response->results.front().slow_reason;
     condition.certificate = static_cast<CertificateCondition>(response->certificate_state);
     condition.certificate_problem = response->certificate_problem;
+    condition.throttles = response->throttle;
     for (const auto& link : response->links) {
       condition.links.push_back(
           {link.node_id, link.is_broken, link.slow_round_trip_ms, link.has_other_metadata});

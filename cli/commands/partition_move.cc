@@ -24,15 +24,20 @@ Outcome move_partition(Context& context) {
   for (const auto id : *replicas) {
     if (!placement->has_node(id)) return Outcome::failed(no_such_node(id));
   }
+  ReassignOptions how = parse_reassign_options(invocation);
   for (const auto& each : placement->moving) {
     if (each.topic != topic || each.partition != *index) continue;
+    if (how.throttle && placement->find(topic, *index)->replicas == *replicas) {
+      how.awaited = {each};
+      return run_reassignments(context, **client, *placement, {}, how);
+    }
     return Outcome::failed(
         {ExitCode::kFailed, "REASSIGNMENT_IN_PROGRESS", topic,
          fmt::format("partition {} of {} is already being reassigned", index->value(), topic),
          "wait, or cancel the reassignment with millrace partition cancel"});
   }
   return run_reassignments(context, **client, *placement, {{topic, *index, std::move(*replicas)}},
-                           parse_reassign_options(invocation));
+                           how);
 }
 
 }  // namespace

@@ -52,7 +52,8 @@ Json moving_json(const MovingPartition& moving, const Progress& before, const Pr
           {"removing", ids_json(moving.removing)},
           {"bytes_copied", now.copied},
           {"bytes_total", now.total},
-          {"seconds_left", std::move(seconds)}};
+          {"seconds_left", std::move(seconds)},
+          {"throttle", moving.throttle.empty() ? Json() : Json(moving.throttle)}};
 }
 
 Outcome list_moves(Context& context) {
@@ -100,7 +101,10 @@ Command partition_moves_command() {
                            {"bytes_total", FieldType::kInteger,
                             "bytes that the new replicas need in total"},
                            {"seconds_left", FieldType::kInteger,
-                            "at the current copy rate; null while nothing is copied", true}},
+                            "at the current copy rate; null while nothing is copied", true},
+                           {"throttle", FieldType::kString,
+                            "the option or setting that limits the copy, with its bytes per second",
+                            true}},
                 .columns = {{"TOPIC", "topic"},
                             {"PARTITION", "partition"},
                             {"REPLICAS", "replicas"},
@@ -108,7 +112,8 @@ Command partition_moves_command() {
                             {"REMOVING", "removing"},
                             {"COPIED", "bytes_copied"},
                             {"TOTAL", "bytes_total"},
-                            {"SECONDS_LEFT", "seconds_left"}},
+                            {"SECONDS_LEFT", "seconds_left"},
+                            {"THROTTLE", "throttle"}},
                 .name = "partition"},
       .examples = {{"millrace partition moves", "the reassignments in progress"}},
       .answer = list_moves,

@@ -58,7 +58,8 @@ Answer<std::vector<MovingPartition>> list_reassignments(Client& client) {
   for (const auto& topic : response->topics) {
     for (const auto& partition : topic.partitions) {
       moving.push_back({topic.name, partition.partition_index, partition.replicas,
-                        partition.adding_replicas, partition.removing_replicas});
+                        partition.adding_replicas, partition.removing_replicas,
+                        partition.throttle});
     }
   }
   return moving;

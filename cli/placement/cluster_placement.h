@@ -17,6 +17,7 @@ struct MovingPartition {
   std::vector<NodeId> replicas;  // old and new ones
   std::vector<NodeId> adding;
   std::vector<NodeId> removing;
+  std::string throttle{};  // the limit that holds a replica back, with its origin
 };
 
 /// The cluster's nodes, the replicas of every partition, and the reassignments in progress.

@@ -8,8 +8,11 @@
 #include <set>
 #include <thread>
 
+#include "cli/client/api_versions_request.h"
 #include "cli/placement/replica_sizes.h"
 #include "cli/text/duration.h"
+#include "cli/text/rate.h"
+#include "controller/metadata/version_feature.h"
 #include "proto/kafka/messages/alter_partition_reassignments.h"
 
 namespace millrace::cli {
@@ -25,9 +28,11 @@ constexpr milliseconds kMoveCheckInterval{500};
 constexpr int kPollsUntilDone = 2;
 
 AlterPartitionReassignmentsRequest request_of(const std::vector<ReassignmentTarget>& moves,
-                                              std::int32_t timeout_ms) {
+                                              std::int32_t timeout_ms,
+                                              std::optional<std::int64_t> throttle) {
   AlterPartitionReassignmentsRequest request;
   request.timeout_ms = timeout_ms;
+  request.throttle = throttle.value_or(-1);
   for (const auto& move : moves) {
     if (request.topics.empty() || request.topics.back().name != move.topic)
       request.topics.emplace_back().name = move.topic;
@@ -50,9 +55,9 @@ bool has_move(const std::vector<PlacedPartition>& moves, const MovingPartition& 
 class ReassignmentRunner {
  public:
   ReassignmentRunner(Context& context, Client& client, const std::vector<PlacedPartition>& moves,
-                     const std::vector<MovingPartition>& awaited)
-      : context_(context), client_(client) {
-    for (const auto& each : awaited) in_progress_.emplace(Key(each.topic, each.partition), 0);
+                     const ReassignOptions& how)
+      : context_(context), client_(client), throttle_(how.throttle) {
+    for (const auto& each : how.awaited) in_progress_.emplace(Key(each.topic, each.partition), 0);
     for (const auto& move : moves) waiting_.push_back({move.topic, move.partition, move.replicas});
   }
 
@@ -97,7 +102,7 @@ class ReassignmentRunner {
     if (end == waiting_.begin()) return;
     const std::vector<ReassignmentTarget> next(waiting_.begin(), end);
     waiting_.erase(waiting_.begin(), end);
-    for (const auto& move : start_reassignments(client_, next, errors))
+    for (const auto& move : start_reassignments(client_, next, errors, throttle_))
       in_progress_.emplace(Key(move.topic, move.partition), 0);
   }
 
@@ -128,6 +133,7 @@ class ReassignmentRunner {
 
   Context& context_;
   Client& client_;
+  const std::optional<std::int64_t> throttle_;
   std::vector<ReassignmentTarget> waiting_;
   std::map<Key, int> in_progress_;  // consecutive polls that did not list it
   std::set<Key> done_;
@@ -172,13 +178,39 @@ Answer<void> check_disk_space(Client& client, const ClusterPlacement& placement,
   return {};
 }
 
+/// Checks that the cluster would not ignore the throttle, and gives it to the reassignments in
+/// progress.
+Answer<void> prepare_throttle(Client& client, const ClusterPlacement& placement,
+                              const ReassignOptions& how) {
+  if (!how.throttle) return {};
+  CLI_LET(versions, client.ask<kafka::ApiVersionsResponse>(api_versions_request));
+  if (std::ranges::none_of(versions.finalized_features, [](const auto& feature) {
+        return feature.name == controller::kVersionFeature &&
+               feature.max_version_level >= controller::kReassignmentThrottleVersion;
+      })) {
+    return problem({ExitCode::kFailed, "UNSUPPORTED_VERSION", "--throttle",
+                    "--throttle needs millrace.version 5; nothing was moved",
+                    "run millrace feature raise, or use Kafka's settings for throttles"});
+  }
+  std::vector<ReassignmentTarget> running;
+  for (const MovingPartition& each : how.awaited) {
+    if (const auto* target = placement.find(each.topic, each.partition))
+      running.push_back({each.topic, each.partition, target->replicas});
+  }
+  std::vector<Problem> errors;
+  if (!how.is_dry && !running.empty()) start_reassignments(client, running, errors, how.throttle);
+  if (!errors.empty()) return problem(errors.front());
+  return {};
+}
+
 }  // namespace
 
 std::vector<ReassignmentTarget> start_reassignments(Client& client,
                                                     const std::vector<ReassignmentTarget>& moves,
-                                                    std::vector<Problem>& errors) {
+                                                    std::vector<Problem>& errors,
+                                                    std::optional<std::int64_t> throttle) {
   const auto response = client.change<AlterPartitionReassignmentsResponse>(
-      [&](std::int16_t) { return request_of(moves, client.node_timeout_ms()); },
+      [&](std::int16_t) { return request_of(moves, client.node_timeout_ms(), throttle); },
       [](const auto& answer) {
         const auto is_moved = [](KafkaError error) { return error == KafkaError::kNotController; };
         return is_moved(answer.error_code) ||
@@ -214,9 +246,11 @@ std::vector<ReassignmentTarget> start_reassignments(Client& client,
 Outcome run_reassignments(Context& context, Client& client, const ClusterPlacement& placement,
                           const std::vector<PlacedPartition>& moves, const ReassignOptions& how) {
   Outcome outcome;
-  ReassignmentRunner runner(context, client, moves, how.awaited);
+  ReassignmentRunner runner(context, client, moves, how);
   if (auto room = check_disk_space(client, placement, moves); !room)
     return Outcome::failed(room.error());
+  if (auto prepared = prepare_throttle(client, placement, how); !prepared)
+    return Outcome::failed(prepared.error());
   if (!how.is_dry && how.timeout && !runner.run(*how.timeout) && runner.unfinished() > 0) {
     runner.errors.push_back({ExitCode::kTimedOut, "TIMED_OUT", "",
                              fmt::format("{} partition{} not moved yet", runner.unfinished(),
@@ -277,6 +311,11 @@ std::vector<Option> reassign_flags() {
            .text = "return when all have moved, or after this timeout; started reassignments "
                    "continue in either case",
            .kind = ValueKind::kDuration},
+          {.names = "--throttle",
+           .value = "BYTES",
+           .text = "what each node may send, and receive, per second for the new replicas, such as "
+                   "50MB, or 0 for no limit; it ends with the reassignment",
+           .kind = ValueKind::kRate},
           {.names = "--dry-run",
            .text = "show what would move, change nothing",
            .kind = ValueKind::kFlag}};
@@ -288,6 +327,8 @@ ReassignOptions parse_reassign_options(const Invocation& invocation) {
   // The parser has already validated the duration.
   if (const auto text = invocation.text("--wait"))
     how.timeout = parse_duration(*text, "--wait").value_or(milliseconds(0));
+  if (const auto text = invocation.text("--throttle"))
+    how.throttle = parse_rate(*text, "--throttle").value_or(0);
   return how;
 }
 

@@ -23,6 +23,8 @@ struct ReassignOptions {
   /// Reassignments already in progress that serve the same purpose. The command shows them and
   /// waits for them too.
   std::vector<MovingPartition> awaited = {};
+  /// Bytes per second for each node; 0: no limit. It also applies to `awaited`.
+  std::optional<std::int64_t> throttle{};
 };
 
 /// A reassignment to request. Without `replicas`, it cancels the partition's reassignment.
@@ -31,9 +33,9 @@ struct ReassignmentTarget {
   PartitionIndex partition;
   std::optional<std::vector<NodeId>> replicas;
 };
-std::vector<ReassignmentTarget> start_reassignments(Client& client,
-                                                    const std::vector<ReassignmentTarget>& moves,
-                                                    std::vector<Problem>& errors);
+std::vector<ReassignmentTarget> start_reassignments(
+    Client& client, const std::vector<ReassignmentTarget>& moves, std::vector<Problem>& errors,
+    std::optional<std::int64_t> throttle = std::nullopt);
 
 /// Runs the reassignments and returns the result of each, as items of move_shape(). Starts none if
 /// a node lacks the disk space for its new replicas.
@@ -45,7 +47,7 @@ Json ids_json(const std::vector<NodeId>& nodes);
 
 /// topic, partition, before, replicas, result.
 Shape move_shape();
-/// --dry-run and --wait.
+/// --dry-run, --wait and --throttle.
 std::vector<Option> reassign_flags();
 ReassignOptions parse_reassign_options(const Invocation& invocation);
 

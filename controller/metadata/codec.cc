@@ -11,6 +11,7 @@
 #include "controller/metadata/entries/parts.h"
 #include "controller/metadata/entries/quotas.h"
 #include "controller/metadata/reassignment.h"
+#include "controller/metadata/version_feature.h"
 #include "proto/metadata.pb.h"
 
 namespace millrace::controller {
@@ -52,6 +53,7 @@ void fill(const PartitionRecord& from, pb::Record& to) {
   if (from.state.min_isr != 1) partition.set_min_isr(from.state.min_isr);
   if (from.state.adding != 0) partition.set_adding(from.state.adding);
   if (from.state.removing != 0) partition.set_removing(from.state.removing);
+  partition.set_throttle(from.state.throttle);
   if (from.since) partition.set_since(from.since->value());
 }
 
@@ -177,6 +179,7 @@ std::uint32_t version_of(const MetadataRecord& record) {
   const auto* partition = std::get_if<PartitionRecord>(&record);
   if (partition == nullptr) return 1;
   const auto& state = partition->state;
+  if (state.throttle != 0) return kReassignmentThrottleVersion;
   return state.elr.empty() && state.min_isr == 1 && !is_reassigning(state) ? 1 : 2;
 }
 
@@ -298,6 +301,9 @@ Result<MetadataRecord> read(const pb::Partition& from) {
   }
   record.state.adding = static_cast<std::uint16_t>(from.adding());
   record.state.removing = static_cast<std::uint16_t>(from.removing());
+  record.state.throttle = from.throttle();
+  if (from.throttle() < 0 || (from.throttle() > 0 && !is_reassigning(record.state)))
+    return corrupt("a throttle that is negative or has no reassignment");
   if (record.state.adding != from.adding() || record.state.removing != from.removing() ||
       !has_valid_reassignment(record.state)) {
     return corrupt("a reassignment with invalid replicas");

@@ -193,6 +193,8 @@ struct MovePartition {
 struct MovePartitions {
   std::vector<MovePartition> partitions;
   bool may_change_factor = true;
+  /// See Partition::throttle. Not set: a reassignment in progress keeps its own.
+  std::optional<std::int64_t> throttle{};
   friend bool operator==(const MovePartitions&, const MovePartitions&) = default;
 };
 struct PartitionName {

@@ -9,6 +9,7 @@
 #include "controller/metadata/codec.h"
 #include "controller/metadata/commands/bodies.h"
 #include "controller/metadata/commands/parts.h"
+#include "controller/metadata/version_feature.h"
 #include "proto/command.pb.h"
 
 namespace millrace::controller {
@@ -104,6 +105,8 @@ std::uint32_t version_of(const Request& request) {
       std::holds_alternative<ReportMirroredPartitions>(command->body))
     return kMirrorsVersion;
   if (std::holds_alternative<AlterQuotas>(command->body)) return kQuotasVersion;
+  const auto* const move = std::get_if<MovePartitions>(&command->body);
+  if (move != nullptr && move->throttle) return kReassignmentThrottleVersion;
   if (std::holds_alternative<CreateAcls>(command->body) ||
       std::holds_alternative<DeleteAcls>(command->body) ||
       std::holds_alternative<AlterScramCredentials>(command->body) || alters_group(*command) ||

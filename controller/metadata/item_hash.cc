@@ -198,6 +198,7 @@ std::uint64_t hash_of(const TopicPartitionId& id, const Partition& state, Offset
   // What version 1 does not know is not hashed where it says nothing: nodes of both agree.
   if (!state.elr.empty() || state.min_isr != 1) hash.add_nodes(state.elr).add(state.min_isr);
   if (state.adding != 0 || state.removing != 0) hash.add(state.adding).add(state.removing);
+  if (state.throttle != 0) hash.add(state.throttle);
   return hash.value();
 }
 

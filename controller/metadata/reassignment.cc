@@ -52,6 +52,7 @@ Partition with_replicas(const Partition& partition, const std::vector<NodeId>& r
   after.replicas = replicas;
   after.directories = directories;
   after.adding = after.removing = 0;
+  after.throttle = 0;
   const auto keep = [&](const SmallList<NodeId, 4>& members) {
     SmallList<NodeId, 4> kept;
     std::copy_if(members.begin(), members.end(), std::back_inserter(kept), [&](NodeId id) {

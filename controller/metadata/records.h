@@ -59,6 +59,8 @@ struct Partition {
   /// bit i is the replica at place i. See reassignment.h.
   std::uint16_t adding = 0;
   std::uint16_t removing = 0;
+  /// The bytes per second that a node may send, or receive, for the new replicas; 0: no limit.
+  std::int64_t throttle = 0;
 
   friend bool operator==(const Partition&, const Partition&) = default;
 };

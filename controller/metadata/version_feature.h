@@ -1,10 +1,14 @@
 #pragma once
 
+#include <cstdint>
 #include <string_view>
 
 namespace millrace::controller {
 
 /// The feature that gates records, frames between nodes and file formats.
 inline constexpr std::string_view kVersionFeature = "millrace.version";
+
+/// From this millrace.version on a reassignment can have its own throttle.
+inline constexpr std::int16_t kReassignmentThrottleVersion = 5;
 
 }  // namespace millrace::controller

@@ -114,6 +114,16 @@ Result<std::optional<Partition>> plan_reassignment(const Context& context, const
   return std::optional(std::move(after));
 }
 
+/// `after` is the result of plan_reassignment(), which is empty if the target has not changed.
+void set_throttle(const Partition& before, std::optional<Partition>& after, std::int64_t throttle) {
+  if (!after) {
+    if (!is_reassigning(before) || before.throttle == throttle) return;
+    after = before;
+    after->partition_epoch = PartitionEpoch(before.partition_epoch.value() + 1);
+  }
+  if (is_reassigning(*after)) after->throttle = throttle;
+}
+
 }  // namespace
 
 Result<Partition> begin_reassignment(const Context& context, const Topic& topic,
@@ -131,6 +141,7 @@ Result<Partition> begin_reassignment(const Context& context, const Topic& topic,
   Partition after = with_assignment(context.image, state, all);
   after.adding = mask_of_replicas_not_in(all, origin);
   after.removing = mask_of_replicas_not_in(all, target);
+  if (is_reassigning(after)) after.throttle = state.throttle;
   const auto isr = after.isr;
   lead(after, {{}, state.leader, isr});
   auto done = try_complete_reassignment(context, topic, after);
@@ -187,6 +198,7 @@ Plan plan(const Context& context, const MovePartitions& command) {
     } else {
       auto after = plan_reassignment(context, *topic, *state, move, command.may_change_factor);
       if (!after) item.error = after.error();
+      if (after && command.throttle) set_throttle(*state, *after, *command.throttle);
       if (after && *after)
         plan.records.push_back(PartitionRecord{{topic->id, move.partition}, std::move(**after)});
     }

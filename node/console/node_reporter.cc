@@ -198,7 +198,8 @@ NodeSummary NodeReporter::summary_of(const ClusterView& view,
                        status.certificate.problem,
                        status.has_authorizer,
                        status.slow_disk,
-                       status.links};
+                       status.links,
+                       status.throttles};
   const storage::Space disk = context_.disk_space();
   summary.disk_total_bytes = disk.total_bytes;
   summary.disk_free_bytes = disk.free_bytes;

@@ -94,6 +94,7 @@ void write_summary(const NodeSummary& from, wire::Summary& to) {
   to.set_started_at(from.started_at.value());
   to.set_is_disk_full(from.condition.is_disk_full);
   to.set_slow_disk(from.condition.slow_disk);
+  to.set_throttles(from.condition.throttles);
   to.set_certificate_state(static_cast<std::uint32_t>(from.condition.certificate));
   to.set_certificate_problem(from.condition.certificate_problem);
   to.set_has_authorizer(from.condition.has_authorizer);
@@ -136,7 +137,11 @@ NodeSummary read_summary(const wire::Summary& from) {
   to.condition = {
       from.is_disk_full(),
       static_cast<health::CertificateCondition>(std::min(from.certificate_state(), kWorst)),
-      from.certificate_problem(), from.has_authorizer(), from.slow_disk()};
+      from.certificate_problem(),
+      from.has_authorizer(),
+      from.slow_disk(),
+      {},
+      from.throttles()};
   for (const auto& link : from.links()) {
     to.condition.links.push_back({NodeId(link.to()), link.is_broken(), link.slow_round_trip_ms(),
                                   link.has_other_metadata()});

@@ -19,6 +19,7 @@ import urllib.request
 
 import harness
 from harness.quorum_cluster import QuorumCluster
+from harness.raw_client import RawClient, fetch_request, produce_request, record_batch
 from tour_test import blocks
 
 PAGE = "docs/operations/quotas.md"
@@ -36,7 +37,7 @@ def api_versions(connection, client_id):
 class QuotaTest(unittest.TestCase):
     def setUp(self):
         self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="millrace-test-")))
-        self.node = harness.Node(self.directory, {"millrace.loops": "2"}).start()
+        self.node = harness.Node(self.directory, {"millrace.loops": "2", "quota.window.num": "1"}).start()
         self.addCleanup(self.node.stop)
 
     def items(self, line):
@@ -85,6 +86,32 @@ class QuotaTest(unittest.TestCase):
         self.items("quota delete --client-id reader")
         self.items("quota delete --default-client-id")
         self.assertEqual(reader.stdout.read(), LINES)
+
+    def test_a_burst_within_the_default_window_is_not_delayed(self):
+        self.node.stop()
+        del self.node.settings["quota.window.num"]
+        self.node.start().create_topic("t")
+        self.items("quota set --client-id raw producer_byte_rate=10000")
+        with RawClient(self.node.address) as client:
+            client.sendall(produce_request("t", [0], record_batch(75_000)))
+            self.assertEqual(client.response()[-4:], bytes(4))
+
+    def test_new_connections_get_no_records_and_short_delays_while_their_quota_is_in_debt(self):
+        self.node.create_topic("t")
+        self.node.millrace("produce", "t", stdin="x" * 100_000)
+        self.items("quota set --client-id raw consumer_byte_rate=1000")
+        for is_first in (True, False, False):
+            with RawClient(self.node.address) as client:
+                client.sendall(fetch_request("t", [0]))
+                response = client.response()
+            self.assertEqual(len(response) > 100_000, is_first)
+            self.assertLessEqual(int.from_bytes(response[4:8], "big"), 1000)
+
+    def test_a_throttle_is_described_only_while_it_is_set(self):
+        name = "leader.replication.throttled.rate"
+        for change, values in ((f"set {name}=5MB", ["5000000"]), (f"unset {name}", [])):
+            self.items(f"config {change}")
+            self.assertEqual([item["value"] for item in self.items("config show --all") if item["name"] == name], values)
 
     def test_kafkas_script_and_the_command_see_the_same_quotas_after_a_restart(self):
         def kafka_configs(line):
@@ -165,9 +192,21 @@ class ThrottleTest(unittest.TestCase):
         millrace("partition move orders 0 --replicas 1,3")
         harness.wait_until(lambda: copied_bytes() > 3 * RATE, "the first records")
         self.assertLess(copied_bytes(), RATE * (time.monotonic() - begin + 1))
+        self.assertIn(f"replication.throttled.rate={RATE}", millrace("partition moves"))
         for line in remove.strip().splitlines():
             millrace(line.removeprefix("millrace "))
         cluster.wait_for_replicas("orders")
+
+        millrace("partition move orders 0 --replicas 1,3,2 --throttle 10KB")
+        harness.wait_until(lambda: "--throttle=10000" in millrace("partition moves"), "the throttle of the reassignment")
+        health = cluster.node(1).millrace("cluster", "health", check=False)
+        self.assertIn("--throttle=10000 bytes/s to node 2", health.stdout + health.stderr)
+        self.assertLess(sum(path.stat().st_size for path in cluster.node(2).data.glob("orders*/*.log")), len(LINES))
+        millrace("partition move orders 0 --replicas 1,3,2 --throttle 50MB --wait 60s")
+        millrace("partition move orders 0 --replicas 1,3 --wait 60s")
+        cluster.node(2).stop()
+        millrace("partition move orders 0 --replicas 1,3,2")
+        self.assertEqual([row["throttle"] for row in harness.wait_until(lambda: cluster.items(cluster.node(1).address, "partition", "moves"), "the move")], [None])
 
 
 if __name__ == "__main__":

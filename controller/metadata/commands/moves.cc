@@ -6,6 +6,7 @@ namespace millrace::controller::commands {
 void fill(const MovePartitions& from, pb::Request& to) {
   auto& body = *to.mutable_move_partitions();
   body.set_keep_factor(!from.may_change_factor);
+  if (from.throttle) body.set_throttle(*from.throttle);
   for (const auto& move : from.partitions) {
     auto& added = *body.add_partitions();
     added.set_topic(move.topic);
@@ -20,6 +21,7 @@ Result<MovePartitions> read_move_partitions(const pb::Request& request) {
   const auto& from = request.move_partitions();
   MovePartitions command;
   command.may_change_factor = !from.keep_factor();
+  if (from.has_throttle()) command.throttle = std::max<std::int64_t>(0, from.throttle());
   for (const auto& each : from.partitions()) {
     MovePartition move{each.topic(), PartitionIndex(each.to().partition()), std::nullopt};
     if (!each.takes_back()) {

@@ -24,7 +24,7 @@ TEST_CASE("a small list is the vector that it stands for, of any length") {
 
 TEST_CASE("a partition of three replicas needs no memory beside it") {
   // 100,000 partitions at 200 bytes each leave little for their topics.
-  static_assert(sizeof(Partition) <= 152);
+  static_assert(sizeof(Partition) <= 160);
 }
 
 }  // namespace millrace::controller

@@ -164,7 +164,7 @@ TEST_CASE("describe configs: every setting of the node") {
   broker.commit({controller::ConfigRecord{std::nullopt, "log.retention.ms", "777"}});
   const Result result = ask(broker, request_for(kBroker, "1"));
   REQUIRE(result.error_code == KafkaError::kNone);
-  REQUIRE(result.configs.size() == count_settings(false));
+  REQUIRE(result.configs.size() == count_settings(false) - 3);  // the throttles are not set
   REQUIRE(config(result, "num.partitions").value == "5");
   REQUIRE(config(result, "num.partitions").config_source == kOfFile);
   REQUIRE_FALSE(config(result, "num.partitions").read_only);

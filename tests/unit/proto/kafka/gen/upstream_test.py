@@ -140,7 +140,8 @@ INTENDED_DIFFERENCES = [
     "AddPartitionsToTxnRequest: versions is 0-5 upstream, 0-3 here",
     "AddPartitionsToTxnResponse: versions is 0-5 upstream, 0-3 here",
     "DescribeLogDirsResponse: the list of fields is ['throttle_time_ms', 'error_code', 'results'] upstream,"
-    " ['throttle_time_ms', 'error_code', 'results', 'certificate_state', 'certificate_problem', 'has_authorizer', 'hides_topics', 'links'] here",
+    " ['throttle_time_ms', 'error_code', 'results', 'certificate_state', 'certificate_problem', 'has_authorizer', 'hides_topics',"
+    " 'links', 'throttle'] here",
     "DescribeLogDirsResponse.Results: the list of fields is ['error_code', 'log_dir', 'topics', 'total_bytes',"
     " 'usable_bytes', 'is_cordoned'] upstream, ['error_code', 'log_dir', 'topics', 'is_full', 'slow_reason', 'total_bytes',"
     " 'usable_bytes', 'is_cordoned'] here",
@@ -148,6 +149,10 @@ INTENDED_DIFFERENCES = [
     " 'offset_lag', 'is_future_key'] upstream, ['partition_index', 'partition_size', 'offset_lag', 'is_future_key',"
     " 'compacted_end', 'dirty_ratio', 'compaction_error', 'late_producer_id', 'late_transaction_offset',"
     " 'scrubbed_ms', 'damage', 'waits_for_repair'] here",
+    "AlterPartitionReassignmentsRequest: the list of fields is ['timeout_ms', 'allow_replication_factor_change', 'topics'] upstream,"
+    " ['timeout_ms', 'allow_replication_factor_change', 'topics', 'throttle'] here",
+    "ListPartitionReassignmentsResponse.Topics.Partitions: the list of fields is ['partition_index', 'replicas', 'adding_replicas',"
+    " 'removing_replicas'] upstream, ['partition_index', 'replicas', 'adding_replicas', 'removing_replicas', 'throttle'] here",
     "DescribeClusterResponse.Brokers: the list of fields is ['broker_id', 'host', 'port', 'rack', 'is_fenced'] upstream,"
     " ['broker_id', 'host', 'port', 'rack', 'is_fenced', 'is_demoted', 'is_cordoned'] here",
     "ListTransactionsResponse.TransactionStates: the list of fields is ['transactional_id', 'producer_id', 'transaction_state'] upstream,"
