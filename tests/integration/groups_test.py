@@ -173,7 +173,9 @@ class GroupsTest(unittest.TestCase):
             end = time.monotonic() + 1.5
             killed = None
             while time.monotonic() < end or killed is None:
-                if killed is None and time.monotonic() > end - 0.7:
+                # The group exists only after its first commit, which waits for the new offsets topic.
+                self.assertLess(time.monotonic(), end + 30, "no commit succeeds")
+                if killed is None and committed > 0 and time.monotonic() > end - 0.7:
                     [described] = self.cluster.items(self.cluster.addresses(), "group", "describe", group)
                     killed = self.cluster.node(described["coordinator_id"])
                     killed.kill()
