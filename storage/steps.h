@@ -21,7 +21,8 @@ class Steps {
  public:
   void add(std::function<Status()> step) { steps_.push_back(std::move(step)); }
 
-  /// Runs all of them, also after one has failed; the first failure in the order of add().
+  /// Runs all of them, also after one has failed; returns the first failure in the order of add().
+  /// A lack of space comes last, because callers retry after it.
   Status run(const RunAll& run_all) {
     std::vector<Status> results(steps_.size());
     std::vector<Task> tasks;
@@ -29,6 +30,9 @@ class Steps {
       tasks.push_back([step = std::move(steps_[i]), &result = results[i]] { result = step(); });
     }
     run_all(std::move(tasks));
+    for (auto& result : results) {
+      if (!result && result.error().code != ErrorCode::kNoSpace) return result;
+    }
     for (auto& result : results) RETURN_IF_ERROR(std::move(result));
     return {};
   }

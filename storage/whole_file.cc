@@ -47,18 +47,19 @@ Result<std::optional<std::vector<std::uint8_t>>> read_whole_file(FileSystem& fil
   return std::optional(std::move(bytes));
 }
 
-Result<StagedFile> stage_file(FileSystem& files, const std::string& path, ByteView content) {
-  ASSIGN_OR_RETURN(const auto file, files.open(path + ".tmp", OpenMode::kCreateReadWrite));
+Result<StagedFile> stage_file(FileSystem& files, const std::string& path, ByteView content,
+                              const char* suffix) {
+  ASSIGN_OR_RETURN(const auto file, files.open(path + suffix, OpenMode::kCreateReadWrite));
   RETURN_IF_ERROR(file->truncate(0));
   const std::array<ByteView, 1> pieces{content};
   RETURN_IF_ERROR(file->write_at(0, pieces));
-  return StagedFile{path, file};
+  return StagedFile{path, path + suffix, file};
 }
 
 Status sync_and_rename(FileSystem& files, std::span<const StagedFile> staged) {
   for (const StagedFile& each : staged) RETURN_IF_ERROR(each.temporary->sync());
   for (const StagedFile& each : staged)
-    RETURN_IF_ERROR(files.rename(each.path + ".tmp", each.path));
+    RETURN_IF_ERROR(files.rename(each.temporary_path, each.path));
   return {};
 }
 

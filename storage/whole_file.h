@@ -27,9 +27,12 @@ Status write_and_rename(FileSystem& files, const std::string& path, ByteView con
 /// The two halves of write_and_rename(), for callers that replace many files.
 struct StagedFile {
   std::string path;
+  std::string temporary_path;
   std::shared_ptr<File> temporary;
 };
-Result<StagedFile> stage_file(FileSystem& files, const std::string& path, ByteView content);
+/// Threads that may replace the same file at once need different suffixes.
+Result<StagedFile> stage_file(FileSystem& files, const std::string& path, ByteView content,
+                              const char* suffix = ".tmp");
 Status sync_and_rename(FileSystem& files, std::span<const StagedFile> staged);
 
 /// Removes a file that may be missing; not durable before its directory is synced. Errors: kIo.

@@ -50,7 +50,7 @@ bool Checkpoint::attempt(const RunAll& run_all) {
 /// Writes everything before it syncs anything: write-back that has begun for all files takes half
 /// the time of one after the other, because the file system commits them together.
 Status Checkpoint::write_and_sync(const RunAll& run_all) {
-  constexpr int kFilesPerStep = 32;  // bounds the space and the descriptors of temporary files
+  constexpr int kFilesPerStep = 32;  // bounds the temporary files of each thread
   Steps writes;
   for (Part& part : parts_) writes.add([this, &part] { return write(part); });
   RETURN_IF_ERROR(writes.run(run_all));
@@ -98,7 +98,7 @@ Result<StagedFile> Checkpoint::stage(const std::string& path, const DeferredFile
 }
 
 Status Checkpoint::write(Part& part) {
-  if (part.has_unsynced_records) part.files->log->start_write_back(0, part.written_to);
+  if (part.needs_sync) part.files->log->start_write_back(0, part.written_to);
   if (part.checksums.empty()) return {};
   ASSIGN_OR_RETURN(part.checksum_file,
                    files_.open(part.files->path(".sum"), OpenMode::kCreateReadWrite));
@@ -123,7 +123,7 @@ Status Checkpoint::undo_checksums() {
 
 Status Checkpoint::sync(const Part& part) {
   if (part.checksum_file) RETURN_IF_ERROR(part.checksum_file->sync());
-  return part.has_unsynced_records ? part.files->log->sync() : Status();
+  return part.needs_sync ? part.files->log->sync() : Status();
 }
 
 void Checkpoint::complete(WriterLogs& logs, std::vector<WriterEvent>& events) const {

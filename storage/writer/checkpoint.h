@@ -39,7 +39,7 @@ class Checkpoint {
     std::vector<SumEntry> checksums;
     std::optional<std::uint64_t> sealed_at;
     std::uint64_t written_to = 0;
-    bool has_unsynced_records = false;
+    bool needs_sync = false;
     // Set by run():
     std::shared_ptr<File> checksum_file = nullptr;
     std::uint64_t checksums_at = 0;  // the size of that file before

@@ -24,6 +24,13 @@ std::uint64_t write_back_shift(const TopicPartitionId& id) {
   return kWriteBackBytes * turn >> 32;
 }
 
+/// A running checkpoint may be writing a file of the same name.
+Status write_urgent_snapshot(FileSystem& files, const std::string& path, ByteView content) {
+  ASSIGN_OR_RETURN(const StagedFile staged, stage_file(files, path, content, ".urgent.tmp"));
+  RETURN_IF_ERROR(sync_and_rename(files, {&staged, 1}));
+  return files.sync_directory(directory_of(path));
+}
+
 }  // namespace
 
 DirectoryWriter::DirectoryWriter(FileSystem& files, std::string directory, Journal journal,
@@ -108,11 +115,11 @@ void DirectoryWriter::execute(WriterLog& log, AppendOp& op) {
   std::vector<ByteView> pieces;
   pieces.reserve(op.bytes.pieces().size());
   for (const auto& piece : op.bytes.pieces()) pieces.push_back(piece.view());
+  state->unsynced = true;  // also for the truncation after a failed write
   if (const auto written = op.segment->log->write_at(op.position, pieces); !written) {
     return write_failed(log, op, written.error());
   }
   counters_.bytes_written += op.bytes.size();
-  state->unsynced = true;
   state->written_to = op.position + op.bytes.size();
   maybe_start_write_back(op.log.id, *state);
   state->unsaved_sums.insert(state->unsaved_sums.end(), op.sums.begin(), op.sums.end());
@@ -182,7 +189,7 @@ void DirectoryWriter::execute(WriterLog&, ReplaceFileOp& op) {
 void DirectoryWriter::execute(WriterLog& log, DeleteSegmentsOp& op) {
   if (log.restarting) return;  // nothing is left to delete, and the log may begin lower
   if (const auto snapshot = deferred_.find(op.urgent_snapshot); snapshot != deferred_.end()) {
-    const Status written = replace_whole_file(files_, snapshot->first, snapshot->second.content);
+    const Status written = write_urgent_snapshot(files_, snapshot->first, snapshot->second.content);
     // On a full disk the deletion goes on, as it frees space, and a checkpoint writes the snapshot.
     if (!written && written.error().code != ErrorCode::kNoSpace) return fence(written.error());
     // A running checkpoint may still write an older snapshot of the same name over this one.

@@ -1,6 +1,7 @@
 #include "storage/writer/directory_writer.h"
 
 #include "storage/journal_redo.h"
+#include "storage/whole_file.h"
 #include "storage/writer/merge_appends.h"
 #include "tests/support/catch.h"
 #include "tests/support/sim_file_system.h"
@@ -191,6 +192,33 @@ TEST_CASE("on a full disk a merged append fails as a whole, although its first p
   REQUIRE(f.files.size_of("/d/t-0/00000000000000000000.log") == 100);
 }
 
+TEST_CASE("a checkpoint syncs the truncation after a failed write") {
+  Fixture f;
+  const auto checkpoint = [&] {
+    auto started = f.writer->start_checkpoint();
+    started->run(run_in_order);
+    f.writer->finish_checkpoint(std::move(started));
+  };
+  f.writer->submit(f.append(100));
+  REQUIRE(f.round());
+  checkpoint();
+  // The part of the failed write that has reached the disk.
+  REQUIRE_OK(f.segment->log->write_at(100, std::array{as_bytes("partial")}));
+  REQUIRE_OK(f.segment->log->sync());
+  f.files.fail_call(0, ErrorCode::kNoSpace);
+  f.writer->submit(f.append(100));
+  checkpoint();
+  f.files.power_cut();
+  REQUIRE(f.files.size_of(f.segment->path(".log")) == 100);
+}
+
+TEST_CASE("a lack of space in one step does not hide a failed sync in another") {
+  Steps steps;
+  for (const ErrorCode code : {ErrorCode::kNoSpace, ErrorCode::kIo})
+    steps.add([code]() -> Status { return fail(code, "failed"); });
+  REQUIRE_ERROR(steps.run(run_in_order), ErrorCode::kIo);
+}
+
 TEST_CASE("a deletion writes its urgent snapshot first") {
   const std::string path = "/d/t-0/00000000000000000001.snapshot";
   Fixture f;
@@ -216,6 +244,11 @@ TEST_CASE("a deletion writes its urgent snapshot first") {
       checkpoint = f.writer->start_checkpoint();
     }
     REQUIRE(f.files.size_of(path) == 3);
+  }
+  SECTION("it leaves the temporary file of a running checkpoint alone") {
+    const auto staged = stage_file(f.files, path, as_bytes("1"));
+    delete_records();
+    REQUIRE_OK(sync_and_rename(f.files, {&staged.value(), 1}));
   }
   SECTION("a full disk leaves the snapshot to a checkpoint, and the deletion goes on") {
     f.files.fail_call(0, ErrorCode::kNoSpace);
