@@ -65,10 +65,9 @@ KafkaError OffsetManager::check_commit(const CommitOffsets& request, std::int16_
 }
 
 void OffsetManager::commit(const GroupReplyAddress& from, std::int16_t version,
-                           const CommitOffsets& request) {
+                           const CommitOffsets& request, OffsetErrors reply) {
   const KafkaError error = check_commit(request, version);
   if (error != KafkaError::kNone) return actions_.reply(from, error_response(request, error));
-  OffsetErrors reply;
   std::vector<KeyedRecord> records;
   std::vector<std::pair<NamedPartition, CommittedOffset>> accepted;
   for (const auto& [partition, offset] : request.offsets) {
@@ -124,7 +123,7 @@ void OffsetManager::copy(const GroupReplyAddress& from, const CopyOffsets& reque
   ChosenCopies chosen = choose_copies(groups_.find(request.group_id), request);
   if (chosen.offsets.empty()) return actions_.reply(from, OffsetErrors{chosen.error, {}});
   commit(from, kafka::api_info(kafka::ApiKey::kOffsetCommit).max,
-         {request.group_id, -1, {}, {}, std::move(chosen.offsets)});
+         {request.group_id, -1, {}, {}, std::move(chosen.offsets)}, {chosen.divergence(), {}});
 }
 
 void OffsetManager::end_commit(const std::string& group_id, Offsets offsets, ProducerId producer,

@@ -29,7 +29,9 @@ class OffsetManager {
   /// them.
   void on_marker(const kafka::TransactionMarker& marker);
 
-  void commit(const GroupReplyAddress& from, std::int16_t version, const CommitOffsets& request);
+  /// The results of the partitions are added to `reply`.
+  void commit(const GroupReplyAddress& from, std::int16_t version, const CommitOffsets& request,
+              OffsetErrors reply = {});
   void copy(const GroupReplyAddress& from, const CopyOffsets& request);
   void fetch(const GroupReplyAddress& from, const FetchOffsets& request);
   void on_offset_delete(const GroupReplyAddress& from, const DeleteOffsets& request);

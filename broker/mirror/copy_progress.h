@@ -35,6 +35,7 @@ class CopyProgress {
   [[nodiscard]] TimestampMs caught_up_at() const { return caught_up_at_; }
   /// The log start offset of the source, or kNoOffset before the first fetch.
   [[nodiscard]] Offset source_start() const { return source_start_; }
+  [[nodiscard]] Offset source_end() const { return source_end_; }
   /// Sets the fields that depend on the source. Requires: `stats.copied_end` is set.
   void fill(CopyStats& stats, TimestampMs now) const;
 

@@ -134,9 +134,12 @@ bool GroupSync::is_wanted(const std::string& group) {
 /// Finds the missing topics, and drops the offsets in topics of which this mirror has no copy.
 void GroupSync::compare_topics() {
   const auto is_copied = [this](const std::string& name) { return context_.has_copy_of(name); };
+  const bool is_copying = std::ranges::any_of(context_.image().topics_of_mirror(name_),
+                                              &controller::Topic::is_read_only);
   for (auto& [id, group] : source_->groups) {
     // Such a share group starts where its settings say.
-    if (group.offsets.empty() && group.settings && context_.image().configs_of_group(id).empty())
+    if (is_copying && group.offsets.empty() && group.settings &&
+        context_.image().configs_of_group(id).empty())
       copy_settings(group, *group.settings);
     group.stats.missing_topics = source_->missing_topics(group, all_topics_, is_copied);
     if (!group.stats.missing_topics.empty())
@@ -271,7 +274,11 @@ void GroupSync::on_stored(SourceGroup& group, const OffsetErrors& result) {
   const bool is_equal = result.error == kafka::KafkaError::kNone && result.errors.empty();
   if (is_equal || result.error == kafka::KafkaError::kNonEmptyGroup)
     history_.at(group.stats.id).runs_at_source = false;
-  if (group.settings && result.error == kafka::KafkaError::kNone)
+  // After the promotion, only a group whose offsets have just arrived gets its first settings.
+  const bool follows_source =
+      !reads_promoted_topic(group) ||
+      (!is_equal && context_.image().configs_of_group(group.stats.id).empty());
+  if (group.settings && follows_source && result.error == kafka::KafkaError::kNone)
     copy_settings(group, *group.settings);
 }
 
@@ -279,7 +286,6 @@ void GroupSync::on_stored(SourceGroup& group, const OffsetErrors& result) {
 void GroupSync::copy_settings(const SourceGroup& group, const SettingMap& settings) {
   const std::string& id = group.stats.id;
   const SettingMap& own = context_.image().configs_of_group(id);
-  if (!own.empty() && reads_promoted_topic(group)) return;
   for (const std::string& name : group.inherited_settings) {
     if (own.contains(name))
       alter_setting(id, {name, controller::ConfigOperation::kDelete, std::nullopt});

@@ -137,7 +137,7 @@ void MirrorFetcher::remove_partitions_without_space(Entries& entries) const {
   std::erase_if(entries, [&](const auto& each) {
     const auto node =
         std::ranges::find_first_of(nodes, context_.image().partition(each.first)->replicas);
-    if (node == nodes.end()) return false;
+    if (node == nodes.end() || !each.second->copy.needs_space()) return false;
     each.second->copy.wait_for_space(
         fmt::format("the disk of node {} is nearly full, and the rest is left to this cluster's "
                     "own topics; enlarge it, or free space there",

@@ -57,7 +57,7 @@ struct MirrorStats {
   std::uint64_t copied_bytes = 0;
   std::uint64_t skipped_offsets = 0;    // that the source deleted before they were copied
   std::vector<std::string> problems{};  // with topics, settings, ACLs and groups
-  std::vector<std::string> warnings{};  // about settings; they stop nothing
+  std::vector<std::string> warnings{};  // they stop nothing
   std::vector<GroupCopyStats> groups{};
   /// The end of the metadata when the round that found `groups` began; kNoOffset unless that round
   /// has seen all groups.

@@ -82,6 +82,10 @@ class PartitionCopy {
   void on_log_end(Offset end);
   void on_source_error(kafka::KafkaError error);
   void on_error(std::string problem);
+  /// Returns false if a promotion only has to compare the last batch of a complete copy.
+  [[nodiscard]] bool needs_space() const {
+    return state_ != controller::MirrorState::kPromoting || progress_.source_end() > log_.end();
+  }
   /// Replaces a fetch. The log start offset still follows the source, which frees space.
   void wait_for_space(std::string problem);
 

@@ -136,8 +136,9 @@ void ShareOffsets::handle(const GroupReplyAddress& from, const CopyShareOffsets&
   }
   group->share->raise_epoch();
   members_.write(*group, [](KafkaError) {});
-  offsets_.store(group->id, std::move(chosen.offsets), [this, from](KafkaError stored) {
-    actions_.reply(from, OffsetErrors{stored, {stored}});
+  const KafkaError divergence = chosen.divergence();
+  offsets_.store(group->id, std::move(chosen.offsets), [this, from, divergence](KafkaError stored) {
+    actions_.reply(from, OffsetErrors{stored == KafkaError::kNone ? divergence : stored, {stored}});
   });
 }
 

@@ -131,6 +131,11 @@ void BrokerHarness::start() {
     config.loggers = options_.loggers;
     config.sasl = options_.sasl;
     config.record_memory = options_.record_memory;
+    // The size of the simulated disk is unknown, unless a test has nearly filled it.
+    config.disk_space = [this] {
+      const storage::Space space = disk_.space(kDirectory).value();
+      return space.is_low() ? std::optional(space) : std::nullopt;
+    };
     ports_.push_back(std::make_unique<Ports>(*this, shard));
     shards_.push_back(std::make_unique<broker::Shard>(ShardIndex(static_cast<std::uint16_t>(shard)),
                                                       config, *ports_.back()));

@@ -136,5 +136,33 @@ TEST_CASE(
   REQUIRE(f.copied().committed_offset == Offset(offset));
 }
 
+TEST_CASE("mirror: a group stays diverged while its offset in another topic is copied") {
+  MirroredGroupFixture f;
+  f.source.create_topic("t2");
+  f.source.partition("t2").append({10});
+  f.create();
+  f.sync();
+  f.commit_here(8);
+  for (std::int64_t offset = 0; offset < 10; ++offset) {
+    f.group.offsets[{"t2", 0}] = Offset(offset);
+    f.pass(std::chrono::seconds(2));
+  }
+  REQUIRE(f.status().groups.at(0).state == "diverged");
+}
+
+TEST_CASE("mirror: on a nearly full disk a complete copy is promoted") {
+  constexpr std::uint64_t kCapacity = 1 << 30;
+  MirroredGroupFixture f;
+  f.create();
+  f.sync();
+  f.broker.disk().set_capacity(kCapacity);
+  f.broker.disk().set_capacity(kCapacity - f.broker.disk().space("/data").value().free_bytes +
+                               30'000);
+  f.pass(std::chrono::seconds(3));
+  REQUIRE(has_text(f.partition().problem, "nearly full"));
+  f.promote();
+  REQUIRE(f.topic().state == "promoted");
+}
+
 }  // namespace
 }  // namespace millrace::broker
