@@ -12,7 +12,7 @@ constexpr std::chrono::milliseconds kHeldFetchWaitMin{50};
 
 class HeldFetch final : public PendingRequest {
  public:
-  HeldFetch(HandlerContext& context, AdmittedFetch fetch, ServeFetch serve)
+  HeldFetch(HandlerContext& context, FetchCall fetch, ServeFetch serve)
       : PendingRequest(std::move(fetch.call)),
         request_(std::move(fetch.request)),
         deadline_(fetch.deadline),
@@ -35,12 +35,12 @@ class HeldFetch final : public PendingRequest {
   kafka::FetchRequest request_;
   const MonotonicTime deadline_;
   const ServeFetch serve_;
-  std::size_t weight_ = 0;
+  std::size_t weight_ = 1;  // an incremental fetch may name no partition
 };
 
 }  // namespace
 
-void serve_within_quota(HandlerContext& context, AdmittedFetch fetch, ServeFetch serve) {
+void serve_within_quota(HandlerContext& context, FetchCall fetch, ServeFetch serve) {
   const MonotonicTime now = context.now().mono;
   const Duration left = std::max(fetch.deadline - now, Duration(0));
   const bool may_hold =

@@ -5,17 +5,17 @@
 
 namespace millrace::broker {
 
-struct AdmittedFetch {
+struct FetchCall {
   Call call;
   kafka::FetchRequest request;
   MonotonicTime deadline;
   std::size_t bytes_max = 0;  // 0: the response must have no records
 };
-using ServeFetch = void (*)(HandlerContext&, AdmittedFetch);
+using ServeFetch = void (*)(HandlerContext&, FetchCall);
 
 /// Sets `bytes_max` and calls `serve`, as soon as the client's quota allows records, or else at the
 /// deadline. kafka-go reconnects after an earlier response without records, and would lose its
 /// turn.
-void serve_within_quota(HandlerContext& context, AdmittedFetch fetch, ServeFetch serve);
+void serve_within_quota(HandlerContext& context, FetchCall fetch, ServeFetch serve);
 
 }  // namespace millrace::broker

@@ -375,7 +375,7 @@ void refuse_all(FetchScope& scope, KafkaError error) {
   for (FetchSlot& slot : scope.slots) slot.refusal = error;
 }
 
-void serve_fetch(HandlerContext& context, AdmittedFetch fetch) {
+void serve_fetch(HandlerContext& context, FetchCall fetch) {
   auto& [call, request, deadline, bytes_max] = fetch;
   FetchScope scope;
   if (is_follower(request)) {

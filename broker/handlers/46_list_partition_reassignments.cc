@@ -60,7 +60,7 @@ void start_list_partition_reassignments(HandlerContext& context, Call call,
         add(*topic, PartitionIndex(static_cast<std::int32_t>(i)), response);
     }
   }
-  add_throttles(context, response);
+  if (!response.topics.empty()) add_throttles(context, response);
   context.reply(call, response);
 }
 
