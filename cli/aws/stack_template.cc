@@ -32,6 +32,16 @@ std::string prerequisites_of_node(int node, VpcKind vpc) {
   return "[NodeIngress, NodeRecords, DefaultRoute, SubnetARoutes, SubnetBRoutes, SubnetCRoutes]";
 }
 
+const char* logical_id_of_vpc(VpcKind vpc) {
+  return vpc == VpcKind::kNew ? "Vpc" : "VpcId";
+}
+
+/// The names of the three zones, for Fn::Sub.
+const char* zone_names_of_stack(VpcKind vpc) {
+  if (vpc == VpcKind::kExisting) return "${ZoneA},${ZoneB},${ZoneC}";
+  return "${SubnetA.AvailabilityZone},${SubnetB.AvailabilityZone},${SubnetC.AvailabilityZone}";
+}
+
 std::string filled_for_node(const std::string& part, int node, VpcKind vpc) {
   const char zone = "ABC"[(node - 1) % kZones];
   return absl::StrReplaceAll(
@@ -40,6 +50,8 @@ std::string filled_for_node(const std::string& part, int node, VpcKind vpc) {
              {"@ZONE_OF_SUBNET@", vpc == VpcKind::kExisting
                                       ? fmt::format("!Ref Zone{}", zone)
                                       : fmt::format("!GetAtt Subnet{}.AvailabilityZone", zone)},
+             {"@VPC@", logical_id_of_vpc(vpc)},
+             {"@ZONES@", zone_names_of_stack(vpc)},
              {"@PREVIOUS@", prerequisites_of_node(node, vpc)},
              // Node 3 waits for the whole cluster: deploy/aws/boot/readiness.sh.
              {"@CREATION_TIMEOUT@", node < kZones ? "PT25M" : "PT1H"}});
@@ -64,7 +76,7 @@ std::string stack_template(int nodes_per_zone, VpcKind vpc) {
                                                               {"@CONDITIONS@\n", conditions},
                                                               {"@RESOURCES@\n", resources},
                                                               {"@FUNCTION@\n", function_source()},
-                                                              {"@VPC@", is_new ? "Vpc" : "VpcId"},
+                                                              {"@VPC@", logical_id_of_vpc(vpc)},
                                                               {"@VPC_PARAMETERS@\n", of_vpc.at(1)},
                                                               {"@VPC_RULES@\n", of_vpc.at(2)},
                                                               {"@VPC_CONDITIONS@\n", of_vpc.at(3)},

@@ -51,6 +51,8 @@
               STACK_ID=${AWS::StackId}
               NODE=@N@
               VOLUME=${Volume}
+              VPC=${@VPC@}
+              ZONES=@ZONES@
               HOSTED_ZONE=${Names}
               DOMAIN=${DomainName}
               AUTHORITY=${Authority}

@@ -8,6 +8,7 @@ add_executable(millrace_newer $<TARGET_OBJECTS:millrace>)
 target_link_libraries(millrace_newer PRIVATE newer_version millrace_cli)
 
 millrace_process_test(aws_template SECONDS 30)
+millrace_process_test(aws_settings SECONDS 5)
 millrace_process_test(aws_stack SECONDS 40)
 millrace_process_test(aws_trial SECONDS 200 LONG_SECONDS 700 PROGRAMS millraced_newer millrace_newer)
 millrace_process_test(aws_boot SECONDS 350 PROGRAMS millraced_newer millrace_newer)

@@ -208,6 +208,7 @@ class Account(cloud.Cloud):
         instance.run(image)
         instance.path("/run/user-data").write_text(stack_template.user_data(self.template, node, {
             "AWS::Region": "test-1", "AWS::StackName": STACK, "AWS::StackId": self.stack_id, "Volume": instance.volume, "Names": "Z1", "DomainName": DOMAIN,
+            "VpcId": "vpc-1", "ZoneA": zone_of(1), "ZoneB": zone_of(2), "ZoneC": zone_of(3),
             "Authority": self.authority, "AdminPassword": "secret", "Package": f"s3://bucket/{package}.deb"}))
         instance.run("bash /run/user-data")
         return instance

@@ -165,7 +165,7 @@ class BootTest(unittest.TestCase):
         harness.wait_until(lambda: f"node 3 waits: b1.{DOMAIN} does not resolve; " in instance.console(), "the console log to name the cause", 100)
         self.assertIsNone(instance.signal())
 
-    def test_the_capacity_settings_follow_the_instance_type(self):
+    def test_the_settings_follow_the_instance_type_and_the_subnets(self):
         instance, rights = self.account.launch(3), self.account.read("rights")
         with self.account.state() as state:
             state["parameters"].update({f"/millrace/{STACK}/empty/{self.account.stack_id[-36:]}/{node}": node for node in "12"})
@@ -179,6 +179,8 @@ class BootTest(unittest.TestCase):
             instance.boot(SIGNAL_SECONDS=0).outcome()
             self.assertEqual(instance.run("sed -n 's/^millrace.capacity.*=//p' /etc/millrace/millrace.properties").split(), [str(disk), str(network)], kind)
             self.assertEqual("no alert watches it" in instance.console(), network == 0)
+        self.assertEqual(instance.run("grep -E '^(broker.rack|millrace.client.racks|millrace.journal.bytes)=' /etc/millrace/millrace.properties").split(),
+                         ["broker.rack=test-azc", "millrace.client.racks=10.78.0.0/24=test-aza,10.78.1.0/24=test-azb,10.78.2.0/24=test-azc"])
 
     def test_nothing_is_formed_before_all_three_voters_are_there(self):
         first, second, third, fourth = (self.account.launch(node) for node in (1, 2, 3, 4))

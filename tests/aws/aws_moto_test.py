@@ -98,6 +98,7 @@ class MotoTest(unittest.TestCase):
         first = instances[0]
         self.assertEqual(first.run(f"{ON_A_NODE} topic create t >/dev/null; {ON_A_NODE} produce t <<<hello; {ON_A_NODE} consume t --exit-at-end"), "hello\n")
         self.assertIn("millrace.capacity.disk.bytes.per.second=81250000\n", first.path("/etc/millrace/millrace.properties").read_text())
+        self.assertIn("millrace.client.racks=10.90.0.0/20=use1-az", first.path("/etc/millrace/millrace.properties").read_text())
         self.assertEqual(self.millrace("purge", "trial", "--yes"), [])
 
         for instance in instances:

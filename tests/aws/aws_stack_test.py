@@ -68,6 +68,17 @@ class StackTest(unittest.TestCase):
             self.deploy(self.in_new_vpc, **change)
             self.assertEqual([*self.launched(stack, "ImageId"), stack.outputs["ImageId"]], [image] * 4)
 
+    def check_nodes_know_the_network(self, stack, vpc):
+        self.assertEqual([f"\nVPC={vpc}\nZONES=test-1a,test-1b,test-1c\n" in each for each in self.launched(stack, "UserData")], [True] * 3)
+        self.assertIn("ec2:DescribeSubnets", self.cloud.read("rights"))
+
+    def test_nodes_can_list_the_subnets_of_a_new_vpc(self):
+        stack = self.deploy(self.in_new_vpc, PackageUrl=PACKAGE_URL)
+        self.check_nodes_know_the_network(stack, stack.outputs["VpcId"])
+
+    def test_nodes_can_list_the_subnets_of_an_existing_vpc(self):
+        self.check_nodes_know_the_network(self.deploy(self.in_existing_vpc, **EXISTING_VPC, PackageUrl=PACKAGE_URL), "vpc-1")
+
     def test_the_zones_of_a_new_vpc(self):
         self.cloud.set(offering_zones=[zone_of(1), zone_of(2)])
         self.assertIn("2 zones of test-1 offer m7i.large, and 3 are needed", self.create(check=False).stderr)

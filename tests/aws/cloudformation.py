@@ -50,7 +50,7 @@ class Stack:
 
     def _Sub(self, argument):
         text, values = argument if isinstance(argument, list) else (argument, {})
-        return re.sub(r"\$\{(.*?)\}", lambda found: self.resolve(values.get(found[1], {"Ref": found[1]})), text)
+        return re.sub(r"\$\{(.*?)\}", lambda found: self.resolve(values.get(found[1], {"GetAtt" if "." in found[1] else "Ref": found[1]})), text)
 
     def _If(self, argument):
         return self.resolve(argument[1] if self.holds(argument[0]) else argument[2])

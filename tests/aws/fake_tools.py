@@ -87,6 +87,11 @@ class Aws:
             raise AwsError("InvalidInstanceType")
         return json.dumps({"InstanceTypes": [INSTANCE_TYPES[instance_types]]})
 
+    def ec2_describe_subnets(self, filters, output):
+        assert filters.startswith("Name=vpc-id,Values=")
+        return json.dumps({"Subnets": [{"CidrBlock": f"10.78.{number}.0/24", "AvailabilityZone": REGION + zone, "AvailabilityZoneId": f"test-az{zone}"}
+                                       for number, zone in enumerate("abcd")]})
+
     def ec2_describe_instances(self, filters, output):
         return json.dumps({"Reservations": [{"Instances": [{"InstanceId": name, "Tags": each["Tags"]}]}
                                             for name, each in self.state["instances"].items() if each["runs"] and has_tags(each["Tags"], filters)]})

@@ -1,4 +1,5 @@
-# Part of aws-node: what this instance and its volume sustain, for the read throttle and the alert CapacityAbove80Percent.
+# Part of aws-node: what this instance and its volume sustain, for the read throttle, the alert CapacityAbove80Percent
+# and the size of the journal.
 # shellcheck shell=bash
 
 # listed_baseline TYPE NAME: prints a baseline from the list of instance types that millrace capacity plan uses.
@@ -22,4 +23,15 @@ capacity_settings() {
       "millrace.capacity.network.bytes.per.second=\($gbit * 1e9 / 8 | round)"' <<<"${facts:-null}")
   [[ $settings != *=0 ]] || say "the network baseline of $type is not known, so no alert watches it; set millrace.capacity.network.bytes.per.second"
   echo "$settings"
+}
+
+# Prints the setting for two journal files of 1 GiB, which make checkpoints rare. Both are preallocated, and a start after
+# a crash reads both into memory, so a small instance or a small or full volume keeps the default. The kernel of an
+# instance with 8 GiB reports less than that. cli/capacity/plan.cc assumes this rule.
+journal_setting() {
+  local free_bytes memory_bytes
+  free_bytes=$(df --block-size=1 --output=avail "$MOUNT" | tail -n 1)
+  memory_bytes=$(($(getconf _PHYS_PAGES) * $(getconf PAGESIZE)))
+  ((free_bytes >= 20 << 30 && memory_bytes >= 7 << 30)) || return 0
+  echo "millrace.journal.bytes=$((1 << 30))"
 }

@@ -82,9 +82,11 @@ prepare_empty_start() {
 }
 
 write_settings() {
-  local zone_id capacity votes=false
+  local zone_id capacity journal client_racks votes=false
   zone_id=$(instance_fact placement/availability-zone-id)
   capacity=$(capacity_settings)
+  journal=$(journal_setting)
+  client_racks=$(client_racks_setting)
   [ "$NODE" -gt 3 ] || votes=true
   cat >"$CONFIG.new" <<END
 # Written by $SELF at each boot. What millrace config set changes goes before this file.
@@ -97,6 +99,8 @@ replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector
 millrace.http.listener=$ADDRESS:9644
 millrace.mirror.sources.dir=$MOUNT/mirrors
 $capacity
+$journal
+$client_racks
 
 listeners=CLIENTS://:9092,CONTROLLER://:9093,NODES://:9094
 advertised.listeners=CLIENTS://$NAME:9092,CONTROLLER://$NAME:9093,NODES://$NAME:9094
