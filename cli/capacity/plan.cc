@@ -4,8 +4,10 @@
 
 #include <algorithm>
 #include <cmath>
+#include <limits>
 
 #include "base/memory_needs.h"
+#include "cli/capacity/disk_load.h"
 
 namespace millrace::cli {
 namespace {
@@ -20,10 +22,6 @@ constexpr double kVolumeFillMax = 0.7;
 constexpr double kPageCacheShare = 0.75;
 /// With this much, the budget for requests and responses has its full size.
 constexpr std::uint64_t kProductionMemoryBytesMin = 1 << 30;
-// The throughput and IOPS that the base price of gp3 includes.
-constexpr std::int64_t kIncludedMibps = 125;
-constexpr std::int64_t kIncludedIops = 3000;
-constexpr std::int64_t kIopsPerMibps = 4;
 constexpr std::int64_t kVolumeGibMin = 20;
 /// As deploy/aws/node.yaml has it.
 constexpr std::int64_t kRootVolumeGib = 16;
@@ -39,10 +37,46 @@ struct Amplification {
 };
 
 /// Lost replicas are not recreated, so a survivor writes what it wrote before.
-Amplification disk_amplification(const Workload& load) {
-  return {load.replication + load.cold_groups, load.replication + load.cold_groups / kOtherZones};
+Amplification disk_amplification(const Workload& load, double per_appended, double per_read) {
+  const double writes = load.replication * per_appended;
+  const double reads = load.cold_groups * per_read;
+  return {writes + reads, writes + reads / kOtherZones};
 }
 
+Amplification disk_bytes(const Workload& load) {
+  return disk_amplification(load, write_amplification(load.batch_bytes), 1);
+}
+
+struct IopsDemand {
+  double fixed;  // of each node
+  Amplification per_byte;
+
+  [[nodiscard]] std::int64_t at(double ingress, int nodes) const {
+    return rounded_up(fixed + ingress * per_byte.zone_down / nodes);
+  }
+};
+
+IopsDemand iops_demand(const Workload& load, const CapacityPlan& plan) {
+  const double share = static_cast<double>(load.replication) / plan.nodes;
+  const DiskOperations operations =
+      disk_operations({.bytes_per_second = load.peak_bytes_per_second * share,
+                       .batch_bytes = load.batch_bytes,
+                       .replicas = static_cast<double>(load.partitions) * share,
+                       .journal_file_bytes = static_cast<double>(plan.journal_file_bytes)});
+  return {operations.per_second,
+          disk_amplification(load, operations.per_byte, 1 / kEbsOperationBytesMax)};
+}
+
+IngressLimit iops_limit(const Workload& load, const CapacityPlan& plan, const InstanceType& type) {
+  const auto [fixed, per_byte] = iops_demand(load, plan);
+  const auto of_volume = static_cast<double>(plan.volume_iops);
+  const double left = std::max(std::min(of_volume, type.ebs_iops.value_or(of_volume)) - fixed, 1.0);
+  const double zone_down = left * plan.nodes / per_byte.zone_down;
+  return {"iops", fmt::format("{:.0f} x {} / {:.1f}", left, plan.nodes, per_byte.normal * 1e6),
+          left * plan.nodes / per_byte.normal, zone_down, load.peak_bytes_per_second / zone_down};
+}
+
+/// The network is sized for uncompressed replication, to which a busy leader falls back.
 std::vector<IngressLimit> limits_of(const Workload& load, const CapacityPlan& plan,
                                     const InstanceType& type) {
   const auto limit = [&](const char* name, double per_node, Amplification by) {
@@ -59,12 +93,15 @@ std::vector<IngressLimit> limits_of(const Workload& load, const CapacityPlan& pl
   const double network = type.network_gbit_per_second * 1e9 / 8;
   const double replicas = load.replication;
   const double followers_left = std::max(replicas * kOtherZones - 1, 0.0);
-  return {limit("volume", static_cast<double>(plan.volume_mibps) * kMiB, disk_amplification(load)),
-          limit("ebs", type.ebs_mb_per_second * 1e6, disk_amplification(load)),
-          limit("network_in", network, {replicas, replicas}),
-          limit("network_out", network,
-                {load.consumer_groups + replicas - 1,
-                 (load.consumer_groups + followers_left) / kOtherZones})};
+  const double not_stored = load.topic_compression - 1;  // only leaders receive these bytes
+  return {
+      limit("volume", static_cast<double>(plan.volume_mibps) * kMiB, disk_bytes(load)),
+      limit("ebs", type.ebs_mb_per_second * 1e6, disk_bytes(load)),
+      limit("network_in", network, {replicas + not_stored, replicas + not_stored / kOtherZones}),
+      limit("network_out", network,
+            {load.consumer_groups + replicas - 1,
+             (load.consumer_groups + followers_left) / kOtherZones}),
+      iops_limit(load, plan, type)};
 }
 
 MonthlyCost cost_of(const Workload& load, const CapacityPlan& plan, const Prices& prices) {
@@ -78,16 +115,23 @@ MonthlyCost cost_of(const Workload& load, const CapacityPlan& plan, const Prices
   return {
       .instances = plan.nodes * prices.instances.at(plan.instance).dollars_per_hour * kHoursAMonth,
       .volumes = plan.nodes * volume,
-      .replication = crossing * (load.replication - 1 - followers_in_leaders_zone),
-      .producers = crossing * kOtherZones,
+      .replication = crossing * (load.replication - 1 - followers_in_leaders_zone) /
+                     load.replication_compression,
+      .producers = crossing * load.topic_compression * kOtherZones,
       .consumers = crossing * load.consumer_groups *
                    (load.follower_fetch ? zones_without_replica / kZones : kOtherZones)};
 }
 
-/// The ingress that loads a node as much as the mean load and the copy of its volume together.
-double rebuild_ingress(const Workload& load, const PlanChoices& choices) {
+/// The ingress that loads a resource as much as the mean load and the copy of a volume together.
+/// A copied byte costs the resource `copy_weight` of what a produced byte costs.
+double rebuild_ingress(const Workload& load, const PlanChoices& choices, double copy_weight) {
   if (choices.rebuild_seconds_max <= 0) return 0;
-  return load.bytes_per_second + load.retained_bytes / choices.rebuild_seconds_max;
+  return load.bytes_per_second + copy_weight * load.retained_bytes / choices.rebuild_seconds_max;
+}
+
+/// As deploy/aws/boot/capacity.sh sets it: a volume of 100 GiB keeps enough space free.
+std::int64_t journal_file_bytes_on_aws(const InstanceType& type, std::int64_t volume_gib) {
+  return type.memory_gib >= 8 && volume_gib >= 100 ? 1 << 30 : 128 << 20;
 }
 
 void size_volume(const Workload& load, const PlanChoices& choices, CapacityPlan& plan) {
@@ -97,12 +141,45 @@ void size_volume(const Workload& load, const PlanChoices& choices, CapacityPlan&
   plan.needed_gib = rounded_up(gib * load.replication / plan.nodes);
   plan.volume_gib =
       choices.volume_gib.value_or(std::clamp(plan.needed_gib, kVolumeGibMin, kVolumeGibMax));
-  const double ingress =
-      std::max(load.peak_bytes_per_second / choices.use_max, rebuild_ingress(load, choices));
-  const double mibps = ingress / kMiB * disk_amplification(load).zone_down / plan.nodes;
-  plan.volume_mibps =
-      choices.volume_mibps.value_or(std::clamp(rounded_up(mibps), kIncludedMibps, kVolumeMibpsMax));
-  plan.volume_iops = std::max(kIncludedIops, plan.volume_mibps * kIopsPerMibps);
+}
+
+/// Chooses throughput and IOPS, and enlarges a volume that gp3 would not allow so many IOPS.
+void provision_volume(const Workload& load, const PlanChoices& choices, CapacityPlan& plan) {
+  const auto ingress = [&](double copy_weight) {
+    return std::max(load.peak_bytes_per_second / choices.use_max,
+                    rebuild_ingress(load, choices, copy_weight));
+  };
+  const std::int64_t iops_max = choices.volume_iops.value_or(
+      std::clamp(choices.volume_gib.value_or(kVolumeGibMax) * kVolumeIopsPerGibMax, kIncludedIops,
+                 kVolumeIopsMax));
+  const double mibps =
+      ingress(1 / plan.write_amplification) / kMiB * disk_bytes(load).zone_down / plan.nodes;
+  plan.volume_mibps = choices.volume_mibps.value_or(
+      std::clamp(rounded_up(mibps), kIncludedMibps,
+                 std::min(kVolumeMibpsMax, iops_max / kVolumeIopsPerMibpsMin)));
+  const IopsDemand demand = iops_demand(load, plan);
+  plan.needed_iops = demand.at(load.peak_bytes_per_second, plan.nodes);
+  plan.volume_iops = choices.volume_iops.value_or(
+      std::max(std::clamp(demand.at(ingress(1), plan.nodes), kIncludedIops, iops_max),
+               plan.volume_mibps * kVolumeIopsPerMibpsMin));
+  plan.volume_gib = choices.volume_gib.value_or(
+      std::max(plan.volume_gib, (plan.volume_iops - 1) / kVolumeIopsPerGibMax + 1));
+}
+
+void estimate_rebuild(const Workload& load, const PlanChoices& choices, CapacityPlan& plan) {
+  double copy_rate = std::numeric_limits<double>::infinity();
+  for (const IngressLimit& limit : plan.limits) {
+    if (limit.name == "network_out") continue;
+    // A replica catches up in large appends, which bypass the journal.
+    const bool is_disk_bandwidth = limit.name == "volume" || limit.name == "ebs";
+    const double weight = is_disk_bandwidth ? 1 / plan.write_amplification : 1;
+    const double used = rebuild_ingress(load, choices, weight) / limit.normal;
+    if (used > 1) plan.rebuilds_too_slowly = true;
+    plan.strain = std::max(plan.strain, used);
+    copy_rate = std::min(copy_rate, (limit.normal - load.bytes_per_second) / weight);
+  }
+  if (copy_rate >= 1 && load.replication > 1)
+    plan.rebuild_seconds = load.retained_bytes / copy_rate;
 }
 
 /// Fills in the rest of `plan`, whose instance type and number of nodes are set.
@@ -110,6 +187,10 @@ CapacityPlan completed(CapacityPlan plan, const Workload& load, const PlanChoice
                        const Prices& prices) {
   const InstanceType& type = prices.instances.at(plan.instance);
   size_volume(load, choices, plan);
+  plan.write_amplification = write_amplification(load.batch_bytes);
+  plan.journal_file_bytes =
+      choices.journal_file_bytes.value_or(journal_file_bytes_on_aws(type, plan.volume_gib));
+  provision_volume(load, choices, plan);
   plan.limits = limits_of(load, plan, type);
   const double share =
       static_cast<double>(load.replication) / plan.nodes;  // of all data, on one node
@@ -125,12 +206,7 @@ CapacityPlan completed(CapacityPlan plan, const Workload& load, const PlanChoice
   plan.strain = std::max(plan.strain, memory_used);
   plan.page_cache_seconds =
       type.memory_gib * kGiB * kPageCacheShare / (load.bytes_per_second * share);
-  const double intake =
-      std::min({plan.limits[0].normal, plan.limits[1].normal, plan.limits[2].normal});
-  plan.rebuilds_too_slowly = rebuild_ingress(load, choices) > intake;
-  plan.strain = std::max(plan.strain, rebuild_ingress(load, choices) / intake);
-  const double spare = intake - load.bytes_per_second;
-  if (spare >= 1 && load.replication > 1) plan.rebuild_seconds = load.retained_bytes / spare;
+  estimate_rebuild(load, choices, plan);
   plan.cost = cost_of(load, plan, prices);
   return plan;
 }

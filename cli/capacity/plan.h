@@ -13,9 +13,15 @@ namespace millrace::cli {
 
 inline constexpr int kZones = 3;
 inline constexpr int kNodesPerZoneMax = 10;
+/// The throughput and IOPS that the base price of gp3 includes.
+inline constexpr std::int64_t kIncludedMibps = 125;
+inline constexpr std::int64_t kIncludedIops = 3000;
 /// Limits of gp3. AWS raises them now and then, so a user may ask for more.
 inline constexpr std::int64_t kVolumeMibpsMax = 2000;
 inline constexpr std::int64_t kVolumeGibMax = 65'536;
+inline constexpr std::int64_t kVolumeIopsMax = 80'000;
+inline constexpr std::int64_t kVolumeIopsPerGibMax = 500;
+inline constexpr std::int64_t kVolumeIopsPerMibpsMin = 4;
 /// The quota for all gp3 volumes of an account in one region, until AWS raises the quota on
 /// request.
 inline constexpr std::int64_t kDefaultGp3QuotaTib = 50;
@@ -29,7 +35,10 @@ struct Workload {
   double cold_groups = 0;      // those of the groups that read from the disk
   int replication = 3;
   std::int64_t partitions = 0;
-  bool follower_fetch = false;
+  bool follower_fetch = false;  // by client.rack or by millrace.client.racks
+  double batch_bytes = 16 << 10;
+  double topic_compression = 1;        // bytes that producers send for each stored byte
+  double replication_compression = 1;  // stored bytes for each byte sent to another rack
 };
 
 /// What the user has decided; the plan chooses the rest.
@@ -40,6 +49,8 @@ struct PlanChoices {
   std::optional<std::int64_t> volume_mibps;
   double use_max = 0.8;            // the share of each limit that may be used
   double rebuild_seconds_max = 0;  // 0: any
+  std::optional<std::int64_t> volume_iops;
+  std::optional<std::int64_t> journal_file_bytes;
 };
 
 /// The most that producers can write to the cluster, as limited by one resource.
@@ -71,6 +82,9 @@ struct CapacityPlan {
   std::int64_t volume_mibps = 0;
   std::int64_t volume_iops = 0;
   std::int64_t needed_gib = 0;  // of each volume
+  std::int64_t journal_file_bytes = 0;
+  double write_amplification = 0;
+  std::int64_t needed_iops = 0;  // of each volume at the peak, without headroom
   std::vector<IngressLimit> limits;
   /// The largest ratio of what is needed to what may be used; up to 1 the plan fits.
   double strain = 0;
@@ -88,8 +102,8 @@ struct CapacityPlan {
   [[nodiscard]] const IngressLimit& binding() const;
 };
 
-/// The cheapest plan that fits, else the one that comes nearest. Requires: a positive rate, and an
-/// instance type that `prices` has.
+/// The cheapest plan that fits, else the one that comes nearest. Requires: a positive rate, a
+/// choice of at least kIncludedIops, and an instance type that `prices` has.
 CapacityPlan plan_capacity(const Workload& workload, const PlanChoices& choices,
                            const Prices& prices);
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cmath>
 
 #include "cli/text/quantity.h"
@@ -52,12 +53,41 @@ Json plan_json(const Workload& load, const CapacityPlan& plan, const Prices& pri
           {"prices_date", prices.date},
           {"prices_region", prices.region},
           {"gp3_quota_tib", plan.gp3_quota_tib()},
-          {"needs_higher_quota", plan.gp3_quota_tib() > kDefaultGp3QuotaTib}};
+          {"needs_higher_quota", plan.gp3_quota_tib() > kDefaultGp3QuotaTib},
+          {"write_amplification", std::round(100 * plan.write_amplification) / 100},
+          {"needed_iops", plan.needed_iops},
+          {"journal_bytes", plan.journal_file_bytes},
+          {"replication_compression", load.replication_compression}};
 }
 
 std::string plan_verdict(const CapacityPlan& plan) {
   if (!plan.fits()) return "does not fit";
   return plan.gp3_quota_tib() > kDefaultGp3QuotaTib ? "needs a higher quota" : "fits";
+}
+
+std::string disk_line(const Workload& load, const CapacityPlan& plan) {
+  return fmt::format(
+      "disk:      batches of {} are written {:.3g} times; the peak takes {} of the volume's {} "
+      "IOPS",
+      bytes_text(std::llround(load.batch_bytes)), plan.write_amplification, plan.needed_iops,
+      plan.volume_iops);
+}
+
+void add_traffic_notes(const Workload& load, const MonthlyCost& cost,
+                       std::vector<std::string>& lines) {
+  if (!load.follower_fetch && load.replication >= kZones && cost.consumers >= 1) {
+    lines.push_back(
+        fmt::format("           consumers with client.rack save ${:.0f} of it (--follower-fetch)",
+                    cost.consumers));
+    lines.emplace_back(
+        "           so do those that millrace.client.racks redirects, which the stack sets "
+        "(--subnet-map)");
+  }
+  if (load.replication_compression > 1 && cost.replication >= 1)
+    lines.push_back(fmt::format(
+        "           assumes --replication-compression {:.3g}; incompressible records cost ${:.0f} "
+        "more",
+        load.replication_compression, cost.replication * (load.replication_compression - 1)));
 }
 
 std::vector<std::string> plan_lines(const Workload& load, const CapacityPlan& plan,
@@ -73,6 +103,7 @@ std::vector<std::string> plan_lines(const Workload& load, const CapacityPlan& pl
                   load.bytes_per_second / 1e6, load.peak_bytes_per_second / 1e6,
                   load.consumer_groups, bytes_text(std::llround(load.retained_bytes)),
                   load.replication),
+      disk_line(load, plan),
       fmt::format(
           "memory:    each node needs {}; consumers more than {} behind read from the disks",
           bytes_text(static_cast<std::int64_t>(plan.needed_memory_bytes)),
@@ -85,10 +116,7 @@ std::vector<std::string> plan_lines(const Workload& load, const CapacityPlan& pl
       fmt::format("           between zones, at ${}/GB: replication ${:.0f}, producers ${:.0f}, "
                   "consumers ${:.0f}",
                   prices.cross_az_gb, cost.replication, cost.producers, cost.consumers)};
-  if (!load.follower_fetch && load.replication >= kZones && cost.consumers >= 1)
-    lines.push_back(
-        fmt::format("           consumers with client.rack save ${:.0f} of it (--follower-fetch)",
-                    cost.consumers));
+  add_traffic_notes(load, cost, lines);
   if (!plan.fits()) return lines;
   lines.push_back(
       fmt::format("next:      millrace aws create events --package \"$(./dev package --release "
@@ -114,6 +142,12 @@ std::vector<std::string> plan_warnings(const Workload& load, const CapacityPlan&
   if (plan.volume_gib > kVolumeGibMax || plan.volume_mibps > kVolumeMibpsMax)
     warnings.push_back(fmt::format("warning: gp3 is known to reach {} GiB and {} MiB/s only",
                                    kVolumeGibMax, kVolumeMibpsMax));
+  if (plan.volume_iops < plan.volume_mibps * kVolumeIopsPerMibpsMin ||
+      plan.volume_iops >
+          std::clamp(plan.volume_gib * kVolumeIopsPerGibMax, kIncludedIops, kVolumeIopsMax))
+    warnings.push_back(fmt::format(
+        "warning: gp3 needs {} IOPS for each MiB/s, and allows {} for each GiB, up to {}",
+        kVolumeIopsPerMibpsMin, kVolumeIopsPerGibMax, kVolumeIopsMax));
   if (plan.gp3_quota_tib() > kDefaultGp3QuotaTib)
     warnings.push_back(
         fmt::format("warning: the volumes take {} TiB, and an account's default quota of gp3 "
@@ -165,8 +199,10 @@ Shape plan_shape() {
                   kObjects,
                   "the most ingress that each resource allows",
                   false,
-                  {{"name", kString, "volume, ebs, network_in or network_out"},
-                   {"formula", kString, "MB/s of a node x nodes / times that each byte passes"},
+                  {{"name", kString, "volume, ebs, network_in, network_out or iops"},
+                   {"formula", kString,
+                    "MB/s of a node x nodes / times that each byte passes; for iops, IOPS x nodes "
+                    "/ operations per MB"},
                    {"mb_per_second", kInteger, "with all zones"},
                    {"zone_down_mb_per_second", kInteger, "without one zone"},
                    {"used_percent", kInteger, "the peak's share of the smaller limit"},
@@ -184,7 +220,13 @@ Shape plan_shape() {
                  {"prices_date", kString, "when the prices were taken"},
                  {"prices_region", kString, "the region of the prices"},
                  {"gp3_quota_tib", kInteger, "the quota of gp3 storage that all volumes need"},
-                 {"needs_higher_quota", kBoolean, "whether that is above AWS's default of 50 TiB"}},
+                 {"needs_higher_quota", kBoolean, "whether that is above AWS's default of 50 TiB"},
+                 {"write_amplification", kNumber,
+                  "bytes that a node writes for each one that it stores"},
+                 {"needed_iops", kInteger, "operations a second of each volume at the peak"},
+                 {"journal_bytes", kInteger, "the assumed millrace.journal.bytes"},
+                 {"replication_compression", kNumber,
+                  "the assumed compression ratio of replication between zones"}},
       .columns = {{"LIMIT", "limits.name"},
                   {"FORMULA", "limits.formula"},
                   {"MB/S", "limits.mb_per_second"},

@@ -14,8 +14,9 @@
 namespace millrace::cli {
 namespace {
 
-/// Upper limit for every number in the file; sizes and rates are also at least its inverse.
+/// Upper limit for every number but IOPS; sizes and rates are also at least its inverse.
 constexpr double kPriceNumberMax = 100'000;
+constexpr double kInstanceIopsMax = 10'000'000;
 
 tl::unexpected<Problem> bad_prices(std::string message) {
   return problem(usage_problem("--prices", std::move(message),
@@ -34,13 +35,14 @@ struct PriceLines {
     return std::move(line.mapped());
   }
 
-  Answer<void> take_number(const std::string& key, double& into, double least = 0) {
+  Answer<void> take_number(const std::string& key, double& into, double least = 0,
+                           double most = kPriceNumberMax) {
     CLI_LET(line, take(key));
     into = read_decimal(line.value).value_or(-1);
-    if (into >= least && into <= kPriceNumberMax) return {};
+    if (into >= least && into <= most) return {};
     return bad_prices(fmt::format("{}: {} is '{}', not a number {} 0 up to {}, written like 1250.5",
                                   line.source, key, line.value, least > 0 ? "above" : "from",
-                                  kPriceNumberMax));
+                                  most));
   }
 };
 
@@ -55,6 +57,9 @@ Answer<void> take_instance(PriceLines& lines, Prices& prices) {
   CLI_TRY(lines.take_number(key + ".memory_gib", type.memory_gib, 1 / kPriceNumberMax));
   CLI_TRY(
       lines.take_number(key + ".ebs_mb_per_second", type.ebs_mb_per_second, 1 / kPriceNumberMax));
+  if (lines.left.contains(key + ".ebs_iops"))
+    CLI_TRY(lines.take_number(key + ".ebs_iops", type.ebs_iops.emplace(), 1 / kPriceNumberMax,
+                              kInstanceIopsMax));
   return lines.take_number(key + ".network_gbit_per_second", type.network_gbit_per_second,
                            1 / kPriceNumberMax);
 }

@@ -14,6 +14,7 @@ struct InstanceType {
   double memory_gib = 0;
   double ebs_mb_per_second = 0;
   double network_gbit_per_second = 0;
+  std::optional<double> ebs_iops;  // without it, only the volume limits operations
 };
 
 /// deploy/aws/prices.properties describes each field.

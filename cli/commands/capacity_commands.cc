@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 
 #include "cli/capacity/measured_workload.h"
 #include "cli/capacity/plan_report.h"
@@ -14,6 +15,8 @@ namespace {
 
 constexpr double kIngressMax = 1e11;
 constexpr double kRetainedBytesMax = 1e18;
+/// Real records shrank more in a zstd stream: Avro 2.2 times, JSON and logs 5 to 8 times.
+constexpr double kDefaultReplicationCompression = 2;
 
 /// Returns the value of a flag, which must be positive, or 0 if the flag is not given.
 Answer<double> quantity_of(const Invocation& invocation, const std::string& flag,
@@ -68,6 +71,46 @@ Answer<Workload> base_workload(Context& context, std::vector<std::string>& notes
   return Workload{.bytes_per_second = rate, .retained_bytes = rate * 7 * 86'400};
 }
 
+Answer<double> compression_ratio_of(const Invocation& invocation, const std::string& flag,
+                                    double fallback = 1) {
+  if (!invocation.has(flag)) return fallback;
+  CLI_LET(ratio, quantity_of(invocation, flag, read_decimal, "3.5"));
+  if (ratio >= 1) return ratio;
+  return problem(
+      usage_problem(flag, flag + " is below 1", "write 4 where records shrink to a quarter"));
+}
+
+/// At most one of them is above 1.
+struct CompressionRatios {
+  double producers;
+  double topic;
+  double replication;
+};
+
+Answer<CompressionRatios> compression_ratios(const Invocation& invocation) {
+  CLI_LET(producers, compression_ratio_of(invocation, "--compression"));
+  CLI_LET(topic, compression_ratio_of(invocation, "--topic-compression"));
+  const bool may_be_compressed = producers > 1 || topic > 1 || invocation.has("--from-cluster");
+  CLI_LET(replication,
+          compression_ratio_of(invocation, "--replication-compression",
+                               may_be_compressed ? 1 : kDefaultReplicationCompression));
+  if (int{producers > 1} + int{topic > 1} + int{replication > 1} <= 1)
+    return CompressionRatios{producers, topic, replication};
+  return problem(usage_problem(
+      "--compression", "compressed batches do not shrink a second time",
+      "give only one of --compression, --topic-compression and --replication-compression"));
+}
+
+/// Returns nothing if the flag is not given.
+Answer<std::optional<std::int64_t>> size_at_least(const Invocation& invocation,
+                                                  const std::string& flag, std::int64_t least,
+                                                  std::string_view example) {
+  if (!invocation.has(flag)) return std::nullopt;
+  CLI_LET(bytes, quantity_of(invocation, flag, read_bytes, example));
+  if (std::llround(bytes) >= least) return std::llround(bytes);
+  return problem(usage_problem(flag, flag + " is below " + bytes_text(least), "check the unit"));
+}
+
 Answer<void> check_workload(const Workload& load) {
   if (load.peak_bytes_per_second < load.bytes_per_second)
     return problem(usage_problem("--peak", "--peak is below the mean rate"));
@@ -85,12 +128,10 @@ Answer<void> check_workload(const Workload& load) {
 Answer<Workload> planned_workload(Context& context, std::vector<std::string>& notes) {
   const auto& invocation = context.invocation();
   CLI_LET(peak, quantity_of(invocation, "--peak", read_bytes, "160MB/s"));
-  CLI_LET(ratio, quantity_of(invocation, "--compression", read_decimal, "3.5"));
+  CLI_LET(ratios, compression_ratios(invocation));
+  CLI_LET(batch_bytes, size_at_least(invocation, "--batch-size", 1, "16KiB"));
   CLI_LET(seconds, quantity_of(invocation, "--retention", read_seconds, "24h or 7d"));
   CLI_LET(bytes, quantity_of(invocation, "--retention-bytes", read_bytes, "2TB"));
-  if (ratio > 0 && ratio < 1)
-    return problem(usage_problem("--compression", "--compression is below 1",
-                                 "write 4 where records shrink to a quarter"));
   CLI_LET(load, base_workload(context, notes));
   load.peak_bytes_per_second = peak > 0 ? peak : load.bytes_per_second;
   if (seconds > 0) load.retained_bytes = load.bytes_per_second * seconds;
@@ -98,7 +139,11 @@ Answer<Workload> planned_workload(Context& context, std::vector<std::string>& no
   const double peak_seconds = std::min(load.retained_bytes / load.bytes_per_second, 3600.0);
   load.retained_bytes += (load.peak_bytes_per_second - load.bytes_per_second) * peak_seconds;
   for (double* amount : {&load.bytes_per_second, &load.peak_bytes_per_second, &load.retained_bytes})
-    *amount /= std::max(ratio, 1.0);
+    *amount /= ratios.producers * ratios.topic;
+  if (batch_bytes) load.batch_bytes = static_cast<double>(*batch_bytes);
+  load.batch_bytes /= ratios.topic;
+  load.topic_compression = ratios.topic;
+  load.replication_compression = ratios.replication;
   if (bytes > 0) load.retained_bytes = seconds > 0 ? std::min(bytes, load.retained_bytes) : bytes;
   if (const auto groups = invocation.integer("--consumer-groups"))
     load.consumer_groups = static_cast<double>(*groups);
@@ -106,7 +151,7 @@ Answer<Workload> planned_workload(Context& context, std::vector<std::string>& no
   load.replication =
       static_cast<int>(invocation.integer("--replication-factor").value_or(load.replication));
   load.partitions = invocation.integer("--partitions").value_or(load.partitions);
-  load.follower_fetch = invocation.has("--follower-fetch");
+  load.follower_fetch = invocation.has("--follower-fetch") || invocation.has("--subnet-map");
   CLI_TRY(check_workload(load));
   return load;
 }
@@ -115,13 +160,16 @@ Answer<Outcome> show_plan(Context& context) {
   const auto& invocation = context.invocation();
   CLI_LET(prices, load_prices(invocation.text("--prices")));
   CLI_LET(rebuild_seconds, quantity_of(invocation, "--rebuild-within", read_seconds, "12h"));
+  CLI_LET(journal_bytes, size_at_least(invocation, "--journal-bytes", 1 << 20, "128MiB"));
   const PlanChoices choices{
       invocation.text("--instance"),
       invocation.integer("--nodes-per-az"),
       invocation.integer("--volume-gib"),
       invocation.integer("--volume-mibps"),
       1 - static_cast<double>(invocation.integer("--headroom").value_or(20)) / 100,
-      rebuild_seconds};
+      rebuild_seconds,
+      invocation.integer("--volume-iops"),
+      journal_bytes};
   if (choices.instance && !prices.instances.contains(*choices.instance)) {
     return problem(usage_problem(
         "--instance", fmt::format("the prices have no instance type '{}'", *choices.instance),
@@ -173,6 +221,18 @@ std::vector<Option> plan_options() {
        .value = "RATIO",
        .text = "compression ratio of the producers",
        .fallback = "1"},
+      {.names = "--topic-compression",
+       .value = "RATIO",
+       .text = "instead of --compression: ratio of the topics' compression.type",
+       .fallback = "1"},
+      {.names = "--replication-compression",
+       .value = "RATIO",
+       .text = "compression ratio of replication between zones",
+       .fallback = "2; 1 with other compression or --from-cluster"},
+      {.names = "--batch-size",
+       .value = "SIZE",
+       .text = "mean size of a batch as producers send it; up to 128KiB it is written twice",
+       .fallback = "16KiB"},
       {.names = "--retention",
        .value = "DURATION",
        .text = "how long records are kept",
@@ -186,10 +246,14 @@ std::vector<Option> plan_options() {
       {.names = "--follower-fetch",
        .text = "consumers set client.rack and read in their own zone",
        .kind = ValueKind::kFlag},
+      {.names = "--subnet-map",
+       .text = "millrace.client.racks redirects all consumers to their own zone",
+       .kind = ValueKind::kFlag},
       count_option("-r,--replication-factor", "replicas of each partition", "3", 1, 9),
       count_option("--partitions",
-                   "partitions of all topics; each replica needs up to one extra segment", "0", 0,
-                   1'000'000),
+                   "partitions of all topics; each replica needs up to one extra segment, and IOPS "
+                   "for checkpoints",
+                   "0", 0, 1'000'000),
       count_option("--headroom", "percent of each limit that stays unused at the peak", "20", 0,
                    90),
       {.names = "--rebuild-within",
@@ -203,6 +267,11 @@ std::vector<Option> plan_options() {
                    1, kNodesPerZoneMax),
       count_option("--volume-gib", "size of each volume", "as needed", 1, 1'000'000),
       count_option("--volume-mibps", "throughput of each volume", "as needed", 125, 100'000),
+      count_option("--volume-iops", "IOPS of each volume", "as needed", kIncludedIops, 1'000'000),
+      {.names = "--journal-bytes",
+       .value = "SIZE",
+       .text = "millrace.journal.bytes of the nodes",
+       .fallback = "as an AWS stack sets it"},
       {.names = "--prices",
        .value = "FILE",
        .text = "prices and instance types instead of those of millrace capacity prices"},

@@ -2,6 +2,7 @@
 
 #include <cmath>
 
+#include "cli/output/json.h"
 #include "tests/support/catch.h"
 #include "tests/unit/cli/support/run_cli.h"
 
@@ -11,7 +12,14 @@ namespace {
 constexpr Workload kDay{.bytes_per_second = 100e6,
                         .peak_bytes_per_second = 100e6,
                         .retained_bytes = 100e6 * 86'400,
-                        .consumer_groups = 3};
+                        .consumer_groups = 3,
+                        .batch_bytes = 1e6};
+
+Json plan_item(const std::string& flags) {
+  return Json::parse(test::run_cli(test::split_line("capacity plan -o json " + flags)).out)
+      .at("items")
+      .at(0);
+}
 
 }  // namespace
 
@@ -44,6 +52,67 @@ TEST_CASE("a plan fits up to 80 % of its tightest limit") {
   REQUIRE(plan_capacity(load, {}, prices).cost.consumers == 0);
 }
 
+TEST_CASE("small batches need disk bandwidth for the journal") {
+  const std::string load = "--ingress 60MB/s --retention 1d --partitions 1000 --nodes-per-az 1";
+  REQUIRE(plan_item(load)["instance_type"] == "m7g.2xlarge");
+  REQUIRE(plan_item(load)["volume_mibps"] == 165);  // 60 MB/s x 2.3 / 0.8
+  REQUIRE(plan_item(load + " --batch-size 1MB")["instance_type"] == "m7g.large");
+  REQUIRE(plan_item(load + " --batch-size 500KB --topic-compression 5")["write_amplification"] ==
+          2.3);
+}
+
+TEST_CASE("a plan buys IOPS for checkpoints, up to those of the instance") {
+  auto prices = load_prices({}).value();
+  const Workload load{.bytes_per_second = 50e6,
+                      .peak_bytes_per_second = 50e6,
+                      .retained_bytes = 1e12,
+                      .partitions = 4000};
+  const auto large_journal = plan_capacity(load, {"m7g.xlarge", 1}, prices);
+  REQUIRE((large_journal.fits() && large_journal.volume_iops == 3000));
+  REQUIRE(large_journal.needed_iops == 2003);  // 767 + 50 x (6 + 3.8 + 14.9)
+  // The copy bypasses the journal: 1 TB / (138 MiB/s - 50 MB/s x 2.3).
+  REQUIRE(std::lround(large_journal.rebuild_seconds.value() / 60) == 561);
+
+  PlanChoices choices{.instance = "m7g.xlarge", .nodes_per_az = 1, .journal_file_bytes = 128 << 20};
+  const auto plan = plan_capacity(load, choices, prices);
+  REQUIRE(plan.volume_iops == 8831);  // 767 + 50 x (6 + 3.8 + 119.2) / 0.8
+  REQUIRE(std::lround(plan.cost.volumes - large_journal.cost.volumes) == 87);  // 3 x 5831 x $0.005
+  REQUIRE((!plan.fits() && plan.binding().name == "iops"));  // the instance has 6,000
+  prices.instances.at("m7g.xlarge").ebs_iops.reset();
+  REQUIRE(plan_capacity(load, choices, prices).fits());
+  choices.volume_iops = 8800;
+  REQUIRE_FALSE(plan_capacity(load, choices, prices).fits());
+}
+
+TEST_CASE("each kind of compression lowers its own parts of the bill") {
+  struct Case {
+    std::string flags;
+    std::vector<int> dollars;  // volumes, replication, producers, consumers
+  };
+  // 131,400 GB a month cost $2,628 each time that they cross zones.
+  for (const auto& [flags, dollars] : {
+           Case{"--replication-compression 1", {9658, 5256, 1752, 5256}},
+           Case{"--compression 1", {9658, 2628, 1752, 5256}},
+           Case{"--replication-compression 7.1", {9658, 740, 1752, 5256}},
+           Case{"--replication-compression 7.1 --subnet-map", {9658, 740, 1752, 0}},
+           Case{"--topic-compression 4.8", {2012, 1095, 1752, 1095}},
+           Case{"--compression 4.8 --follower-fetch", {2012, 1095, 365, 0}},
+       }) {
+    CAPTURE(flags);
+    const Json cost =
+        plan_item("--ingress 50MB/s --consumer-groups 3 " + flags)["dollars_per_month"];
+    REQUIRE(
+        Json::array({cost["volumes"], cost["replication"], cost["producers"], cost["consumers"]})
+            .get<std::vector<int>>() == dollars);
+  }
+}
+
+TEST_CASE("leaders receive the uncompressed bytes of a compressing topic") {
+  const Json network_in = plan_item("--ingress 50MB/s --topic-compression 5")["limits"][2];
+  REQUIRE(network_in["formula"] == "117 x 3 / 7");       // 5 from the producer, 2 from leaders
+  REQUIRE(network_in["zone_down_mb_per_second"] == 39);  // 117 x 2 / (5 + 1)
+}
+
 TEST_CASE("capacity plan exits with 0, 1 when nothing fits, and 2 for a mistake") {
   const auto plan = [](const std::string& flags) {
     return test::run_cli(test::split_line("capacity plan " + flags));
@@ -51,14 +120,19 @@ TEST_CASE("capacity plan exits with 0, 1 when nothing fits, and 2 for a mistake"
   const auto fits = plan("--messages 25000/s --size 2KB --retention 3d --consumer-groups 2");
   REQUIRE(fits.exit_code == 0);
   test::require_golden("capacity_plan", fits.out);
-  REQUIRE(plan("--ingress 200MB/s --compression 4 --retention 3d --consumer-groups 2").out ==
-          fits.out);
+  REQUIRE(
+      plan("--ingress 200MB/s --compression 4 --retention 3d --consumer-groups 2").out ==
+      plan("--ingress 50MB/s --replication-compression 1 --retention 3d --consumer-groups 2").out);
   REQUIRE(plan("--ingress 1MiB/s --peak 3MiB/s --retention 1024s").out.find("3.0 GiB kept") !=
           std::string::npos);
   REQUIRE(plan("--ingress 50GB/s").exit_code == 1);
   for (const char* flags :
        {"--messages 5", "--ingress 5", "--ingress 101GB/s", "--ingress 2MB/s --peak 1MB/s",
-        "--ingress 1MB/s --instance x", "--ingress 1MB/s --prices /"})
+        "--ingress 1MB/s --instance x", "--ingress 1MB/s --prices /",
+        "--ingress 1MB/s --topic-compression 0.5",
+        "--ingress 1MB/s --compression 2 --replication-compression 2",
+        "--ingress 1MB/s --batch-size 0B", "--ingress 1MB/s --journal-bytes 1KiB",
+        "--ingress 1MB/s --volume-iops 2999"})
     REQUIRE(plan(flags).exit_code == 2);
 }
 

@@ -13,6 +13,20 @@ TEST_CASE("the name of an instance type tells its processor") {
     REQUIRE(processor_of(type) == "amd64");
 }
 
+TEST_CASE("a price file may leave out the IOPS of an instance type") {
+  const auto with = [](const std::string& line) {
+    return parse_prices(test::replaced(shipped_file("aws/prices.properties"),
+                                       "instance.m7g.large.ebs_iops=3600", line),
+                        "f");
+  };
+  REQUIRE_FALSE(with("").value().instances.at("m7g.large").ebs_iops.has_value());
+  REQUIRE(with("instance.m7g.large.ebs_iops=240000")
+              .value()
+              .instances.at("m7g.large")
+              .ebs_iops.value() == 240'000);
+  REQUIRE_FALSE(with("instance.m7g.large.ebs_iops=0").has_value());
+}
+
 TEST_CASE("prices are read as editors save them, and a mistake is named") {
   const auto text = shipped_file("aws/prices.properties");
   const auto saved =
