@@ -74,6 +74,7 @@ struct AppendOp {
   Offset end_offset;  // log end offset after this write
   LeaderEpoch epoch;  // of the last batch
   Durability durability;
+  bool is_write_awaited = true;  // see LogWritten::is_awaited
 };
 
 /// Saves the segment's index files and all its sums up to byte `size` in the background, synced,
@@ -196,6 +197,8 @@ std::string describe(const WriteOp& op);
 struct LogWritten {
   LogRef log;
   Offset end_offset;
+  /// If false, the log's owner need not be woken: it has nothing to do before LogDurable.
+  bool is_awaited = true;
 };
 
 /// Everything below `end_offset` survives a power cut, and the journal says so. No power cut brings

@@ -112,7 +112,15 @@ void LocalReplica::raise_high_watermark(Offset to) {
 
 void LocalReplica::flush_writes() const {
   if (!log) return;
-  for (auto& op : log->take_ops()) context.output.writes.push_back(std::move(op));
+  // A follower returns the credit for such an append together with its acknowledgement.
+  constexpr std::size_t kSmallAppendBytes = 128 << 10;
+  for (auto& op : log->take_ops()) {
+    if (auto* const append = std::get_if<storage::AppendOp>(&op)) {
+      append->is_write_awaited = is_leader() || append->bytes.size() > kSmallAppendBytes ||
+                                 append->durability == storage::Durability::kMemory;
+    }
+    context.output.writes.push_back(std::move(op));
+  }
 }
 
 }  // namespace millrace::broker

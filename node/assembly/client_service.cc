@@ -44,6 +44,11 @@ TopicPartitionId log_of(const storage::WriterEvent& event) {
       event);
 }
 
+bool is_awaited(const storage::WriterEvent& event) {
+  const auto* const written = std::get_if<storage::LogWritten>(&event);
+  return written == nullptr || written->is_awaited;
+}
+
 /// A line for each setting that is another one now, at the start for each that was ever altered.
 /// `of` says for whom.
 void log_altered(const SettingMap& before, const SettingMap& after, const char* of) {
@@ -342,9 +347,14 @@ void ClientService::deliver(std::vector<storage::WriterEvent> events) {
   }
   for (std::size_t i = 0; i < shards_.size(); ++i) {
     if (reports[i].events.empty()) continue;
+    const bool wakes = std::ranges::any_of(reports[i].events, is_awaited);
     std::vector<broker::ShardMessage> messages;
     messages.push_back({std::move(reports[i])});
-    shards_[i]->post(std::move(messages));
+    if (wakes) {
+      shards_[i]->post(std::move(messages));
+    } else {
+      shards_[i]->post_without_wakeup(std::move(messages));
+    }
   }
 }
 

@@ -1,7 +1,6 @@
 #include "node/kafka_listener/kafka_listener.h"
 
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 
 #include "broker/dispatch/api_table.h"
@@ -48,7 +47,7 @@ KafkaListener::KafkaListener(const Clock& clock, Options options, std::shared_pt
     auto part = std::make_unique<LoopPart>(
         *loop, clock, options.limits, ConnectionSet::Shared{pool_, memory(), quotas_}, *handler);
     part->connections.set_hooks(
-        {.later = [loop = loop](Task task) { boost::asio::post(loop->context(), std::move(task)); },
+        {.later = [loop = loop](Task task) { loop->at_end_of_turn(std::move(task)); },
          .paused = [this, raw = part.get()] { resume_soon(*raw); },
          .throttled = [raw = part.get()](MonotonicTime when) { end_throttles_at(*raw, when); }});
     parts_.push_back(std::move(part));

@@ -31,13 +31,32 @@ void Loop::run(Task prologue) {
 }
 
 void Loop::post(Task task) {
-  if (mailbox_.push(std::move(task))) boost::asio::post(*context_, [this] { drain(); });
+  if (mailbox_.push(std::move(task))) boost::asio::post(*context_, [this] { run_posted(); });
 }
 
-void Loop::drain() {
+void Loop::run_posted() {
+  will_end_turn_ = true;
   // A stop asked for by one of the tasks still lets the others of the burst run: they were posted
   // before, and whoever posted them cannot know.
   for (auto& task : mailbox_.take()) std::move(task)();
+  end_turn();
+}
+
+void Loop::at_end_of_turn(Task task) {
+  end_of_turn_.push_back(std::move(task));
+  if (!std::exchange(will_end_turn_, true)) boost::asio::post(*context_, [this] { end_turn(); });
+}
+
+void Loop::end_turn() {
+  // Enough for a request to reach its partition and for the response to leave. Without a limit,
+  // tasks that add tasks would starve the sockets.
+  constexpr int kPassesMax = 3;
+  will_end_turn_ = true;
+  for (int pass = 0; pass < kPassesMax; ++pass) {
+    for (auto& task : std::exchange(end_of_turn_, {})) std::move(task)();
+  }
+  will_end_turn_ = !end_of_turn_.empty();
+  if (will_end_turn_) boost::asio::post(*context_, [this] { end_turn(); });
 }
 
 void Loop::stop() {
@@ -46,6 +65,7 @@ void Loop::stop() {
   context_->stop();
   thread_.join();
   static_cast<void>(mailbox_.take());
+  end_of_turn_.clear();
 }
 
 bool Loop::is_current_thread() const {

@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "base/executor.h"
 #include "node/loops/mailbox.h"
@@ -27,6 +28,13 @@ class Loop final : public Executor {
   /// `prologue` runs on the new thread before anything else.
   void start(Task prologue = nullptr);
   void post(Task task) override;
+  /// Like post(), but the task waits for the next post() or run_posted(). Any thread.
+  void post_without_wakeup(Task task) { mailbox_.push_without_wakeup(std::move(task)); }
+  /// Runs the tasks that have been posted. Requires: in a handler of context(), not in a task.
+  void run_posted();
+  /// Runs `task` after the tasks or socket events that the loop is working through. After tasks it
+  /// saves the poll that Asio makes before each further handler. Requires: on the loop.
+  void at_end_of_turn(Task task);
   /// Ends the thread after the handler that is running, and joins it. Idempotent.
   void stop();
 
@@ -37,11 +45,13 @@ class Loop final : public Executor {
 
  private:
   void run(Task prologue);
-  void drain();
+  void end_turn();
 
   const std::string name_;
   std::unique_ptr<boost::asio::io_context> context_;
   Mailbox mailbox_;
+  std::vector<Task> end_of_turn_;
+  bool will_end_turn_ = false;
   std::thread thread_;
 };
 

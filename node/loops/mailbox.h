@@ -21,6 +21,12 @@ class Mailbox {
     return !std::exchange(wake_pending_, true);
   }
 
+  /// The task waits until the consumer takes tasks for another reason.
+  void push_without_wakeup(Task task) {
+    const MutexLock lock(mutex_);
+    tasks_.push_back(std::move(task));
+  }
+
   /// Everything pushed so far. `spent` is an emptied vector whose memory is used again.
   [[nodiscard]] std::vector<Task> take(std::vector<Task> spent = {}) {
     spent.clear();

@@ -1,5 +1,6 @@
 #include "node/peer/completions.h"
 
+#include <grpc/grpc.h>
 #include <grpcpp/completion_queue.h>
 
 #include <algorithm>
@@ -9,6 +10,17 @@
 #include "node/peer/constants.h"
 
 namespace millrace::node {
+namespace {
+
+thread_local bool polls_completions = false;
+thread_local bool is_completing_inline = false;
+
+void run_completion(void* tag, bool ok) {
+  const std::unique_ptr<Completion> completion(static_cast<Completion*>(tag));
+  std::move (*completion)(ok);
+}
+
+}  // namespace
 
 void* completion_tag(Completion completion) {
   return new Completion(std::move(completion));
@@ -40,10 +52,29 @@ void CompletionThreads::run() {
   stop_preempting_on_wakeup();
   void* tag = nullptr;
   bool ok = false;
-  while (queue_->Next(&tag, &ok)) {
-    const std::unique_ptr<Completion> completion(static_cast<Completion*>(tag));
-    std::move (*completion)(ok);
-  }
+  polls_completions = true;
+  while (queue_->Next(&tag, &ok)) run_completion(tag, ok);
+}
+
+bool is_completion_thread() {
+  return polls_completions;
+}
+
+InlineCompletion::InlineCompletion(grpc::CompletionQueue& queue) : queue_(queue.cq()) {}
+
+/// CompletionQueue::DoThenAsyncNext() would also poll the sockets if the operation has not ended.
+void InlineCompletion::run(absl::FunctionRef<void()> begin) const {
+  if (polls_completions || is_completing_inline) return begin();
+  grpc_completion_queue_thread_local_cache_init(queue_);
+  begin();
+  void* tag = nullptr;
+  int result = 0;
+  if (grpc_completion_queue_thread_local_cache_flush(queue_, &tag, &result) == 0) return;
+  bool ok = result != 0;
+  if (!static_cast<grpc::internal::CompletionQueueTag*>(tag)->FinalizeResult(&tag, &ok)) return;
+  is_completing_inline = true;
+  run_completion(tag, ok);
+  is_completing_inline = false;
 }
 
 void* PendingOperations::tag(Completion completion) {

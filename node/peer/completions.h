@@ -1,19 +1,22 @@
 #pragma once
 
 #include <absl/functional/any_invocable.h>
+#include <absl/functional/function_ref.h>
 
 #include <atomic>
 #include <memory>
 #include <thread>
 #include <vector>
 
+struct grpc_completion_queue;
 namespace grpc {
 class CompletionQueue;
 }
 
 namespace millrace::node {
 
-/// Runs on a thread of CompletionThreads when an operation of gRPC has ended. Must not wait.
+/// Runs on a thread of CompletionThreads, or in InlineCompletion::run(), when an operation of gRPC
+/// has ended. Must not wait.
 using Completion = absl::AnyInvocable<void(bool ok) &&>;
 
 /// The tag for one operation on the queue of CompletionThreads. It is freed when it has run.
@@ -42,6 +45,22 @@ class CompletionThreads {
 
   const std::unique_ptr<grpc::CompletionQueue> queue_;
   std::vector<std::thread> threads_;
+};
+
+/// Whether the caller is one of the CompletionThreads.
+[[nodiscard]] bool is_completion_thread();
+
+/// Runs the completion of an operation that ends at once, as most writes do, on the thread that
+/// began it. That saves waking one of the CompletionThreads. A value; it may outlive the queue.
+class InlineCompletion {
+ public:
+  explicit InlineCompletion(grpc::CompletionQueue& queue);
+  /// Calls `begin`, and then at most one completion. Operations that this completion begins are
+  /// left to the CompletionThreads. Requires: the caller holds no lock.
+  void run(absl::FunctionRef<void()> begin) const;
+
+ private:
+  grpc_completion_queue* queue_;
 };
 
 /// Counts the pending operations of one call, to detect when the last one has ended.

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/check.h"
+#include "node/peer/completions.h"
 
 namespace millrace::node {
 
@@ -146,8 +147,9 @@ void ReplicaStreams::write(ReplicaStreamId id, BytesChain frame, FrameSender sen
   CHECK(can_write(id));
   const auto& line = lines_.at(id);
   line->is_writing = true;
-  Task send = [stream = line->stream, frame = std::move(frame)]() mutable {
-    stream->write(std::move(frame));
+  Task send = [stream = line->stream, frame = std::move(frame),
+               completion = InlineCompletion(*context_.queue)]() mutable {
+    completion.run([&] { stream->write(std::move(frame)); });
   };
   if (sender == FrameSender::kLoop) return context_.loop.post(std::move(send));
   gate().after_task(std::move(send));

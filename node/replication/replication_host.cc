@@ -2,26 +2,15 @@
 
 #include <fmt/format.h>
 
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/post.hpp>
-
 #include "node/loops/threads.h"
+#include "node/peer/completions.h"
 
 namespace millrace::node {
 namespace {
 
-/// Up to this size a shard encrypts and sends its messages itself, which takes about as long as
+/// Up to this size a shard encrypts and sends a frame itself, which takes about as long as
 /// waking the replication thread. More would delay the shard's other partitions.
 constexpr std::size_t kSentByShardBytesMax = 64 << 10;
-
-std::size_t record_bytes(const std::vector<ReplicationHost::Addressed>& messages) {
-  std::size_t bytes = 0;
-  for (const auto& [to, message] : messages) {
-    if (const auto* data = std::get_if<broker::ReplicaData>(&message))
-      bytes += data->batches.size();
-  }
-  return bytes;
-}
 
 }  // namespace
 
@@ -49,7 +38,7 @@ void ReplicationHost::start(Peers& peers) {
       loop_,
       {.connected = [this](ReplicaStreamId id) { on_connected(id); },
        .frame = [this](ReplicaStreamId id, const SharedBytes& frame) { on_frame(id, frame); },
-       .written = [this](ReplicaStreamId id) { send_next(id, FrameSender::kCaller); },
+       .written = [this](ReplicaStreamId id) { send_next(id); },
        .lost = [this](ReplicaStreamId id) { on_lost(id); }},
       [memory = memory_](std::size_t bytes) { return memory->block(bytes); });
   streams_->gate().post([this, nodes = nodes_] { streams_->set_nodes(nodes); });
@@ -95,8 +84,8 @@ void ReplicationHost::on_connected(ReplicaStreamId id) {
 void ReplicationHost::post_shard_barrier(ReplicaStreamId id, std::uint64_t number) {
   for (const auto& shard : shards_) {
     shard.loop->post([this, id, number, loop = shard.loop] {
-      // Posted again to run after the end of the shard's turn, when the shard sends its messages.
-      boost::asio::post(loop->context(), [this, id, number] {
+      // The shard sends its messages at the end of its turn.
+      loop->at_end_of_turn([this, id, number] {
         streams_->gate().post([this, id, number] { on_shard_ready(id, number); });
       });
     });
@@ -173,14 +162,11 @@ void ReplicationHost::deliver(NodeId from, std::vector<broker::ReplicaMessage> m
 
 void ReplicationHost::send(std::vector<Addressed> messages) {
   if (!is_running_) return;
-  const auto sender =
-      record_bytes(messages) <= kSentByShardBytesMax ? FrameSender::kCaller : FrameSender::kLoop;
-  streams_->gate().dispatch([this, messages = std::move(messages), sender]() mutable {
-    queue(std::move(messages), sender);
-  });
+  streams_->gate().dispatch(
+      [this, messages = std::move(messages)]() mutable { queue(std::move(messages)); });
 }
 
-void ReplicationHost::queue(std::vector<Addressed> messages, FrameSender sender) {
+void ReplicationHost::queue(std::vector<Addressed> messages) {
   for (auto& [to, message] : messages) {
     const ReplicaStreamId id{to, is_for_leader(message)};
     const auto line = stream_states_.find(id);
@@ -193,10 +179,10 @@ void ReplicationHost::queue(std::vector<Addressed> messages, FrameSender sender)
                                          kWaitingBytesMax));
     }
   }
-  for (const auto& [id, line] : stream_states_) send_next(id, sender);
+  for (const auto& [id, line] : stream_states_) send_next(id);
 }
 
-void ReplicationHost::send_next(ReplicaStreamId id, FrameSender sender) {
+void ReplicationHost::send_next(ReplicaStreamId id) {
   auto& line = stream_states_.at(id);
   if (!line.is_open() || line.queue.empty() || !streams_->can_write(id)) return;
   const auto frame = line.queue.pop();
@@ -207,6 +193,9 @@ void ReplicationHost::send_next(ReplicaStreamId id, FrameSender sender) {
     counters.bytes_out[static_cast<std::size_t>(frame.data_class)] += bytes.size();
     bytes_for(id.node, counters.racks_out) += bytes.size();
   });
+  const auto sender = bytes.size() <= kSentByShardBytesMax || is_completion_thread()
+                          ? FrameSender::kCaller
+                          : FrameSender::kLoop;
   streams_->write(id, std::move(bytes), sender);
 }
 

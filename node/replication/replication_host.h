@@ -81,8 +81,8 @@ class ReplicationHost {
   void on_frame(ReplicaStreamId id, const SharedBytes& bytes);
   void notify_shards(ReplicaStreamId id, bool is_connected);
   void deliver(NodeId from, std::vector<broker::ReplicaMessage> messages);
-  void queue(std::vector<Addressed> messages, FrameSender sender);
-  void send_next(ReplicaStreamId id, FrameSender sender);
+  void queue(std::vector<Addressed> messages);
+  void send_next(ReplicaStreamId id);
   template <class Change>
   void count(Change change);
   std::uint64_t& bytes_for(NodeId node, broker::BytesByRack& bytes)

@@ -1,7 +1,6 @@
 #include "node/shard/shard_host.h"
 
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 
 #include "controller/metadata/command.h"
@@ -60,7 +59,9 @@ void ShardHost::tick_at(MonotonicTime when) {
   timer_->expiry = when;
   timer_->timer.expires_at(std::chrono::steady_clock::time_point(when.time_since_epoch()));
   timer_->timer.async_wait([this](const boost::system::error_code& error) {
-    if (!error) tick();
+    if (error) return;
+    loop_.run_posted();  // see post_without_wakeup()
+    tick();
   });
 }
 
@@ -77,6 +78,11 @@ void ShardHost::on_connection_closed(broker::ConnectionId connection) {
 
 void ShardHost::post(std::vector<broker::ShardMessage> messages) {
   loop_.post([this, messages = std::move(messages)]() mutable { receive(std::move(messages)); });
+}
+
+void ShardHost::post_without_wakeup(std::vector<broker::ShardMessage> messages) {
+  loop_.post_without_wakeup(
+      [this, messages = std::move(messages)]() mutable { receive(std::move(messages)); });
 }
 
 void ShardHost::receive(std::vector<broker::ShardMessage> messages) {
@@ -207,7 +213,7 @@ void ShardHost::return_memory() {
 
 void ShardHost::end_turn_later() {
   if (std::exchange(end_turn_scheduled_, true)) return;
-  boost::asio::post(loop_.context(), [this] { end_turn(); });
+  loop_.at_end_of_turn([this] { end_turn(); });
 }
 
 void ShardHost::end_turn() {

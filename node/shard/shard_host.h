@@ -54,6 +54,8 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   void start();
   /// Delivers messages to the shard, in order per caller. Any thread.
   void post(std::vector<broker::ShardMessage> messages);
+  /// The same for messages that may wait for the next message or tick.
+  void post_without_wakeup(std::vector<broker::ShardMessage> messages);
   /// Closes the shard's logs: see Shard::close. On the loop.
   void close();
 

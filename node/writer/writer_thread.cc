@@ -68,9 +68,9 @@ void WriterThread::add_to_inbox(absl::FunctionRef<void(Inbox&)> add) {
     const bool was_empty = inbox_.is_empty();
     add(inbox_);
     // A thread has been woken for the first entry, or looks at the inbox when its turn ends.
-    if (is_in_turn_ || !was_empty) return;
+    if (is_in_turn_ || !was_empty || sleeping_ == 0) return;
   }
-  wake_.notify_one();
+  wake_.post();
 }
 
 void WriterThread::run() {
@@ -85,15 +85,9 @@ void WriterThread::run() {
 /// Waits for tasks, for the time to end, or for a while. Nothing after the last turn.
 std::optional<WriterThread::Inbox> WriterThread::begin_turn() {
   const MutexLock lock(mutex_);
-  while (!has_ended_ && (is_in_turn_ || !has_work())) {
-    if (is_in_turn_) {
-      wake_.wait(mutex_);
-    } else if (const auto until = next_turn_at_; std::chrono::steady_clock::now() < until) {
-      wake_.wait_until(mutex_, until);
-    } else {
-      break;
-    }
-  }
+  while (!has_ended_ &&
+         (is_in_turn_ || (!has_work() && std::chrono::steady_clock::now() < next_turn_at_)))
+    sleep();
   if (has_ended_) return std::nullopt;
   is_in_turn_ = true;
   Inbox taken;
@@ -102,6 +96,16 @@ std::optional<WriterThread::Inbox> WriterThread::begin_turn() {
   std::swap(taken.ops, inbox_.ops);
   std::swap(taken.quiet_tasks, inbox_.quiet_tasks);
   return taken;
+}
+
+/// The thread that has the turn keeps the time of the next one.
+void WriterThread::sleep() {
+  const auto until = is_in_turn_ ? std::nullopt : std::optional(next_turn_at_);
+  ++sleeping_;
+  mutex_.unlock();
+  until ? wake_.wait_until(*until) : wake_.wait();
+  mutex_.lock();
+  --sleeping_;
 }
 
 bool WriterThread::has_work() const {
@@ -140,7 +144,7 @@ std::unique_ptr<storage::CommitRound> WriterThread::end_turn(bool is_last) {
   counters_ = writer_->counters();
   if (round) sync_meter_.begin_round(counters_.bytes_written, SystemClock().now());
   // Without a round this thread looks at the inbox next.
-  if (is_last || (round && has_work())) wake_.notify_one();
+  if (sleeping_ > 0 && (is_last || (round && has_work()))) wake_.post();
   return round;
 }
 
@@ -252,7 +256,7 @@ bool WriterThread::finish() {
       const MutexLock lock(mutex_);
       inbox_.finishing = true;
     }
-    wake_.notify_one();
+    wake_.post();
     for (auto& thread : threads_) thread.join();
   }
   return !writer_->fenced().has_value();

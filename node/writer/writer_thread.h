@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "node/loops/io_pool.h"
+#include "node/loops/semaphore.h"
 #include "node/writer/round_pacer.h"
 #include "node/writer/sync_meter.h"
 #include "storage/writer/directory_writer.h"
@@ -75,6 +76,7 @@ class WriterThread {
 
   void run();
   std::optional<Inbox> begin_turn();
+  void sleep() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   [[nodiscard]] bool has_work() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool take_turn(Inbox inbox);
   std::unique_ptr<storage::CommitRound> end_turn(bool is_last);
@@ -113,11 +115,12 @@ class WriterThread {
   std::chrono::steady_clock::time_point last_checkpoint_ = std::chrono::steady_clock::now();
   std::uint64_t checkpointed_bytes_ = 0;
 
+  Semaphore wake_;
   mutable Mutex mutex_;  // guards all below
-  CondVar wake_;
   Inbox inbox_ ABSL_GUARDED_BY(mutex_);
   bool is_in_turn_ ABSL_GUARDED_BY(mutex_) = false;
   bool has_ended_ ABSL_GUARDED_BY(mutex_) = false;
+  int sleeping_ ABSL_GUARDED_BY(mutex_) = 0;  // threads
   // These three as the last turn left them:
   bool awaits_disk_ ABSL_GUARDED_BY(mutex_) = false;  // a round or a checkpoint will add a task
   std::chrono::steady_clock::time_point next_turn_at_ ABSL_GUARDED_BY(mutex_);

@@ -126,9 +126,9 @@ void DirectoryWriter::execute(WriterLog& log, AppendOp& op) {
   log.written_end = op.end_offset;
   if (!events_.empty() && std::holds_alternative<LogWritten>(events_.back()) &&
       std::get<LogWritten>(events_.back()).log == op.log) {
-    std::get<LogWritten>(events_.back()).end_offset = op.end_offset;
+    events_.back() = LogWritten{op.log, op.end_offset};
   } else {
-    events_.push_back(LogWritten{op.log, op.end_offset});
+    events_.push_back(LogWritten{op.log, op.end_offset, op.is_write_awaited});
   }
   if (op.durability == Durability::kMemory) {
     log.has_memory_writes = true;

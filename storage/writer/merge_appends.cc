@@ -17,6 +17,7 @@ void merge_into(AppendOp& first, AppendOp next) {
   first.sums.insert(first.sums.end(), next.sums.begin(), next.sums.end());
   first.end_offset = next.end_offset;
   first.epoch = next.epoch;
+  first.is_write_awaited = true;  // a busy follower returns credit for what is written
 }
 
 }  // namespace
