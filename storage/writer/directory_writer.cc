@@ -240,7 +240,8 @@ void DirectoryWriter::change_files() {
 bool DirectoryWriter::wants_checkpoint() const {
   if (is_checkpoint_running_ || fenced_) return false;
   const bool low = journal_.fill() > kCheckpointFill && !journal_.other_is_free();
-  const bool much = counters_.bytes_written - bytes_checkpointed_ >= kCheckpointEveryBytes;
+  const bool much = counters_.bytes_written - bytes_checkpointed_ >=
+                    std::max(kCheckpointEveryBytes, journal_.bytes());
   return checkpoint_awaited_ || journal_full_ || file_changes_.lacks_space() || low || much ||
          deferred_.size() > kDeferredFilesMax;
 }

@@ -34,7 +34,8 @@ inline constexpr std::uint64_t kScarceFileSyncBytesMin = 16 << 10;
 /// sync of little waits behind that.
 inline constexpr std::uint64_t kWriteBackBytes = 1 << 20;
 /// A checkpoint is wanted after this many written bytes, however little of them is in the journal:
-/// until then the index files of what was written wait, and recovery would read it all.
+/// until then the index files of what was written wait, and recovery would read it all. A larger
+/// journal raises it to its own size.
 inline constexpr std::uint64_t kCheckpointEveryBytes = 256 << 20;
 
 /// A log as its directory's writer knows it from the start.

@@ -140,6 +140,8 @@ class Journal {
   /// After kIo the journal is unusable.
   Status append(const JournalRecord& record);
 
+  /// Of both files.
+  [[nodiscard]] std::uint64_t bytes() const { return files_.size() * half_bytes_; }
   /// Most that one record may take.
   [[nodiscard]] std::uint64_t record_bytes_max() const { return half_bytes_; }
   /// The file being filled: what a checkpoint notes when it begins.
