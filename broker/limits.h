@@ -75,6 +75,9 @@ inline constexpr std::size_t kDescribedGroupConfigsMax = 10'000;
 /// others.
 inline constexpr std::size_t kCompressedBytesOnLoopMax = 1 << 20;
 inline constexpr std::size_t kExpansionRatioOnLoopMax = 20;
+/// Within the same bytes per request, the event loop compresses batches up to this size with a fast
+/// codec. The I/O pool rewrites the others.
+inline constexpr std::size_t kRecompressedOnLoopBytesMax = 128 << 10;
 /// ACLs that one request may create, and filters by which it may delete them.
 inline constexpr std::size_t kAclCreationsMax = 10'000;
 inline constexpr std::size_t kAclFiltersMax = 1'000;

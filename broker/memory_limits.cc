@@ -41,6 +41,10 @@ std::uint64_t MemoryLimits::cold_read_bytes() const {
   return std::clamp(shard_bytes_ / 64, kBufferBytesMin, kColdReadBytesMax);
 }
 
+std::size_t MemoryLimits::recompressed_bytes() const {
+  return std::max(shard_bytes_ / 32, 2 * kBufferBytesMin);
+}
+
 /// Takes the leaders to have as many shards as this node.
 std::uint32_t MemoryLimits::replication_window(std::uint32_t bytes_max,
                                                std::size_t node_count) const {

@@ -23,6 +23,8 @@ class MemoryLimits {
   [[nodiscard]] std::uint64_t group_bytes() const { return group_bytes_; }
   [[nodiscard]] std::uint64_t unwritten_bytes() const;
   [[nodiscard]] std::uint64_t cold_read_bytes() const;
+  /// The most uncompressed bytes in a batch that is rewritten for compression.type.
+  [[nodiscard]] std::size_t recompressed_bytes() const;
   [[nodiscard]] std::uint32_t replication_window(std::uint32_t bytes_max,
                                                  std::size_t node_count) const;
   [[nodiscard]] std::uint64_t uncommitted_copy_bytes(std::uint64_t bytes_max) const;

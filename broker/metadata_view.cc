@@ -5,6 +5,7 @@
 #include "broker/reply_address.h"
 #include "controller/metadata/codec.h"
 #include "controller/metadata/effective_settings.h"
+#include "controller/metadata/version_feature.h"
 
 namespace millrace::broker {
 
@@ -40,7 +41,9 @@ void MetadataView::take_offline(const OfflineChanged& changed) {
 const TopicTraits& MetadataView::traits(const controller::Topic& topic) {
   const auto found = traits_.find(topic.id);
   if (found != traits_.end()) return found->second;
-  return traits_.emplace(topic.id, resolve_traits(effective_, topic)).first->second;
+  TopicTraits& traits = traits_[topic.id] = resolve_traits(effective_, topic);
+  if (image_->version_level() < controller::kCompressionVersion) traits.compression.reset();
+  return traits;
 }
 
 std::set<TopicPartitionId> MetadataView::changed_partitions() const {

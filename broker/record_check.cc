@@ -3,17 +3,50 @@
 #include "proto/kafka/records/validate_records.h"
 
 namespace millrace::broker {
+namespace {
 
-RecordsChecked check_records(const RecordCheckJob& job) {
+/// Returns the largest timestamp of the records.
+tl::expected<TimestampMs, kafka::ValidationFailure> read_unchecked_records(
+    const RecordCheckJob& job, std::shared_ptr<const BatchConditions>& conditions) {
   if (!job.reads_conditions)
-    return {kafka::validate_records_in_pieces(job.batch, job.received_at, job.options)};
+    return kafka::validate_records_in_pieces(job.batch, job.received_at, job.options);
   ConditionReader reader(job.acks);
   const kafka::RecordVisitor visitor = reader.visitor();
   auto max_timestamp = kafka::validate_records(job.batch, job.received_at, job.options, &visitor);
-  if (!max_timestamp) return {std::move(max_timestamp)};
-  auto conditions = reader.finish();
-  if (!conditions) return {tl::unexpected(std::move(conditions).error())};
-  return {*max_timestamp, *std::move(conditions)};
+  if (!max_timestamp) return max_timestamp;
+  auto read = reader.finish();
+  if (!read) return tl::unexpected(std::move(read).error());
+  conditions = *std::move(read);
+  return max_timestamp;
+}
+
+}  // namespace
+
+Status Recompression::apply(kafka::ValidatedBatch& batch, kafka::ValidateOptions options) const {
+  // An estimate for the compression context and the buffers.
+  constexpr std::size_t kWorkingBytesPerByte = 8;
+  MemoryCharge charge(memory, kWorkingBytesPerByte * batch.bytes.size());
+  options.decompressed_bytes_max = std::min(options.decompressed_bytes_max, records_bytes_max);
+  ASSIGN_OR_RETURN(auto bytes, kafka::recompress(batch, target, options));
+  if (!bytes) return {};
+  charge.resize(bytes->size());
+  const auto owner = std::make_shared<std::pair<std::vector<std::uint8_t>, MemoryCharge>>(
+      std::move(*bytes), std::move(charge));
+  batch = {kafka::read_batch_header(owner->first), SharedBytes(owner, owner->first)};
+  return {};
+}
+
+RecordsChecked check_records(const RecordCheckJob& job) {
+  RecordsChecked checked{job.batch};
+  if (std::exchange(checked.batch->has_unchecked_records, false)) {
+    auto max_timestamp = read_unchecked_records(job, checked.conditions);
+    if (!max_timestamp) return {tl::unexpected(std::move(max_timestamp).error())};
+    checked.batch->header.max_timestamp = *max_timestamp;
+  }
+  if (!job.recompression) return checked;
+  if (Status done = job.recompression->apply(*checked.batch, job.options); !done)
+    return {tl::unexpected(kafka::ValidationFailure{std::move(done).error(), {}})};
+  return checked;
 }
 
 }  // namespace millrace::broker

@@ -1,26 +1,38 @@
 #pragma once
 
+#include "base/memory_budget.h"
 #include "broker/conditions/batch_conditions.h"
+#include "proto/kafka/records/recompress.h"
 #include "proto/kafka/records/validate.h"
 
 namespace millrace::broker {
 
-/// A job for the I/O pool: validate the records of a compressed batch that is too large, once
-/// decompressed, to validate on the shard's event loop.
+/// How a produced batch gets its topic's compression.type.
+struct Recompression {
+  kafka::TargetCodec target;
+  std::size_t records_bytes_max = 0;       // a batch with more stays as it is
+  std::shared_ptr<MemoryBudget> memory{};  // for the work and its result; may be null
+
+  /// Replaces `batch`; see kafka::recompress(). Any thread.
+  Status apply(kafka::ValidatedBatch& batch, kafka::ValidateOptions options) const;
+};
+
+/// The work on a produced batch that would take too long on the shard's event loop, for the I/O
+/// pool: validate its records if they are unchecked, and then recompress it.
 struct RecordCheckJob {
   kafka::ValidatedBatch batch;
   TimestampMs received_at;
   kafka::ValidateOptions options;
   bool reads_conditions = false;
   std::int16_t acks = -1;
+  std::optional<Recompression> recompression{};
 };
 struct RecordsChecked {
-  tl::expected<TimestampMs, kafka::ValidationFailure> max_timestamp;
-  std::shared_ptr<const BatchConditions> conditions{};
+  tl::expected<kafka::ValidatedBatch, kafka::ValidationFailure> batch;
+  std::shared_ptr<const BatchConditions> conditions{};  // if the job has read them
 };
 
-/// Decompresses and validates the batch's records. Returns their largest timestamp, or why the
-/// batch is invalid. May be called on any thread, and may take a second.
+/// Returns the batch to append, or why it is invalid. Any thread; may take a second.
 RecordsChecked check_records(const RecordCheckJob& job);
 
 }  // namespace millrace::broker

@@ -80,7 +80,24 @@ TopicTraits resolve_traits(const Settings& settings, const controller::Topic& to
   validate.every_record =
       traits.checks_conditions || settings.topic_bool(configs, "millrace.validate.records");
   if (traits.checks_conditions) validate.decompressed_bytes_max = kafka::kConditionBatchBytesMax;
+  traits.compression = target_codec_of(settings, topic);
   return traits;
+}
+
+std::optional<kafka::TargetCodec> target_codec_of(const Settings& settings,
+                                                  const controller::Topic& topic) {
+  using enum kafka::Compression;
+  using kafka::TargetCodec;
+  const std::string type = settings.topic_value(topic.configs, "compression.type").text;
+  if (type == "producer" || is_internal_topic(topic.name)) return std::nullopt;
+  if (type == "uncompressed") return TargetCodec{kNone};
+  if (type == "snappy") return TargetCodec{kSnappy};
+  const auto level =
+      static_cast<int>(settings.topic_long(topic.configs, "compression." + type + ".level"));
+  if (type != "lz4") return TargetCodec{type == "gzip" ? kGzip : kZstd, level};
+  // Kafka's default level selects lz4's fast compressor.
+  constexpr int kKafkaDefaultLz4Level = 9;
+  return TargetCodec{kLz4, level == kKafkaDefaultLz4Level ? kafka::kDefaultLevel : level};
 }
 
 std::int64_t draw_jitter_ms(const TopicPartitionId& id, std::int64_t jitter_ms_max) {

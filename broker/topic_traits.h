@@ -5,6 +5,7 @@
 
 #include "base/ids.h"
 #include "base/settings/settings.h"
+#include "proto/kafka/records/recompress.h"
 #include "proto/kafka/records/validate.h"
 #include "storage/log/log_config.h"
 
@@ -19,11 +20,16 @@ struct TopicTraits {
   storage::LogConfig log;
   kafka::ValidateOptions validate;
   bool stamps_append_time = false;
-  bool checks_conditions = false;  // millrace.conditions
+  bool checks_conditions = false;                 // millrace.conditions
+  std::optional<kafka::TargetCodec> compression;  // not set: as the producer has sent it
 };
 
 /// By the topic's own settings, checked before, and the node's.
 TopicTraits resolve_traits(const Settings& settings, const controller::Topic& topic);
+
+/// Returns nothing for compression.type=producer and for internal topics.
+std::optional<kafka::TargetCodec> target_codec_of(const Settings& settings,
+                                                  const controller::Topic& topic);
 
 /// The part of segment.jitter.ms that this partition takes: the same on every start.
 std::int64_t draw_jitter_ms(const TopicPartitionId& id, std::int64_t jitter_ms_max);

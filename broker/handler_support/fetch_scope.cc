@@ -12,6 +12,7 @@ using kafka::KafkaError;
 
 constexpr std::int32_t kFinalEpoch = -1;   // no session, or the end of one
 constexpr std::int32_t kInitialEpoch = 0;  // a new session
+constexpr std::int16_t kFirstFetchWithZstd = 10;
 constexpr std::int16_t kFirstWithIds = 13;
 constexpr std::string_view kRackAware = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 
@@ -50,11 +51,12 @@ const controller::Topic* find_topic(HandlerContext& context, const Access& acces
   return topic;
 }
 
-FetchSlot make_slot(HandlerContext& context, const Access& access, bool by_id,
+FetchSlot make_slot(HandlerContext& context, const Access& access, std::int16_t version,
                     SessionPartition asked) {
   FetchSlot slot;
   slot.asked = std::move(asked);
-  const controller::Topic* const topic = find_topic(context, access, by_id, slot);
+  const controller::Topic* const topic =
+      find_topic(context, access, version >= kFirstWithIds, slot);
   if (topic == nullptr) return slot;
   const std::int32_t index = slot.asked.key.partition.value();
   if (index < 0 || static_cast<std::size_t>(index) >= topic->partitions.size()) {
@@ -63,6 +65,11 @@ FetchSlot make_slot(HandlerContext& context, const Access& access, bool by_id,
   }
   slot.topic_name = topic->name;
   slot.id = {topic->id, slot.asked.key.partition};
+  if (version < kFirstFetchWithZstd) {
+    const auto& target = context.metadata().traits(*topic).compression;
+    if (target && target->codec == kafka::Compression::kZstd)
+      slot.refusal = KafkaError::kUnsupportedCompressionType;
+  }
   return slot;
 }
 
@@ -156,7 +163,7 @@ FetchScope resolve_fetch_scope(HandlerContext& context, const Call& call,
   const Access access = context.access(call);
   scope.slots.reserve(partitions.size());
   for (SessionPartition& partition : partitions) {
-    scope.slots.push_back(make_slot(context, access, by_id, std::move(partition)));
+    scope.slots.push_back(make_slot(context, access, call.version, std::move(partition)));
   }
   return scope;
 }

@@ -255,6 +255,13 @@ class Gate {
     options.produce_version = call_.version;
     const bool fits_loop = packed_bytes_ + records.size() <= kCompressedBytesOnLoopMax;
     options.unpack_now_bytes_max = fits_loop ? records.size() * kExpansionRatioOnLoopMax : 0;
+    const bool changes_codec = traits.compression && records.size() >= kafka::kBatchHeaderBytes &&
+                               kafka::read_batch_header(records.view()).compression_id() !=
+                                   static_cast<std::uint8_t>(traits.compression->codec);
+    if (changes_codec) {
+      options.every_record = true;
+      options.unpack_now_bytes_max = 0;
+    }
     AppendRequest ask;
     auto batch = traits.checks_conditions
                      ? validate_with_conditions(records, options, ask.conditions)
@@ -280,13 +287,31 @@ class Gate {
     ask.stamp_append_time = traits.stamps_append_time;
     ask.deadline =
         context_.now().mono + std::chrono::milliseconds(std::max(0, request_.timeout_ms));
-    std::optional<RecordCheckJob> check;
-    if (ask.batch.has_unchecked_records)
-      check = {ask.batch, context_.now().wall, options, traits.checks_conditions, request_.acks};
-    return RecordCheckQueue::Append{std::move(ask), std::move(check)};
+    if (!changes_codec && !ask.batch.has_unchecked_records)
+      return RecordCheckQueue::Append{std::move(ask), std::nullopt};
+    RecordCheckJob job{ask.batch, context_.now().wall, options, traits.checks_conditions,
+                       request_.acks};
+    if (changes_codec)
+      job.recompression = {*traits.compression, context_.limits().recompressed_bytes(),
+                           context_.config().append_memory};
+    return run_or_defer(std::move(ask), std::move(job));
   }
 
  private:
+  /// Compresses a small batch at once, and leaves any other job to the I/O pool.
+  [[nodiscard]] OrRefusal<RecordCheckQueue::Append> run_or_defer(AppendRequest request,
+                                                                 RecordCheckJob job) {
+    const std::size_t bytes = request.batch.bytes.size();
+    if (request.batch.has_unchecked_records || !job.recompression ||
+        !job.recompression->target.is_fast() || bytes > kRecompressedOnLoopBytesMax ||
+        packed_bytes_ + bytes > kCompressedBytesOnLoopMax)
+      return RecordCheckQueue::Append{std::move(request), std::move(job)};
+    packed_bytes_ += bytes;
+    if (Status done = job.recompression->apply(request.batch, job.options); !done)
+      return refuse_batch(to_produce_error(done.error().code), std::move(done.error().message));
+    return RecordCheckQueue::Append{std::move(request), std::nullopt};
+  }
+
   /// Sets `conditions`, unless the records are left to the I/O pool.
   [[nodiscard]] tl::expected<kafka::ValidatedBatch, kafka::ValidationFailure>
   validate_with_conditions(const SharedBytes& records, const kafka::ValidateOptions& options,
@@ -323,7 +348,7 @@ class Gate {
   const Call& call_;
   const ProduceRequest& request_;
   const bool may_use_id_;
-  std::size_t packed_bytes_ = 0;  // of the batches so far that may have been unpacked
+  std::size_t packed_bytes_ = 0;  // of the batches so far that were compressed or decompressed
 };
 
 }  // namespace

@@ -20,13 +20,12 @@ RecordCheckQueue::Released RecordCheckQueue::on_checked(RecordsChecked checked) 
   std::deque<Append>& waiting = appends_.at(connection);
   Released released;
   AppendRequest& first = waiting.front().ask;
-  if (checked.max_timestamp) {
-    first.batch.header.max_timestamp = *checked.max_timestamp;
-    first.batch.has_unchecked_records = false;
-    first.conditions = std::move(checked.conditions);
+  if (checked.batch) {
+    if (first.batch.has_unchecked_records) first.conditions = std::move(checked.conditions);
+    first.batch = *std::move(checked.batch);
     waiting.front().check.reset();
   } else {
-    auto& [error, indexes] = checked.max_timestamp.error();
+    auto& [error, indexes] = checked.batch.error();
     released.refusal = {.token = first.reply_to.token,
                         .slot = first.slot,
                         .error = std::move(error),

@@ -10,11 +10,11 @@
 
 namespace millrace::broker {
 
-/// Queues the produced batches whose records have to be validated on the I/O pool before they are
-/// appended. Later batches from the same connection wait behind them, so that no batch overtakes
-/// another. One batch per shard is validated at a time, and connections take turns. Queued batches
-/// count towards millrace.inflight.bytes. The batches of a closed connection are still appended,
-/// since a producer with acks=0 does not wait. Owned by the HandlerContext.
+/// Queues the produced batches whose records have to be validated or recompressed on the I/O pool
+/// before they are appended. Later batches from the same connection wait behind them, so that no
+/// batch overtakes another. One batch per shard is validated at a time, and connections take turns.
+/// Queued batches count towards millrace.inflight.bytes. The batches of a closed connection are
+/// still appended, since a producer with acks=0 does not wait. Owned by the HandlerContext.
 class RecordCheckQueue {
  public:
   struct Append {

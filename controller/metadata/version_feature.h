@@ -10,5 +10,7 @@ inline constexpr std::string_view kVersionFeature = "millrace.version";
 
 /// From this millrace.version on a reassignment can have its own throttle.
 inline constexpr std::int16_t kReassignmentThrottleVersion = 5;
+/// From this version on compression.type has an effect, and replication is compressed.
+inline constexpr std::int16_t kCompressionVersion = 5;
 
 }  // namespace millrace::controller

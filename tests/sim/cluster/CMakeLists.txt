@@ -31,6 +31,8 @@ millrace_add_test(sim_zones TIMEOUT 1200 SECONDS 15 LABELS sim COMMAND sim_clust
 millrace_add_test(sim_zones_long TIMEOUT 1200 LABELS soak exhaustive COMMAND sim_cluster --zones --from 41 --seeds 700)
 millrace_add_test(sim_all TIMEOUT 1200 SECONDS 15 LABELS sim COMMAND sim_cluster --all --from 1 --seeds 15)
 millrace_add_test(sim_all_long TIMEOUT 3600 LABELS soak exhaustive COMMAND sim_cluster --all --from 16 --seeds 500 --every-kind)
+millrace_add_test(sim_compression TIMEOUT 1200 SECONDS 15 LABELS sim COMMAND sim_cluster --all --compression --from 1 --seeds 12)
+millrace_add_test(sim_compression_long TIMEOUT 3600 LABELS soak exhaustive COMMAND sim_cluster --all --compression --from 13 --seeds 300)
 millrace_add_test(sim_cluster_failed_once TIMEOUT 1200 LABELS sim quick
   COMMAND sim_cluster --list ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
 

@@ -54,6 +54,8 @@ ClusterPlan ClusterPlan::draw(Random& random) {
   plan.has_transactions = Random(random).fork().chance(1, 4);
   plan.has_mixed_group = plan.has_group && Random(random).fork().fork().chance(2, 3);
   plan.has_little_memory = Random(random).fork().fork().fork().fork().chance(1, 3);
+  constexpr std::array kCodecs{"gzip", "snappy", "lz4", "zstd"};
+  plan.compression_type = kCodecs[Random(random).below(kCodecs.size())];
   Random for_rot = Random(random).fork().fork().fork();
   if (!plan.is_orderly && for_rot.chance(1, 24)) plan.prepare_rot(for_rot.chance(1, 2));
   return plan;

@@ -81,6 +81,7 @@ struct ScenarioFlags {
   bool share = false;
   bool conditions = false;
   bool zones = false;
+  bool compression = false;
   bool all = false;  // the first three, with both consumer groups and transactions in every seed
 
   friend bool operator==(const ScenarioFlags&, const ScenarioFlags&) = default;
@@ -94,8 +95,9 @@ struct ClusterPlan {
   std::int32_t partitions = 1;
   std::int32_t min_isr = 2;
   std::int32_t segment_bytes = 0;
-  bool has_retention = false;      // by size
-  bool has_little_memory = false;  // active segments keep only the tail of their index
+  bool has_retention = false;                 // by size
+  const char* compression_type = "producer";  // of all topics, with ScenarioFlags::compression
+  bool has_little_memory = false;             // active segments keep only the tail of their index
   bool is_compacted = false;
   Duration trouble_time{};
   Duration trouble_interval{};

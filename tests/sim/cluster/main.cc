@@ -39,6 +39,7 @@ constexpr auto kScenarioOptions = std::to_array<ScenarioOption>({
     {"--conditions", &ScenarioFlags::conditions, "also run conditional writers"},
     {"--all", &ScenarioFlags::all, "these three, with groups and transactions in every seed"},
     {"--zones", &ScenarioFlags::zones, "six brokers in three zones, with cuts and spikes"},
+    {"--compression", &ScenarioFlags::compression, "all topics have a compression.type"},
 });
 
 std::string replay_command(std::uint64_t seed) {

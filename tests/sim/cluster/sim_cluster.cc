@@ -38,6 +38,7 @@ Settings broker_settings(const ClusterPlan& plan) {
         std::pair("group.min.session.timeout.ms", "1000")})
     CHECK(settings.set(name, value));
   CHECK(settings.set("group.consumer.session.timeout.ms", std::to_string(MixedMember::kSessionMs)));
+  if (plan.scenarios.compression) CHECK(settings.set("compression.type", plan.compression_type));
   if (plan.has_little_memory) {
     CHECK(settings.set("millrace.index.cache.bytes", "0") &&
           settings.set("log.index.interval.bytes", "100"));

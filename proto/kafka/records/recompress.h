@@ -1,0 +1,30 @@
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "proto/kafka/records/validate.h"
+
+namespace millrace::kafka {
+
+/// A topic's compression.type, with its level as compress() takes it.
+struct TargetCodec {
+  Compression codec = Compression::kNone;
+  int level = kDefaultLevel;
+
+  /// Whether it compresses several hundred MB a second.
+  [[nodiscard]] bool is_fast() const;
+};
+
+/// Returns the batch with the same records and header fields in the target's codec; the result has
+/// been decompressed again and compared. Returns nothing if the batch has to stay as it is: its
+/// records exceed `options.decompressed_bytes_max`, or it is uncompressed and would grow beyond
+/// `options.max_batch_bytes`.
+///
+/// Requires: the batch's records are validated. Errors: kMessageTooLarge if a compressed batch
+/// grows beyond that limit.
+Result<std::optional<std::vector<std::uint8_t>>> recompress(const ValidatedBatch& batch,
+                                                            TargetCodec target,
+                                                            const ValidateOptions& options);
+
+}  // namespace millrace::kafka
