@@ -78,6 +78,12 @@ inline constexpr std::size_t kExpansionRatioOnLoopMax = 20;
 /// Within the same bytes per request, the event loop compresses batches up to this size with a fast
 /// codec. The I/O pool rewrites the others.
 inline constexpr std::size_t kRecompressedOnLoopBytesMax = 128 << 10;
+
+/// For this long after a consumer's fetch, a follower gets each new high watermark at once.
+inline constexpr std::chrono::seconds kFollowerConsumerTime{60};
+/// Where consumers read only from leaders, a new high watermark waits one to two times this long
+/// for records that take it to the followers.
+inline constexpr std::chrono::milliseconds kHighWatermarkDelay{200};
 /// ACLs that one request may create, and filters by which it may delete them.
 inline constexpr std::size_t kAclCreationsMax = 10'000;
 inline constexpr std::size_t kAclFiltersMax = 1'000;

@@ -27,7 +27,10 @@ bool MetadataView::take(controller::ImagePtr image) {
   previous_ = image_ ? std::move(image_) : controller::MetadataImage::empty();
   image_ = std::move(image);
   topic_changes_ = image_->topics_changed_since(*previous_);
-  if (concerns_all_partitions_) traits_.clear();
+  if (concerns_all_partitions_) {
+    traits_.clear();
+    racks_ = Racks::from(*image_, effective_, self_);
+  }
   for (const auto& [before, after] : topic_changes_) {
     if (before != nullptr) traits_.erase(before->id);
   }

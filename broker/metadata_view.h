@@ -12,6 +12,7 @@
 #include "base/settings/settings.h"
 #include "broker/lease.h"
 #include "broker/partition/hosted_partition.h"
+#include "broker/racks.h"
 #include "broker/shard_events.h"
 #include "broker/topic_traits.h"
 #include "controller/metadata/image.h"
@@ -40,6 +41,7 @@ class MetadataView {
   [[nodiscard]] const controller::ImagePtr& shared_image() const { return image_; }
   /// The node's settings with the cluster's dynamic ones.
   [[nodiscard]] const Settings& settings() const { return effective_; }
+  [[nodiscard]] const Racks& racks() const { return racks_; }
   /// The topics that the last take() created, changed or deleted.
   [[nodiscard]] const std::vector<controller::TopicChange>& topic_changes() const {
     return topic_changes_;
@@ -96,6 +98,7 @@ class MetadataView {
   const NodeId self_;
   const Settings& node_settings_;
   Settings effective_;
+  Racks racks_;
   controller::ImagePtr image_;
   controller::ImagePtr previous_;  // which topic_changes_ points into
   std::vector<controller::TopicChange> topic_changes_;

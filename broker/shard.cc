@@ -273,6 +273,8 @@ class Shard::Impl {
       take_settings(context_.metadata.settings());
     host_.set_supports_scrub_requests(context_.metadata.image().version_level() >=
                                       controller::kDiskFaultsVersion);
+    const Racks& racks = context_.metadata.racks();
+    host_.set_redirects_consumers(racks.has_selector || racks.redirects_known_clients);
     const HostedPartitions hosted = context_.metadata.hosted_by(
         context_.index, context_.config.shard_count, published.made_end, published.opened);
     // First, so that a replica that has just left the ISR is not sent its backlog at full speed.

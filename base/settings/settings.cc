@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/nearest.h"
 #include "base/settings/setting_unit.h"
+#include "base/settings/subnet_racks.h"
 #include "base/settings/throttled_replicas.h"
 #include "base/utf8.h"
 
@@ -163,6 +164,7 @@ Result<std::string> check_setting(const SettingSpec& spec, std::string_view valu
     case SettingType::kDouble:
       return check_number(spec, value);
     case SettingType::kList:
+      if (spec.name == kClientRacksSetting) RETURN_IF_ERROR(parse_subnet_racks(split(value, ',')));
       return check_choices(spec, split(value, ','));
     case SettingType::kString:
       if (value == spec.fallback) break;

@@ -222,6 +222,7 @@ constexpr SettingSpec kSettings[] = {
   {"connection.failed.authentication.delay.ms", kInt, "100", kNode, kWorks, "Delay before the response to a failed authentication.", kFromZero},
   // Ours
   {"millrace.durability", kString, "fsync", kCluster, kWorks, "What an acknowledgement means: fsync, the records survive a power cut; memory, as Kafka does, they may not.", kAny, "fsync|memory", "memory"},
+  {"millrace.client.racks", kList, "", kCluster, kWorks, "The racks of clients without client.rack: SUBNET=RACK,... From millrace.version 5 on, consumers that are known to recover from a lost follower read from the in-sync replica in their rack."},
   {"millrace.validate.records", kBool, "false", kCluster, kWorks, "Whether the records of compressed batches are checked, too; those of others always are."},
   {"millrace.http.listener", kString, "127.0.0.1:9644", kNode, kWorks, "HOST:PORT of the console, /metrics and health; empty: none."},
   {"millrace.http.tls.enable", kBool, "false", kNode, kWorks, "Whether that port also speaks TLS, with the ssl.* settings; those that begin with listener.name.http. go first."},

@@ -1,7 +1,6 @@
 #include "broker/handler_support/fetch_scope.h"
 
 #include "broker/requests/error_map.h"
-#include "controller/metadata/broker_flags.h"
 
 namespace millrace::broker {
 
@@ -14,7 +13,6 @@ constexpr std::int32_t kFinalEpoch = -1;   // no session, or the end of one
 constexpr std::int32_t kInitialEpoch = 0;  // a new session
 constexpr std::int16_t kFirstFetchWithZstd = 10;
 constexpr std::int16_t kFirstWithIds = 13;
-constexpr std::string_view kRackAware = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 
 std::vector<SessionPartition> named(const FetchRequest& request) {
   std::vector<SessionPartition> partitions;
@@ -106,41 +104,7 @@ FetchSession* continue_session(HandlerContext& context, const Call& call,
   return session;
 }
 
-/// Returns the preferred read replica for a consumer in `rack`: an in-sync replica in that rack
-/// with an endpoint for the consumer's listener. Returns kNoNode if there is no such replica, or if
-/// the leader itself is in the rack.
-NodeId replica_in_rack(const MetadataView& metadata, const Call& call, const std::string& rack,
-                       const controller::Partition& state) {
-  const auto is_there = [&](NodeId id) {
-    const auto* broker = metadata.image().broker(id);
-    return broker != nullptr && broker->rack == rack;
-  };
-  if (is_there(state.leader)) return kNoNode;
-  for (const NodeId id : state.isr) {
-    if (is_there(id) && metadata.endpoint(id, call.context.listener) != nullptr) return id;
-  }
-  return kNoNode;
-}
-
 }  // namespace
-
-void choose_replicas(HandlerContext& context, const Call& call, const std::string& rack,
-                     FetchScope& scope) {
-  if (rack.empty()) return;
-  const MetadataView& metadata = context.metadata();
-  const bool names_nearer = metadata.settings().text("replica.selector.class") == kRackAware;
-  const NodeId self = context.config().node_id;
-  for (FetchSlot& slot : scope.slots) {
-    const auto* state = metadata.image().partition(slot.id);
-    if (slot.refusal != KafkaError::kNone || state == nullptr) continue;
-    if (state->leader == self) {
-      if (names_nearer) slot.nearer = replica_in_rack(metadata, call, rack, *state);
-      if (controller::is_demoted(metadata.image(), slot.nearer)) slot.nearer = kNoNode;
-    } else if (!controller::contains(state->isr, self) || metadata.lease().doubts(state->leader)) {
-      slot.refusal = KafkaError::kNotLeaderOrFollower;
-    }
-  }
-}
 
 FetchScope resolve_fetch_scope(HandlerContext& context, const Call& call,
                                const FetchRequest& request) {

@@ -26,14 +26,6 @@ struct FetchScope {
   std::vector<FetchSlot> slots;
 };
 
-/// Applies fetch from follower (KIP-392) for a consumer in `rack`. If replica.selector.class is
-/// RackAwareReplicaSelector, the leader sets each slot's `nearer` to an in-sync replica in that
-/// rack. A follower outside the ISR rejects the partition with NOT_LEADER_OR_FOLLOWER, so that the
-/// client returns to the leader. The selector is off by default, because librdkafka keeps fetching
-/// from a dead replica for minutes.
-void choose_replicas(HandlerContext& context, const Call& call, const std::string& rack,
-                     FetchScope& scope);
-
 /// Opens, continues or closes the request's fetch session. Returns the partitions to read, each
 /// with an error if it does not exist or the client may not read it.
 FetchScope resolve_fetch_scope(HandlerContext& context, const Call& call,

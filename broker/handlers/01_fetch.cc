@@ -8,6 +8,7 @@
 #include "broker/handler_support/fetch_quota.h"
 #include "broker/handler_support/fetch_scope.h"
 #include "broker/handler_support/leader_hints.h"
+#include "broker/handler_support/read_replicas.h"
 #include "broker/limits.h"
 #include "broker/requests/error_map.h"
 
@@ -55,7 +56,7 @@ class DelayedFetchResponse final : public PendingRequest {
 class PendingFetch final : public PendingRequest {
  public:
   PendingFetch(Call call, Token token, const FetchRequest& request, FetchScope scope,
-               std::size_t bytes_max, MonotonicTime deadline)
+               ConsumerLocation consumer, std::size_t bytes_max, MonotonicTime deadline)
       : PendingRequest(std::move(call)),
         token_(token),
         deadline_(deadline),
@@ -68,7 +69,7 @@ class PendingFetch final : public PendingRequest {
         is_above_quota_(bytes_max == 0),
         has_small_client_limit_(std::cmp_less_equal(request.max_bytes, kFetchResponseBytes)),
         read_committed_(request.isolation_level == kReadCommitted),
-        rack_(request.rack_id) {}
+        consumer_(std::move(consumer)) {}
 
   /// Begins to read. True when there is nobody to ask.
   bool read(HandlerContext& context) {
@@ -101,7 +102,8 @@ class PendingFetch final : public PendingRequest {
       ask.first_batch_bytes_max =
           shard == *first_owner && !is_above_quota_ ? SIZE_MAX : bytes_max_ / owners_;
       ask.read_committed = read_committed_;
-      ask.from_follower = !rack_.empty();
+      ask.from_follower = consumer_.may_read_follower();
+      ask.leaves_range_errors_to_leader = !consumer_.has_client_rack;
       ask.hides_empty_batches = true;
       ask.memory = withheld_ ? FetchMemory::kAwaited : FetchMemory::kIfFree;
       context.send_to_shard(shard, std::move(ask));
@@ -273,7 +275,7 @@ class PendingFetch final : public PendingRequest {
   const bool is_above_quota_;  // the response has offsets and errors, but no records
   const bool has_small_client_limit_;
   const bool read_committed_;
-  const std::string rack_;  // of the client; empty: it does not say
+  const ConsumerLocation consumer_;
   State state_ = State::kReading;
   std::size_t owners_ = 0;
   std::size_t outstanding_ = 0;
@@ -320,11 +322,11 @@ void PendingFetch::count(HandlerContext& context, const FetchSlot& slot,
   if (data.error_code == KafkaError::kOffsetOutOfRange) ++counters.fetches_out_of_range;
   counters.bytes_out += data.records->size();
   const auto* self = context.metadata().image().broker(context.config().node_id);
-  const bool is_known = !rack_.empty() && self != nullptr && !self->rack.empty();
+  const bool is_known = !consumer_.rack.empty() && self != nullptr && !self->rack.empty();
   auto& by_rack = context.counters().fetched_bytes;
-  (!is_known             ? by_rack.unknown
-   : self->rack == rack_ ? by_rack.same
-                         : by_rack.other) += data.records->size();
+  (!is_known                      ? by_rack.unknown
+   : self->rack == consumer_.rack ? by_rack.same
+                                  : by_rack.other) += data.records->size();
 }
 
 void PendingFetch::reply(HandlerContext& context, bool is_early) {
@@ -377,6 +379,7 @@ void refuse_all(FetchScope& scope, KafkaError error) {
 
 void serve_fetch(HandlerContext& context, FetchCall fetch) {
   auto& [call, request, deadline, bytes_max] = fetch;
+  ConsumerLocation consumer = locate_consumer(context, call, request.rack_id);
   FetchScope scope;
   if (is_follower(request)) {
     request.session_id = 0;
@@ -385,11 +388,11 @@ void serve_fetch(HandlerContext& context, FetchCall fetch) {
     refuse_all(scope, KafkaError::kClusterAuthorizationFailed);
   } else {
     scope = resolve_fetch_scope(context, call, request);
-    choose_replicas(context, call, request.rack_id, scope);
+    choose_replicas(context.metadata(), call, consumer, scope);
   }
   const Token token = context.pending().next_token();
   auto fetching = std::make_unique<PendingFetch>(std::move(call), token, request, std::move(scope),
-                                                 bytes_max, deadline);
+                                                 std::move(consumer), bytes_max, deadline);
   if (fetching->read(context)) {
     fetching->reply(context);
     return;

@@ -85,6 +85,10 @@ void start_api_versions(HandlerContext& context, Call call, kafka::ApiVersionsRe
 
 void reply_to_unsupported_api_versions(HandlerContext& context, const Call& call) {
   kafka::ApiVersionsResponse response = list_apis(context.apis(), "");
+  // As in Kafka. Given all APIs, franz-go does not repeat the request, and its name stays unknown.
+  std::erase_if(response.api_keys, [](const auto& row) {
+    return row.api_key != static_cast<std::int16_t>(kafka::ApiKey::kApiVersions);
+  });
   response.error_code = kafka::KafkaError::kUnsupportedVersion;
   context.reply_in_version(call, 0, response);
 }

@@ -318,7 +318,8 @@ void FollowerRole::send_acks(bool has_progress) {
     if (leader_.is_connected) {
       context_.send_to_node(leader_.node,
                             ReplicaAck{replica_.id, leader_.epoch, history_.session, reported_end_,
-                                       data_class, bytes, reported_log_start_, is_slow_});
+                                       data_class, bytes, reported_log_start_, is_slow_,
+                                       context_.now.mono < replica_.has_consumers_until});
     }
     bytes = 0;
     has_progress = false;

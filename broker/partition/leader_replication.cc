@@ -115,16 +115,19 @@ bool LeaderReplication::send_records(NodeId follower, const storage::ReadResult&
   return true;
 }
 
-bool LeaderReplication::take_offsets_changed() {
-  if (!replica_.log || replica_.leadership.replicas.size() < 2) return false;
-  const std::pair offsets(replica_.log->log_start(), replica_.high_watermark);
-  return std::exchange(last_offsets_, offsets) != offsets;
+LeaderReplication::OffsetChange LeaderReplication::take_offset_change() {
+  if (!replica_.log || replica_.leadership.replicas.size() < 2) return OffsetChange::kNone;
+  const auto before =
+      std::exchange(last_offsets_, {replica_.log->log_start(), replica_.high_watermark});
+  if (before.first != last_offsets_.first) return OffsetChange::kLogStartOrFollowers;
+  return before == last_offsets_ ? OffsetChange::kNone : OffsetChange::kOnlyHighWatermark;
 }
 
-void LeaderReplication::send_offsets() {
+void LeaderReplication::send_offsets(Recipients recipients) {
   if (!replica_.has_usable_log()) return;
   const Offset log_start = replica_.log->log_start();
   for (auto& [follower, progress] : followers_.sessions()) {
+    if (recipients == Recipients::kWithConsumers && !progress.has_consumers()) continue;
     if (!progress.needs_offsets(replica_.high_watermark, log_start)) continue;
     replica_.context.send_to_node(follower, empty_data_for(follower, progress));
     progress.on_sent(progress.next(), replica_.high_watermark, log_start);

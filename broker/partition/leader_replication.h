@@ -30,11 +30,13 @@ class LeaderReplication {
   /// Sends the batches in `read` to the follower. Returns false if the follower has to reset its
   /// log first. Requires: `read` is the result of a plan from plan_send() that is not outdated.
   bool send_records(NodeId follower, const storage::ReadResult& read);
-  /// Whether the high watermark or the log start offset has changed since the last call.
-  bool take_offsets_changed();
+  enum class OffsetChange : std::uint8_t { kNone, kOnlyHighWatermark, kLogStartOrFollowers };
+  /// Returns what has changed since the last call.
+  OffsetChange take_offset_change();
+  enum class Recipients : std::uint8_t { kAll, kWithConsumers };
   /// Sends the high watermark and the log start offset, in a message without records, to each
   /// attached follower that has not been sent the current values.
-  void send_offsets();
+  void send_offsets(Recipients recipients = Recipients::kAll);
 
   /// Returns the ISR change to request from the controller now, if any.
   std::optional<controller::IsrChange> propose_isr(bool has_corruption);
@@ -49,8 +51,7 @@ class LeaderReplication {
 
   LocalReplica& replica_;
   Followers followers_;
-  std::pair<Offset, Offset>
-      last_offsets_;  // log start and high watermark at take_offsets_changed()
+  std::pair<Offset, Offset> last_offsets_;  // log start and high watermark at take_offset_change()
 };
 
 }  // namespace millrace::broker

@@ -73,6 +73,7 @@ struct LocalReplica {
   BatchSizes unwritten{};                   // the appends of clients that are not written yet
   PartitionChanges changes{};
   bool has_followed = false;  // another node has led the partition since this replica was opened
+  MonotonicTime has_consumers_until{};  // see ReplicaAck::has_consumers
 
   [[nodiscard]] bool is_leader() const { return leadership.leader == context.node; }
   [[nodiscard]] bool is_in_isr() const { return contains(leadership.isr, context.node); }

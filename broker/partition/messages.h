@@ -83,6 +83,9 @@ struct ShardFetchRequest {
   /// For consumers: batches without records are skipped, and the read continues after them.
   bool hides_empty_batches = false;
   FetchMemory memory = FetchMemory::kUncounted;
+  /// A follower responds with kNotLeaderOrFollower instead of kOffsetOutOfRange. It may have left
+  /// the ISR without knowing, and a consumer must not reset its position because of that.
+  bool leaves_range_errors_to_leader = false;
 };
 /// Says that nobody waits for the response to a ShardFetchRequest any more. It may still be sent.
 struct ShardFetchCancel {

@@ -51,6 +51,7 @@ struct PartitionContext {
   bool is_stepping_down = false;         // see kStepDownTime
   bool supports_scrub_requests = false;  // the cluster's format version allows ScrubRequest
 
+  bool redirects_consumers = false;  // to followers in their racks
   ShardConditions conditions{};
 
   // PartitionHost::finish_event() processes and clears the next three lists.

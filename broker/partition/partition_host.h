@@ -77,6 +77,7 @@ class PartitionHost {
 
   void set_lease(LeaseState lease);
   void set_disk_slow(bool is_slow, bool is_stepping_down);
+  void set_redirects_consumers(bool redirects) { context_.redirects_consumers = redirects; }
   void set_supports_scrub_requests(bool is_supported) {
     context_.supports_scrub_requests = is_supported;
   }

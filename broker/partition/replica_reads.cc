@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "broker/limits.h"
 #include "broker/planted.h"
 
 namespace millrace::broker {
@@ -40,6 +41,8 @@ PlannedRead plan_fetch(LocalReplica& replica, const PartitionFetch& part,
     read.part.error = allowed.error();
     return read;
   }
+  if (owner_of_token(request.reply_to.token) == TokenOwner::kClientRequests && !replica.is_leader())
+    replica.has_consumers_until = replica.context.now.mono + kFollowerConsumerTime;
   storage::Log& log = *replica.log;
   // Clients must never see the high watermark fall, so a new leader omits it until it is current.
   if (replica.is_high_watermark_current()) {
@@ -65,6 +68,9 @@ PlannedRead plan_fetch(LocalReplica& replica, const PartitionFetch& part,
   auto plan = log.plan_read(offset, limit, max_bytes);
   if (!plan) {
     read.part.error = std::move(plan).error();
+    if (read.part.error->code == ErrorCode::kOffsetOutOfRange && !replica.is_leader() &&
+        request.leaves_range_errors_to_leader)
+      read.part.error->code = ErrorCode::kNotLeaderOrFollower;
     return read;
   }
   read.part.diverging = find_divergence(log, part);

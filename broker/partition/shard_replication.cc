@@ -1,6 +1,7 @@
 #include "broker/partition/shard_replication.h"
 
 #include "broker/limits.h"
+#include "broker/topic_traits.h"
 
 namespace millrace::broker {
 
@@ -62,7 +63,7 @@ void ShardReplication::after(Partition& partition) {
   if (leader != nullptr && !leader->replication().followers().sessions().empty()) {
     unsettled_.insert(id);
     feed_.feed(partition);
-    if (leader->replication().take_offsets_changed()) changed_offsets_.insert(id);
+    schedule_offsets(partition.replica(), leader->replication());
   } else {
     unsettled_.erase(id);
   }
@@ -70,6 +71,27 @@ void ShardReplication::after(Partition& partition) {
     ticking_.insert(id);
   } else {
     ticking_.erase(id);
+  }
+}
+
+void ShardReplication::schedule_offsets(const LocalReplica& replica, LeaderReplication& leader) {
+  using Change = LeaderReplication::OffsetChange;
+  const Change change = leader.take_offset_change();
+  if (change == Change::kNone) return;
+  leader.send_offsets(LeaderReplication::Recipients::kWithConsumers);
+  const bool may_wait = change == Change::kOnlyHighWatermark && !context_.redirects_consumers &&
+                        !is_internal_topic(replica.topic);
+  (may_wait ? just_committed_ : changed_offsets_).insert(replica.id);
+  committed_earlier_.erase(replica.id);
+}
+
+void ShardReplication::send_due_offsets() {
+  if (context_.now.mono >= next_delayed_offsets_) {
+    next_delayed_offsets_ = context_.now.mono + kHighWatermarkDelay;
+    changed_offsets_.merge(std::exchange(committed_earlier_, std::exchange(just_committed_, {})));
+  }
+  for (const TopicPartitionId& id : std::exchange(changed_offsets_, {})) {
+    if (LeaderReplication* const leader = find_leader(id)) leader->send_offsets();
   }
 }
 
@@ -81,9 +103,7 @@ void ShardReplication::forget(const TopicPartitionId& id) {
 
 void ShardReplication::on_tick() {
   feed_.on_tick();
-  for (const TopicPartitionId& id : std::exchange(changed_offsets_, {})) {
-    if (LeaderReplication* const leader = find_leader(id)) leader->send_offsets();
-  }
+  send_due_offsets();
   for (const TopicPartitionId& id : std::vector(ticking_.begin(), ticking_.end())) {
     Partition* const partition = find_(id);
     partition->on_tick();

@@ -45,6 +45,8 @@ class ShardReplication {
   LeaderReplication* find_leader(const TopicPartitionId& id) const;
   void take_credit(NodeId from, const ReplicaMessage& message);
   void on_unknown_partition(NodeId from, const ReplicaMessage& message);
+  void schedule_offsets(const LocalReplica& replica, LeaderReplication& leader);
+  void send_due_offsets();
   void discount_own_stalls();
   bool check_isr(Partition& partition);
   void check_isrs();
@@ -54,10 +56,15 @@ class ShardReplication {
   const PublishChanges publish_changes_;
   ReplicaFeed feed_;
   IsrRequests isr_requests_;
-  std::set<TopicPartitionId> unsettled_;        // led here, and their ISR may have to change
-  std::set<TopicPartitionId> changed_offsets_;  // see LeaderReplication::take_offsets_changed()
-  std::set<TopicPartitionId> ticking_;          // see Partition::needs_ticks()
+  std::set<TopicPartitionId> unsettled_;  // led here, and their ISR may have to change
+  std::set<TopicPartitionId> ticking_;    // see Partition::needs_ticks()
   MonotonicTime next_isr_check_;
+  // The partitions whose offsets the followers get at the next tick, and those whose high watermark
+  // has last changed in the current and in the previous kHighWatermarkDelay.
+  std::set<TopicPartitionId> changed_offsets_;
+  std::set<TopicPartitionId> just_committed_;
+  std::set<TopicPartitionId> committed_earlier_;
+  MonotonicTime next_delayed_offsets_;
 };
 
 }  // namespace millrace::broker

@@ -39,6 +39,7 @@ bool FollowerProgress::on_ack(const ReplicaAck& ack, Offset log_end, MonotonicTi
   acked_end_ = std::max(acked_end_, ack.acked_end);
   log_start_ = std::max(log_start_, ack.log_start);
   is_slow_ = ack.is_slow;
+  has_consumers_ = ack.has_consumers;
   if (acked_end_ >= log_end) {
     caught_up_at_ = now;
   } else if (acked_end_ >= log_end_at_last_ack_) {

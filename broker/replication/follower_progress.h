@@ -70,12 +70,14 @@ class FollowerProgress {
   [[nodiscard]] bool is_held_off(MonotonicTime now) const { return now < hold_off_until_; }
   /// Whether the follower reports that its disk is slow.
   [[nodiscard]] bool is_slow() const { return is_slow_; }
+  [[nodiscard]] bool has_consumers() const { return has_consumers_; }
   [[nodiscard]] std::string describe() const;
 
  private:
   bool is_attached_ = false;
   bool has_room_ = true;
   bool is_slow_ = false;
+  bool has_consumers_ = false;
   SessionNumber number_{0};
   BrokerEpoch broker_epoch_ = kNoBrokerEpoch;
   Offset next_ = kNoOffset;

@@ -82,6 +82,8 @@ struct ReplicaAck {
   /// The follower's log start offset; kNoOffset means unchanged.
   Offset log_start = kNoOffset;
   bool is_slow = false;  // see AttachRequest
+  /// Consumers fetch from the follower, so it needs each new high watermark at once.
+  bool has_consumers = false;
   friend bool operator==(const ReplicaAck&, const ReplicaAck&) = default;
 };
 

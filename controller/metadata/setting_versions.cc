@@ -4,6 +4,7 @@
 
 #include <array>
 
+#include "base/settings/subnet_racks.h"
 #include "controller/metadata/broker_flags.h"
 #include "controller/metadata/codec.h"
 
@@ -23,6 +24,7 @@ constexpr std::array kSettingVersions{
     SettingVersion{kCordonedSetting, kZoneFaultsVersion},
     SettingVersion{"max.decompressed.message.bytes", kKafka44SettingsVersion},
     SettingVersion{"remote.copy.lag.", kKafka44SettingsVersion},
+    SettingVersion{kClientRacksSetting, kClientRacksVersion},
 };
 
 }  // namespace

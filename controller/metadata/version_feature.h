@@ -12,5 +12,7 @@ inline constexpr std::string_view kVersionFeature = "millrace.version";
 inline constexpr std::int16_t kReassignmentThrottleVersion = 5;
 /// From this version on compression.type has an effect, and replication is compressed.
 inline constexpr std::int16_t kCompressionVersion = 5;
+/// From this version on followers serve consumers without client.rack.
+inline constexpr std::int16_t kClientRacksVersion = 5;
 
 }  // namespace millrace::controller

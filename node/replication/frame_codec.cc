@@ -77,6 +77,7 @@ struct PutBody {
     into->set_data_class(number_of(from.data_class));
     into->set_taken_bytes(from.taken_bytes);
     if (from.log_start != kNoOffset) into->set_log_start(from.log_start.value());
+    into->set_has_consumers(from.has_consumers);
     into->set_is_slow(from.is_slow);
   }
   void operator()(const broker::ScrubRequest& /*from*/) const { to->mutable_scrub_request(); }
@@ -182,6 +183,7 @@ broker::ReplicaAck body_of(const wire::Ack& from, PartReader& read) {
   ack.taken_bytes = from.taken_bytes();
   if (from.has_log_start()) ack.log_start = read.offset(from.log_start());
   ack.is_slow = from.is_slow();
+  ack.has_consumers = from.has_consumers();
   return ack;
 }
 

@@ -1,6 +1,7 @@
 #include "broker/handlers/01_fetch.h"
 
 #include "broker/limits.h"
+#include "proto/kafka/messages/api_versions.h"
 #include "tests/support/broker_harness/requests.h"
 #include "tests/support/catch.h"
 
@@ -506,6 +507,50 @@ TEST_CASE("fetch: Kafka's followers are turned away") {
     REQUIRE(response.error_code == KafkaError::kClusterAuthorizationFailed);
     REQUIRE(bytes_of(response) == 0);
   }
+}
+
+void identify_as(BrokerHarness& broker, const std::string& software, const std::string& address) {
+  kafka::ApiVersionsRequest request;
+  request.client_software_name = software;
+  request.client_software_version = "4.4.0";
+  broker.ask<kafka::ApiVersionsResponse>(3, request);
+  broker.context(broker.connection_of(0)).client_host = address;
+}
+
+TEST_CASE("fetch: the subnet map redirects known clients, and client.rack wins") {
+  const auto [software, address, rack, level, replica] =
+      GENERATE(table<std::string, std::string, std::string, std::int16_t, int>(
+          {{"apache-kafka-java", "10.2.0.1", "", 5, 2},
+           {"apache-kafka-java", "10.2.0.1", "", 4, -1},
+           {"apache-kafka-java", "10.2.0.1", "az-1", 5, -1},
+           {"apache-kafka-java", "10.9.0.1", "az-2", 5, 2},
+           {"apache-kafka-java", "10.9.0.1", "", 5, -1},
+           {"aiokafka", "10.2.0.1", "", 5, -1}}));
+  BrokerHarness broker(
+      {.settings = {{"millrace.client.racks", "10.2.0.0/16=az-2,10.7.0.0/16=az-7"}},
+       .older_version = level});
+  const TopicId id = broker.create_topic("t");
+  add_replicas(broker, NodeId(1));
+  identify_as(broker, software, address);
+  REQUIRE(fetch_in(broker, id, rack).preferred_read_replica == NodeId(replica));
+  REQUIRE(broker.shard(0).node_status().unknown_racks == std::vector<std::string>{"az-7"});
+}
+
+TEST_CASE("fetch: a follower without the subnet map serves a redirected client") {
+  BrokerHarness broker;
+  const TopicId id = broker.create_topic("t");
+  produce(broker, {.id = id}, {.records = 3});
+  add_replicas(broker, NodeId(2));
+  identify_as(broker, "apache-kafka-java", "10.1.0.1");
+  const LeaderEpoch current = broker.topic("t").partitions[0].leader_epoch;
+  const auto error_at = [&](std::int64_t offset, LeaderEpoch epoch) {
+    FetchRequest request = fetch_request({{.id = id, .offset = offset}}, 13);
+    request.topics[0].partitions[0].current_leader_epoch = epoch;
+    return broker.ask<FetchResponse>(13, request).responses.at(0).partitions.at(0).error_code;
+  };
+  REQUIRE(error_at(0, current) == KafkaError::kNone);
+  REQUIRE(error_at(0, kNoLeaderEpoch) == KafkaError::kNotLeaderOrFollower);
+  REQUIRE(error_at(9, current) == KafkaError::kNotLeaderOrFollower);
 }
 
 }  // namespace

@@ -80,7 +80,8 @@ TEST_CASE("api versions: what is advertised is served, but for the old versions 
   REQUIRE(kRanges.size() == api_table().size() - own);
 }
 
-TEST_CASE("api versions: an unknown version gets version 0, error 35 and the list") {
+TEST_CASE(
+    "api versions: an unknown version gets version 0, error 35 and the versions of this API") {
   BrokerHarness broker;
   for (const std::int16_t version : {5, 99, 32'767, -1}) {
     const auto id = broker.send_frame(broker.connect(), frame_of(kApiVersions, version));
@@ -89,9 +90,10 @@ TEST_CASE("api versions: an unknown version gets version 0, error 35 and the lis
     const auto response = broker.decode<ApiVersionsResponse>(*reply, 0);
     REQUIRE(response.error_code == KafkaError::kUnsupportedVersion);
     REQUIRE(static_cast<std::int16_t>(response.error_code) == 35);
-    REQUIRE(ranges_in(response) == kRanges);
+    REQUIRE(response.api_keys.at(0).api_key == kApiVersions);
+    REQUIRE(response.api_keys.at(0).max_version == 4);
     // Correlation id, error, count, rows of 3 numbers: no byte more.
-    REQUIRE(reply->frame.size() == 4 + 2 + 4 + 6 * kRanges.size());
+    REQUIRE(reply->frame.size() == 4 + 2 + 4 + 6);
   }
 }
 

@@ -319,5 +319,32 @@ TEST_CASE("data that was corrupted in transit is not appended") {
   REQUIRE(group.is_acked(token));
 }
 
+TEST_CASE("only a follower with consumers gets a new high watermark at once") {
+  ReplicaGroup group;
+  group.pass(seconds(1));
+  group.fetch(Offset(0), kTwo);
+  group.append("a");
+  group.settle();
+  REQUIRE(group.replica(kTwo).high_watermark == Offset(1));
+  REQUIRE(group.replica(kThree).high_watermark == Offset(0));
+  group.pass(2 * kHighWatermarkDelay);
+  REQUIRE(group.replica(kThree).high_watermark == Offset(1));
+}
+
+TEST_CASE("the high watermark of a busy partition travels only with its records") {
+  ReplicaGroup group;
+  group.pass(seconds(1));
+  int messages = 0;
+  group.on_message = [&](NodeId, NodeId to, ReplicaMessage&) {
+    messages += to == kTwo ? 1 : 0;
+    return true;
+  };
+  for (int i = 0; i < 10; ++i) {
+    group.append("a");
+    group.pass(kHighWatermarkDelay / 2);
+  }
+  REQUIRE(messages == 10);
+}
+
 }  // namespace
 }  // namespace millrace::broker

@@ -1,0 +1,54 @@
+#include "broker/fetch/known_clients.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+
+namespace millrace::broker {
+namespace {
+
+using ClientRelease = std::array<int, 3>;
+
+struct KnownClient {
+  std::string_view name;
+  ClientRelease oldest;
+};
+
+/// Confluent's bindings have the version of their librdkafka.
+constexpr ClientRelease kOldestLibrdkafka{2, 1, 1};
+constexpr std::array kKnownClients{
+    KnownClient{"apache-kafka-java", {3, 3, 2}},
+    KnownClient{"librdkafka", kOldestLibrdkafka},
+    KnownClient{"confluent-kafka-python", kOldestLibrdkafka},
+    KnownClient{"confluent-kafka-go", kOldestLibrdkafka},
+    KnownClient{"confluent-kafka-dotnet", kOldestLibrdkafka},
+    KnownClient{"kgo", {1, 22, 4}},
+    KnownClient{"sarama", {1, 43, 3}},
+};
+
+/// Returns 0.0.0 for a text that is no version.
+ClientRelease parse_client_release(std::string_view version) {
+  constexpr std::string_view kLibraryMark = "-rdkafka-";
+  if (const auto mark = version.find(kLibraryMark); mark != std::string_view::npos)
+    version.remove_prefix(mark + kLibraryMark.size());
+  if (version.starts_with('v')) version.remove_prefix(1);
+  ClientRelease release{};
+  const char* next = version.begin();
+  for (int& number : release) {
+    const auto [end, error] = std::from_chars(next, version.end(), number);
+    if (error != std::errc() || number < 0) return {};
+    next = end != version.end() && *end == '.' ? end + 1 : end;
+  }
+  // Confluent Platform 7.4 has the Java client of Kafka 3.4.
+  if (version.ends_with("-ccs") || version.ends_with("-ce")) release[0] -= 4;
+  return release;
+}
+
+}  // namespace
+
+bool recovers_from_lost_follower(std::string_view name, std::string_view version) {
+  const auto* const known = std::ranges::find(kKnownClients, name, &KnownClient::name);
+  return known != kKnownClients.end() && parse_client_release(version) >= known->oldest;
+}
+
+}  // namespace millrace::broker

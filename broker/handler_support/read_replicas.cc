@@ -1,0 +1,66 @@
+#include "broker/handler_support/read_replicas.h"
+
+#include "broker/fetch/known_clients.h"
+#include "controller/metadata/broker_flags.h"
+#include "controller/metadata/image.h"
+
+namespace millrace::broker {
+namespace {
+
+/// Returns the preferred read replica for a consumer in `rack`: an in-sync replica in that rack
+/// with an endpoint for the consumer's listener. Returns kNoNode if there is no such replica, or if
+/// the leader itself is in the rack.
+NodeId replica_in_rack(const MetadataView& metadata, const Call& call, const std::string& rack,
+                       const controller::Partition& state) {
+  const auto is_there = [&](NodeId id) {
+    const auto* broker = metadata.image().broker(id);
+    return broker != nullptr && broker->rack == rack;
+  };
+  if (is_there(state.leader)) return kNoNode;
+  for (const NodeId id : state.isr) {
+    if (is_there(id) && metadata.endpoint(id, call.context.listener) != nullptr) return id;
+  }
+  return kNoNode;
+}
+
+}  // namespace
+
+ConsumerLocation locate_consumer(HandlerContext& context, const Call& call,
+                                 const std::string& client_rack) {
+  constexpr std::int16_t kFirstWithReadReplica = 11;
+  const Racks& racks = context.metadata().racks();
+  const auto& [name, version] = context.clients().software(call.id.connection);
+  ConsumerLocation consumer{client_rack, !client_rack.empty()};
+  if (client_rack.empty())
+    consumer.rack = rack_of_address(racks.of_clients, call.context.client_host);
+  consumer.is_known_client =
+      call.version >= kFirstWithReadReplica && recovers_from_lost_follower(name, version);
+  consumer.is_redirected =
+      (consumer.has_client_rack && racks.has_selector) ||
+      (consumer.is_known_client && racks.redirects_known_clients && !consumer.rack.empty());
+  return consumer;
+}
+
+void choose_replicas(const MetadataView& metadata, const Call& call,
+                     const ConsumerLocation& consumer, FetchScope& scope) {
+  if (!consumer.may_read_follower()) return;
+  const NodeId self = metadata.self();
+  for (FetchSlot& slot : scope.slots) {
+    const auto* state = metadata.image().partition(slot.id);
+    if (slot.refusal != kafka::KafkaError::kNone || state == nullptr) continue;
+    if (state->leader == self) {
+      if (!consumer.is_redirected) continue;
+      slot.nearer = replica_in_rack(metadata, call, consumer.rack, *state);
+      if (controller::is_demoted(metadata.image(), slot.nearer)) slot.nearer = kNoNode;
+      continue;
+    }
+    // Without a leader epoch, the consumer may take this node for the leader.
+    const bool is_intended =
+        !consumer.rack.empty() || slot.asked.current_leader_epoch != kNoLeaderEpoch;
+    if (!is_intended || !controller::contains(state->isr, self) ||
+        metadata.lease().doubts(state->leader))
+      slot.refusal = kafka::KafkaError::kNotLeaderOrFollower;
+  }
+}
+
+}  // namespace millrace::broker

@@ -1,0 +1,28 @@
+#pragma once
+
+#include "broker/handler_support/fetch_scope.h"
+#include "broker/requests/handler_context.h"
+
+namespace millrace::broker {
+
+/// Where the sender of a Fetch request is, and whether it may read from followers (KIP-392).
+struct ConsumerLocation {
+  std::string rack;  // its client.rack, or else that of its subnet; empty if unknown
+  bool has_client_rack = false;
+  bool is_known_client = false;  // see recovers_from_lost_follower()
+  bool is_redirected = false;    // by a leader in another rack
+
+  /// Does not depend on this node's millrace.client.racks, which may differ from the leader's.
+  [[nodiscard]] bool may_read_follower() const { return has_client_rack || is_known_client; }
+};
+
+ConsumerLocation locate_consumer(HandlerContext& context, const Call& call,
+                                 const std::string& client_rack);
+
+/// A leader sets each slot's `nearer` to an in-sync replica in the consumer's rack. A follower
+/// outside the ISR rejects the partition with NOT_LEADER_OR_FOLLOWER, so that the consumer returns
+/// to the leader.
+void choose_replicas(const MetadataView& metadata, const Call& call,
+                     const ConsumerLocation& consumer, FetchScope& scope);
+
+}  // namespace millrace::broker
