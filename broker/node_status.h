@@ -3,7 +3,6 @@
 #include <string>
 
 #include "broker/metadata_view.h"
-#include "broker/replica_throttles.h"
 #include "broker/shard_config.h"
 #include "broker/shard_events.h"
 
@@ -16,18 +15,11 @@ struct NodeStatus {
   NodeCertificate certificate{};
   bool has_authorizer = false;
   std::vector<NodeLink> links{};
-  std::string throttles{};  // see describe_throttles()
+  std::string throttles{};                          // see describe_throttles()
+  std::vector<std::string> topics_to_recompress{};  // once millrace.version is raised
+  std::vector<std::string> unknown_racks{};         // in millrace.client.racks
 };
 
-inline NodeStatus node_status_of(const ShardConfig& config, const MetadataView& metadata) {
-  const DiskSlowness& disk = metadata.disk();
-  return {config.is_disk_full && config.is_disk_full(),
-          disk.hang.empty() ? disk.reason : disk.hang,
-          config.certificate ? config.certificate() : NodeCertificate(),
-          config.authorizer != nullptr,
-          config.links ? config.links() : std::vector<NodeLink>(),
-          describe_throttles(ReplicaThrottles::find_all(metadata.image(), *config.settings),
-                             config.node_id)};
-}
+NodeStatus node_status_of(const ShardConfig& config, const MetadataView& metadata);
 
 }  // namespace millrace::broker

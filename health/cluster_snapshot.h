@@ -101,6 +101,8 @@ struct NodeCondition {
   std::string slow_disk{};          // why the disk counts as slow; empty if it does not
   std::vector<NodeLink> links{};
   std::string throttles{};  // the followers that the node holds back, and the limits
+  std::vector<std::string> topics_to_recompress{};  // once millrace.version is raised
+  std::vector<std::string> unknown_racks{};         // in millrace.client.racks
 
   friend bool operator==(const NodeCondition&, const NodeCondition&) = default;
 };

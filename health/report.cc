@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "health/links.h"
+#include "health/setting_warnings.h"
 
 namespace millrace::health {
 
@@ -44,6 +45,8 @@ HealthReport evaluate_health(const ClusterSnapshot& cluster) {
   warn(restricted_brokers(cluster.brokers));
   warn(expiring_certificates(cluster.conditions));
   warn(unenforced_networks(cluster.unenforced_acls));
+  warn(unknown_client_racks(cluster.conditions));
+  warn(pending_compression(cluster.conditions));
   correct_advice_for_silent_nodes(cluster, report.reasons);
   report.racks = zone_safety(cluster, SingleReplicas::kCount).racks;
   return report;

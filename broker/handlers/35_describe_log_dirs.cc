@@ -45,6 +45,8 @@ class PendingDescribeLogDirs final : public FanOutRequest<ReplicaInfoResponse> {
     DescribeLogDirsResponse response;
     const NodeStatus status = node_status_of(context.config(), context.metadata());
     response.throttle = status.throttles;
+    response.topics_to_recompress = status.topics_to_recompress;
+    response.unknown_racks = status.unknown_racks;
     response.has_authorizer = status.has_authorizer;
     response.hides_topics = response.has_authorizer && hides_topics(context, call_);
     auto& directory = response.results.emplace_back();

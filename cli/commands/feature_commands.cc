@@ -3,10 +3,14 @@
 #include <algorithm>
 #include <charconv>
 #include <map>
+#include <ostream>
 
 #include "cli/client/api_versions_request.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/node_choice.h"
+#include "cli/commands/node_conditions.h"
+#include "controller/metadata/version_feature.h"
+#include "health/setting_warnings.h"
 #include "proto/kafka/messages/api_versions.h"
 #include "proto/kafka/messages/update_features.h"
 
@@ -75,6 +79,14 @@ Answer<std::optional<std::int16_t>> level_in(std::string_view argument) {
                                "write a number, as in millrace.version=3"));
 }
 
+Answer<void> warn_of_pending_compression(Context& context) {
+  CLI_LET(nodes, chosen_nodes(context));
+  for (const auto& reason :
+       health::pending_compression(read_node_conditions(*nodes.client, nodes.cluster)))
+    context.io().err << "warning: " << reason.message << '\n';
+  return {};
+}
+
 Answer<Outcome> raise_feature(Context& context) {
   const auto& argument = context.invocation().arguments().front();
   const auto name = argument.substr(0, argument.find('='));
@@ -89,6 +101,9 @@ Answer<Outcome> raise_feature(Context& context) {
   const std::int16_t level = wanted.value_or(features[name].supported);
   const bool is_dry = context.invocation().has("--dry-run");
   CLI_LET(client, context.client());
+  if (name == controller::kVersionFeature && before < controller::kCompressionVersion &&
+      level >= controller::kCompressionVersion)
+    CLI_TRY(warn_of_pending_compression(context));
   if (level != before) CLI_TRY(update_feature(*client, name, level, is_dry));
   const char* const raised = is_dry ? "would raise" : "raised";
   Outcome outcome;
@@ -125,7 +140,9 @@ Command feature_raise_command() {
       .summary = "Raise the level of a feature permanently",
       .details =
           "A level cannot be lowered, and nodes that do not support it can no longer join. The "
-          "cluster rejects a level that one of its registered nodes does not support.",
+          "cluster rejects a level that one of its registered nodes does not support. Before "
+          "millrace.version 5 the command lists the topics whose compression.type takes effect "
+          "with it, also with --dry-run.",
       .argument = {.name = "NAME[=LEVEL]",
                    .text = "the feature; without a level, the highest that is supported",
                    .min = 1,

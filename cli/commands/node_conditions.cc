@@ -94,6 +94,8 @@ std::map<NodeId, NodeCondition> read_node_conditions(Client& client,
     condition.certificate = static_cast<CertificateCondition>(response->certificate_state);
     condition.certificate_problem = response->certificate_problem;
     condition.throttles = response->throttle;
+    condition.topics_to_recompress = response->topics_to_recompress;
+    condition.unknown_racks = response->unknown_racks;
     for (const auto& link : response->links) {
       condition.links.push_back(
           {link.node_id, link.is_broken, link.slow_round_trip_ms, link.has_other_metadata});

@@ -199,7 +199,9 @@ NodeSummary NodeReporter::summary_of(const ClusterView& view,
                        status.has_authorizer,
                        status.slow_disk,
                        status.links,
-                       status.throttles};
+                       status.throttles,
+                       status.topics_to_recompress,
+                       status.unknown_racks};
   const storage::Space disk = context_.disk_space();
   summary.disk_total_bytes = disk.total_bytes;
   summary.disk_free_bytes = disk.free_bytes;

@@ -95,6 +95,8 @@ void write_summary(const NodeSummary& from, wire::Summary& to) {
   to.set_is_disk_full(from.condition.is_disk_full);
   to.set_slow_disk(from.condition.slow_disk);
   to.set_throttles(from.condition.throttles);
+  for (const auto& topic : from.condition.topics_to_recompress) to.add_topics_to_recompress(topic);
+  for (const auto& rack : from.condition.unknown_racks) to.add_unknown_racks(rack);
   to.set_certificate_state(static_cast<std::uint32_t>(from.condition.certificate));
   to.set_certificate_problem(from.condition.certificate_problem);
   to.set_has_authorizer(from.condition.has_authorizer);
@@ -141,7 +143,9 @@ NodeSummary read_summary(const wire::Summary& from) {
       from.has_authorizer(),
       from.slow_disk(),
       {},
-      from.throttles()};
+      from.throttles(),
+      {from.topics_to_recompress().begin(), from.topics_to_recompress().end()},
+      {from.unknown_racks().begin(), from.unknown_racks().end()}};
   for (const auto& link : from.links()) {
     to.condition.links.push_back({NodeId(link.to()), link.is_broken(), link.slow_round_trip_ms(),
                                   link.has_other_metadata()});

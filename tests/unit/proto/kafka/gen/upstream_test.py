@@ -141,7 +141,7 @@ INTENDED_DIFFERENCES = [
     "AddPartitionsToTxnResponse: versions is 0-5 upstream, 0-3 here",
     "DescribeLogDirsResponse: the list of fields is ['throttle_time_ms', 'error_code', 'results'] upstream,"
     " ['throttle_time_ms', 'error_code', 'results', 'certificate_state', 'certificate_problem', 'has_authorizer', 'hides_topics',"
-    " 'links', 'throttle'] here",
+    " 'links', 'throttle', 'topics_to_recompress', 'unknown_racks'] here",
     "DescribeLogDirsResponse.Results: the list of fields is ['error_code', 'log_dir', 'topics', 'total_bytes',"
     " 'usable_bytes', 'is_cordoned'] upstream, ['error_code', 'log_dir', 'topics', 'is_full', 'slow_reason', 'total_bytes',"
     " 'usable_bytes', 'is_cordoned'] here",
