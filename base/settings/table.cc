@@ -223,6 +223,7 @@ constexpr SettingSpec kSettings[] = {
   // Ours
   {"millrace.durability", kString, "fsync", kCluster, kWorks, "What an acknowledgement means: fsync, the records survive a power cut; memory, as Kafka does, they may not.", kAny, "fsync|memory", "memory"},
   {"millrace.client.racks", kList, "", kCluster, kWorks, "The racks of clients without client.rack: SUBNET=RACK,... From millrace.version 5 on, consumers that are known to recover from a lost follower read from the in-sync replica in their rack."},
+  {"millrace.replication.compression", kString, "between-racks", kCluster, kWorks, "Where leaders compress the records for followers, from millrace.version 5 on. between-racks needs broker.rack on both nodes.", kAny, "between-racks|always|never"},
   {"millrace.validate.records", kBool, "false", kCluster, kWorks, "Whether the records of compressed batches are checked, too; those of others always are."},
   {"millrace.http.listener", kString, "127.0.0.1:9644", kNode, kWorks, "HOST:PORT of the console, /metrics and health; empty: none."},
   {"millrace.http.tls.enable", kBool, "false", kNode, kWorks, "Whether that port also speaks TLS, with the ssl.* settings; those that begin with listener.name.http. go first."},
@@ -296,6 +297,7 @@ constexpr SettingSpec kSettings[] = {
   {"millrace.retention.groups.max.bytes", kLong, "-1", kTopic, kWorks, "Retention does not wait for groups where the partition has this many bytes of newer records; -1: no limit.", kFromMinusOne},
   {"millrace.conditions", kBool, "false", kTopic, kWorks, "Whether a record is stored only if the conditions in its headers millrace.if.offset and millrace.if.key.unchanged.after hold. Needs millrace.version 4."},
   {"millrace.durability", kString, "fsync", kTopic, kWorks, "What an acknowledgement means: fsync, the records survive a power cut; memory, as Kafka does, they may not.", kAny, "fsync|memory", "memory", {{{"millrace.durability"}}}},
+  {"millrace.replication.compression", kString, "between-racks", kTopic, kWorks, "Where leaders compress the records for followers, from millrace.version 5 on. between-racks needs broker.rack on both nodes.", kAny, "between-racks|always|never", "", {{{"millrace.replication.compression"}}}},
   {"millrace.validate.records", kBool, "false", kTopic, kWorks, "Whether the records of compressed batches are checked, too; those of others always are.", kAny, "", "", {{{"millrace.validate.records"}}}},
 };
 // clang-format on

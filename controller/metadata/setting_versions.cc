@@ -25,6 +25,7 @@ constexpr std::array kSettingVersions{
     SettingVersion{"max.decompressed.message.bytes", kKafka44SettingsVersion},
     SettingVersion{"remote.copy.lag.", kKafka44SettingsVersion},
     SettingVersion{kClientRacksSetting, kClientRacksVersion},
+    SettingVersion{"millrace.replication.compression", kCompressionVersion},
 };
 
 }  // namespace

@@ -25,6 +25,8 @@ constexpr auto kFollowersTime = std::chrono::seconds(2);
 /// The free memory that the node keeps for further requests and reads, for each loop.
 constexpr std::size_t kPooledBytesPerLoop = 8 << 20;
 
+/// The zstd streams of replication get one of so many parts of the memory limit.
+constexpr std::uint64_t kMemoryPartsForCompression = 32;
 /// With so much free a disk that was full counts as one with space.
 constexpr std::uint64_t kRoomAgainBytes = 64 << 20;
 
@@ -112,7 +114,8 @@ ClientService::ClientService(Surroundings surroundings, Options options, Cluster
                      shards_[to.value()]->post(std::move(messages));
                    }),
       connections_by_files_(options.connections_max),
-      log_level_(around_.config.log_level) {
+      log_level_(around_.config.log_level),
+      replication_compression_(around_.config.settings.text(kReplicationCompressionSetting)) {
   set_disk_capacity(around_.config.settings);
   make_shards(options);
   replication_ = make_replication();
@@ -220,7 +223,9 @@ std::unique_ptr<ReplicationHost> ClientService::make_replication() {
            shard->post(std::move(messages));
          }});
   }
-  return std::make_unique<ReplicationHost>(around_.config.node_id, std::move(shards), blocks_);
+  return std::make_unique<ReplicationHost>(
+      around_.config.node_id, std::move(shards), blocks_,
+      around_.config.memory_bytes / kMemoryPartsForCompression);
 }
 
 std::unique_ptr<KafkaListener> ClientService::make_listener() const {
@@ -316,6 +321,7 @@ void ClientService::apply_settings(const controller::MetadataImage& image) {
   listener_->set_connection_limits(
       admission_limits_of(settings, config.listeners.clients, connections_by_files_));
   set_disk_capacity(settings);
+  replication_compression_ = settings.text(kReplicationCompressionSetting);
   // Only where it is new: the root logger may have got another level since.
   const auto level = parse_log_level(settings.text("millrace.log.level")).value_or(LogLevel::kInfo);
   if (level != std::exchange(log_level_, level)) set_log_level(level);
@@ -324,7 +330,7 @@ void ClientService::apply_settings(const controller::MetadataImage& image) {
 void ClientService::publish(const controller::ImagePtr& image, Offset made_end, LogsByShard logs) {
   apply_settings(*image);
   listener_->set_quotas(image->quotas());
-  replication_->on_image(*image);
+  replication_->on_image(image, replication_compression_);
   logs.resize(shards_.size());
   for (std::size_t i = 0; i < shards_.size(); ++i) {
     std::vector<broker::ShardMessage> messages;

@@ -116,6 +116,7 @@ class ClientService {
   SettingMap cluster_configs_;              // as they were applied last
   SettingMap own_configs_;
   LogLevel log_level_;
+  std::string replication_compression_;
   bool started_ = false;
 };
 

@@ -121,7 +121,8 @@ void NodePages::show(Service service) {
       return ground_.files.space(ground_.config.data_directory).value_or(storage::Space());
     };
     console_->start({ground_.config.node_id, ground_.started, loop_, ground_.clock, *link_,
-                     service_.shards, *service_.listener, disk_space, ground_.config.memory_bytes});
+                     service_.shards, *service_.listener, *service_.replication, disk_space,
+                     ground_.config.memory_bytes});
   });
 }
 
@@ -176,7 +177,8 @@ void NodePages::add_node(NodeSample& sample) {
     sample.listener = service_.listener->stats();
     std::vector<broker::ShardMemory> shards;
     for (const ShardSample& shard : sample.shards) shards.push_back(shard.memory);
-    sample.memory = report_memory(ground_.config.memory_bytes, service_.listener->memory(), shards);
+    sample.memory = report_memory(ground_.config.memory_bytes, service_.listener->memory(),
+                                  service_.replication->compression_memory(), shards);
     const ClientQuotas& quotas = service_.listener->client_quotas();
     sample.clients = quotas.top_clients(kClientsInMetricsMax, sample.now.mono);
     sample.throttled_seconds = quotas.throttled_seconds();

@@ -182,8 +182,8 @@ void NodeReporter::report_summary(const ClusterView& view, Done done) {
         std::vector<broker::ShardMemory> shards;
         std::ranges::transform(parts, std::back_inserter(shards), &Part::second);
         NodeSummary summary = summary_of(view, parts.front().first);
-        summary.memory =
-            report_memory(context_.memory_limit_bytes, context_.listener.memory(), shards);
+        summary.memory = report_memory(context_.memory_limit_bytes, context_.listener.memory(),
+                                       context_.replication.compression_memory(), shards);
         std::move(done)(shared_report({.summary = std::move(summary)}));
       });
 }

@@ -10,6 +10,7 @@
 #include "node/console/replica_survey.h"
 #include "node/console/traffic_meter.h"
 #include "node/kafka_listener/kafka_listener.h"
+#include "node/replication/replication_host.h"
 #include "node/shard/shard_host.h"
 
 namespace millrace::node {
@@ -34,6 +35,7 @@ class NodeReporter {
     ClusterLink& link;
     std::vector<ShardHost*> shards;
     const KafkaListener& listener;
+    const ReplicationHost& replication;
     /// Returns zeros after an error.
     std::function<storage::Space()> disk_space;
     std::uint64_t memory_limit_bytes = 0;

@@ -7,6 +7,7 @@
 namespace millrace::node {
 
 MemoryReport report_memory(std::uint64_t limit_bytes, const ClientMemory& clients,
+                           const MemoryBudget& compression,
                            std::span<const broker::ShardMemory> shards) {
   using broker::ShardMemory;
   const auto of_shards = [&](const char* name, ShardMemory::Use ShardMemory::* use) {
@@ -23,7 +24,8 @@ MemoryReport report_memory(std::uint64_t limit_bytes, const ClientMemory& client
                      of_shards("aborted_transactions", &ShardMemory::aborted_transactions),
                      of_shards("conditions", &ShardMemory::conditions),
                      of_shards("groups", &ShardMemory::groups),
-                     of_shards("transactional_ids", &ShardMemory::transactional_ids)};
+                     of_shards("transactional_ids", &ShardMemory::transactional_ids),
+                     {"compression", compression.used(), compression.limit()}};
   for (const MemoryShare& share : kMemoryShares)
     report.purposes.push_back(
         {share.name, clients[share.use]->used(), clients[share.use]->limit()});

@@ -26,6 +26,7 @@ struct MemoryReport {
 };
 
 MemoryReport report_memory(std::uint64_t limit_bytes, const ClientMemory& clients,
+                           const MemoryBudget& compression,
                            std::span<const broker::ShardMemory> shards);
 
 }  // namespace millrace::node

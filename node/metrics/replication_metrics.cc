@@ -41,6 +41,13 @@ void add_replication_metrics(MetricsText& text, const ReplicationCounters& count
                     "Bytes of replication from other nodes, by their rack.", counters.racks_in);
   add_bytes_by_rack(text, "millrace_replication_sent_by_az_bytes_total",
                     "Bytes of replication to other nodes, by their rack.", counters.racks_out);
+  text.counter("millrace_replication_uncompressed_bytes_sent_total",
+               "Bytes of replication to other nodes, before their compression.",
+               number(counters.plain_bytes_out));
+  text.counter("millrace_replication_compression_bypassed_bytes_total",
+               "Bytes of replication that were sent plain because compression would have slowed "
+               "their stream.",
+               number(counters.bypassed_bytes));
   text.counter("millrace_replication_frames_received_total", "Replication frames received.",
                number(counters.frames_in));
   text.counter("millrace_replication_frames_sent_total", "Replication frames sent.",

@@ -143,13 +143,14 @@ bool ReplicaStreams::can_write(ReplicaStreamId id) const {
   return line != lines_.end() && !line->second->is_writing;
 }
 
-void ReplicaStreams::write(ReplicaStreamId id, BytesChain frame, FrameSender sender) {
+void ReplicaStreams::write(ReplicaStreamId id, absl::AnyInvocable<BytesChain()> make_frame,
+                           FrameSender sender) {
   CHECK(can_write(id));
   const auto& line = lines_.at(id);
   line->is_writing = true;
-  Task send = [stream = line->stream, frame = std::move(frame),
+  Task send = [stream = line->stream, make_frame = std::move(make_frame),
                completion = InlineCompletion(*context_.queue)]() mutable {
-    completion.run([&] { stream->write(std::move(frame)); });
+    completion.run([&] { stream->write(make_frame()); });
   };
   if (sender == FrameSender::kLoop) return context_.loop.post(std::move(send));
   gate().after_task(std::move(send));

@@ -79,7 +79,8 @@ class ReplicaStreams {
   void read(ReplicaStreamId id);
   /// Whether write() may be called: the stream exists and no write is pending.
   [[nodiscard]] bool can_write(ReplicaStreamId id) const;
-  void write(ReplicaStreamId id, BytesChain frame, FrameSender sender);
+  /// `sender` calls `make_frame` outside the gate.
+  void write(ReplicaStreamId id, absl::AnyInvocable<BytesChain()> make_frame, FrameSender sender);
   /// Closes a stream whose other side violated the protocol, and logs one line.
   void close_stream(ReplicaStreamId id, std::string_view why);
 

@@ -362,6 +362,7 @@ BytesChain encode(const ReplicaFrame& frame) {
   google::protobuf::Arena arena;
   auto* const header = google::protobuf::Arena::CreateMessage<wire::Header>(&arena);
   header->set_data_class(number_of(frame.data_class));
+  header->set_compression_slots(frame.compression_slots);
   header->mutable_parts()->Reserve(static_cast<int>(frame.messages.size()));
   for (const auto& message : frame.messages) put(message, header->add_parts());
   BytesChain bytes(prefix_and(*header));
@@ -392,7 +393,7 @@ Result<ReplicaFrame> decode_replica_frame(const SharedBytes& bytes) {
     return malformed("too many parts");
   }
   PartReader read;
-  ReplicaFrame frame{read.data_class(header->data_class()), {}};
+  ReplicaFrame frame{read.data_class(header->data_class()), {}, header->compression_slots()};
   if (!read.ok()) return malformed("a class that this version does not know");
   auto records = bytes.slice(kPrefixBytes + size);
   frame.messages.reserve(static_cast<std::size_t>(header->parts_size()));

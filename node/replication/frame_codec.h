@@ -14,6 +14,8 @@ namespace millrace::node {
 struct ReplicaFrame {
   broker::DataClass data_class = broker::DataClass::kInSync;  // see SendQueue
   std::vector<broker::ReplicaMessage> messages;
+  /// How many zstd streams the sender can decompress from now on; 0 means unchanged.
+  std::uint32_t compression_slots = 0;
 
   friend bool operator==(const ReplicaFrame&, const ReplicaFrame&) = default;
 };
@@ -21,7 +23,8 @@ struct ReplicaFrame {
 inline constexpr std::size_t kPartsPerFrameMax = 8192;
 inline constexpr std::size_t kFrameHeaderBytesMax = 1 << 20;
 
-/// Requires: at most kPartsPerFrameMax messages.
+/// The first piece of the result is the header, and the others are records. Requires: at most
+/// kPartsPerFrameMax messages.
 BytesChain encode(const ReplicaFrame& frame);
 /// Accepts only ids, classes and outcomes that this release knows, and no negative position except
 /// the value for "none". Does not validate the records. Errors: kMalformed.

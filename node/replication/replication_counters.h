@@ -10,7 +10,7 @@
 namespace millrace::node {
 
 /// Replication traffic between this node and the others since startup. Bytes are those of frames,
-/// before TLS.
+/// after compression and before TLS.
 struct ReplicationCounters {
   std::size_t from_leaders = 0;             // open streams that this node opened
   std::size_t to_followers = 0;             // open streams that other nodes opened
@@ -18,6 +18,8 @@ struct ReplicationCounters {
   std::array<std::uint64_t, 2> bytes_out{};
   broker::BytesByRack racks_in;  // the same bytes by the other node's rack
   broker::BytesByRack racks_out;
+  std::uint64_t plain_bytes_out = 0;  // before compression
+  std::uint64_t bypassed_bytes = 0;   // see CompressionBypass
   std::uint64_t frames_in = 0;
   std::uint64_t frames_out = 0;
   /// Messages for a node without a stream, or with a new stream that the shard does not know yet.

@@ -8,8 +8,8 @@
 namespace millrace::node {
 namespace {
 
-/// Up to this size a shard encrypts and sends a frame itself, which takes about as long as
-/// waking the replication thread. More would delay the shard's other partitions.
+/// Up to this size a shard compresses, encrypts and sends a frame itself, which takes about as long
+/// as waking the replication thread. More would delay the shard's other partitions.
 constexpr std::size_t kSentByShardBytesMax = 64 << 10;
 
 }  // namespace
@@ -30,8 +30,13 @@ void ReplicationHost::count(Change change) {
 }
 
 ReplicationHost::ReplicationHost(NodeId self, std::vector<Shard> shards,
-                                 std::shared_ptr<storage::ReadMemory> memory)
-    : self_(self), shards_(std::move(shards)), memory_(std::move(memory)) {}
+                                 std::shared_ptr<storage::ReadMemory> memory,
+                                 std::uint64_t compression_bytes)
+    : self_(self),
+      shards_(std::move(shards)),
+      memory_(std::move(memory)),
+      compression_memory_(std::make_shared<MemoryBudget>(compression_bytes)),
+      policy_(std::make_shared<CompressionPolicy>(CompressionPolicy{self})) {}
 
 void ReplicationHost::start(Peers& peers) {
   streams_ = peers.open_replica_streams(
@@ -52,22 +57,28 @@ void ReplicationHost::stop() {
   streams_->stop();
 }
 
-void ReplicationHost::on_image(const controller::MetadataImage& image) {
+void ReplicationHost::on_image(const controller::ImagePtr& image, std::string compression_mode) {
+  auto policy = std::make_shared<const CompressionPolicy>(
+      CompressionPolicy{self_, image, std::move(compression_mode), compression_memory_->limit()});
   {
     const MutexLock lock(mutex_);
-    for (const auto& [id, broker] : image.brokers()) racks_[id] = broker.rack;
+    policy_.swap(policy);
   }
-  auto nodes = nodes_that_replicate(image);
+  auto nodes = nodes_that_replicate(*image);
   if (nodes == nodes_) return;
   nodes_ = std::move(nodes);
   if (is_running_) streams_->gate().post([this, nodes = nodes_] { streams_->set_nodes(nodes); });
 }
 
 std::uint64_t& ReplicationHost::bytes_for(NodeId node, broker::BytesByRack& bytes) {
-  const std::string& own = racks_[self_];
-  const std::string& other = racks_[node];
-  if (own.empty() || other.empty()) return bytes.unknown;
-  return own == other ? bytes.same : bytes.other;
+  const std::optional<bool> is_other = policy_->is_in_other_rack(node);
+  if (!is_other) return bytes.unknown;
+  return *is_other ? bytes.other : bytes.same;
+}
+
+std::shared_ptr<const CompressionPolicy> ReplicationHost::policy() const {
+  const MutexLock lock(mutex_);
+  return policy_;
 }
 
 // --- Streams ---
@@ -76,6 +87,9 @@ void ReplicationHost::on_connected(ReplicaStreamId id) {
   auto& line = stream_states_[id];
   line.number = ++last_number_;
   line.shards_missing = shards_.size();
+  line.compressor = std::make_shared<FrameCompressor>(compression_memory_);
+  line.decompressor = std::make_shared<FrameDecompressor>(
+      compression_memory_, [memory = memory_](std::size_t bytes) { return memory->block(bytes); });
   post_shard_barrier(id, line.number);
 }
 
@@ -120,7 +134,23 @@ void ReplicationHost::notify_shards(ReplicaStreamId id, bool is_connected) {
 // --- From other nodes ---
 
 void ReplicationHost::on_frame(ReplicaStreamId id, const SharedBytes& bytes) {
-  auto frame = decode_replica_frame(bytes);
+  if (!is_compressed_frame(bytes.view())) return on_plain_frame(id, bytes, bytes.size());
+  const StreamState& line = stream_states_.at(id);
+  // The stream reads its next frame only after this work.
+  streams_->gate().after_task([this, id, bytes, number = line.number, slots_max = line.slots_max,
+                               decompressor = line.decompressor] {
+    streams_->gate().dispatch([this, id, number, size = bytes.size(),
+                               plain = decompressor->decompress(bytes.view(), slots_max)] {
+      const auto found = stream_states_.find(id);
+      if (found != stream_states_.end() && found->second.number == number)
+        on_plain_frame(id, plain, size);
+    });
+  });
+}
+
+void ReplicationHost::on_plain_frame(ReplicaStreamId id, const Result<SharedBytes>& bytes,
+                                     std::size_t received_bytes) {
+  Result<ReplicaFrame> frame = bytes ? decode_replica_frame(*bytes) : fail(bytes.error());
   if (frame) {
     for (const auto& message : frame->messages) {
       if (is_for_leader(message) != id.is_leader) continue;
@@ -134,12 +164,14 @@ void ReplicationHost::on_frame(ReplicaStreamId id, const SharedBytes& bytes) {
     return streams_->close_stream(id, frame.error().message);
   }
   const auto now = clock_.now();
-  const auto ack_time = stream_states_.at(id).ack_timer.on_received(*frame, now);
+  StreamState& line = stream_states_.at(id);
+  if (!id.is_leader && frame->compression_slots > 0) line.slots = frame->compression_slots;
+  const auto ack_time = line.ack_timer.on_received(*frame, now);
   count([&](ReplicationCounters& counters) {
     if (ack_time) counters.ack_times.add(*ack_time, now);
     ++counters.frames_in;
-    counters.bytes_in[static_cast<std::size_t>(frame->data_class)] += bytes.size();
-    bytes_for(id.node, counters.racks_in) += bytes.size();
+    counters.bytes_in[static_cast<std::size_t>(frame->data_class)] += received_bytes;
+    bytes_for(id.node, counters.racks_in) += received_bytes;
   });
   deliver(id.node, std::move(frame->messages));
 }
@@ -185,18 +217,47 @@ void ReplicationHost::queue(std::vector<Addressed> messages) {
 void ReplicationHost::send_next(ReplicaStreamId id) {
   auto& line = stream_states_.at(id);
   if (!line.is_open() || line.queue.empty() || !streams_->can_write(id)) return;
-  const auto frame = line.queue.pop();
-  line.ack_timer.on_sent(frame, clock_.now());
-  auto bytes = encode(frame);
-  count([&](ReplicationCounters& counters) {
-    ++counters.frames_out;
-    counters.bytes_out[static_cast<std::size_t>(frame.data_class)] += bytes.size();
-    bytes_for(id.node, counters.racks_out) += bytes.size();
-  });
-  const auto sender = bytes.size() <= kSentByShardBytesMax || is_completion_thread()
-                          ? FrameSender::kCaller
-                          : FrameSender::kLoop;
-  streams_->write(id, std::move(bytes), sender);
+  const MonotonicTime now = clock_.now();
+  const auto current = policy();
+  const std::uint32_t slots = current->slot_count();
+  ReplicaFrame frame = line.queue.pop();
+  line.ack_timer.on_sent(frame, now);
+  if (id.is_leader && line.slots != slots) {
+    frame.compression_slots = line.slots = slots;
+    line.slots_max = std::max(line.slots_max, slots);
+  }
+  OutgoingFrame outgoing{id.node, frame.data_class, encode(frame),
+                         current->records_of(frame, id.node)};
+  const std::size_t size = outgoing.bytes.size();
+  const bool is_bypassed = !line.bypass.on_frame(size, !line.queue.empty(), now);
+  if (size <= kDecompressedFrameBytesMax &&
+      std::ranges::any_of(outgoing.records, &TopicRecords::may_compress))
+    outgoing.slots = std::min(slots, line.slots);
+  if (is_bypassed && std::exchange(outgoing.slots, 0) > 0)
+    count([&](ReplicationCounters& counters) { counters.bypassed_bytes += size; });
+  auto make_frame = [this, outgoing = std::move(outgoing), compressor = line.compressor]() mutable {
+    return compress_and_count(std::move(outgoing), *compressor);
+  };
+  const bool is_sent_here = size <= kSentByShardBytesMax || is_completion_thread();
+  streams_->write(id, std::move(make_frame),
+                  is_sent_here ? FrameSender::kCaller : FrameSender::kLoop);
+}
+
+/// Outside the gate.
+BytesChain ReplicationHost::compress_and_count(OutgoingFrame frame, FrameCompressor& compressor) {
+  const MonotonicTime now = clock_.now();
+  const std::size_t plain_bytes = frame.bytes.size();
+  if (frame.slots > 0) {
+    if (auto compressed =
+            compressor.compress(frame.bytes.pieces().front(), frame.records, frame.slots, now))
+      frame.bytes = std::move(*compressed);
+  }
+  const MutexLock lock(mutex_);
+  ++counters_.frames_out;
+  counters_.plain_bytes_out += plain_bytes;
+  counters_.bytes_out[static_cast<std::size_t>(frame.data_class)] += frame.bytes.size();
+  bytes_for(frame.to, counters_.racks_out) += frame.bytes.size();
+  return std::move(frame.bytes);
 }
 
 ReplicationCounters ReplicationHost::counters() const {

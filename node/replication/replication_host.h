@@ -15,6 +15,8 @@
 #include "node/peer/peers.h"
 #include "node/peer/replica_streams.h"
 #include "node/replication/ack_timer.h"
+#include "node/replication/compression_bypass.h"
+#include "node/replication/compression_policy.h"
 #include "node/replication/replication_counters.h"
 #include "node/replication/send_queue.h"
 
@@ -45,9 +47,10 @@ class ReplicationHost {
   using Addressed = std::pair<NodeId, broker::ReplicaMessage>;
 
   /// `shards` are the shards of the node `self`, by index. Their loops stop before this object is
-  /// destroyed. Data received from other nodes is stored in `memory`.
+  /// destroyed. Data received from other nodes is stored in `memory`. The zstd streams share
+  /// `compression_bytes`.
   ReplicationHost(NodeId self, std::vector<Shard> shards,
-                  std::shared_ptr<storage::ReadMemory> memory);
+                  std::shared_ptr<storage::ReadMemory> memory, std::uint64_t compression_bytes);
   ~ReplicationHost() { stop(); }
 
   /// Requires: each shard has an image, and `peers` is stopped before the host is destroyed.
@@ -55,14 +58,16 @@ class ReplicationHost {
   /// Closes all streams; afterwards the shards receive nothing more. Idempotent.
   void stop();
 
-  /// Called by one thread at a time.
-  void on_image(const controller::MetadataImage& image);
+  /// Called by one thread at a time. `compression_mode` is the node's
+  /// millrace.replication.compression.
+  void on_image(const controller::ImagePtr& image, std::string compression_mode);
   /// Sends the messages of one turn of a shard; called on its loop. Messages for a node without a
   /// stream are dropped.
   void send(std::vector<Addressed> messages);
 
   /// Any thread.
   [[nodiscard]] ReplicationCounters counters() const;
+  [[nodiscard]] const MemoryBudget& compression_memory() const { return *compression_memory_; }
 
  private:
   struct StreamState {
@@ -70,8 +75,23 @@ class ReplicationHost {
     std::size_t shards_missing = 0;  // shards that may still send for the previous stream
     AckTimer ack_timer;
     SendQueue queue;
+    std::uint32_t slots = 0;      // the zstd streams that the follower has last allowed
+    std::uint32_t slots_max = 0;  // the most that this node has allowed, as the follower
+    CompressionBypass bypass;
+    // Used outside the gate, by the thread that has the stream's one write or read.
+    std::shared_ptr<FrameCompressor> compressor;
+    std::shared_ptr<FrameDecompressor> decompressor;
 
     [[nodiscard]] bool is_open() const { return shards_missing == 0; }
+  };
+
+  /// A frame between the send queue and the socket.
+  struct OutgoingFrame {
+    NodeId to;
+    broker::DataClass data_class;
+    BytesChain bytes;
+    std::vector<TopicRecords> records;
+    std::uint32_t slots = 0;  // 0: it is sent plain
   };
 
   void on_connected(ReplicaStreamId id);
@@ -79,10 +99,14 @@ class ReplicationHost {
   void on_shard_ready(ReplicaStreamId id, std::uint64_t number);
   void on_lost(ReplicaStreamId id);
   void on_frame(ReplicaStreamId id, const SharedBytes& bytes);
+  void on_plain_frame(ReplicaStreamId id, const Result<SharedBytes>& bytes,
+                      std::size_t received_bytes);
   void notify_shards(ReplicaStreamId id, bool is_connected);
   void deliver(NodeId from, std::vector<broker::ReplicaMessage> messages);
   void queue(std::vector<Addressed> messages);
   void send_next(ReplicaStreamId id);
+  BytesChain compress_and_count(OutgoingFrame frame, FrameCompressor& compressor);
+  [[nodiscard]] std::shared_ptr<const CompressionPolicy> policy() const;
   template <class Change>
   void count(Change change);
   std::uint64_t& bytes_for(NodeId node, broker::BytesByRack& bytes)
@@ -92,6 +116,7 @@ class ReplicationHost {
   const NodeId self_;
   std::vector<Shard> shards_;
   const std::shared_ptr<storage::ReadMemory> memory_;
+  const std::shared_ptr<MemoryBudget> compression_memory_;
   std::map<NodeId, RegisteredNode> nodes_;  // as last passed to `streams_`
   std::atomic<bool> is_running_ = false;
   Loop loop_{"replication"};
@@ -100,7 +125,7 @@ class ReplicationHost {
   std::uint64_t last_number_ = 0;
   mutable Mutex mutex_;
   ReplicationCounters counters_ ABSL_GUARDED_BY(mutex_);
-  std::map<NodeId, std::string> racks_ ABSL_GUARDED_BY(mutex_);
+  std::shared_ptr<const CompressionPolicy> policy_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace millrace::node

@@ -92,7 +92,8 @@ class Bench:
         with contextlib.ExitStack() as stack:
             cluster = QuorumCluster(types.SimpleNamespace(addCleanup=stack.callback), 3)
             cluster.start()
-            cluster.nodes[0].create_topic("t", PARTITIONS)
+            # The throttle counts plain bytes, and the metric compressed ones.
+            cluster.nodes[0].create_topic("t", PARTITIONS, millrace_replication_compression="never")
 
             def reassign(replicas_of, *options: str) -> None:
                 plan = pathlib.Path(cluster.directory) / "plan.json"

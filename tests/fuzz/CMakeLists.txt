@@ -14,6 +14,9 @@ millrace_fuzzer(fuzz_peer_codec peer_codec_fuzz.cc ${top}/tests/unit/node/peer/r
 millrace_fuzzer(fuzz_replication_codec replication_codec_fuzz.cc ${top}/node/replication/frame_codec.cc
   ${top}/node/replication/share_codec.cc
   RUNS 20000 DEPS millrace_storage millrace_replication_proto)
+millrace_fuzzer(fuzz_compressed_frame compressed_frame_fuzz.cc ${top}/node/replication/compressed_frame.cc
+  ${top}/node/replication/frame_compressor.cc ${top}/node/replication/zstd_streams.cc
+  RUNS 5000 DEPS millrace_base millrace::zstd)
 millrace_fuzzer(fuzz_sasl_token sasl_token_fuzz.cc ${top}/broker/sasl/plain_token.cc ${top}/broker/sasl/scram_server.cc
   ${top}/broker/sasl/bearer_token.cc
   RUNS 20000 DEPS millrace_controller millrace_security)

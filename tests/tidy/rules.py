@@ -30,7 +30,7 @@ LAYERS = {
                     "storage/read_memory.h"],
     "node/tls": ["base", "node/log", "node/loops", "node/tls", "security"],
     "node/replication": ["base", "broker", "controller/metadata", "node/log", "node/loops", "node/net", "node/peer",
-                         "node/replication", "proto/replication.pb.h"],
+                         "node/replication", "proto/kafka/records", "proto/replication.pb.h"],
     # Plans and decisions of the controller, made for any cluster by what it tells.
     "cli": ["base", "cli", "controller/metadata/acl.h", "controller/metadata/acl_rules.h",
             "controller/metadata/quota.h",
@@ -76,7 +76,7 @@ LIBRARIES = {
     r"nlohmann/.*": ["cli", "node", "security/oauth", "tests"],
     r"isa-l/.*": ["base/crc32c.cc"],
     r"xxhash\.h": ["storage/compaction/key_map.cc"],
-    r"zlib\.h|zstd\.h|lz4.*\.h|snappy.*\.h": ["proto/kafka/records", "tests"],
+    r"zlib\.h|zstd\.h|lz4.*\.h|snappy.*\.h": ["proto/kafka/records", "node/replication/zstd_streams.cc", "tests"],
     r"catch2/.*": ["tests"],
     # The operating system.
     r"(sys|net|netinet|arpa)/.*|(unistd|fcntl|dirent|pthread|poll|signal|netdb|ifaddrs)\.h|csignal":

@@ -167,6 +167,7 @@ TEST_CASE("mirror: each topic setting is copied or belongs to the site") {
           "file.delete.delay.ms flush.messages flush.ms index.interval.bytes max.compaction.lag.ms "
           "max.decompressed.message.bytes max.message.bytes message.timestamp.after.max.ms "
           "message.timestamp.before.max.ms message.timestamp.type millrace.conditions "
+          "millrace.replication.compression "
           "millrace.retention.groups millrace.retention.groups.max.bytes "
           "millrace.retention.groups.max.ms millrace.validate.records min.cleanable.dirty.ratio "
           "min.compaction.lag.ms preallocate retention.bytes retention.ms segment.bytes "

@@ -83,7 +83,7 @@ void ReplicaNode::send_next(ReplicaStreamId id) {
   if (waiting.empty() || !streams_->can_write(id)) return;
   // Frames keep their order whichever thread sends them.
   const auto sender = waiting.size() % 2 == 0 ? FrameSender::kLoop : FrameSender::kCaller;
-  streams_->write(id, BytesChain(std::move(waiting.front())), sender);
+  streams_->write(id, [frame = waiting.front()] { return BytesChain(frame); }, sender);
   waiting.pop_front();
 }
 

@@ -42,6 +42,7 @@ controller::ImagePtr image_of(std::map<NodeId, RegisteredNode> nodes,
     broker.peer = controller::Endpoint{"CONTROLLER", where.address.host, where.address.port};
     records.emplace_back(broker);
   }
+  records.emplace_back(controller::TopicRecord{partition(0).topic_id, "t"});
   auto image = controller::apply_records(controller::MetadataImage(), records);
   REQUIRE_OK(image);
   return *image;
@@ -51,7 +52,9 @@ controller::ImagePtr image_of(std::map<NodeId, RegisteredNode> nodes,
 class Host {
  public:
   explicit Host(std::int32_t id)
-      : peers(id), host(NodeId(id), make_shards(), std::make_shared<storage::HeapMemory>()) {
+      : peers(id),
+        host(NodeId(id), make_shards(), std::make_shared<storage::HeapMemory>(), kZstdStreamBytes,
+             zone_traffic_) {
     for (auto& loop : loops_) loop.start();
     host.start(peers.peers());
   }
@@ -139,6 +142,7 @@ class Host {
   std::array<Loop, kShards> loops_{Loop("shard-0"), Loop("shard-1")};
   Mutex mutex_;
   CondVar changed_;
+  ZoneTrafficMeter zone_traffic_;
 
  public:
   std::array<std::vector<broker::ShardMessage>, kShards> heard;  // guarded by wait_until()
@@ -148,10 +152,10 @@ class Host {
   ReplicationHost host;
 };
 
-void introduce(std::initializer_list<Host*> hosts) {
+void introduce(std::initializer_list<Host*> hosts, std::int16_t level = kReplicationLevel) {
   std::map<NodeId, RegisteredNode> nodes;
   for (const auto* each : hosts) nodes[each->peers.id()] = each->registered();
-  for (auto* each : hosts) each->host.on_image(*image_of(nodes));
+  for (auto* each : hosts) each->host.on_image(image_of(nodes, level), "always");
 }
 
 double cpu_seconds() {
@@ -212,15 +216,40 @@ TEST_CASE("each shard sees a stream connect, the messages for its partitions, an
   while (a.host.counters().messages_dropped == 0) std::this_thread::yield();
 }
 
+TEST_CASE("records are compressed from millrace.version 5 on, and arrive in order") {
+  const std::int16_t level = GENERATE(4, 5);
+  Host a(1);
+  Host b(2);
+  introduce({&a, &b}, level);
+  a.wait_for_streams();
+  b.wait_for_streams();
+  const auto shard = broker::shard_of(partition(0), kShards).value();
+  b.send(shard, {{NodeId(1), broker::ReplicaAck{partition(0), {}, {}}}});
+  a.wait_until("the follower's first frame is there", [&] { return a.heard[shard].size() == 3; });
+  std::vector<std::int64_t> sent;
+  for (std::size_t i = 0; i < 100; ++i) {
+    const auto records = SharedBytes::own(std::vector<std::uint8_t>(i % 30 == 0 ? 100'000 : 1'000));
+    a.send(shard, {{NodeId(2), data_of(0, sent.emplace_back(i), records)}});
+  }
+  b.wait_until("the records are there", [&] { return b.data(shard) == sent; });
+  const ReplicationCounters counters = a.host.counters();
+  REQUIRE((counters.bytes_out[0] < counters.plain_bytes_out / 10) == (level == 5));
+}
+
 TEST_CASE("a node that sends what cannot be read loses its stream") {
   Host a(1);
   ReplicaNode b(2);
-  a.host.on_image(*image_of({{b.id(), b.registered()}}));
+  a.host.on_image(image_of({{b.id(), b.registered()}}), "always");
   b.know({{NodeId(1), a.registered()}});
   const ReplicaStreamId to_leader{NodeId(1), true};
   b.wait_until("it is connected", [&] { return !b.story(to_leader).empty(); });
   SECTION("not a frame") {
     b.send(to_leader, "garbage");
+  }
+  SECTION("a corrupt compressed frame") {
+    auto frame = encode_compressed_frame({{encode({})}}, 0).flatten();
+    frame.back() ^= 1;
+    b.send(to_leader, SharedBytes::own(frame));
   }
   SECTION("data from a follower") {
     b.send(to_leader, SharedBytes::own(encode({DataClass::kInSync, {data_of(1, 1)}}).flatten()));
