@@ -13,6 +13,7 @@
 #include "base/ids.h"
 #include "base/memory_budget.h"
 #include "base/node_link.h"
+#include "base/zone_traffic.h"
 #include "storage/file_system.h"
 #include "storage/log/retention_forecast.h"
 #include "storage/read_memory.h"
@@ -66,6 +67,9 @@ struct ShardConfig {
   /// used up.
   std::shared_ptr<MemoryBudget> append_memory = nullptr;
   std::shared_ptr<MemoryBudget> fetch_memory = nullptr;
+  /// The first adds bytes to the node's traffic between zones, and the second returns its rates.
+  std::function<void(const ZoneTrafficTables&)> add_zone_traffic = nullptr;
+  std::function<ZoneTrafficTables()> zone_traffic = nullptr;
 };
 
 /// Counted since the start, by topic name where it says so. Read by node for /metrics.

@@ -90,6 +90,7 @@ const std::vector<Command>& all_commands() {
       metrics_scrape_config_command(),
       capacity_plan_command(),
       capacity_prices_command(),
+      capacity_traffic_command(),
       aws_create_command(),
       aws_shell_command(),
       aws_purge_command(),

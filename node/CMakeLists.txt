@@ -1,7 +1,7 @@
 # What both the rest of node and its peers stand on.
 file(GLOB base_sources CONFIGURE_DEPENDS
   ${CMAKE_CURRENT_SOURCE_DIR}/loops/*.cc ${CMAKE_CURRENT_SOURCE_DIR}/log/*.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/net/*.cc)
+  ${CMAKE_CURRENT_SOURCE_DIR}/net/*.cc ${CMAKE_CURRENT_SOURCE_DIR}/traffic/*.cc)
 add_library(millrace_node_base STATIC ${base_sources})
 target_include_directories(millrace_node_base PUBLIC ${CMAKE_SOURCE_DIR})
 target_link_libraries(millrace_node_base PUBLIC millrace_base Threads::Threads
@@ -12,7 +12,7 @@ millrace_unity(millrace_node_base)
 # The console compiles in groups of its own, so that a change there leaves the rest of the node alone.
 millrace_library(millrace_node
   OWN_GROUPS console console/api
-  EXCLUDE log loops main metadata_log net peer replication tls
+  EXCLUDE log loops main metadata_log net peer replication tls traffic
   DEPS millrace_base millrace_broker millrace_controller millrace_health millrace_metadata_log millrace_node_base
        millrace_oauth millrace_peer millrace_replication millrace_kv millrace_storage millrace_tls Threads::Threads
   PRIVATE_DEPS absl::flat_hash_map absl::strings fmt::fmt spdlog::spdlog Boost::boost CLI11::CLI11

@@ -13,6 +13,7 @@
 #include "broker/handlers/10001_alter_mirror.h"
 #include "broker/handlers/10002_describe_mirrors.h"
 #include "broker/handlers/10003_describe_client_usage.h"
+#include "broker/handlers/10004_describe_zone_traffic.h"
 #include "broker/handlers/10_find_coordinator.h"
 #include "broker/handlers/11_join_group.h"
 #include "broker/handlers/12_heartbeat.h"
@@ -208,6 +209,8 @@ constexpr std::array kTable{
         kCluster, "Millrace's own: the state of mirrors on this node"),
     entry<kafka::DescribeClientUsageRequest, start_describe_client_usage>(
         kCluster, "Millrace's own: what the clients of this node use, and their quotas"),
+    entry<kafka::DescribeZoneTrafficRequest, start_describe_zone_traffic>(
+        kCluster, "Millrace's own: the bytes that cross zones, by topic and client"),
 };
 
 }  // namespace

@@ -109,6 +109,13 @@ void RequestDispatcher::on_records_checked(RecordsChecked checked) {
   }
 }
 
+void RequestDispatcher::on_tick() {
+  handlers_.pending().on_tick(shard_.now.mono);
+  const ZoneTrafficTables bytes = std::exchange(handlers_.zone_traffic(), {});
+  if (!bytes.topics.empty() && shard_.config.add_zone_traffic)
+    shard_.config.add_zone_traffic(bytes);
+}
+
 void RequestDispatcher::on_metadata() {
   auto& topics = handlers_.counters().topics;
   for (const auto& [before, after] : shard_.metadata.topic_changes()) {

@@ -25,7 +25,7 @@ class RequestDispatcher {
   void on_password_checked(PasswordChecked& checked);
   void on_records_checked(RecordsChecked checked);
   void on_metadata();
-  void on_tick() { handlers_.pending().on_tick(shard_.now.mono); }
+  void on_tick();
   /// Adds the next password check, the next record check and the audit reports to the shard's
   /// output. The Shard calls this function after each event, before draining the output.
   void finish_event();

@@ -30,11 +30,12 @@ ConsumerLocation locate_consumer(HandlerContext& context, const Call& call,
   constexpr std::int16_t kFirstWithReadReplica = 11;
   const Racks& racks = context.metadata().racks();
   const auto& [name, version] = context.clients().software(call.id.connection);
-  ConsumerLocation consumer{client_rack, !client_rack.empty()};
+  ConsumerLocation consumer{client_rack, !client_rack.empty(),
+                            call.version >= kFirstWithReadReplica};
   if (client_rack.empty())
     consumer.rack = rack_of_address(racks.of_clients, call.context.client_host);
   consumer.is_known_client =
-      call.version >= kFirstWithReadReplica && recovers_from_lost_follower(name, version);
+      consumer.supports_read_replicas && recovers_from_lost_follower(name, version);
   consumer.is_redirected =
       (consumer.has_client_rack && racks.has_selector) ||
       (consumer.is_known_client && racks.redirects_known_clients && !consumer.rack.empty());

@@ -9,8 +9,9 @@ namespace millrace::broker {
 struct ConsumerLocation {
   std::string rack;  // its client.rack, or else that of its subnet; empty if unknown
   bool has_client_rack = false;
-  bool is_known_client = false;  // see recovers_from_lost_follower()
-  bool is_redirected = false;    // by a leader in another rack
+  bool supports_read_replicas = false;  // by the version of its request
+  bool is_known_client = false;         // see recovers_from_lost_follower()
+  bool is_redirected = false;           // by a leader in another rack
 
   /// Does not depend on this node's millrace.client.racks, which may differ from the leader's.
   [[nodiscard]] bool may_read_follower() const { return has_client_rack || is_known_client; }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/handler_support/client_traffic.h"
 #include "broker/handler_support/leader_hints.h"
 #include "broker/handler_support/transaction_forwarding.h"
 #include "broker/partition/mirror_checks.h"
@@ -47,6 +48,7 @@ struct Part {
   ProducerId producer = kNoProducerId;
   Sequence sequence = kNoSequence;
   bool is_transactional = false;
+  bool is_compressed = false;  // by the producer
   ConditionResult condition_result = ConditionResult::kNone;
 };
 
@@ -160,6 +162,7 @@ class PendingProduce final : public PendingRequestFor<AppendResponse> {
     if (part.id.topic_id.is_zero()) return;  // no topic of ours: names must not fill the memory
     TopicCounters& counters = context.topic_counters(part.topic_name);
     ++counters.produce_requests;
+    count_produced_bytes(context, call_, part.topic_name, part.bytes, part.is_compressed);
     if (answer_of(slot).error_code == KafkaError::kNone) {
       counters.messages_in += static_cast<std::uint64_t>(part.records);
       counters.bytes_in += part.bytes;
@@ -369,6 +372,7 @@ void start_produce(HandlerContext& context, Call call, ProduceRequest request) {
       const SharedBytes records = whole(partition.records);
       part.bytes = records.size();
       const auto header = kafka::parse_batch_header(records.view());
+      part.is_compressed = header && header->compression_id() != 0;
       const bool follows_first_batch =
           header && context.clients().first_batch(connection).on_batch(*header, context.now().mono);
       auto append = topic ? gate.append(**topic, partition.index, records, part)

@@ -4,6 +4,7 @@
 #include <numeric>
 #include <set>
 
+#include "broker/handler_support/client_traffic.h"
 #include "broker/handler_support/fetch_admission.h"
 #include "broker/handler_support/fetch_quota.h"
 #include "broker/handler_support/fetch_scope.h"
@@ -321,12 +322,7 @@ void PendingFetch::count(HandlerContext& context, const FetchSlot& slot,
   if (data.error_code != KafkaError::kNone) ++counters.failed_fetch_requests;
   if (data.error_code == KafkaError::kOffsetOutOfRange) ++counters.fetches_out_of_range;
   counters.bytes_out += data.records->size();
-  const auto* self = context.metadata().image().broker(context.config().node_id);
-  const bool is_known = !consumer_.rack.empty() && self != nullptr && !self->rack.empty();
-  auto& by_rack = context.counters().fetched_bytes;
-  (!is_known                      ? by_rack.unknown
-   : self->rack == consumer_.rack ? by_rack.same
-                                  : by_rack.other) += data.records->size();
+  count_fetched_bytes(context, call_, slot.topic_name, data.records->size(), consumer_);
 }
 
 void PendingFetch::reply(HandlerContext& context, bool is_early) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/handler_support/client_traffic.h"
 #include "broker/handler_support/fetch_quota.h"
 #include "broker/handler_support/pending_share_request.h"
 
@@ -41,13 +42,15 @@ class PendingShareFetch final : public PendingShareRequest {
     context.reply(call_, response);
   }
 
-  static void count(HandlerContext& context, const TopicPartitionId& id, std::size_t bytes) {
+  void count(HandlerContext& context, const TopicPartitionId& id, std::size_t bytes) const {
     const controller::Topic* const topic = context.metadata().image().topic(id.topic_id);
     if (topic == nullptr) return;
     TopicCounters& counters = context.topic_counters(topic->name);
     ++counters.fetch_requests;
     counters.bytes_out += bytes;
-    context.counters().fetched_bytes.unknown += bytes;
+    const auto rack =
+        rack_of_address(context.metadata().racks().of_clients, call_.context.client_host);
+    count_fetched_bytes(context, call_, topic->name, bytes, {std::string(rack)});
   }
 };
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "base/zone_traffic.h"
 #include "broker/fetch/session_cache.h"
 #include "broker/limits.h"
 #include "broker/partition/messages.h"
@@ -44,6 +45,8 @@ class HandlerContext {
   [[nodiscard]] std::span<const ApiEntry> apis() const { return apis_; }
   [[nodiscard]] ShardCounters& counters() { return counters_; }
   [[nodiscard]] TopicCounters& topic_counters(const std::string& topic);
+  /// The bytes since the last tick.
+  [[nodiscard]] ZoneTrafficTables& zone_traffic() { return zone_traffic_; }
   [[nodiscard]] Access access(const Call& call) { return {config().authorizer, call, &audit_}; }
   [[nodiscard]] AuditTrail& audit() { return audit_; }
   [[nodiscard]] ClientSessions& clients() { return clients_; }
@@ -109,6 +112,7 @@ class HandlerContext {
   ShardContext& shard_;
   const std::span<const ApiEntry> apis_;
   ShardCounters counters_;
+  ZoneTrafficTables zone_traffic_;
   AuditTrail audit_;
   ClientSessions clients_{shard_, counters_};
   SessionCache fetch_sessions_;

@@ -90,6 +90,7 @@ Command metrics_dashboards_command();
 Command metrics_scrape_config_command();
 Command capacity_plan_command();
 Command capacity_prices_command();
+Command capacity_traffic_command();
 Command aws_create_command();
 Command aws_shell_command();
 Command aws_purge_command();

@@ -175,7 +175,9 @@ void ClientService::make_shards(const Options& options) {
         [this] { return member_.links(); },
         listener_options_.memory[MemoryUse::kRecords],
         listener_options_.memory[MemoryUse::kAppends],
-        listener_options_.memory[MemoryUse::kFetches]};
+        listener_options_.memory[MemoryUse::kFetches],
+        [this](const ZoneTrafficTables& bytes) { zone_traffic_.add(bytes, around_.clock.now()); },
+        [this] { return zone_traffic_.rates(around_.clock.now()); }};
     shards_.push_back(std::make_unique<ShardHost>(broker::ShardIndex(static_cast<std::uint16_t>(i)),
                                                   shard, *loops_[i], around_.clock, around_.pool,
                                                   around_.files, read_throttle_));
@@ -223,9 +225,9 @@ std::unique_ptr<ReplicationHost> ClientService::make_replication() {
            shard->post(std::move(messages));
          }});
   }
-  return std::make_unique<ReplicationHost>(
-      around_.config.node_id, std::move(shards), blocks_,
-      around_.config.memory_bytes / kMemoryPartsForCompression);
+  return std::make_unique<ReplicationHost>(around_.config.node_id, std::move(shards), blocks_,
+                                           around_.config.memory_bytes / kMemoryPartsForCompression,
+                                           zone_traffic_);
 }
 
 std::unique_ptr<KafkaListener> ClientService::make_listener() const {
@@ -387,7 +389,8 @@ NodePages::Service ClientService::parts() const {
                            &is_directory_offline_,
                            replication_.get(),
                            &read_throttle_,
-                           &identity_providers_};
+                           &identity_providers_,
+                           &zone_traffic_};
   for (const auto& each : shards_) parts.shards.push_back(each.get());
   return parts;
 }

@@ -105,6 +105,7 @@ class ClientService {
   std::atomic<bool> has_refused_for_space_ = false;  // and not written since
   DirectoryHost directory_;
   ReadThrottle read_throttle_;
+  ZoneTrafficMeter zone_traffic_;
   std::vector<std::unique_ptr<Loop>> loops_;
   std::vector<std::unique_ptr<ShardHost>> shards_;
   IdentityProviders identity_providers_;  // their threads post to the shards

@@ -121,7 +121,8 @@ void NodePages::show(Service service) {
       return ground_.files.space(ground_.config.data_directory).value_or(storage::Space());
     };
     console_->start({ground_.config.node_id, ground_.started, loop_, ground_.clock, *link_,
-                     service_.shards, *service_.listener, *service_.replication, disk_space,
+                     service_.shards, *service_.listener,
+                     service_.replication->compression_memory(), *service_.zone_traffic, disk_space,
                      ground_.config.memory_bytes});
   });
 }

@@ -18,6 +18,7 @@
 #include "node/partitions/directory_host.h"
 #include "node/replication/replication_host.h"
 #include "node/shard/shard_host.h"
+#include "node/traffic/zone_traffic_meter.h"
 
 namespace millrace::node {
 
@@ -51,6 +52,7 @@ class NodePages {
     const ReplicationHost* replication = nullptr;
     const ReadThrottle* read_throttle = nullptr;
     const IdentityProviders* identity_providers = nullptr;
+    const ZoneTrafficMeter* zone_traffic = nullptr;
   };
 
   explicit NodePages(Ground ground);

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/zone_traffic.h"
 #include "broker/client_quota.h"
 #include "broker/groups/group_details.h"
 #include "health/cluster_snapshot.h"
@@ -35,6 +36,7 @@ enum class ReportKind : std::uint8_t {
   kHistory = 8,
   kSharePartitions = 9,  // of one group, which the node leads
   kClients = 10,
+  kZoneTraffic = 11,
 };
 
 struct ReportRequest {
@@ -203,6 +205,7 @@ struct NodeReport {
   std::vector<HistoryExcerpt> histories;
   std::vector<SharePartitionReport> share_partitions;
   std::vector<broker::ClientUsage> clients;
+  ZoneTrafficTables zone_traffic;
 
   friend bool operator==(const NodeReport&, const NodeReport&) = default;
 };

@@ -147,6 +147,11 @@ void NodeReporter::report(const ReportRequest& request, Done done) {
         std::move(done)(shared_report({.clients = context_.listener.client_quotas().top_clients(
                                            broker::kReportedClientsMax, context_.clock.now())}));
       });
+    case ReportKind::kZoneTraffic:
+      return context_.loop.post([this, done = std::move(done)]() mutable {
+        std::move(done)(
+            shared_report({.zone_traffic = context_.zone_traffic.rates(context_.clock.now())}));
+      });
     case ReportKind::kHistory:
       return context_.link.view(
           [this, request, done = std::move(done)](const ClusterView& view) mutable {
@@ -183,7 +188,7 @@ void NodeReporter::report_summary(const ClusterView& view, Done done) {
         std::ranges::transform(parts, std::back_inserter(shards), &Part::second);
         NodeSummary summary = summary_of(view, parts.front().first);
         summary.memory = report_memory(context_.memory_limit_bytes, context_.listener.memory(),
-                                       context_.replication.compression_memory(), shards);
+                                       context_.compression_memory, shards);
         std::move(done)(shared_report({.summary = std::move(summary)}));
       });
 }

@@ -10,8 +10,8 @@
 #include "node/console/replica_survey.h"
 #include "node/console/traffic_meter.h"
 #include "node/kafka_listener/kafka_listener.h"
-#include "node/replication/replication_host.h"
 #include "node/shard/shard_host.h"
+#include "node/traffic/zone_traffic_meter.h"
 
 namespace millrace::node {
 
@@ -35,7 +35,8 @@ class NodeReporter {
     ClusterLink& link;
     std::vector<ShardHost*> shards;
     const KafkaListener& listener;
-    const ReplicationHost& replication;
+    const MemoryBudget& compression_memory;
+    const ZoneTrafficMeter& zone_traffic;
     /// Returns zeros after an error.
     std::function<storage::Space()> disk_space;
     std::uint64_t memory_limit_bytes = 0;

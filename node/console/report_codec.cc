@@ -339,6 +339,27 @@ broker::ClientUsage read_client(const wire::Client& from) {
   return to;
 }
 
+void write_zone_traffic(const ZoneTrafficTables& from, wire::Report& to) {
+  const auto write = [](const std::string& name, const ZoneTraffic& traffic,
+                        wire::ZoneTraffic* row) {
+    row->set_name(name);
+    for (const double value : traffic.values) row->add_bytes_per_second(static_cast<float>(value));
+    return row;
+  };
+  for (const auto& [name, traffic] : from.topics) write(name, traffic, to.add_topic_traffic());
+  for (const auto& [name, traffic] : from.clients)
+    write(name.first, traffic, to.add_client_traffic())->set_client_id(name.second);
+}
+
+ZoneTrafficTables read_zone_traffic(const wire::Report& from) {
+  ZoneTrafficTables to;
+  for (const auto& row : from.topic_traffic())
+    to.topics[row.name()] = ZoneTraffic::from(row.bytes_per_second());
+  for (const auto& row : from.client_traffic())
+    to.clients[{row.name(), row.client_id()}] = ZoneTraffic::from(row.bytes_per_second());
+  return to;
+}
+
 void write_mirror(const MirrorReport& from, wire::Mirror& to) {
   to.set_name(from.name);
   for (const std::string& problem : from.problems) to.add_problems(problem);
@@ -414,7 +435,7 @@ Result<ReportRequest> decode_report_request(ByteView bytes) {
   if (!is_report_request(bytes) ||
       !message.ParseFromArray(bytes.data() + 1, static_cast<int>(bytes.size() - 1)))
     return fail(ErrorCode::kMalformed, "the request for a report cannot be parsed");
-  if (message.kind() == 0 || message.kind() > static_cast<std::uint32_t>(ReportKind::kClients))
+  if (message.kind() == 0 || message.kind() > static_cast<std::uint32_t>(ReportKind::kZoneTraffic))
     return fail(ErrorCode::kUnsupportedVersion, "its release does not have this report");
   if (std::cmp_greater(message.partitions_size(), kRequestedPartitionsMax))
     return fail(ErrorCode::kLimitReached, "the request for a report names too many partitions");
@@ -442,6 +463,7 @@ SharedBytes encode_report(const NodeReport& report) {
   for (const SharePartitionReport& each : report.share_partitions)
     write_share_partition(each, *message.add_share_partitions());
   for (const broker::ClientUsage& each : report.clients) write_client(each, *message.add_clients());
+  write_zone_traffic(report.zone_traffic, message);
   return serialize_after({}, message);
 }
 
@@ -460,6 +482,7 @@ Result<NodeReport> decode_report(ByteView bytes) {
   for (const wire::SharePartition& each : message.share_partitions())
     report.share_partitions.push_back(read_share_partition(each));
   for (const wire::Client& each : message.clients()) report.clients.push_back(read_client(each));
+  report.zone_traffic = read_zone_traffic(message);
   for (const wire::History& each : message.histories())
     report.histories.push_back(
         {NodeId(each.node()), {read_points(each.hour()), read_points(each.day())}});

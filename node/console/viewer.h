@@ -22,6 +22,10 @@ struct Viewer {
     return may(controller::Operation::kDescribe, controller::ResourceType::kCluster,
                controller::kClusterResource);
   }
+  [[nodiscard]] bool may_see_clients() const {
+    return may(controller::Operation::kDescribeConfigs, controller::ResourceType::kCluster,
+               controller::kClusterResource);
+  }
   [[nodiscard]] bool may_describe_topic(std::string_view name) const {
     return may(controller::Operation::kDescribe, controller::ResourceType::kTopic, name);
   }

@@ -154,7 +154,7 @@ void add_fetched_bytes(MetricsText& text, const NodeSample& sample) {
     all.unknown += shard.counters.fetched_bytes.unknown;
   }
   add_bytes_by_rack(text, "millrace_fetched_by_az_bytes_total",
-                    "Record bytes sent to consumers, by the rack in their client.rack.", all);
+                    "Record bytes sent to consumers, by their client.rack or subnet.", all);
 }
 
 void add_listener(MetricsText& text, const KafkaListener::Stats& listener) {

@@ -38,7 +38,7 @@ std::uint32_t CompressionPolicy::slot_count() const {
 
 bool CompressionPolicy::compresses(const TopicId& topic, NodeId follower) const {
   const controller::Topic* const found = image->topic(topic);
-  if (found == nullptr) return false;
+  if (found == nullptr || slot_count() == 0) return false;
   const auto own = found->configs.find(kReplicationCompressionSetting);
   const std::string& mode = own != found->configs.end() ? own->second : default_mode;
   return mode == "always" ||
@@ -52,10 +52,10 @@ std::vector<TopicRecords> CompressionPolicy::records_of(const ReplicaFrame& fram
     const auto* const data = std::get_if<broker::ReplicaData>(&message);
     if (data == nullptr || data->batches.empty()) continue;
     const TopicId& topic = data->id.topic_id;
-    const bool may_compress = compresses(topic, follower) && !is_mostly_compressed(data->batches);
+    const bool is_plain = !is_mostly_compressed(data->batches);
     if (records.empty() || records.back().topic != topic ||
-        records.back().may_compress != may_compress)
-      records.push_back({topic, {}, may_compress});
+        records.back().has_plain_batches != is_plain)
+      records.push_back({topic, {}, is_plain && compresses(topic, follower), 0, is_plain});
     records.back().batches.append(data->batches);
     records.back().sent_bytes += data->batches.size();
   }

@@ -14,6 +14,7 @@ struct TopicRecords {
   BytesChain batches;
   bool may_compress = false;
   std::size_t sent_bytes = 0;  // fewer after FrameCompressor::compress()
+  bool has_plain_batches = true;
 };
 
 /// Compresses the frames of one replication stream, in their order. One thread at a time.

@@ -12,6 +12,24 @@ namespace {
 /// as waking the replication thread. More would delay the shard's other partitions.
 constexpr std::size_t kSentByShardBytesMax = 64 << 10;
 
+ZoneTrafficTables zone_traffic_of(const std::vector<TopicRecords>& records,
+                                  const controller::MetadataImage& image) {
+  using enum ZoneBytes;
+  ZoneTrafficTables tables;
+  for (const TopicRecords& each : records) {
+    const controller::Topic* const topic = image.topic(each.topic);
+    if (topic == nullptr) continue;
+    ZoneTraffic& traffic = tables.topics[topic->name];
+    const auto plain = static_cast<double>(each.batches.size());
+    const auto sent = static_cast<double>(each.sent_bytes);
+    traffic[kReplication] += sent;
+    traffic[kCompressionSaving] += plain - sent;
+    if (each.has_plain_batches)
+      traffic[each.may_compress ? kCompressionInput : kReplicationWithoutCompression] += plain;
+  }
+  return tables;
+}
+
 }  // namespace
 
 std::map<NodeId, RegisteredNode> nodes_that_replicate(const controller::MetadataImage& image) {
@@ -31,11 +49,12 @@ void ReplicationHost::count(Change change) {
 
 ReplicationHost::ReplicationHost(NodeId self, std::vector<Shard> shards,
                                  std::shared_ptr<storage::ReadMemory> memory,
-                                 std::uint64_t compression_bytes)
+                                 std::uint64_t compression_bytes, ZoneTrafficMeter& zone_traffic)
     : self_(self),
       shards_(std::move(shards)),
       memory_(std::move(memory)),
       compression_memory_(std::make_shared<MemoryBudget>(compression_bytes)),
+      zone_traffic_(zone_traffic),
       policy_(std::make_shared<CompressionPolicy>(CompressionPolicy{self})) {}
 
 void ReplicationHost::start(Peers& peers) {
@@ -257,6 +276,8 @@ BytesChain ReplicationHost::compress_and_count(OutgoingFrame frame, FrameCompres
   counters_.plain_bytes_out += plain_bytes;
   counters_.bytes_out[static_cast<std::size_t>(frame.data_class)] += frame.bytes.size();
   bytes_for(frame.to, counters_.racks_out) += frame.bytes.size();
+  if (!frame.records.empty() && policy_->is_in_other_rack(frame.to).value_or(false))
+    zone_traffic_.add(zone_traffic_of(frame.records, *policy_->image), now);
   return std::move(frame.bytes);
 }
 

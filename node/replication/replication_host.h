@@ -19,6 +19,7 @@
 #include "node/replication/compression_policy.h"
 #include "node/replication/replication_counters.h"
 #include "node/replication/send_queue.h"
+#include "node/traffic/zone_traffic_meter.h"
 
 namespace millrace::node {
 
@@ -48,9 +49,10 @@ class ReplicationHost {
 
   /// `shards` are the shards of the node `self`, by index. Their loops stop before this object is
   /// destroyed. Data received from other nodes is stored in `memory`. The zstd streams share
-  /// `compression_bytes`.
+  /// `compression_bytes`. `zone_traffic` outlives the host.
   ReplicationHost(NodeId self, std::vector<Shard> shards,
-                  std::shared_ptr<storage::ReadMemory> memory, std::uint64_t compression_bytes);
+                  std::shared_ptr<storage::ReadMemory> memory, std::uint64_t compression_bytes,
+                  ZoneTrafficMeter& zone_traffic);
   ~ReplicationHost() { stop(); }
 
   /// Requires: each shard has an image, and `peers` is stopped before the host is destroyed.
@@ -117,6 +119,7 @@ class ReplicationHost {
   std::vector<Shard> shards_;
   const std::shared_ptr<storage::ReadMemory> memory_;
   const std::shared_ptr<MemoryBudget> compression_memory_;
+  ZoneTrafficMeter& zone_traffic_;
   std::map<NodeId, RegisteredNode> nodes_;  // as last passed to `streams_`
   std::atomic<bool> is_running_ = false;
   Loop loop_{"replication"};

@@ -30,7 +30,7 @@ LAYERS = {
                     "storage/read_memory.h"],
     "node/tls": ["base", "node/log", "node/loops", "node/tls", "security"],
     "node/replication": ["base", "broker", "controller/metadata", "node/log", "node/loops", "node/net", "node/peer",
-                         "node/replication", "proto/kafka/records", "proto/replication.pb.h"],
+                         "node/replication", "node/traffic", "proto/kafka/records", "proto/replication.pb.h"],
     # Plans and decisions of the controller, made for any cluster by what it tells.
     "cli": ["base", "cli", "controller/metadata/acl.h", "controller/metadata/acl_rules.h",
             "controller/metadata/quota.h",

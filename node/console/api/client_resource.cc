@@ -35,8 +35,7 @@ Json quotas_json(const broker::ClientUsage& client) {
 }  // namespace
 
 Result<Json> render_clients(const ApiCall& call) {
-  if (!call.viewer.may(controller::Operation::kDescribeConfigs, controller::ResourceType::kCluster,
-                       controller::kClusterResource)) {
+  if (!call.viewer.may_see_clients()) {
     return fail(ErrorCode::kPermission,
                 fmt::format("{} may not see quotas; that needs an ACL with the operation "
                             "DescribeConfigs on the cluster",

@@ -25,7 +25,7 @@ struct ApiResource {
 };
 
 // The reports on all topics and groups are large, and their numbers change only every 5 s.
-constexpr std::array<ApiResource, 12> kApiResources{{
+constexpr std::array<ApiResource, 13> kApiResources{{
     {"/api/v1/cluster", Guard::kCluster, ReportKind::kSummary, seconds(1), render_cluster},
     {"/api/v1/history", Guard::kCluster, std::nullopt, {}, render_history},
     {"/api/v1/topics", Guard::kNone, ReportKind::kTopics, seconds(5), render_topics},
@@ -37,6 +37,7 @@ constexpr std::array<ApiResource, 12> kApiResources{{
     {"/api/v1/share-partitions", Guard::kGroup, ReportKind::kSharePartitions, seconds(1),
      render_share_partitions},
     {"/api/v1/clients", Guard::kCluster, ReportKind::kClients, seconds(1), render_clients},
+    {"/api/v1/traffic", Guard::kCluster, ReportKind::kZoneTraffic, seconds(5), render_traffic},
     {"/api/v1/reassignments", Guard::kCluster, ReportKind::kReplicas, seconds(1),
      render_reassignments},
     {"/api/v1/mirrors", Guard::kCluster, ReportKind::kMirrors, seconds(1), render_mirrors},

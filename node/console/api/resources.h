@@ -41,6 +41,9 @@ Result<Json> render_group_members(const ApiCall& call);
 Result<Json> render_share_partitions(const ApiCall& call);
 // client_resource.cc
 Result<Json> render_clients(const ApiCall& call);
+// traffic_resource.cc
+Result<Json> render_traffic(const ApiCall& call);
+
 // activity_resources.cc
 Result<Json> render_reassignments(const ApiCall& call);
 Result<Json> render_mirrors(const ApiCall& call);

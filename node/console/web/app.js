@@ -8,6 +8,7 @@ import { groupPage, groupsPage } from './groups.js';
 import { loginPage } from './login.js';
 import { overviewPage } from './overview.js';
 import { topicPage, topicsPage } from './topics.js';
+import { trafficPage } from './traffic.js';
 
 const REFRESH_MS = 2000;
 const TYPING_PAUSE_MS = 150;
@@ -25,7 +26,7 @@ const TYPING_PAUSE_MS = 150;
 /** @type {Map<string, Page>} */
 const PAGES = new Map([
   ['', overviewPage], ['topics', topicsPage], ['topic', topicPage], ['groups', groupsPage], ['group', groupPage],
-  ['clients', clientsPage], ['reassignments', reassignmentsPage], ['mirrors', mirrorsPage], ['transactions', transactionsPage],
+  ['clients', clientsPage], ['traffic', trafficPage], ['reassignments', reassignmentsPage], ['mirrors', mirrorsPage], ['transactions', transactionsPage],
 ]);
 
 const [headerArea, notices, main] = ['header', 'notices', 'main'].map((id) => document.getElementById(id));

@@ -9,6 +9,7 @@ const TABS = [
   { page: 'topics', title: 'Topics' },
   { page: 'groups', title: 'Groups' },
   { page: 'clients', title: 'Clients', isOfCluster: true },
+  { page: 'traffic', title: 'Zone traffic', isOfCluster: true },
   { page: 'reassignments', title: 'Reassignments', total: 'reassignments' },
   { page: 'mirrors', title: 'Mirrors', total: 'mirrors' },
   { page: 'transactions', title: 'Late transactions', total: 'late_transactions' },

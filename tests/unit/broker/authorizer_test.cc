@@ -35,6 +35,7 @@
 #include "proto/kafka/messages/describe_topic_partitions.h"
 #include "proto/kafka/messages/describe_transactions.h"
 #include "proto/kafka/messages/describe_user_scram_credentials.h"
+#include "proto/kafka/messages/describe_zone_traffic.h"
 #include "proto/kafka/messages/elect_leaders.h"
 #include "proto/kafka/messages/end_txn.h"
 #include "proto/kafka/messages/find_coordinator.h"
@@ -744,6 +745,10 @@ const std::map<ApiKey, Case> kCases{
      {about_cluster(kDescribeConfigs),
       deny_altering_the_cluster<kafka::DescribeClientUsageRequest,
                                 kafka::DescribeClientUsageResponse>}},
+    {ApiKey::kDescribeZoneTraffic,
+     {about_cluster(kDescribeConfigs),
+      deny_altering_the_cluster<kafka::DescribeZoneTrafficRequest,
+                                kafka::DescribeZoneTrafficResponse>}},
 };
 
 /// Whatever a request could change.
