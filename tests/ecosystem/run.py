@@ -31,6 +31,7 @@ PROGRAMS = {
     "admin": "the calls by which kafka-ui and AKHQ manage a cluster; prints those that fail",
     "burrow": "Burrow: reads __consumer_offsets itself and shows how far a stopped group is behind",
     "lag": "two monitors of lag, of which one reads __consumer_offsets itself: how far a stopped group is behind",
+    "zone_reads": "consumers without client.rack read every record while the node in their subnet's rack is killed and returns",
 }
 
 
