@@ -10,7 +10,8 @@ target_link_libraries(bench_commit_round PRIVATE millrace_storage CLI11::CLI11 T
 add_executable(bench_floor floor.cc wire.cc)
 target_link_libraries(bench_floor PRIVATE millrace_base CLI11::CLI11 Threads::Threads)
 
-add_executable(bench_rdkafka rdkafka.cc)
+add_executable(bench_rdkafka rdkafka.cc payload.cc)
+target_include_directories(bench_rdkafka PRIVATE ${CMAKE_SOURCE_DIR})
 target_link_libraries(bench_rdkafka PRIVATE millrace::rdkafka CLI11::CLI11 Threads::Threads)
 
 add_executable(bench_relay relay.cc)

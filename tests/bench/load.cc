@@ -7,6 +7,7 @@
 //   pending-fetch  the same, each with a fetch that waits for data
 //
 // Batches are built once and sent again and again: what is measured is the node, not the client.
+// They compress to almost nothing, so use bench_rdkafka where replication or a topic compresses.
 
 #include <CLI/CLI.hpp>
 #include <algorithm>

@@ -10,6 +10,8 @@
 //   topics     creates --count topics, one after the other, each awaited
 //
 // Latencies count from the moment a record was due, not from when a late client got to it.
+//
+// Values are incompressible, or the lines of --payload-file; payloads.py prints JSON events for it.
 
 #include <librdkafka/rdkafka.h>
 
@@ -20,12 +22,16 @@
 #include <cstdio>
 #include <cstring>
 #include <deque>
+#include <fstream>
 #include <memory>
 #include <optional>
 #include <random>
+#include <span>
 #include <string>
 #include <thread>
 #include <vector>
+
+#include "tests/bench/payload.h"
 
 namespace millrace::bench {
 namespace {
@@ -39,6 +45,7 @@ struct Options {
   std::string topic = "t";
   std::int32_t partitions = 12;
   std::size_t record_bytes = 1024;
+  std::vector<std::string> payload_lines;  // empty: random values of record_bytes
   double seconds = 10;
   std::uint64_t bytes_max = UINT64_MAX;
   double rate = 0;  // records a second; 0 is as fast as it goes
@@ -159,7 +166,7 @@ Client connect(const Options& options, rd_kafka_type_t type, const Config& own, 
 
 /// When the record was due travels in its first 8 bytes, in microseconds of the steady clock, which
 /// all processes of a machine share.
-void stamp(std::vector<char>& record, Clock::time_point due) {
+void stamp(std::span<char> record, Clock::time_point due) {
   const std::int64_t us =
       std::chrono::duration_cast<std::chrono::microseconds>(due.time_since_epoch()).count();
   std::memcpy(record.data(), &us, sizeof us);
@@ -187,12 +194,15 @@ void on_delivery(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque) {
   if (const auto age = age_us(*message)) tally.done(message->len, *age);
 }
 
-/// Letters at random, as Kafka's ProducerPerformance sends: lz4 leaves them, zstd takes a third.
-std::vector<char> letters(std::size_t size) {
-  std::minstd_rand random(1);
-  std::vector<char> record(std::max<std::size_t>(size, 8));
-  for (char& letter : record) letter = static_cast<char>('A' + random() % 26);
-  return record;
+std::vector<std::string> read_payload_file(const std::string& path) {
+  std::ifstream file(path);
+  std::vector<std::string> lines;
+  for (std::string line; std::getline(file, line);) {
+    if (line.size() < sizeof(std::int64_t)) die(path + " has a line of fewer than 8 bytes");
+    lines.push_back(line);
+  }
+  if (lines.empty()) die(path + " is empty or cannot be read");
+  return lines;
 }
 
 /// 16 digits, or nothing.
@@ -203,8 +213,10 @@ std::string draw_key(const Options& options) {
   return std::string(16 - digits.size(), '0') + digits;
 }
 
-void produce_record(rd_kafka_t* producer, const Options& options, std::int32_t partition,
-                    std::vector<char>& record, Clock::time_point due) {
+/// Returns the size of the value.
+std::size_t produce_record(rd_kafka_t* producer, const Options& options, std::int32_t partition,
+                           Payload& payload, Clock::time_point due) {
+  const std::span<char> record = payload.next();
   stamp(record, due);
   const std::string key = draw_key(options);
   for (;;) {
@@ -213,7 +225,7 @@ void produce_record(rd_kafka_t* producer, const Options& options, std::int32_t p
                           RD_KAFKA_V_PARTITION(partition), RD_KAFKA_V_MSGFLAGS(RD_KAFKA_MSG_F_COPY),
                           RD_KAFKA_V_KEY(key.empty() ? nullptr : key.data(), key.size()),
                           RD_KAFKA_V_VALUE(record.data(), record.size()), RD_KAFKA_V_END);
-    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return;
+    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return record.size();
     if (error != RD_KAFKA_RESP_ERR__QUEUE_FULL) die(rd_kafka_err2str(error));
     std::this_thread::sleep_for(std::chrono::milliseconds(1));  // the client's back-pressure
   }
@@ -271,23 +283,23 @@ class Spread {
 
 /// Connected and at home in every partition before the clock runs: what librdkafka does until then,
 /// waits of up to a second among it, is no figure of the cluster.
-void warm_up(rd_kafka_t* producer, const Options& options, std::vector<char>& record) {
+void warm_up(rd_kafka_t* producer, const Options& options, Payload& payload) {
   for (std::int32_t i = 0; i < options.partitions; ++i) {
-    produce_record(producer, options, i, record, kWarmUp);
+    produce_record(producer, options, i, payload, kWarmUp);
   }
 }
 
 /// Sends until time or bytes are up; `number` spreads several producers over the partitions.
 void produce_until_done(const Options& options, int number, Tally& tally) {
   const Client producer = connect(options, RD_KAFKA_PRODUCER, {}, &tally);
-  std::vector<char> record = letters(options.record_bytes);
+  Payload payload(options.payload_lines, options.record_bytes);
   Spread spread(options, number);
   const Reports reports(producer.get());
-  warm_up(producer.get(), options, record);
+  warm_up(producer.get(), options, payload);
   reports.wait_for_all();
   tally.begin = Clock::now();
   const auto end = tally.begin + std::chrono::duration<double>(options.seconds);
-  for (std::uint64_t sent = 0; sent * options.record_bytes < options.bytes_max; ++sent) {
+  for (std::uint64_t sent = 0, sent_bytes = 0; sent_bytes < options.bytes_max; ++sent) {
     auto due = Clock::now();
     if (options.rate > 0) {
       due = tally.begin + std::chrono::duration_cast<Clock::duration>(std::chrono::duration<double>(
@@ -295,7 +307,7 @@ void produce_until_done(const Options& options, int number, Tally& tally) {
       std::this_thread::sleep_until(due);
     }
     if (due >= end) break;
-    produce_record(producer.get(), options, spread.next(), record, due);
+    sent_bytes += produce_record(producer.get(), options, spread.next(), payload, due);
   }
   reports.wait_for_all();
 }
@@ -327,15 +339,15 @@ void producers(const Options& options) {
 void one_by_one(const Options& options) {
   Tally tally;
   const Client producer = connect(options, RD_KAFKA_PRODUCER, {{"linger.ms", "0"}}, &tally);
-  std::vector<char> record = letters(options.record_bytes);
-  warm_up(producer.get(), options, record);
+  Payload payload(options.payload_lines, options.record_bytes);
+  warm_up(producer.get(), options, payload);
   while (rd_kafka_outq_len(producer.get()) > 0) rd_kafka_poll(producer.get(), 100);
   tally.begin = Clock::now();
   while (since_us(tally.begin) < static_cast<std::int64_t>(options.seconds * 1e6)) {
     const std::uint64_t before = tally.records + tally.failures;
     produce_record(
         producer.get(), options,
-        static_cast<std::int32_t>(before % static_cast<std::uint64_t>(options.partitions)), record,
+        static_cast<std::int32_t>(before % static_cast<std::uint64_t>(options.partitions)), payload,
         Clock::now());
     while (tally.records + tally.failures == before) rd_kafka_poll(producer.get(), 100);
   }
@@ -503,6 +515,11 @@ int run(int argc, char** argv) {
   app.add_option("--partitions", options.partitions)->check(CLI::PositiveNumber);
   app.add_option("--record-bytes", options.record_bytes)
       ->check(CLI::Range(std::size_t{8}, std::size_t{64} << 20));
+  app.add_option_function<std::string>(
+         "--payload-file",
+         [&](const std::string& path) { options.payload_lines = read_payload_file(path); },
+         "send its lines instead of random bytes")
+      ->excludes("--record-bytes");
   app.add_option("--seconds", options.seconds)->check(CLI::PositiveNumber);
   app.add_option("--bytes", options.bytes_max, "stop after about this many");
   app.add_option("--rate", options.rate, "records a second")->check(CLI::NonNegativeNumber);

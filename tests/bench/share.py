@@ -21,7 +21,8 @@ from collections.abc import Callable, Iterator
 import confluent_kafka
 from compare import clients, clusters, machine, systems
 
-RECORD = "x" * 100
+RECORD_BYTES = 100
+RANDOM_LINES = rf"tr '\n' x < /dev/urandom | fold --bytes --width {RECORD_BYTES}"  # replication cannot compress them
 BATCH_BYTES = 16_384  # the Java producer's default
 WARM_UP_SECONDS = 40
 MEMORY = dataclasses.replace(clusters.DURABLE, name="memory", settings=(("millrace.durability", "memory"),))
@@ -64,7 +65,7 @@ class Bench:
         if topic not in self.topics:
             self.topics.add(topic)
             self.cluster.create_topic(topic, partitions)
-            clients.run(["sh", "-c", f"yes {RECORD} | head -n {self.options.records} | kcat -P -b {self.cluster.address} -t {topic} "
+            clients.run(["sh", "-c", f"{RANDOM_LINES} | head -n {self.options.records} | kcat -P -b {self.cluster.address} -t {topic} "
                                      f"-X batch.size={BATCH_BYTES} -X enable.idempotence=true"], self.cluster)
             machine.drain()
         return topic
@@ -109,13 +110,13 @@ class Bench:
 
         def produce() -> None:
             for number in range(records):
-                self.producer.produce("live", RECORD, partition=number % 3)
+                self.producer.produce("live", os.urandom(RECORD_BYTES), partition=number % 3)
                 if number % 10 == 0 and stopped.wait(0.01):
                     return
             self.producer.flush(120)
 
         for partition in range(3):
-            self.producer.produce("live", RECORD, partition=partition)
+            self.producer.produce("live", os.urandom(RECORD_BYTES), partition=partition)
         writer, killer = threading.Thread(target=produce), threading.Timer(5, self.cluster.members[2].kill)
 
         def begin() -> None:

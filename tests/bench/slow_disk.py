@@ -40,7 +40,7 @@ def produce(addresses: str, disk: VolatileDisk, fault: str) -> list[tuple[float,
             producer.poll(max(early, 0.001))
         if number == FAULT_AT * RECORDS_S:
             disk.tell(fault)
-        producer.produce("events", bytes(1_000), partition=number % PARTITIONS, on_delivery=lambda error, _, due=due: samples.append(
+        producer.produce("events", os.urandom(1_000), partition=number % PARTITIONS, on_delivery=lambda error, _, due=due: samples.append(
             (due - FAULT_AT, float("inf") if error else (time.monotonic() - begin - due) * 1_000)))
     if producer.flush(120) > 0:
         sys.exit("records were not acknowledged within two minutes")

@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -36,7 +37,10 @@ public class TransactionLoad {
     for (; System.nanoTime() - begin < load.nanos; due += load.periodNanos) {
       TimeUnit.NANOSECONDS.sleep(due - System.nanoTime());
       producer.beginTransaction();
-      for (int i = 0; i < load.records; i++) producer.send(new ProducerRecord<>("t", value));
+      for (int i = 0; i < load.records; i++) {
+        ThreadLocalRandom.current().nextBytes(value); // incompressible; send() copies it
+        producer.send(new ProducerRecord<>("t", value));
+      }
       long asked = System.nanoTime();
       // Without the flush, the producer of Kafka 4.4 now and then sends EndTxn before the first batch.
       producer.flush();

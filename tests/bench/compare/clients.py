@@ -97,7 +97,9 @@ INTERVAL = re.compile(r"^(\d+) records sent, ([\d.]+) records/sec \(", re.MULTIL
 
 
 def producer_performance(node, topic, records, record_bytes, properties, rate=-1):
-    """Kafka's ProducerPerformance. `intervals` are (records, seconds): about one second each, more when nothing moved."""
+    """Kafka's ProducerPerformance. `intervals` are (records, seconds): about one second each, more when nothing moved.
+
+    Each value has new random capital letters, which zstd shrinks to about 0.6 of their size."""
     command = [*TOOL_JVM, "-cp", systems.classpath(), "org.apache.kafka.tools.ProducerPerformance", "--bootstrap-server",
                node.address, "--topic", topic, "--num-records", records, "--record-size", record_bytes, "--throughput", rate,
                "--reporting-interval", 1000, "--command-property", *(f"{key}={value}" for key, value in properties.items())]
