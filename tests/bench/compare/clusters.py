@@ -5,7 +5,7 @@ import pathlib
 import shutil
 import subprocess
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from . import clients, machine, network, profiler, systems
 
@@ -129,15 +129,16 @@ class Cluster:
     """Every figure is the sum over the nodes. Owns their processes and directories."""
 
     def __init__(self, system: KafkaOfThree | MillraceOfThree, directory: pathlib.Path, warm_seconds: int, round_trip_ms: float,
-                 first_directory: pathlib.Path | None = None, first_settings: dict[str, str] | None = None) -> None:
-        """Node 1 may have its directory on another volume, and settings for that volume. The caller removes that directory."""
+                 node_directories: Sequence[pathlib.Path] = (), first_settings: dict[str, str] | None = None) -> None:
+        """The first nodes may have directories on other volumes, which the caller removes. Node 1 may have settings for its volume."""
         self.system = system
         self.directory = pathlib.Path(directory)
         self.directory.mkdir(parents=True)
         self.network = network.Network(round_trip_ms)
         plan = new_plan(self.directory, self.network)
-        self.members = [systems.Node(Member(system, plan, 1), first_directory or self.directory / "node1", first_settings or {})]
-        self.members += [systems.Node(Member(system, plan, number), self.directory / f"node{number}", {}) for number in range(2, NODES + 1)]
+        directories = [*node_directories, *(self.directory / f"node{number}" for number in range(len(node_directories) + 1, NODES + 1))]
+        self.members = [systems.Node(Member(system, plan, number), path, first_settings if first_settings and number == 1 else {})
+                        for number, path in enumerate(directories, 1)]
         self.warm_seconds = warm_seconds
         self.profiler: profiler.Profiler | None = None
 
@@ -161,8 +162,8 @@ class Cluster:
         clients.rdkafka(self, "produce", "warm", partitions=WARM_PARTITIONS, seconds=self.warm_seconds)
         machine.drain()
 
-    def create_topic(self, name: str, partitions: int) -> None:
-        self.members[0].create_topic(name, partitions, NODES)
+    def create_topic(self, name: str, partitions: int, configs: dict[str, str] | None = None) -> None:
+        self.members[0].create_topic(name, partitions, NODES, configs)
         self.wait_until_in_sync(name)
 
     def wait_until_in_sync(self, topic: str) -> None:

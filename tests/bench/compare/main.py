@@ -17,7 +17,7 @@ import tempfile
 import time
 import unittest
 
-from . import catch_up, clients, clusters, compaction, machine, page_cache, plots, profiler, profiles, replicated, report, results, run, systems, tls, workloads
+from . import catch_up, clients, clusters, compaction, compressible, machine, page_cache, plots, profiler, profiles, replicated, report, results, run, systems, tls, workloads
 
 from harness import released  # isort: skip  (systems makes it importable)
 
@@ -80,7 +80,7 @@ def chosen(options, sizes):
     if options.matrix:
         every = list(workloads.matrix(sizes))
     else:
-        modules = [replicated] if options.nodes == clusters.NODES else [workloads, catch_up, compaction, tls]
+        modules = [replicated] if options.nodes == clusters.NODES else [workloads, compressible, catch_up, compaction, tls]
         every = [workload for module in modules for workload in module.all_workloads(sizes)]
     if options.round_trip:
         # The relay accepts connections for a killed node, so neither system would see them refused.
@@ -153,7 +153,7 @@ def measure(workload, system, sizes, volume, cache, options):
                 node = clusters.Cluster(of, directory / f"{of.name}-cluster", warm_seconds, options.round_trip)
             else:
                 node = clusters.Cluster(of, volume.bare_disk / f"{of.name}-cluster", warm_seconds, options.round_trip,
-                                        directory / f"{of.name}-node", volume.settings_for(of))
+                                        [directory / f"{of.name}-node"], volume.settings_for(of))
             if options.perf and isinstance(of, systems.Millrace):
                 node.profiler = profiler.Profiler(systems.ROOT / ".local" / "bench" / f"profile-{workload.name}-{of.name}")
                 notes.append("a profiler looked on")

@@ -8,7 +8,7 @@ import sys
 import time
 from collections.abc import Callable
 
-from . import catch_up, clusters, groups, run, systems, transactions, workloads
+from . import catch_up, clusters, compressible, groups, run, systems, transactions, workloads
 
 sys.path.insert(0, str(systems.ROOT / "tests" / "bench"))
 import wire  # noqa: E402
@@ -76,9 +76,10 @@ def kill_once(cluster: clusters.Cluster, producers, partition: int) -> float:
 def all_workloads(sizes: workloads.Sizes) -> list[workloads.Workload]:
     """The workloads of the goals: the same as with one node, except for their size."""
     some = sizes.produce_bytes
-    single = {workload.name: workload for workload in workloads.all_workloads(sizes)}
+    single = {workload.name: workload for module in (workloads, compressible) for workload in module.all_workloads(sizes)}
     single["produce"] = workloads.produce_workload("produce", "ProducerPerformance, as fast as it goes", some)
-    chosen = [single[name] for name in ("produce-rdkafka", "small-batches", "batches-16k", "produce", "large-batches", "rate-10", "one-by-one")]
+    chosen = [single[name] for name in ("produce-rdkafka", "produce-rdkafka-json", "small-batches", "batches-16k", "batches-16k-json",
+                                        "produce", "large-batches", "rate-10", "one-by-one", "one-by-one-warm")]
     stall = workloads.Workload(CLIENT_STALL, "kill -9 of a leader, until every partition acknowledges again",
                                {"partitions": clusters.NODES, "kills": sizes.kills, "interval_ms": 5}, client_stall, 0, False)
     pauses = [workloads.Workload(name, f"SIGSTOP of a leader, with {producer}", {"partitions": clusters.NODES, "interval_ms": 5},

@@ -189,8 +189,9 @@ class Node:
                 return int(line.split()[1]) * 1024 / 1e6
         raise NodeDied(f"{self.system.name} has no resident memory")
 
-    def create_topic(self, name, partitions, replicas=1):
-        self.millrace("topic", "create", name, "--partitions", str(partitions), "--replication-factor", str(replicas))
+    def create_topic(self, name, partitions, replicas=1, configs: dict[str, str] | None = None):
+        options = [word for key, value in (configs or {}).items() for word in ("-c", f"{key}={value}")]
+        self.millrace("topic", "create", name, "--partitions", str(partitions), "--replication-factor", str(replicas), *options)
 
     def millrace(self, *arguments: str) -> None:
         """Runs the millrace command, which works against either system."""

@@ -5,6 +5,7 @@ starts there is removed when it returns, however it returns.
 """
 
 import dataclasses
+import functools
 import itertools
 import time
 from collections.abc import Callable
@@ -22,6 +23,7 @@ FIGURES = {
     "writer_limit_mb_s": ("MB/s that would saturate the writer", True),
     "gate_limit_mb_s": ("MB/s that would saturate the gate", True),
     "stream_limit_mb_s": ("MB/s that would saturate one end of a stream", True),
+    "stored_per_byte": ("stored bytes per byte", False),
     "cores": ("cores", False),
     "resident_mb": ("MB resident", False),
     "p50_ms": ("ms p50", False),
@@ -63,6 +65,7 @@ PROMPT = ["linger.ms=1"]
 # A reader that goes back to the start drops the fetch that is under way; with the default of 500 ms that one may wait at
 # the end for so long first, and half of Kafka's throughput was such waits.
 READ_AGAIN = ["fetch.wait.max.ms=10"]
+BATCHES_OF_16K = f"batch.size={16 << 10}"  # the Java producer's default
 LARGE_BATCHES = {"batch.size": 1 << 20, "linger.ms": 10, "buffer.memory": 128 << 20}
 
 
@@ -84,10 +87,11 @@ class Sizes:
     warm_seconds: int  # of large batches on three nodes before anything is measured
     compile_seconds: int  # of small requests, until Kafka's JVM has compiled their path
     groups: int  # of consumers, with 100 offsets each
+    long_warm_seconds: int  # of load on either system before one-by-one-warm
 
 
-QUICK = Sizes(2, 32 << 20, 64 << 20, 64 << 20, 64 << 20, 300, 10, 10, (100,), 1, 1, 0, 1, 100)
-FULL = Sizes(10, 1 << 30, 7 << 30, 10 << 30, 6 << 30, 5000, 100, 100, (1000, 2000), 3, 20, 25, 60, 10_000)
+QUICK = Sizes(2, 32 << 20, 64 << 20, 64 << 20, 64 << 20, 300, 10, 10, (100,), 1, 1, 0, 1, 100, 2)
+FULL = Sizes(10, 1 << 30, 7 << 30, 10 << 30, 6 << 30, 5000, 100, 100, (1000, 2000), 3, 20, 25, 60, 10_000, 100)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -181,21 +185,21 @@ def warm_up_small_requests(run, system, node, mode: str, **options) -> None:
     clients.rdkafka(node, mode, **{**options, "seconds": max(1, run.sizes.seconds / 5)})
 
 
-def produce_rdkafka(run, system):
+def produce_rdkafka(run, system, **client_options):
     with run.node(system) as node:
         node.create_topic("t", PARTITIONS)
-        clients.rdkafka(node, "produce", seconds=600, bytes=run.sizes.produce_bytes // 16, partitions=PARTITIONS)
+        clients.rdkafka(node, "produce", seconds=600, bytes=run.sizes.produce_bytes // 16, partitions=PARTITIONS, **client_options)
         usage = Usage(node)
-        done = clients.rdkafka(node, "produce", seconds=600, bytes=run.sizes.produce_bytes, partitions=PARTITIONS)
+        done = clients.rdkafka(node, "produce", seconds=600, bytes=run.sizes.produce_bytes, partitions=PARTITIONS, **client_options)
         return {**rates(done), **usage.per_record(done)}
 
 
 def produce_batches(spread: int, *settings: str) -> Callable:
     """librdkafka at full speed for a fixed time; `spread` records go to one partition, and 1 means random partitions."""
-    def measure(run, system):
+    def measure(run, system, **client_options):
         with run.node(system) as node:
             node.create_topic("t", PARTITIONS)
-            options = {"partitions": PARTITIONS, "spread": spread, "set": list(settings)}
+            options = {"partitions": PARTITIONS, "spread": spread, "set": list(settings), **client_options}
             warm_up_small_requests(run, system, node, "produce", **options)
             usage = Usage(node)
             done = clients.rdkafka(node, "produce", seconds=run.sizes.seconds, **options)
@@ -280,9 +284,19 @@ def at_rate(mb_s):
     return measure
 
 
-def one_at_a_time(run, system):
+def warm_up_under_load(run, node) -> None:
+    """Concurrent small requests reach the thresholds of the JVM's optimizing compiler sooner than one at a time. They also
+    end the first pass over Millrace's journal."""
+    clients.rdkafka(node, "produce", partitions=PARTITIONS, spread=1, set=["linger.ms=0"], rate=WARM_UP_RECORDS_S,
+                    seconds=run.sizes.long_warm_seconds)
+    run.notes += machine.drain()
+
+
+def one_at_a_time(run, system, after_load=False):
     with run.node(system) as node:
         node.create_topic("t", PARTITIONS)
+        if after_load:
+            warm_up_under_load(run, node)
         clients.rdkafka(node, "one-by-one", partitions=PARTITIONS, seconds=run.warm_up_seconds(system))
         usage = Usage(node)
         done = clients.rdkafka(node, "one-by-one", partitions=PARTITIONS, seconds=run.sizes.seconds)
@@ -380,7 +394,7 @@ def all_workloads(sizes):
         Workload("small-batches", "librdkafka with linger.ms=0, each record to a random partition", {**timed, "linger_ms": 0},
                  produce_batches(1, "linger.ms=0"), 2 * some, in_quick=False, warms_up_itself=True),
         Workload("batches-16k", "librdkafka with Java's batch size of 16 KiB", {**timed, "batch_bytes": 16 << 10},
-                 produce_batches(64, f"batch.size={16 << 10}"), 2 * some, in_quick=False, warms_up_itself=True),
+                 produce_batches(64, BATCHES_OF_16K), 2 * some, in_quick=False, warms_up_itself=True),
         Workload("consume-cache", "from the page cache, no group", {**timed, **reading, "bytes": some // 2}, consume_from_cache, some, False),
         Workload("consume-java", "from the page cache, a group of one", {**base, "client": "ConsumerPerformance", "bytes": some},
                  consume_by_java, some, False),
@@ -389,6 +403,9 @@ def all_workloads(sizes):
           for mb_s in (10, 1, 50, 100)),
         Workload("one-by-one", "the next record when the last is acknowledged", {**timed, "linger_ms": 0}, one_at_a_time, some,
                  warms_up_itself=True),
+        Workload("one-by-one-warm", f"one-by-one after {sizes.long_warm_seconds} s under load",
+                 {**timed, "linger_ms": 0, "warm_seconds": sizes.long_warm_seconds}, functools.partial(one_at_a_time, after_load=True),
+                 2 * some, in_quick=False, warms_up_itself=True),
         Workload("end-to-end", "one record at a time until it is read",
                  {**base, "partitions": 1, "client": "EndToEndLatency", "records": sizes.records_one_by_one}, end_to_end,
                  some),
