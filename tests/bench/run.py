@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""./dev bench node|quorum|compare|groups|mirror|share|quotas|conditions|console|stream|micro ...: measures, reports, never judges."""
+"""./dev bench node|quorum|compare|counts|groups|mirror|share|quotas|conditions|console|stream|micro ...: measures, reports, never judges."""
 
 import argparse
 import os
@@ -11,7 +11,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 WHAT = ("bench node measures one node, bench quorum the metadata quorum, bench compare sets one node beside Apache Kafka, bench groups "
         "does so for consumer groups on three nodes, bench mirror sets a mirror beside MirrorMaker 2, bench share measures share groups beside Kafka, "
         "bench quotas measures quotas, throttles and overload, bench conditions the cost of conditional appends, "
-        "bench console measures the console's "
+        "bench counts counts the bytes, syncs and system calls of three nodes, bench console measures the console's "
         "first view and refresh, bench stream measures one replication stream, bench micro "
         "measures the hot paths; --help after each says more")
 
@@ -35,6 +35,9 @@ def main():
     elif what == "compare":
         from compare import main as compare
         compare.main(arguments)
+    elif what == "counts":
+        import counts
+        counts.main(arguments)
     elif what == "groups":
         from compare import groups, workloads
         from compare import main as compare

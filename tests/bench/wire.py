@@ -1,12 +1,13 @@
-"""The two Kafka requests that bench quorum times, over one connection: what a client library does besides is not measured.
+"""The Kafka requests that benchmarks time or count, over one connection: what a client library does besides is not measured.
 
-CreateTopics v4 and Metadata v4, the last versions without tagged fields; errors are Kafka's numbers.
+CreateTopics v4, Metadata v4 and Produce v7, which have no tagged fields; errors are Kafka's numbers.
 """
 
 import socket
 import struct
 
 CREATE_TOPICS, METADATA, VERSION = 19, 3, 4
+PRODUCE, PRODUCE_VERSION = 0, 7
 ANSWER_SECONDS = 30
 
 
@@ -51,10 +52,10 @@ class Connection:
         request = struct.pack(">hhi", api, version, self.correlation) + text("bench") + body
         self.socket.sendall(struct.pack(">i", len(request)) + request)
 
-    def answer(self):
-        """Of the last request sent."""
+    def answer(self, in_flight=1):
+        """Returns the response to the oldest of the last `in_flight` requests."""
         answer = Reader(self.receive(struct.unpack(">i", self.receive(4))[0]))
-        if answer.number("i") != self.correlation:
+        if answer.number("i") != self.correlation - in_flight + 1:
             raise AssertionError("the answer is not to this request")
         return answer
 
@@ -78,6 +79,18 @@ class Connection:
             errors[name] = answer.number("h")
             answer.text()
         return errors
+
+    def send_produce(self, topic: str, partitions: list[int], batch: bytes) -> None:
+        """Sends the batch to each of the partitions, with acks=all."""
+        head = struct.pack(">hhii", -1, -1, ANSWER_SECONDS * 1000, 1) + text(topic) + struct.pack(">i", len(partitions))
+        self.send(PRODUCE, head + b"".join(struct.pack(">ii", each, len(batch)) + batch for each in partitions), PRODUCE_VERSION)
+
+    def produce_errors(self, in_flight: int = 1) -> list[int]:
+        """Reads the next Produce response, and returns the errors of the partitions that failed."""
+        response = self.answer(in_flight)
+        response.number("i"), response.text()
+        errors = [response.number("4xh24x") for _ in range(response.number("i"))]  # between the partition and its offsets
+        return [error for error in errors if error]
 
     def leaders(self, name):
         """The leader of each partition of the topic; nothing when this node does not know it."""
