@@ -131,7 +131,9 @@ set_up_commands() {
 
 set_up_bench() { set_up_commands "${bench_commands[@]}" -- "${bench_packages[@]}"; }
 
-set_up_ecosystem() { set_up_commands "${bench_commands[@]}" javac:default-jdk-headless Burrow:burrow -- python3-pip; }
+set_up_ecosystem() {
+  set_up_commands "${bench_commands[@]}" javac:default-jdk-headless Burrow:burrow go:golang-go node:nodejs npm:npm -- python3-pip python3-confluent-kafka
+}
 
 set_up_soak() { install_packages "${soak_packages[@]}"; }
 

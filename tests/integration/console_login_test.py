@@ -87,7 +87,7 @@ class ConsoleLoginTest(unittest.TestCase):
         self.assertIn('millrace_refused_logins_total{mechanism="HTTP"} 2', self.node.metrics())
         self.assertRegex(self.node.log.read_text(), "User:ann.*wrong password")
         self.assertNotIn("pässword", self.node.log.read_text())
-        self.assertEqual({status(path, ANN) for path in ("cluster", "history", "clients", "mirrors", "reassignments", "late-transactions", "partitions?topic=secret-payroll",
+        self.assertEqual({status(path, ANN) for path in ("cluster", "history", "clients", "traffic", "mirrors", "reassignments", "late-transactions", "partitions?topic=secret-payroll",
                                                          "partitions?topic=none", "offsets?group=secret-readers", "members?group=none")}, {403})
         self.assertEqual(http_request(f"{self.plain}/api/v1/groups?topic=secret-payroll", ANN).json["items"], [])
         for headers in ({"Sec-Fetch-Site": "cross-site"}, {"Sec-Fetch-Site": "same-site"}, {"Origin": "http://example.org"}):

@@ -137,6 +137,9 @@ class ConsoleTest(unittest.TestCase):
         node.millrace("produce", "orders", "-X", "client.id=<b>greedy", stdin="x" * 13_000 + "\n")
         self.browser.wait_for_text("producer_byte_rate 1 kB/s of client-id=<b>greedy", "tbody")
         self.assertTrue(self.browser.texts("tbody .warn"))
+        self.browser.open(self.base, "traffic")
+        self.browser.wait_for_text("<b>greedy", "tbody")
+        self.browser.wait_for_text("compression.type=zstd in the producers", "tbody")
 
     def check_mirror_and_late_transaction(self):
         self.browser.open(self.base, "transactions")
@@ -180,7 +183,7 @@ class ConsoleTest(unittest.TestCase):
         self.assertEqual(names_in({**response, "group": None} if "group" in response else response) - documented, set(), heading)
 
     def check_documented_fields(self):
-        for path in ("cluster", "history", "session", "topics", "partitions?topic=orders", "groups", "offsets?group=readers", "members?group=readers", "mirrors", "clients"):
+        for path in ("cluster", "history", "session", "topics", "partitions?topic=orders", "groups", "offsets?group=readers", "members?group=readers", "mirrors", "clients", "traffic"):
             self.assert_documented(path.partition("?")[0], self.api(path))
         self.assert_documented("late-transactions", self.late_transactions)
         for path, status in (("topics?limit=1001", 400), ("topics?sort=x", 400), ("topics?serach=x", 400), ("partitions", 400), ("history?range=week", 400),

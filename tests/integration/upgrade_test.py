@@ -13,6 +13,7 @@ import unittest
 
 import harness
 from harness import mirrors, overwriter, released
+from harness.compression import bytes_saved_by_replication, stored_codecs
 from harness.counter_writers import CounterWriters
 from harness.quorum_cluster import QuorumCluster
 from harness.share_workers import Jobs, Workers
@@ -46,7 +47,7 @@ class RollbackTest(unittest.TestCase):
         self.source_writer = mirrors.Writer(self, {"bootstrap.servers": self.source.address, "transactional.id": "shop"}, "mirrored")
         self.millrace("mirror", "create", "source", "--topics", "mirrored")
         self.millrace("quota", "set", "--default-user", "producer_byte_rate=100MB")
-        self.millrace("topic", "create", "counters", "-p", "2", "-r", "3", "-c", "millrace.conditions=true")
+        self.millrace("topic", "create", "counters", "-p", "2", "-r", "3", "-c", "millrace.conditions=true", "-c", "compression.type=zstd")
         self.counters = CounterWriters(self, self.cluster, "counters", {"librdkafka": 4})
         self.millrace("topic", "create", "jobs", "-p", "3", "-r", "3")
         self.jobs = Jobs(self, self.cluster, "jobs")
@@ -99,8 +100,12 @@ class RollbackTest(unittest.TestCase):
             self.restart(node, harness.BIN, kill=node is nodes[-1])
         self.assertEqual({stamp_of(node) for node in nodes}, {released.PREVIOUS.version})
 
-        self.millrace("feature", "raise", "millrace.version")
+        self.assertIn("compression_pending", self.millrace("cluster", "health", "-o", "json", check=False).stdout)
+        self.assertEqual((stored_codecs(nodes[0], "counters"), bytes_saved_by_replication(nodes)), ({"uncompressed"}, 0))
+        self.assertIn("compression.type of counters", self.millrace("feature", "raise", "millrace.version").stderr)
         self.wait_for_progress()
+        self.assertIn("zstd", stored_codecs(nodes[0], "counters"))
+        self.assertGreater(bytes_saved_by_replication(nodes), 0)
         for node in nodes:  # each reads what it has written at the new version
             node.kill()
             node.programs = self.old

@@ -145,6 +145,13 @@ class QuorumCluster:
     def leader(self):
         return self.describe()["leader_id"]
 
+    def create_on(self, topic: str, replicas: list[int], config: dict[str, str] | None = None) -> None:
+        """Creates a topic whose one partition has these replicas."""
+        from confluent_kafka import admin  # tests without clients use this module too
+        client = admin.AdminClient({"bootstrap.servers": self.addresses()})
+        client.create_topics([admin.NewTopic(topic, 1, replica_assignment=[replicas], config=config or {})])[topic].result()
+        self.wait_for_replicas(topic)
+
     def partitions(self, topic, bootstrap=None):
         [item] = self.items(bootstrap or self.addresses(), "topic", "describe", topic)
         return item["partitions"]

@@ -3,6 +3,7 @@
 #include <thread>
 
 #include "base/random.h"
+#include "node/loops/event.h"
 #include "node/loops/io_pool.h"
 #include "node/loops/loop.h"
 #include "tests/support/catch.h"
@@ -136,6 +137,41 @@ TEST_CASE("background work starts when nothing else waits, and all of it runs") 
   release.set_value();
   done.get_future().wait();
   REQUIRE(order == std::vector<int>{1, 10, 11});
+}
+
+TEST_CASE("a task without a wake-up keeps its place, and the end of the turn follows the tasks") {
+  Loop loop("test");
+  std::string order;
+  Event done;
+  loop.start();
+  loop.post_without_wakeup([&] {
+    order += 'a';
+    loop.at_end_of_turn([&] {
+      order += 'c';
+      done.set();
+    });
+  });
+  loop.post([&] { order += 'b'; });
+  done.wait();
+  loop.stop();
+  REQUIRE(order == "abc");
+}
+
+TEST_CASE("work that always adds more at the end of a turn does not starve a loop") {
+  Loop loop("test");
+  Event began;
+  Event ran;
+  std::function<void()> again = [&] {
+    began.set();
+    loop.at_end_of_turn(again);
+  };
+  loop.start();
+  loop.post(again);
+  began.wait();
+  loop.post([&] { ran.set(); });
+  ran.wait();
+  loop.stop();
+  REQUIRE(ran.is_set());
 }
 
 }  // namespace millrace::node
