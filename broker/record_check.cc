@@ -1,5 +1,6 @@
 #include "broker/record_check.h"
 
+#include "broker/limits.h"
 #include "proto/kafka/records/validate_records.h"
 
 namespace millrace::broker {
@@ -22,10 +23,15 @@ tl::expected<TimestampMs, kafka::ValidationFailure> read_unchecked_records(
 
 }  // namespace
 
+std::size_t estimated_record_bytes(const kafka::ValidatedBatch& batch) {
+  return batch.bytes.size() * (batch.header.compression_id() == 0 ? 1 : kExpansionRatioOnLoopMax);
+}
+
 Status Recompression::apply(kafka::ValidatedBatch& batch, kafka::ValidateOptions options) const {
   // An estimate for the compression context and the buffers.
-  constexpr std::size_t kWorkingBytesPerByte = 8;
-  MemoryCharge charge(memory, kWorkingBytesPerByte * batch.bytes.size());
+  constexpr std::size_t kWorkingBytesPerByte = 4;
+  MemoryCharge charge(
+      memory, kWorkingBytesPerByte * std::min(estimated_record_bytes(batch), records_bytes_max));
   options.decompressed_bytes_max = std::min(options.decompressed_bytes_max, records_bytes_max);
   ASSIGN_OR_RETURN(auto bytes, kafka::recompress(batch, target, options));
   if (!bytes) return {};

@@ -7,6 +7,9 @@
 
 namespace millrace::broker {
 
+/// The size of a batch after decompression; at most this if the event loop has read its records.
+[[nodiscard]] std::size_t estimated_record_bytes(const kafka::ValidatedBatch& batch);
+
 /// How a produced batch gets its topic's compression.type.
 struct Recompression {
   kafka::TargetCodec target;

@@ -126,7 +126,9 @@ class Shard::Impl {
         .conditions = {host_.condition_index_bytes(), static_cast<std::uint64_t>(settings.get_long(
                                                           "millrace.conditions.index.bytes"))},
         .groups = {groups_.memory_bytes(), context_.limits.group_bytes()},
-        .transactional_ids = {transactions_.id_count() * kTransactionalIdEntryBytes}};
+        .transactional_ids = {transactions_.id_count() * kTransactionalIdEntryBytes},
+        .recompression = {dispatcher_.recompression_memory().used(),
+                          dispatcher_.recompression_memory().limit()}};
   }
 
   void visit_partitions(const TopicPartitionId& from,

@@ -132,6 +132,7 @@ struct ShardMemory {
   Use conditions;
   Use groups;
   Use transactional_ids;
+  Use recompression;
 };
 
 struct ShardCounters {

@@ -38,6 +38,9 @@ class RequestDispatcher {
   [[nodiscard]] const std::map<std::string, TopicCounters>& topic_counters() {
     return handlers_.counters().topics;
   }
+  [[nodiscard]] const MemoryBudget& recompression_memory() {
+    return handlers_.record_checks().recompression_memory();
+  }
   [[nodiscard]] std::string describe();
 
  private:

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <climits>
 
 namespace millrace::broker {
 namespace {
@@ -12,6 +13,7 @@ using ClientRelease = std::array<int, 3>;
 struct KnownClient {
   std::string_view name;
   ClientRelease oldest;
+  int major_max = INT_MAX;
 };
 
 /// Confluent's bindings have the version of their librdkafka.
@@ -23,7 +25,8 @@ constexpr std::array kKnownClients{
     KnownClient{"confluent-kafka-go", kOldestLibrdkafka},
     KnownClient{"confluent-kafka-dotnet", kOldestLibrdkafka},
     KnownClient{"kgo", {1, 22, 4}},
-    KnownClient{"sarama", {1, 43, 3}},
+    // Older releases of Sarama report the version of the application.
+    KnownClient{"sarama", {1, 62, 0}, 1},
 };
 
 /// Returns 0.0.0 for a text that is no version.
@@ -48,7 +51,9 @@ ClientRelease parse_client_release(std::string_view version) {
 
 bool recovers_from_lost_follower(std::string_view name, std::string_view version) {
   const auto* const known = std::ranges::find(kKnownClients, name, &KnownClient::name);
-  return known != kKnownClients.end() && parse_client_release(version) >= known->oldest;
+  if (known == kKnownClients.end()) return false;
+  const ClientRelease release = parse_client_release(version);
+  return release >= known->oldest && release[0] <= known->major_max;
 }
 
 }  // namespace millrace::broker

@@ -49,7 +49,7 @@ void count_fetched_bytes(HandlerContext& context, const Call& call, const std::s
     (consumer.rack == racks.own ? by_rack.same : by_rack.other) += bytes;
   }
   ZoneTraffic traffic = crossing_bytes(racks, consumer.rack, ZoneBytes::kFetch, bytes);
-  if (consumer.supports_read_replicas && !consumer.is_redirected) {
+  if (consumer.supports_read_replicas && !consumer.may_be_redirected) {
     traffic[consumer.is_known_client ? ZoneBytes::kFetchOfKnownClients
                                      : ZoneBytes::kFetchOfOtherClients] =
         traffic[ZoneBytes::kFetch];

@@ -18,7 +18,9 @@ NodeId replica_in_rack(const MetadataView& metadata, const Call& call, const std
   };
   if (is_there(state.leader)) return kNoNode;
   for (const NodeId id : state.isr) {
-    if (is_there(id) && metadata.endpoint(id, call.context.listener) != nullptr) return id;
+    if (is_there(id) && !controller::is_demoted(metadata.image(), id) &&
+        metadata.endpoint(id, call.context.listener) != nullptr)
+      return id;
   }
   return kNoNode;
 }
@@ -32,13 +34,17 @@ ConsumerLocation locate_consumer(HandlerContext& context, const Call& call,
   const auto& [name, version] = context.clients().software(call.id.connection);
   ConsumerLocation consumer{client_rack, !client_rack.empty(),
                             call.version >= kFirstWithReadReplica};
-  if (client_rack.empty())
-    consumer.rack = rack_of_address(racks.of_clients, call.context.client_host);
+  const bool is_rack_of_node = racks.of_nodes.contains(client_rack);
+  if (!is_rack_of_node) {
+    const auto of_subnet = rack_of_address(racks.of_clients, call.context.client_host);
+    if (!of_subnet.empty()) consumer.rack = of_subnet;
+  }
   consumer.is_known_client =
       consumer.supports_read_replicas && recovers_from_lost_follower(name, version);
-  consumer.is_redirected =
-      (consumer.has_client_rack && racks.has_selector) ||
+  consumer.may_be_redirected =
+      (is_rack_of_node && racks.has_selector) ||
       (consumer.is_known_client && racks.redirects_known_clients && !consumer.rack.empty());
+  consumer.needs_disconnect = consumer.may_read_follower() && stays_with_rejecting_follower(name);
   return consumer;
 }
 
@@ -50,18 +56,25 @@ void choose_replicas(const MetadataView& metadata, const Call& call,
     const auto* state = metadata.image().partition(slot.id);
     if (slot.refusal != kafka::KafkaError::kNone || state == nullptr) continue;
     if (state->leader == self) {
-      if (!consumer.is_redirected) continue;
+      if (!consumer.may_be_redirected) continue;
       slot.nearer = replica_in_rack(metadata, call, consumer.rack, *state);
-      if (controller::is_demoted(metadata.image(), slot.nearer)) slot.nearer = kNoNode;
       continue;
     }
     // Without a leader epoch, the consumer may take this node for the leader.
     const bool is_intended =
         !consumer.rack.empty() || slot.asked.current_leader_epoch != kNoLeaderEpoch;
     if (!is_intended || !controller::contains(state->isr, self) ||
-        metadata.lease().doubts(state->leader))
+        metadata.lease().doubts(state->leader) || controller::is_demoted(metadata.image(), self))
       slot.refusal = kafka::KafkaError::kNotLeaderOrFollower;
   }
+}
+
+bool is_rejected_by_follower(const MetadataView& metadata, const FetchSlot& slot,
+                             kafka::KafkaError error) {
+  if (error != kafka::KafkaError::kNotLeaderOrFollower) return false;
+  const auto* const state = metadata.image().partition(slot.id);
+  return state != nullptr && state->leader != metadata.self() &&
+         state->leader_epoch == slot.asked.current_leader_epoch;
 }
 
 }  // namespace millrace::broker

@@ -7,11 +7,13 @@ namespace millrace::broker {
 
 /// Where the sender of a Fetch request is, and whether it may read from followers (KIP-392).
 struct ConsumerLocation {
-  std::string rack;  // its client.rack, or else that of its subnet; empty if unknown
+  std::string
+      rack;  // its client.rack if a node has that, or else that of its subnet; empty if unknown
   bool has_client_rack = false;
   bool supports_read_replicas = false;  // by the version of its request
   bool is_known_client = false;         // see recovers_from_lost_follower()
-  bool is_redirected = false;           // by a leader in another rack
+  bool may_be_redirected = false;       // by a leader in another rack
+  bool needs_disconnect = false;        // see stays_with_rejecting_follower()
 
   /// Does not depend on this node's millrace.client.racks, which may differ from the leader's.
   [[nodiscard]] bool may_read_follower() const { return has_client_rack || is_known_client; }
@@ -21,9 +23,14 @@ ConsumerLocation locate_consumer(HandlerContext& context, const Call& call,
                                  const std::string& client_rack);
 
 /// A leader sets each slot's `nearer` to an in-sync replica in the consumer's rack. A follower
-/// outside the ISR rejects the partition with NOT_LEADER_OR_FOLLOWER, so that the consumer returns
-/// to the leader.
+/// that is demoted or outside the ISR rejects the partition with NOT_LEADER_OR_FOLLOWER, so that
+/// the consumer returns to the leader.
 void choose_replicas(const MetadataView& metadata, const Call& call,
                      const ConsumerLocation& consumer, FetchScope& scope);
+
+/// Whether this node, which a consumer with the current leader epoch knows as a follower, has
+/// rejected the partition.
+[[nodiscard]] bool is_rejected_by_follower(const MetadataView& metadata, const FetchSlot& slot,
+                                           kafka::KafkaError error);
 
 }  // namespace millrace::broker

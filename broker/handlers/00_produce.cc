@@ -263,7 +263,8 @@ class Gate {
                                    static_cast<std::uint8_t>(traits.compression->codec);
     if (changes_codec) {
       options.every_record = true;
-      options.unpack_now_bytes_max = 0;
+      options.unpack_now_bytes_max =
+          std::min(options.unpack_now_bytes_max, kRecompressedOnLoopBytesMax);
     }
     AppendRequest ask;
     auto batch = traits.checks_conditions
@@ -304,7 +305,7 @@ class Gate {
   /// Compresses a small batch at once, and leaves any other job to the I/O pool.
   [[nodiscard]] OrRefusal<RecordCheckQueue::Append> run_or_defer(AppendRequest request,
                                                                  RecordCheckJob job) {
-    const std::size_t bytes = request.batch.bytes.size();
+    const std::size_t bytes = estimated_record_bytes(request.batch);
     if (request.batch.has_unchecked_records || !job.recompression ||
         !job.recompression->target.is_fast() || bytes > kRecompressedOnLoopBytesMax ||
         packed_bytes_ + bytes > kCompressedBytesOnLoopMax)

@@ -341,6 +341,10 @@ void PendingFetch::reply(HandlerContext& context, bool is_early) {
     count(context, one, data);
     if (!has_records && has_to_ask_elsewhere(context.metadata(), one.id, data.error_code))
       return context.close(call_, kAskElsewhere);
+    if (consumer_.needs_disconnect &&
+        is_rejected_by_follower(context.metadata(), one, data.error_code))
+      return context.close(
+          call_, "this follower cannot serve the consumer, which has to return to the leader");
     add_leader_hint(context.metadata(), call_, kFetchHints, one.id, data, response.node_endpoints);
     const bool is_news =
         session == nullptr ||

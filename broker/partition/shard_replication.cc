@@ -98,6 +98,8 @@ void ShardReplication::send_due_offsets() {
 void ShardReplication::forget(const TopicPartitionId& id) {
   unsettled_.erase(id);
   changed_offsets_.erase(id);
+  just_committed_.erase(id);
+  committed_earlier_.erase(id);
   ticking_.erase(id);
 }
 

@@ -119,7 +119,7 @@ class HandlerContext {
   std::set<ConnectionId> share_connections_;
   PendingRequests pending_{*this};
   ProducerIdManager producer_ids_{shard_, pending_};
-  RecordCheckQueue record_checks_;
+  RecordCheckQueue record_checks_{shard_.limits.recompressed_bytes()};
 };
 
 }  // namespace millrace::broker

@@ -3,12 +3,14 @@
 namespace millrace::broker {
 
 void RecordCheckQueue::add(ConnectionId connection, Append append) {
+  if (append.check && append.check->recompression)
+    append.check->recompression->memory = recompression_memory_;
   if (!holds(connection)) turns_.push_back(connection);
   appends_[connection].push_back(std::move(append));
 }
 
 std::optional<RecordCheckJob> RecordCheckQueue::take_next() {
-  if (is_running_ || turns_.empty()) return std::nullopt;
+  if (is_running_ || turns_.empty() || recompression_memory_->available() == 0) return std::nullopt;
   is_running_ = true;
   return appends_.at(turns_.front()).front().check;
 }

@@ -28,6 +28,11 @@ class RecordCheckQueue {
     std::vector<AppendRequest> appends;  // in the order of their arrival
   };
 
+  /// No job starts while the rewritten batches that are not yet stored take `recompression_bytes`.
+  explicit RecordCheckQueue(std::uint64_t recompression_bytes)
+      : recompression_memory_(std::make_shared<MemoryBudget>(recompression_bytes)) {}
+
+  [[nodiscard]] const MemoryBudget& recompression_memory() const { return *recompression_memory_; }
   [[nodiscard]] bool holds(ConnectionId connection) const { return appends_.contains(connection); }
   /// Queues an append behind the earlier appends of its connection. Requires: `append.check` is
   /// set, or holds(connection) is true.
@@ -37,6 +42,7 @@ class RecordCheckQueue {
   Released on_checked(RecordsChecked checked);
 
  private:
+  const std::shared_ptr<MemoryBudget> recompression_memory_;
   std::map<ConnectionId, std::deque<Append>> appends_;  // each queue's head has a check
   std::deque<ConnectionId> turns_;                      // the front connection is checked first
   bool is_running_ = false;

@@ -48,6 +48,9 @@ Answer<RdConfiguration> rd_reader_configuration(const Globals& globals, RdTroubl
   if (!configuration) return problem(std::move(configuration).error());
   auto* const raw = configuration->get();
   CLI_TRY(rd_set(raw, "enable.partition.eof", "true"));
+  // Under its own name the command is not redirected by the subnet map. A follower could report the
+  // end of a partition before the last acknowledged record.
+  CLI_TRY(rd_set(raw, "client.software.name", "millrace-consume"));
   CLI_TRY(rd_set(raw, "check.crcs", "true"));
   if (quick_end) CLI_TRY(rd_set(raw, "fetch.wait.max.ms", kQuickFetchWaitMs));
   // Above this many records librdkafka 2.0 pauses fetching for a second, so that only the limit in

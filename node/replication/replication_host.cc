@@ -103,13 +103,13 @@ std::shared_ptr<const CompressionPolicy> ReplicationHost::policy() const {
 // --- Streams ---
 
 void ReplicationHost::on_connected(ReplicaStreamId id) {
-  auto& line = stream_states_[id];
-  line.number = ++last_number_;
-  line.shards_missing = shards_.size();
-  line.compressor = std::make_shared<FrameCompressor>(compression_memory_);
-  line.decompressor = std::make_shared<FrameDecompressor>(
+  auto& stream = stream_states_[id];
+  stream.number = ++last_number_;
+  stream.shards_missing = shards_.size();
+  stream.compressor = std::make_shared<FrameCompressor>(compression_memory_);
+  stream.decompressor = std::make_shared<FrameDecompressor>(
       compression_memory_, [memory = memory_](std::size_t bytes) { return memory->block(bytes); });
-  post_shard_barrier(id, line.number);
+  post_shard_barrier(id, stream.number);
 }
 
 /// Posts a barrier through every shard: all messages that a shard sent earlier arrive before its
@@ -134,8 +134,8 @@ void ReplicationHost::on_shard_ready(ReplicaStreamId id, std::uint64_t number) {
 }
 
 void ReplicationHost::on_lost(ReplicaStreamId id) {
-  const auto line = stream_states_.extract(id);
-  if (line.mapped().is_open()) notify_shards(id, false);
+  const auto stream = stream_states_.extract(id);
+  if (stream.mapped().is_open()) notify_shards(id, false);
 }
 
 void ReplicationHost::notify_shards(ReplicaStreamId id, bool is_connected) {
@@ -154,10 +154,10 @@ void ReplicationHost::notify_shards(ReplicaStreamId id, bool is_connected) {
 
 void ReplicationHost::on_frame(ReplicaStreamId id, const SharedBytes& bytes) {
   if (!is_compressed_frame(bytes.view())) return on_plain_frame(id, bytes, bytes.size());
-  const StreamState& line = stream_states_.at(id);
+  const StreamState& stream = stream_states_.at(id);
   // The stream reads its next frame only after this work.
-  streams_->gate().after_task([this, id, bytes, number = line.number, slots_max = line.slots_max,
-                               decompressor = line.decompressor] {
+  streams_->gate().after_task([this, id, bytes, number = stream.number,
+                               slots_max = stream.slots_max, decompressor = stream.decompressor] {
     streams_->gate().dispatch([this, id, number, size = bytes.size(),
                                plain = decompressor->decompress(bytes.view(), slots_max)] {
       const auto found = stream_states_.find(id);
@@ -183,9 +183,9 @@ void ReplicationHost::on_plain_frame(ReplicaStreamId id, const Result<SharedByte
     return streams_->close_stream(id, frame.error().message);
   }
   const auto now = clock_.now();
-  StreamState& line = stream_states_.at(id);
-  if (!id.is_leader && frame->compression_slots > 0) line.slots = frame->compression_slots;
-  const auto ack_time = line.ack_timer.on_received(*frame, now);
+  StreamState& stream = stream_states_.at(id);
+  if (!id.is_leader && frame->compression_slots > 0) stream.slots = frame->compression_slots;
+  const auto ack_time = stream.ack_timer.on_received(*frame, now);
   count([&](ReplicationCounters& counters) {
     if (ack_time) counters.ack_times.add(*ack_time, now);
     ++counters.frames_in;
@@ -220,41 +220,42 @@ void ReplicationHost::send(std::vector<Addressed> messages) {
 void ReplicationHost::queue(std::vector<Addressed> messages) {
   for (auto& [to, message] : messages) {
     const ReplicaStreamId id{to, is_for_leader(message)};
-    const auto line = stream_states_.find(id);
-    if (line == stream_states_.end() || !line->second.is_open()) {
+    const auto stream = stream_states_.find(id);
+    if (stream == stream_states_.end() || !stream->second.is_open()) {
       count([](ReplicationCounters& counters) { ++counters.messages_dropped; });
-    } else if (!line->second.queue.push(std::move(message))) {
+    } else if (!stream->second.queue.push(std::move(message))) {
       streams_->close_stream(id,
                              fmt::format("{} bytes are queued for the node, which is the limit: it "
                                          "does not keep to its credit",
                                          kWaitingBytesMax));
     }
   }
-  for (const auto& [id, line] : stream_states_) send_next(id);
+  for (const auto& [id, stream] : stream_states_) send_next(id);
 }
 
 void ReplicationHost::send_next(ReplicaStreamId id) {
-  auto& line = stream_states_.at(id);
-  if (!line.is_open() || line.queue.empty() || !streams_->can_write(id)) return;
+  auto& stream = stream_states_.at(id);
+  if (!stream.is_open() || stream.queue.empty() || !streams_->can_write(id)) return;
   const MonotonicTime now = clock_.now();
   const auto current = policy();
   const std::uint32_t slots = current->slot_count();
-  ReplicaFrame frame = line.queue.pop();
-  line.ack_timer.on_sent(frame, now);
-  if (id.is_leader && line.slots != slots) {
-    frame.compression_slots = line.slots = slots;
-    line.slots_max = std::max(line.slots_max, slots);
+  ReplicaFrame frame = stream.queue.pop();
+  stream.ack_timer.on_sent(frame, now);
+  if (id.is_leader && stream.slots != slots) {
+    frame.compression_slots = stream.slots = slots;
+    stream.slots_max = std::max(stream.slots_max, slots);
   }
   OutgoingFrame outgoing{id.node, frame.data_class, encode(frame),
-                         current->records_of(frame, id.node)};
+                         current->records_of(frame, id.node), current};
   const std::size_t size = outgoing.bytes.size();
-  const bool is_bypassed = !line.bypass.on_frame(size, !line.queue.empty(), now);
+  const bool is_bypassed = !stream.bypass.on_frame(size, !stream.queue.empty(), now);
   if (size <= kDecompressedFrameBytesMax &&
       std::ranges::any_of(outgoing.records, &TopicRecords::may_compress))
-    outgoing.slots = std::min(slots, line.slots);
+    outgoing.slots = std::min(slots, stream.slots);
   if (is_bypassed && std::exchange(outgoing.slots, 0) > 0)
     count([&](ReplicationCounters& counters) { counters.bypassed_bytes += size; });
-  auto make_frame = [this, outgoing = std::move(outgoing), compressor = line.compressor]() mutable {
+  auto make_frame = [this, outgoing = std::move(outgoing),
+                     compressor = stream.compressor]() mutable {
     return compress_and_count(std::move(outgoing), *compressor);
   };
   const bool is_sent_here = size <= kSentByShardBytesMax || is_completion_thread();
@@ -271,13 +272,13 @@ BytesChain ReplicationHost::compress_and_count(OutgoingFrame frame, FrameCompres
             compressor.compress(frame.bytes.pieces().front(), frame.records, frame.slots, now))
       frame.bytes = std::move(*compressed);
   }
+  if (!frame.records.empty() && frame.policy->is_in_other_rack(frame.to).value_or(false))
+    zone_traffic_.add(zone_traffic_of(frame.records, *frame.policy->image), now);
   const MutexLock lock(mutex_);
   ++counters_.frames_out;
   counters_.plain_bytes_out += plain_bytes;
   counters_.bytes_out[static_cast<std::size_t>(frame.data_class)] += frame.bytes.size();
   bytes_for(frame.to, counters_.racks_out) += frame.bytes.size();
-  if (!frame.records.empty() && policy_->is_in_other_rack(frame.to).value_or(false))
-    zone_traffic_.add(zone_traffic_of(frame.records, *policy_->image), now);
   return std::move(frame.bytes);
 }
 

@@ -93,6 +93,7 @@ class ReplicationHost {
     broker::DataClass data_class;
     BytesChain bytes;
     std::vector<TopicRecords> records;
+    std::shared_ptr<const CompressionPolicy> policy;
     std::uint32_t slots = 0;  // 0: it is sent plain
   };
 

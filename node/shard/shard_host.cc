@@ -192,11 +192,14 @@ void ShardHost::check_bearer_token(broker::BearerTokenJob job) {
 }
 
 void ShardHost::check_records(broker::RecordCheckJob job) {
-  pool_.post([this, job = std::move(job)] {
+  const bool is_slow = job.recompression && !job.recompression->target.is_fast();
+  Task task = [this, job = std::move(job)] {
     std::vector<broker::ShardMessage> done;
     done.push_back({broker::check_records(job)});
     post(std::move(done));
-  });
+  };
+  // Background tasks leave a thread to disk reads and syncs.
+  is_slow ? pool_.post_background(std::move(task)) : pool_.post(std::move(task));
 }
 
 void ShardHost::send_to_source(broker::SourceRequest request) {

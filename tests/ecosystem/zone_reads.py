@@ -154,12 +154,27 @@ def remote_share(cluster: QuorumCluster, topic: str) -> float:
     return 1 - sent[LOCAL_NODE] / sum(sent.values())
 
 
+def check_rejecting_follower(run: Run, cluster: QuorumCluster, workload: Workload, topics: Sequence[str]) -> None:
+    """A demoted follower runs on and rejects its consumers, as one outside the ISR does. No leader epoch changes."""
+    follower = cluster.node(LOCAL_NODE)
+    follower.millrace("node", "demote", str(LOCAL_NODE))
+    delays = workload.run_phase("while the follower is demoted")
+    run.say("longest delay while the follower is demoted: " + ", ".join(f"{topic} {delays[topic]:.1f} s" for topic in topics))
+    before = {topic: bytes_out(follower, topic) for topic in topics}
+    follower.millrace("node", "promote", str(LOCAL_NODE))
+    workload.run_phase("after the follower is promoted")
+    absent = [topic for topic in topics if bytes_out(follower, topic) == before[topic]]
+    require(not absent, f"these clients have not returned to their rack: {', '.join(absent)}")
+
+
 def check_clients(run: Run, cluster: QuorumCluster, clients: Sequence[Client]) -> None:
     topics = [client.name for client in clients]
     address = cluster.node(1).address
     workload = Workload(address, [Consumer(run, client, address) for client in clients])
     workload.run_phase("before the kill", START_SECONDS)
     shares = {topic: remote_share(cluster, topic) for topic in topics}
+
+    check_rejecting_follower(run, cluster, workload, [client.name for client in clients if client.is_redirected])
 
     workload.produce()
     workload.producer.flush(PHASE_SECONDS_MAX)  # the kill then races with the fetches of these records

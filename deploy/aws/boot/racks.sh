@@ -9,11 +9,11 @@ client_racks_setting() {
   [[ -n ${VPC:-} && -n ${ZONES:-} ]] || return 0
   racks=$(aws ec2 describe-subnets --filters "Name=vpc-id,Values=$VPC" --output json 2>/dev/null | jq -r --arg zones "$ZONES" '
     [.Subnets[] | select(.CidrBlock and .AvailabilityZoneId and (.AvailabilityZone | IN($zones | split(",")[])))
-     | "\(.CidrBlock)=\(.AvailabilityZoneId)"] | sort | join(",")' 2>/dev/null) || racks=''
+     | "\(.CidrBlock)=\(.AvailabilityZoneId)"] | select(length <= 256) | sort | join(",")' 2>/dev/null) || racks=''
   if [ -n "$racks" ]; then
     echo "millrace.client.racks=$racks"
   else
-    say "the subnets of $VPC cannot be listed, so consumers without client.rack read across zones;" \
+    say "the subnets of $VPC cannot be listed, or are more than 256, so consumers without client.rack read across zones;" \
       "allow ec2:DescribeSubnets, or set millrace.client.racks"
   fi
 }

@@ -1,5 +1,6 @@
 #include "broker/record_check.h"
 
+#include "broker/limits.h"
 #include "proto/kafka/records/assemble_batch.h"
 #include "proto/kafka/records/record_reader.h"
 #include "tests/support/broker_harness/requests.h"
@@ -111,6 +112,35 @@ TEST_CASE("compression.type: the result is charged, and a batch above the limit 
   REQUIRE_OK(recompression.apply(batch, {}));
   REQUIRE(Compression{batch.header.compression_id()} == Compression::kLz4);
   REQUIRE(recompression.memory->used() == 0);
+}
+
+TEST_CASE("compression.type: batches that expand wait for memory, and keep their order") {
+  CompressingTopic topic({std::pair("compression.type", "uncompressed")},
+                         {.settings = {{"millrace.memory.bytes", "134217728"}}});
+  sim::BrokerHarness& broker = topic.broker;
+  broker.writer_runs = false;
+  std::vector<RequestId> requests;
+  for (std::int32_t i = 0; i < 20; ++i) {
+    const auto batch =
+        sim::make_batch({.value_bytes = i % 2 == 0 ? 7 * kRecompressedOnLoopBytesMax : 10,
+                         .timestamp = broker.now().wall.value(),
+                         .producer = 7,
+                         .sequence = i,
+                         .compression = Compression::kZstd});
+    requests.push_back(
+        broker.send(broker.connection_of(0), 11, sim::produce_request({}, 11, batch.bytes)));
+  }
+  broker.settle();
+  const auto [bytes, limit] = broker.shard(0).memory().recompression;
+  REQUIRE(bytes >= limit);
+  REQUIRE(bytes < limit + (1 << 20));
+  broker.writer_runs = true;
+  broker.pass(std::chrono::milliseconds(500));
+  for (std::size_t i = 0; i < requests.size(); ++i) {
+    const auto response = broker.response_to<kafka::ProduceResponse>(requests[i], 11);
+    REQUIRE(
+        std::cmp_equal(response.responses.at(0).partition_responses.at(0).base_offset.value(), i));
+  }
 }
 
 TEST_CASE("compression.type: below millrace.version 5 the topic is only listed") {

@@ -525,6 +525,7 @@ TEST_CASE("fetch: the subnet map redirects known clients, and client.rack wins")
            {"apache-kafka-java", "10.2.0.1", "az-1", 5, -1},
            {"apache-kafka-java", "10.9.0.1", "az-2", 5, 2},
            {"apache-kafka-java", "10.9.0.1", "", 5, -1},
+           {"apache-kafka-java", "10.2.0.1", "misspelt", 5, 2},
            {"aiokafka", "10.2.0.1", "", 5, -1}}));
   BrokerHarness broker(
       {.settings = {{"millrace.client.racks", "10.2.0.0/16=az-2,10.7.0.0/16=az-7"}},
@@ -551,6 +552,13 @@ TEST_CASE("fetch: a follower without the subnet map serves a redirected client")
   REQUIRE(error_at(0, current) == KafkaError::kNone);
   REQUIRE(error_at(0, kNoLeaderEpoch) == KafkaError::kNotLeaderOrFollower);
   REQUIRE(error_at(9, current) == KafkaError::kNotLeaderOrFollower);
+  identify_as(broker, "kgo", "10.1.0.1");
+  REQUIRE(error_at(0, current) == KafkaError::kNone);
+  FetchRequest beyond = fetch_request({{.id = id, .offset = 9}}, 13);
+  beyond.topics[0].partitions[0].current_leader_epoch = current;
+  const RequestId sent = broker.send(broker.connection_of(0), 13, beyond);
+  broker.settle();
+  REQUIRE(broker.take_reply(sent).value().kind == Reply::Kind::kClose);
 }
 
 }  // namespace

@@ -329,6 +329,10 @@ TEST_CASE("only a follower with consumers gets a new high watermark at once") {
   REQUIRE(group.replica(kThree).high_watermark == Offset(0));
   group.pass(2 * kHighWatermarkDelay);
   REQUIRE(group.replica(kThree).high_watermark == Offset(1));
+  group.pass(kFollowerConsumerTime);
+  group.append("b");
+  group.settle();
+  REQUIRE(group.replica(kTwo).high_watermark == Offset(1));
 }
 
 TEST_CASE("the high watermark of a busy partition travels only with its records") {

@@ -247,7 +247,7 @@ TEST_CASE("a node that sends what cannot be read loses its stream") {
     b.send(to_leader, "garbage");
   }
   SECTION("a corrupt compressed frame") {
-    auto frame = encode_compressed_frame({{encode({})}}, 0).flatten();
+    auto frame = encode_compressed_frame({{encode(ReplicaFrame())}}, 0).flatten();
     frame.back() ^= 1;
     b.send(to_leader, SharedBytes::own(frame));
   }
