@@ -1,5 +1,7 @@
 #include "health/zone_costs.h"
 
+#include <fmt/format.h>
+
 #include <cmath>
 
 namespace millrace::health {
@@ -11,27 +13,50 @@ double compressible_share(const ZoneTraffic& topic) {
   return input > 0 ? std::max(0.0, topic[ZoneBytes::kCompressionSaving] / input) : 0.5;
 }
 
+double saved_by_replication_compression(const ZoneTraffic& topic) {
+  return topic[ZoneBytes::kReplicationWithoutCompression] * compressible_share(topic);
+}
+
+/// Replication shows how much of a topic is stored uncompressed.
+double saved_by_topic_compression(const ZoneTraffic& topic) {
+  const double stored = topic[ZoneBytes::kReplication] + topic[ZoneBytes::kCompressionSaving];
+  const double plain =
+      topic[ZoneBytes::kCompressionInput] + topic[ZoneBytes::kReplicationWithoutCompression];
+  if (stored <= 0) return 0;
+  return topic[ZoneBytes::kFetch] * plain / stored * compressible_share(topic) +
+         saved_by_replication_compression(topic);
+}
+
+double saved_by_producer_compression(const ZoneTraffic& topic) {
+  return topic[ZoneBytes::kUncompressedProduce] * compressible_share(topic) +
+         saved_by_topic_compression(topic);
+}
+
 struct SavingSetting {
   const char* setting;
-  ZoneBytes affected;
-  bool compresses;  // otherwise it removes all affected bytes
+  double (*saved_bytes)(const ZoneTraffic& topic);
   const char* advice;
 };
 
 constexpr std::array kSavingSettings{
-    SavingSetting{"millrace.client.racks", ZoneBytes::kFetchOfKnownClients, false,
-                  "Map the consumers' subnets to racks with millrace config set "
-                  "millrace.client.racks=SUBNET=RACK,..."},
+    SavingSetting{"millrace.client.racks",
+                  [](const ZoneTraffic& topic) { return topic[ZoneBytes::kFetchOfKnownClients]; },
+                  "Map the consumers' subnets to racks in millrace.client.racks, which works from "
+                  "millrace.version 5 on."},
     SavingSetting{
-        "client.rack", ZoneBytes::kFetchOfOtherClients, false,
+        "client.rack",
+        [](const ZoneTraffic& topic) { return topic[ZoneBytes::kFetchOfOtherClients]; },
         "Upgrade the consumers that the subnet map does not redirect, or give them client.rack and "
         "the nodes replica.selector.class; they may then stall while their follower is down."},
     SavingSetting{
-        "compression.type", ZoneBytes::kUncompressedProduce, true,
+        "compression.type of producers", saved_by_producer_compression,
         "Set compression.type=zstd in the producers, with a linger.ms that fills their batches."},
-    SavingSetting{
-        "millrace.replication.compression", ZoneBytes::kReplicationWithoutCompression, true,
-        "Set millrace.replication.compression=between-racks, which needs millrace.version 5."},
+    SavingSetting{"compression.type", saved_by_topic_compression,
+                  "Set compression.type=zstd on topics whose consumers have that codec; it also "
+                  "shrinks their logs."},
+    SavingSetting{"millrace.replication.compression", saved_by_replication_compression,
+                  "Compress replication: it is off below millrace.version 5, and where "
+                  "millrace.replication.compression is never."},
 };
 
 }  // namespace
@@ -51,10 +76,17 @@ std::vector<ZoneSaving> zone_savings(const ZoneTrafficTables& rates, double doll
   std::vector<ZoneSaving> savings;
   for (const SavingSetting& each : kSavingSettings) {
     double bytes = 0;
-    for (const auto& [name, topic] : rates.topics)
-      bytes += topic[each.affected] * (each.compresses ? compressible_share(topic) : 1);
+    std::pair<double, std::string_view> largest;
+    for (const auto& [name, topic] : rates.topics) {
+      const double saved = each.saved_bytes(topic);
+      bytes += saved;
+      if (saved > largest.first) largest = {saved, name};
+    }
     const double dollars = dollars_per_month(bytes, dollars_per_gb);
-    if (dollars > 0) savings.push_back({each.setting, each.advice, dollars});
+    if (dollars <= 0) continue;
+    savings.push_back({each.setting, each.advice, dollars});
+    if (!largest.second.empty())
+      savings.back().advice += fmt::format(" Topic {} gains most.", largest.second);
   }
   std::ranges::sort(savings, std::greater(), &ZoneSaving::dollars_per_month);
   return savings;

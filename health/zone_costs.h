@@ -34,7 +34,8 @@ struct ZoneSaving {
   double dollars_per_month = 0;
 };
 
-/// The settings that would lower the traffic between zones, the largest saving first.
+/// The settings that would lower the traffic between zones, the largest saving first. The savings
+/// overlap. The topic with the empty name stands for those that must not be named.
 std::vector<ZoneSaving> zone_savings(const ZoneTrafficTables& rates, double dollars_per_gb);
 
 }  // namespace millrace::health

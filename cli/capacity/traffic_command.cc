@@ -70,7 +70,7 @@ Answer<Outcome> show_zone_traffic(Context& context) {
       outcome.errors.push_back(std::move(added).error());
   }
   if (outcome.errors.size() == nodes.ids.size()) return outcome;
-  if (rates.topics.empty())
+  if (rates.topics.empty() && outcome.errors.empty())
     outcome.notes.emplace_back(
         "no records have crossed zones in the last minute; nodes without broker.rack are not "
         "counted");
@@ -104,7 +104,7 @@ Shape zone_traffic_shape() {
                    {"REPLICATION-B/S", "replication_bytes_per_second"},
                    {"PRODUCE-B/S", "produce_bytes_per_second"},
                    {"FETCH-B/S", "fetch_bytes_per_second"},
-                   {"ESTIMATED-B/S", "estimated_bytes_per_second"},
+                   {"OF-THAT-ESTIMATED", "estimated_bytes_per_second"},
                    {"$/MONTH", "dollars_per_month"}};
   shape.name = "name";
   return shape;

@@ -36,10 +36,11 @@ class ZoneTrafficTest(unittest.TestCase):
         self.assertEqual(rows["client", CLIENT_ID]["fetch_bytes_per_second"], topic["fetch_bytes_per_second"])
         self.assertAlmostEqual(topic["fetch_bytes_per_second"] / topic["produce_bytes_per_second"], 2, delta=0.3)
         self.assertTrue(0 < topic["replication_bytes_per_second"] < topic["produce_bytes_per_second"], topic)
-        self.assertEqual([each["setting"] for each in rows["total", "all"]["savings"]], ["millrace.client.racks", "compression.type"])
+        self.assertEqual([each["setting"] for each in rows["total", "all"]["savings"]],
+                         ["compression.type of producers", "millrace.client.racks", "compression.type"])
         with urllib.request.urlopen(f"http://{self.cluster.node(3).http}/api/v1/traffic", timeout=10) as response:
             console = json.load(response)
-        self.assertEqual((console["savings"][0]["setting"], console["topics"][0]["name"], console["clients"][0]["client_id"]),
+        self.assertEqual((console["savings"][1]["setting"], console["topics"][0]["name"], console["clients"][0]["client_id"]),
                          ("millrace.client.racks", "orders", CLIENT_ID))
 
         self.node.millrace("config", "set", "millrace.client.racks=127.0.0.0/8=az-b,10.0.0.0/8=az-x")

@@ -40,11 +40,12 @@ Result<Json> render_traffic(const ApiCall& call) {
   for (const auto& [node, collected] : call.reports) {
     if (collected.report) tables.add(collected.report->zone_traffic);
   }
+  for (const auto& [name, traffic] : std::exchange(tables.topics, {}))
+    tables.topics[call.viewer.may_describe_topic(name) ? name : ""].add(traffic);
   Json body{{"dollars_per_gb", kDollarsPerGbBetweenZones},
             {"total", with_traffic(Json::object(), health::total_traffic(tables))},
             {"savings", savings_json(tables)}};
-  std::erase_if(tables.topics,
-                [&](const auto& each) { return !call.viewer.may_describe_topic(each.first); });
+  tables.topics.erase("");
   if (!call.viewer.may_see_clients()) tables.clients.clear();
   body["topics"] =
       largest_rows(tables.topics, [](const std::string& name) { return Json{{"name", name}}; });

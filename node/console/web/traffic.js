@@ -26,13 +26,13 @@ function render({ traffic }) {
   const { total, savings, topics, clients, missing, dollars_per_gb: price } = traffic.data;
   const rows = (title, columns, items, empty) => card(title, null, table(columns, { data: { items, missing } }, empty));
   return [
-    rows('Traffic between zones', [{ title: 'Of', cell: () => 'All topics' }, ...TOPIC_COLUMNS], [total], null),
+    rows('Traffic between zones', [{ title: 'Total', cell: () => 'All topics' }, ...TOPIC_COLUMNS], [total], null),
     rows('What would save most', SAVING_COLUMNS, savings, 'No setting would save anything at the current traffic.'),
     rows('Topics', [{ title: 'Topic', cell: (row) => topicLink(row.name) }, ...TOPIC_COLUMNS], topics,
       'No records have crossed zones in the last minute. Nodes without broker.rack are not counted.'),
     rows('Clients', [{ title: 'Client id', cell: (row) => userText(row.client_id) }, { title: 'User', cell: (row) => userText(row.user) }, ...CLIENT_COLUMNS],
       clients, 'No client that you may see has moved records across zones in the last minute.'),
-    h('p.footnote', {}, `Averages of the last 30 to 60 s, at ${dollars(price)} a GB. ≈ marks clients that are in no subnet of `,
+    h('p.footnote', {}, `Averages of the last 30 to 60 s, at ${dollars(price)} a GB. The savings overlap. ≈ marks clients that have no client.rack, are in no subnet of `,
       h('code', {}, 'millrace.client.racks'), ', and count as spread evenly over the zones.'),
   ];
 }
