@@ -27,13 +27,14 @@ std::size_t estimated_record_bytes(const kafka::ValidatedBatch& batch) {
   return batch.bytes.size() * (batch.header.compression_id() == 0 ? 1 : kExpansionRatioOnLoopMax);
 }
 
-Status Recompression::apply(kafka::ValidatedBatch& batch, kafka::ValidateOptions options) const {
+Status Recompression::apply(kafka::ValidatedBatch& batch, kafka::ValidateOptions options,
+                            kafka::ZstdCompressor& zstd) const {
   // An estimate for the compression context and the buffers.
   constexpr std::size_t kWorkingBytesPerByte = 4;
   MemoryCharge charge(
       memory, kWorkingBytesPerByte * std::min(estimated_record_bytes(batch), records_bytes_max));
   options.decompressed_bytes_max = std::min(options.decompressed_bytes_max, records_bytes_max);
-  ASSIGN_OR_RETURN(auto bytes, kafka::recompress(batch, target, options));
+  ASSIGN_OR_RETURN(auto bytes, kafka::recompress(batch, target, options, zstd));
   if (!bytes) return {};
   charge.resize(bytes->size());
   const auto owner = std::make_shared<std::pair<std::vector<std::uint8_t>, MemoryCharge>>(
@@ -50,7 +51,8 @@ RecordsChecked check_records(const RecordCheckJob& job) {
     checked.batch->header.max_timestamp = *max_timestamp;
   }
   if (!job.recompression) return checked;
-  if (Status done = job.recompression->apply(*checked.batch, job.options); !done)
+  kafka::ZstdCompressor zstd;
+  if (Status done = job.recompression->apply(*checked.batch, job.options, zstd); !done)
     return {tl::unexpected(kafka::ValidationFailure{std::move(done).error(), {}})};
   return checked;
 }

@@ -17,7 +17,8 @@ struct Recompression {
   std::shared_ptr<MemoryBudget> memory{};  // for the work and its result; may be null
 
   /// Replaces `batch`; see kafka::recompress(). Any thread.
-  Status apply(kafka::ValidatedBatch& batch, kafka::ValidateOptions options) const;
+  Status apply(kafka::ValidatedBatch& batch, kafka::ValidateOptions options,
+               kafka::ZstdCompressor& zstd) const;
 };
 
 /// The work on a produced batch that would take too long on the shard's event loop, for the I/O

@@ -127,8 +127,7 @@ class Shard::Impl {
                                                           "millrace.conditions.index.bytes"))},
         .groups = {groups_.memory_bytes(), context_.limits.group_bytes()},
         .transactional_ids = {transactions_.id_count() * kTransactionalIdEntryBytes},
-        .recompression = {dispatcher_.recompression_memory().used(),
-                          dispatcher_.recompression_memory().limit()}};
+        .recompression = dispatcher_.recompression_memory()};
   }
 
   void visit_partitions(const TopicPartitionId& from,

@@ -38,8 +38,9 @@ class RequestDispatcher {
   [[nodiscard]] const std::map<std::string, TopicCounters>& topic_counters() {
     return handlers_.counters().topics;
   }
-  [[nodiscard]] const MemoryBudget& recompression_memory() {
-    return handlers_.record_checks().recompression_memory();
+  [[nodiscard]] ShardMemory::Use recompression_memory() {
+    const MemoryBudget& batches = handlers_.record_checks().recompression_memory();
+    return {batches.used() + handlers_.zstd().memory_bytes(), batches.limit()};
   }
   [[nodiscard]] std::string describe();
 

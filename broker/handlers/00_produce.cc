@@ -311,7 +311,7 @@ class Gate {
         packed_bytes_ + bytes > kCompressedBytesOnLoopMax)
       return RecordCheckQueue::Append{std::move(request), std::move(job)};
     packed_bytes_ += bytes;
-    if (Status done = job.recompression->apply(request.batch, job.options); !done)
+    if (Status done = job.recompression->apply(request.batch, job.options, context_.zstd()); !done)
       return refuse_batch(to_produce_error(done.error().code), std::move(done.error().message));
     return RecordCheckQueue::Append{std::move(request), std::nullopt};
   }

@@ -56,6 +56,7 @@ class HandlerContext {
   [[nodiscard]] PendingRequests& pending() { return pending_; }
   [[nodiscard]] ProducerIdManager& producer_ids() { return producer_ids_; }
   [[nodiscard]] RecordCheckQueue& record_checks() { return record_checks_; }
+  [[nodiscard]] kafka::ZstdCompressor& zstd() { return zstd_; }
 
   // Requests to partitions, coordinators and the controller.
 
@@ -120,6 +121,7 @@ class HandlerContext {
   PendingRequests pending_{*this};
   ProducerIdManager producer_ids_{shard_, pending_};
   RecordCheckQueue record_checks_{shard_.limits.recompressed_bytes()};
+  kafka::ZstdCompressor zstd_;
 };
 
 }  // namespace millrace::broker

@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "proto/kafka/records/codecs.h"
+#include "proto/kafka/records/zstd_compressor.h"
 
 namespace millrace::kafka::codecs {
 
@@ -15,26 +16,12 @@ constexpr int kWindowLogMax = 27;
 
 struct FreeZstdContext {
   void operator()(ZSTD_DCtx* context) const { ZSTD_freeDCtx(context); }
-  void operator()(ZSTD_CCtx* context) const { ZSTD_freeCCtx(context); }
 };
 
 }  // namespace
 
 Bytes compress_zstd(ByteView bytes, int level) {
-  Bytes out(ZSTD_compressBound(bytes.size()));
-  const int chosen = level == 0 ? ZSTD_CLEVEL_DEFAULT : level;
-  const std::unique_ptr<ZSTD_CCtx, FreeZstdContext> context(ZSTD_createCCtx());
-  CHECK(context != nullptr);
-  ZSTD_CCtx_setParameter(context.get(), ZSTD_c_compressionLevel, chosen);
-  // The tables of the high levels take 16 times the window.
-  constexpr int kHighLevelWindowLog = 19;
-  if (chosen > ZSTD_CLEVEL_DEFAULT)
-    ZSTD_CCtx_setParameter(context.get(), ZSTD_c_windowLog, kHighLevelWindowLog);
-  const auto used =
-      ZSTD_compress2(context.get(), out.data(), out.size(), bytes.data(), bytes.size());
-  CHECK_MSG(!ZSTD_isError(used), ZSTD_getErrorName(used));
-  out.resize(used);
-  return out;
+  return ZstdCompressor().compress(bytes, level);
 }
 
 Status decompress_zstd(ByteView bytes, BoundedOutput& output) {

@@ -13,8 +13,11 @@ namespace {
 constexpr int kCodecAttributeBits = 0x07;
 
 /// Also false if readers would refuse to decompress that much.
-bool decompresses_to(Compression codec, ByteView compressed, ByteView records) {
+bool decompresses_to(Compression codec, ByteView compressed, ByteView records,
+                     ZstdCompressor& zstd) {
   if (codec == Compression::kNone) return true;
+  if (records.size() > decompressed_bytes_max(compressed.size())) return false;
+  if (codec == Compression::kZstd) return zstd.decompresses_to(compressed, records);
   const auto compare = [&records](ByteView piece) -> Result<std::size_t> {
     if (!as_text(records).starts_with(as_text(piece)))
       return fail(ErrorCode::kCorruptMessage, "the records differ");
@@ -42,7 +45,8 @@ bool TargetCodec::is_fast() const {
 
 Result<std::optional<std::vector<std::uint8_t>>> recompress(const ValidatedBatch& batch,
                                                             TargetCodec target,
-                                                            const ValidateOptions& options) {
+                                                            const ValidateOptions& options,
+                                                            ZstdCompressor& zstd) {
   std::vector<std::uint8_t> storage;
   const auto records =
       batch_body(batch.header, batch.bytes.view(), options.decompressed_bytes_max, storage);
@@ -50,12 +54,14 @@ Result<std::optional<std::vector<std::uint8_t>>> recompress(const ValidatedBatch
       options.max_batch_bytes <= options.decompressed_bytes_max)
     return too_large_in_target_codec(options);
   if (!records || records->size() > options.decompressed_bytes_max) return std::nullopt;
-  const std::vector<std::uint8_t> body = compress(target.codec, *records, target.level);
+  const std::vector<std::uint8_t> body = target.codec == Compression::kZstd
+                                             ? zstd.compress(*records, target.level)
+                                             : compress(target.codec, *records, target.level);
   if (kBatchHeaderBytes + body.size() > options.max_batch_bytes) {
     if (batch.header.compression_id() == 0) return std::nullopt;
     return too_large_in_target_codec(options);
   }
-  if (!decompresses_to(target.codec, body, *records)) return std::nullopt;
+  if (!decompresses_to(target.codec, body, *records, zstd)) return std::nullopt;
   BatchHeader header = batch.header;
   header.attributes = static_cast<std::int16_t>((header.attributes & ~kCodecAttributeBits) |
                                                 static_cast<int>(target.codec));

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "proto/kafka/records/validate.h"
+#include "proto/kafka/records/zstd_compressor.h"
 
 namespace millrace::kafka {
 
@@ -25,6 +26,7 @@ struct TargetCodec {
 /// grows beyond that limit.
 Result<std::optional<std::vector<std::uint8_t>>> recompress(const ValidatedBatch& batch,
                                                             TargetCodec target,
-                                                            const ValidateOptions& options);
+                                                            const ValidateOptions& options,
+                                                            ZstdCompressor& zstd);
 
 }  // namespace millrace::kafka

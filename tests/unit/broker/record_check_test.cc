@@ -104,12 +104,13 @@ TEST_CASE("compression.type: no stored batch exceeds max.message.bytes") {
 }
 
 TEST_CASE("compression.type: the result is charged, and a batch above the limit stays as it is") {
+  kafka::ZstdCompressor zstd;
   const Recompression recompression{{Compression::kZstd}, 1'000, std::make_shared<MemoryBudget>(1)};
   auto batch = sim::make_batch({.value_bytes = 900, .compression = Compression::kLz4});
-  REQUIRE_OK(recompression.apply(batch, {}));
+  REQUIRE_OK(recompression.apply(batch, {}, zstd));
   REQUIRE(recompression.memory->used() == batch.bytes.size());
   batch = sim::make_batch({.value_bytes = 1'000, .compression = Compression::kLz4});
-  REQUIRE_OK(recompression.apply(batch, {}));
+  REQUIRE_OK(recompression.apply(batch, {}, zstd));
   REQUIRE(Compression{batch.header.compression_id()} == Compression::kLz4);
   REQUIRE(recompression.memory->used() == 0);
 }
