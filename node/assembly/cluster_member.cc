@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "controller/metadata/codec.h"
+#include "node/assembly/first_start.h"
 #include "node/console/report_codec.h"
 #include "node/log/log.h"
 #include "node/metadata_log/recorded_cluster.h"
@@ -266,59 +267,17 @@ void ClusterMember::on_refused(const Error& why) {
 
 Result<controller::ImagePtr> ClusterMember::join() {
   RETURN_IF_ERROR(life_.form(options_.cluster_id));
-  RETURN_IF_ERROR(bring_first_users());
+  RETURN_IF_ERROR(create_first_users(life_, stored_.first_users));
   ASSIGN_OR_RETURN(auto image, life_.join(registration()));
-  if (!stored_.first_voters.empty()) RETURN_IF_ERROR(take_first_vote());
-  return image;
-}
-
-/// A first voter that has joined an existing cluster asks for a vote in place of its predecessor.
-/// Its registration has shown that the predecessor does not run.
-Status ClusterMember::take_first_vote() {
+  if (stored_.first_voters.empty()) return image;
   raft::VoterSet voters;
   RETURN_IF_ERROR(run_on_loop([&] {
     voters = quorum_.voters();
     return Status();
   }));
-  const auto [id, directory] = quorum_.self();
-  std::vector<controller::QuorumCommand> steps;
-  for (const raft::Replica& voter : voters) {
-    if (voter.id == id && voter.directory != directory)
-      steps.push_back({controller::RemoveVoter{id, voter.directory}});
-  }
-  // The predecessor may be gone already, if this node has restarted between the two steps.
-  const bool lacks_voter = voters.size() < stored_.first_voters.size() || voters.size() % 2 == 0;
-  if (!steps.empty() || (!voters.contains(id) && lacks_voter))
-    steps.push_back({controller::AddVoter{id, directory}});
-  for (const controller::QuorumCommand& step : steps) {
-    const auto done = life_.carry_out(step, "this node has no vote yet");
-    if (done) continue;
-    if (done.error().code == ErrorCode::kShuttingDown) return fail(done.error());
-    log_warn("the quorum has refused to change this node's vote; see millrace quorum describe",
-             {{"reason", done.error().message}});
-  }
-  return stored_.first_voters_file.remove();
-}
-
-/// The file goes when the cluster has what it says, or has had users; after a crash in between it
-/// is brought again, to no effect.
-Status ClusterMember::bring_first_users() {
-  ASSIGN_OR_RETURN(auto users, stored_.first_users.read());
-  if (users.empty()) return {};
-  const auto brought =
-      life_.carry_out(controller::Command{controller::AlterScramCredentials{users, true}},
-                      "the first users are not there yet");
-  if (!brought && brought.error().code == ErrorCode::kShuttingDown) return fail(brought.error());
-  if (!brought) {
-    log_warn("the cluster does not take the first users that this node was formatted with",
-             {{"reason", brought.error().message}});
-    return {};
-  }
-  log_info(
-      "sent the SCRAM credentials of storage format --add-scram to the controller, which creates "
-      "them only if the cluster never had users",
-      {{"count", users.size()}});
-  return stored_.first_users.remove();
+  RETURN_IF_ERROR(take_first_vote(life_, quorum_.self(), voters, stored_.first_voters.size()));
+  RETURN_IF_ERROR(stored_.first_voters_file.remove());
+  return image;
 }
 
 void ClusterMember::on_image(const controller::ImagePtr& image) {

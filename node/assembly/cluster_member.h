@@ -122,8 +122,6 @@ class ClusterMember {
                 Options options, std::unique_ptr<QuorumStore> store, Stored stored);
 
   [[nodiscard]] Status check_alone() const;
-  Status bring_first_users();
-  Status take_first_vote();
   Status run_on_loop(absl::AnyInvocable<Status() &&> work);
   Status start_peers();
   void start_quorum();
