@@ -5,18 +5,13 @@
 #include "node/log/log.h"
 #include "node/loops/system_clock.h"
 #include "node/loops/threads.h"
+#include "node/writer/checkpoint_timer.h"
 #include "node/writer/run_all.h"
 #include "storage/writer/merge_appends.h"
 
 namespace millrace::node {
 namespace {
 
-/// A directory that was written to gets a checkpoint at least this often, so that recovery after a
-/// crash has little to read.
-constexpr std::chrono::milliseconds kCheckpointInterval = std::chrono::seconds(60);
-/// The same once more was written than the default journal allows. A larger journal is then about
-/// to start its own checkpoint, which would follow one of the timer within seconds.
-constexpr std::chrono::milliseconds kBusyCheckpointInterval = std::chrono::minutes(5);
 /// Between the beginnings of two checkpoints: one that fails for lack of space must not spin.
 constexpr auto kCheckpointPause = std::chrono::milliseconds(20);
 /// How often a round is tried for which the journal had no space.
@@ -229,9 +224,7 @@ void WriterThread::work_on_checkpoint(bool last) {
   const auto since = std::chrono::steady_clock::now() - last_checkpoint_;
   const bool wanted = writer_->wants_checkpoint() && since >= kCheckpointPause;
   const std::uint64_t written = writer_->counters().bytes_written - checkpointed_bytes_;
-  const auto interval =
-      written > storage::kCheckpointEveryBytes ? kBusyCheckpointInterval : kCheckpointInterval;
-  const bool due = (written > 0 || writer_->has_deferred_files()) && since >= interval;
+  const bool due = is_checkpoint_due(since, written, writer_->has_deferred_files());
   if (wanted || due || (last && !last_checkpoint_begun_)) begin_checkpoint();
 }
 
