@@ -8,26 +8,19 @@
 namespace millrace::node {
 namespace {
 
-/// Up to this size a shard compresses, encrypts and sends a frame itself, which takes about as long
-/// as waking the replication thread. More would delay the shard's other partitions.
+/// Up to this size a shard compresses, encrypts and sends a frame itself, which saves waking the
+/// replication thread. A larger frame would delay the shard's other partitions for too long.
 constexpr std::size_t kSentByShardBytesMax = 64 << 10;
 
-ZoneTrafficTables zone_traffic_of(const std::vector<TopicRecords>& records,
-                                  const controller::MetadataImage& image) {
+ZoneTraffic zone_traffic_of(const TopicRecords& records) {
   using enum ZoneBytes;
-  ZoneTrafficTables tables;
-  for (const TopicRecords& each : records) {
-    const controller::Topic* const topic = image.topic(each.topic);
-    if (topic == nullptr) continue;
-    ZoneTraffic& traffic = tables.topics[topic->name];
-    const auto plain = static_cast<double>(each.batches.size());
-    const auto sent = static_cast<double>(each.sent_bytes);
-    traffic[kReplication] += sent;
-    traffic[kCompressionSaving] += plain - sent;
-    if (each.has_plain_batches)
-      traffic[each.may_compress ? kCompressionInput : kReplicationWithoutCompression] += plain;
-  }
-  return tables;
+  const auto plain = static_cast<double>(records.batches.size());
+  ZoneTraffic traffic;
+  traffic[kReplication] = static_cast<double>(records.sent_bytes);
+  traffic[kCompressionSaving] = plain - traffic[kReplication];
+  if (records.has_plain_batches)
+    traffic[records.may_compress ? kCompressionInput : kReplicationWithoutCompression] = plain;
+  return traffic;
 }
 
 }  // namespace
@@ -157,7 +150,8 @@ void ReplicationHost::on_frame(ReplicaStreamId id, const SharedBytes& bytes) {
   const StreamState& stream = stream_states_.at(id);
   // The stream reads its next frame only after this work.
   streams_->gate().after_task([this, id, bytes, number = stream.number,
-                               slots_max = stream.slots_max, decompressor = stream.decompressor] {
+                               slots_max = stream.compression.announced_slots_max(),
+                               decompressor = stream.decompressor] {
     streams_->gate().dispatch([this, id, number, size = bytes.size(),
                                plain = decompressor->decompress(bytes.view(), slots_max)] {
       const auto found = stream_states_.find(id);
@@ -184,7 +178,7 @@ void ReplicationHost::on_plain_frame(ReplicaStreamId id, const Result<SharedByte
   }
   const auto now = clock_.now();
   StreamState& stream = stream_states_.at(id);
-  if (!id.is_leader && frame->compression_slots > 0) stream.slots = frame->compression_slots;
+  if (!id.is_leader) stream.compression.on_announced_slots(frame->compression_slots);
   const auto ack_time = stream.ack_timer.on_received(*frame, now);
   count([&](ReplicationCounters& counters) {
     if (ack_time) counters.ack_times.add(*ack_time, now);
@@ -241,18 +235,14 @@ void ReplicationHost::send_next(ReplicaStreamId id) {
   const std::uint32_t slots = current->slot_count();
   ReplicaFrame frame = stream.queue.pop();
   stream.ack_timer.on_sent(frame, now);
-  if (id.is_leader && stream.slots != slots) {
-    frame.compression_slots = stream.slots = slots;
-    stream.slots_max = std::max(stream.slots_max, slots);
-  }
+  if (id.is_leader) frame.compression_slots = stream.compression.announce_slots(slots);
   OutgoingFrame outgoing{id.node, frame.data_class, encode(frame),
                          current->records_of(frame, id.node), current};
   const std::size_t size = outgoing.bytes.size();
-  const bool is_bypassed = !stream.bypass.on_frame(size, !stream.queue.empty(), now);
-  if (size <= kDecompressedFrameBytesMax &&
-      std::ranges::any_of(outgoing.records, &TopicRecords::may_compress))
-    outgoing.slots = std::min(slots, stream.slots);
-  if (is_bypassed && std::exchange(outgoing.slots, 0) > 0)
+  const auto choice =
+      stream.compression.choose(size, outgoing.records, slots, !stream.queue.empty(), now);
+  outgoing.slots = choice.slots;
+  if (choice.is_bypassed)
     count([&](ReplicationCounters& counters) { counters.bypassed_bytes += size; });
   auto make_frame = [this, outgoing = std::move(outgoing),
                      compressor = stream.compressor]() mutable {
@@ -272,8 +262,12 @@ BytesChain ReplicationHost::compress_and_count(OutgoingFrame frame, FrameCompres
             compressor.compress(frame.bytes.pieces().front(), frame.records, frame.slots, now))
       frame.bytes = std::move(*compressed);
   }
-  if (!frame.records.empty() && frame.policy->is_in_other_rack(frame.to).value_or(false))
-    zone_traffic_.add(zone_traffic_of(frame.records, *frame.policy->image), now);
+  if (!frame.records.empty() && frame.policy->is_in_other_rack(frame.to).value_or(false)) {
+    for (const TopicRecords& each : frame.records) {
+      if (const auto* const topic = frame.policy->image->topic(each.topic))
+        zone_traffic_.add(topic->name, zone_traffic_of(each), now);
+    }
+  }
   const MutexLock lock(mutex_);
   ++counters_.frames_out;
   counters_.plain_bytes_out += plain_bytes;

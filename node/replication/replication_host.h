@@ -15,10 +15,10 @@
 #include "node/peer/peers.h"
 #include "node/peer/replica_streams.h"
 #include "node/replication/ack_timer.h"
-#include "node/replication/compression_bypass.h"
 #include "node/replication/compression_policy.h"
 #include "node/replication/replication_counters.h"
 #include "node/replication/send_queue.h"
+#include "node/replication/stream_compression.h"
 #include "node/traffic/zone_traffic_meter.h"
 
 namespace millrace::node {
@@ -77,9 +77,7 @@ class ReplicationHost {
     std::size_t shards_missing = 0;  // shards that may still send for the previous stream
     AckTimer ack_timer;
     SendQueue queue;
-    std::uint32_t slots = 0;      // the zstd streams that the follower has last allowed
-    std::uint32_t slots_max = 0;  // the most that this node has allowed, as the follower
-    CompressionBypass bypass;
+    StreamCompression compression;
     // Used outside the gate, by the thread that has the stream's one write or read.
     std::shared_ptr<FrameCompressor> compressor;
     std::shared_ptr<FrameDecompressor> decompressor;

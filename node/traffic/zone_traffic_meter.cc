@@ -20,6 +20,12 @@ void ZoneTrafficMeter::add(const ZoneTrafficTables& bytes, MonotonicTime now) {
   for (const auto& [name, traffic] : bytes.clients) current_.add_client(name, traffic);
 }
 
+void ZoneTrafficMeter::add(const std::string& topic, const ZoneTraffic& bytes, MonotonicTime now) {
+  const MutexLock lock(mutex_);
+  maybe_begin_interval(now);
+  current_.topics[topic].add(bytes);
+}
+
 ZoneTrafficTables ZoneTrafficMeter::rates(MonotonicTime now) const {
   const MutexLock lock(mutex_);
   ZoneTrafficTables rates;

@@ -13,6 +13,7 @@ class ZoneTrafficMeter {
   static constexpr Duration kInterval = std::chrono::seconds(30);
 
   void add(const ZoneTrafficTables& bytes, MonotonicTime now);
+  void add(const std::string& topic, const ZoneTraffic& bytes, MonotonicTime now);
   [[nodiscard]] ZoneTrafficTables rates(MonotonicTime now) const;
 
  private:

@@ -81,6 +81,21 @@ TEST_CASE("frame compression: a topic that does not shrink is sent plain, and sa
   REQUIRE(stream.send({records}) > 0);
 }
 
+TEST_CASE("frame compression: the samples are forgotten when too many topics have one") {
+  CompressedStream stream;
+  const auto skipped = in_topic(1, incompressible(FrameCompressor::kSampleBytes));
+  REQUIRE(stream.send({skipped}) > 0);
+  std::vector<TopicRecords> others;
+  for (std::size_t i = 1; i < FrameCompressor::kSampledTopicsMax; ++i) {
+    const Uuid id({3, static_cast<std::uint8_t>(i >> 8), static_cast<std::uint8_t>(i)});
+    others.push_back({TopicId(id), incompressible(1), true});
+  }
+  stream.send(others);
+  REQUIRE(stream.send({skipped}) == 0);
+  stream.send({in_topic(2, incompressible(1))});
+  REQUIRE(stream.send({skipped}) > 0);
+}
+
 TEST_CASE("frame compression: a corrupt or truncated frame never gives other bytes") {
   const std::string text(5'000, 'x');
   const auto frame = CompressedStream().frame_of(text);
