@@ -7,8 +7,8 @@ namespace millrace::broker {
 
 /// Where the sender of a Fetch request is, and whether it may read from followers (KIP-392).
 struct ConsumerLocation {
-  std::string
-      rack;  // its client.rack if a node has that, or else that of its subnet; empty if unknown
+  /// Its client.rack if a node has that, or else that of its subnet; empty if unknown.
+  std::string rack;
   bool has_client_rack = false;
   bool supports_read_replicas = false;  // by the version of its request
   bool is_known_client = false;         // see recovers_from_lost_follower()

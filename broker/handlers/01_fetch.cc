@@ -92,6 +92,7 @@ class PendingFetch final : public PendingRequest {
       part.last_fetched_epoch = one.asked.last_fetched_epoch;
       part.offset = one.asked.fetch_offset;
       part.max_bytes = static_cast<std::size_t>(std::max(0, one.asked.max_bytes));
+      part.is_redirected = one.nearer != kNoNode;
       asks[owner].parts.push_back(part);
     }
     outstanding_ = asks.size();
@@ -310,7 +311,7 @@ FetchResponse::PartitionData PendingFetch::answer_of(std::size_t slot) {
     data.diverging_epoch.end_offset = part.diverging->end_offset;
   }
   data.preferred_read_replica = scope_.slots[slot].nearer;
-  if (data.preferred_read_replica == kNoNode) data.records = std::move(part.records);
+  data.records = std::move(part.records);
   return data;
 }
 

@@ -68,6 +68,7 @@ struct PartitionFetch {
   LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;    // -1: do not look for divergence
   Offset offset;
   std::size_t max_bytes = 0;
+  bool is_redirected = false;  // to a follower: the response has offsets, but no records
 };
 /// How a fetch uses ShardConfig::record_memory. A request that already holds records must not wait,
 /// or such requests could wait for each other.

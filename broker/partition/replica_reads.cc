@@ -74,7 +74,7 @@ PlannedRead plan_fetch(LocalReplica& replica, const PartitionFetch& part,
     return read;
   }
   read.part.diverging = find_divergence(log, part);
-  if (read.part.diverging) return read;
+  if (read.part.diverging || part.is_redirected) return read;
   read.part.has_more = plan->has_value();
   if (max_bytes > 0) read.plan = std::move(*plan);
   return read;

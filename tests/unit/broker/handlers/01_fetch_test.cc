@@ -96,7 +96,9 @@ TEST_CASE("fetch: the leader names the in-sync replica in the client's rack (KIP
   const TopicId id = broker.create_topic("t");
   produce(broker, {.id = id}, {.records = 3});
   add_replicas(broker, NodeId(1));
+  broker.disk().has_page_cache = false;
   const auto near = fetch_in(broker, id, "az-2");
+  REQUIRE(broker.completed_cold_reads == 0);
   REQUIRE(near.error_code == KafkaError::kNone);
   REQUIRE(near.preferred_read_replica == NodeId(2));
   REQUIRE(near.records->empty());
