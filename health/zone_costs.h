@@ -14,6 +14,10 @@ inline constexpr std::array kZoneTrafficFields{
     std::pair("fetch_bytes_per_second", ZoneBytes::kFetch),
     std::pair("estimated_bytes_per_second", ZoneBytes::kEstimated)};
 
+/// The console's price, equal to cross_az.gb in deploy/aws/prices.properties. AWS charges half of
+/// it for sending and half for receiving.
+inline constexpr double kDollarsPerGbBetweenZones = 0.02;
+
 /// Rounded to cents.
 double dollars_per_month(double bytes_per_second, double dollars_per_gb);
 

@@ -80,8 +80,7 @@ void add_traffic_notes(const Workload& load, const MonthlyCost& cost,
         fmt::format("           consumers with client.rack save ${:.0f} of it (--follower-fetch)",
                     cost.consumers));
     lines.emplace_back(
-        "           so do those that millrace.client.racks redirects, which the stack sets "
-        "(--subnet-map)");
+        "           so do those that millrace.client.racks redirects, which the stack sets");
   }
   if (load.replication_compression > 1 && cost.replication >= 1)
     lines.push_back(fmt::format(

@@ -151,7 +151,7 @@ Answer<Workload> planned_workload(Context& context, std::vector<std::string>& no
   load.replication =
       static_cast<int>(invocation.integer("--replication-factor").value_or(load.replication));
   load.partitions = invocation.integer("--partitions").value_or(load.partitions);
-  load.follower_fetch = invocation.has("--follower-fetch") || invocation.has("--subnet-map");
+  load.follower_fetch = invocation.has("--follower-fetch");
   CLI_TRY(check_workload(load));
   return load;
 }
@@ -244,10 +244,7 @@ std::vector<Option> plan_options() {
       count_option("--cold-groups", "how many of those groups lag so far that they read from disk",
                    "0", 0, 1000),
       {.names = "--follower-fetch",
-       .text = "consumers set client.rack and read in their own zone",
-       .kind = ValueKind::kFlag},
-      {.names = "--subnet-map",
-       .text = "millrace.client.racks redirects all consumers to their own zone",
+       .text = "consumers read in their own zone, by client.rack or millrace.client.racks",
        .kind = ValueKind::kFlag},
       count_option("-r,--replication-factor", "replicas of each partition", "3", 1, 9),
       count_option("--partitions",

@@ -5,13 +5,10 @@
 namespace millrace::node {
 namespace {
 
-/// AWS charges half of it for sending and half for receiving.
-constexpr double kDollarsPerGbBetweenZones = 0.02;
-
 Json savings_json(const ZoneTrafficTables& tables) {
   Json savings = Json::array();
   for (const auto& [setting, advice, dollars] :
-       health::zone_savings(tables, kDollarsPerGbBetweenZones))
+       health::zone_savings(tables, health::kDollarsPerGbBetweenZones))
     savings.push_back({{"setting", setting}, {"advice", advice}, {"dollars_per_month", dollars}});
   return savings;
 }
@@ -19,7 +16,8 @@ Json savings_json(const ZoneTrafficTables& tables) {
 Json with_traffic(Json row, const ZoneTraffic& traffic) {
   for (const auto& [field, kind] : health::kZoneTrafficFields)
     row[field] = std::llround(traffic[kind]);
-  row["dollars_per_month"] = health::dollars_per_month(traffic.total(), kDollarsPerGbBetweenZones);
+  row["dollars_per_month"] =
+      health::dollars_per_month(traffic.total(), health::kDollarsPerGbBetweenZones);
   return row;
 }
 
@@ -42,7 +40,7 @@ Result<Json> render_traffic(const ApiCall& call) {
   }
   for (const auto& [name, traffic] : std::exchange(tables.topics, {}))
     tables.topics[call.viewer.may_describe_topic(name) ? name : ""].add(traffic);
-  Json body{{"dollars_per_gb", kDollarsPerGbBetweenZones},
+  Json body{{"dollars_per_gb", health::kDollarsPerGbBetweenZones},
             {"total", with_traffic(Json::object(), health::total_traffic(tables))},
             {"savings", savings_json(tables)}};
   tables.topics.erase("");

@@ -94,7 +94,7 @@ TEST_CASE("each kind of compression lowers its own parts of the bill") {
            Case{"--replication-compression 1", {9658, 5256, 1752, 5256}},
            Case{"--compression 1", {9658, 2628, 1752, 5256}},
            Case{"--replication-compression 7.1", {9658, 740, 1752, 5256}},
-           Case{"--replication-compression 7.1 --subnet-map", {9658, 740, 1752, 0}},
+           Case{"--replication-compression 7.1 --follower-fetch", {9658, 740, 1752, 0}},
            Case{"--topic-compression 4.8", {2012, 1095, 1752, 1095}},
            Case{"--compression 4.8 --follower-fetch", {2012, 1095, 365, 0}},
        }) {

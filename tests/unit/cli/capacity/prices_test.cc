@@ -1,6 +1,7 @@
 #include "cli/capacity/prices.h"
 
 #include "cli/shipped_file.h"
+#include "health/zone_costs.h"
 #include "tests/support/catch.h"
 #include "tests/unit/cli/support/run_cli.h"
 
@@ -31,7 +32,7 @@ TEST_CASE("prices are read as editors save them, and a mistake is named") {
   const auto text = shipped_file("aws/prices.properties");
   const auto saved =
       parse_prices("\xEF\xBB\xBF" + test::replaced(text, "\n", " \r\n"), "f").value();
-  REQUIRE(saved.cross_az_gb == 0.02);
+  REQUIRE(saved.cross_az_gb == health::kDollarsPerGbBetweenZones);
   REQUIRE(saved.instances.at("m7g.large").ebs_mb_per_second == 78.75);
   const auto why = [&](const std::string& from, const std::string& to) {
     return parse_prices(test::replaced(text, from, to), "f").error().message;
