@@ -46,6 +46,7 @@ def count_during(testbed: Testbed, action: Callable[[], int | None]) -> Counts:
 def count_case(testbed: Testbed, producer: Producer, case: Case, values: Iterator[bytes]) -> Counts:
     source = itertools.cycle(batches.prepare(values, case.batch_bytes, case.warm_up_requests + case.requests))
     checkpoints_before = testbed.storage_counts()["checkpoints"]
+    # The work of idle nodes is counted for a fixed time, and later subtracted.
     time.sleep(SETTLE_SECONDS)
     idle = count_during(testbed, lambda: time.sleep(IDLE_SECONDS))
     idle_per_second = counters.scaled(idle, 1 / idle.pop("seconds"))

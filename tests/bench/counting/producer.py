@@ -43,7 +43,7 @@ class Producer:
             while sum(in_flight.values()) >= in_flight_max:
                 self._receive(in_flight)
             if (early_seconds := begin + number / per_second - time.monotonic()) > 0:
-                time.sleep(early_seconds)
+                time.sleep(early_seconds)  # keeps to the rate
             partition, batch = self._random.randrange(len(self._leaders)), next(source)
             self._connections[self._leaders[partition]].send_produce(self.topic, [partition], batch)
             in_flight[self._leaders[partition]] += 1
