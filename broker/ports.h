@@ -168,7 +168,7 @@ class ShardPorts {
   /// Answered by BearerTokenChecked.
   virtual void check_bearer_token(BearerTokenJob job) = 0;
   /// For the I/O pool; answered by RecordsChecked. One at a time.
-  virtual void check_records(RecordCheckJob job) = 0;
+  virtual void check_and_recompress(RecordCheckJob job) = 0;
   /// Answered by SourceResponse, unless the connection is closed first.
   virtual void send_to_source(SourceRequest request) = 0;
   /// Does nothing if the connection has failed or was never opened.

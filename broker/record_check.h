@@ -15,10 +15,6 @@ struct Recompression {
   kafka::TargetCodec target;
   std::size_t records_bytes_max = 0;       // a batch with more stays as it is
   std::shared_ptr<MemoryBudget> memory{};  // for the work and its result; may be null
-
-  /// Replaces `batch`; see kafka::recompress(). Any thread.
-  Status apply(kafka::ValidatedBatch& batch, kafka::ValidateOptions options,
-               kafka::ZstdCompressor& zstd) const;
 };
 
 /// The work on a produced batch that would take too long on the shard's event loop, for the I/O
@@ -37,6 +33,8 @@ struct RecordsChecked {
 };
 
 /// Returns the batch to append, or why it is invalid. Any thread; may take a second.
-RecordsChecked check_records(const RecordCheckJob& job);
+RecordsChecked check_and_recompress(const RecordCheckJob& job, kafka::ZstdCompressor& zstd);
+/// The same with new zstd contexts.
+RecordsChecked check_and_recompress(const RecordCheckJob& job);
 
 }  // namespace millrace::broker

@@ -332,7 +332,7 @@ class Shard::Impl {
     drain(context_.output.bearer_token_checks,
           [&](auto& job) { ports_.check_bearer_token(std::move(job)); });
     if (context_.output.record_check)
-      ports_.check_records(*std::exchange(context_.output.record_check, {}));
+      ports_.check_and_recompress(*std::exchange(context_.output.record_check, {}));
     drain(context_.output.messages, [&](auto& each) { send(each.to, std::move(each.message)); });
     drain(context_.output.replica_messages,
           [&](auto& each) { replicate(each.first, std::move(each.second)); });

@@ -263,8 +263,10 @@ class Gate {
                                    static_cast<std::uint8_t>(traits.compression->codec);
     if (changes_codec) {
       options.every_record = true;
-      options.unpack_now_bytes_max =
-          std::min(options.unpack_now_bytes_max, kRecompressedOnLoopBytesMax);
+      // The I/O pool decompresses a batch only once to validate and rewrite it.
+      if (options.unpack_now_bytes_max > kRecompressedOnLoopBytesMax ||
+          !traits.compression->is_fast())
+        options.unpack_now_bytes_max = 0;
     }
     AppendRequest ask;
     auto batch = traits.checks_conditions
@@ -311,8 +313,11 @@ class Gate {
         packed_bytes_ + bytes > kCompressedBytesOnLoopMax)
       return RecordCheckQueue::Append{std::move(request), std::move(job)};
     packed_bytes_ += bytes;
-    if (Status done = job.recompression->apply(request.batch, job.options, context_.zstd()); !done)
-      return refuse_batch(to_produce_error(done.error().code), std::move(done.error().message));
+    auto batch = check_and_recompress(job, context_.zstd()).batch;
+    if (!batch)
+      return refuse_batch(to_produce_error(batch.error().error.code),
+                          std::move(batch.error().error.message));
+    request.batch = *std::move(batch);
     return RecordCheckQueue::Append{std::move(request), std::nullopt};
   }
 

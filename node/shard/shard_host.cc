@@ -191,11 +191,11 @@ void ShardHost::check_bearer_token(broker::BearerTokenJob job) {
       });
 }
 
-void ShardHost::check_records(broker::RecordCheckJob job) {
+void ShardHost::check_and_recompress(broker::RecordCheckJob job) {
   const bool is_slow = job.recompression && !job.recompression->target.is_fast();
   Task task = [this, job = std::move(job)] {
     std::vector<broker::ShardMessage> done;
-    done.push_back({broker::check_records(job)});
+    done.push_back({broker::check_and_recompress(job)});
     post(std::move(done));
   };
   // Background tasks leave a thread to disk reads and syncs.

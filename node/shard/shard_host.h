@@ -81,7 +81,7 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   void run_store(broker::GroupStoreJob job) override;
   void check_password(broker::PasswordJob job) override;
   void check_bearer_token(broker::BearerTokenJob job) override;
-  void check_records(broker::RecordCheckJob job) override;
+  void check_and_recompress(broker::RecordCheckJob job) override;
   void send_to_source(broker::SourceRequest request) override;
   void close_source_connection(broker::SourceConnectionId connection) override;
   void report(const broker::ShardReport& report) override { report_log_.write(report); }

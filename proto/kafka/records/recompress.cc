@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "proto/kafka/records/assemble_batch.h"
-#include "proto/kafka/records/record_reader.h"
 
 namespace millrace::kafka {
 namespace {
@@ -43,13 +42,11 @@ bool TargetCodec::is_fast() const {
   return codec != Compression::kGzip && level == kDefaultLevel;
 }
 
-Result<std::optional<std::vector<std::uint8_t>>> recompress(const ValidatedBatch& batch,
+Result<std::optional<std::vector<std::uint8_t>>> recompress(BatchHeader header,
+                                                            const Result<ByteView>& records,
                                                             TargetCodec target,
                                                             const ValidateOptions& options,
                                                             ZstdCompressor& zstd) {
-  std::vector<std::uint8_t> storage;
-  const auto records =
-      batch_body(batch.header, batch.bytes.view(), options.decompressed_bytes_max, storage);
   if (!records && target.codec == Compression::kNone &&
       options.max_batch_bytes <= options.decompressed_bytes_max)
     return too_large_in_target_codec(options);
@@ -58,11 +55,10 @@ Result<std::optional<std::vector<std::uint8_t>>> recompress(const ValidatedBatch
                                              ? zstd.compress(*records, target.level)
                                              : compress(target.codec, *records, target.level);
   if (kBatchHeaderBytes + body.size() > options.max_batch_bytes) {
-    if (batch.header.compression_id() == 0) return std::nullopt;
+    if (header.compression_id() == 0) return std::nullopt;
     return too_large_in_target_codec(options);
   }
   if (!decompresses_to(target.codec, body, *records, zstd)) return std::nullopt;
-  BatchHeader header = batch.header;
   header.attributes = static_cast<std::int16_t>((header.attributes & ~kCodecAttributeBits) |
                                                 static_cast<int>(target.codec));
   return assemble_batch(header, body);

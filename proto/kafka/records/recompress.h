@@ -22,9 +22,10 @@ struct TargetCodec {
 /// records exceed `options.decompressed_bytes_max`, or it is uncompressed and would grow beyond
 /// `options.max_batch_bytes`.
 ///
-/// Requires: the batch's records are validated. Errors: kMessageTooLarge if a compressed batch
-/// grows beyond that limit.
-Result<std::optional<std::vector<std::uint8_t>>> recompress(const ValidatedBatch& batch,
+/// Requires: `records` is the batch_body() of a validated batch. Errors: kMessageTooLarge if a
+/// compressed batch grows beyond that limit.
+Result<std::optional<std::vector<std::uint8_t>>> recompress(BatchHeader header,
+                                                            const Result<ByteView>& records,
                                                             TargetCodec target,
                                                             const ValidateOptions& options,
                                                             ZstdCompressor& zstd);

@@ -100,8 +100,15 @@ tl::expected<TimestampMs, ValidationFailure> validate_records(const ValidatedBat
   const auto body =
       batch_body(batch.header, batch.bytes.view(), options.decompressed_bytes_max, storage);
   if (!body) return tl::unexpected<ValidationFailure>({final_answer(body.error()), {}});
-  if (visitor != nullptr) return read_records(batch.header, *body, now, options, *visitor);
-  return read_records(batch.header, *body, now, options, [](std::int32_t, const RecordView&) {});
+  return validate_batch_body(batch.header, *body, now, options, visitor);
+}
+
+tl::expected<TimestampMs, ValidationFailure> validate_batch_body(const BatchHeader& header,
+                                                                 ByteView body, TimestampMs now,
+                                                                 const ValidateOptions& options,
+                                                                 const RecordVisitor* visitor) {
+  if (visitor != nullptr) return read_records(header, body, now, options, *visitor);
+  return read_records(header, body, now, options, [](std::int32_t, const RecordView&) {});
 }
 
 tl::expected<TimestampMs, ValidationFailure> validate_records_in_pieces(

@@ -14,6 +14,12 @@ tl::expected<TimestampMs, ValidationFailure> validate_records(
     const ValidatedBatch& batch, TimestampMs now, const ValidateOptions& options,
     const RecordVisitor* visitor = nullptr);
 
+/// The same for `body`, the result of batch_body().
+tl::expected<TimestampMs, ValidationFailure> validate_batch_body(const BatchHeader& header,
+                                                                 ByteView body, TimestampMs now,
+                                                                 const ValidateOptions& options,
+                                                                 const RecordVisitor* visitor);
+
 /// The same verdict for a compressed batch, with little memory however far the batch expands. It
 /// may take a second; any thread.
 tl::expected<TimestampMs, ValidationFailure> validate_records_in_pieces(

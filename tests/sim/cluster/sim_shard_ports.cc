@@ -69,9 +69,9 @@ void SimShardPorts::check_bearer_token(broker::BearerTokenJob /*job*/) {
   CHECK_MSG(false, "no simulated listener has OAUTHBEARER");
 }
 
-void SimShardPorts::check_records(broker::RecordCheckJob job) {
+void SimShardPorts::check_and_recompress(broker::RecordCheckJob job) {
   callbacks_.post(now() + hop(), [this, job = std::move(job)] {
-    callbacks_.deliver(broker::ShardMessage{broker::check_records(job)});
+    callbacks_.deliver(broker::ShardMessage{broker::check_and_recompress(job)});
   });
 }
 

@@ -70,7 +70,7 @@ class SimShardPorts final : public broker::ShardPorts {
   void run_store(broker::GroupStoreJob job) override;
   void check_password(broker::PasswordJob job) override;
   void check_bearer_token(broker::BearerTokenJob job) override;
-  void check_records(broker::RecordCheckJob job) override;
+  void check_and_recompress(broker::RecordCheckJob job) override;
   void release_partition(TopicPartitionId id) override;
   void report(const broker::ShardReport& report) override;
   void submit(std::uint64_t token, controller::Request request) override;

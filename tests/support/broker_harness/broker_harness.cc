@@ -46,7 +46,7 @@ class BrokerHarness::Ports final : public broker::ShardPorts {
     harness_.mail_.emplace_back(shard_,
                                 ShardMessage{broker::run_store_job(harness_.group_store_, job)});
   }
-  void check_records(broker::RecordCheckJob job) override {
+  void check_and_recompress(broker::RecordCheckJob job) override {
     harness_.record_checks_.emplace_back(shard_, std::move(job));
   }
   void check_password(broker::PasswordJob job) override {
@@ -420,7 +420,7 @@ bool BrokerHarness::run_record_checks() {
   if (!record_checks_run || record_checks_.empty()) return false;
   const auto [shard, job] = std::move(record_checks_.front());
   record_checks_.pop_front();
-  tell(shard, ShardMessage{broker::check_records(job)});
+  tell(shard, ShardMessage{broker::check_and_recompress(job)});
   return true;
 }
 

@@ -83,7 +83,8 @@ TEST_CASE("compression.type: a higher level stores fewer bytes") {
 }
 
 TEST_CASE("compression.type: a corrupt batch gets no new checksum") {
-  CompressingTopic topic({std::pair("compression.type", "zstd")});
+  // The event loop rewrites small batches with zstd, and the I/O pool with gzip.
+  CompressingTopic topic({std::pair("compression.type", GENERATE("zstd", "gzip"))});
   auto bytes = BytesChain(sim::make_batch({}).bytes).flatten();
   bytes[bytes.size() - 3] ^= 1;
   REQUIRE(topic.produce_bytes(SharedBytes::own(bytes)) == KafkaError::kCorruptMessage);
@@ -104,13 +105,16 @@ TEST_CASE("compression.type: no stored batch exceeds max.message.bytes") {
 }
 
 TEST_CASE("compression.type: the result is charged, and a batch above the limit stays as it is") {
-  kafka::ZstdCompressor zstd;
   const Recompression recompression{{Compression::kZstd}, 1'000, std::make_shared<MemoryBudget>(1)};
-  auto batch = sim::make_batch({.value_bytes = 900, .compression = Compression::kLz4});
-  REQUIRE_OK(recompression.apply(batch, {}, zstd));
+  const auto recompressed = [&](std::uint32_t value_bytes) {
+    RecordCheckJob job;
+    job.batch = sim::make_batch({.value_bytes = value_bytes, .compression = Compression::kLz4});
+    job.recompression = recompression;
+    return check_and_recompress(job).batch.value();
+  };
+  auto batch = recompressed(900);
   REQUIRE(recompression.memory->used() == batch.bytes.size());
-  batch = sim::make_batch({.value_bytes = 1'000, .compression = Compression::kLz4});
-  REQUIRE_OK(recompression.apply(batch, {}, zstd));
+  batch = recompressed(1'000);
   REQUIRE(Compression{batch.header.compression_id()} == Compression::kLz4);
   REQUIRE(recompression.memory->used() == 0);
 }
