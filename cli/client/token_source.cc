@@ -9,8 +9,8 @@
 #include <algorithm>
 #include <vector>
 
-#include "security/oauth/fetch_url.h"
-#include "security/oauth/json_text.h"
+#include "security/web/fetch_url.h"
+#include "security/web/json_text.h"
 
 namespace millrace::cli {
 namespace {
@@ -41,7 +41,7 @@ AccessToken with_expiry(std::string text) {
   const std::vector<std::string> parts = absl::StrSplit(text, '.');
   std::string payload;
   const bool is_jwt = parts.size() == 3 && absl::WebSafeBase64Unescape(parts[1], &payload);
-  const nlohmann::json claims = is_jwt ? oauth::parse_object(payload) : nullptr;
+  const nlohmann::json claims = is_jwt ? web::parse_object(payload) : nullptr;
   const auto now = std::chrono::system_clock::now();
   double seconds = kSecondsMax;
   if (const auto expiry = claims.find("exp"); expiry != claims.end() && expiry->is_number())
@@ -61,12 +61,12 @@ Answer<void> TokenSource::check(const TokenOptions& options) {
         usage_problem(name, fmt::format("{} is missing: OAUTHBEARER needs it", name), kHint));
   };
   if (options.url.empty()) return missing(kTokenUrlProperty);
-  const auto scheme = oauth::scheme_of(options.url);
+  const auto scheme = web::scheme_of(options.url);
   if (!scheme) {
     return problem(usage_problem(kTokenUrlProperty,
                                  fmt::format("{}: {}", kTokenUrlProperty, scheme.error().message)));
   }
-  if (*scheme == oauth::UrlScheme::kFile) return {};
+  if (*scheme == web::UrlScheme::kFile) return {};
   if (!encodes_credentials(options))
     return problem(usage_problem("-X", "sasl.oauthbearer.header.urlencode is not true or false"));
   if (options.client_id.empty()) return missing("sasl.oauthbearer.client.id");
@@ -75,7 +75,7 @@ Answer<void> TokenSource::check(const TokenOptions& options) {
 }
 
 Answer<AccessToken> TokenSource::token() {
-  if (oauth::scheme_of(options_.url) == oauth::UrlScheme::kFile) return read_file();
+  if (web::scheme_of(options_.url) == web::UrlScheme::kFile) return read_file();
   const std::lock_guard lock(mutex_);
   const auto now = std::chrono::system_clock::now();
   if (cached_ && now < renew_at_) return *cached_;
@@ -90,7 +90,7 @@ Problem TokenSource::no_token(const std::string& cause, std::string hint) const 
 }
 
 Answer<AccessToken> TokenSource::read_file() const {
-  const auto file = oauth::fetch_url({options_.url});
+  const auto file = web::fetch_url({options_.url});
   if (!file)
     return problem(no_token(file.error().message, std::string("check ") + kTokenUrlProperty));
   absl::string_view text = file->body;
@@ -108,11 +108,11 @@ Answer<AccessToken> TokenSource::read_file() const {
 
 Answer<AccessToken> TokenSource::request_token() const {
   std::string form = "grant_type=client_credentials";
-  if (!options_.scope.empty()) form += "&scope=" + oauth::form_encoded(options_.scope);
+  if (!options_.scope.empty()) form += "&scope=" + web::form_encoded(options_.scope);
   const auto encoded = [this](const std::string& text) {
-    return encodes_credentials(options_).value_or(false) ? oauth::form_encoded(text) : text;
+    return encodes_credentials(options_).value_or(false) ? web::form_encoded(text) : text;
   };
-  const auto response = oauth::fetch_url(
+  const auto response = web::fetch_url(
       {.url = options_.url,
        .ca_file = options_.ca_file,
        .timeout = std::chrono::seconds(10),
@@ -121,14 +121,14 @@ Answer<AccessToken> TokenSource::request_token() const {
     return problem(no_token(response.error().message,
                             "check the URL; https.ca.location names a private CA of the provider"));
   }
-  const nlohmann::json body = oauth::parse_object(response->body);
-  std::string token = oauth::string_member(body, "access_token");
+  const nlohmann::json body = web::parse_object(response->body);
+  std::string token = web::string_member(body, "access_token");
   if (response->status == 200 && is_bearer_token(token)) return with_expiry(std::move(token));
   std::string cause =
       fmt::format("the response has HTTP status {} and no access token", response->status);
   for (const char* name : {"error", "error_description"}) {
-    if (const std::string said = oauth::string_member(body, name); !said.empty())
-      cause += ": " + oauth::printable(said);
+    if (const std::string said = web::string_member(body, name); !said.empty())
+      cause += ": " + web::printable(said);
   }
   return problem(no_token(cause,
                           "check the URL, the client id, the secret and the scope; a secret with + "

@@ -7,7 +7,7 @@
 #include "node/oauth/identity_provider.h"
 #include "node/peer/tls_files.h"
 #include "node/tls/tls_server.h"
-#include "security/oauth/fetch_url.h"
+#include "security/web/fetch_url.h"
 #include "storage/log_directory.h"
 #include "storage/posix/posix_file_system.h"
 #include "storage/version_stamp.h"
@@ -37,7 +37,7 @@ Status check_certificates(const std::optional<TlsOptions>& tls) {
 
 /// Checks only a file. The node starts whether a provider's server responds or not.
 Status check_key_file(const ProviderOptions& provider) {
-  if (oauth::scheme_of(provider.keys_url) != oauth::UrlScheme::kFile) return {};
+  if (web::scheme_of(provider.keys_url) != web::UrlScheme::kFile) return {};
   const auto keys = fetch_keys(provider);
   if (keys && keys->size() > 0) return {};
   return fail(ErrorCode::kInvalidConfig,

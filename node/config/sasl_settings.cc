@@ -9,7 +9,7 @@
 
 #include "base/settings/jaas.h"
 #include "node/config/listener_settings.h"
-#include "security/oauth/fetch_url.h"
+#include "security/web/fetch_url.h"
 
 namespace millrace::node {
 namespace {
@@ -116,7 +116,7 @@ Result<ProviderOptions> provider_of(const Settings& settings, const std::string&
                     "the provider's tokens have no audience",
                     name("expected.audience"), listener));
   }
-  if (const auto scheme = oauth::scheme_of(options.keys_url); !scheme)
+  if (const auto scheme = web::scheme_of(options.keys_url); !scheme)
     return fail_in(name("jwks.endpoint.url"), scheme.error());
   return options;
 }
@@ -166,7 +166,7 @@ Result<ProvidersByListener> providers_of(const Settings& settings, const broker:
 std::vector<std::string> provider_warnings(const ProvidersByListener& providers) {
   std::vector<std::string> warnings;
   for (const auto& [listener, options] : providers) {
-    if (oauth::scheme_of(options.keys_url) != oauth::UrlScheme::kHttp) continue;
+    if (web::scheme_of(options.keys_url) != web::UrlScheme::kHttp) continue;
     warnings.push_back(fmt::format(
         "listener {} fetches the identity provider's keys without TLS: anyone who can change that "
         "traffic can authenticate as any user; use https in sasl.oauthbearer.jwks.endpoint.url",

@@ -4,7 +4,7 @@
 
 #include "node/log/log.h"
 #include "node/loops/threads.h"
-#include "security/oauth/fetch_url.h"
+#include "security/web/fetch_url.h"
 
 namespace millrace::node {
 namespace {
@@ -17,10 +17,10 @@ bool has_unknown_key(const Result<oauth::TokenIdentity>& checked) {
 
 Result<oauth::KeySet> fetch_keys(const ProviderOptions& options,
                                  std::function<bool()> is_cancelled) {
-  ASSIGN_OR_RETURN(const oauth::UrlResponse response,
-                   oauth::fetch_url({.url = options.keys_url,
-                                     .ca_file = options.ca_file,
-                                     .is_cancelled = std::move(is_cancelled)}));
+  ASSIGN_OR_RETURN(const web::UrlResponse response,
+                   web::fetch_url({.url = options.keys_url,
+                                   .ca_file = options.ca_file,
+                                   .is_cancelled = std::move(is_cancelled)}));
   if (response.status == 200) return oauth::KeySet::parse(response.body);
   return fail(ErrorCode::kIo,
               fmt::format("the response has HTTP status {}{}", response.status,

@@ -1,4 +1,1 @@
-# A library of its own, so that the broker and the simulators do not link libcurl.
-millrace_library(millrace_oauth
-  DEPS millrace_base nlohmann_json::nlohmann_json
-  PRIVATE_DEPS absl::strings OpenSSL::Crypto millrace::cjose millrace::curl)
+millrace_library(millrace_oauth DEPS millrace_web PRIVATE_DEPS absl::strings OpenSSL::Crypto millrace::cjose)

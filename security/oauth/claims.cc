@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "security/oauth/json_text.h"
+#include "security/web/json_text.h"
 
 namespace millrace::oauth {
 namespace {
@@ -22,9 +22,9 @@ tl::unexpected<Error> refuse_claims(std::string reason) {
 }
 
 Status check_issuer_and_audience(const nlohmann::json& claims, const ClaimRules& rules) {
-  if (const std::string issuer = string_member(claims, "iss"); issuer != rules.issuer) {
+  if (const std::string issuer = web::string_member(claims, "iss"); issuer != rules.issuer) {
     return refuse_claims(fmt::format(
-        "the token's issuer '{}' is not sasl.oauthbearer.expected.issuer", printable(issuer)));
+        "the token's issuer '{}' is not sasl.oauthbearer.expected.issuer", web::printable(issuer)));
   }
   if (rules.waives_audience && rules.audiences.empty()) return {};
   const auto is_expected = [&](const nlohmann::json& value) {
@@ -37,7 +37,7 @@ Status check_issuer_and_audience(const nlohmann::json& claims, const ClaimRules&
     return {};
   return refuse_claims(
       fmt::format("the token's audience {} is not in sasl.oauthbearer.expected.audience",
-                  printable(audience->dump())));
+                  web::printable(audience->dump())));
 }
 
 /// Returns the time from now until the moment in a claim.
@@ -65,7 +65,7 @@ Result<Duration> remaining_lifetime(const nlohmann::json& claims, Duration skew,
 }
 
 Result<std::string> user_in(const nlohmann::json& claims, const std::string& claim) {
-  std::string user = string_member(claims, claim);
+  std::string user = web::string_member(claims, claim);
   if (absl::StripAsciiWhitespace(user).empty()) {
     return refuse_claims(fmt::format(
         "the token has no user name in its claim '{}' (sasl.oauthbearer.sub.claim.name)", claim));
@@ -84,7 +84,7 @@ Result<std::string> user_in(const nlohmann::json& claims, const std::string& cla
 
 Result<TokenIdentity> check_claims(std::string_view payload, const ClaimRules& rules,
                                    TimestampMs now) {
-  const nlohmann::json claims = parse_object(payload);
+  const nlohmann::json claims = web::parse_object(payload);
   if (claims.is_null()) return refuse_claims("the token's payload is not a JSON object");
   RETURN_IF_ERROR(check_issuer_and_audience(claims, rules));
   ASSIGN_OR_RETURN(const Duration lifetime, remaining_lifetime(claims, rules.clock_skew, now));

@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <array>
 
-#include "security/oauth/json_text.h"
+#include "security/web/json_text.h"
 
 namespace millrace::oauth {
 namespace {
@@ -34,8 +34,8 @@ tl::unexpected<Error> refuse_token(std::string reason) {
 }
 
 std::string key_type_of(const nlohmann::json& key) {
-  const std::string type = string_member(key, "kty");
-  return type == "EC" ? string_member(key, "crv") : type;
+  const std::string type = web::string_member(key, "kty");
+  return type == "EC" ? web::string_member(key, "crv") : type;
 }
 
 /// Returns the public part of a key in the encoding of RFC 7518. Some providers use standard
@@ -47,7 +47,7 @@ nlohmann::json normalized(const nlohmann::json& key) {
   nlohmann::json result{{"kty", is_rsa ? "RSA" : "EC"}};
   if (!is_rsa) result["crv"] = type;
   for (const char* name : {is_rsa ? "n" : "x", is_rsa ? "e" : "y"}) {
-    const std::string text = string_member(key, name);
+    const std::string text = web::string_member(key, name);
     std::string number;
     if (!absl::WebSafeBase64Unescape(text, &number) && !absl::Base64Unescape(text, &number))
       return nullptr;
@@ -64,11 +64,11 @@ using Jwk = std::unique_ptr<cjose_jwk_t, decltype(&cjose_jwk_release)>;
 /// The error says why the key is skipped.
 Result<Jwk> import_key(const nlohmann::json& key) {
   const std::string type = key_type_of(key);
-  if (const std::string use = string_member(key, "use"); !use.empty() && use != "sig")
-    return refuse_token(fmt::format("its use is '{}', not 'sig'", printable(use)));
+  if (const std::string use = web::string_member(key, "use"); !use.empty() && use != "sig")
+    return refuse_token(fmt::format("its use is '{}', not 'sig'", web::printable(use)));
   if (std::ranges::count(kSignatureAlgorithms, type, &SignatureAlgorithm::key_type) == 0)
     return refuse_token(
-        fmt::format("its type '{}' is not RSA, P-256, P-384 or P-521", printable(type)));
+        fmt::format("its type '{}' is not RSA, P-256, P-384 or P-521", web::printable(type)));
   const std::string text = normalized(key).dump();
   Jwk jwk(cjose_jwk_import(text.data(), text.size(), nullptr), cjose_jwk_release);
   if (!jwk) return refuse_token("its numbers are missing or invalid");
@@ -92,7 +92,7 @@ struct KeySet::Key {
 };
 
 Result<KeySet> KeySet::parse(std::string_view json) {
-  const nlohmann::json document = parse_object(json);
+  const nlohmann::json document = web::parse_object(json);
   if (document.is_null()) {
     return fail(ErrorCode::kMalformed,
                 "the key set is not a JSON object; it has to be UTF-8, with straight quotes, and "
@@ -109,11 +109,11 @@ Result<KeySet> KeySet::parse(std::string_view json) {
     return fail(ErrorCode::kMalformed, fmt::format("the key set has more than {} keys", kKeysMax));
   KeySet set;
   for (const nlohmann::json& each : *keys) {
-    const std::string id = string_member(each, "kid");
+    const std::string id = web::string_member(each, "kid");
     if (id.empty()) continue;
     if (auto jwk = import_key(each)) {
       set.keys_.emplace(id, std::make_shared<const Key>(Key{std::move(*jwk), key_type_of(each),
-                                                            string_member(each, "alg")}));
+                                                            web::string_member(each, "alg")}));
     } else {
       set.skipped_[id] = jwk.error().message;
     }
@@ -127,15 +127,15 @@ Result<TokenHeader> read_token_header(std::string_view token) {
   std::string text;
   const bool is_decoded = std::ranges::count(token, '.') == 2 &&
                           absl::WebSafeBase64Unescape({encoded.data(), encoded.size()}, &text);
-  const nlohmann::json header = is_decoded ? parse_object(text) : nullptr;
+  const nlohmann::json header = is_decoded ? web::parse_object(text) : nullptr;
   if (header.is_null())
     return refuse_token("the token is not a signed JWT; opaque and encrypted tokens do not work");
-  TokenHeader read{string_member(header, "alg"), string_member(header, "kid")};
+  TokenHeader read{web::string_member(header, "alg"), web::string_member(header, "kid")};
   if (std::ranges::count(kSignatureAlgorithms, read.algorithm, &SignatureAlgorithm::name) == 0) {
     return refuse_token(fmt::format(
         "the token's algorithm '{}' is not allowed; it needs a signature by RSA or ECDSA, such as "
         "RS256 or ES256",
-        printable(read.algorithm)));
+        web::printable(read.algorithm)));
   }
   if (token.ends_with('.')) return refuse_token("the token has no signature");
   if (header.contains("crit")) return refuse_token("the token has critical header extensions");
@@ -150,18 +150,18 @@ Result<std::string> KeySet::verify(std::string_view token) const {
       first == last && skipped != skipped_.end()) {
     return fail(ErrorCode::kNotFound,
                 fmt::format("the identity provider's key '{}' cannot be used: {}",
-                            printable(header.key_id), skipped->second));
+                            web::printable(header.key_id), skipped->second));
   }
   if (first == last) {
-    return fail(
-        ErrorCode::kNotFound,
-        fmt::format("the identity provider has no key with the id '{}'", printable(header.key_id)));
+    return fail(ErrorCode::kNotFound,
+                fmt::format("the identity provider has no key with the id '{}'",
+                            web::printable(header.key_id)));
   }
   const auto key = std::find_if(
       first, last, [&](const auto& each) { return each.second->allows(header.algorithm); });
   if (key == last) {
     return refuse_token(fmt::format("the key '{}' is not one for the algorithm {}",
-                                    printable(header.key_id), header.algorithm));
+                                    web::printable(header.key_id), header.algorithm));
   }
   const std::unique_ptr<cjose_jws_t, decltype(&cjose_jws_release)> jws(
       cjose_jws_import(token.data(), token.size(), nullptr), cjose_jws_release);

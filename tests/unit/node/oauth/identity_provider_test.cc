@@ -6,7 +6,7 @@
 #include <fstream>
 #include <future>
 
-#include "security/oauth/fetch_url.h"
+#include "security/web/fetch_url.h"
 #include "tests/support/catch.h"
 #include "tests/support/contains.h"
 #include "tests/unit/security/oauth/signing_key.h"
@@ -88,7 +88,7 @@ TEST_CASE("identity provider: a limited number of tokens wait for the keys") {
 
 TEST_CASE("identity provider: a key set has a limited size") {
   const FileProvider file;
-  file.publish(std::string(oauth::kDocumentBytesMax + 1, ' '));
+  file.publish(std::string(web::kDocumentBytesMax + 1, ' '));
   REQUIRE_CONTAINS(fetch_keys(file.options).error().message, "more than 1048576 bytes");
 }
 

@@ -1,6 +1,6 @@
-#include "security/oauth/json_text.h"
+#include "security/web/json_text.h"
 
-namespace millrace::oauth {
+namespace millrace::web {
 
 namespace {
 
@@ -42,4 +42,4 @@ std::string printable(std::string_view text) {
   return text.size() > kBytesMax ? shown + "..." : shown;
 }
 
-}  // namespace millrace::oauth
+}  // namespace millrace::web

@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
-/// Reads JSON that comes from an identity provider or from a client.
-namespace millrace::oauth {
+/// Reads JSON that comes from a web service or from a client.
+namespace millrace::web {
 
 /// Returns the object in `text`, or null if `text` is anything else or is nested too deeply. Skips
 /// a byte order mark.
@@ -17,4 +17,4 @@ std::string string_member(const nlohmann::json& object, const std::string& name)
 /// Returns a short, printable form of a text that an error message repeats.
 std::string printable(std::string_view text);
 
-}  // namespace millrace::oauth
+}  // namespace millrace::web

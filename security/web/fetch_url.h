@@ -1,0 +1,15 @@
+#pragma once
+
+#include "security/web/url.h"
+#include "security/web/url_request.h"
+
+namespace millrace::web {
+
+/// Blocks until the whole response or file is there. Follows no redirects. Errors: kIo with the
+/// cause, without the URL, and those of scheme_of().
+Result<UrlResponse> fetch_url(const UrlRequest& request);
+
+/// Reads a regular file of up to kDocumentBytesMax. Errors: kIo with the cause, without the path.
+Result<std::string> read_document(const std::string& path);
+
+}  // namespace millrace::web
