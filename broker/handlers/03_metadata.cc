@@ -7,6 +7,7 @@
 #include "base/utf8.h"
 #include "broker/handler_support/lookup.h"
 #include "broker/handler_support/mutation_quota.h"
+#include "broker/handler_support/stale_lookups.h"
 #include "broker/requests/controller_request.h"
 
 /// Metadata: brokers, topics, partitions. Any shard answers from its image. Unknown topics are
@@ -173,6 +174,16 @@ class Answering {
   std::set<TopicId> ids_;
 };
 
+bool may_name_old_leader(const MetadataView& metadata, const MetadataResponse& response) {
+  if (!metadata.lease().is_expired) return false;
+  for (const TopicAnswer& topic : response.topics) {
+    for (const auto& partition : topic.partitions) {
+      if (may_have_new_leader(metadata, partition.leader_id, partition.replica_nodes)) return true;
+    }
+  }
+  return false;
+}
+
 /// Waits until the topics that it created are there.
 class PendingAutoCreate final : public ControllerRequest {
  public:
@@ -199,6 +210,8 @@ class PendingAutoCreate final : public ControllerRequest {
         topic.error_code = error->second;
     }
     if (quota) quota->settle(context, result);
+    if (may_name_old_leader(context.metadata(), response) && !admit_stale_lookup(context, call_))
+      return;
     context.reply(call_, response);
   }
 

@@ -4,6 +4,7 @@
 
 #include "broker/coordination/coordinator_topics.h"
 #include "broker/handler_support/internal_topics.h"
+#include "broker/handler_support/stale_lookups.h"
 #include "broker/handler_support/transaction_forwarding.h"
 #include "broker/requests/controller_request.h"
 
@@ -174,6 +175,13 @@ void start_find_coordinator(HandlerContext& context, Call call, FindCoordinatorR
                          "this node is cut off from the controller or has a slow disk, and another "
                          "one may be the coordinator");
   }
+  const auto may_be_stale = [&](const std::string& key) {
+    const controller::Partition& state = topic->partitions[kind->index_of(*topic, key)];
+    return may_have_new_leader(metadata, state.leader, state.replicas);
+  };
+  if (topic != nullptr && any_key(call, request, may_be_stale) &&
+      !admit_stale_lookup(context, call))
+    return;
   const auto is_allowed = [&](const std::string& key) {
     const Access access = context.access(call).unaudited();
     return request.key_type == kGroup ? access.group(Operation::kDescribe, key)

@@ -40,6 +40,8 @@ class ClientSessions {
   RejectedBatches& rejected_batches(ConnectionId connection) {
     return sessions_[connection].rejected_batches;
   }
+  /// See admit_stale_lookup().
+  int& stale_lookups(ConnectionId connection) { return sessions_[connection].stale_lookups; }
 
   /// Returns the connection's SASL session, which lives as long as the connection, or null if the
   /// listener does not use SASL.
@@ -68,6 +70,7 @@ class ClientSessions {
     Software software;
     RecentFirstBatch first_batch;
     RejectedBatches rejected_batches;
+    int stale_lookups = 0;
     std::unique_ptr<SaslSession> sasl;
   };
 

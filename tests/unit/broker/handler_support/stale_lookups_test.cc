@@ -1,0 +1,67 @@
+#include "broker/handler_support/stale_lookups.h"
+
+#include "proto/kafka/messages/find_coordinator.h"
+#include "proto/kafka/messages/metadata.h"
+#include "tests/support/broker_harness/broker_harness.h"
+#include "tests/support/catch.h"
+
+namespace millrace::broker {
+namespace {
+
+/// Gives each partition replicas on nodes 2 and 3 too, and has node 2 lead it.
+void move_leaders_to_node_two(sim::BrokerHarness& broker, const controller::Topic& topic) {
+  controller::MetadataTransaction records;
+  for (const std::uint8_t number : {2, 3}) {
+    controller::BrokerRecord record;
+    record.id = NodeId(number);
+    record.endpoints = broker.image().broker(NodeId(1))->endpoints;
+    record.incarnation = IncarnationId(Uuid({number}));
+    record.directory = DirectoryId(Uuid({number}));
+    records.insert(records.end(), {record, controller::BrokerFenceRecord{record.id, false}});
+  }
+  for (std::int32_t index = 0; controller::Partition state : topic.partitions) {
+    state.isr = state.replicas = {NodeId(1), NodeId(2), NodeId(3)};
+    state.directories.resize(3);
+    state.leader = NodeId(2);
+    state.leader_epoch = LeaderEpoch(state.leader_epoch.value() + 1);
+    state.partition_epoch = PartitionEpoch(state.partition_epoch.value() + 1);
+    records.emplace_back(controller::PartitionRecord{{topic.id, PartitionIndex(index++)}, state});
+  }
+  broker.commit(records);
+  broker.settle();
+}
+
+/// Sends the request up to ten times on a new connection, until that is closed.
+template <class Request>
+int count_responses(sim::BrokerHarness& broker, const Request& request) {
+  const ConnectionId connection = broker.connect();
+  int count = 0;
+  for (; count < 10; ++count) {
+    const RequestId sent = broker.send(connection, 1, request);
+    broker.settle();
+    if (broker.take_reply(sent).value().kind == Reply::Kind::kClose) break;
+  }
+  return count;
+}
+
+TEST_CASE("stale lookups: a node that is cut off together with the leader sends clients on") {
+  sim::BrokerHarness broker;
+  kafka::FindCoordinatorRequest find;
+  find.key = "group";
+  broker.ask<kafka::FindCoordinatorResponse>(1, find);
+  move_leaders_to_node_two(broker, broker.topic("__consumer_offsets"));
+  const auto [is_expired, confirming, expected] =
+      GENERATE(table<bool, int, int>({{false, 2, 10}, {true, 2, kStaleLookupsMax}, {true, 3, 10}}));
+  broker.shard(0).on_message(broker.now(),
+                             {Lease{is_expired ? broker.now().mono : MonotonicTime::max(),
+                                    {{NodeId(confirming), MonotonicTime::max()}}}});
+  REQUIRE(count_responses(broker, find) == expected);
+  kafka::MetadataRequest metadata;
+  REQUIRE(count_responses(broker, metadata) == 10);  // for no topic
+  metadata.topics.reset();
+  REQUIRE(count_responses(broker, metadata) == expected);
+}
+
+}  // namespace
+
+}  // namespace millrace::broker
