@@ -36,6 +36,7 @@ millrace_import(rdkafka librdkafka/rdkafka.h rdkafka)
 millrace_import(rocksdb rocksdb/db.h rocksdb)
 millrace_import(cjose cjose/cjose.h cjose)
 millrace_import(curl curl/curl.h curl)
+millrace_import(pugixml pugixml.hpp pugixml)
 
 # A package that gRPC's needs.
 millrace_import(re2 re2/re2.h re2)

@@ -1,4 +1,5 @@
-millrace_library(millrace_security EXCLUDE oauth web DEPS millrace_base OpenSSL::SSL absl::strings)
+millrace_library(millrace_security EXCLUDE aws oauth web DEPS millrace_base OpenSSL::SSL absl::strings)
 
+add_subdirectory(aws)
 add_subdirectory(oauth)
 add_subdirectory(web)

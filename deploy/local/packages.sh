@@ -8,7 +8,7 @@ build_packages=(
   libabsl-dev libexpected-dev libfmt-dev libisal-dev
   libzstd-dev liblz4-dev libsnappy-dev zlib1g-dev libxxhash-dev
   libprotobuf-dev protobuf-compiler libgrpc++-dev
-  prometheus-cpp-dev libssl-dev librdkafka-dev librocksdb-dev libcjose-dev libcurl4-openssl-dev
+  prometheus-cpp-dev libssl-dev librdkafka-dev librocksdb-dev libcjose-dev libcurl4-openssl-dev libpugixml-dev
   libcli11-dev libspdlog-dev nlohmann-json3-dev libjs-chart.js
   catch2 libbenchmark-dev libfuse3-dev
 )
@@ -31,7 +31,7 @@ basic_test_commands=("${bench_commands[@]}" javac:default-jdk-headless node:node
 # Needed by all other tests, beside those. The upgrade tests build old releases, which use gRPC's compiler.
 test_packages=(
   "${clang_packages[@]}" clang-format-19 clang-tidy-19 shellcheck protobuf-compiler-grpc
-  python3-yaml python3-jwt python3-cryptography
+  python3-yaml python3-jwt python3-cryptography python3-botocore
   debhelper mandoc systemd btrfs-progs prometheus e2fsprogs iproute2 jq
   "${browser_packages[@]}"
 )
