@@ -12,7 +12,7 @@ millrace_unity(millrace_node_base)
 # The console compiles in groups of its own, so that a change there leaves the rest of the node alone.
 millrace_library(millrace_node
   OWN_GROUPS console console/api
-  EXCLUDE log loops main metadata_log net peer replication tls traffic
+  EXCLUDE log loops main metadata_log net peer replication s3 tls traffic
   DEPS millrace_base millrace_broker millrace_controller millrace_health millrace_metadata_log millrace_node_base
        millrace_oauth millrace_peer millrace_replication millrace_kv millrace_storage millrace_tls Threads::Threads
   PRIVATE_DEPS absl::flat_hash_map absl::strings fmt::fmt spdlog::spdlog Boost::boost CLI11::CLI11
@@ -30,4 +30,5 @@ target_link_libraries(millraced PRIVATE millrace_node fmt::fmt)
 add_subdirectory(metadata_log)
 add_subdirectory(peer)
 add_subdirectory(replication)
+add_subdirectory(s3)
 add_subdirectory(tls)

@@ -11,6 +11,7 @@ add_subdirectory(sim)
 add_subdirectory(fuzz)
 add_subdirectory(integration)
 add_subdirectory(aws)
+add_subdirectory(s3)
 
 # With ASan, the tests spend more time in these libraries than it takes to optimise them.
 if(MILLRACE_SANITIZER MATCHES "address")

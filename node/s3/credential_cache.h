@@ -1,0 +1,50 @@
+#pragma once
+
+#include <thread>
+
+#include "node/loops/event.h"
+#include "security/aws/credential_chain.h"
+
+namespace millrace::node {
+
+/// The bounds of the time between two fetches of credentials.
+inline constexpr Duration kCredentialIntervalMin = std::chrono::seconds(1);
+inline constexpr Duration kCredentialIntervalMax = std::chrono::minutes(15);
+
+/// Returns the time until the next fetch: half of the remaining lifetime. After a failure, or with
+/// credentials that seem to have expired, it is twice the `previous` time, up to 30 s.
+Duration credential_refresh_delay(const Result<aws::Credentials>& fetched, Duration previous,
+                                  TimestampMs now);
+
+/// Keeps AWS credentials current, with a thread of its own. Any thread may call it.
+class CredentialCache {
+ public:
+  /// `clock` outlives the cache.
+  CredentialCache(aws::CredentialContext context, const Clock& clock);
+  ~CredentialCache();
+
+  /// Returns the newest credentials. They stay in use while no refresh succeeds, also past their
+  /// expiry: AWS extends them during its outages, and this machine's clock may be wrong. Errors:
+  /// kWouldBlock during the first fetch, and those of aws::fetch_credentials().
+  [[nodiscard]] Result<aws::Credentials> current() const;
+  /// For an error message: where the credentials come from, and why the last refresh has failed.
+  [[nodiscard]] std::string describe() const;
+  /// Called when a server has refused the credentials.
+  void refresh_soon();
+
+ private:
+  void run(const aws::CredentialContext& context);
+  void store(Result<aws::Credentials> fetched);
+  void wait_for_next_fetch(Duration delay);
+
+  const Clock& clock_;
+  Event stopping_;
+  mutable Mutex mutex_;
+  CondVar wake_;
+  std::optional<aws::Credentials> credentials_ ABSL_GUARDED_BY(mutex_);
+  std::optional<Error> failure_ ABSL_GUARDED_BY(mutex_);  // of the last fetch
+  bool is_refresh_requested_ ABSL_GUARDED_BY(mutex_) = false;
+  std::thread thread_;
+};
+
+}  // namespace millrace::node
