@@ -11,8 +11,10 @@ bool may_have_new_leader(const MetadataView& metadata, NodeId leader,
   });
 }
 
-bool admit_stale_lookup(HandlerContext& context, const Call& call) {
-  if (++context.clients().stale_lookups(call.id.connection) <= kStaleLookupsMax) return true;
+bool admit_lookup(HandlerContext& context, const Call& call, bool may_be_stale) {
+  int& count = context.clients().stale_lookups(call.id.connection);
+  if (!context.metadata().lease().is_expired) count = 0;
+  if (!may_be_stale || ++count <= kStaleLookupsMax) return true;
   context.close(call,
                 "this node is cut off from the controller or has a hung disk, and another one may "
                 "know newer leaders");

@@ -8,14 +8,14 @@
 /// leaders.
 namespace millrace::broker {
 
-/// How many such responses one connection gets.
+/// How many such responses one connection gets. A lookup under a valid lease resets the count.
 inline constexpr int kStaleLookupsMax = 3;
 
 /// Whether another replica may have replaced `leader` without this node's knowledge.
 [[nodiscard]] bool may_have_new_leader(const MetadataView& metadata, NodeId leader,
                                        std::span<const NodeId> replicas);
 
-/// Counts a response that may be stale. Returns false if it has closed the connection instead.
-[[nodiscard]] bool admit_stale_lookup(HandlerContext& context, const Call& call);
+/// Counts the response if it may be stale. Returns false if it has closed the connection instead.
+[[nodiscard]] bool admit_lookup(HandlerContext& context, const Call& call, bool may_be_stale);
 
 }  // namespace millrace::broker

@@ -210,8 +210,7 @@ class PendingAutoCreate final : public ControllerRequest {
         topic.error_code = error->second;
     }
     if (quota) quota->settle(context, result);
-    if (may_name_old_leader(context.metadata(), response) && !admit_stale_lookup(context, call_))
-      return;
+    if (!admit_lookup(context, call_, may_name_old_leader(context.metadata(), response))) return;
     context.reply(call_, response);
   }
 

@@ -179,8 +179,7 @@ void start_find_coordinator(HandlerContext& context, Call call, FindCoordinatorR
     const controller::Partition& state = topic->partitions[kind->index_of(*topic, key)];
     return may_have_new_leader(metadata, state.leader, state.replicas);
   };
-  if (topic != nullptr && any_key(call, request, may_be_stale) &&
-      !admit_stale_lookup(context, call))
+  if (topic != nullptr && !admit_lookup(context, call, any_key(call, request, may_be_stale)))
     return;
   const auto is_allowed = [&](const std::string& key) {
     const Access access = context.access(call).unaudited();

@@ -40,7 +40,7 @@ class ClientSessions {
   RejectedBatches& rejected_batches(ConnectionId connection) {
     return sessions_[connection].rejected_batches;
   }
-  /// See admit_stale_lookup().
+  /// See admit_lookup().
   int& stale_lookups(ConnectionId connection) { return sessions_[connection].stale_lookups; }
 
   /// Returns the connection's SASL session, which lives as long as the connection, or null if the

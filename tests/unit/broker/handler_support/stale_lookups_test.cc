@@ -62,6 +62,22 @@ TEST_CASE("stale lookups: a node that is cut off together with the leader sends 
   REQUIRE(count_responses(broker, metadata) == expected);
 }
 
+TEST_CASE("stale lookups: a later cut does not inherit the count of a connection") {
+  sim::BrokerHarness broker;
+  kafka::FindCoordinatorRequest find;
+  find.key = "group";
+  broker.ask<kafka::FindCoordinatorResponse>(1, find);
+  move_leaders_to_node_two(broker, broker.topic("__consumer_offsets"));
+  const ConnectionId connection = broker.connect();
+  for (int round = 0; round < 4 * kStaleLookupsMax; ++round) {
+    const MonotonicTime expires_at = round % 2 == 0 ? broker.now().mono : MonotonicTime::max();
+    broker.shard(0).on_message(broker.now(), {Lease{expires_at}});
+    const RequestId sent = broker.send(connection, 1, find);
+    broker.settle();
+    REQUIRE(broker.take_reply(sent).value().kind != Reply::Kind::kClose);
+  }
+}
+
 }  // namespace
 
 }  // namespace millrace::broker
