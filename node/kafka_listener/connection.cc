@@ -317,7 +317,8 @@ void Connection::end_throttle(MonotonicTime now) {
 void Connection::reply(std::uint64_t sequence, broker::Reply reply) {
   if (closed_) return;
   if (reply.kind == broker::Reply::Kind::kClose) {
-    close(CloseKind::kError, reply.reason);
+    if (!write_armed_) write_replies();  // a producer would resend what these acknowledge
+    if (!closed_) close(CloseKind::kError, reply.reason);
     return;
   }
   if (reply.principal) {
