@@ -44,6 +44,8 @@ ConsumerLocation locate_consumer(HandlerContext& context, const Call& call,
   consumer.may_be_redirected =
       (is_rack_of_node && racks.has_selector) ||
       (consumer.is_known_client && racks.redirects_known_clients && !consumer.rack.empty());
+  consumer.is_redirected_unasked =
+      consumer.may_be_redirected && !(is_rack_of_node && racks.has_selector);
   consumer.needs_disconnect = consumer.may_read_follower() && stays_with_rejecting_follower(name);
   return consumer;
 }

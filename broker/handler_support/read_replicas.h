@@ -13,6 +13,7 @@ struct ConsumerLocation {
   bool supports_read_replicas = false;  // by the version of its request
   bool is_known_client = false;         // see recovers_from_lost_follower()
   bool may_be_redirected = false;       // by a leader in another rack
+  bool is_redirected_unasked = false;   // but not because of its client.rack and the selector
   bool needs_disconnect = false;        // see stays_with_rejecting_follower()
 
   /// Does not depend on this node's millrace.client.racks, which may differ from the leader's.

@@ -105,7 +105,8 @@ class PendingFetch final : public PendingRequest {
           shard == *first_owner && !is_above_quota_ ? SIZE_MAX : bytes_max_ / owners_;
       ask.read_committed = read_committed_;
       ask.from_follower = consumer_.may_read_follower();
-      ask.leaves_range_errors_to_leader = !consumer_.has_client_rack;
+      ask.leaves_range_errors_to_leader =
+          consumer_.is_redirected_unasked || !consumer_.has_client_rack;
       ask.hides_empty_batches = true;
       ask.memory = withheld_ ? FetchMemory::kAwaited : FetchMemory::kIfFree;
       context.send_to_shard(shard, std::move(ask));
