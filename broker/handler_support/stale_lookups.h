@@ -8,14 +8,15 @@
 /// leaders.
 namespace millrace::broker {
 
-/// How many such responses one connection gets. A lookup under a valid lease resets the count.
+/// How many such responses one connection gets. The count begins again after a pause.
 inline constexpr int kStaleLookupsMax = 3;
+inline constexpr Duration kStaleLookupMemory = std::chrono::minutes(1);
 
-/// Whether another replica may have replaced `leader` without this node's knowledge.
-[[nodiscard]] bool may_have_new_leader(const MetadataView& metadata, NodeId leader,
-                                       std::span<const NodeId> replicas);
+/// Whether another replica may have replaced the leader without this node's knowledge.
+[[nodiscard]] bool may_have_new_leader(const MetadataView& metadata,
+                                       const controller::Partition& state);
 
-/// Counts the response if it may be stale. Returns false if it has closed the connection instead.
-[[nodiscard]] bool admit_lookup(HandlerContext& context, const Call& call, bool may_be_stale);
+/// Counts a response that may be stale. Returns false if it has closed the connection instead.
+[[nodiscard]] bool admit_stale_lookup(HandlerContext& context, const Call& call);
 
 }  // namespace millrace::broker

@@ -178,7 +178,9 @@ bool may_name_old_leader(const MetadataView& metadata, const MetadataResponse& r
   if (!metadata.lease().is_expired) return false;
   for (const TopicAnswer& topic : response.topics) {
     for (const auto& partition : topic.partitions) {
-      if (may_have_new_leader(metadata, partition.leader_id, partition.replica_nodes)) return true;
+      const auto* const state =
+          metadata.image().partition({topic.topic_id, partition.partition_index});
+      if (state != nullptr && may_have_new_leader(metadata, *state)) return true;
     }
   }
   return false;
@@ -210,7 +212,8 @@ class PendingAutoCreate final : public ControllerRequest {
         topic.error_code = error->second;
     }
     if (quota) quota->settle(context, result);
-    if (!admit_lookup(context, call_, may_name_old_leader(context.metadata(), response))) return;
+    if (may_name_old_leader(context.metadata(), response) && !admit_stale_lookup(context, call_))
+      return;
     context.reply(call_, response);
   }
 

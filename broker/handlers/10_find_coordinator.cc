@@ -176,11 +176,10 @@ void start_find_coordinator(HandlerContext& context, Call call, FindCoordinatorR
                          "one may be the coordinator");
   }
   const auto may_be_stale = [&](const std::string& key) {
-    const controller::Partition& state = topic->partitions[kind->index_of(*topic, key)];
-    return may_have_new_leader(metadata, state.leader, state.replicas);
+    if (topic == nullptr) return metadata.lease().is_expired;
+    return may_have_new_leader(metadata, topic->partitions[kind->index_of(*topic, key)]);
   };
-  if (topic != nullptr && !admit_lookup(context, call, any_key(call, request, may_be_stale)))
-    return;
+  if (any_key(call, request, may_be_stale) && !admit_stale_lookup(context, call)) return;
   const auto is_allowed = [&](const std::string& key) {
     const Access access = context.access(call).unaudited();
     return request.key_type == kGroup ? access.group(Operation::kDescribe, key)

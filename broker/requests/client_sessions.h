@@ -40,8 +40,14 @@ class ClientSessions {
   RejectedBatches& rejected_batches(ConnectionId connection) {
     return sessions_[connection].rejected_batches;
   }
-  /// See admit_lookup().
-  int& stale_lookups(ConnectionId connection) { return sessions_[connection].stale_lookups; }
+  /// See admit_stale_lookup().
+  struct StaleLookups {
+    int count = 0;
+    MonotonicTime last{};
+  };
+  StaleLookups& stale_lookups(ConnectionId connection) {
+    return sessions_[connection].stale_lookups;
+  }
 
   /// Returns the connection's SASL session, which lives as long as the connection, or null if the
   /// listener does not use SASL.
@@ -70,7 +76,7 @@ class ClientSessions {
     Software software;
     RecentFirstBatch first_batch;
     RejectedBatches rejected_batches;
-    int stale_lookups = 0;
+    StaleLookups stale_lookups;
     std::unique_ptr<SaslSession> sasl;
   };
 

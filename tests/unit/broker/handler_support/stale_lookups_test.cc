@@ -70,12 +70,24 @@ TEST_CASE("stale lookups: a later cut does not inherit the count of a connection
   move_leaders_to_node_two(broker, broker.topic("__consumer_offsets"));
   const ConnectionId connection = broker.connect();
   for (int round = 0; round < 4 * kStaleLookupsMax; ++round) {
-    const MonotonicTime expires_at = round % 2 == 0 ? broker.now().mono : MonotonicTime::max();
-    broker.shard(0).on_message(broker.now(), {Lease{expires_at}});
+    broker.shard(0).on_message(broker.now(), {Lease{broker.now().mono}});
+    if (round % kStaleLookupsMax == 0) broker.pause(std::chrono::seconds(61));
     const RequestId sent = broker.send(connection, 1, find);
     broker.settle();
     REQUIRE(broker.take_reply(sent).value().kind != Reply::Kind::kClose);
   }
+}
+
+TEST_CASE("stale lookups: a leader that still acknowledges keeps its clients") {
+  const Settings settings;
+  MetadataView metadata(NodeId(1), settings);
+  metadata.set_lease({.is_expired = true, .confirming = {NodeId(2)}});
+  controller::Partition state;
+  state.leader = NodeId(1);
+  state.isr = state.replicas = {NodeId(1), NodeId(2), NodeId(3)};
+  REQUIRE(may_have_new_leader(metadata, state));
+  state.isr = {NodeId(1), NodeId(2)};
+  REQUIRE_FALSE(may_have_new_leader(metadata, state));
 }
 
 }  // namespace
