@@ -16,8 +16,9 @@ struct ConnectionLimits {
   const char* request_limit_name = "socket.request.max.bytes";
   /// Before authentication, on listeners that have it.
   std::size_t unauthenticated_request_bytes_max = 64 << 10;
-  /// Requests handed over and not answered. More wait in the kernel's buffers.
-  std::size_t in_flight_requests_max = 64;
+  /// Requests handed over and not answered. More wait in the kernel's buffers. So many batches of
+  /// 16 KiB reach the next limit.
+  std::size_t in_flight_requests_max = 512;
   /// Request bytes in flight, and reply bytes unwritten, above which no further request is handed
   /// over. One request is always let through.
   std::uint64_t in_flight_bytes_max = 8 << 20;
