@@ -137,12 +137,17 @@ class Surveyor {
   }
 
   [[nodiscard]] LostRange lost(std::size_t from, std::size_t to, Offset first, Offset end) const {
-    return {from,
-            to - from,
-            first,
-            end,
-            std::max(last_epoch_, epochs_.epoch_at(first)),
-            first < end && !in_transaction_.empty() && !is_one_data_batch(from, to)};
+    LostRange range{from,
+                    to - from,
+                    first,
+                    end,
+                    std::max(last_epoch_, epochs_.epoch_at(first)),
+                    first < end && !in_transaction_.empty() && !is_one_data_batch(from, to)};
+    std::ranges::copy_if(epochs_.entries(), std::back_inserter(range.later_epochs),
+                         [&](const EpochEntry& each) {
+                           return each.epoch > range.epoch && each.start_offset < end;
+                         });
+    return range;
   }
 
   TopicPartitionId id_;
@@ -177,6 +182,21 @@ SegmentBytes placeholder_for(const LostRange& lost) {
   header.producer_epoch = ProducerEpoch(-1);
   header.base_sequence = kNoSequence;
   return empty_batch(header);
+}
+
+/// Each leader epoch keeps its offsets. Otherwise the log could contradict its uploaded records.
+SegmentBytes placeholders_for(const LostRange& lost) {
+  SegmentBytes bytes;
+  LostRange part = lost;
+  for (const EpochEntry& next : lost.later_epochs) {
+    part.end = next.start_offset;
+    std::ranges::copy(placeholder_for(part), std::back_inserter(bytes));
+    part.first = next.start_offset;
+    part.epoch = next.epoch;
+  }
+  part.end = lost.end;
+  std::ranges::copy(placeholder_for(part), std::back_inserter(bytes));
+  return bytes;
 }
 
 /// Writes consecutive whole batches, and collects their checksums.
@@ -290,7 +310,7 @@ Status drop_lost_ranges(FileSystem& files, const TopicPartitionId& id,
   std::size_t at = 0;
   for (const LostRange& lost : survey.lost) {
     RETURN_IF_ERROR(salvaged.add(old.subspan(at, lost.position - at)));
-    if (lost.first < lost.end) RETURN_IF_ERROR(salvaged.add(placeholder_for(lost)));
+    if (lost.first < lost.end) RETURN_IF_ERROR(salvaged.add(placeholders_for(lost)));
     at = lost.position + lost.bytes;
   }
   RETURN_IF_ERROR(salvaged.add(old.subspan(at)));

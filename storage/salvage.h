@@ -5,6 +5,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
+#include "storage/log/leader_epoch_cache.h"
 #include "storage/log_directory.h"
 #include "storage/write_op.h"
 
@@ -21,6 +22,7 @@ struct LostRange {
   LeaderEpoch epoch;  // of `first`
   /// Transactions were open before the range, and it is not known to be a single data batch.
   bool may_hold_marker = false;
+  std::vector<EpochEntry> later_epochs{};  // that begin inside the range
 };
 
 struct SegmentSurvey {

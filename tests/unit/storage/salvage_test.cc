@@ -118,6 +118,25 @@ TEST_CASE("a start that finds a lost checksum file forgets no later leader epoch
   REQUIRE(f.read(Offset(0))->size() == 8);
 }
 
+TEST_CASE("a dropped range keeps the offsets of its leader epochs") {
+  sim::LogDriver f;
+  for (int i = 0; i < 4; ++i) {
+    f.epoch = LeaderEpoch(1 + i);
+    f.put();
+  }
+  f.log().close();
+  f.checkpoint();
+  const auto epochs = f.log().epochs().entries();
+  const LogSegment segment = f.log().segments()[0];
+  for (const std::uint64_t batch : {1, 2})
+    REQUIRE(f.disk().flip_bit(segment.files->path(".log"), batch * segment.bytes / 4 + 70, 0));
+  const auto surveys = survey_log(f.disk(), {sim::LogDriver::id(), "t", sim::LogDriver::kDirectory,
+                                             Offset(4), Offset(4), Offset(0)});
+  REQUIRE_OK(drop_lost_ranges(f.disk(), sim::LogDriver::id(), surveys->at(0)));
+  REQUIRE_OK(f.recover(f.input()));
+  REQUIRE(f.log().epochs().entries() == epochs);
+}
+
 TEST_CASE("a misplaced batch does not displace those that match their checksums") {
   SalvagedLog f;
   const std::string path = f.files[0].path(".log");
