@@ -192,10 +192,12 @@ class Recovery {
     return {};
   }
 
-  /// Records without a timestamp are as old as their file.
+  /// Records without a timestamp are as old as their file. Local retention judges all by that.
   void date_by_files() {
     for (LogSegment& segment : state_.segments) {
-      if (segment.bytes == 0 || segment.max_timestamp != kNoTimestamp) continue;
+      if (segment.bytes == 0 ||
+          (segment.max_timestamp != kNoTimestamp && !input_.config.tier.is_enabled))
+        continue;
       segment.last_append =
           std::min(segment.files->log->modified_at().value_or(input_.now), input_.now);
     }

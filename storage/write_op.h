@@ -124,6 +124,7 @@ struct RestartOp {
   std::shared_ptr<SegmentFiles> segment;
   /// Files of segments from this base on are damaged, or behind damage, and are kept aside.
   std::optional<Offset> damaged_from;
+  std::vector<std::uint8_t> producer_snapshot{};  // for the new log start; empty: none
 };
 
 /// Renames the segments' files to `*.deleted` and removes them, and `stale_files`, in the
@@ -135,7 +136,8 @@ struct DeleteSegmentsOp {
   Offset log_start;
   std::vector<std::string> stale_files;  // paths of producer snapshots that nothing needs any more
   /// A producer snapshot to write before the deletion, not with the next checkpoint: only it tells
-  /// afterwards that the last deleted offsets were transaction markers. Empty: none.
+  /// afterwards that the last deleted offsets were transaction markers, and which producers wrote
+  /// the uploaded records. Empty: none.
   std::string urgent_snapshot{};
 };
 

@@ -240,7 +240,7 @@ void Log::move_log_start(Offset offset) {
   durable_end_ = std::max(durable_end_, offset);
   DeleteSegmentsOp op{ref(), segments_.remove_below(offset), offset, {}};
   op.stale_files = producers_.on_log_start_moved();
-  if (config().snapshots_markers && lowest_fetch_offset() < offset)
+  if (config().tier.is_enabled || (config().snapshots_markers && lowest_fetch_offset() < offset))
     op.urgent_snapshot = snapshot_path(directory(), offset);
   writes_.add(std::move(op));
 }
@@ -333,6 +333,16 @@ bool Log::truncate(const TruncationPoint& point) {
 void Log::restart_at(Offset offset, std::int64_t markers_before) {
   if (offset == log_start())
     markers_before = std::max(markers_before, offset - lowest_fetch_offset());
+  writes_.add(begin_restart(offset, markers_before));
+}
+
+void Log::restart_with(Offset offset, const ProducerSnapshot& producers, TimestampMs now) {
+  RestartOp op = begin_restart(offset, 0);
+  op.producer_snapshot = producers_.restore(producers, now);
+  writes_.add(std::move(op));
+}
+
+RestartOp Log::begin_restart(Offset offset, std::int64_t markers_before) {
   begin_truncation(offset);
   context_.log_start = recovered_high_watermark_ = durable_end_ = durable_log_start_ = offset;
   segments_ = SegmentList(std::vector{make_empty_segment(directory(), offset)});
@@ -343,7 +353,7 @@ void Log::restart_at(Offset offset, std::int64_t markers_before) {
   RestartOp op{ref(), segments_.active().files, std::nullopt};
   if (const auto corrupt = std::exchange(context_.corruption, std::nullopt))
     op.damaged_from = corrupt->segment_base;
-  writes_.add(std::move(op));
+  return op;
 }
 
 // --- Corruption ---

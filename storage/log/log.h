@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -56,6 +57,7 @@ class Log {
 
   // --- Offsets ---
 
+  /// The first offset on disk. A tiered partition has older records in its bucket.
   [[nodiscard]] Offset log_start() const { return context_.log_start; }
   /// The log start that survives a power cut.
   [[nodiscard]] Offset durable_log_start() const { return durable_log_start_; }
@@ -160,6 +162,13 @@ class Log {
   /// power cut leaves either the old log or the new one. `markers_before`: how many offsets
   /// directly below `offset` held no record.
   void restart_at(Offset offset, std::int64_t markers_before = 0);
+  /// The same, but the log knows these producers. A power cut may leave the new log without them.
+  void restart_with(Offset offset, const ProducerSnapshot& producers, TimestampMs now);
+  /// Whether the log is empty, and does not know the producers before its start.
+  [[nodiscard]] bool lacks_producers() const {
+    return log_start() == log_end() &&
+           !std::ranges::binary_search(producers_.snapshots(), log_start());
+  }
   /// Whether a truncation or restart is not durable yet.
   [[nodiscard]] bool truncating() const { return context_.is_truncating; }
 
@@ -221,6 +230,7 @@ class Log {
   [[nodiscard]] Offset readable_end() const;
   void move_log_start(Offset offset);
   void begin_truncation(Offset end);
+  RestartOp begin_restart(Offset offset, std::int64_t markers_before);
   void seal_active(SealSegmentOp::Waiter waiter = SealSegmentOp::Waiter::kNone);
   void maybe_checkpoint();
 

@@ -9,6 +9,16 @@
 
 namespace millrace::storage {
 
+/// The settings of tiered storage.
+struct TierConfig {
+  bool is_enabled = false;        // remote.storage.enable
+  bool is_copy_disabled = false;  // remote.log.copy.disable
+  /// Negative: uploaded records also stay on disk.
+  std::int64_t local_retention_ms = -1;
+  std::int64_t local_retention_bytes = -1;
+  bool prevents_compaction = false;  // which cleanup.policy requests
+};
+
 /// How one partition's log behaves: the topic's configuration, resolved. Comments name the key, its
 /// unit and its range; -1 means no bound where the key allows it.
 struct LogConfig {
@@ -64,6 +74,7 @@ struct LogConfig {
   /// The offset is kStillMirrored until the topic is promoted, and 0 for other topics.
   Offset copied_end{0};
   LeaderEpoch copied_epoch = kNoLeaderEpoch;
+  TierConfig tier{};
 
   static constexpr Offset kStillMirrored{INT64_MAX};
   /// Whether only a mirror may change the log.

@@ -93,9 +93,22 @@ void LogProducers::restart_at(Offset offset, std::int64_t markers_before) {
   aborted_start_ = Offset(0);
 }
 
+std::vector<std::uint8_t> LogProducers::restore(const ProducerSnapshot& snapshot, TimestampMs now) {
+  state_.markers().restore(snapshot.markers);
+  for (const auto& [id, entry] : snapshot.producers) state_.restore(id, entry, now);
+  forget_deleted_copies();
+  state_.on_snapshot(true);
+  snapshots_ = {log_.log_start};
+  return encode_producer_snapshot(state_, true, true);
+}
+
 std::vector<AbortedTransaction> aborted_in(const ProducerState& producers, const ReadPlan& plan,
                                            const ReadResult& read) {
-  const auto candidates = producers.aborted().overlapping(plan.from, read.next);
+  return aborted_in(producers.aborted().overlapping(plan.from, read.next), read);
+}
+
+std::vector<AbortedTransaction> aborted_in(std::span<const AbortedTransaction> candidates,
+                                           const ReadResult& read) {
   std::vector<AbortedTransaction> found;
   if (candidates.empty()) return found;
   const AbortedBatches aborted(candidates);

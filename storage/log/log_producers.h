@@ -58,6 +58,8 @@ class LogProducers {
   Paths truncate(Offset end, ProducerState replayed);
   /// See Log::restart_at().
   void restart_at(Offset offset, std::int64_t markers_before);
+  /// Follows restart_at(). Returns the snapshot that the caller has to write at the log start.
+  std::vector<std::uint8_t> restore(const ProducerSnapshot& snapshot, TimestampMs now);
 
  private:
   struct Unwritten {
@@ -80,6 +82,10 @@ class LogProducers {
 /// without records is left out, because its marker may be gone: a client would then drop all that
 /// the producer has written since.
 std::vector<AbortedTransaction> aborted_in(const ProducerState& producers, const ReadPlan& plan,
+                                           const ReadResult& read);
+
+/// The same, of these transactions.
+std::vector<AbortedTransaction> aborted_in(std::span<const AbortedTransaction> candidates,
                                            const ReadResult& read);
 
 }  // namespace millrace::storage

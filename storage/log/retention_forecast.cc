@@ -65,6 +65,24 @@ double bytes_within(std::int64_t limit_ms, std::int64_t limit_bytes, double byte
       limit_bytes < 0 ? kUnbounded : static_cast<double>(limit_bytes));
 }
 
+RecordForecast forecast_deletion(TimestampMs written, const SegmentRetentionState& standing,
+                                 const LogConfig& config, Offset offset,
+                                 const ForecastConditions& conditions) {
+  RecordForecast forecast{.written_by = written};
+  if (!config.delete_by_retention) return forecast;
+  const auto& [now, rate, read_end] = conditions;
+  const double held_ms =
+      offset < read_end
+          ? 0
+          : std::min(ms_until_older_than(config.retention_groups_max_ms, standing, now),
+                     ms_until_followed_by(config.retention_groups_max_bytes, standing, rate));
+  forecast.deleted_by_time_in_ms =
+      whole_ms(std::max(held_ms, ms_until_older_than(config.retention_ms, standing, now)));
+  forecast.deleted_by_size_in_ms =
+      whole_ms(std::max(held_ms, ms_until_followed_by(config.retention_bytes, standing, rate)));
+  return forecast;
+}
+
 }  // namespace
 
 RecordForecast forecast_record(std::span<const LogSegment> segments, const LogConfig& config,
@@ -80,23 +98,25 @@ RecordForecast forecast_record(std::span<const LogSegment> segments, const LogCo
     if (offset < segment.end_offset) holder = &segment;
   }
   if (holder == nullptr) return {};
-  RecordForecast forecast{.written_by = written_by(*holder, offset)};
-  if (!config.delete_by_retention) return forecast;
-  const auto& [now, rate, read_end] = conditions;
   if (holder == &segments.back()) {
     standing.newer_bytes =
-        std::min(0.0, static_cast<double>(holder->bytes) - full_segment_bytes(config, rate));
+        std::min(0.0, static_cast<double>(holder->bytes) -
+                          full_segment_bytes(config, conditions.bytes_per_second));
   }
-  const double held_ms =
-      offset < read_end
-          ? 0
-          : std::min(ms_until_older_than(config.retention_groups_max_ms, standing, now),
-                     ms_until_followed_by(config.retention_groups_max_bytes, standing, rate));
-  forecast.deleted_by_time_in_ms =
-      whole_ms(std::max(held_ms, ms_until_older_than(config.retention_ms, standing, now)));
-  forecast.deleted_by_size_in_ms =
-      whole_ms(std::max(held_ms, ms_until_followed_by(config.retention_bytes, standing, rate)));
-  return forecast;
+  return forecast_deletion(written_by(*holder, offset), standing, config, offset, conditions);
+}
+
+RecordForecast forecast_summarized_record(std::span<const SegmentSummary> summaries,
+                                          const LogConfig& config, Offset offset,
+                                          const ForecastConditions& conditions) {
+  const auto holder = std::ranges::upper_bound(summaries, offset, {}, &SegmentSummary::end_offset);
+  if (holder == summaries.end()) return {};
+  SegmentRetentionState state;
+  for (const SegmentSummary& each : std::span(summaries.begin(), holder + 1))
+    state.youngest = std::max(state.youngest, each.youngest_time);
+  for (const SegmentSummary& each : std::span(holder + 1, summaries.end()))
+    state.newer_bytes += static_cast<double>(each.bytes);
+  return forecast_deletion(holder->youngest_time, state, config, offset, conditions);
 }
 
 double steady_log_bytes(const LogConfig& config, double bytes_per_second) {

@@ -5,6 +5,7 @@
 
 #include "base/ids.h"
 #include "storage/log/log_config.h"
+#include "storage/log/retention.h"
 #include "storage/segment/log_segment.h"
 
 /// What retention will do to a log, for metrics. Pure, and from memory alone: it reads no file.
@@ -33,6 +34,11 @@ struct ForecastConditions {
 /// Returns a default RecordForecast for an offset at or after the log end.
 RecordForecast forecast_record(std::span<const LogSegment> segments, const LogConfig& config,
                                Offset offset, const ForecastConditions& conditions);
+
+/// The same for a log of which only summaries are known.
+RecordForecast forecast_summarized_record(std::span<const SegmentSummary> summaries,
+                                          const LogConfig& config, Offset offset,
+                                          const ForecastConditions& conditions);
 
 /// The size at which retention stops the growth of a log; infinite where it does not.
 double steady_log_bytes(const LogConfig& config, double bytes_per_second);

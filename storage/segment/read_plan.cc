@@ -34,7 +34,8 @@ Result<FoundRecord> find_in_batch(const BatchHeader& header, ByteView batch, Off
   return found;
 }
 
-/// The same in a run of whole batches.
+}  // namespace
+
 Result<FoundRecord> find_in_batches(ByteView bytes, Offset from, TimestampMs timestamp) {
   while (!bytes.empty()) {
     const BatchHeader header = kafka::read_batch_header(bytes);
@@ -46,8 +47,6 @@ Result<FoundRecord> find_in_batches(ByteView bytes, Offset from, TimestampMs tim
   }
   return FoundRecord{};
 }
-
-}  // namespace
 
 Result<ReadResult> read_cached(const ReadPlan& plan, ReadMemory& memory) {
   if (!plan.index) return fail(ErrorCode::kWouldBlock, "the segment's index is not in memory");

@@ -68,4 +68,7 @@ struct FoundRecord {
 };
 Result<FoundRecord> find_by_time(FileSystem& files, const ReadPlan& plan, TimestampMs timestamp);
 
+/// The same in a run of whole batches.
+Result<FoundRecord> find_in_batches(ByteView bytes, Offset from, TimestampMs timestamp);
+
 }  // namespace millrace::storage

@@ -59,7 +59,7 @@ class SegmentList {
   [[nodiscard]] const LogSegment& holding(Offset offset) const {
     return segments_[number_of(offset)];
   }
-  /// The first offset on disk. Clients see Log::log_start() instead.
+  /// The first offset on disk. Records below Log::log_start() are deleted.
   [[nodiscard]] Offset local_start() const { return segments_.front().files->base_offset; }
   [[nodiscard]] std::uint64_t bytes() const;
 

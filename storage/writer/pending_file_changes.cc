@@ -5,6 +5,7 @@
 #include "storage/compaction/compaction_state.h"
 #include "storage/compaction/segment_rewrite.h"
 #include "storage/compaction/segment_swap.h"
+#include "storage/producer_state.h"
 #include "storage/segment/sum.h"
 #include "storage/whole_file.h"
 #include "storage/writer/log_restart.h"
@@ -165,6 +166,8 @@ Status PendingFileChanges::apply_restart(WriterLog& log, const PendingRestart& r
   const Offset offset = restart.record.offset;
   log.written_end = log.durable_end = log.log_start = log.checkpointed_end = offset;
   RETURN_IF_ERROR(restart_files(files_, log.directory, restart.record, deleted_files_));
+  if (const auto& snapshot = restart.op.producer_snapshot; !snapshot.empty())
+    RETURN_IF_ERROR(replace_whole_file(files_, snapshot_path(log.directory, offset), snapshot));
   RETURN_IF_ERROR(log.open_segment(files_, restart.op.segment));
   log.restarting = log.restart.has_value();  // another one may wait for its round
   return {};

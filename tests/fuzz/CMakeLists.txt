@@ -33,6 +33,7 @@ millrace_fuzzer(fuzz_conditions conditions_fuzz.cc ${top}/broker/conditions/batc
 millrace_fuzzer(fuzz_jks jks_fuzz.cc RUNS 3000 DEPS millrace_security)
 set_source_files_properties(jks_fuzz.cc PROPERTIES
   COMPILE_DEFINITIONS MILLRACE_JKS_FILE="${top}/tests/golden/certificates/java_format.jks")
+millrace_fuzzer(fuzz_tier tier_fuzz.cc RUNS 10000 DEPS millrace_storage)
 millrace_fuzzer(fuzz_s3_response s3_response_fuzz.cc ${top}/node/s3/s3_location.cc ${top}/node/s3/s3_request.cc
   ${top}/node/s3/s3_response.cc
   RUNS 10000 DEPS millrace_aws millrace_security millrace::pugixml)
