@@ -64,6 +64,8 @@ std::set<TopicPartitionId> MetadataView::changed_partitions() const {
       if (!is_same) changed.insert({topic.id, PartitionIndex(static_cast<std::int32_t>(index))});
     }
   }
+  const auto add = [&](const auto& tier) { changed.insert(tier.first); };
+  image_->tiers().changes_since(previous_->tiers(), add, add);
   return changed;
 }
 
@@ -108,6 +110,11 @@ void MetadataView::add_if_hosted(const controller::Topic& topic, PartitionIndex 
   one.config = for_partition(traits(topic).log, topic, index);
   one.config.snapshots_markers = image_->version_level() >= controller::kRecentMarkersVersion;
   one.config.snapshots_batches = image_->version_level() >= controller::kProducerBatchesVersion;
+  if (const controller::TierState* const tier = image_->tier(one.id)) one.tier = *tier;
+  // The cluster's default or a mirror may have changed cleanup.policy. A removed tombstone would
+  // uncover its key's uploaded values.
+  if (one.tier || one.config.tier.is_enabled)
+    one.config.tier.prevents_compaction = std::exchange(one.config.compacts, false);
 }
 
 BrokerStates MetadataView::broker_states() const {

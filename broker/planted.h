@@ -88,7 +88,14 @@ enum class Bug {
   kAnyNodeConfirms,           // a leader without a controller goes on while it reaches any node
   kMinorityConfirms,          // one voter that knows no controller renews the lease
   kNewerEpochIgnored,         // a node confirms a leader that it knows to be replaced
-  kCutOffLeaderGoesOn,  // a leader that reaches the controller but no follower keeps acknowledging
+  kCutOffLeaderGoesOn,   // a leader that reaches the controller but no follower keeps acknowledging
+  kTrimmedBeforeCommit,  // local retention deletes records that are not uploaded
+  kCommitBeforePut,      // a manifest lists a data object whose PUT is in flight
+  kUploadBeyondStable,   // records of open transactions are uploaded
+  kSeedForgotten,        // a replica restarts from the tier without its producers
+  kDivergedLeaderKept,   // a leader keeps a log that contradicts the tier
+  kMarkerNotAppended,    // a transaction that the tier has decided stays open
+  kLocalStartShown,      // clients get the local start as the log start offset
 };
 
 struct NamedBug {
@@ -174,6 +181,15 @@ inline constexpr std::array kConditionBugs{
     NamedBug{Bug::kDroppedKeysCovered, "dropped-keys-covered"},
     NamedBug{Bug::kConditionBeforeDuplicate, "condition-before-duplicate"},
     NamedBug{Bug::kIndexKeptAfterRollback, "index-kept-after-rollback"},
+};
+inline constexpr std::array kTierBugs{
+    NamedBug{Bug::kTrimmedBeforeCommit, "trimmed-before-commit"},
+    NamedBug{Bug::kCommitBeforePut, "commit-before-put"},
+    NamedBug{Bug::kUploadBeyondStable, "upload-beyond-stable"},
+    NamedBug{Bug::kSeedForgotten, "seed-forgotten"},
+    NamedBug{Bug::kDivergedLeaderKept, "diverged-leader-kept"},
+    NamedBug{Bug::kMarkerNotAppended, "marker-not-appended"},
+    NamedBug{Bug::kLocalStartShown, "local-start-shown"},
 };
 inline constexpr std::array kLeaseBugs{
     NamedBug{Bug::kAnyNodeConfirms, "any-node-confirms"},

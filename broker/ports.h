@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,6 +19,7 @@
 #include "storage/log/truncation.h"
 #include "storage/scrub.h"
 #include "storage/segment/read_plan.h"
+#include "storage/tier/object_store.h"
 #include "storage/write_op.h"
 
 /// The interface between the broker's cores and the shell that runs them: `node` with threads and
@@ -99,10 +101,18 @@ struct FindByTime {
   TimestampMs timestamp;
 };
 
+/// Builds, decodes or searches a part of an object. The function owns all that it uses, and keeps
+/// its result; see TierIo::compute().
+struct TierTask {
+  std::function<void(storage::FileSystem&)> run;
+  bool is_background = false;
+};
+
 /// Work that waits for the disk; carried out on the I/O pool by run_cold, answered by ColdDone.
 struct ColdJob {
   std::uint64_t id;
-  std::variant<storage::ReadPlan, FindByTime, storage::TruncationPlan, storage::ScrubPlan, KeyScan>
+  std::variant<storage::ReadPlan, FindByTime, storage::TruncationPlan, storage::ScrubPlan, KeyScan,
+               TierTask>
       work;
   /// Set for a read of old records that no producer or coordinator waits for. The shell may delay
   /// its result, to leave disk bandwidth for appends.
@@ -173,6 +183,8 @@ class ShardPorts {
   virtual void send_to_source(SourceRequest request) = 0;
   /// Does nothing if the connection has failed or was never opened.
   virtual void close_source_connection(SourceConnectionId connection) = 0;
+  /// Answered by ObjectDone with `token`. Requires: ShardConfig::tier is set.
+  virtual void send_to_bucket(std::uint64_t token, storage::ObjectRequest request) = 0;
   virtual void report(const ShardReport& report) = 0;
   /// The shard has freed memory that it will not need again soon.
   virtual void return_memory() {}

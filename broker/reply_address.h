@@ -30,6 +30,7 @@ enum class TokenOwner : std::uint8_t {
   kMirrors,
   kShareGroups,
   kShareHomes,
+  kTier,
 };
 
 inline constexpr int kTokenOwnerShift = 56;

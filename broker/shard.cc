@@ -12,6 +12,7 @@
 #include "broker/mirror/mirror_host.h"
 #include "broker/partition/partition_host.h"
 #include "broker/share/share_host.h"
+#include "broker/tier/tier_host.h"
 #include "broker/transactions/late_transaction.h"
 #include "broker/transactions/transaction_host.h"
 #include "controller/metadata/codec.h"
@@ -30,9 +31,9 @@ void drain(std::vector<Item>& items, Action action) {
 }  // namespace
 
 /// Joins the request side (RequestDispatcher), the partitions (PartitionHost), the coordinators
-/// of groups and transactions, the mirrors and the share groups. Their messages to each other on
-/// this shard go through `mail_`, which is empty whenever a call returns, so no call reenters an
-/// object that is still busy.
+/// of groups and transactions, the mirrors, the share groups and tiered storage. Their messages to
+/// each other on this shard go through `mail_`, which is empty whenever a call returns, so no call
+/// reenters an object that is still busy.
 class Shard::Impl {
  public:
   Impl(ShardIndex index, ShardConfig config, ShardPorts& ports)
@@ -88,8 +89,10 @@ class Shard::Impl {
   TransactionHost& transactions() { return transactions_; }
   MirrorHost& mirrors() { return mirrors_; }
   ShareHost& shares() { return shares_; }
+  TierHost& tiers() { return tiers_; }
   void close() {
     mirrors_.close();
+    tiers_.close();
     host_.close();
   }
   [[nodiscard]] bool awaits_followers() const { return host_.awaits_followers(); }
@@ -111,6 +114,7 @@ class Shard::Impl {
     counters_.is_disk_hung = !context_.metadata.disk().hang.empty();
     groups_.add_counters(counters_);
     transactions_.add_counters(counters_);
+    tiers_.add_counters(counters_);
     counters_.share_sessions = shares_.session_count();
     return counters_;
   }
@@ -127,7 +131,8 @@ class Shard::Impl {
                                                           "millrace.conditions.index.bytes"))},
         .groups = {groups_.memory_bytes(), context_.limits.group_bytes()},
         .transactional_ids = {transactions_.id_count() * kTransactionalIdEntryBytes},
-        .recompression = dispatcher_.recompression_memory()};
+        .recompression = dispatcher_.recompression_memory(),
+        .tier = tiers_.memory()};
   }
 
   void visit_partitions(const TopicPartitionId& from,
@@ -153,6 +158,9 @@ class Shard::Impl {
 
  private:
   void deliver(PartitionMessage& message) {
+    const auto* const done = std::get_if<ColdDone>(&message);
+    if (done != nullptr && owner_of_token(done->job_id) == TokenOwner::kTier)
+      return tiers_.on_io_done(done->job_id);
     if (!deliver_response(message)) host_.on_message(std::move(message));
   }
   void deliver(GroupCoordinatorMessage& message) {
@@ -199,6 +207,8 @@ class Shard::Impl {
       case TokenOwner::kShareGroups:
       case TokenOwner::kShareHomes:
         return shares_.on_response(token, response);
+      case TokenOwner::kTier:
+        return;  // the log shows whether a marker was appended
     }
   }
 
@@ -229,12 +239,15 @@ class Shard::Impl {
       mirrors_.on_response(done.token, AnyResponse::of(done));
     } else if (owner_of_token(done.token) == TokenOwner::kShareGroups) {
       shares_.on_response(done.token, AnyResponse::of(done));
+    } else if (owner_of_token(done.token) == TokenOwner::kTier) {
+      tiers_.on_committed();
     } else if (done.token != kCorruptionReportToken) {
       dispatcher_.on_command_done(done);
     }
   }
 
   void on(SourceResponse& response) { mirrors_.on_source_response(std::move(response)); }
+  void on(ObjectDone& done) { tiers_.on_io_done(done.token, std::move(done.response)); }
   void on(PasswordChecked& checked) { dispatcher_.on_password_checked(checked); }
   void on(BearerTokenChecked& checked) {
     dispatcher_.on_response(checked.token, AnyResponse::of(checked));
@@ -281,8 +294,11 @@ class Shard::Impl {
     // First, so that a replica that has just left the ISR is not sent its backlog at full speed.
     host_.set_throttles(
         throttles_.plan(context_.metadata.image(), context_.metadata.topic_changes()));
+    std::vector<TopicPartitionId> reopened;
+    std::ranges::transform(published.opened, std::back_inserter(reopened), &OpenedLog::id);
     host_.on_metadata(hosted, std::move(published.opened), context_.metadata.broker_states(),
                       [this](const TopicPartitionId& id) { return role_elsewhere(id); });
+    tiers_.on_metadata(hosted, reopened);
     groups_.on_metadata();
     transactions_.on_metadata();
     mirrors_.on_metadata();
@@ -322,6 +338,7 @@ class Shard::Impl {
   /// The only place where anything leaves the shard.
   void drain_output() {
     dispatcher_.finish_event();
+    tiers_.finish_event();
     host_.finish_event();
     drain(context_.output.writes, [&](auto& op) { ports_.write(std::move(op)); });
     drain(context_.output.cold_jobs, [&](auto& job) { ports_.run_cold(std::move(job)); });
@@ -346,6 +363,8 @@ class Shard::Impl {
           [&](auto& each) { ports_.send_to_source(std::move(each)); });
     drain(context_.output.closed_source_connections,
           [&](SourceConnectionId id) { ports_.close_source_connection(id); });
+    drain(context_.output.object_requests,
+          [&](auto& each) { ports_.send_to_bucket(each.first, std::move(each.second)); });
     drain(context_.output.reports, [&](const ShardReport& each) { ports_.report(each); });
   }
 
@@ -373,6 +392,7 @@ class Shard::Impl {
   TransactionHost transactions_;
   MirrorHost mirrors_;
   ShareHost shares_;
+  TierHost tiers_{context_, host_};
   std::deque<ShardMessage> mail_;
   bool is_handling_ = false;
   Lease lease_;
@@ -406,6 +426,7 @@ void Shard::on_tick(Now now) {
     impl_->transactions().on_tick();
     impl_->mirrors().on_tick();
     impl_->shares().on_tick();
+    impl_->tiers().on_tick();
     impl_->dispatcher().on_tick();
   });
 }

@@ -14,6 +14,7 @@
 #include "base/memory_budget.h"
 #include "base/node_link.h"
 #include "base/zone_traffic.h"
+#include "broker/tier_memory.h"
 #include "storage/file_system.h"
 #include "storage/log/retention_forecast.h"
 #include "storage/read_memory.h"
@@ -70,6 +71,7 @@ struct ShardConfig {
   /// The first adds bytes to the node's traffic between zones, and the second returns its rates.
   std::function<void(const ZoneTrafficTables&)> add_zone_traffic = nullptr;
   std::function<ZoneTrafficTables()> zone_traffic = nullptr;
+  std::optional<TierMemory> tier{};  // not set: the node has no bucket
 };
 
 /// Counted since the start, by topic name where it says so. Read by node for /metrics.
@@ -133,6 +135,14 @@ struct ShardMemory {
   Use groups;
   Use transactional_ids;
   Use recompression;
+  Use tier;
+};
+
+/// Requests to the bucket, after their retries.
+struct ObjectCounters {
+  std::uint64_t requests = 0;
+  std::uint64_t errors = 0;
+  std::uint64_t bytes = 0;
 };
 
 struct ShardCounters {
@@ -162,6 +172,8 @@ struct ShardCounters {
   std::uint64_t damage_found = 0;  // replicas, by any read
   bool is_disk_slow = false;
   bool is_disk_hung = false;
+  ObjectCounters remote_copies;
+  ObjectCounters remote_fetches;
 };
 /// A group's lag on one partition, as last reported by the partition's leader.
 struct GroupLag {
@@ -213,6 +225,15 @@ struct OpenTransaction {
   Offset first_offset;
   TimestampMs since;  // or since the node started
 };
+struct TierStats {
+  Offset local_start;
+  Offset uploaded_end;
+  // Known on the leader:
+  std::uint64_t uploaded_bytes = 0;
+  std::uint64_t pending_bytes = 0;  // that could be uploaded now
+  Duration pending_time{0};         // since there were none, or since the last commit of an upload
+};
+
 struct PartitionStats {
   std::string topic;
   TopicPartitionId id;
@@ -235,6 +256,7 @@ struct PartitionStats {
   ScrubStats scrub{};
   std::int64_t markers_at_end = 0;  // offsets directly below the high watermark that hold no record
   LeaderEpoch leader_epoch = kNoLeaderEpoch;
+  std::optional<TierStats> tier{};
 };
 
 }  // namespace millrace::broker

@@ -69,10 +69,17 @@ struct SourceResponse {
   Result<SharedBytes> frame;
 };
 
+/// The outcome of ShardPorts::send_to_bucket().
+struct ObjectDone {
+  std::uint64_t token = 0;
+  Result<storage::ObjectResponse> response;
+};
+
 /// An event that concerns the whole shard. The Shard passes it to the parts that need it.
-struct ShardEvent : std::variant<OfflineChanged, CommandDone, PasswordChecked, BearerTokenChecked,
-                                 RecordsChecked, MetadataPublished, Lease, DiskSlowness,
-                                 ReplicaMessages, ReplicaStreamChanged, SourceResponse> {
+struct ShardEvent
+    : std::variant<OfflineChanged, CommandDone, PasswordChecked, BearerTokenChecked, RecordsChecked,
+                   MetadataPublished, Lease, DiskSlowness, ReplicaMessages, ReplicaStreamChanged,
+                   SourceResponse, ObjectDone> {
   using variant::variant;
 };
 

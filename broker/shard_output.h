@@ -55,6 +55,7 @@ struct ShardOutput {
   std::vector<TopicPartitionId> released_partitions;
   std::vector<SourceRequest> source_requests;
   std::vector<SourceConnectionId> closed_source_connections;
+  std::vector<std::pair<std::uint64_t, storage::ObjectRequest>> object_requests;
   std::vector<ShardReport> reports;
 
   // Counted since the start; these are not drained.

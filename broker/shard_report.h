@@ -89,9 +89,15 @@ struct AuditReport {
   friend bool operator==(const AuditReport&, const AuditReport&) = default;
 };
 
+/// A failure of tiered storage. The shard retries.
+struct TierProblem {
+  std::string message;  // the consequence
+  std::string reason;
+};
+
 /// Something for the node's log. A shard may repeat a report; the shell limits the lines.
 using ShardReport = std::variant<UnreadableRecords, FailedCompaction, CorruptReplica,
                                  InconsistentMessage, PartitionWarning, GroupRebalance,
-                                 MirrorProblem, AuthenticationReport, AuditReport>;
+                                 MirrorProblem, AuthenticationReport, AuditReport, TierProblem>;
 
 }  // namespace millrace::broker

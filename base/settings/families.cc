@@ -41,7 +41,7 @@ constexpr SettingFamily kFamilies[] = {
    kRefused, "policy plugins are not supported, and without one everything would be allowed"},
   {"config.providers", kRefused, "only Kafka's providers for the environment, files and directories exist, and only in the node's file"},
   {
-   "follower.fetch.last.tiered.offset.enable log.local.retention.bytes log.local.retention.ms "
+   "follower.fetch.last.tiered.offset.enable "
    "log.remote.copy.lag.bytes log.remote.copy.lag.ms "
    "remote.fetch.max.wait.ms remote.list.offsets.request.timeout.ms "
    "remote.log.index.file.cache.total.size.bytes remote.log.index.file.cache.ttl.ms "
@@ -58,7 +58,7 @@ constexpr SettingFamily kFamilies[] = {
    "remote.log.reader.threads remote.log.storage.manager.class.name "
    "remote.log.storage.manager.class.path remote.log.storage.manager.impl.prefix "
    "rlmm.config.* rsm.config.*",
-   kNoEffect, "tiered storage does not exist yet"},
+   kNoEffect, "tiered storage is built in, has no rate limits, and is set up with millrace.s3.url"},
   {
    "delegation.token.expiry.check.interval.ms delegation.token.expiry.time.ms "
    "delegation.token.max.lifetime.ms password.encoder.old.secret password.encoder.secret "

@@ -124,6 +124,7 @@ class PendingFetch final : public PendingRequest {
     CHECK(state_ == State::kReading && outstanding_ > 0);
     for (PartitionFetchResult& part : answer.parts) {
       const std::size_t slot = part.slot;
+      if (part.remote_loads) part.error.reset();  // the fetch waits, as for new records
       responses_[slot] = std::move(part);
     }
     if (--outstanding_ > 0) return false;
@@ -243,8 +244,10 @@ class PendingFetch final : public PendingRequest {
       bytes += bytes_with_records(responses_[slot]);
       responses_[slot].records = {};  // read again when there is more
       responses_[slot].aborted.clear();
-      watches[context.owner_of(scope_.slots[slot].id)].parts.emplace_back(
-          scope_.slots[slot].id, responses_[slot].high_watermark);
+      WatchRequest& watch = watches[context.owner_of(scope_.slots[slot].id)];
+      watch.parts.emplace_back(scope_.slots[slot].id, responses_[slot].high_watermark);
+      if (const auto loads = responses_[slot].remote_loads)
+        watch.remote_loads = std::min(*loads, watch.remote_loads.value_or(*loads));
     }
     const std::uint64_t missing = bytes_min_ - bytes;
     for (auto& [shard, watch] : watches) {

@@ -16,7 +16,7 @@ const LocalReplica* CopiedLog::replica() const {
   if (found == context_.partitions.end()) return nullptr;
   const LocalReplica& local = found->second->replica();
   const bool leads = local.is_leader() && local.leadership.leader_epoch == epoch_;
-  return leads && local.has_usable_log() ? &local : nullptr;
+  return leads && local.has_usable_log() && !local.must_restart_to_lead() ? &local : nullptr;
 }
 
 void CopiedLog::maybe_open() {
@@ -25,7 +25,7 @@ void CopiedLog::maybe_open() {
   if (local == nullptr || local->high_watermark != local->log->log_end()) return;
   last_batch_.reset();
   read_error_.reset();
-  if (local->log->log_start() < local->log->log_end())
+  if (local->log_start() < local->log->log_end())
     return read_batch_at(local->log->log_end() - 1, kLastBatchSearchMax);
   end_ = local->log->log_end();
 }
@@ -45,7 +45,7 @@ void CopiedLog::read_batch_at(Offset offset, int batches_left) {
 
 void CopiedLog::on_read(const PartitionFetchResult& read, Offset offset, int batches_left) {
   is_reading_ = false;
-  read_error_ = read.error;
+  if (!read.remote_loads) read_error_ = read.error;
   const LocalReplica* const local = replica();
   if (read.error || local == nullptr) return;
   if (!read.records.empty()) {
@@ -130,7 +130,7 @@ void CopiedLog::advance_start(Offset offset) {
   const LocalReplica* const local = replica();
   if (local == nullptr) return;
   offset = std::min(offset, local->high_watermark);
-  if (offset <= local->log->log_start()) return;
+  if (offset <= local->log_start()) return;
   is_advancing_start_ = true;
   const ReplyAddress reply_to = requests_.expect<AdvanceLogStartResponse>(
       [this](const AdvanceLogStartResponse& /*response*/) { is_advancing_start_ = false; });

@@ -325,7 +325,7 @@ bool PartitionCopy::append(std::span<const kafka::BatchView> batches,
   // The skipped records may include a marker. A later marker of the same producer would then end
   // its transaction with another outcome, so the old records have to be deleted here first.
   const LocalReplica* const replica = log_.replica();
-  if (data.log_start_offset > from && (replica == nullptr || replica->log->log_start() < from)) {
+  if (data.log_start_offset > from && (replica == nullptr || replica->log_start() < from)) {
     retry_at_ = context_.now() + kCopyRetryMin;
     return false;
   }
@@ -367,7 +367,7 @@ void PartitionCopy::on_appended(const Result<std::size_t>& bytes, const CopyProg
 /// them may have been the tombstone or the marker for a record that the copy has.
 void PartitionCopy::note_compacted_records() {
   const LocalReplica* const replica = log_.replica();
-  if (replica == nullptr || log_.end() <= replica->log->log_start()) return;
+  if (replica == nullptr || log_.end() <= replica->log_start()) return;
   const storage::LogConfig& config = replica->log->config();
   if (config.compacts &&
       context_.shard.now.wall - progress_.caught_up_at() > config.delete_retention_ms)

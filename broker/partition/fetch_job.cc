@@ -6,6 +6,7 @@
 
 #include "broker/limits.h"
 #include "broker/planted.h"
+#include "broker/remote/tier_reader.h"
 #include "proto/kafka/records/empty_batches.h"
 
 namespace millrace::broker {
@@ -77,6 +78,10 @@ std::optional<storage::ReadPlan> FetchJob::run(const Find& find, storage::ReadMe
     start.plan->max_bytes = room_for(part);
     start.plan->first_batch_bytes_max =
         bytes_ == 0 ? std::max(left(), request_.first_batch_bytes_max) : left();
+    if (start.is_remote) {
+      read_remote(*partition, std::move(start));
+      continue;
+    }
     auto read = storage::read_cached(*start.plan, memory);
     if (!read && read.error().code == ErrorCode::kWouldBlock) {
       waiting_ = std::move(start);
@@ -85,6 +90,19 @@ std::optional<storage::ReadPlan> FetchJob::run(const Find& find, storage::ReadMe
     take(*partition, std::move(start), std::move(read));
   }
   return std::nullopt;
+}
+
+/// Never waits, so that a slow bucket does not delay the other partitions.
+void FetchJob::read_remote(Partition& partition, PlannedRead start) {
+  const LocalReplica& replica = partition.replica();
+  TierReader& reader = *replica.context.tier_reader;
+  auto records = reader.read(*replica.tier.state, *start.plan, replica.log->log_start());
+  if (!records) {
+    if (is_pending(records.error())) start.part.remote_loads = reader.wake_count();
+    return take(partition, std::move(start), fail(std::move(records).error()));
+  }
+  if (request_.read_committed) start.part.aborted = std::move(records->aborted);
+  take(partition, std::move(start), std::move(records->read));
 }
 
 void FetchJob::on_read(const Find& find, Result<storage::ReadResult> read) {
@@ -140,7 +158,7 @@ void FetchJob::take(Partition& partition, PlannedRead start, Result<storage::Rea
     memory_bytes_ += read->memory_bytes;
     // A planned read is empty if the next batch does not fit.
     full_ = bytes_ > 0 && (read->bytes.empty() || left() < request_.max_bytes / kFullParts);
-    if (request_.read_committed && !planted(Bug::kAbortedNotListed))
+    if (request_.read_committed && !start.is_remote && !planted(Bug::kAbortedNotListed))
       part.aborted = storage::aborted_in(partition.replica().log->producers(), *start.plan, *read);
     part.records = std::move(read->bytes);
     if (budget_ && !part.records.empty())

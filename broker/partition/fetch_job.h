@@ -56,6 +56,7 @@ class FetchJob {
   /// Adds the read to the response and advances to the next partition, unless this partition has to
   /// be read again from a later offset.
   void take(Partition& partition, PlannedRead start, Result<storage::ReadResult> read);
+  void read_remote(Partition& partition, PlannedRead start);
   bool try_admit(const storage::ReadPlan& plan);
   bool hide_empty_batches(storage::ReadResult& read, PartitionFetchResult& part);
 

@@ -36,6 +36,7 @@ void FollowerRole::follow(const Leader& leader, BrokerEpoch broker_epoch) {
   broker_epoch_ = broker_epoch;
   is_truncation_blocked_ = false;
   leader_log_start_ = Offset(0);
+  tier_end_min_ = kNoOffset;
   wait({});
 }
 
@@ -90,6 +91,7 @@ void FollowerRole::maybe_attach(Offset acked_end) {
       is_all_written(log()) && log().durable_log_start() == log().log_start() && !is_truncating;
   if (leader_.node == kNoNode || !is_settled || context_.now.mono < retry_at_) return;
   if (log().refusal() && log().refusal()->code != ErrorCode::kNoSpace) return;
+  if (awaits_tier()) return;
   if (log().corruption()) return maybe_drop_corruption();
   if (!leader_.is_connected) return;
   history_.session = SessionNumber(history_.session.value() + 1);
@@ -161,6 +163,7 @@ void FollowerRole::on_diverged(const AttachResponse& response) {
 
 void FollowerRole::on_reset(const AttachResponse& response) {
   if (response.offset < Offset(0)) return reject("the leader resets the log to a negative offset");
+  if (try_await_tier(response.offset)) return;
   // A leader never resets a replica whose records are needed, so newer metadata is about to arrive.
   const bool is_empty = log().log_start() == log().log_end();
   if (!is_empty && replica_.is_electable()) return wait(context_.now.mono + kAttachTimeout);
@@ -191,7 +194,30 @@ void FollowerRole::begin_truncation(Offset at) {
   state_ = State::kTruncating;
 }
 
+/// Returns false if the bucket has no records below `at`. Otherwise only the manifest knows their
+/// producers, so the log restarts at the tier's end instead.
+bool FollowerRole::try_await_tier(Offset at) {
+  if (!replica_.tier.state || at <= replica_.tier.state->start) return false;
+  tier_end_min_ = at;
+  return_all_credit();
+  wait({});
+  context_.awaiting_tier.push_back(replica_.id);
+  return true;
+}
+
+bool FollowerRole::awaits_tier() const {
+  const ReplicaTier& tier = replica_.tier;
+  return tier.state && (tier_end_min_ > tier.state->start ||
+                        (!log().corruption() && tier.has_producers_for(log())));
+}
+
+void FollowerRole::on_restarted_from_tier() {
+  tier_end_min_ = kNoOffset;
+  state_ = State::kRestarting;
+}
+
 void FollowerRole::begin_restart(Offset at, std::int64_t markers_before) {
+  if (try_await_tier(at)) return;
   log().restart_at(at, markers_before);
   state_ = State::kRestarting;
 }

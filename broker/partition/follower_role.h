@@ -90,6 +90,13 @@ class FollowerRole {
   /// Whether the follower is between sessions (state `waiting`): it is not attaching to the leader,
   /// following it, or truncating or resetting its log.
   [[nodiscard]] bool is_idle() const { return state_ == State::kWaiting; }
+  [[nodiscard]] bool is_following() const { return state_ == State::kFollowing; }
+  /// Whether the follower has to restart at the tier's end, and its metadata has a tier that
+  /// reaches far enough.
+  [[nodiscard]] bool can_restart_from_tier() const {
+    return is_idle() && awaits_tier() && tier_end_min_ <= replica_.tier.state->end;
+  }
+  void on_restarted_from_tier();
   /// Whether the follower needs ticks, to retry its AttachRequest after a backoff or a timeout.
   [[nodiscard]] bool needs_ticks() const {
     return leader_.is_connected && (state_ == State::kWaiting || state_ == State::kAttaching);
@@ -122,6 +129,8 @@ class FollowerRole {
   void begin_truncation(Offset at);
   void begin_restart(Offset at, std::int64_t markers_before = 0);
   void on_diverged(const AttachResponse& response);
+  [[nodiscard]] bool awaits_tier() const;
+  bool try_await_tier(Offset at);
   void on_reset(const AttachResponse& response);
   /// Reports a message of the leader as inconsistent, and attaches again later.
   void reject(const std::string& why);
@@ -143,7 +152,8 @@ class FollowerRole {
   std::optional<Offset> truncate_at_;  // set in kTruncating
   bool is_truncation_blocked_ = false;
   Offset leader_log_start_{0};
-  bool is_slow_ = false;  // whether this node's disk was slow at the last advance()
+  Offset tier_end_min_ = kNoOffset;  // for the restart that the follower waits for
+  bool is_slow_ = false;             // whether this node's disk was slow at the last advance()
   // What the follower has last reported to the leader.
   Offset reported_end_ = kNoOffset;
   Offset reported_log_start_ = kNoOffset;

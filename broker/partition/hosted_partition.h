@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "broker/replication/leader_and_isr.h"
+#include "controller/metadata/tier.h"
 #include "storage/log/log_config.h"
 
 namespace millrace::broker {
@@ -19,6 +20,7 @@ struct HostedPartition {
   /// False while the directory of a newly assigned replica does not exist yet. The shard then does
   /// not create the Partition, but keeps an existing one.
   bool is_made = true;
+  std::optional<controller::TierState> tier{};
 };
 
 /// The partitions that a new metadata image assigns to one shard.

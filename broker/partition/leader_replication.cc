@@ -20,14 +20,29 @@ ByteView contiguous(const BytesChain& chain, std::vector<std::uint8_t>& copy) {
   return copy;
 }
 
+/// compare_logs() assumes that the follower deletes what lies below the leader's log. Here those
+/// records stay visible, so a follower whose last epoch the leader cannot check has to restart.
+Attachment compare_with_tiered_log(const storage::Log& log, const controller::TierState& tier,
+                                   const LogExtent& follower) {
+  std::vector<storage::EpochEntry> entries = log.epochs().entries();
+  if (log.log_start() == tier.end) entries.insert(entries.begin(), {tier.last_epoch, tier.end - 1});
+  if (follower.last_epoch != kNoLeaderEpoch && !entries.empty() &&
+      follower.last_epoch < entries.front().epoch)
+    return {AttachOutcome::kReset, log.log_start()};
+  return compare_logs(storage::LeaderEpochCache::from(std::move(entries)), log.log_start(),
+                      log.log_end(), follower);
+}
+
 }  // namespace
 
 void LeaderReplication::attach(NodeId follower, const AttachRequest& request,
                                AttachResponse& response) {
   const storage::Log& log = *replica_.log;
+  const LogExtent extent{request.log_start, request.log_end, request.last_epoch};
   const Attachment attachment =
-      compare_logs(log.epochs(), first_offset_to_send(), log.log_end(),
-                   {request.log_start, request.log_end, request.last_epoch});
+      replica_.has_remote_records()
+          ? compare_with_tiered_log(log, *replica_.tier.state, extent)
+          : compare_logs(log.epochs(), first_offset_to_send(), log.log_end(), extent);
   response.outcome = attachment.outcome;
   response.offset = attachment.offset;
   response.epoch = attachment.epoch;
@@ -89,7 +104,7 @@ ReplicaData LeaderReplication::empty_data_for(NodeId follower,
           progress.number(),
           progress.next(),
           replica_.high_watermark,
-          replica_.log->log_start(),
+          replica_.log_start(),
           followers_.class_of(follower),
           0,
           {}};
@@ -111,21 +126,20 @@ bool LeaderReplication::send_records(NodeId follower, const storage::ReadResult&
   data.batches = read.bytes;
   data.compaction = log.compactor().state().marks;
   replica_.context.send_to_node(follower, std::move(data));
-  progress.on_sent(read.next, replica_.high_watermark, log.log_start());
+  progress.on_sent(read.next, replica_.high_watermark, replica_.log_start());
   return true;
 }
 
 LeaderReplication::OffsetChange LeaderReplication::take_offset_change() {
   if (!replica_.log || replica_.leadership.replicas.size() < 2) return OffsetChange::kNone;
-  const auto before =
-      std::exchange(last_offsets_, {replica_.log->log_start(), replica_.high_watermark});
+  const auto before = std::exchange(last_offsets_, {replica_.log_start(), replica_.high_watermark});
   if (before.first != last_offsets_.first) return OffsetChange::kLogStartOrFollowers;
   return before == last_offsets_ ? OffsetChange::kNone : OffsetChange::kOnlyHighWatermark;
 }
 
 void LeaderReplication::send_offsets(Recipients recipients) {
   if (!replica_.has_usable_log()) return;
-  const Offset log_start = replica_.log->log_start();
+  const Offset log_start = replica_.log_start();
   for (auto& [follower, progress] : followers_.sessions()) {
     if (recipients == Recipients::kWithConsumers && !progress.has_consumers()) continue;
     if (!progress.needs_offsets(replica_.high_watermark, log_start)) continue;
@@ -138,7 +152,7 @@ std::optional<controller::IsrChange> LeaderReplication::propose_isr(bool has_cor
   if (!replica_.has_usable_log() || replica_.leadership.replicas.size() < 2) return std::nullopt;
   const PartitionContext& context = replica_.context;
   const LeaderLogState ends{replica_.log->written_end(), replica_.high_watermark,
-                            replica_.epoch_start, replica_.log->log_start(), has_corruption};
+                            replica_.epoch_start, replica_.log_start(), has_corruption};
   // The controller is about to elect one of the followers that this leader cannot reach. Without
   // them in the ISR, the partition would accept no writes until the cut ends.
   constexpr Duration kReplacementTime = std::chrono::seconds(10);

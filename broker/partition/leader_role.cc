@@ -10,7 +10,7 @@
 namespace millrace::broker {
 
 void reject_append(const LocalReplica& replica, const AppendRequest& request, Error error) {
-  const Offset log_start = replica.log ? replica.log->log_start() : kNoOffset;
+  const Offset log_start = replica.log ? replica.log_start() : kNoOffset;
   replica.context.output.send(request.reply_to.shard,
                               AppendResponse{request.reply_to.token, request.slot, std::move(error),
                                              kNoOffset, kNoTimestamp, log_start});
@@ -75,6 +75,11 @@ Status LeaderRole::check_accepts(LeaderEpoch epoch, std::int16_t acks) const {
 
 Status LeaderRole::check_append(const AppendRequest& request) const {
   RETURN_IF_ERROR(check_accepts(request.leader_epoch, request.acks));
+  if (replica_.tier.has_decided_transaction_of(*replica_.log) &&
+      owner_of_token(request.reply_to.token) != TokenOwner::kTier) {
+    return fail(ErrorCode::kNotLeaderOrFollower,
+                "the leader is restoring transaction markers from the bucket; nothing was stored");
+  }
   return request.marker ? check_marker(replica_.log->producers(), *request.marker)
                         : check_client_batch(replica_, request.batch.header);
 }
@@ -145,7 +150,7 @@ bool LeaderRole::reject_for_conditions(const AppendRequest& request) {
   AppendResponse response{.token = request.reply_to.token,
                           .slot = request.slot,
                           .error = std::move(failure->error),
-                          .log_start = log.log_start(),
+                          .log_start = replica_.log_start(),
                           .condition_result = failure->result};
   if (failure->record_index) response.invalid_records = {*failure->record_index};
   context_.output.send(request.reply_to.shard, std::move(response));
@@ -185,7 +190,7 @@ void LeaderRole::store(AppendRequest request) {
     request_verifications();
   }
   AppendResponse response{request.reply_to.token, request.slot,        {},
-                          stored->first_offset,   stored->append_time, log.log_start()};
+                          stored->first_offset,   stored->append_time, replica_.log_start()};
   if (has_conditions && !stored->duplicate) response.condition_result = ConditionResult::kMet;
   const Offset end = stored->last_offset + 1;
   if (!stored->duplicate) {
@@ -293,10 +298,40 @@ void LeaderRole::delete_records(const AdvanceLogStartRequest& request) {
     response.error = allowed.error();
     return context_.output.send(request.reply_to.shard, std::move(response));
   }
-  replica_.log->delete_records(upto);
+  request_log_start(upto);
   deletions_.add({request.reply_to.shard, std::move(response), upto, request.deadline});
   replication_.send_offsets();
   complete_deletions();
+}
+
+void LeaderRole::apply_retention() {
+  storage::Log& log = *replica_.log;
+  const TimestampMs now = context_.now.wall;
+  if (!replica_.tier.owns_log_start(log)) {
+    log.apply_retention(now, replica_.high_watermark, retention_groups_end());
+  } else if (log.config().delete_by_retention && !replica_.must_restart_to_lead()) {
+    request_log_start(storage::retention_start(replica_.tier.summaries_with(log), log.config(), now,
+                                               replica_.high_watermark, retention_groups_end()));
+  }
+}
+
+void LeaderRole::request_log_start(Offset offset) {
+  if (offset <= requested_log_start_) return;
+  requested_log_start_ = offset;
+  if (replica_.tier.owns_log_start(*replica_.log)) context_.awaiting_tier.push_back(replica_.id);
+  follow_log_start();
+}
+
+/// The log of a tiered partition deletes nothing before the controller has committed the new start.
+void LeaderRole::follow_log_start() {
+  storage::Log& log = *replica_.log;
+  const Offset start =
+      std::min(replica_.tier.owns_log_start(log) ? replica_.log_start() : requested_log_start_,
+               replica_.high_watermark);
+  if (start <= log.log_start()) return;
+  const Offset stable_before = replica_.last_stable_offset();
+  log.delete_records(start);
+  if (replica_.last_stable_offset() > stable_before) replica_.changes.has_ended_transaction = true;
 }
 
 /// Responds to the DeleteRecords requests whose new log start offset is durable on every replica
@@ -304,7 +339,7 @@ void LeaderRole::delete_records(const AdvanceLogStartRequest& request) {
 /// the deleted records back.
 void LeaderRole::complete_deletions() {
   if (deletions_.empty()) return;
-  const Offset own = replica_.log->durable_log_start();
+  const Offset own = std::min(replica_.log->durable_log_start(), replica_.log_start());
   Offset everywhere = replication_.followers().lowest_log_start(context_.brokers, own);
   if (planted(Bug::kDeletionNotAwaited)) everywhere = own;
   deletions_.complete(everywhere, context_.output);
@@ -335,7 +370,8 @@ void LeaderRole::advance() {
   replica_.changes.committed_bytes += uncommitted_.remove_below(committed);
   if (planted(Bug::kAnsweredAtOnce)) committed = acked_end;
   // Appends with acks 0 and 1 may be complete although the high watermark has not moved.
-  appends_.complete({log.written_end(), acked_end, committed}, log.log_start(), responder());
+  appends_.complete({log.written_end(), acked_end, committed}, replica_.log_start(), responder());
+  follow_log_start();
   complete_deletions();
   log.note_high_watermark(replica_.high_watermark);
 }

@@ -46,6 +46,10 @@ class LeaderRole {
   /// log start offset durable.
   void delete_records(const AdvanceLogStartRequest& request);
 
+  void apply_retention();
+  /// The log start offset that the TierHost has to commit, if it is above the current one.
+  [[nodiscard]] Offset requested_log_start() const { return requested_log_start_; }
+  void request_log_start(Offset offset);
   /// Advances the high watermark, and responds to the requests whose wait is over. To be called
   /// whenever the log or a follower has made progress. Requires: the log is usable.
   void advance();
@@ -85,6 +89,7 @@ class LeaderRole {
   void fail_unverified(const Error& error);
   [[nodiscard]] Status check_deletion(const AdvanceLogStartRequest& request, Offset upto) const;
   void complete_deletions();
+  void follow_log_start();
   [[nodiscard]] ProduceWaiters::Answer responder() const;
 
   LocalReplica& replica_;
@@ -96,6 +101,7 @@ class LeaderRole {
   std::optional<MonotonicTime> lacks_lease_since_;
   ProduceWaiters appends_;
   DeletionWaiters deletions_;
+  Offset requested_log_start_{0};
   TransactionVerification verification_;
   GroupOffsetTracker group_offsets_;
   BatchSizes uncommitted_;  // the batches at or above the high watermark

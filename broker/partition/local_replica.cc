@@ -46,6 +46,21 @@ Offset LocalReplica::acked_end() const {
   return log->corruption() ? std::min(end, log->corruption()->first_offset) : end;
 }
 
+Offset LocalReplica::log_start() const {
+  return tier.state && !planted(Bug::kLocalStartShown) ? tier.state->start : log->log_start();
+}
+
+LeaderEpoch LocalReplica::epoch_at(Offset offset) const {
+  if (offset >= log->log_start()) return log->epochs().epoch_at(offset);
+  const bool is_known = !tier.summaries.empty() && offset < tier.summaries.back().end_offset;
+  return is_known ? tier.epochs.epoch_at(offset) : kNoLeaderEpoch;
+}
+
+storage::LeaderEpochCache::EpochEnd LocalReplica::end_of_epoch(LeaderEpoch epoch) const {
+  const bool is_remote = has_remote_records() && epoch < tier.epochs.latest();
+  return (is_remote ? tier.epochs : log->epochs()).end_of(epoch, log->log_end());
+}
+
 Offset LocalReplica::last_stable_offset() const {
   if (planted(Bug::kOpenRead)) return high_watermark;
   return log ? log->last_stable_offset(high_watermark) : high_watermark;
@@ -79,6 +94,13 @@ Status LocalReplica::check_leader(LeaderEpoch epoch) const {
     return fail(
         ErrorCode::kNotLeaderOrFollower,
         fmt::format("node {} leads {}-{}", leadership.leader.value(), topic, id.partition.value()));
+  }
+  if (must_restart_to_lead()) {
+    return fail(
+        ErrorCode::kNotLeaderOrFollower,
+        fmt::format(
+            "the leader of {}-{} lacks uploaded records, and is restarting its log from the bucket",
+            topic, id.partition.value()));
   }
   return check_log();
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "broker/partition/partition_context.h"
+#include "broker/partition/replica_tier.h"
 #include "storage/log/log.h"
 
 namespace millrace::broker {
@@ -74,6 +75,7 @@ struct LocalReplica {
   PartitionChanges changes{};
   bool has_followed = false;  // another node has led the partition since this replica was opened
   MonotonicTime has_consumers_until{};  // see ReplicaAck::has_consumers
+  ReplicaTier tier{};
 
   [[nodiscard]] bool is_leader() const { return leadership.leader == context.node; }
   [[nodiscard]] bool is_in_isr() const { return contains(leadership.isr, context.node); }
@@ -92,6 +94,20 @@ struct LocalReplica {
   /// records, or of the written records if the topic has millrace.durability=memory. Requires:
   /// `log` is not null.
   [[nodiscard]] Offset acked_end() const;
+  /// The log start offset that clients see. The log itself starts higher if only the bucket has the
+  /// oldest records. These five require that `log` is not null.
+  [[nodiscard]] Offset log_start() const;
+  [[nodiscard]] Offset lowest_fetch_offset() const {
+    return tier.state ? tier.state->lowest_fetch_offset : log->lowest_fetch_offset();
+  }
+  [[nodiscard]] bool has_remote_records() const { return log_start() < log->log_start(); }
+  /// Like the functions of LeaderEpochCache, for both tiers.
+  [[nodiscard]] LeaderEpoch epoch_at(Offset offset) const;
+  [[nodiscard]] storage::LeaderEpochCache::EpochEnd end_of_epoch(LeaderEpoch epoch) const;
+  /// Whether the replica has to restart at the tier's end before it may lead.
+  [[nodiscard]] bool must_restart_to_lead() const {
+    return tier.state && !is_offline() && (tier.contradicts(*log) || tier.has_producers_for(*log));
+  }
   /// Returns the last stable offset: every transaction below it is committed or aborted.
   [[nodiscard]] Offset last_stable_offset() const;
   /// Returns the first offset at or after `offset` that does not hold a committed transaction

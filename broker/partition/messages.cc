@@ -15,6 +15,10 @@ ColdDone run_cold(storage::FileSystem& files, const ColdJob& job, storage::ReadM
   if (const auto* scan = std::get_if<KeyScan>(&job.work)) {
     return ColdDone{job.id, scan_keys(files, *scan, memory)};
   }
+  if (const auto* task = std::get_if<TierTask>(&job.work)) {
+    task->run(files);
+    return ColdDone{job.id, std::monostate()};
+  }
   const auto& find = std::get<FindByTime>(job.work);
   for (const storage::ReadPlan& plan : find.plans) {
     auto found = storage::find_by_time(files, plan, find.timestamp);

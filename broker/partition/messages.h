@@ -107,6 +107,9 @@ struct PartitionFetchResult {
   /// then a single empty batch, which advances the consumer's position past them.
   bool has_only_empty_batch = false;
   Offset lowest_fetch_offset = kNoOffset;  // see Log::lowest_fetch_offset()
+  /// Set, with the error kWouldBlock, while the records are on their way from the bucket: see
+  /// WatchRequest.
+  std::optional<std::uint64_t> remote_loads{};
 };
 struct ShardFetchResponse {
   std::uint64_t token = 0;
@@ -122,6 +125,9 @@ struct WatchRequest {
   ReplyAddress reply_to;
   std::vector<std::pair<TopicPartitionId, Offset>> parts;
   std::uint64_t bytes = 1;
+  /// The end of a read from the bucket fires a watch too. This is the shard's count of them when
+  /// the fetch began to wait for one.
+  std::optional<std::uint64_t> remote_loads{};
 };
 struct WatchCancel {
   ReplyAddress reply_to;
@@ -132,9 +138,11 @@ struct WatchFired {
 
 /// Kafka's timestamp that asks ListOffsets for the end of the log.
 inline constexpr std::int64_t kLatestOffsetTimestamp = -1;
+inline constexpr std::int64_t kMaxTimestampLookup = -3;
 
 /// The part of a ListOffsets request for one partition. `timestamp` has Kafka's meaning: -1 latest,
-/// -2 earliest, -3 largest timestamp, -4 earliest local; any other value is a time to search for.
+/// -2 earliest, -3 largest timestamp, -4 earliest local, -5 last uploaded, -6 next to upload; any
+/// other value is a time to search for.
 struct OffsetLookupRequest {
   ReplyAddress reply_to;
   std::uint32_t slot = 0;
@@ -147,6 +155,7 @@ struct OffsetLookupRequest {
   /// If true, a replica that has lost committed records to corruption returns kStorageError instead
   /// of its end offset.
   bool needs_whole_log = false;
+  Offset searched_end{0};  // the bucket has no such timestamp below this offset
 };
 struct OffsetLookupResponse {
   std::uint64_t token = 0;
@@ -217,7 +226,8 @@ struct ReplicaInfoResponse {
 struct ColdDone {
   std::uint64_t job_id = 0;
   std::variant<Result<storage::ReadResult>, Result<storage::FoundRecord>,
-               Result<storage::TruncationPoint>, Result<storage::ScrubStep>, Result<ScannedKeys>>
+               Result<storage::TruncationPoint>, Result<storage::ScrubStep>, Result<ScannedKeys>,
+               std::monostate>
       result;
 };
 

@@ -6,6 +6,7 @@
 
 #include "broker/limits.h"
 #include "broker/planted.h"
+#include "storage/tier/tier_retention.h"
 
 namespace millrace::broker {
 
@@ -257,7 +258,7 @@ void Partition::handle(NodeId from, const AttachRequest& request) {
       replica_.id, request.leader_epoch, request.session, AttachOutcome::kNotHere, {}, {}};
   if (request.leader_epoch < replica_.leadership.leader_epoch) {
     response.outcome = AttachOutcome::kFenced;
-  } else if (leader() != nullptr && !replica_.is_offline()) {
+  } else if (leader() != nullptr && !replica_.is_offline() && !replica_.must_restart_to_lead()) {
     leader()->replication().attach(from, request, response);
   }
   context_.send_to_node(from, response);
@@ -336,7 +337,7 @@ EpochEndResponse Partition::end_of_epoch(const EpochEndRequest& request) const {
   } else if (request.epoch == current) {
     response.end = {current, replica_.log->log_end()};  // also before the epoch's first record
   } else {
-    response.end = replica_.log->epochs().end_of(request.epoch, replica_.log->log_end());
+    response.end = replica_.end_of_epoch(request.epoch);
   }
   return response;
 }
@@ -372,10 +373,44 @@ void Partition::apply_retention() {
   if (!replica_.has_usable_log()) return;
   const TimestampMs now = context_.now.wall;
   // A follower's log starts where its leader's does.
-  if (const LeaderRole* const role = leader())
-    replica_.log->apply_retention(now, replica_.high_watermark, role->retention_groups_end());
+  if (LeaderRole* const role = leader()) role->apply_retention();
   replica_.log->roll_if_old(now);
   replica_.log->expire_producers(now);
+}
+
+// --- Tiered storage ---
+
+/// Until a follower has attached, its records may differ from the uploaded ones.
+void Partition::apply_local_retention() {
+  if (!replica_.has_usable_log() || !replica_.tier.state) return;
+  if (leader() != nullptr ? replica_.must_restart_to_lead() : !follower()->is_following()) return;
+  Offset end = std::min(replica_.high_watermark, replica_.log->durable_end());
+  if (!planted(Bug::kTrimmedBeforeCommit)) end = std::min(end, replica_.tier.state->end);
+  storage::apply_local_retention(*replica_.log, end, context_.now.wall);
+}
+
+bool Partition::awaits_restart_from_tier() const {
+  if (!replica_.has_usable_log() || !replica_.tier.state || hand_over_) return false;
+  if (replica_.log->truncating() || replica_.log->segments().has_unwritten()) return false;
+  return leader() != nullptr ? replica_.must_restart_to_lead()
+                             : std::get<FollowerRole>(role_).can_restart_from_tier();
+}
+
+void Partition::restart_from_tier(Offset end, const storage::ProducerSnapshot& producers) {
+  if (leader() != nullptr && replica_.tier.contradicts(*replica_.log)) {
+    context_.output.reports.emplace_back(
+        PartitionWarning{replica_.topic, replica_.id.partition,
+                         "a leader lacks uploaded records, and has replaced its log with them",
+                         fmt::format("its log ended at offset {}, and the uploads end at {}",
+                                     replica_.log->log_end().value(), end.value())});
+  }
+  replica_.high_watermark = end;
+  replica_.log->restart_with(replica_.high_watermark, producers, context_.now.wall);
+  if (FollowerRole* const role = follower()) return role->on_restarted_from_tier();
+  leader()->fail_waiting(
+      {ErrorCode::kNotLeaderOrFollower, "the log has restarted from the bucket"});
+  role_.emplace<LeaderRole>(replica_).start_epoch();
+  replica_.changes.has_new_leader_epoch = true;
 }
 
 // --- Metrics ---

@@ -11,6 +11,7 @@
 #include "broker/partition/leader_role.h"
 #include "broker/partition/replica_metrics.h"
 #include "broker/partition/replica_repair.h"
+#include "storage/producer_state.h"
 
 namespace millrace::broker {
 
@@ -76,6 +77,12 @@ class Partition {
   [[nodiscard]] ShardAccount& account() { return account_; }
   /// Deletes old segments and forgets idle producers.
   void apply_retention();
+  /// Deletes the uploaded segments that exceed the local limits.
+  void apply_local_retention();
+  /// Whether the replica waits for restart_from_tier(), and its log is ready for that.
+  [[nodiscard]] bool awaits_restart_from_tier() const;
+  /// Makes the log empty at the end of a manifest, with its producers.
+  void restart_from_tier(Offset end, const storage::ProducerSnapshot& producers);
   /// To be called before the partition is destroyed. Fails the waiting requests with `error`, and,
   /// on a follower, returns the flow-control credit to the leader.
   void shut_down(const Error& error);

@@ -15,6 +15,8 @@
 
 namespace millrace::broker {
 
+class TierReader;
+
 /// Whether the error means that stored records are corrupt or unreadable, so that a retry is
 /// useless.
 inline bool is_read_failure(const Error& error) {
@@ -58,6 +60,10 @@ struct PartitionContext {
   std::vector<ReadFailure> read_failures{};
   std::vector<CorruptReplica> corrupt_replicas{};
   std::vector<PendingTruncation> truncations{};
+  // The TierHost sets the reader, and takes the two lists after each event.
+  TierReader* tier_reader = nullptr;
+  std::vector<TopicPartitionId> awaiting_tier{};  // for a new log start offset or a restart
+  std::vector<OffsetLookupRequest> remote_lookups{};
 
   [[nodiscard]] BrokerEpoch own_broker_epoch() const {
     const auto self = brokers.find(node);

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "broker/remote/tier_reader.h"
+
 namespace millrace::broker {
 
 Partition* PartitionHost::find(const TopicPartitionId& id) {
@@ -19,10 +21,10 @@ namespace {
 
 /// The deletion of an open transaction's records advances the last stable offset without a new high
 /// watermark. Readers with read_committed that wait for that transaction have to wake up.
-template <class Deletion>
-void delete_and_note_stable_offset(LocalReplica& replica, Deletion deletion) {
+void apply_retention_to(Partition& partition) {
+  LocalReplica& replica = partition.replica();
   const Offset before = replica.last_stable_offset();
-  deletion();
+  partition.apply_retention();
   if (replica.last_stable_offset() > before) replica.changes.has_ended_transaction = true;
 }
 
@@ -151,6 +153,7 @@ void PartitionHost::on_metadata(const HostedPartitions& changed, std::vector<Ope
     if (!partition) {
       partition = std::make_unique<Partition>(hosted.id, hosted.topic, nullptr, context_);
     }
+    partition->replica().tier.state = hosted.tier;
     partition->on_metadata(hosted.role, hosted.config);
     publish_changes(*partition);
   }
@@ -274,7 +277,8 @@ void PartitionHost::handle(ShardFetchCancel request) {
 
 void PartitionHost::handle(WatchRequest request) {
   std::vector<TopicPartitionId> parts;
-  bool has_changed = false;
+  bool has_changed =
+      request.remote_loads && request.remote_loads != context_.tier_reader->wake_count();
   for (const auto& [id, high_watermark] : request.parts) {
     const Partition* const partition = find(id);
     // A high watermark that the fetch did not know yet is about to advance, which fires the watch.
@@ -324,7 +328,7 @@ void PartitionHost::handle(AdvanceLogStartRequest request) {
     return;
   }
   if (LeaderRole* const leader = partition->leader()) {
-    delete_and_note_stable_offset(partition->replica(), [&] { leader->delete_records(request); });
+    leader->delete_records(request);
   } else {
     const Error error = partition->replica().check_leader(kNoLeaderEpoch).error();
     context_.output.send(
@@ -440,7 +444,7 @@ void PartitionHost::apply_retention() {
   next_retention_ = context_.now.mono + retention_interval_;
   for (auto& [id, partition] : partitions_) {
     LocalReplica& replica = partition->replica();
-    delete_and_note_stable_offset(replica, [&each = *partition] { each.apply_retention(); });
+    apply_retention_to(*partition);
     producers_.count(*partition);
     if (replica.log && replica.log->has_ops()) publish_changes(*partition);
   }

@@ -99,6 +99,12 @@ class PartitionHost {
   [[nodiscard]] const std::map<TopicPartitionId, std::unique_ptr<Partition>>& partitions() const {
     return partitions_;
   }
+  // For the TierHost, which changes partitions itself.
+  [[nodiscard]] PartitionContext& context() { return context_; }
+  Partition* find(const TopicPartitionId& id);
+  void publish_changes(Partition& partition);
+  void wake_fetches(const TopicPartitionId& id) { wake(watches_.on_change(id)); }
+
   /// See Shard::awaits_followers.
   [[nodiscard]] bool awaits_followers() const;
   /// Returns the number of appends that wait for their acks.
@@ -130,9 +136,7 @@ class PartitionHost {
   void handle(ColdDone done);
   void handle(CompactionDone done);
 
-  Partition* find(const TopicPartitionId& id);
   [[nodiscard]] FetchJob::Find finder();
-  void publish_changes(Partition& partition);
   void mark_active(Partition& partition);
   void on_second();
   void apply_retention();

@@ -2,18 +2,53 @@
 
 #include <algorithm>
 
+#include "storage/tier/tier_retention.h"
+
 namespace millrace::broker {
 
 namespace {
 
-RetentionStats retention_stats(const storage::Log& log, double bytes_per_second) {
-  const storage::LogConfig& config = log.config();
-  return {
-      .oldest = storage::forecast_record(log.segments(), config, log.log_start(), {}).written_by,
-      .limit_ms = config.delete_by_retention ? config.retention_ms : -1,
-      .limit_bytes = config.delete_by_retention ? config.retention_bytes : -1,
-      .bytes_per_second = bytes_per_second,
-      .steady_bytes = storage::steady_log_bytes(config, bytes_per_second)};
+storage::RecordForecast forecast_in_either_tier(const LocalReplica& replica, Offset offset,
+                                                const storage::ForecastConditions& conditions) {
+  const storage::Log& log = *replica.log;
+  if (offset >= log.log_start())
+    return storage::forecast_record(log.segments(), log.config(), offset, conditions);
+  return storage::forecast_summarized_record(replica.tier.summaries_with(log), log.config(), offset,
+                                             conditions);
+}
+
+/// Local retention limits the log only while the uploads keep up.
+double steady_local_bytes(const LocalReplica& replica, double bytes_per_second) {
+  const storage::Log& log = *replica.log;
+  const double total = storage::steady_log_bytes(log.config(), bytes_per_second);
+  if (!replica.tier.state ||
+      log.segments().number_of(replica.tier.state->end) + 2 < log.segments().size())
+    return total;
+  const storage::LogConfig local{.segment_bytes = log.config().segment_bytes,
+                                 .segment_ms = log.config().segment_ms,
+                                 .retention_ms = log.config().tier.local_retention_ms,
+                                 .retention_bytes = log.config().tier.local_retention_bytes};
+  return std::min(total, storage::steady_log_bytes(local, bytes_per_second));
+}
+
+TierStats tier_stats(const LocalReplica& replica) {
+  const ReplicaTier& tier = replica.tier;
+  TierStats stats{replica.log->log_start(), tier.state->end};
+  for (const storage::SegmentSummary& each : tier.summaries) stats.uploaded_bytes += each.bytes;
+  if (!tier.pending_since) return stats;
+  stats.pending_bytes =
+      storage::estimated_bytes(*replica.log, tier.state->end, replica.last_stable_offset());
+  stats.pending_time = replica.context.now.mono - *tier.pending_since;
+  return stats;
+}
+
+RetentionStats retention_stats(const LocalReplica& replica, double bytes_per_second) {
+  const storage::LogConfig& config = replica.log->config();
+  return {.oldest = forecast_in_either_tier(replica, replica.log_start(), {}).written_by,
+          .limit_ms = config.delete_by_retention ? config.retention_ms : -1,
+          .limit_bytes = config.delete_by_retention ? config.retention_bytes : -1,
+          .bytes_per_second = bytes_per_second,
+          .steady_bytes = steady_local_bytes(replica, bytes_per_second)};
 }
 
 }  // namespace
@@ -40,19 +75,17 @@ double ReplicaMetrics::write_rate() const {
 }
 
 LagResponse ReplicaMetrics::lag(const LagRequest& request, Offset retention_groups_end) const {
-  const storage::Log& log = *replica_.log;
   const storage::ForecastConditions conditions{replica_.context.now.wall, write_rate(),
                                                retention_groups_end};
-  LagResponse response{replica_.id,     replica_.leadership.leader_epoch, request.session,
-                       log.log_start(), replica_.high_watermark,          {}};
+  LagResponse response{replica_.id,          replica_.leadership.leader_epoch, request.session,
+                       replica_.log_start(), replica_.high_watermark,          {}};
   response.unread.reserve(request.committed.size());
   for (const Offset committed : request.committed) {
     const Offset next_record = replica_.skip_markers(committed);
     const Offset first = replica_.skip_markers(std::max(next_record, response.log_start));
-    const auto forecast =
-        first < replica_.high_watermark
-            ? storage::forecast_record(log.segments(), log.config(), first, conditions)
-            : storage::RecordForecast();
+    const auto forecast = first < replica_.high_watermark
+                              ? forecast_in_either_tier(replica_, first, conditions)
+                              : storage::RecordForecast();
     response.unread.push_back({committed, forecast, next_record - committed});
   }
   return response;
@@ -64,12 +97,13 @@ PartitionStats ReplicaMetrics::stats() const {
   stats.id = replica_.id;
   stats.high_watermark = replica_.high_watermark;
   if (replica_.log) {
-    stats.log_start = replica_.log->log_start();
+    stats.log_start = replica_.log_start();
+    if (replica_.tier.state) stats.tier = tier_stats(replica_);
     stats.log_end = replica_.log->log_end();
     stats.bytes = replica_.log->segments().bytes();
     stats.segments = replica_.log->segments().size();
     stats.markers_at_end = replica_.markers_before(replica_.high_watermark);
-    stats.retention = retention_stats(*replica_.log, write_rate());
+    stats.retention = retention_stats(replica_, write_rate());
   }
   stats.is_leader = replica_.is_leader();
   stats.leader_epoch = replica_.leadership.leader_epoch;

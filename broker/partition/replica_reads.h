@@ -14,6 +14,7 @@ namespace millrace::broker {
 struct PlannedRead {
   PartitionFetchResult part;
   std::optional<storage::ReadPlan> plan;
+  bool is_remote = false;  // the plan has no files, and is for the TierReader
 };
 PlannedRead plan_fetch(LocalReplica& replica, const PartitionFetch& part,
                        const ShardFetchRequest& request, std::size_t max_bytes);
@@ -27,6 +28,10 @@ PlannedRead plan_fetch(LocalReplica& replica, const PartitionFetch& part,
 /// Returns the ListOffsets response, or a FindByTime job if the offset has to be searched on disk.
 std::variant<OffsetLookupResponse, FindByTime> look_up_offset(LocalReplica& replica,
                                                               const OffsetLookupRequest& request);
+
+/// Whether the bucket has to be searched before look_up_offset() is called.
+[[nodiscard]] bool needs_remote_lookup(const LocalReplica& replica,
+                                       const OffsetLookupRequest& request);
 
 /// Returns the response to DescribeProducers. Followers respond too, because every replica has the
 /// producer state.

@@ -85,6 +85,8 @@ void ShardReads::look_up(const OffsetLookupRequest& request) {
         OffsetLookupResponse{request.reply_to.token, request.slot, not_hosted_error(), {}});
     return;
   }
+  if (needs_remote_lookup(partition->replica(), request))
+    return context_.remote_lookups.push_back(request);
   auto found = look_up_offset(partition->replica(), request);
   if (auto* response = std::get_if<OffsetLookupResponse>(&found)) {
     context_.output.send(request.reply_to.shard, std::move(*response));

@@ -124,6 +124,10 @@ void ShareReader::on_read(Job& job, Offset from, const PartitionFetchResult& fet
 }
 
 void ShareReader::on_read_error(Job& job, Offset from, const PartitionFetchResult& fetched) {
+  if (fetched.remote_loads) {
+    is_paused_ = true;
+    return;
+  }
   if (to_kafka(fetched.error->code) != KafkaError::kOffsetOutOfRange) {
     if (job.result.ranges.empty()) job.result.outcome = outcome_of_read(*fetched.error);
     job.is_done = true;

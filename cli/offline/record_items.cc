@@ -140,6 +140,22 @@ Json json_of(const HistoryRecord& record) {
   return {{"type", "history"}, {"id", record.id.to_string()}};
 }
 
+Json json_of(const TierStoreRecord& record) {
+  return {{"type", "tier_store"}, {"id", record.id.to_string()}};
+}
+
+Json json_of(const TierRecord& record) {
+  Json json{{"type", record.state ? "tier" : "remove_tier"},
+            {"topic_id", record.id.topic_id.to_string()},
+            {"partition", record.id.partition.value()}};
+  if (!record.state) return json;
+  json["start"] = record.state->start.value();
+  json["end"] = record.state->end.value();
+  json["last_epoch"] = record.state->last_epoch.value();
+  json["manifest"] = record.state->manifest;
+  return json;
+}
+
 Json json_of(const QuotaRecord& record) {
   Json json{{"type", record.value ? "quota" : "remove_quota"},
             {"entity", describe(record.id.entity)},

@@ -143,6 +143,8 @@ class ImageBuilder {
     auto new_ids = std::make_shared<MetadataImage::ById>(*ids);
     new_ids->erase(record.id);
     ids = std::move(new_ids);
+    for (std::int32_t index = 0; std::cmp_less(index, topic->partitions.size()); ++index)
+      remove_tier({record.id, PartitionIndex(index)});
     replace(hash_of(*topic), 0);
     --image_->topic_count_;
     image_->partition_count_ -= topic->partitions.size();
@@ -313,6 +315,36 @@ class ImageBuilder {
             hash_of(record.id, record.state));
     topic->mirrored = record.state;
     return {};
+  }
+
+  Status apply_one(const TierStoreRecord& record) {
+    if (!image_->tier_store_.is_zero() || record.id.is_zero())
+      return misfit("a second or empty store id");
+    replace(0, hash_of(record));
+    image_->tier_store_ = record.id;
+    return {};
+  }
+
+  Status apply_one(const TierRecord& record) {
+    // Not find(), after which the topic would count as changed.
+    const auto changed = changed_.find(record.id.topic_id);
+    const Topic* const topic =
+        changed != changed_.end() ? &changed->second : image_->topic(record.id.topic_id);
+    if (topic == nullptr ||
+        static_cast<std::size_t>(record.id.partition.value()) >= topic->partitions.size())
+      return misfit("the tier of an unknown partition");
+    remove_tier(record.id);
+    if (!record.state) return {};
+    replace(0, hash_of(record.id, *record.state));
+    own(image_->tiers_).insert({record.id, *record.state});
+    return {};
+  }
+
+  void remove_tier(const TopicPartitionId& id) {
+    const TierState* const state = image_->tier(id);
+    if (state == nullptr) return;
+    replace(hash_of(id, *state), 0);
+    own(image_->tiers_).erase(id);
   }
 
   /// The list, to change: a copy for this image the first time.

@@ -10,6 +10,7 @@
 #include "controller/metadata/entries/mirrors.h"
 #include "controller/metadata/entries/parts.h"
 #include "controller/metadata/entries/quotas.h"
+#include "controller/metadata/entries/tiers.h"
 #include "controller/metadata/reassignment.h"
 #include "controller/metadata/version_feature.h"
 #include "proto/metadata.pb.h"
@@ -140,6 +141,14 @@ void fill(const QuotaRecord& from, pb::Record& to) {
   entries::fill_quota(from, *to.mutable_quota());
 }
 
+void fill(const TierStoreRecord& from, pb::Record& to) {
+  to.mutable_tier_store()->set_id(bytes_of(from.id));
+}
+
+void fill(const TierRecord& from, pb::Record& to) {
+  entries::fill_tier(from, *to.mutable_tier());
+}
+
 void fill(const CommandRecord& from, pb::Record& to) {
   to.mutable_command()->set_id(bytes_of(from.id));
   to.mutable_command()->set_result(from.result);
@@ -167,6 +176,8 @@ std::uint32_t version_of(const MetadataRecord& record) {
   if (std::holds_alternative<MirrorRecord>(record) ||
       std::holds_alternative<MirroredTopicRecord>(record))
     return kMirrorsVersion;
+  if (std::holds_alternative<TierStoreRecord>(record) || std::holds_alternative<TierRecord>(record))
+    return kTierVersion;
   if (std::holds_alternative<QuotaRecord>(record)) return kQuotasVersion;
   if (std::holds_alternative<CommandRecord>(record) ||
       std::holds_alternative<HistoryRecord>(record))
@@ -500,6 +511,10 @@ Result<MetadataRecord> read_kind(const pb::Record& from) {
       return read_known(from.command());
     case pb::Record::kHistory:
       return read_known(from.history());
+    case pb::Record::kTierStore:
+      return entries::read_tier_store(from.tier_store());
+    case pb::Record::kTier:
+      return entries::read_tier(from.tier());
     case pb::Record::KIND_NOT_SET:
       break;
   }

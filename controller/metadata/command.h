@@ -260,7 +260,7 @@ struct Command {
                RegisterBroker, UnfenceBroker, AllocateProducerIds, BrokerHeartbeat,
                ReportBrokerDeath, UnregisterBroker, UpdateFeatures, AlterPartitions, MovePartitions,
                ElectLeaders, ReportUnreadable, CreateAcls, DeleteAcls, AlterScramCredentials,
-               AlterMirror, SyncMirror, ReportMirroredPartitions, AlterQuotas>
+               AlterMirror, SyncMirror, ReportMirroredPartitions, AlterQuotas, CommitTiers>
       body;
   std::optional<CommandId> id{};
   friend bool operator==(const Command&, const Command&) = default;

@@ -104,6 +104,7 @@ std::uint32_t version_of(const Request& request) {
       std::holds_alternative<SyncMirror>(command->body) ||
       std::holds_alternative<ReportMirroredPartitions>(command->body))
     return kMirrorsVersion;
+  if (std::holds_alternative<CommitTiers>(command->body)) return kTierVersion;
   if (std::holds_alternative<AlterQuotas>(command->body)) return kQuotasVersion;
   const auto* const move = std::get_if<MovePartitions>(&command->body);
   if (move != nullptr && move->throttle) return kReassignmentThrottleVersion;
@@ -171,6 +172,8 @@ Result<Request> read_request_body(const pb::Request& message) {
       return request_of<Command>(commands::read_sync_mirror(message));
     case pb::Request::kReportMirroredPartitions:
       return request_of<Command>(commands::read_report_mirrored_partitions(message));
+    case pb::Request::kCommitTiers:
+      return request_of<Command>(commands::read_commit_tiers(message));
     case pb::Request::kDescribeQuorum:
       return request_of<QuorumCommand>(commands::read_describe_quorum(message));
     case pb::Request::kAddVoter:

@@ -101,6 +101,11 @@ const Partition* MetadataImage::partition(const TopicPartitionId& id) const {
   return position < found->partitions.size() ? &found->partitions[position] : nullptr;
 }
 
+const TierState* MetadataImage::tier(const TopicPartitionId& id) const {
+  const auto found = tiers_->find(id);
+  return found == tiers_->end() ? nullptr : &found->second;
+}
+
 const Mirror* MetadataImage::mirror(const std::string& name) const {
   const auto found = mirrors_->find(name);
   return found == mirrors_->end() ? nullptr : &found->second;

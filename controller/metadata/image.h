@@ -117,6 +117,12 @@ class MetadataImage {
   /// The topics that the mirror has created, sorted by name.
   [[nodiscard]] std::vector<const Topic*> topics_of_mirror(const std::string& name) const;
 
+  /// Zero until a node has written to the bucket.
+  [[nodiscard]] const Uuid& tier_store() const { return tier_store_; }
+  [[nodiscard]] const TierStates& tiers() const { return *tiers_; }
+  /// Returns null if the partition has no tier.
+  [[nodiscard]] const TierState* tier(const TopicPartitionId& id) const;
+
   /// nullptr when there is none.
   [[nodiscard]] const Topic* topic(std::string_view name) const;
   [[nodiscard]] const Topic* topic(TopicId id) const;
@@ -163,6 +169,8 @@ class MetadataImage {
   bool had_scram_credentials_ = false;
   std::shared_ptr<const Quotas> quotas_ = std::make_shared<const Quotas>();
   std::shared_ptr<const Mirrors> mirrors_ = std::make_shared<const Mirrors>();
+  Uuid tier_store_;
+  std::shared_ptr<const TierStates> tiers_ = std::make_shared<const TierStates>();
   std::uint64_t items_hash_ = 0;                                 // of all items, without the end
   std::array<std::shared_ptr<const ByName>, kBuckets> by_name_;  // by metric name; null: empty
   std::array<std::shared_ptr<const ById>, kBuckets> by_id_;

@@ -26,6 +26,8 @@ enum class Kind : std::uint8_t {
   kMirroredTopic = 15,
   kQuota = 16,
   kHistory = 17,
+  kTierStore = 18,
+  kTier = 19,
 };
 
 /// FNV-1a of 64 bits over the bytes of the fields, then mixed: sums of plain FNV values of items
@@ -211,6 +213,18 @@ std::uint64_t hash_of(const Topic& topic) {
   }
   if (topic.mirrored) hash += hash_of(topic.id, *topic.mirrored);
   return hash;
+}
+
+std::uint64_t hash_of(const TierStoreRecord& store) {
+  return ItemHash(Kind::kTierStore).add(store.id).value();
+}
+
+std::uint64_t hash_of(const TopicPartitionId& id, const TierState& state) {
+  ItemHash hash(Kind::kTier);
+  hash.add(id.topic_id.uuid()).add(id.partition.value());
+  for (const Offset offset : {state.version, state.start, state.lowest_fetch_offset, state.end})
+    hash.add(offset.value());
+  return hash.add(state.last_epoch.value()).add(state.manifest).add(state.manifest_bytes).value();
 }
 
 }  // namespace millrace::controller

@@ -12,6 +12,7 @@
 #include "controller/metadata/quota.h"
 #include "controller/metadata/scram_credential.h"
 #include "controller/metadata/small_list.h"
+#include "controller/metadata/tier.h"
 
 /// What the metadata log says: facts, decided already. Formats: docs/formats/metadata.md.
 ///
@@ -200,7 +201,8 @@ using MetadataRecord =
     std::variant<ClusterRecord, TopicRecord, PartitionRecord, RemoveTopicRecord, ConfigRecord,
                  BrokerRecord, BrokerFenceRecord, ProducerIdsRecord, FeatureRecord,
                  RemoveBrokerRecord, LeadershipRecord, AclRecord, ScramRecord, MirrorRecord,
-                 MirroredTopicRecord, QuotaRecord, CommandRecord, HistoryRecord>;
+                 MirroredTopicRecord, QuotaRecord, CommandRecord, HistoryRecord, TierStoreRecord,
+                 TierRecord>;
 
 /// One entry of the metadata log: all of it happens, or none.
 using MetadataTransaction = std::vector<MetadataRecord>;

@@ -24,6 +24,8 @@ constexpr std::array kSettingVersions{
     SettingVersion{kCordonedSetting, kZoneFaultsVersion},
     SettingVersion{"max.decompressed.message.bytes", kKafka44SettingsVersion},
     SettingVersion{"remote.copy.lag.", kKafka44SettingsVersion},
+    SettingVersion{"log.local.retention.", kTierVersion},
+    SettingVersion{"millrace.tier.", kTierVersion},
     SettingVersion{kClientRacksSetting, kClientRacksVersion},
     SettingVersion{"millrace.replication.compression", kCompressionVersion},
 };

@@ -65,6 +65,8 @@ std::vector<MetadataTransaction> records_of(const MetadataImage& image) {
   for (const auto& [name, mirror] : *image.mirrors()) out.add(MirrorRecord{name, mirror});
   for (const auto& [id, broker] : image.brokers()) add_broker(broker, out);
   for (const auto* topic : image.topics()) add_topic(*topic, out);
+  if (!image.tier_store().is_zero()) out.add(TierStoreRecord{image.tier_store()});
+  for (const auto& [id, state] : image.tiers()) out.add(TierRecord{id, state});
   return out.take();
 }
 
@@ -93,6 +95,8 @@ std::uint64_t computed_state_hash(const MetadataImage& image) {
   for (const auto& [name, mirror] : *image.mirrors()) hash += hash_of(name, mirror);
   for (const auto& [id, broker] : image.brokers()) hash += hash_of(broker);
   for (const auto* topic : image.topics()) hash += hash_of(*topic);
+  if (!image.tier_store().is_zero()) hash += hash_of(TierStoreRecord{image.tier_store()});
+  for (const auto& [id, state] : image.tiers()) hash += hash_of(id, state);
   return hash;
 }
 

@@ -14,6 +14,7 @@
 #include "controller/ops/internal_topics.h"
 #include "controller/ops/min_isr.h"
 #include "controller/ops/ops.h"
+#include "controller/ops/tier_settings.h"
 #include "controller/planted.h"
 
 namespace millrace::controller {
@@ -303,6 +304,7 @@ Result<MetadataTransaction> alter(const Context& context, const AlterConfig& res
     RETURN_IF_ERROR(check_lags(context.settings, before, after));
     RETURN_IF_ERROR(keep_compacted(topic->name, before, after));
     RETURN_IF_ERROR(check_mirrored_settings(*topic, after));
+    RETURN_IF_ERROR(check_tier_settings(context, topic->name, topic, after));
   }
   const ConfigRecord of{is_topic ? std::optional(topic->id) : std::nullopt, "", {}, broker};
   return differences(of, before, after);

@@ -58,6 +58,7 @@ Plan plan(const Context& context, const AlterQuotas& command);
 Plan plan(const Context& context, const AlterMirror& command);
 Plan plan(const Context& context, const SyncMirror& command);
 Plan plan(const Context& context, const ReportMirroredPartitions& command);
+Plan plan(const Context& context, const CommitTiers& command);
 
 /// What time alone brings about: brokers whose session is over are fenced, leaderships of leaving
 /// ones move; else some go back to the replicas that they prefer. One transaction; empty when

@@ -12,6 +12,7 @@
 #include "controller/metadata/replication.h"
 #include "controller/ops/internal_topics.h"
 #include "controller/ops/mirror_promotion.h"
+#include "controller/ops/tier_settings.h"
 #include "controller/placement/placement.h"
 #include "controller/planted.h"
 
@@ -144,6 +145,7 @@ Result<MetadataTransaction> create_topic(const Context& context, const MetadataI
   const auto replicas = assignments.front().size();
   RETURN_IF_ERROR(check_topic_configs(context, item.configs));
   RETURN_IF_ERROR(keep_compacted(topic.name, {}, item.configs));
+  RETURN_IF_ERROR(check_tier_settings(context, topic.name, nullptr, item.configs));
   item.id = planted(Bug::kTopicIdAgain) ? planted_id(topic.name) : new_id(context, image);
   item.partitions = static_cast<std::int32_t>(assignments.size());
   item.replication_factor = static_cast<std::int16_t>(replicas);

@@ -329,6 +329,28 @@ groups:
           summary: "Share group {{ $labels.consumergroup }} cannot write its dead letters for {{ $labels.topic }}"
           runbook: docs/operations/alerts.md#deadlettersnotwritten
 
+  - name: millrace-tiered-storage
+    rules:
+      - alert: UploadsBehind
+        expr: |
+          max by (cluster, topic) (millrace_tier_upload_delay_seconds) > 900
+          or max by (cluster, topic) (
+            kafka_server_brokertopicmetrics_remotecopylagbytes > 10e9
+            and deriv(kafka_server_brokertopicmetrics_remotecopylagbytes[30m]) > 0)
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The uploads of {{ $labels.topic }} have stopped or are falling behind"
+          runbook: docs/operations/alerts.md#uploadsbehind
+
+      - alert: TierUnreadable
+        expr: increase(kafka_server_brokertopicmetrics_remotefetcherrors_total[5m]) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot read from the bucket"
+          runbook: docs/operations/alerts.md#tierunreadable
+
   - name: millrace-mirrors
     rules:
       - alert: MirrorBehind

@@ -153,6 +153,11 @@ void ClientService::make_shards(const Options& options) {
   const auto certificate = [this, tls = options.tls] {
     return worst_certificate(member_, tls, around_.clock.wall_now());
   };
+  std::optional<broker::TierMemory> tier_memory;
+  if (config.bucket) {
+    bucket_.emplace(*config.bucket, around_.clock, random.next());
+    tier_memory.emplace(config.settings.get_long("millrace.tier.memory.bytes"));
+  }
   for (std::size_t i = 0; i < config.loops; ++i) {
     loops_.push_back(std::make_unique<Loop>("loop-" + std::to_string(i)));
     const broker::ShardConfig shard{
@@ -177,7 +182,8 @@ void ClientService::make_shards(const Options& options) {
         listener_options_.memory[MemoryUse::kAppends],
         listener_options_.memory[MemoryUse::kFetches],
         [this](const ZoneTrafficTables& bytes) { zone_traffic_.add(bytes, around_.clock.now()); },
-        [this] { return zone_traffic_.rates(around_.clock.now()); }};
+        [this] { return zone_traffic_.rates(around_.clock.now()); },
+        tier_memory};
     shards_.push_back(std::make_unique<ShardHost>(broker::ShardIndex(static_cast<std::uint16_t>(i)),
                                                   shard, *loops_[i], around_.clock, around_.pool,
                                                   around_.files, read_throttle_));
@@ -212,7 +218,8 @@ void ClientService::connect_shards() {
          .validate_token =
              [this](const std::string& listener, std::string token, IdentityProvider::Done done) {
                identity_providers_.at(listener).validate(std::move(token), std::move(done));
-             }},
+             },
+         .bucket = bucket_ ? &bucket_->client() : nullptr},
         all);
   }
 }

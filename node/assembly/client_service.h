@@ -17,6 +17,7 @@
 #include "node/memory/block_pool.h"
 #include "node/partitions/directory_host.h"
 #include "node/replication/replication_host.h"
+#include "node/s3/bucket.h"
 #include "node/shard/node_loggers.h"
 #include "node/shard/shard_host.h"
 
@@ -109,6 +110,7 @@ class ClientService {
   std::vector<std::unique_ptr<Loop>> loops_;
   std::vector<std::unique_ptr<ShardHost>> shards_;
   IdentityProviders identity_providers_;  // their threads post to the shards
+  std::optional<Bucket> bucket_;          // and so does this one
   CompactionThread compaction_;
   GroupStoreThread group_store_;
   std::unique_ptr<ReplicationHost> replication_;

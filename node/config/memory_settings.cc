@@ -30,6 +30,7 @@ void lower_budgets(NodeConfig& config) {
   };
   const std::array budgets{Budget{"millrace.inflight.bytes", 4},
                            Budget{"millrace.groups.bytes", 8},
+                           Budget{"millrace.tier.memory.bytes", 8},
                            Budget{"millrace.index.cache.bytes", 16},
                            Budget{"millrace.producers.bytes", 16},
                            Budget{"log.cleaner.dedupe.buffer.size", 16},

@@ -10,6 +10,7 @@
 #include "base/settings/address_limit.h"
 #include "base/settings/listener_prefix.h"
 #include "node/config/access_policy.h"
+#include "node/config/bucket_settings.h"
 #include "node/config/memory_settings.h"
 #include "node/config/problems.h"
 #include "node/config/sasl_settings.h"
@@ -278,6 +279,7 @@ Result<NodeConfig> make_node_config(const std::vector<Property>& properties,
   problems.take(http_of(config.settings, sources), config.http);
   problems.take(http_tls_of(config.settings, sources), config.http_tls);
   problems.take(located(sources, apply_machine_limits(machine, config)));
+  problems.take(located(sources, bucket_of(config.settings)), config.bucket);
   problems.take(check_rack(config.settings, sources));
   problems.take(check_connections_per_ip(config.settings, sources));
   problems.take(located(sources, access_policy_of(config.settings)), config.access);

@@ -15,6 +15,7 @@
 #include "node/log/log_level.h"
 #include "node/loops/machine_limits.h"
 #include "node/oauth/provider_options.h"
+#include "node/s3/s3_location.h"
 
 namespace millrace::node {
 
@@ -35,6 +36,7 @@ struct NodeConfig {
   std::optional<Endpoint> http;
   std::optional<TlsOptions> http_tls;
   std::string data_directory;
+  std::optional<S3Location> bucket;
   std::uint64_t memory_bytes = INT64_MAX;
   std::size_t loops = 1;
   std::size_t io_threads = 4;

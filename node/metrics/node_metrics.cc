@@ -12,6 +12,7 @@
 #include "node/metrics/partition_metrics.h"
 #include "node/metrics/quorum_metrics.h"
 #include "node/metrics/replication_metrics.h"
+#include "node/metrics/tier_metrics.h"
 
 namespace millrace::node {
 namespace {
@@ -213,6 +214,7 @@ std::string render_metrics(const NodeSample& sample) {
   add_replica_metrics(text, sample);
   add_groups(text, sample);
   add_mirror_metrics(text, sample);
+  add_tier_metrics(text, sample);
   add_cluster_metrics(text, sample);
   add_quorum_metrics(text, sample.quorum);
   add_metadata_rates(text, sample);

@@ -61,6 +61,11 @@ void ReportLog::log(const broker::MirrorProblem& problem) {
       {{"mirror", problem.mirror}, {"reason", problem.message}, mirror_lines_.take_suppressed()});
 }
 
+void ReportLog::log(const broker::TierProblem& problem) {
+  if (!tier_lines_.allow(clock_.now())) return;
+  log_warn(problem.message, {{"reason", problem.reason}, tier_lines_.take_suppressed()});
+}
+
 void ReportLog::log(const broker::AuthenticationReport& report) {
   audit_log_.write(report, clock_.now());
 }

@@ -23,12 +23,14 @@ class ReportLog {
   static void log(const broker::PartitionWarning& warning);
   static void log(const broker::GroupRebalance& rebalance);
   void log(const broker::MirrorProblem& problem);
+  void log(const broker::TierProblem& problem);
   void log(const broker::AuthenticationReport& report);
   void log(const broker::AuditReport& report);
 
   const Clock& clock_;
   AuditLog audit_log_;
   LineLimit mirror_lines_{20, std::chrono::minutes(1)};
+  LineLimit tier_lines_{20, std::chrono::minutes(1)};
 };
 
 }  // namespace millrace::node

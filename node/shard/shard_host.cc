@@ -129,7 +129,9 @@ void ShardHost::release_partition(TopicPartitionId id) {
 }
 
 void ShardHost::run_cold(broker::ColdJob job) {
-  const bool is_scrub = std::holds_alternative<storage::ScrubPlan>(job.work);
+  const auto* const of_tier = std::get_if<broker::TierTask>(&job.work);
+  const bool is_background = std::holds_alternative<storage::ScrubPlan>(job.work) ||
+                             (of_tier != nullptr && of_tier->is_background);
   Task task = [this, job = std::move(job)] {
     auto done = broker::run_cold(files_, job, read_memory_);
     const Duration delay = charge_cold_job(read_throttle_, job, done, clock_.now());
@@ -137,7 +139,7 @@ void ShardHost::run_cold(broker::ColdJob job) {
     messages.push_back({std::move(done)});
     post_after(delay, std::move(messages));
   };
-  if (is_scrub) return pool_.post_background(std::move(task));
+  if (is_background) return pool_.post_background(std::move(task));
   pool_.post(std::move(task));
 }
 
@@ -208,6 +210,15 @@ void ShardHost::send_to_source(broker::SourceRequest request) {
 
 void ShardHost::close_source_connection(broker::SourceConnectionId connection) {
   sources_.close(connection);
+}
+
+void ShardHost::send_to_bucket(std::uint64_t token, storage::ObjectRequest request) {
+  exits_.bucket->submit(std::move(request),
+                        [this, token](Result<storage::ObjectResponse> response) {
+                          std::vector<broker::ShardMessage> done;
+                          done.push_back({broker::ObjectDone{token, std::move(response)}});
+                          post(std::move(done));
+                        });
 }
 
 void ShardHost::return_memory() {

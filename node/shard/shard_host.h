@@ -12,6 +12,7 @@
 #include "node/loops/loop.h"
 #include "node/mirror/source_connections.h"
 #include "node/oauth/identity_provider.h"
+#include "node/s3/s3_client.h"
 #include "node/shard/report_log.h"
 
 namespace millrace::node {
@@ -42,6 +43,7 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
     /// Validates an access token with the identity provider of a listener.
     absl::AnyInvocable<void(const std::string& listener, std::string token, IdentityProvider::Done)>
         validate_token;
+    S3Client* bucket = nullptr;  // null if the node has none
   };
 
   ShardHost(broker::ShardIndex index, broker::ShardConfig config, Loop& loop, const Clock& clock,
@@ -84,6 +86,7 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   void check_and_recompress(broker::RecordCheckJob job) override;
   void send_to_source(broker::SourceRequest request) override;
   void close_source_connection(broker::SourceConnectionId connection) override;
+  void send_to_bucket(std::uint64_t token, storage::ObjectRequest request) override;
   void report(const broker::ShardReport& report) override { report_log_.write(report); }
   void return_memory() override;
 

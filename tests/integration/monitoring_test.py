@@ -14,7 +14,7 @@ import time
 import unittest
 
 import harness
-from harness import dashboards, metrics_reference, mirrors, prometheus
+from harness import dashboards, metrics_reference, mirrors, prometheus, tiers
 from harness.identity_provider import IdentityProvider
 from harness.light_load import LightLoad
 from harness.quorum_cluster import QuorumCluster
@@ -33,8 +33,10 @@ class MonitoringTest(unittest.TestCase):
             node.settings["listeners"] += f",SASL_SSL://127.0.0.1:{harness.free_ports(1)[0]}"
             node.settings.update({"ssl.keystore.location": str(store), **provider.node_settings()})
         mirrors.allow_mirrors(self.cluster.nodes, pathlib.Path(self.cluster.directory))
+        tiers.add_bucket(self, self.cluster.nodes)
         self.cluster.start()
         self.millrace("topic", "create", "orders", "live", "-p", "10", "-r", "3")
+        self.millrace("topic", "alter", "orders", "-c", "remote.storage.enable=true", "-c", "local.retention.ms=500")
         self.millrace("topic", "create", "single", "-p", "5", "-r", "1", "-c", "retention.ms=1d", "-c", "retention.bytes=1MiB")
         for topic in ("orders", "single"):
             self.millrace("produce", topic, "--key-delimiter", ":", stdin="".join(f"{n}:value\n" for n in range(500)))

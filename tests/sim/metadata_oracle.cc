@@ -52,6 +52,8 @@ void MetadataOracle::judge(Step&, const controller::AclRecord&) {}
 void MetadataOracle::judge(Step&, const controller::ScramRecord&) {}
 void MetadataOracle::judge(Step&, const controller::QuotaRecord&) {}
 void MetadataOracle::judge(Step&, const controller::HistoryRecord&) {}
+void MetadataOracle::judge(Step&, const controller::TierRecord&) {}
+void MetadataOracle::judge(Step&, const controller::TierStoreRecord&) {}
 void MetadataOracle::judge(Step&, const controller::MirrorRecord&) {}
 void MetadataOracle::judge(Step&, const controller::MirroredTopicRecord&) {}
 

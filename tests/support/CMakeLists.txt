@@ -1,6 +1,6 @@
 # What tests share. millrace_test_support has the entry point of Catch2 programs, millrace_sim the simulated
 # surroundings, for programs with an entry point of their own too.
-add_library(millrace_sim STATIC log_driver.cc sim_file_system.cc)
+add_library(millrace_sim STATIC log_driver.cc sim_bucket.cc sim_file_system.cc)
 target_include_directories(millrace_sim PUBLIC ${CMAKE_SOURCE_DIR})
 target_link_libraries(millrace_sim PUBLIC millrace_storage)
 millrace_unity(millrace_sim)

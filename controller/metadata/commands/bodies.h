@@ -80,6 +80,10 @@ Result<SyncMirror> read_sync_mirror(const pb::Request& request);
 void fill(const ReportMirroredPartitions& from, pb::Request& to);
 Result<ReportMirroredPartitions> read_report_mirrored_partitions(const pb::Request& request);
 
+// tiers.cc
+void fill(const CommitTiers& from, pb::Request& to);
+Result<CommitTiers> read_commit_tiers(const pb::Request& request);
+
 // quorum.cc
 void fill(const DescribeQuorum& from, pb::Request& to);
 Result<DescribeQuorum> read_describe_quorum(const pb::Request& request);

@@ -102,6 +102,7 @@ class Node:
         self.http = f"127.0.0.1:{http}"
         self.data = self.directory / "data"
         self.log = self.directory / "log"
+        self.environment: dict[str, str] = {}
         self.process = None
         self.settings = {
             "node.id": "1",
@@ -119,7 +120,7 @@ class Node:
 
     def spawn(self):
         with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(self.command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.process = subprocess.Popen(self.command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log, env={**os.environ, **self.environment})
 
     def start(self):
         self.spawn()

@@ -50,13 +50,13 @@ class _Handler(http.server.BaseHTTPRequestHandler):
 
 
 class LoopbackServer(http.server.ThreadingHTTPServer):
-    """Serves inside a with block. `key_store` is a PEM file with a certificate and its key."""
+    """Serves inside a with block. `key_store` is a PEM file with a certificate and its key. Another `host` is for a test's own namespaces."""
 
     request_queue_size = 128
 
-    def __init__(self, port=0, key_store=None):
-        super().__init__(("127.0.0.1", port), _Handler)
-        self.url = f"{'https' if key_store else 'http'}://127.0.0.1:{self.server_address[1]}"
+    def __init__(self, port=0, key_store=None, host="127.0.0.1"):
+        super().__init__((host, port), _Handler)
+        self.url = f"{'https' if key_store else 'http'}://{host}:{self.server_address[1]}"
         if key_store:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(key_store)

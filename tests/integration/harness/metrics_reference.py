@@ -98,6 +98,7 @@ NOTES = {
     "millrace_share_(lag|pending.*|records_in_flight|window_full)": "On the partition's leader, until a minute after the group's last fetch.",
     "millrace_share_records_total": "`event` is `delivered`, `redelivered`, `accepted`, `released`, `rejected`, `lock_expired`, `exhausted` "
                                     "(at the delivery limit), `dead_letter` or `lost` (to retention).",
+    "kafka_server_brokertopicmetrics_remote.*|millrace_tier_.*": "Only with [tiered storage](../operations/tiered-storage.md).",
     "millrace_tls_certificate_expiry_seconds": "Only for listeners with TLS.",
     "millrace_topic_az_loss_unsafe_partitions": "`reason` is `one_replica` or `too_few_in_sync`. Only on the active controller.",
     "millrace_topic_isr_margin": "Negative: `acks=all` is refused now. Where the replicas equal `min.insync.replicas`, it exists only when negative.",

@@ -8,6 +8,7 @@ import dataclasses
 import hashlib
 import os
 import pathlib
+import random
 import re
 import time
 import urllib.parse
@@ -35,6 +36,15 @@ class AccessKey:
     token: str | None
     is_expired: bool = False
 
+    def environment(self):
+        return {"AWS_ACCESS_KEY_ID": self.id, "AWS_SECRET_ACCESS_KEY": self.secret, "AWS_SESSION_TOKEN": self.token or "",
+                "AWS_EC2_METADATA_DISABLED": "true"}
+
+
+def node_settings(endpoint, prefix="cluster"):
+    return {"remote.log.storage.system.enable": "true", "millrace.s3.url": f"s3://{BUCKET}/{prefix}", "millrace.s3.region": REGION,
+            "millrace.s3.endpoint": endpoint}
+
 
 def xml(**elements):
     return "".join(f"<{name}>{value}</{name}>" for name, value in elements.items())
@@ -42,6 +52,18 @@ def xml(**elements):
 
 def error(status, code, **fields):
     return Response(status, xml(Error=xml(Code=code, **fields)).encode())
+
+
+def outage(request, serve):
+    return error(503, "SlowDown")
+
+
+def random_fault(request, serve):
+    """Spoils every fifth response, after the request has taken effect."""
+    response = serve(request)
+    spoiled = [None, error(500, "InternalError"), dataclasses.replace(response, sent_bytes=len(response.body) // 2),
+               dataclasses.replace(response, body=response.body[::-1])]
+    return random.choice(spoiled) if random.random() < 0.2 else response
 
 
 def etag_header(status):
@@ -73,6 +95,7 @@ class S3Server(LoopbackServer):
         self.clock_offset_seconds = 0
         # Each request takes the next fault. It gets the request, and a function that serves it, and returns the response.
         self.faults = collections.deque()
+        self.lasting_fault = None  # for the requests after those
         self.connections = []  # of all requests whose bodies were read
         self.last_key = None
 
@@ -89,8 +112,8 @@ class S3Server(LoopbackServer):
         try:
             fault = self.faults.popleft()
         except IndexError:
-            return self.serve(request)
-        return fault(request, self.serve)
+            fault = self.lasting_fault
+        return fault(request, self.serve) if fault else self.serve(request)
 
     def serve(self, request):
         if refusal := self.check_headers(request):

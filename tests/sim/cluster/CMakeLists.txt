@@ -18,7 +18,7 @@ millrace_unity(sim_cluster)
 millrace_add_test(sim_cluster TIMEOUT 1200 SECONDS 45 LABELS sim COMMAND sim_cluster --from 51 --seeds 250 --every-kind)
 millrace_add_test(sim_cluster_long TIMEOUT 1200 LABELS soak exhaustive COMMAND sim_cluster --from 301 --seeds 700)
 millrace_add_test(sim_cluster_quick TIMEOUT 1200 LABELS quick COMMAND sim_cluster --from 1 --seeds 50)
-foreach(scenario mirror share conditions zones)
+foreach(scenario mirror share conditions zones tier)
   millrace_add_test(sim_${scenario}_quick TIMEOUT 1200 LABELS quick COMMAND sim_cluster --${scenario} --from 1 --seeds 5)
 endforeach()
 millrace_add_test(sim_mirror TIMEOUT 1200 SECONDS 25 LABELS sim COMMAND sim_cluster --mirror --from 6 --seeds 75)
@@ -33,6 +33,9 @@ millrace_add_test(sim_all TIMEOUT 1200 SECONDS 15 LABELS sim COMMAND sim_cluster
 millrace_add_test(sim_all_long TIMEOUT 3600 LABELS soak exhaustive COMMAND sim_cluster --all --from 16 --seeds 500 --every-kind)
 millrace_add_test(sim_compression TIMEOUT 1200 SECONDS 15 LABELS sim COMMAND sim_cluster --all --compression --from 1 --seeds 12)
 millrace_add_test(sim_compression_long TIMEOUT 3600 LABELS soak exhaustive COMMAND sim_cluster --all --compression --from 13 --seeds 300)
+millrace_add_test(sim_tier TIMEOUT 1200 SECONDS 20 LABELS sim COMMAND sim_cluster --tier --from 6 --seeds 45)
+millrace_add_test(sim_tier_all TIMEOUT 1200 SECONDS 15 LABELS sim COMMAND sim_cluster --tier --all --from 1 --seeds 8)
+millrace_add_test(sim_tier_long TIMEOUT 3600 LABELS soak exhaustive COMMAND sim_cluster --tier --from 51 --seeds 1000)
 millrace_add_test(sim_cluster_failed_once TIMEOUT 1200 LABELS sim quick
   COMMAND sim_cluster --list ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
 
@@ -55,3 +58,4 @@ millrace_add_test(sim_mirror_mutants TIMEOUT 3600 LABELS soak mutants COMMAND si
 millrace_add_test(sim_share_mutants TIMEOUT 3600 LABELS soak mutants COMMAND sim_cluster_planted --share --mutants)
 millrace_add_test(sim_conditions_mutants TIMEOUT 3600 LABELS soak mutants COMMAND sim_cluster_planted --conditions --mutants)
 millrace_add_test(sim_zones_mutants TIMEOUT 3600 LABELS soak mutants COMMAND sim_cluster_planted --zones --mutants)
+millrace_add_test(sim_tier_mutants TIMEOUT 3600 LABELS soak mutants COMMAND sim_cluster_planted --tier --mutants)

@@ -106,6 +106,11 @@ void BrokerProcess::make_shards() {
   // On every third node, a fetch waits while another response is in memory.
   const auto record_memory =
       std::make_shared<MemoryBudget>(machine_.id.value() % 3 == 0 ? 1 : 1 << 30);
+  // Every second node has blocks of one batch, and a cache for few of them.
+  const bool is_small = machine_.id.value() % 2 == 0;
+  broker::TierMemory tier_memory(is_small ? 1 << 20 : 16 << 20);
+  tier_memory.object_bytes = is_small ? 1'000 : 20'000;
+  if (is_small) tier_memory.blocks = std::make_shared<MemoryBudget>(20'000);
   for (std::size_t i = 0; i < machine_.shards; ++i) {
     broker::ShardConfig config;
     config.node_id = machine_.id;
@@ -116,6 +121,7 @@ void BrokerProcess::make_shards() {
     config.seed = random_.next();
     config.read_memory = &read_memory_;
     config.record_memory = record_memory;
+    config.tier = tier_memory;
     Line& line = lines_.emplace_back();
     line.ports = make_ports(i);
     line.shard = std::make_unique<broker::Shard>(ShardIndex(static_cast<std::uint16_t>(i)), config,
@@ -153,7 +159,8 @@ std::unique_ptr<SimShardPorts> BrokerProcess::make_ports(std::size_t shard) {
                                        .directory = directory_,
                                        .read_memory = read_memory_,
                                        .store_order = store_line_,
-                                       .source = around_.source};
+                                       .source = around_.source,
+                                       .bucket = around_.bucket};
   return std::make_unique<SimShardPorts>(context, std::move(callbacks));
 }
 

@@ -21,6 +21,7 @@
 #include "tests/sim/cluster/replica_network.h"
 #include "tests/sim/cluster/scheduler.h"
 #include "tests/sim/cluster/sim_shard_ports.h"
+#include "tests/sim/cluster/tier/faulty_bucket.h"
 
 namespace millrace::sim {
 
@@ -38,6 +39,7 @@ class BrokerProcess final : public ReplicaNetwork::Process {
     ClusterOracle& oracle;
     LeaseOracle& leases;
     ScriptedSource& source;
+    FaultyBucket& bucket;
     const Settings& settings;
     std::string cluster_id;
     /// No node lags so far that it gets a snapshot or that its ImageQueue reaches its limit.

@@ -82,6 +82,7 @@ struct ScenarioFlags {
   bool conditions = false;
   bool zones = false;
   bool compression = false;
+  bool tier = false;
   bool all = false;  // the first three, with both consumer groups and transactions in every seed
 
   friend bool operator==(const ScenarioFlags&, const ScenarioFlags&) = default;

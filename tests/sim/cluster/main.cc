@@ -40,6 +40,7 @@ constexpr auto kScenarioOptions = std::to_array<ScenarioOption>({
     {"--all", &ScenarioFlags::all, "these three, with groups and transactions in every seed"},
     {"--zones", &ScenarioFlags::zones, "six brokers in three zones, with cuts and spikes"},
     {"--compression", &ScenarioFlags::compression, "all topics have a compression.type"},
+    {"--tier", &ScenarioFlags::tier, "topics have tiered storage, in a bucket with faults"},
 });
 
 std::string replay_command(std::uint64_t seed) {

@@ -100,6 +100,7 @@ std::vector<Mutant> mutants_of(ScenarioFlags scenarios) {
   if (scenarios.share || scenarios.all) add(broker::kShareBugs);
   if (scenarios.conditions || scenarios.all) add(broker::kConditionBugs);
   if (scenarios.zones) add(broker::kLeaseBugs);
+  if (scenarios.tier) add(broker::kTierBugs);
   return mutants.empty() ? all_mutants() : mutants;
 }
 

@@ -92,13 +92,14 @@ void compare_replicas(SimCluster& cluster) {
   std::map<TopicPartitionId, std::vector<Committed>> replicas;
   for (const auto& [id, stats] : cluster.all_replicas()) {
     const controller::Topic* const topic = cluster.topic(stats.topic);
-    if (topic == nullptr || stats.is_offline || stats.high_watermark <= stats.log_start) continue;
+    if (topic == nullptr || stats.is_offline || stats.high_watermark <= local_start_of(stats))
+      continue;
     auto batches = stored_batches(cluster.disk(id), stats.topic, stats.id.partition);
     if (batches.empty()) continue;
     // A follower may receive a high watermark before it has written the records below it.
     const Offset end = std::min(stats.high_watermark, batches.back().header.end_offset());
     replicas[stats.id].push_back(
-        {id, stats.log_start, end, is_compacted(*topic), std::move(batches)});
+        {id, local_start_of(stats), end, is_compacted(*topic), std::move(batches)});
   }
   for (const auto& [id, all] : replicas) {
     for (std::size_t i = 1; i < all.size(); ++i) {

@@ -39,6 +39,11 @@ Settings broker_settings(const ClusterPlan& plan) {
     CHECK(settings.set(name, value));
   CHECK(settings.set("group.consumer.session.timeout.ms", std::to_string(MixedMember::kSessionMs)));
   if (plan.scenarios.compression) CHECK(settings.set("compression.type", plan.compression_type));
+  if (plan.scenarios.tier) {
+    CHECK(settings.set("remote.log.storage.system.enable", "true") &&
+          settings.set("millrace.tier.upload.interval.ms", "1500") &&
+          settings.set("log.retention.check.interval.ms", "1000"));
+  }
   if (plan.has_little_memory) {
     CHECK(settings.set("millrace.index.cache.bytes", "0") &&
           settings.set("log.index.interval.bytes", "100"));
@@ -139,7 +144,7 @@ void SimCluster::start(SimBroker& broker) {
   say(fmt::format("node {} starts", broker.machine.id.value()));
   broker.process = std::make_unique<BrokerProcess>(
       broker.machine, random_.fork(),
-      BrokerProcess::Surroundings{scheduler_, quorum_, network_, oracle_, leases_, source_,
+      BrokerProcess::Surroundings{scheduler_, quorum_, network_, oracle_, leases_, source_, bucket_,
                                   settings_, cluster_id_, plan_.is_orderly,
                                   [this](NodeId id, std::uint64_t life, const std::string& why) {
                                     on_ended(id, life, why);

@@ -48,6 +48,10 @@ class SimCluster {
   void restart_later(SimBroker& broker);
   static constexpr Duration kDownMax = std::chrono::seconds(5);
   void change_disk(SimBroker& broker);
+  /// From now on, all brokers seem down to the clients.
+  void cut_off_clients() {
+    clients_->process = [](NodeId) { return nullptr; };
+  }
 
   /// Submits a command that the controller must not reject.
   void command(controller::Command command);
@@ -62,6 +66,7 @@ class SimCluster {
   MetadataQuorum& quorum() { return quorum_; }
   ReplicaNetwork& network() { return network_; }
   ScriptedSource& source() { return source_; }
+  FaultyBucket& bucket() { return bucket_; }
   std::map<NodeId, SimBroker>& brokers() { return brokers_; }
   SimFileSystem& disk(NodeId id) { return *brokers_.at(id).machine.disk; }
   /// Requires: form().
@@ -99,6 +104,7 @@ class SimCluster {
   const Settings settings_;
   const std::string cluster_id_;
   Scheduler scheduler_;
+  FaultyBucket bucket_{scheduler_, random_};
   ClusterOracle oracle_;
   LeaseOracle leases_{oracle_};
   MetadataQuorum quorum_;

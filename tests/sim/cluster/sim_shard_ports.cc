@@ -119,6 +119,15 @@ void SimShardPorts::poll_source(broker::SourceRequest request, MonotonicTime wai
   });
 }
 
+void SimShardPorts::send_to_bucket(std::uint64_t token, storage::ObjectRequest request) {
+  callbacks_.post(now() + context_.bucket.delay(), [this, token, request = std::move(request)] {
+    broker::ObjectDone done{token, context_.bucket.serve(request)};
+    callbacks_.post(now() + context_.bucket.delay(), [this, done = std::move(done)] {
+      callbacks_.deliver(broker::ShardMessage{done});
+    });
+  });
+}
+
 void SimShardPorts::deliver_after_hop(broker::ShardMessage message) {
   callbacks_.post(now() + hop(), [this, message = std::move(message)]() mutable {
     callbacks_.deliver(std::move(message));

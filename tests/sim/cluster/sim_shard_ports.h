@@ -16,6 +16,7 @@
 #include "tests/sim/cluster/machine.h"
 #include "tests/sim/cluster/replica_network.h"
 #include "tests/sim/cluster/scheduler.h"
+#include "tests/sim/cluster/tier/faulty_bucket.h"
 #include "tests/support/scripted_source/scripted_source.h"
 
 namespace millrace::sim {
@@ -43,6 +44,7 @@ class SimShardPorts final : public broker::ShardPorts {
     storage::ReadMemory& read_memory;
     InOrder& store_order;    // orders the jobs of the group store
     ScriptedSource& source;  // of mirrors
+    FaultyBucket& bucket;
   };
   struct Callbacks {
     /// Runs the task at that time, or later if the process is paused.
@@ -76,6 +78,7 @@ class SimShardPorts final : public broker::ShardPorts {
   void submit(std::uint64_t token, controller::Request request) override;
   void replicate(NodeId to, broker::ReplicaMessage message) override;
   void send_to_source(broker::SourceRequest request) override;
+  void send_to_bucket(std::uint64_t token, storage::ObjectRequest request) override;
   /// The shard ignores the responses of a closed connection.
   void close_source_connection(broker::SourceConnectionId /*connection*/) override {}
 

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/shard_config.h"
 #include "proto/kafka/records/batch_header.h"
 #include "tests/support/sim_file_system.h"
 
@@ -20,5 +21,10 @@ struct StoredAt {
 /// disk, as far as they can be parsed.
 std::vector<StoredAt> stored_batches(SimFileSystem& disk, const std::string& topic,
                                      PartitionIndex partition);
+
+/// The first offset that the replica has to have on its disk.
+inline Offset local_start_of(const broker::PartitionStats& stats) {
+  return stats.tier ? std::max(stats.log_start, stats.tier->local_start) : stats.log_start;
+}
 
 }  // namespace millrace::sim

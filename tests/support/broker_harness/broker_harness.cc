@@ -64,11 +64,15 @@ class BrokerHarness::Ports final : public broker::ShardPorts {
       return sent.shard == shard_ && sent.request.connection == connection;
     });
   }
+  void send_to_bucket(std::uint64_t token, storage::ObjectRequest request) override {
+    harness_.object_requests_.emplace_back(shard_, token, std::move(request));
+  }
   void report(const broker::ShardReport& report) override {
     const auto collect = [&]<class Kind>(std::vector<Kind>& reports) {
       if (const auto* const found = std::get_if<Kind>(&report)) reports.push_back(*found);
     };
     collect(harness_.mirror_problems);
+    collect(harness_.tier_problems);
     collect(harness_.authentications);
     collect(harness_.warnings);
     collect(harness_.audit);
@@ -114,6 +118,7 @@ BrokerHarness::BrokerHarness(BrokerOptions options)
 BrokerHarness::~BrokerHarness() = default;
 
 void BrokerHarness::start() {
+  object_requests_.clear();
   const auto identity = storage::LogDirectory::identity_of(disk_, kDirectory);
   CHECK(identity && *identity);
   auto directory = storage::LogDirectory::open(disk_, kDirectory, (*identity)->cluster_id, kNode);
@@ -126,7 +131,8 @@ void BrokerHarness::start() {
     config.settings = &settings_;
     config.authorizer = options_.authorizer;
     config.log_directory = kDirectory;
-    config.seed = options_.seed + shard;
+    config.seed = options_.seed + started_shards_++;
+    config.tier = options_.tier;
     config.read_memory = &read_memory_;
     config.loggers = options_.loggers;
     config.sasl = options_.sasl;
@@ -446,9 +452,16 @@ bool BrokerHarness::run_passwords() {
   return true;
 }
 
+bool BrokerHarness::run_bucket() {
+  if (!bucket_responds || object_requests_.empty()) return false;
+  for (const auto& [shard, token, request] : std::exchange(object_requests_, {}))
+    tell(shard, {broker::ObjectDone{token, bucket.serve(request)}});
+  return true;
+}
+
 void BrokerHarness::settle() {
   while (run_mail() || run_writer() || run_cold_reads() || run_commands() || run_passwords() ||
-         run_record_checks() || run_source()) {
+         run_record_checks() || run_source() || run_bucket()) {
   }
 }
 

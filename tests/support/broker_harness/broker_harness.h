@@ -19,6 +19,7 @@
 #include "storage/writer/directory_writer.h"
 #include "tests/support/memory_store.h"
 #include "tests/support/scripted_source/scripted_source.h"
+#include "tests/support/sim_bucket.h"
 #include "tests/support/sim_file_system.h"
 
 /// One node's shards with real logs, directory writer and controller over the simulated disk,
@@ -34,6 +35,7 @@ struct BrokerOptions {
   const broker::SaslConfig* sasl = nullptr;
   std::optional<std::int16_t> older_version{};  // millrace.version of a cluster not yet upgraded
   std::shared_ptr<MemoryBudget> record_memory = nullptr;
+  std::optional<broker::TierMemory> tier{};
 };
 
 class BrokerHarness {
@@ -151,6 +153,10 @@ class BrokerHarness {
   ScriptedSource source;
   bool source_responds = true;
   std::vector<broker::MirrorProblem> mirror_problems;
+  /// While `bucket_responds` is false, the requests to the bucket are held back.
+  SimBucket bucket;
+  bool bucket_responds = true;
+  std::vector<broker::TierProblem> tier_problems;
 
   SimFileSystem& disk() { return disk_; }
   broker::Shard& shard(std::size_t index) { return *shards_[index]; }
@@ -184,6 +190,7 @@ class BrokerHarness {
   bool run_passwords();
   bool run_record_checks();
   bool run_source();
+  bool run_bucket();
   void deliver_events();
   void tell(std::size_t shard, broker::ShardMessage message);
 
@@ -210,6 +217,8 @@ class BrokerHarness {
     MonotonicTime at;
   };
   std::vector<SentToSource> source_requests_;
+  std::vector<std::tuple<std::size_t, std::uint64_t, storage::ObjectRequest>> object_requests_;
+  std::uint64_t started_shards_ = 0;
   MemoryStore group_store_;
   struct Submitted {
     std::size_t shard;

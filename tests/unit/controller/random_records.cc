@@ -173,7 +173,11 @@ MetadataTransaction change_topic(Random& random, const Topic& topic) {
 }  // namespace
 
 MetadataRecord random_record(Random& random) {
-  switch (random.below(18)) {
+  switch (random.below(20)) {
+    case 19:
+      return TierStoreRecord{Uuid::random(random)};
+    case 18:
+      return random_tier(random);
     case 17:
       return HistoryRecord{Uuid::random(random)};
     case 16:
@@ -264,6 +268,20 @@ MetadataTransaction random_fitting_transaction(Random& random, const MetadataIma
   if (draw == 8) return {ConfigRecord{std::nullopt, text(random), text(random)}};
   const auto next = image.next_producer_id().value() + 1000;
   return {ProducerIdsRecord{ProducerId(next)}};
+}
+
+TierRecord random_tier(Random& random) {
+  TierRecord record{{TopicId(Uuid::random(random)), PartitionIndex(3)}, std::nullopt};
+  const Offset start(random.between(2, 1000));
+  if (random.chance(3, 4))
+    record.state = {Offset(random.between(0, 1000)),
+                    start,
+                    start - 2,
+                    start + 9,
+                    LeaderEpoch(4),
+                    "9-a.manifest",
+                    77};
+  return record;
 }
 
 }  // namespace millrace::controller

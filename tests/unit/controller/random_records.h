@@ -12,4 +12,6 @@ MetadataRecord random_record(Random& random);
 /// Records that apply to `image`, of every kind in the course of time.
 MetadataTransaction random_fitting_transaction(Random& random, const MetadataImage& image);
 
+TierRecord random_tier(Random& random);
+
 }  // namespace millrace::controller

@@ -1,6 +1,7 @@
 #include "tests/unit/controller/random_requests.h"
 
 #include "controller/metadata/error_numbers.h"
+#include "tests/unit/controller/random_records.h"
 
 namespace millrace::controller {
 namespace {
@@ -244,6 +245,10 @@ static Request random_quota_request(Random& random) {
 Request random_request(Random& random) {
   auto all = one_request_of_each_kind(random);
   all.push_back(random_quota_request(random));
+  const auto commit = [](Random& r) {
+    return TierCommit{random_tier(r), LeaderEpoch(number(r)), Offset(position(r))};
+  };
+  all.emplace_back(Command{CommitTiers{node(random), Uuid::random(random), many(random, commit)}});
   for (auto& each : one_request_of_each_mirror_kind(random)) all.push_back(std::move(each));
   for (auto& each : one_request_of_each_new_kind(random)) all.push_back(std::move(each));
   for (auto& each : one_request_of_each_security_kind(random)) all.push_back(std::move(each));

@@ -140,6 +140,13 @@ std::vector<std::pair<std::string, MetadataTransaction>> version_5() {
   return {
       {"history", {HistoryRecord{id(9)}}},
       {"command", {CommandRecord{id(10), "result"}}},
+      {"tier",
+       {TopicRecord{TopicId(id(12)), "tiered"},
+        PartitionRecord{{TopicId(id(12)), PartitionIndex(0)}, partition(0, std::nullopt).state},
+        TierStoreRecord{id(11)},
+        TierRecord{{TopicId(id(12)), PartitionIndex(0)},
+                   TierState{Offset(7), Offset(5), Offset(4), Offset(9), LeaderEpoch(2),
+                             "9-a.manifest", 77}}}},
   };
 }
 

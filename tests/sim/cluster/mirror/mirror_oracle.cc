@@ -113,7 +113,7 @@ void MirrorOracle::check_replica(const broker::PartitionStats& stats,
     copied.insert(header.base_offset);
     copies_end = header.end_offset();
   }
-  check_complete(partition, stats.log_start, was_forced_ ? copies_end : end, copied);
+  check_complete(partition, local_start_of(stats), was_forced_ ? copies_end : end, copied);
 }
 
 void MirrorOracle::check_complete(std::size_t partition, Offset start, Offset end,

@@ -88,7 +88,6 @@ TEST_CASE("unknown, idle and unsafe settings") {
   REQUIRE(settings.set("port", "9092")
               .error()
               .message.ends_with("use instead: listeners=PLAINTEXT://HOST:PORT"));
-  REQUIRE_ERROR(check_topic_setting("remote.storage.enable", "true"), ErrorCode::kInvalidConfig);
   REQUIRE(check_topic_setting("unclean.leader.election.enable", "true") == "true");
   REQUIRE(check_topic_setting("retention", "1").error().message.find("unknown topic setting") == 0);
 }

@@ -37,7 +37,8 @@ inline SharedBytes subscription_to(std::string_view topic) {
 /// A cluster of one node with a topic, and helpers for group requests.
 struct Fixture {
   explicit Fixture(std::size_t shards = 2, std::map<std::string, std::string> settings = {})
-      : broker({.shards = shards, .settings = std::move(settings)}) {
+      : Fixture(sim::BrokerOptions{.shards = shards, .settings = std::move(settings)}) {}
+  explicit Fixture(sim::BrokerOptions options) : broker(std::move(options)) {
     broker.create_topic("orders", 2, {{"retention.ms", "-1"}});
     const auto found = find();
     REQUIRE(found.error_code == kafka::KafkaError::kNone);

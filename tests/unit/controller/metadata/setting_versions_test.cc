@@ -49,6 +49,8 @@ TEST_CASE("settings that the last release does not accept need a newer millrace.
   for (std::string line; std::getline(file, line);) released.insert(line);
 
   for (const auto& [line, name] : storable_settings()) {
+    // Every level accepts false. ops/tiers_test.cc checks the level of true.
+    if (name == kRemoteStorageEnable) continue;
     INFO(line << ": see kSettingVersions in controller/metadata/setting_versions.cc");
     REQUIRE(released.contains(line) == (version_of_setting(name) <= released_level));
   }

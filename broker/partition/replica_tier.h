@@ -1,0 +1,34 @@
+#pragma once
+
+#include "base/clock.h"
+#include "controller/metadata/tier.h"
+#include "storage/log/log.h"
+#include "storage/log/retention.h"
+
+namespace millrace::broker {
+
+/// What a replica knows of its partition's records in the bucket. Part of the LocalReplica.
+struct ReplicaTier {
+  std::optional<controller::TierState> state;  // from the metadata
+  // The TierHost sets these on a leader. The first two may be of an older manifest.
+  std::vector<storage::SegmentSummary> summaries;
+  storage::LeaderEpochCache epochs;
+  std::optional<MonotonicTime> pending_since;  // see TierStats::pending_time
+
+  /// Whether the metadata decides the log start offset.
+  [[nodiscard]] bool owns_log_start(const storage::Log& log) const {
+    return state || log.config().tier.is_enabled;
+  }
+  /// Whether the log lacks uploaded records, or has others in their place.
+  [[nodiscard]] bool contradicts(const storage::Log& log) const;
+  /// Whether the log is empty and has to get its producers from the manifest.
+  [[nodiscard]] bool has_producers_for(const storage::Log& log) const;
+  /// Whether the log has an open transaction with uploaded records. Only an unclean election loses
+  /// such a marker.
+  [[nodiscard]] bool has_decided_transaction_of(const storage::Log& log) const;
+  /// Returns both tiers from the log start on, for retention. The result is empty until the
+  /// manifest has been read.
+  [[nodiscard]] std::vector<storage::SegmentSummary> summaries_with(const storage::Log& log) const;
+};
+
+}  // namespace millrace::broker

@@ -1,0 +1,42 @@
+#pragma once
+
+#include "broker/tier/partition_uploader.h"
+#include "broker/tier/tier_repair.h"
+
+namespace millrace::broker {
+
+/// Decides the next TierState of a partition, in one leader epoch. Owned by the TierHost.
+class LeaderTier {
+ public:
+  /// Requires: `partition` leads.
+  LeaderTier(TierContext& context, Partition& partition)
+      : context_(context),
+        partition_(partition),
+        replica_(partition.replica()),
+        epoch_(replica_.leadership.leader_epoch) {}
+
+  [[nodiscard]] LeaderEpoch epoch() const { return epoch_; }
+  /// To be called before the other functions.
+  void advance(bool can_use_store);
+  /// Returns null unless a data object is due.
+  [[nodiscard]] PartitionUploader* due_uploader();
+  /// Returns nothing if the committed state is the wanted one.
+  [[nodiscard]] std::optional<controller::TierCommit> wanted_commit() const;
+
+ private:
+  void maybe_summarize();
+  [[nodiscard]] std::optional<controller::TierState> wanted_state() const;
+  [[nodiscard]] bool is_tier_unneeded() const;
+
+  TierContext& context_;
+  Partition& partition_;
+  LocalReplica& replica_;
+  const LeaderEpoch epoch_;
+  std::optional<PartitionUploader> uploader_;
+  std::unique_ptr<TierRepair> repair_;
+  std::optional<controller::TierState> repaired_;
+  Offset summarized_version_ = kNoOffset;
+  MonotonicTime last_enabled_ = context_.now();
+};
+
+}  // namespace millrace::broker

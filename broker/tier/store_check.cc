@@ -1,0 +1,71 @@
+#include "broker/tier/store_check.h"
+
+#include "storage/tier/object_names.h"
+
+namespace millrace::broker {
+
+namespace {
+
+constexpr Duration kStoreCheckTimeout = std::chrono::seconds(10);
+
+std::string store_content(const Uuid& store) {
+  return "Millrace store " + store.to_string() + "\n";
+}
+
+}  // namespace
+
+void StoreCheck::advance(bool may_create) {
+  if (is_in_flight_ || has_passed() || !backoff_.is_over(context_)) return;
+  if (!context_.shard.config.tier)
+    return on_failure({ErrorCode::kInvalidConfig,
+                       "this node has no bucket; set millrace.s3.url as on the other nodes"});
+  if (context_.store().is_zero()) {
+    if (may_create && readable_.is_zero()) create();
+    return;
+  }
+  if (!created_.is_zero() && created_ != context_.store()) {  // another shard was first
+    context_.io.send(scope_,
+                     {storage::ObjectOperation::kDelete,
+                      storage::store_object_name(std::exchange(created_, {}))},
+                     [](const auto& /*response*/) {});
+  }
+  read(context_.store());
+}
+
+void StoreCheck::create() {
+  if (created_.is_zero()) created_ = Uuid::random(context_.random);
+  is_in_flight_ = true;
+  context_.io.send(
+      scope_,
+      {.operation = storage::ObjectOperation::kPut,
+       .name = storage::store_object_name(created_),
+       .body = BytesChain(SharedBytes::copy_of(as_bytes(store_content(created_)))),
+       .timeout = kStoreCheckTimeout},
+      [this](const auto& response) { response ? read(created_) : on_failure(response.error()); });
+}
+
+void StoreCheck::read(const Uuid& store) {
+  is_in_flight_ = true;
+  const std::string name = storage::store_object_name(store);
+  const auto done = [this, store, name](const Result<storage::ObjectResponse>& response) {
+    if (!response) return on_failure(response.error());
+    if (as_text(response->body.view()) != store_content(store))
+      return on_failure({ErrorCode::kCorrupt, "object " + name + " has the wrong content"});
+    is_in_flight_ = false;
+    readable_ = store;
+  };
+  context_.io.send(
+      scope_, {.name = name, .bytes = store_content(store).size(), .timeout = kStoreCheckTimeout},
+      done);
+}
+
+void StoreCheck::on_failure(const Error& error) {
+  is_in_flight_ = false;
+  backoff_.on_failure(context_);
+  context_.io.report(
+      "this node cannot use the cluster's bucket, and keeps all records on disk; check its "
+      "millrace.s3 settings and credentials",
+      error);
+}
+
+}  // namespace millrace::broker

@@ -1,0 +1,39 @@
+#pragma once
+
+#include "base/random.h"
+#include "broker/partition/partition_host.h"
+#include "broker/remote/tier_reader.h"
+#include "broker/shard_context.h"
+
+namespace millrace::broker {
+
+/// What the parts of a TierHost share.
+struct TierContext {
+  ShardContext& shard;
+  PartitionHost& partitions;
+  Random random = Random(~shard.config.seed).fork();
+  TierIo io{shard.output, shard.now};
+  TierCache cache{io, shard.config.tier};
+  TierReader reader{cache};
+  Duration upload_interval{0};  // millrace.tier.upload.interval.ms
+
+  [[nodiscard]] MonotonicTime now() const { return shard.now.mono; }
+  [[nodiscard]] const Uuid& store() const { return shard.metadata.image().tier_store(); }
+};
+
+/// The pause after a failure that the S3 client has not overcome. It doubles up to 30 s.
+class TierBackoff {
+ public:
+  [[nodiscard]] bool is_over(const TierContext& context) const { return context.now() >= until_; }
+  void on_failure(TierContext& context) {
+    delay_ = std::clamp<Duration>(2 * delay_, std::chrono::seconds(1), std::chrono::seconds(30));
+    until_ = context.now() + Duration(context.random.between(delay_.count() / 2, delay_.count()));
+  }
+  void on_success() { delay_ = Duration(0); }
+
+ private:
+  Duration delay_{0};
+  MonotonicTime until_;
+};
+
+}  // namespace millrace::broker

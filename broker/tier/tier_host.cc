@@ -1,0 +1,174 @@
+#include "broker/tier/tier_host.h"
+
+#include "broker/tier/tier_restart.h"
+
+namespace millrace::broker {
+
+namespace {
+
+constexpr Duration kTierCommitInterval = std::chrono::milliseconds(250);
+
+}  // namespace
+
+TierHost::TierHost(ShardContext& shard, PartitionHost& partitions) : context_{shard, partitions} {
+  partitions.context().tier_reader = &context_.reader;
+}
+
+void TierHost::on_metadata(const HostedPartitions& hosted,
+                           std::span<const TopicPartitionId> reopened) {
+  if (is_closed_) return;
+  context_.upload_interval = std::chrono::milliseconds(
+      context_.shard.metadata.settings().get_long("millrace.tier.upload.interval.ms"));
+  for (const TopicPartitionId& id : reopened) tiered_.erase(id);
+  for (const HostedPartition& each : hosted.assigned) {
+    if (each.tier || each.config.tier.is_enabled) tiered_.try_emplace(each.id);
+    if (!each.tier) context_.reader.forget(each.id);
+    if (each.config.tier.prevents_compaction) {
+      context_.shard.output.reports.emplace_back(
+          PartitionWarning{each.topic, each.id.partition,
+                           "a partition is not compacted; set cleanup.policy=delete for its topic",
+                           "it has tiered storage"});
+    }
+    advance(each.id);
+  }
+}
+
+void TierHost::on_io_done(std::uint64_t token, Result<storage::ObjectResponse> response) {
+  context_.io.on_done(token, std::move(response));
+  resume_woken();
+  start_uploads();
+}
+
+void TierHost::on_tick() {
+  context_.cache.on_tick();
+  resume_woken();
+  if (tiered_.empty()) return;
+  if (context_.now() >= next_second_) on_second();
+  start_uploads();
+  maybe_commit();
+}
+
+void TierHost::finish_event() {
+  PartitionContext& requests = context_.partitions.context();
+  // A LeaderTier must not outlive its partition by an event.
+  for (const TopicPartitionId& id : context_.shard.output.released_partitions) advance(id);
+  for (const TopicPartitionId& id : std::exchange(requests.awaiting_tier, {})) advance(id);
+  for (const OffsetLookupRequest& request : std::exchange(requests.remote_lookups, {}))
+    lookups_.start(request);
+}
+
+void TierHost::close() {
+  is_closed_ = true;
+  tiered_.clear();
+}
+
+void TierHost::resume_woken() {
+  for (const TopicPartitionId& id : context_.io.take_woken()) {
+    context_.partitions.wake_fetches(id);
+    lookups_.resume(id);
+    advance(id);
+  }
+}
+
+void TierHost::on_second() {
+  next_second_ = context_.now() + std::chrono::seconds(1);
+  const std::chrono::milliseconds interval(
+      context_.shard.metadata.settings().get_long("log.retention.check.interval.ms"));
+  const bool applies_retention =
+      store_.has_passed() && std::chrono::duration_cast<std::chrono::milliseconds>(
+                                 context_.now() - last_retention_) >= interval;
+  if (applies_retention) last_retention_ = context_.now();
+  bool has_leader = false;
+  for (auto next = tiered_.begin(); next != tiered_.end();) {
+    const TopicPartitionId id = (next++)->first;
+    has_leader = advance(id) != nullptr || has_leader;
+    if (!applies_retention || !tiered_.contains(id)) continue;
+    Partition& partition = *context_.partitions.find(id);
+    partition.apply_local_retention();
+    if (partition.replica().log->has_ops()) context_.partitions.publish_changes(partition);
+  }
+  store_.advance(has_leader);
+}
+
+/// Does what the partition needs now. Returns null unless it is tiered and leads.
+LeaderTier* TierHost::advance(const TopicPartitionId& id) {
+  const auto found = tiered_.find(id);
+  if (found == tiered_.end()) return nullptr;
+  Partition* const partition = context_.partitions.find(id);
+  if (partition == nullptr || !partition->replica().has_usable_log() ||
+      !partition->replica().tier.owns_log_start(*partition->replica().log)) {
+    tiered_.erase(found);
+    context_.reader.forget(id);
+    return nullptr;
+  }
+  TieredPartition& tiered = found->second;
+  update_role(tiered, *partition);
+  maybe_restart_from_tier(context_, *partition, tiered.restart);
+  if (!tiered.leader) return nullptr;
+  tiered.leader->advance(store_.has_passed());
+  if (store_.has_passed() && tiered.leader->due_uploader() != nullptr &&
+      !std::exchange(tiered.is_queued, true))
+    upload_queue_.push_back(id);
+  if (tiered.leader->wanted_commit()) uncommitted_.insert(id);
+  return tiered.leader.get();
+}
+
+void TierHost::update_role(TieredPartition& tiered, Partition& partition) {
+  LocalReplica& replica = partition.replica();
+  const bool leads = partition.leader() != nullptr && !partition.is_handing_over() &&
+                     !replica.must_restart_to_lead() && !replica.log->truncating();
+  if (tiered.leader && (!leads || tiered.leader->epoch() != replica.leadership.leader_epoch)) {
+    tiered.leader.reset();
+    replica.tier = {replica.tier.state, {}, {}, {}};
+  }
+  if (leads && !tiered.leader) tiered.leader = std::make_unique<LeaderTier>(context_, partition);
+}
+
+void TierHost::start_uploads() {
+  while (!upload_queue_.empty() && context_.shard.config.tier->uploads->try_admit()) {
+    const TopicPartitionId id = upload_queue_.front();
+    upload_queue_.pop_front();
+    if (!tiered_.contains(id) || !tiered_.at(id).is_queued) continue;
+    LeaderTier* const leader = advance(id);
+    if (tiered_.contains(id)) tiered_.at(id).is_queued = false;
+    if (PartitionUploader* const uploader = leader != nullptr ? leader->due_uploader() : nullptr)
+      uploader->upload_next();
+  }
+}
+
+void TierHost::maybe_commit() {
+  if (is_committing_ || context_.now() < next_commit_) return;
+  controller::CommitTiers command{context_.shard.config.node_id, store_.readable_store(), {}};
+  while (!uncommitted_.empty() && command.commits.size() < controller::kTierCommitsMax) {
+    const TopicPartitionId id = *uncommitted_.begin();
+    const LeaderTier* const leader = advance(id);
+    uncommitted_.erase(id);
+    if (auto commit = leader != nullptr ? leader->wanted_commit() : std::nullopt)
+      command.commits.push_back(std::move(*commit));
+  }
+  const bool proposes_store = context_.store().is_zero() && !command.store.is_zero();
+  if (command.commits.empty() && !proposes_store) return;
+  is_committing_ = true;
+  next_commit_ = context_.now() + kTierCommitInterval;
+  context_.shard.output.commands.emplace_back(context_.io.next_token(),
+                                              controller::Command{std::move(command)});
+}
+
+void TierHost::add_counters(ShardCounters& counters) const {
+  counters.remote_copies = context_.io.copies();
+  counters.remote_fetches = context_.io.fetches();
+}
+
+/// The first shard reports the budgets that all share.
+ShardMemory::Use TierHost::memory() const {
+  const std::optional<TierMemory>& memory = context_.shard.config.tier;
+  ShardMemory::Use use;
+  if (!memory || context_.shard.index != ShardIndex(0)) return use;
+  for (const auto& budget : {memory->uploads, memory->blocks, memory->indexes}) {
+    use.bytes += budget->used();
+    use.limit += budget->limit();
+  }
+  return use;
+}
+
+}  // namespace millrace::broker

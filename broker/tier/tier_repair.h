@@ -1,0 +1,33 @@
+#pragma once
+
+#include "broker/tier/tier_context.h"
+
+namespace millrace::broker {
+
+/// Closes a gap between the tier's end and the start of the leader's log. Either `storage
+/// recover-quorum` has lost commits, whose manifests are still in the bucket, or this replica has
+/// deleted the records before the topic was tiered. Owned by the LeaderTier while there is a gap.
+class TierRepair {
+ public:
+  /// `replica` outlives this object.
+  TierRepair(TierContext& context, const LocalReplica& replica)
+      : context_(context), replica_(replica) {}
+
+  /// Returns the tier to commit, once it is known.
+  std::optional<controller::TierState> advance();
+
+ private:
+  void list(std::string page_token);
+  void on_listed(const storage::ObjectResponse& response);
+  void on_failure(const Error& error);
+
+  TierContext& context_;
+  const LocalReplica& replica_;
+  CallbackScope scope_;
+  TierBackoff backoff_;
+  bool is_listing_ = false;
+  bool is_listed_ = false;
+  std::optional<storage::TierEntry> manifest_;  // the first that reaches the log
+};
+
+}  // namespace millrace::broker

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <algorithm>
+#include <memory>
+
+#include "base/memory_budget.h"
+
+namespace millrace::broker {
+
+/// The parts of millrace.tier.memory.bytes. The shards of a node have copies, which share the
+/// budgets.
+struct TierMemory {
+  explicit TierMemory(std::uint64_t bytes)
+      : uploads(std::make_shared<MemoryBudget>(bytes / 2)),
+        blocks(std::make_shared<MemoryBudget>(bytes / 16 * 7)),
+        indexes(std::make_shared<MemoryBudget>(bytes / 16)),
+        object_bytes(std::min<std::uint64_t>(32 << 20, bytes / 8)) {}
+
+  std::shared_ptr<MemoryBudget> uploads;
+  std::shared_ptr<MemoryBudget> blocks;
+  std::shared_ptr<MemoryBudget> indexes;
+  std::size_t object_bytes;  // of the records in a full data object
+};
+
+}  // namespace millrace::broker

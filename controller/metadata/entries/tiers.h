@@ -1,0 +1,18 @@
+#pragma once
+
+#include "base/result.h"
+#include "controller/metadata/records.h"
+
+namespace millrace::metadata::v1 {
+class Tier;
+class TierStore;
+}  // namespace millrace::metadata::v1
+
+/// The records of tiered storage, to and from protobuf.
+namespace millrace::controller::entries {
+
+void fill_tier(const TierRecord& from, metadata::v1::Tier& to);
+Result<MetadataRecord> read_tier(const metadata::v1::Tier& from);
+Result<MetadataRecord> read_tier_store(const metadata::v1::TierStore& from);
+
+}  // namespace millrace::controller::entries

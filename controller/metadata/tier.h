@@ -1,0 +1,71 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "controller/metadata/shared_set.h"
+
+namespace millrace::controller {
+
+inline constexpr std::int16_t kTierVersion = 5;
+inline constexpr const char* kRemoteStorageEnable = "remote.storage.enable";
+inline constexpr std::size_t kManifestNameBytesMax = 256;
+inline constexpr std::size_t kTierCommitsMax = 1000;  // in one command
+
+/// The records of a partition that are in the bucket (docs/decisions/0040-tiered-storage.md).
+struct TierState {
+  /// The metadata offset of the commit that has made this state.
+  Offset version = kNoOffset;
+  /// The log start offset that clients see, on every replica.
+  Offset start{0};
+  Offset lowest_fetch_offset{0};  // see Log::lowest_fetch_offset()
+  Offset end{0};
+  // These are set unless the tier is empty:
+  LeaderEpoch last_epoch = kNoLeaderEpoch;  // of the last record
+  std::string manifest{};
+  std::uint32_t manifest_bytes = 0;
+
+  [[nodiscard]] bool is_empty() const { return start == end; }
+  [[nodiscard]] bool is_valid() const {
+    return Offset(0) <= lowest_fetch_offset && lowest_fetch_offset <= start && start <= end &&
+           manifest.empty() == is_empty() && (manifest_bytes == 0) == is_empty() &&
+           manifest.size() <= kManifestNameBytesMax;
+  }
+  friend bool operator==(const TierState&, const TierState&) = default;
+};
+
+using TierStates = SharedMap<TopicPartitionId, TierState>;
+
+/// Names the folder of this cluster in the bucket. A cluster id may have been copied from an
+/// example.
+struct TierStoreRecord {
+  Uuid id;
+  friend bool operator==(const TierStoreRecord&, const TierStoreRecord&) = default;
+};
+
+/// Replaces the tier of a partition, or removes it if `state` is not set.
+struct TierRecord {
+  TopicPartitionId id;
+  std::optional<TierState> state;
+  friend bool operator==(const TierRecord&, const TierRecord&) = default;
+};
+
+struct TierCommit {
+  TierRecord record;  // the controller sets the version
+  LeaderEpoch leader_epoch;
+  Offset replaced_version = kNoOffset;  // kNoOffset if the partition has no tier yet
+  friend bool operator==(const TierCommit&, const TierCommit&) = default;
+};
+
+/// A leader commits uploads and log start offsets. The controller skips outdated items, and the
+/// leader learns the outcome from the image.
+struct CommitTiers {
+  NodeId broker;
+  Uuid store;  // that the broker has read, or zero; the first becomes the cluster's
+  std::vector<TierCommit> commits;
+  friend bool operator==(const CommitTiers&, const CommitTiers&) = default;
+};
+
+}  // namespace millrace::controller

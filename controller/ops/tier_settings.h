@@ -1,0 +1,12 @@
+#pragma once
+
+#include "controller/ops/ops.h"
+
+namespace millrace::controller {
+
+/// Checks a topic's new settings for tiered storage. `topic` is null for a new one. Errors:
+/// kInvalidConfig, kUnsupportedVersion.
+Status check_tier_settings(const Context& context, std::string_view name, const Topic* topic,
+                           const SettingMap& after);
+
+}  // namespace millrace::controller

@@ -1,0 +1,26 @@
+#include "tests/sim/cluster/tier/faulty_bucket.h"
+
+namespace millrace::sim {
+
+Duration FaultyBucket::delay() {
+  return std::chrono::milliseconds(
+      random_.between(1, has_faults && random_.chance(1, 20) ? 3000 : 30));
+}
+
+Result<storage::ObjectResponse> FaultyBucket::serve(const storage::ObjectRequest& request) {
+  if (has_faults && random_.chance(1, 40)) {
+    if (random_.chance(1, 2))
+      scheduler_.after(std::chrono::milliseconds(random_.between(0, 10'000)),
+                       [this, request] { static_cast<void>(store.serve(request)); });
+    return fail(ErrorCode::kTimedOut, "no response");
+  }
+  auto response = store.serve(request);
+  if (has_faults && response && !response->body.empty() && random_.chance(1, 20)) {
+    std::vector<std::uint8_t> bytes = BytesChain(response->body).flatten();
+    bytes[random_.below(bytes.size())] ^= 1;
+    response->body = SharedBytes::own(std::move(bytes));
+  }
+  return response;
+}
+
+}  // namespace millrace::sim

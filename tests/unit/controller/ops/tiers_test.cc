@@ -1,0 +1,85 @@
+#include "controller/metadata/snapshot.h"
+#include "tests/unit/controller/ops/three_brokers.h"
+
+namespace millrace::controller {
+
+namespace {
+
+struct TieredCluster : ThreeBrokers {
+  explicit TieredCluster(const char* system = "true", std::int16_t version = kTierVersion)
+      : ThreeBrokers(settings(system), 3, 1, version) {}
+  static Settings settings(const char* system) {
+    Settings all;
+    REQUIRE(all.set("remote.log.storage.system.enable", system));
+    return all;
+  }
+  /// Returns the error's message.
+  std::string alter(const SettingMap& configs) {
+    AlterConfig topic{ConfigResource::kTopic, "t", {}};
+    for (const auto& [name, value] : configs)
+      topic.changes.push_back({name, ConfigOperation::kSet, value});
+    const auto error = run(AlterConfigs{{topic}}).items.at(0).error;
+    return error ? error->message : "";
+  }
+  [[nodiscard]] const TierState* tier() const { return controller.committed()->tier(partition(0)); }
+  [[nodiscard]] CommitTiers commit_of(std::int64_t start, std::int64_t end) const {
+    TierState next{.start = Offset(start), .end = Offset(end)};
+    if (start < end) next.manifest = std::to_string(end) + ".manifest";
+    next.manifest_bytes = static_cast<std::uint32_t>(next.manifest.size());
+    return {
+        NodeId(1),
+        Uuid({5}),
+        {{{partition(0), next}, LeaderEpoch(0), tier() != nullptr ? tier()->version : kNoOffset}}};
+  }
+};
+
+TEST_CASE("only the current leader extends a tier, on top of its current state") {
+  TieredCluster cluster;
+  cluster.run(cluster.commit_of(2, 2));
+  REQUIRE(cluster.tier() == nullptr);
+  REQUIRE(cluster.alter({{kRemoteStorageEnable, "true"}}).empty());
+  cluster.run(cluster.commit_of(2, 2));
+  const CommitTiers outdated = cluster.commit_of(2, 30);
+  cluster.run(cluster.commit_of(2, 10));
+  const ImagePtr before = cluster.controller.committed();
+  std::vector wrong(5, cluster.commit_of(2, 20));
+  wrong[0].broker = NodeId(2);
+  wrong[1].commits[0].leader_epoch = LeaderEpoch(1);
+  wrong[2].store = Uuid({6});
+  wrong[3].commits[0].record.state.reset();
+  wrong[4].commits[0].record.state->manifest.clear();
+  wrong.insert(wrong.end(), {outdated, cluster.commit_of(1, 20), cluster.commit_of(2, 9)});
+  for (const CommitTiers& command : wrong) cluster.run(command);
+  REQUIRE(cluster.controller.committed() == before);
+  cluster.run(cluster.commit_of(2, 20));
+  const ImagePtr image = cluster.controller.committed();
+  REQUIRE(cluster.tier()->end == Offset(20));
+  REQUIRE(image->topics_changed_since(*before).empty());
+  REQUIRE(computed_state_hash(*load_image(image->end_offset(), records_of(*image)).value()) ==
+          image->state_hash());
+  cluster.run(DeleteTopics{{{"t", {}}}});
+  REQUIRE(cluster.tier() == nullptr);
+  REQUIRE(computed_state_hash(*cluster.controller.committed()) ==
+          cluster.controller.committed()->state_hash());
+}
+
+TEST_CASE("settings that contradict tiered storage are refused") {
+  const SettingMap enable{{kRemoteStorageEnable, "true"}};
+  REQUIRE(TieredCluster("false").alter(enable).find("millrace.s3.url") != std::string::npos);
+  REQUIRE(TieredCluster("true", 4).alter(enable).find("feature raise") != std::string::npos);
+  TieredCluster cluster;
+  REQUIRE(cluster.alter({{kRemoteStorageEnable, "true"}, {"local.retention.ms", "1000"}}).empty());
+  for (const auto& [name, value] : SettingMap{{"cleanup.policy", "compact,delete"},
+                                              {"retention.ms", "999"},
+                                              {"local.retention.ms", "-1"},
+                                              {"millrace.conditions", "true"},
+                                              {"remote.log.copy.disable", "true"},
+                                              {kRemoteStorageEnable, "false"}})
+    REQUIRE(cluster.alter({{name, value}}).find(name) != std::string::npos);
+  REQUIRE(cluster.alter({{kRemoteStorageEnable, "false"}, {"remote.log.delete.on.disable", "true"}})
+              .empty());
+}
+
+}  // namespace
+
+}  // namespace millrace::controller
