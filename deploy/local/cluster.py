@@ -27,6 +27,8 @@ import time
 import urllib.error
 import urllib.request
 
+import local_bucket
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BIN = ROOT / "build" / "release" / "bin"
 DIRECTORY = ROOT / ".local" / "cluster"
@@ -263,9 +265,15 @@ def up(options):
     started = {}
     stopped = [node for node in nodes if node.pid() is None]
     check_ports(stopped, options.dir)
+    is_tiered = options.tiered or (options.dir / "s3").exists()
+    if is_tiered and len(stopped) < len(nodes) and not (options.dir / "s3").exists():
+        sys.exit("dev: --tiered: the cluster is running without a bucket; stop it first with ./dev down")
     for node in stopped:
-        node.configure(settings, nodes[:VOTERS_MAX], tls)
+        node.configure((local_bucket.SETTINGS if is_tiered else {}) | settings, nodes[:VOTERS_MAX], tls)
     check_settings(nodes[0])
+    if is_tiered:
+        local_bucket.start(options.dir / "s3")
+        os.environ.update(local_bucket.ENVIRONMENT)
     issue_certificates(nodes, tls, format_directories(nodes, options.dir))
     for node in nodes:
         if node.pid() is None:
@@ -304,6 +312,7 @@ def down(options):
         os.kill(pid, signal.SIGTERM)
     for node, pid in running:
         wait_until_gone(node, pid)
+    local_bucket.stop(options.dir / "s3")
 
 
 def existing_nodes(directory):
@@ -343,6 +352,7 @@ def main():
                              help="where the nodes keep their data (.local/cluster)")
         if name == "up":
             command.add_argument("--nodes", type=int, help="how many (3, or as many as there are already)")
+            command.add_argument("--tiered", action="store_true", help="also start an S3 server for tiered storage, now and at later starts")
             command.add_argument("--set", action="append", default=[], type=setting, metavar="key=value",
                                  help="a setting of every node; may be repeated (docs/reference/configuration.md)")
     options = parser.parse_args()

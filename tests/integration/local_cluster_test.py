@@ -71,6 +71,17 @@ class LocalClusterTest(unittest.TestCase):
         text = harness.run(["kcat", "-C", "-b", "127.0.0.1:11092", "-t", "kept", "-e", "-q"]).stdout
         self.assertEqual(text, "kept\n")
 
+    def test_the_bucket_of_a_tiered_cluster_keeps_its_records(self):
+        up = cluster("up", "--tiered", "--nodes", "1", "--dir", self.directory, "--set", "log.retention.check.interval.ms=1000")
+        self.assertEqual(up.returncode, 0, up.stderr)
+        millrace = [harness.BIN / "millrace", "-b", "127.0.0.1:11092"]
+        harness.run([*millrace, "topic", "create", "t", "-c", "remote.storage.enable=true", "-c", "local.retention.ms=0"])
+        harness.run([*millrace, "produce", "t"], stdin="kept\n")
+        harness.wait_until(lambda: not pathlib.Path(self.directory, f"node1/data/t-0/{0:020}.log").exists(), "the record has left the disk")
+        self.assertIn("S3 server stopped", cluster("down", "--dir", self.directory).stdout)
+        self.assertEqual(cluster("up", "--dir", self.directory).returncode, 0)
+        self.assertEqual(harness.run(["kcat", "-C", "-b", "127.0.0.1:11092", "-t", "t", "-e", "-q"]).stdout, "kept\n")
+
     def test_a_new_leader_of_the_quorum_misses_no_voter(self):
         up = cluster("up", "--dir", self.directory)
         self.assertEqual((up.returncode, up.stderr), (0, ""))  # it says so when the cluster is not healthy
