@@ -138,7 +138,7 @@ TEST_CASE("tier: a leader finds the manifests of commits that the metadata has l
 }
 
 TEST_CASE("tier: an uploaded transaction gets its lost marker, and a deleted one stays open") {
-  TieredNode node({{"local.retention.ms", "-2"}});
+  TieredNode node(TieredNode::Configs{{"local.retention.ms", "-2"}});
   Transactor writer(node, true);
   writer.topic = "t";
   writer.write();
