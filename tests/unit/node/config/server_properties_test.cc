@@ -52,7 +52,7 @@ const std::map<std::string, Problems> kExpected = {
       ":2: 'one' is not a valid value for node.id", "did you mean 'log.retention.hours'?",
       ":6: 'num.partitions' is not key=value", ":7: 'yes' is not a valid value",
       ":8: 'Delete' is not a valid value for log.cleanup.policy: it takes delete, compact"}},
-    {"tiered", {":7: remote.log.storage.system.enable", ":9: cordoned.log.dirs"}},
+    {"tiered", {":9: cordoned.log.dirs", ":7: remote.log.storage.system.enable"}},
 };
 
 Result<NodeConfig> config_of(const std::string& name) {
