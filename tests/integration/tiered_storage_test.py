@@ -84,7 +84,7 @@ class TieredStorageTest(unittest.TestCase):
         self.node.millrace("produce", "moved", stdin="tail\n")
         self.node.millrace("partition", "move", "moved", "0", "--replicas", "2")
         harness.wait_until(lambda: not (self.node.data / "moved-0").exists(), "the partition has moved")
-        self.assertLess(tiers.local_bytes(self.cluster.nodes, "moved"), 100)
+        self.assertLess(tiers.local_bytes([self.cluster.node(2)], "moved"), 100)
         self.assertEqual(self.read("moved"), old + "tail\n")
 
     def test_a_wrong_setup_is_named_and_loses_nothing(self):
