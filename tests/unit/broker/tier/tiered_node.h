@@ -49,7 +49,8 @@ struct TieredNode : Fixture {
   static kafka::FetchRequest request(const std::vector<sim::FetchFrom>& from) {
     kafka::FetchRequest fetch = sim::fetch_request(from, 12);
     fetch.max_wait_ms = 100;
-    fetch.min_bytes = fetch.isolation_level = 1;
+    fetch.min_bytes = 1;
+    fetch.isolation_level = 1;
     return fetch;
   }
   kafka::FetchResponse::PartitionData fetch(std::int64_t from, const std::string& topic = "t") {
