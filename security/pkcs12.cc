@@ -15,8 +15,9 @@ Result<StoreContent> read_pkcs12(std::string_view bytes, const std::string& pass
                                  const std::string& key_password) {
   PKCS12* raw = PKCS12_init_ex(NID_pkcs7_data, legacy_context(), nullptr);
   const Bio bio = reading_bio(bytes);
-  const Pkcs12 store(d2i_PKCS12_bio(bio.get(), &raw));
-  if (!store)
+  const bool is_decoded = d2i_PKCS12_bio(bio.get(), &raw) != nullptr;
+  const Pkcs12 store(raw);  // OpenSSL frees and clears it only after some of its errors
+  if (!is_decoded)
     return fail(ErrorCode::kInvalidConfig,
                 "this is neither PEM nor PKCS12: " + take_openssl_error());
   // Java checks the integrity only where there are a MAC and a password; OpenSSL insists on it.
