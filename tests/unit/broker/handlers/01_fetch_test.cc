@@ -539,6 +539,23 @@ TEST_CASE("fetch: the subnet map redirects known clients, and client.rack wins")
   REQUIRE(broker.shard(0).node_status().unknown_racks == std::vector<std::string>{"az-7"});
 }
 
+TEST_CASE("fetch: a follower leaves range errors to the leader if client.rack has not chosen it") {
+  BrokerHarness broker({.settings = {{"millrace.client.racks", "10.1.0.0/16=az-1"}}});
+  const TopicId id = broker.create_topic("t");
+  produce(broker, {.id = id}, {.records = 3});
+  add_replicas(broker, NodeId(2));
+  identify_as(broker, "apache-kafka-java", "10.1.0.1");
+  for (const auto& [offset, error] :
+       {std::pair(0, KafkaError::kNone), {9, KafkaError::kNotLeaderOrFollower}}) {
+    FetchRequest request = fetch_request({{.id = id, .offset = offset}}, 13);
+    request.rack_id = "misspelt";
+    request.topics[0].partitions[0].current_leader_epoch =
+        broker.topic("t").partitions[0].leader_epoch;
+    REQUIRE(broker.ask<FetchResponse>(13, request).responses.at(0).partitions.at(0).error_code ==
+            error);
+  }
+}
+
 TEST_CASE("fetch: a follower without the subnet map serves a redirected client") {
   BrokerHarness broker;
   const TopicId id = broker.create_topic("t");

@@ -118,6 +118,19 @@ TEST_CASE("a client that does not read its replies gets no more, and is closed a
   REQUIRE(bench.budget.used() == 0);
 }
 
+TEST_CASE("finished responses are written before a later request closes the connection") {
+  FakePeer peer;
+  Bench bench;
+  bench.connect(1, peer);
+  peer.to_node = request(kProduce) + request(kProduce);
+  bench.settle({&peer});
+  bench.answer("acknowledged");
+  bench.set.reply(bench.handler.requests.front().first, {.kind = broker::Reply::Kind::kClose});
+  bench.settle({&peer});
+  REQUIRE(peer.node_closed);
+  REQUIRE(peer.from_node.ends_with("acknowledged"));
+}
+
 TEST_CASE("a slow reader that keeps up a minimum is left alone") {
   FakePeer peer;
   Bench bench({.progress_timeout = 10s, .progress_bytes_min = 100});
