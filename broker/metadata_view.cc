@@ -2,12 +2,27 @@
 
 #include <algorithm>
 
+#include "broker/planted.h"
 #include "broker/reply_address.h"
 #include "controller/metadata/codec.h"
 #include "controller/metadata/effective_settings.h"
 #include "controller/metadata/version_feature.h"
 
 namespace millrace::broker {
+
+namespace {
+
+/// Retention could delete restored records again at once. Its limits still protect the disk.
+void pause_retention(storage::LogConfig& config) {
+  const std::int64_t ms = std::exchange(config.retention_ms, -1);
+  const std::int64_t bytes = std::exchange(config.retention_bytes, -1);
+  storage::TierConfig& tier = config.tier;
+  if (tier.needs_local_records || !tier.uploads()) return;
+  if (tier.local_retention_ms < 0) tier.local_retention_ms = ms;
+  if (tier.local_retention_bytes < 0) tier.local_retention_bytes = bytes;
+}
+
+}  // namespace
 
 const controller::Endpoint* find_endpoint(const controller::Broker& broker,
                                           std::string_view listener) {
@@ -66,6 +81,14 @@ std::set<TopicPartitionId> MetadataView::changed_partitions() const {
   }
   const auto add = [&](const auto& tier) { changed.insert(tier.first); };
   image_->tiers().changes_since(previous_->tiers(), add, add);
+  const auto add_restored = [&](const auto& restore) {
+    for (const auto& [source, topic] : restore.second.topics) {
+      for (std::int32_t i = 0; image_->partition({topic, PartitionIndex(i)}) != nullptr; ++i)
+        changed.insert({topic, PartitionIndex(i)});
+    }
+  };
+  image_->backups().restores().changes_since(previous_->backups().restores(), add_restored,
+                                             add_restored);
   return changed;
 }
 
@@ -111,10 +134,10 @@ void MetadataView::add_if_hosted(const controller::Topic& topic, PartitionIndex 
   one.config.snapshots_markers = image_->version_level() >= controller::kRecentMarkersVersion;
   one.config.snapshots_batches = image_->version_level() >= controller::kProducerBatchesVersion;
   if (const controller::TierState* const tier = image_->tier(one.id)) one.tier = *tier;
-  // The cluster's default or a mirror may have changed cleanup.policy. A removed tombstone would
-  // uncover its key's uploaded values.
-  if (one.tier || one.config.tier.is_enabled)
-    one.config.tier.prevents_compaction = std::exchange(one.config.compacts, false);
+  if (const controller::Restore* const restore = image_->backups().restore_of(topic.id)) {
+    one.config.tier.is_restoring = !restore->is_open() && !planted(Bug::kOpenedBeforeOffsets);
+    if (one.tier) pause_retention(one.config);
+  }
 }
 
 BrokerStates MetadataView::broker_states() const {

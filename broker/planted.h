@@ -95,7 +95,16 @@ enum class Bug {
   kSeedForgotten,        // a replica restarts from the tier without its producers
   kDivergedLeaderKept,   // a leader keeps a log that contradicts the tier
   kMarkerNotAppended,    // a transaction that the tier has decided stays open
-  kLocalStartShown,      // clients get the local start as the log start offset
+  kCompactedBeyondTier,  // uploads continue although compaction has removed tombstones above them
+  kSweepByCurrent,       // the sweeper keeps only what the current metadata needs
+  kFloorNotKept,         // the sweeper also deletes objects of recent rounds
+  kSweepAfterFailedRead,  // the sweeper ignores an unreadable manifest
+  kClaimIgnored,          // the sweeper deletes in a store that another cluster has claimed
+  kAdoptedTooEarly,       // the sweeper uses a backup from before an adoption
+  kDeletedTopicUnswept,   // the sweeper skips the folders of deleted topics
+  kOffsetsUploadedLast,   // a backup notes the high watermarks before it has the offsets
+  kOpenedBeforeOffsets,   // clients can use a restored topic before its offsets are imported
+  kLocalStartShown,       // clients get the local start as the log start offset
 };
 
 struct NamedBug {
@@ -189,6 +198,15 @@ inline constexpr std::array kTierBugs{
     NamedBug{Bug::kSeedForgotten, "seed-forgotten"},
     NamedBug{Bug::kDivergedLeaderKept, "diverged-leader-kept"},
     NamedBug{Bug::kMarkerNotAppended, "marker-not-appended"},
+    NamedBug{Bug::kCompactedBeyondTier, "compacted-beyond-tier"},
+    NamedBug{Bug::kSweepByCurrent, "sweep-by-current"},
+    NamedBug{Bug::kFloorNotKept, "floor-not-kept"},
+    NamedBug{Bug::kSweepAfterFailedRead, "sweep-after-failed-read"},
+    NamedBug{Bug::kClaimIgnored, "claim-ignored"},
+    NamedBug{Bug::kAdoptedTooEarly, "adopted-too-early"},
+    NamedBug{Bug::kDeletedTopicUnswept, "deleted-topic-unswept"},
+    NamedBug{Bug::kOffsetsUploadedLast, "offsets-uploaded-last"},
+    NamedBug{Bug::kOpenedBeforeOffsets, "opened-before-offsets"},
     NamedBug{Bug::kLocalStartShown, "local-start-shown"},
 };
 inline constexpr std::array kLeaseBugs{

@@ -5,6 +5,7 @@
 #include <deque>
 
 #include "broker/authorizer.h"
+#include "broker/backup/backup_host.h"
 #include "broker/dispatch/request_dispatcher.h"
 #include "broker/groups/group_host.h"
 #include "broker/handler_support/internal_topics.h"
@@ -31,9 +32,9 @@ void drain(std::vector<Item>& items, Action action) {
 }  // namespace
 
 /// Joins the request side (RequestDispatcher), the partitions (PartitionHost), the coordinators
-/// of groups and transactions, the mirrors, the share groups and tiered storage. Their messages to
-/// each other on this shard go through `mail_`, which is empty whenever a call returns, so no call
-/// reenters an object that is still busy.
+/// of groups and transactions, the mirrors, the share groups, tiered storage and backups. Their
+/// messages to each other on this shard go through `mail_`, which is empty whenever a call returns,
+/// so no call reenters an object that is still busy.
 class Shard::Impl {
  public:
   Impl(ShardIndex index, ShardConfig config, ShardPorts& ports)
@@ -90,6 +91,7 @@ class Shard::Impl {
   MirrorHost& mirrors() { return mirrors_; }
   ShareHost& shares() { return shares_; }
   TierHost& tiers() { return tiers_; }
+  BackupHost& backups() { return backups_; }
   void close() {
     mirrors_.close();
     tiers_.close();
@@ -115,6 +117,7 @@ class Shard::Impl {
     groups_.add_counters(counters_);
     transactions_.add_counters(counters_);
     tiers_.add_counters(counters_);
+    backups_.add_counters(counters_);
     counters_.share_sessions = shares_.session_count();
     return counters_;
   }
@@ -164,7 +167,10 @@ class Shard::Impl {
     if (!deliver_response(message)) host_.on_message(std::move(message));
   }
   void deliver(GroupCoordinatorMessage& message) {
-    if (const auto* const lag = std::get_if<LagResponse>(&message)) mirrors_.on_lag(*lag);
+    if (const auto* const lag = std::get_if<LagResponse>(&message)) {
+      mirrors_.on_lag(*lag);
+      backups_.on_lag(*lag);
+    }
     if (!deliver_response(message)) groups_.on_message(std::move(message));
   }
   void deliver(TransactionCoordinatorMessage& message) {
@@ -175,6 +181,9 @@ class Shard::Impl {
   }
   void deliver(ShareHostMessage& message) {
     if (!deliver_response(message)) shares_.on_message(std::move(message));
+  }
+  void deliver(BackupMessage& message) {
+    if (!deliver_response(message)) backups_.on_message(std::move(message));
   }
   void deliver(ShardEvent& event) {
     std::visit([this](auto& body) { this->on(body); }, event);
@@ -208,7 +217,7 @@ class Shard::Impl {
       case TokenOwner::kShareHomes:
         return shares_.on_response(token, response);
       case TokenOwner::kTier:
-        return;  // the log shows whether a marker was appended
+        return tiers_.context().requests.on_response(token, response);
     }
   }
 
@@ -233,17 +242,11 @@ class Shard::Impl {
   }
 
   void on(CommandDone& done) {
-    if (done.token == kIsrToken) {
-      host_.on_isr_done(*done.result);
-    } else if (owner_of_token(done.token) == TokenOwner::kMirrors) {
-      mirrors_.on_response(done.token, AnyResponse::of(done));
-    } else if (owner_of_token(done.token) == TokenOwner::kShareGroups) {
-      shares_.on_response(done.token, AnyResponse::of(done));
-    } else if (owner_of_token(done.token) == TokenOwner::kTier) {
-      tiers_.on_committed();
-    } else if (done.token != kCorruptionReportToken) {
-      dispatcher_.on_command_done(done);
-    }
+    if (done.token == kIsrToken) return host_.on_isr_done(*done.result);
+    if (done.token == kCorruptionReportToken) return;
+    if (owner_of_token(done.token) == TokenOwner::kClientRequests)
+      return dispatcher_.on_command_done(done);
+    route_response(done.token, AnyResponse::of(done));
   }
 
   void on(SourceResponse& response) { mirrors_.on_source_response(std::move(response)); }
@@ -303,6 +306,7 @@ class Shard::Impl {
     transactions_.on_metadata();
     mirrors_.on_metadata();
     shares_.on_metadata();
+    backups_.on_metadata();
     dispatcher_.on_metadata();
   }
 
@@ -393,6 +397,7 @@ class Shard::Impl {
   MirrorHost mirrors_;
   ShareHost shares_;
   TierHost tiers_{context_, host_};
+  BackupHost backups_{tiers_.context(), groups_};
   std::deque<ShardMessage> mail_;
   bool is_handling_ = false;
   Lease lease_;
@@ -427,6 +432,7 @@ void Shard::on_tick(Now now) {
     impl_->mirrors().on_tick();
     impl_->shares().on_tick();
     impl_->tiers().on_tick();
+    impl_->backups().on_tick();
     impl_->dispatcher().on_tick();
   });
 }

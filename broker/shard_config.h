@@ -174,6 +174,10 @@ struct ShardCounters {
   bool is_disk_hung = false;
   ObjectCounters remote_copies;
   ObjectCounters remote_fetches;
+  // Of the cluster; see BackupStatus::age_ms().
+  std::int64_t backup_age_ms = -1;
+  std::int64_t sweep_age_ms = -1;
+  std::int64_t backup_interval_ms = 0;
 };
 /// A group's lag on one partition, as last reported by the partition's leader.
 struct GroupLag {

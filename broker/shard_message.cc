@@ -37,4 +37,8 @@ void ShardOutput::send(ShardIndex to, ShardEvent&& message) {
   messages.emplace_back(to, std::move(message));
 }
 
+void ShardOutput::send(ShardIndex to, BackupMessage&& message) {
+  messages.emplace_back(to, std::move(message));
+}
+
 }  // namespace millrace::broker

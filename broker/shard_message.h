@@ -3,6 +3,7 @@
 #include <utility>
 #include <variant>
 
+#include "broker/backup/messages.h"
 #include "broker/groups/messages.h"
 #include "broker/mirror/messages.h"
 #include "broker/partition/messages.h"
@@ -13,11 +14,11 @@
 namespace millrace::broker {
 
 /// Any message that can arrive in a shard's mailbox: for the partitions, the group coordinators,
-/// the transaction coordinators, the mirrors, the share groups or the shard as a whole. Each of
-/// these defines its own messages.
+/// the transaction coordinators, the mirrors, the share groups, the backups or the shard as a
+/// whole. Each of these defines its own messages.
 struct ShardMessage {
   std::variant<PartitionMessage, GroupCoordinatorMessage, TransactionCoordinatorMessage,
-               MirrorMessage, ShareHostMessage, ShardEvent>
+               MirrorMessage, ShareHostMessage, BackupMessage, ShardEvent>
       body;
 };
 

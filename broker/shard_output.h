@@ -12,6 +12,7 @@
 
 namespace millrace::broker {
 
+struct BackupMessage;
 struct GroupCoordinatorMessage;
 struct MirrorMessage;
 struct OutgoingMessage;
@@ -39,6 +40,7 @@ struct ShardOutput {
   void send(ShardIndex to, TransactionCoordinatorMessage&& message);
   void send(ShardIndex to, MirrorMessage&& message);
   void send(ShardIndex to, ShareHostMessage&& message);
+  void send(ShardIndex to, BackupMessage&& message);
   void send(ShardIndex to, ShardEvent&& message);
 
   std::vector<storage::WriteOp> writes;

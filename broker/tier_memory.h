@@ -4,11 +4,12 @@
 #include <memory>
 
 #include "base/memory_budget.h"
+#include "base/shared_rate.h"
 
 namespace millrace::broker {
 
 /// The parts of millrace.tier.memory.bytes. The shards of a node have copies, which share the
-/// budgets.
+/// budgets and the rate limits.
 struct TierMemory {
   explicit TierMemory(std::uint64_t bytes)
       : uploads(std::make_shared<MemoryBudget>(bytes / 2)),
@@ -20,6 +21,8 @@ struct TierMemory {
   std::shared_ptr<MemoryBudget> blocks;
   std::shared_ptr<MemoryBudget> indexes;
   std::size_t object_bytes;  // of the records in a full data object
+  std::shared_ptr<SharedRate> copy_rate = std::make_shared<SharedRate>();
+  std::shared_ptr<SharedRate> fetch_rate = std::make_shared<SharedRate>();
 };
 
 }  // namespace millrace::broker

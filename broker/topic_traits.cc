@@ -12,11 +12,12 @@ namespace millrace::broker {
 
 namespace {
 
-storage::TierConfig resolve_tier(const Settings& settings, const SettingMap& configs) {
-  if (!settings.topic_bool(configs, controller::kRemoteStorageEnable)) return {};
-  storage::TierConfig tier{true, settings.topic_bool(configs, "remote.log.copy.disable")};
-  // Conditions are checked against local records only.
-  if (tier.is_copy_disabled || settings.topic_bool(configs, "millrace.conditions")) return tier;
+storage::TierConfig resolve_tier(const Settings& settings, const SettingMap& configs,
+                                 bool compacts) {
+  storage::TierConfig tier{settings.topic_bool(configs, controller::kRemoteStorageEnable),
+                           settings.topic_bool(configs, "remote.log.copy.disable")};
+  tier.needs_local_records = compacts || settings.topic_bool(configs, "millrace.conditions");
+  if (!tier.uploads() || tier.needs_local_records) return tier;
   tier.local_retention_ms = settings.topic_long(configs, "local.retention.ms");
   tier.local_retention_bytes = settings.topic_long(configs, "local.retention.bytes");
   return tier;
@@ -56,7 +57,7 @@ storage::LogConfig resolve_log(const Settings& settings, const SettingMap& confi
   log.loaded_index_bytes_max = static_cast<std::uint64_t>(std::max(
       kSmallIndexBytes, settings.get_long("millrace.index.cache.bytes") / kCachedIndexesMin));
   log.producer_expiry_ms = settings.get_long("producer.id.expiration.ms");
-  log.tier = resolve_tier(settings, configs);
+  log.tier = resolve_tier(settings, configs, log.compacts);
   return log;
 }
 

@@ -29,6 +29,7 @@ enum class Bug {
   kMinIsrNotFollowed,       // partitions keep the min.insync.replicas that they were made with
   kOldSealCounted,          // a partition that was sealed for an earlier promotion counts as sealed
   kRetryRunsAgain,          // a command with a known id takes effect a second time
+  kRestoreNotPinned,        // the backup of a restored topic expires like any other
 };
 
 struct NamedBug {
@@ -57,6 +58,8 @@ inline constexpr std::array kBugs{
     NamedBug{Bug::kMinIsrNotFollowed, "min-isr-not-followed"},
     NamedBug{Bug::kRetryRunsAgain, "retry-runs-again"},
 };
+
+inline constexpr std::array kBackupBugs{NamedBug{Bug::kRestoreNotPinned, "restore-not-pinned"}};
 
 #ifdef MILLRACE_PLANTED_BUGS
 /// Set before the first controller is made, by the test program alone.

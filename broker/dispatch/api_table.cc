@@ -14,6 +14,7 @@
 #include "broker/handlers/10002_describe_mirrors.h"
 #include "broker/handlers/10003_describe_client_usage.h"
 #include "broker/handlers/10004_describe_zone_traffic.h"
+#include "broker/handlers/10005_manage_backups.h"
 #include "broker/handlers/10_find_coordinator.h"
 #include "broker/handlers/11_join_group.h"
 #include "broker/handlers/12_heartbeat.h"
@@ -211,6 +212,8 @@ constexpr std::array kTable{
         kCluster, "Millrace's own: what the clients of this node use, and their quotas"),
     entry<kafka::DescribeZoneTrafficRequest, start_describe_zone_traffic>(
         kCluster, "Millrace's own: the bytes that cross zones, by topic and client"),
+    entry<kafka::ManageBackupsRequest, start_manage_backups>(
+        kCluster, "Millrace's own: makes, lists, verifies and restores backups"),
 };
 
 }  // namespace

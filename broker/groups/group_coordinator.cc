@@ -91,7 +91,7 @@ bool GroupCoordinator::is_refused_by_share_group(const GroupRequest& request) co
         if (!kIsOneOf<Request, kafka::JoinGroupRequest, kafka::SyncGroupRequest,
                       kafka::HeartbeatRequest, kafka::LeaveGroupRequest,
                       kafka::ConsumerGroupHeartbeatRequest, CommitOffsets, CopyOffsets,
-                      DeleteOffsets>)
+                      RestoreOffsets, DeleteOffsets>)
           return false;
         const auto group = groups_.all().find(one.group_id);
         return group != groups_.all().end() && group->second.share != nullptr;
@@ -245,10 +245,24 @@ void GroupCoordinator::handle_as_classic(Group& group, const GroupReplyAddress& 
 
 void GroupCoordinator::handle(const GroupReplyAddress& from, std::int16_t version,
                               const CommitOffsets& request) {
+  if (std::ranges::any_of(request.offsets, [&](const auto& each) {
+        return context_.topics.is_restoring(each.first.first);
+      }))
+    return actions_.reply(from, error_response(request, KafkaError::kCoordinatorLoadInProgress));
   offsets_.commit(from, version, request);
 }
 
+void GroupCoordinator::handle(const GroupReplyAddress& from, const RestoreOffsets& request) {
+  groups_.find_or_create(request.group_id);
+  offsets_.store(request.group_id, request.offsets,
+                 [this, from](KafkaError stored) { actions_.reply(from, stored); });
+}
+
 void GroupCoordinator::handle(const GroupReplyAddress& from, const FetchOffsets& request) {
+  if (request.partitions && std::ranges::any_of(*request.partitions, [&](const auto& each) {
+        return context_.topics.is_restoring(each.first);
+      }))
+    return actions_.reply(from, error_response(request, KafkaError::kCoordinatorLoadInProgress));
   offsets_.fetch(from, request);
 }
 

@@ -71,6 +71,7 @@ class GroupCoordinator {
   void handle(const GroupReplyAddress& from, std::int16_t version, const CommitOffsets& request);
   void handle(const GroupReplyAddress& from, const FetchOffsets& request);
   void handle(const GroupReplyAddress& from, const DeleteOffsets& request);
+  void handle(const GroupReplyAddress& from, const RestoreOffsets& request);
   void handle(const GroupReplyAddress& from, const CopyOffsets& request) {
     offsets_.copy(from, request);
   }

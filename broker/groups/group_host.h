@@ -38,6 +38,11 @@ class GroupHost {
   void on_marker(const TopicPartitionId& id, LeaderEpoch epoch,
                  const kafka::TransactionMarker& marker);
 
+  /// Returns null unless this shard has the loaded coordinator of the partition.
+  [[nodiscard]] const GroupTable* groups_of(const TopicPartitionId& id) const {
+    const ActiveGroupCoordinator* const coordinator = runtime_.find_loaded(id);
+    return coordinator != nullptr ? &coordinator->groups() : nullptr;
+  }
   [[nodiscard]] std::size_t group_count() const;
   [[nodiscard]] std::uint64_t memory_bytes() const;
   void add_counters(ShardCounters& counters) const;

@@ -57,6 +57,10 @@ GroupResponse make_error_response(const DescribeConsumerGroup& request, KafkaErr
   group.group_id = request.group_id;
   return group;
 }
+GroupResponse make_error_response(const RestoreOffsets& /*request*/, KafkaError error) {
+  return error;
+}
+
 GroupResponse make_error_response(const DeleteGroup& /*request*/, KafkaError error) {
   return error;
 }

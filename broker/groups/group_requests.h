@@ -80,6 +80,14 @@ struct CopyOffsets {
 };
 /// The same for the start offsets of a share group.
 struct CopyShareOffsets : CopyOffsets {};
+/// Stores offsets from a backup, also in a group with members. The response is an error code;
+/// GROUP_ID_NOT_FOUND if the group is of the other kind now.
+struct RestoreOffsets {
+  std::string group_id;
+  std::vector<std::pair<NamedPartition, CommittedOffset>> offsets{};
+};
+struct RestoreShareOffsets : RestoreOffsets {};
+
 /// The response to CommitOffsets or DeleteOffsets. `errors` is in the order of the request.
 struct OffsetErrors {
   kafka::KafkaError error = kafka::KafkaError::kNone;  // of the whole request
@@ -141,7 +149,7 @@ using GroupRequest =
                  DescribeGroup, DeleteGroup, kafka::ConsumerGroupHeartbeatRequest,
                  DescribeConsumerGroup, CopyOffsets, kafka::ShareGroupHeartbeatRequest,
                  DescribeShareGroup, LocateShareOffset, AlterShareOffsets, DeleteShareOffsets,
-                 CopyShareOffsets>;
+                 CopyShareOffsets, RestoreOffsets, RestoreShareOffsets>;
 using GroupResponse =
     std::variant<kafka::JoinGroupResponse, kafka::SyncGroupResponse, kafka::HeartbeatResponse,
                  kafka::LeaveGroupResponse, OffsetErrors, FetchedOffsets,

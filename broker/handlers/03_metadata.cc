@@ -138,6 +138,11 @@ class Answering {
     if (request_.include_topic_authorized_operations) {
       answer.topic_authorized_operations = access_.topic_operations(topic.name);
     }
+    // A consumer must not get the partitions before its coordinator has their offsets.
+    if (metadata_.image().backups().is_restoring(topic.id)) {
+      answer.error_code = KafkaError::kLeaderNotAvailable;
+      return;
+    }
     for (std::size_t index = 0; index < topic.partitions.size(); ++index) {
       add_partition({topic.id, PartitionIndex(static_cast<std::int32_t>(index))},
                     topic.partitions[index], answer);

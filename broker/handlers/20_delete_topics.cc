@@ -2,6 +2,7 @@
 
 #include <map>
 
+#include "broker/backup/messages.h"
 #include "broker/handler_support/mutation_quota.h"
 #include "broker/requests/controller_request.h"
 
@@ -42,6 +43,48 @@ class PendingDeleteTopics final : public ControllerRequest {
     return to_kafka(code);
   }
 };
+
+/// Deletes the topics after a backup of their newest records, whether that succeeds or not.
+class PendingLastBackup final : public PendingRequestFor<BackupResponse> {
+ public:
+  PendingLastBackup(std::unique_ptr<PendingDeleteTopics> deleting, controller::DeleteTopics command,
+                    std::int32_t timeout_ms)
+      : PendingRequestFor(deleting->call()),
+        deleting_(std::move(deleting)),
+        command_(std::move(command)),
+        timeout_ms_(timeout_ms) {}
+
+  bool on_response(HandlerContext& context, BackupResponse& /*response*/) override {
+    submit_and_wait(context, std::move(deleting_), controller::Command{std::move(command_)},
+                    timeout_ms_);
+    return true;
+  }
+
+ private:
+  std::unique_ptr<PendingDeleteTopics> deleting_;
+  controller::DeleteTopics command_;
+  const std::int32_t timeout_ms_;
+};
+
+void back_up_and_delete(HandlerContext& context, std::unique_ptr<PendingDeleteTopics> deleting,
+                        controller::DeleteTopics command, std::int32_t timeout_ms) {
+  BackupRequest backup;
+  for (const std::size_t place : deleting->places) {
+    const controller::Topic* const topic =
+        context.metadata().image().topic(deleting->response.responses[place].topic_id);
+    if (topic != nullptr && topic->is_backed_up()) backup.deleted_topics.push_back(topic->id);
+  }
+  if (backup.deleted_topics.empty())
+    return submit_and_wait(context, std::move(deleting), controller::Command{std::move(command)},
+                           timeout_ms);
+  const Token token = context.pending().next_token();
+  backup.reply_to = context.reply_address(token);
+  backup.request.action = static_cast<std::int8_t>(kafka::BackupAction::kBackUp);
+  backup.request.timeout_ms = std::clamp(timeout_ms / 2, 3'000, 10'000);
+  context.send_to_shard(ShardIndex(0), std::move(backup));
+  context.pending().add(token, std::make_unique<PendingLastBackup>(
+                                   std::move(deleting), std::move(command), timeout_ms / 2));
+}
 
 void refuse(DeleteTopicsResponse::DeletableTopicResult& answer, KafkaError error, const char* why) {
   answer.error_code = error;
@@ -153,8 +196,7 @@ void start_delete_topics(HandlerContext& context, Call call, kafka::DeleteTopics
     command.topics.push_back(std::move(asked[place]));
   }
   if (command.topics.empty()) return deleting->finish(context, {});
-  submit_and_wait(context, std::move(deleting), controller::Command{std::move(command)},
-                  request.timeout_ms);
+  back_up_and_delete(context, std::move(deleting), std::move(command), request.timeout_ms);
 }
 
 }  // namespace millrace::broker

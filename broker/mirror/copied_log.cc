@@ -8,6 +8,7 @@
 #include "broker/mirror/source_batches.h"
 #include "broker/planted.h"
 #include "proto/kafka/records/transaction_marker.h"
+#include "storage/tier/tier_retention.h"
 
 namespace millrace::broker {
 
@@ -64,7 +65,19 @@ void CopiedLog::on_read(const PartitionFetchResult& read, Offset offset, int bat
 }
 
 bool CopiedLog::has_room() const {
-  return uncommitted_bytes_ < kUncommittedCopyBytesPerPartitionMax;
+  return uncommitted_bytes_ < kUncommittedCopyBytesPerPartitionMax && !awaits_uploads();
+}
+
+/// The source may be larger than the disk, and faster than the bucket.
+bool CopiedLog::awaits_uploads() const {
+  constexpr std::uint64_t kWaitingObjectsMax = 32;
+  const LocalReplica* const local = replica();
+  if (local == nullptr || !local->tier.state || !context_.shard.config.tier) return false;
+  const storage::TierConfig& config = local->log->config().tier;
+  return (config.local_retention_ms >= 0 || config.local_retention_bytes >= 0) &&
+         storage::estimated_bytes(*local->log, local->tier.state->end,
+                                  local->last_stable_offset()) >
+             kWaitingObjectsMax * context_.shard.config.tier->object_bytes;
 }
 
 bool CopiedLog::is_committed() const {

@@ -57,6 +57,7 @@ class CopiedLog {
   void advance_start(Offset offset);
 
  private:
+  [[nodiscard]] bool awaits_uploads() const;
   void read_batch_at(Offset offset, int batches_left);
   void on_read(const PartitionFetchResult& read, Offset offset, int batches_left);
 

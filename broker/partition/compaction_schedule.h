@@ -33,6 +33,8 @@ class CompactionSchedule {
   [[nodiscard]] std::optional<CompactionStats> stats() const;
 
  private:
+  [[nodiscard]] Offset limit() const;
+
   LocalReplica& replica_;
   ReplicaRepair& repair_;
   std::optional<Error> last_error_;

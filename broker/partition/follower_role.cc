@@ -197,7 +197,9 @@ void FollowerRole::begin_truncation(Offset at) {
 /// Returns false if the bucket has no records below `at`. Otherwise only the manifest knows their
 /// producers, so the log restarts at the tier's end instead.
 bool FollowerRole::try_await_tier(Offset at) {
-  if (!replica_.tier.state || at <= replica_.tier.state->start) return false;
+  if (!replica_.tier.state || at <= replica_.tier.state->start ||
+      log().config().tier.needs_local_records)
+    return false;
   tier_end_min_ = at;
   return_all_credit();
   wait({});

@@ -95,6 +95,8 @@ Status LocalReplica::check_leader(LeaderEpoch epoch) const {
         ErrorCode::kNotLeaderOrFollower,
         fmt::format("node {} leads {}-{}", leadership.leader.value(), topic, id.partition.value()));
   }
+  if (log && log->config().tier.is_restoring)
+    return fail(ErrorCode::kNotLeaderOrFollower, fmt::format("topic {} is being restored", topic));
   if (must_restart_to_lead()) {
     return fail(
         ErrorCode::kNotLeaderOrFollower,

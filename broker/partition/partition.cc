@@ -397,16 +397,21 @@ bool Partition::awaits_restart_from_tier() const {
 }
 
 void Partition::restart_from_tier(Offset end, const storage::ProducerSnapshot& producers) {
-  if (leader() != nullptr && replica_.tier.contradicts(*replica_.log)) {
-    context_.output.reports.emplace_back(
-        PartitionWarning{replica_.topic, replica_.id.partition,
-                         "a leader lacks uploaded records, and has replaced its log with them",
-                         fmt::format("its log ended at offset {}, and the uploads end at {}",
-                                     replica_.log->log_end().value(), end.value())});
+  if (leader() != nullptr && replica_.tier.contradicts(*replica_.log) &&
+      replica_.log->log_end() > Offset(0)) {
+    context_.output.reports.emplace_back(PartitionWarning{
+        replica_.topic, replica_.id.partition,
+        "a leader lacks uploaded records, and has replaced its log with them",
+        fmt::format("its log ended at offset {}, and the uploads end at {}",
+                    replica_.log->log_end().value(), replica_.tier.state->end.value())});
   }
   replica_.high_watermark = end;
   replica_.log->restart_with(replica_.high_watermark, producers, context_.now.wall);
   if (FollowerRole* const role = follower()) return role->on_restarted_from_tier();
+  lead_from_log_end();
+}
+
+void Partition::lead_from_log_end() {
   leader()->fail_waiting(
       {ErrorCode::kNotLeaderOrFollower, "the log has restarted from the bucket"});
   role_.emplace<LeaderRole>(replica_).start_epoch();

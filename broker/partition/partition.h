@@ -83,6 +83,9 @@ class Partition {
   [[nodiscard]] bool awaits_restart_from_tier() const;
   /// Makes the log empty at the end of a manifest, with its producers.
   void restart_from_tier(Offset end, const storage::ProducerSnapshot& producers);
+  /// Starts the leader epoch again, after records from the bucket were appended. Requires: the
+  /// replica leads.
+  void lead_from_log_end();
   /// To be called before the partition is destroyed. Fails the waiting requests with `error`, and,
   /// on a follower, returns the flow-control credit to the leader.
   void shut_down(const Error& error);

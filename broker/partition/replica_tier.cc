@@ -16,7 +16,7 @@ bool ReplicaTier::contradicts(const storage::Log& log) const {
 
 bool ReplicaTier::has_producers_for(const storage::Log& log) const {
   return state && state->start < log.log_start() && log.log_start() <= state->end &&
-         log.lacks_producers();
+         log.lacks_producers() && !log.config().tier.needs_local_records;
 }
 
 bool ReplicaTier::has_decided_transaction_of(const storage::Log& log) const {
@@ -30,12 +30,21 @@ bool ReplicaTier::has_decided_transaction_of(const storage::Log& log) const {
 
 std::vector<storage::SegmentSummary> ReplicaTier::summaries_with(const storage::Log& log) const {
   if (!state) return {};
-  std::vector<storage::SegmentSummary> all = summaries;
+  std::vector<storage::SegmentSummary> all;
+  // The bucket still has records that compaction has removed.
+  if (!log.config().compacts || state->start < log.log_start()) all = summaries;
   std::erase_if(all, [&](const auto& each) { return each.end_offset <= state->start; });
   const Offset end = all.empty() ? state->start : all.back().end_offset;
   if (end < log.log_start()) return {};
   storage::add_local_summaries(log, end, log.log_end(), all);
   return all;
+}
+
+Offset ReplicaTier::compaction_limit(const storage::Log& log) const {
+  if (!state) return Offset(INT64_MAX);
+  // A removed tombstone would uncover the values that only the bucket has.
+  if (is_copying_all || state->start < log.log_start()) return Offset(0);
+  return log.config().tier.uploads() ? state->end : Offset(INT64_MAX);
 }
 
 }  // namespace millrace::broker

@@ -14,6 +14,9 @@ struct ReplicaTier {
   std::vector<storage::SegmentSummary> summaries;
   storage::LeaderEpochCache epochs;
   std::optional<MonotonicTime> pending_since;  // see TierStats::pending_time
+  TimestampMs copied_at = kNoTimestamp;        // see TierEndState
+  Offset copied_reason_end{0};
+  bool is_copying_all = false;  // the uploader replaces the tier
 
   /// Whether the metadata decides the log start offset.
   [[nodiscard]] bool owns_log_start(const storage::Log& log) const {
@@ -26,6 +29,8 @@ struct ReplicaTier {
   /// Whether the log has an open transaction with uploaded records. Only an unclean election loses
   /// such a marker.
   [[nodiscard]] bool has_decided_transaction_of(const storage::Log& log) const;
+  /// Compaction stays below this offset, so that the bucket misses no tombstone.
+  [[nodiscard]] Offset compaction_limit(const storage::Log& log) const;
   /// Returns both tiers from the log start on, for retention. The result is empty until the
   /// manifest has been read.
   [[nodiscard]] std::vector<storage::SegmentSummary> summaries_with(const storage::Log& log) const;

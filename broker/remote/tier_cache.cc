@@ -77,7 +77,8 @@ bool TierCache::has_room(const MemoryBudget& budget, std::uint64_t reserved_byte
 /// Manifests must not take the memory that their readers need for pages and footers.
 bool TierCache::try_admit(storage::TierPart kind) {
   if (loads_ >= kRemoteLoadsMax) return false;
-  if (kind == storage::TierPart::kBlock) return has_room(*memory_->blocks, 0);
+  if (kind == storage::TierPart::kBlock)
+    return memory_->fetch_rate->allows(io_.now()) && has_room(*memory_->blocks, 0);
   if (kind == storage::TierPart::kManifest)
     return has_room(*memory_->indexes, memory_->indexes->limit() / 2);
   return has_room(*memory_->indexes, 0) || loads_ == 0;
@@ -85,6 +86,7 @@ bool TierCache::try_admit(storage::TierPart kind) {
 
 bool TierCache::try_read_ahead(std::span<const storage::TierEntry> blocks, std::size_t depth) {
   if (loads_ >= kRemoteLoadsMax / 2 || !without_memory_.empty() ||
+      !memory_->fetch_rate->allows(io_.now()) ||
       !has_room(*memory_->blocks, memory_->blocks->limit() / 4))
     return false;
   load({blocks.begin(), blocks.end()}, depth);
@@ -111,6 +113,7 @@ void TierCache::load(std::vector<storage::TierEntry> entries, std::size_t depth)
     slot.depth = depth;
     request.bytes += entry.stored_bytes;
   }
+  memory_->fetch_rate->charge(request.bytes, io_.now());
   ++loads_;
   io_.send(scope_, std::move(request),
            [this, entries = std::move(entries)](const Result<storage::ObjectResponse>& response) {

@@ -13,6 +13,7 @@ namespace {
 /// The blocks in one GET double up to this number, and so many GETs run ahead of a reader.
 constexpr std::size_t kReadAheadDepthMax = 8;
 constexpr std::size_t kReadAheadRequests = 5;
+constexpr std::size_t kUsualBlockBytes = 1 << 20;
 
 }  // namespace
 
@@ -45,20 +46,21 @@ Result<storage::TierEntry> TierReader::manifest_for(const TopicPartitionId& id,
   return entry;
 }
 
-Result<TierCache::IndexPtr> TierReader::footer_for(const TopicPartitionId& id,
-                                                   const controller::TierState& state,
-                                                   Offset offset) {
+Result<storage::TierEntry> TierReader::footer_entry_for(const TopicPartitionId& id,
+                                                        const controller::TierState& state,
+                                                        Offset offset) {
   ASSIGN_OR_RETURN(storage::TierEntry entry, manifest_for(id, state, offset));
-  for (;;) {
-    ASSIGN_OR_RETURN(TierCache::IndexPtr index, cache_.index(id, entry));
-    if (entry.kind == storage::TierPart::kFooter) return index;
+  while (entry.kind != storage::TierPart::kFooter) {
+    ASSIGN_OR_RETURN(const TierCache::IndexPtr index, cache_.index(id, entry));
     entry = index->entries_from(offset).front();
   }
+  return entry;
 }
 
 Result<TierReader::Records> TierReader::read(const controller::TierState& state,
                                              const storage::ReadPlan& plan, Offset local_start) {
-  ASSIGN_OR_RETURN(const TierCache::IndexPtr footer, footer_for(plan.id, state, plan.from));
+  ASSIGN_OR_RETURN(const storage::TierEntry object, footer_entry_for(plan.id, state, plan.from));
+  ASSIGN_OR_RETURN(const TierCache::IndexPtr footer, cache_.index(plan.id, object));
   const storage::TierEntry& entry = footer->entries_from(plan.from).front();
   ASSIGN_OR_RETURN(const TierCache::BlockPtr block, cache_.block(plan.id, entry));
   Records records{storage::read_block(*block, plan), {}};
@@ -74,8 +76,15 @@ void TierReader::read_ahead(const TopicPartitionId& id, const controller::TierSt
   const auto is_cached = [this](const storage::TierEntry& each) { return cache_.contains(each); };
   const std::size_t window = depth * std::min(depth - 1, kReadAheadRequests);
   for (std::size_t ahead = 0; ahead < window && from < limit;) {
-    const auto footer = footer_for(id, state, from);
-    if (!footer) return;
+    const auto entry = footer_entry_for(id, state, from);
+    if (!entry) return;
+    const auto footer = cache_.index(id, *entry);
+    if (!footer) {
+      // Quiet partitions have many small objects, whose footers are loaded side by side.
+      ahead += 2 + entry->record_bytes / kUsualBlockBytes;
+      from = entry->end;
+      continue;
+    }
     std::span blocks = (*footer)->entries_from(from);
     if (is_cached(blocks.front())) {
       blocks = {blocks.begin(), std::ranges::find_if_not(blocks, is_cached)};

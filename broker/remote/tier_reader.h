@@ -45,8 +45,8 @@ class TierReader {
  private:
   Result<storage::TierEntry> manifest_for(const TopicPartitionId& id,
                                           const controller::TierState& state, Offset offset);
-  Result<TierCache::IndexPtr> footer_for(const TopicPartitionId& id,
-                                         const controller::TierState& state, Offset offset);
+  Result<storage::TierEntry> footer_entry_for(const TopicPartitionId& id,
+                                              const controller::TierState& state, Offset offset);
   void read_ahead(const TopicPartitionId& id, const controller::TierState& state, Offset from,
                   Offset limit, std::size_t depth);
 

@@ -33,6 +33,8 @@ void LeaderTier::maybe_summarize() {
     if (!manifest || !entries) return;
     tier.summaries = storage::coarse_summaries(*entries);
     tier.epochs = (*manifest)->end_state.epochs;
+    tier.copied_at = (*manifest)->end_state.copied_at;
+    tier.copied_reason_end = (*manifest)->end_state.compaction.reason_end;
   }
   summarized_version_ = tier.state->version;
   partition_.leader()->apply_retention();  // the summaries at the start may be finer now
@@ -79,8 +81,10 @@ std::optional<controller::TierCommit> LeaderTier::wanted_commit() const {
   const std::optional<controller::TierState>& current = replica_.tier.state;
   std::optional<controller::TierState> next = wanted_state();
   if (next == current) return std::nullopt;
-  return controller::TierCommit{
-      {replica_.id, std::move(next)}, epoch_, current ? current->version : kNoOffset};
+  return controller::TierCommit{{replica_.id, std::move(next)},
+                                epoch_,
+                                current ? current->version : kNoOffset,
+                                uploader_ ? uploader_->oldest_round() : 0};
 }
 
 }  // namespace millrace::broker

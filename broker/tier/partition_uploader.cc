@@ -22,15 +22,36 @@ Offset PartitionUploader::upload_limit() const {
                                            : replica_.last_stable_offset();
 }
 
-std::string PartitionUploader::prefix() const {
-  return storage::partition_prefix(context_.store(), replica_.id);
+storage::ObjectNamer PartitionUploader::names() {
+  pipeline_.round = oldest_round();
+  return context_.names(storage::partition_prefix(pipeline_.store, replica_.id));
+}
+
+Offset PartitionUploader::next_offset() const {
+  if (!pipeline_.uploads.empty()) return pipeline_.uploads.back().entry.end;
+  if (!pipeline_.whole_copy) return pipeline_.base_end;
+  return pipeline_.whole_copy->entries.empty() ? state().start
+                                               : pipeline_.whole_copy->entries.back().end;
+}
+
+void PartitionUploader::reset_pipeline() {
+  pipeline_ = {
+      .base_manifest = state().manifest, .base_end = state().end, .store = context_.store()};
 }
 
 void PartitionUploader::advance() {
   follow_committed_state();
+  if (pipeline_.store != context_.store() || oldest_round() < context_.backup_status().floor)
+    reset_pipeline();
+  const Offset requested = context_.backup_status().uploads_requested_of(replica_.id.topic_id);
+  if (requested > seen_request_ && replica_.is_high_watermark_current()) {
+    seen_request_ = requested;
+    requested_end_ = replica_.high_watermark;
+  }
+  advance_whole_copy();
   const storage::TierConfig& config = replica_.log->config().tier;
   const auto update = [&](std::optional<MonotonicTime>& since, Offset end) {
-    const bool has_records = config.is_enabled && !config.is_copy_disabled && end < upload_limit();
+    const bool has_records = config.uploads() && end < upload_limit();
     since = has_records ? std::optional(since.value_or(context_.now())) : std::nullopt;
   };
   update(waiting_since_, next_offset());
@@ -39,41 +60,93 @@ void PartitionUploader::advance() {
     write_manifest();
 }
 
+bool PartitionUploader::needs_whole_copy() const {
+  constexpr std::int64_t kCopyAgeMsMax = 7 * 86'400'000LL;
+  const storage::Log& log = *replica_.log;
+  const ReplicaTier& tier = replica_.tier;
+  const storage::CompactionMarks& marks = log.compactor().state().marks;
+  // Compaction has run while nothing was uploaded.
+  if (std::max(marks.reason_end, marks.purged_end) > state().end)
+    return !planted(Bug::kCompactedBeyondTier);
+  if (state().is_empty() || tier.summaries.empty() || marks.reason_end <= tier.copied_reason_end)
+    return false;
+  std::uint64_t uploaded_bytes = 0;
+  for (const storage::SegmentSummary& each : tier.summaries) uploaded_bytes += each.bytes;
+  return uploaded_bytes > 2 * log.segments().bytes() ||
+         context_.shard.now.wall - tier.copied_at > kCopyAgeMsMax;
+}
+
+/// Compaction pauses meanwhile, so the copy has every tombstone for the values in it.
+void PartitionUploader::advance_whole_copy() {
+  const storage::Log& log = *replica_.log;
+  const storage::CompactionMarks& marks = log.compactor().state().marks;
+  const bool can_copy = log.config().tier.uploads() && !replica_.has_remote_records();
+  if (pipeline_.whole_copy && (!can_copy || next_offset() < state().start ||
+                               pipeline_.whole_copy->end_state.compaction != marks))
+    reset_pipeline();
+  if (!pipeline_.whole_copy && can_copy && needs_whole_copy()) {
+    reset_pipeline();
+    pipeline_.whole_copy = new_index();
+  }
+  replica_.tier.is_copying_all = pipeline_.whole_copy.has_value();
+  if (!pipeline_.whole_copy || pipeline_.has_manifest) return;
+  const Offset end = std::max({state().end, marks.reason_end, marks.purged_end});
+  std::vector<Upload>& uploads = pipeline_.uploads;
+  for (; !uploads.empty() && uploads.front().is_stored && uploads.front().entry.end < end;
+       uploads.erase(uploads.begin())) {
+    pipeline_.whole_copy->entries.push_back(std::move(uploads.front().entry));
+    pipeline_.whole_copy->end_state = std::move(uploads.front().end_state);
+  }
+}
+
+storage::TierIndex PartitionUploader::new_index() const {
+  return {{},
+          {.copied_at = context_.shard.now.wall,
+           .compaction = replica_.log->compactor().state().marks}};
+}
+
 void PartitionUploader::follow_committed_state() {
   if (state().manifest == pipeline_.base_manifest && state().end == pipeline_.base_end) return;
-  if (pipeline_.uncommitted && pipeline_.uncommitted->manifest == state().manifest) {
-    std::erase_if(pipeline_.uploads,
-                  [&](const Upload& each) { return each.entry.end <= state().end; });
-    pipeline_.uncommitted.reset();
-    pipeline_.has_manifest = false;
-    replica_.tier.pending_since.reset();
-    backoff_.on_success();
-  } else {
-    pipeline_ = {};
-  }
+  if (!pipeline_.uncommitted || pipeline_.uncommitted->manifest != state().manifest)
+    return reset_pipeline();
+  std::erase_if(pipeline_.uploads,
+                [&](const Upload& each) { return each.entry.end <= state().end; });
+  if (pipeline_.whole_copy)
+    replica_.tier.copied_reason_end = pipeline_.whole_copy->end_state.compaction.reason_end;
+  pipeline_.whole_copy.reset();
+  pipeline_.uncommitted.reset();
+  pipeline_.has_manifest = false;
   pipeline_.base_manifest = state().manifest;
   pipeline_.base_end = state().end;
+  pipeline_.round =
+      pipeline_.uploads.empty() ? pipeline_.building_round : pipeline_.uploads.front().round;
+  replica_.tier.pending_since.reset();
+  backoff_.on_success();
 }
 
 bool PartitionUploader::wants_to_upload() const {
   const storage::Log& log = *replica_.log;
-  if (!waiting_since_ || pipeline_.is_building ||
+  if (!waiting_since_ || pipeline_.building_round ||
       pipeline_.uploads.size() >= kUncommittedObjectsMax || !backoff_.is_over(context_) ||
       next_offset() < log.log_start() || next_offset() >= upload_limit())
     return false;
+  if (pipeline_.whole_copy && log.compactor().is_running()) return false;
   const auto waited =
       std::chrono::duration_cast<std::chrono::milliseconds>(context_.now() - *waiting_since_);
   const std::int64_t local_ms = log.config().tier.local_retention_ms;
   // Small objects would follow each other as fast as they can be built.
-  const bool is_due = pipeline_.uploads.empty() && (waited >= context_.upload_interval ||
-                                                    (local_ms >= 0 && waited.count() >= local_ms));
+  const bool is_due =
+      pipeline_.uploads.empty() &&
+      (pipeline_.whole_copy || next_offset() < requested_end_ ||
+       waited >= context_.upload_interval || (local_ms >= 0 && waited.count() >= local_ms));
   return is_due || storage::estimated_bytes(log, next_offset(), upload_limit()) >=
                        context_.shard.config.tier->object_bytes;
 }
 
 /// Returns nothing while the manifest is being read, or if that has failed.
 std::optional<storage::TierIndex> PartitionUploader::base_index() {
-  if (state().is_empty()) return storage::TierIndex();
+  if (pipeline_.whole_copy) return pipeline_.whole_copy;
+  if (state().is_empty()) return new_index();
   const auto manifest = context_.cache.index(replica_.id, manifest_entry(state()));
   if (manifest) return **manifest;
   if (!is_pending(manifest.error())) on_failure(manifest.error());
@@ -82,8 +155,7 @@ std::optional<storage::TierIndex> PartitionUploader::base_index() {
 
 void PartitionUploader::upload_next() {
   const TierMemory& memory = *context_.shard.config.tier;
-  storage::UploadPlan next{storage::new_object_name(prefix(), storage::TierPart::kFooter,
-                                                    next_offset(), context_.random),
+  storage::UploadPlan next{names().next(storage::TierPart::kFooter, next_offset().value()),
                            memory.object_bytes,
                            {},
                            context_.shard.now.wall};
@@ -96,15 +168,16 @@ void PartitionUploader::upload_next() {
   }
   auto plan = storage::plan_upload(*replica_.log, next_offset(), upload_limit(), std::move(next));
   if (!plan) return on_failure(plan.error());
-  pipeline_.is_building = true;
-  auto done = [this, reads = plan->reads, limit = upload_limit(),
+  const std::int64_t round = context_.backup_status().round;
+  pipeline_.building_round = round;
+  auto done = [this, round, reads = plan->reads, limit = upload_limit(),
                charge = MemoryCharge(memory.uploads, memory.object_bytes)](
                   Result<storage::DataObject> object) mutable {
-    pipeline_.is_building = false;
+    pipeline_.building_round.reset();
     context_.io.wake(replica_.id);
     if (!object) return on_build_failed(reads, object.error());
     if (object->entry.end >= limit) waiting_since_.reset();
-    put_object(std::move(*object), std::move(charge));
+    put_object(std::move(*object), round, std::move(charge));
   };
   context_.io.compute(
       pipeline_.scope, /*is_background=*/true,
@@ -123,15 +196,18 @@ void PartitionUploader::on_build_failed(const std::vector<storage::ReadPlan>& re
   on_failure(error);
 }
 
-void PartitionUploader::put_object(storage::DataObject object, MemoryCharge charge) {
+void PartitionUploader::put_object(storage::DataObject object, std::int64_t round,
+                                   MemoryCharge charge) {
   const std::shared_ptr<MemoryBudget>& budget = context_.shard.config.tier->uploads;
   const std::uint64_t kept_bytes = std::max(budget->limit() / kUncommittedObjectsOfNodeMax,
                                             2 * object.end_state.producer_snapshot.size());
   pipeline_.uploads.push_back({object.entry,
                                std::move(object.end_state),
                                {budget, kept_bytes},
+                               round,
                                planted(Bug::kCommitBeforePut)});
   charge.resize(object.body.size());
+  context_.shard.config.tier->copy_rate->charge(object.body.size(), context_.now());
   auto done = [this, end = object.entry.end, charge = std::move(charge)](const auto& response) {
     if (!response) return on_failure(response.error());
     for (Upload& each : pipeline_.uploads) each.is_stored = each.is_stored || each.entry.end == end;
@@ -152,8 +228,7 @@ void PartitionUploader::write_manifest() {
     index->end_state = upload.end_state;
   }
   pipeline_.has_manifest = true;
-  put_manifest(
-      storage::encode_manifest(std::move(*index), state().start, prefix(), context_.random), 0);
+  put_manifest(storage::encode_manifest(std::move(*index), state().start, names()), 0);
 }
 
 void PartitionUploader::put_manifest(storage::EncodedManifest manifest, std::size_t next) {
@@ -178,7 +253,7 @@ void PartitionUploader::on_failure(const Error& error) {
   context_.io.report("records cannot be uploaded, and stay on disk",
                      {error.code, fmt::format("{}-{}: {}", replica_.topic,
                                               replica_.id.partition.value(), error.message)});
-  pipeline_ = {};
+  reset_pipeline();
   waiting_since_ = replica_.tier.pending_since;
   backoff_.on_failure(context_);
 }

@@ -12,6 +12,8 @@ namespace millrace::broker {
 /// built one at a time and stored in parallel. A manifest then lists those that are stored without
 /// a gap. Owned by the LeaderTier.
 ///
+/// From time to time a compacted log is uploaded whole, and one commit replaces its tier.
+///
 /// After a failure it starts again at the committed end, and what it has stored stays unused.
 class PartitionUploader {
  public:
@@ -30,33 +32,45 @@ class PartitionUploader {
     return pipeline_.uncommitted;
   }
 
+  /// See TierCommit::oldest_round.
+  [[nodiscard]] std::int64_t oldest_round() const {
+    return pipeline_.round.value_or(context_.backup_status().round);
+  }
+
  private:
   struct Upload {
     storage::TierEntry entry;
     storage::TierEndState end_state;
     MemoryCharge charge;
+    std::int64_t round = 0;
     bool is_stored = false;
   };
   struct Pipeline {
     std::string base_manifest{};
     Offset base_end = kNoOffset;
     std::vector<Upload> uploads{};
-    bool is_building = false;
-    bool has_manifest = false;  // that is being stored, or is `uncommitted`
+    std::optional<std::int64_t> building_round{};  // set while an object is being built
+    bool has_manifest = false;                     // that is being stored, or is `uncommitted`
     std::optional<controller::TierState> uncommitted{};
+    Uuid store{};
+    std::optional<std::int64_t> round{};  // of the oldest object
+    std::optional<storage::TierIndex>
+        whole_copy{};  // its stored objects, which have left `uploads`
     CallbackScope scope{};
   };
 
   [[nodiscard]] const controller::TierState& state() const { return *replica_.tier.state; }
-  [[nodiscard]] Offset next_offset() const {
-    return pipeline_.uploads.empty() ? pipeline_.base_end : pipeline_.uploads.back().entry.end;
-  }
+  [[nodiscard]] Offset next_offset() const;
   [[nodiscard]] Offset upload_limit() const;
-  [[nodiscard]] std::string prefix() const;
+  [[nodiscard]] storage::ObjectNamer names();
+  [[nodiscard]] bool needs_whole_copy() const;
+  [[nodiscard]] storage::TierIndex new_index() const;
+  void advance_whole_copy();
+  void reset_pipeline();
   void follow_committed_state();
   std::optional<storage::TierIndex> base_index();
   void on_build_failed(const std::vector<storage::ReadPlan>& reads, const Error& error);
-  void put_object(storage::DataObject object, MemoryCharge charge);
+  void put_object(storage::DataObject object, std::int64_t round, MemoryCharge charge);
   void write_manifest();
   void put_manifest(storage::EncodedManifest manifest, std::size_t next);
   void on_failure(const Error& error);
@@ -66,6 +80,8 @@ class PartitionUploader {
   Pipeline pipeline_;
   TierBackoff backoff_;
   std::optional<MonotonicTime> waiting_since_;  // of the records from next_offset() on
+  Offset seen_request_{0};                      // see BackupStatus::uploads_requested
+  Offset requested_end_{0};                     // the high watermark at that time
 };
 
 }  // namespace millrace::broker

@@ -15,15 +15,19 @@ std::string store_content(const Uuid& store) {
 }  // namespace
 
 void StoreCheck::advance(bool may_create) {
-  if (is_in_flight_ || has_passed() || !backoff_.is_over(context_)) return;
+  if (is_in_flight_ || context_.can_use_store() || !backoff_.is_over(context_)) return;
   if (!context_.shard.config.tier)
     return on_failure({ErrorCode::kInvalidConfig,
                        "this node has no bucket; set millrace.s3.url as on the other nodes"});
+  for (Uuid* const id : {&created_, &context_.readable_store}) {
+    if (context_.backup_status().other_stores.contains(*id)) *id = {};
+  }
   if (context_.store().is_zero()) {
-    if (may_create && readable_.is_zero()) create();
+    if (may_create && (created_.is_zero() || context_.readable_store != created_)) create();
     return;
   }
   if (!created_.is_zero() && created_ != context_.store()) {  // another shard was first
+    context_.readable_store = {};
     context_.io.send(scope_,
                      {storage::ObjectOperation::kDelete,
                       storage::store_object_name(std::exchange(created_, {}))},
@@ -52,7 +56,8 @@ void StoreCheck::read(const Uuid& store) {
     if (as_text(response->body.view()) != store_content(store))
       return on_failure({ErrorCode::kCorrupt, "object " + name + " has the wrong content"});
     is_in_flight_ = false;
-    readable_ = store;
+    context_.readable_store = store;
+    context_.store_error.reset();
   };
   context_.io.send(
       scope_, {.name = name, .bytes = store_content(store).size(), .timeout = kStoreCheckTimeout},
@@ -61,6 +66,7 @@ void StoreCheck::read(const Uuid& store) {
 
 void StoreCheck::on_failure(const Error& error) {
   is_in_flight_ = false;
+  context_.store_error = error;
   backoff_.on_failure(context_);
   context_.io.report(
       "this node cannot use the cluster's bucket, and keeps all records on disk; check its "

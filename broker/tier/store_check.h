@@ -11,11 +11,6 @@ class StoreCheck {
   explicit StoreCheck(TierContext& context) : context_(context) {}
 
   void advance(bool may_create);
-  /// The store that this node has read, or zero. It may not be the cluster's yet.
-  [[nodiscard]] const Uuid& readable_store() const { return readable_; }
-  [[nodiscard]] bool has_passed() const {
-    return !readable_.is_zero() && readable_ == context_.store();
-  }
 
  private:
   void create();
@@ -26,7 +21,6 @@ class StoreCheck {
   CallbackScope scope_;
   TierBackoff backoff_;
   Uuid created_;
-  Uuid readable_;
   bool is_in_flight_ = false;
 };
 

@@ -4,10 +4,12 @@
 #include "broker/partition/partition_host.h"
 #include "broker/remote/tier_reader.h"
 #include "broker/shard_context.h"
+#include "broker/tier/tier_requests.h"
+#include "storage/tier/object_names.h"
 
 namespace millrace::broker {
 
-/// What the parts of a TierHost share.
+/// What the parts of a TierHost and a BackupHost share.
 struct TierContext {
   ShardContext& shard;
   PartitionHost& partitions;
@@ -15,10 +17,25 @@ struct TierContext {
   TierIo io{shard.output, shard.now};
   TierCache cache{io, shard.config.tier};
   TierReader reader{cache};
+  TierRequests requests{shard, io};
   Duration upload_interval{0};  // millrace.tier.upload.interval.ms
+  /// The store that the StoreCheck has read, or zero. It may not be the cluster's yet.
+  Uuid readable_store{};
+  std::optional<Error> store_error{};  // of its last attempt
+  bool needs_store = false;            // a backup waits for it
 
   [[nodiscard]] MonotonicTime now() const { return shard.now.mono; }
-  [[nodiscard]] const Uuid& store() const { return shard.metadata.image().tier_store(); }
+  [[nodiscard]] const Uuid& store() const { return image().tier_store(); }
+  [[nodiscard]] bool can_use_store() const {
+    return !readable_store.is_zero() && readable_store == store();
+  }
+  [[nodiscard]] const controller::MetadataImage& image() const { return shard.metadata.image(); }
+  [[nodiscard]] const controller::BackupStatus& backup_status() const {
+    return image().backups().status();
+  }
+  [[nodiscard]] storage::ObjectNamer names(std::string prefix) {
+    return {std::move(prefix), backup_status().round, random};
+  }
 };
 
 /// The pause after a failure that the S3 client has not overcome. It doubles up to 30 s.

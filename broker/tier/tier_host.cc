@@ -17,20 +17,36 @@ TierHost::TierHost(ShardContext& shard, PartitionHost& partitions) : context_{sh
 void TierHost::on_metadata(const HostedPartitions& hosted,
                            std::span<const TopicPartitionId> reopened) {
   if (is_closed_) return;
-  context_.upload_interval = std::chrono::milliseconds(
-      context_.shard.metadata.settings().get_long("millrace.tier.upload.interval.ms"));
+  take_settings();
+  const controller::BackupStatus& status = context_.backup_status();
+  const std::pair requested(status.uploads_requested, status.topic_uploads_requested);
+  if (std::exchange(uploads_requested_, requested) != requested) next_second_ = context_.now();
   for (const TopicPartitionId& id : reopened) tiered_.erase(id);
   for (const HostedPartition& each : hosted.assigned) {
     if (each.tier || each.config.tier.is_enabled) tiered_.try_emplace(each.id);
     if (!each.tier) context_.reader.forget(each.id);
-    if (each.config.tier.prevents_compaction) {
-      context_.shard.output.reports.emplace_back(
-          PartitionWarning{each.topic, each.id.partition,
-                           "a partition is not compacted; set cleanup.policy=delete for its topic",
-                           "it has tiered storage"});
-    }
     advance(each.id);
   }
+  context_.requests.on_metadata();
+}
+
+void TierHost::take_settings() {
+  const Settings& settings = context_.shard.metadata.settings();
+  context_.upload_interval =
+      std::chrono::milliseconds(settings.get_long("millrace.tier.upload.interval.ms"));
+  if (const std::optional<TierMemory>& shared = context_.shard.config.tier) {
+    shared->copy_rate->set_limit(settings.get_long("remote.log.manager.copy.max.bytes.per.second"));
+    shared->fetch_rate->set_limit(
+        settings.get_long("remote.log.manager.fetch.max.bytes.per.second"));
+  }
+}
+
+/// Whether backups need the store, even if this shard has no tiered partition.
+bool TierHost::needs_store() const {
+  if (is_closed_ || !context_.shard.config.tier || !context_.shard.metadata.is_there())
+    return false;
+  return context_.needs_store || !context_.store().is_zero() ||
+         (context_.shard.index == ShardIndex(0) && !context_.backup_status().other_stores.empty());
 }
 
 void TierHost::on_io_done(std::uint64_t token, Result<storage::ObjectResponse> response) {
@@ -42,7 +58,8 @@ void TierHost::on_io_done(std::uint64_t token, Result<storage::ObjectResponse> r
 void TierHost::on_tick() {
   context_.cache.on_tick();
   resume_woken();
-  if (tiered_.empty()) return;
+  if (tiered_.empty() && !needs_store()) return;
+  for (const TopicPartitionId& id : std::exchange(downloading_, {})) advance(id);
   if (context_.now() >= next_second_) on_second();
   start_uploads();
   maybe_commit();
@@ -75,8 +92,8 @@ void TierHost::on_second() {
   const std::chrono::milliseconds interval(
       context_.shard.metadata.settings().get_long("log.retention.check.interval.ms"));
   const bool applies_retention =
-      store_.has_passed() && std::chrono::duration_cast<std::chrono::milliseconds>(
-                                 context_.now() - last_retention_) >= interval;
+      context_.can_use_store() && std::chrono::duration_cast<std::chrono::milliseconds>(
+                                      context_.now() - last_retention_) >= interval;
   if (applies_retention) last_retention_ = context_.now();
   bool has_leader = false;
   for (auto next = tiered_.begin(); next != tiered_.end();) {
@@ -87,7 +104,7 @@ void TierHost::on_second() {
     partition.apply_local_retention();
     if (partition.replica().log->has_ops()) context_.partitions.publish_changes(partition);
   }
-  store_.advance(has_leader);
+  store_.advance(has_leader || needs_store());
 }
 
 /// Does what the partition needs now. Returns null unless it is tiered and leads.
@@ -103,10 +120,10 @@ LeaderTier* TierHost::advance(const TopicPartitionId& id) {
   }
   TieredPartition& tiered = found->second;
   update_role(tiered, *partition);
-  maybe_restart_from_tier(context_, *partition, tiered.restart);
+  if (tiered.restart.advance(context_, *partition)) downloading_.insert(id);
   if (!tiered.leader) return nullptr;
-  tiered.leader->advance(store_.has_passed());
-  if (store_.has_passed() && tiered.leader->due_uploader() != nullptr &&
+  tiered.leader->advance(context_.can_use_store());
+  if (context_.can_use_store() && tiered.leader->due_uploader() != nullptr &&
       !std::exchange(tiered.is_queued, true))
     upload_queue_.push_back(id);
   if (tiered.leader->wanted_commit()) uncommitted_.insert(id);
@@ -119,13 +136,15 @@ void TierHost::update_role(TieredPartition& tiered, Partition& partition) {
                      !replica.must_restart_to_lead() && !replica.log->truncating();
   if (tiered.leader && (!leads || tiered.leader->epoch() != replica.leadership.leader_epoch)) {
     tiered.leader.reset();
-    replica.tier = {replica.tier.state, {}, {}, {}};
+    replica.tier = {.state = replica.tier.state};
   }
   if (leads && !tiered.leader) tiered.leader = std::make_unique<LeaderTier>(context_, partition);
 }
 
 void TierHost::start_uploads() {
-  while (!upload_queue_.empty() && context_.shard.config.tier->uploads->try_admit()) {
+  while (!upload_queue_.empty() && context_.can_use_store() &&
+         context_.shard.config.tier->copy_rate->allows(context_.now()) &&
+         context_.shard.config.tier->uploads->try_admit()) {
     const TopicPartitionId id = upload_queue_.front();
     upload_queue_.pop_front();
     if (!tiered_.contains(id) || !tiered_.at(id).is_queued) continue;
@@ -138,7 +157,7 @@ void TierHost::start_uploads() {
 
 void TierHost::maybe_commit() {
   if (is_committing_ || context_.now() < next_commit_) return;
-  controller::CommitTiers command{context_.shard.config.node_id, store_.readable_store(), {}};
+  controller::CommitTiers command{context_.shard.config.node_id, context_.readable_store, {}};
   while (!uncommitted_.empty() && command.commits.size() < controller::kTierCommitsMax) {
     const TopicPartitionId id = *uncommitted_.begin();
     const LeaderTier* const leader = advance(id);
@@ -150,8 +169,8 @@ void TierHost::maybe_commit() {
   if (command.commits.empty() && !proposes_store) return;
   is_committing_ = true;
   next_commit_ = context_.now() + kTierCommitInterval;
-  context_.shard.output.commands.emplace_back(context_.io.next_token(),
-                                              controller::Command{std::move(command)});
+  context_.requests.submit(scope_, {std::move(command)},
+                           [this](const auto& /*result*/) { is_committing_ = false; });
 }
 
 void TierHost::add_counters(ShardCounters& counters) const {

@@ -5,6 +5,7 @@
 #include "broker/tier/leader_tier.h"
 #include "broker/tier/remote_lookups.h"
 #include "broker/tier/store_check.h"
+#include "broker/tier/tier_restart.h"
 
 namespace millrace::broker {
 
@@ -19,7 +20,7 @@ class TierHost {
   /// To be called after PartitionHost::on_metadata(). `reopened` have a new log.
   void on_metadata(const HostedPartitions& hosted, std::span<const TopicPartitionId> reopened);
   void on_io_done(std::uint64_t token, Result<storage::ObjectResponse> response = {});
-  void on_committed() { is_committing_ = false; }
+  [[nodiscard]] TierContext& context() { return context_; }
   void on_tick();
   /// Takes the requests of the partitions; the Shard calls it before it drains the output.
   void finish_event();
@@ -31,13 +32,15 @@ class TierHost {
  private:
   struct TieredPartition {
     std::unique_ptr<LeaderTier> leader;
-    std::optional<controller::TierState> restart;
+    TierRestart restart;
     bool is_queued = false;  // in upload_queue_
   };
 
   LeaderTier* advance(const TopicPartitionId& id);
   void update_role(TieredPartition& tiered, Partition& partition);
   void resume_woken();
+  void take_settings();
+  [[nodiscard]] bool needs_store() const;
   void on_second();
   void start_uploads();
   void maybe_commit();
@@ -48,6 +51,9 @@ class TierHost {
   std::map<TopicPartitionId, TieredPartition> tiered_;
   std::deque<TopicPartitionId> upload_queue_;  // they take turns with the memory
   std::set<TopicPartitionId> uncommitted_;
+  std::set<TopicPartitionId> downloading_;  // they wait for their disk, and continue with a tick
+  std::pair<Offset, std::map<TopicId, Offset>> uploads_requested_;
+  CallbackScope scope_;
   MonotonicTime next_second_;
   MonotonicTime next_commit_;
   MonotonicTime last_retention_;

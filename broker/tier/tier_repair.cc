@@ -10,6 +10,10 @@ namespace millrace::broker {
 std::optional<controller::TierState> TierRepair::advance() {
   if (is_listing_ || !backoff_.is_over(context_)) return std::nullopt;
   if (!is_listed_) {
+    // The cluster may have left the store that has the lost uploads.
+    stores_ = {context_.store()};
+    for (const auto& [store, adopted_at] : context_.backup_status().other_stores)
+      stores_.push_back(store);
     list("");
     return std::nullopt;
   }
@@ -33,7 +37,7 @@ void TierRepair::list(std::string page_token) {
   is_listing_ = true;
   context_.io.send(scope_,
                    {.operation = storage::ObjectOperation::kList,
-                    .name = storage::partition_prefix(context_.store(), replica_.id),
+                    .name = storage::partition_prefix(stores_.back(), replica_.id),
                     .page_token = std::move(page_token)},
                    [this](const auto& response) {
                      response ? on_listed(*response) : on_failure(response.error());
@@ -42,18 +46,22 @@ void TierRepair::list(std::string page_token) {
 
 void TierRepair::on_listed(const storage::ObjectResponse& response) {
   for (const storage::ListedObject& object : response.objects) {
-    const std::optional<Offset> end = storage::end_of_manifest(object.name);
-    if (!end || *end < replica_.log->log_start() || object.bytes > storage::kTierIndexBytesMax ||
-        (manifest_ && manifest_->end <= *end))
+    const auto name = storage::parse_object_name(object.name);
+    if (!name || name->kind != storage::TierPart::kManifest) continue;
+    const Offset end(name->number);
+    if (end < replica_.log->log_start() || object.bytes > storage::kTierIndexBytesMax ||
+        (manifest_ && manifest_->end <= end))
       continue;
     manifest_ = {storage::TierPart::kManifest,
                  object.name,
                  0,
                  static_cast<std::uint32_t>(object.bytes),
-                 *end,
-                 *end};
+                 end,
+                 end};
   }
   if (!response.next_page_token.empty()) return list(response.next_page_token);
+  stores_.pop_back();
+  if (!stores_.empty()) return list("");
   is_listing_ = false;
   is_listed_ = true;
   context_.io.wake(replica_.id);

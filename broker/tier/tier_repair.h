@@ -25,6 +25,7 @@ class TierRepair {
   const LocalReplica& replica_;
   CallbackScope scope_;
   TierBackoff backoff_;
+  std::vector<Uuid> stores_;  // that are not listed yet
   bool is_listing_ = false;
   bool is_listed_ = false;
   std::optional<storage::TierEntry> manifest_;  // the first that reaches the log

@@ -26,16 +26,66 @@ bool is_open_in(const storage::ProducerSnapshot& snapshot, ProducerId producer) 
 
 }  // namespace
 
-void maybe_restart_from_tier(TierContext& context, Partition& partition,
-                             std::optional<controller::TierState>& loading) {
-  if (!partition.awaits_restart_from_tier()) return loading.reset();
-  if (!loading) loading = partition.replica().tier.state;
-  const auto producers = producers_at_tier_end(context, partition.replica(), *loading);
-  if (producers) {
-    partition.restart_from_tier(loading->end, *producers);
+bool TierRestart::advance(TierContext& context, Partition& partition) {
+  const LocalReplica& replica = partition.replica();
+  const bool downloads = partition.leader() != nullptr && replica.must_restart_to_lead() &&
+                         replica.log->config().tier.needs_local_records &&
+                         !replica.tier.state->is_empty();
+  if (!partition.awaits_restart_from_tier()) {
+    loading_.reset();
+  } else if (!downloads) {
+    restart_at_end(context, partition);
+  } else {
+    if (const Status done = download(context, partition); !done && !is_pending(done.error()))
+      context.io.report("a leader cannot download its records, and does not serve", done.error());
     context.partitions.publish_changes(partition);
   }
-  if (producers || !is_pending(producers.error())) loading.reset();
+  return downloads;
+}
+
+void TierRestart::restart_at_end(TierContext& context, Partition& partition) {
+  if (!loading_) loading_ = partition.replica().tier.state;
+  const auto producers = producers_at_tier_end(context, partition.replica(), *loading_);
+  if (producers) {
+    partition.restart_from_tier(loading_->end, *producers);
+    context.partitions.publish_changes(partition);
+  }
+  if (producers || !is_pending(producers.error())) loading_.reset();
+}
+
+/// Until its last append the log ends below the tier, so the replica does not lead, even after a
+/// crash.
+Status TierRestart::download(TierContext& context, Partition& partition) {
+  constexpr std::size_t kUnwrittenBytesMax = 8 << 20;
+  const LocalReplica& replica = partition.replica();
+  const controller::TierState& state = *replica.tier.state;
+  storage::Log& log = *replica.log;
+  const auto read_from = [&](Offset from) {
+    return context.reader.read(
+        state,
+        {.id = replica.id, .from = from, .limit = state.end, .max_bytes = kUnwrittenBytesMax},
+        state.end);
+  };
+  ASSIGN_OR_RETURN(const auto manifest, context.cache.index(replica.id, manifest_entry(state)));
+  if (download_epoch_ != replica.leadership.leader_epoch) {
+    context.reader.forget(replica.id);  // an older manifest may be of another copy
+    ASSIGN_OR_RETURN(const auto first, read_from(state.start));
+    partition.restart_from_tier(
+        std::min(state.start, kafka::read_batch_header(first.read.bytes.flatten()).base_offset),
+        {});
+    download_epoch_ = replica.leadership.leader_epoch;
+    return {};
+  }
+  log.compactor().raise_marks(manifest->end_state.compaction);
+  for (std::size_t bytes = 0; bytes < kUnwrittenBytesMax && log.log_end() < state.end;) {
+    RETURN_IF_ERROR(log.check_writable());
+    ASSIGN_OR_RETURN(const auto next, read_from(std::max(log.log_end(), state.start)));
+    RETURN_IF_ERROR(
+        log.append_replicated(SharedBytes::own(next.read.bytes.flatten()), context.shard.now.wall));
+    bytes += next.read.bytes.size();
+  }
+  if (log.log_end() >= state.end) partition.lead_from_log_end();
+  return {};
 }
 
 void maybe_restore_markers(TierContext& context, Partition& partition) {
@@ -44,7 +94,8 @@ void maybe_restore_markers(TierContext& context, Partition& partition) {
   const storage::ProducerState& producers = replica.log->producers();
   const auto& open = producers.open_transactions();
   if (open.empty() || open.begin()->first >= state.end || state.is_empty() ||
-      replica.log->config().is_mirrored() || planted(Bug::kMarkerNotAppended))
+      replica.log->config().is_mirrored() || replica.log->config().tier.is_restoring ||
+      planted(Bug::kMarkerNotAppended))
     return;
   const auto manifest = context.cache.index(replica.id, manifest_entry(state));
   const auto uploaded = producers_at_tier_end(context, replica, state);

@@ -156,6 +156,25 @@ Json json_of(const TierRecord& record) {
   return json;
 }
 
+Json json_of(const BackupRecord& record) {
+  if (const auto* status = std::get_if<BackupStatus>(&record.item))
+    return {{"type", "backup_status"},
+            {"round", status->round},
+            {"floor", status->floor},
+            {"kept_from", status->kept_from.value()}};
+  if (const auto* backup = std::get_if<Backup>(&record.item))
+    return {{"type", record.is_removed ? "remove_backup" : "backup"},
+            {"number", backup->number.value()},
+            {"name", backup->name}};
+  if (const auto* list = std::get_if<OffsetList>(&record.item))
+    return {{"type", "offset_list"}, {"partition", list->partition.value()}, {"name", list->name}};
+  const auto& restore = std::get<Restore>(record.item);
+  return {{"type", record.is_removed ? "remove_restore" : "restore"},
+          {"number", restore.number.value()},
+          {"backup", restore.backup},
+          {"open", restore.is_open()}};
+}
+
 Json json_of(const QuotaRecord& record) {
   Json json{{"type", record.value ? "quota" : "remove_quota"},
             {"entity", describe(record.id.entity)},

@@ -317,10 +317,16 @@ class ImageBuilder {
     return {};
   }
 
+  Status apply_one(const BackupRecord& record) {
+    replace(0, own(image_->backups_).apply(record));
+    return {};
+  }
+
   Status apply_one(const TierStoreRecord& record) {
-    if (!image_->tier_store_.is_zero() || record.id.is_zero())
+    if (image_->tier_store_.is_zero() == record.id.is_zero())
       return misfit("a second or empty store id");
-    replace(0, hash_of(record));
+    record.id.is_zero() ? replace(hash_of(TierStoreRecord{image_->tier_store_}), 0)
+                        : replace(0, hash_of(record));
     image_->tier_store_ = record.id;
     return {};
   }

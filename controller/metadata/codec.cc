@@ -7,6 +7,7 @@
 #include <limits>
 
 #include "base/check.h"
+#include "controller/metadata/entries/backups.h"
 #include "controller/metadata/entries/mirrors.h"
 #include "controller/metadata/entries/parts.h"
 #include "controller/metadata/entries/quotas.h"
@@ -149,6 +150,10 @@ void fill(const TierRecord& from, pb::Record& to) {
   entries::fill_tier(from, *to.mutable_tier());
 }
 
+void fill(const BackupRecord& from, pb::Record& to) {
+  entries::fill_backup_item(from, *to.mutable_backup_item());
+}
+
 void fill(const CommandRecord& from, pb::Record& to) {
   to.mutable_command()->set_id(bytes_of(from.id));
   to.mutable_command()->set_result(from.result);
@@ -176,7 +181,8 @@ std::uint32_t version_of(const MetadataRecord& record) {
   if (std::holds_alternative<MirrorRecord>(record) ||
       std::holds_alternative<MirroredTopicRecord>(record))
     return kMirrorsVersion;
-  if (std::holds_alternative<TierStoreRecord>(record) || std::holds_alternative<TierRecord>(record))
+  if (std::holds_alternative<TierStoreRecord>(record) ||
+      std::holds_alternative<TierRecord>(record) || std::holds_alternative<BackupRecord>(record))
     return kTierVersion;
   if (std::holds_alternative<QuotaRecord>(record)) return kQuotasVersion;
   if (std::holds_alternative<CommandRecord>(record) ||
@@ -515,6 +521,8 @@ Result<MetadataRecord> read_kind(const pb::Record& from) {
       return entries::read_tier_store(from.tier_store());
     case pb::Record::kTier:
       return entries::read_tier(from.tier());
+    case pb::Record::kBackupItem:
+      return entries::read_backup_item(from.backup_item());
     case pb::Record::KIND_NOT_SET:
       break;
   }

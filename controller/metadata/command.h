@@ -11,6 +11,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "base/settings/settings.h"
+#include "controller/metadata/backup_commands.h"
 #include "controller/metadata/mirror_commands.h"
 #include "controller/metadata/records.h"
 
@@ -260,7 +261,8 @@ struct Command {
                RegisterBroker, UnfenceBroker, AllocateProducerIds, BrokerHeartbeat,
                ReportBrokerDeath, UnregisterBroker, UpdateFeatures, AlterPartitions, MovePartitions,
                ElectLeaders, ReportUnreadable, CreateAcls, DeleteAcls, AlterScramCredentials,
-               AlterMirror, SyncMirror, ReportMirroredPartitions, AlterQuotas, CommitTiers>
+               AlterMirror, SyncMirror, ReportMirroredPartitions, AlterQuotas, CommitTiers,
+               AlterBackups, ReportOffsetLists, RestoreTopics>
       body;
   std::optional<CommandId> id{};
   friend bool operator==(const Command&, const Command&) = default;

@@ -104,7 +104,11 @@ std::uint32_t version_of(const Request& request) {
       std::holds_alternative<SyncMirror>(command->body) ||
       std::holds_alternative<ReportMirroredPartitions>(command->body))
     return kMirrorsVersion;
-  if (std::holds_alternative<CommitTiers>(command->body)) return kTierVersion;
+  if (std::holds_alternative<CommitTiers>(command->body) ||
+      std::holds_alternative<AlterBackups>(command->body) ||
+      std::holds_alternative<ReportOffsetLists>(command->body) ||
+      std::holds_alternative<RestoreTopics>(command->body))
+    return kTierVersion;
   if (std::holds_alternative<AlterQuotas>(command->body)) return kQuotasVersion;
   const auto* const move = std::get_if<MovePartitions>(&command->body);
   if (move != nullptr && move->throttle) return kReassignmentThrottleVersion;
@@ -174,6 +178,12 @@ Result<Request> read_request_body(const pb::Request& message) {
       return request_of<Command>(commands::read_report_mirrored_partitions(message));
     case pb::Request::kCommitTiers:
       return request_of<Command>(commands::read_commit_tiers(message));
+    case pb::Request::kAlterBackups:
+      return request_of<Command>(commands::read_alter_backups(message));
+    case pb::Request::kReportOffsetLists:
+      return request_of<Command>(commands::read_report_offset_lists(message));
+    case pb::Request::kRestoreTopics:
+      return request_of<Command>(commands::read_restore_topics(message));
     case pb::Request::kDescribeQuorum:
       return request_of<QuorumCommand>(commands::read_describe_quorum(message));
     case pb::Request::kAddVoter:

@@ -101,6 +101,18 @@ const Partition* MetadataImage::partition(const TopicPartitionId& id) const {
   return position < found->partitions.size() ? &found->partitions[position] : nullptr;
 }
 
+bool Topic::is_backed_up() const {
+  const auto is_set = [&](const char* name) {
+    return configs.contains(name) && configs.at(name) == "true";
+  };
+  return is_set(kRemoteStorageEnable) && !is_set("remote.log.copy.disable");
+}
+
+bool MetadataImage::has_tier(const TopicId& topic) const {
+  const auto first = tiers_->lower_bound({topic, PartitionIndex(0)});
+  return first != tiers_->end() && first->first.topic_id == topic;
+}
+
 const TierState* MetadataImage::tier(const TopicPartitionId& id) const {
   const auto found = tiers_->find(id);
   return found == tiers_->end() ? nullptr : &found->second;

@@ -33,6 +33,8 @@ struct Topic {
 
   /// Whether only a mirror may write to the topic.
   [[nodiscard]] bool is_read_only() const { return mirrored && mirrored->is_read_only(); }
+  /// Whether the leaders upload the topic's records.
+  [[nodiscard]] bool is_backed_up() const;
   friend bool operator==(const Topic&, const Topic&) = default;
 };
 
@@ -117,11 +119,13 @@ class MetadataImage {
   /// The topics that the mirror has created, sorted by name.
   [[nodiscard]] std::vector<const Topic*> topics_of_mirror(const std::string& name) const;
 
-  /// Zero until a node has written to the bucket.
+  /// Zero until a node has written to the bucket, and just after the cluster has left a store.
   [[nodiscard]] const Uuid& tier_store() const { return tier_store_; }
   [[nodiscard]] const TierStates& tiers() const { return *tiers_; }
   /// Returns null if the partition has no tier.
   [[nodiscard]] const TierState* tier(const TopicPartitionId& id) const;
+  [[nodiscard]] bool has_tier(const TopicId& topic) const;
+  [[nodiscard]] const BackupCatalog& backups() const { return *backups_; }
 
   /// nullptr when there is none.
   [[nodiscard]] const Topic* topic(std::string_view name) const;
@@ -171,6 +175,7 @@ class MetadataImage {
   std::shared_ptr<const Mirrors> mirrors_ = std::make_shared<const Mirrors>();
   Uuid tier_store_;
   std::shared_ptr<const TierStates> tiers_ = std::make_shared<const TierStates>();
+  std::shared_ptr<const BackupCatalog> backups_ = std::make_shared<const BackupCatalog>();
   std::uint64_t items_hash_ = 0;                                 // of all items, without the end
   std::array<std::shared_ptr<const ByName>, kBuckets> by_name_;  // by metric name; null: empty
   std::array<std::shared_ptr<const ById>, kBuckets> by_id_;

@@ -3,6 +3,8 @@
 #include <bit>
 #include <concepts>
 
+#include "controller/metadata/codec.h"
+
 namespace millrace::controller {
 namespace {
 
@@ -28,6 +30,7 @@ enum class Kind : std::uint8_t {
   kHistory = 17,
   kTierStore = 18,
   kTier = 19,
+  kBackup = 20,
 };
 
 /// FNV-1a of 64 bits over the bytes of the fields, then mixed: sums of plain FNV values of items
@@ -225,6 +228,10 @@ std::uint64_t hash_of(const TopicPartitionId& id, const TierState& state) {
   for (const Offset offset : {state.version, state.start, state.lowest_fetch_offset, state.end})
     hash.add(offset.value());
   return hash.add(state.last_epoch.value()).add(state.manifest).add(state.manifest_bytes).value();
+}
+
+std::uint64_t hash_of(const BackupRecord& record) {
+  return ItemHash(Kind::kBackup).add(as_text(encode({record}))).value();
 }
 
 }  // namespace millrace::controller

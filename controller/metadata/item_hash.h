@@ -25,6 +25,7 @@ std::uint64_t hash_of(const ScramId& id, const ScramCredential& credential);
 std::uint64_t hash_of_past_users();
 std::uint64_t hash_of(const Broker& broker);
 std::uint64_t hash_of(const TierStoreRecord& store);
+std::uint64_t hash_of(const BackupRecord& record);
 std::uint64_t hash_of(const TopicPartitionId& id, const TierState& state);
 std::uint64_t hash_of(const QuotaId& id, double value);
 std::uint64_t hash_of(std::string_view name, const Mirror& mirror);

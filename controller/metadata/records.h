@@ -8,6 +8,7 @@
 
 #include "base/ids.h"
 #include "controller/metadata/acl.h"
+#include "controller/metadata/backup.h"
 #include "controller/metadata/mirror.h"
 #include "controller/metadata/quota.h"
 #include "controller/metadata/scram_credential.h"
@@ -202,7 +203,7 @@ using MetadataRecord =
                  BrokerRecord, BrokerFenceRecord, ProducerIdsRecord, FeatureRecord,
                  RemoveBrokerRecord, LeadershipRecord, AclRecord, ScramRecord, MirrorRecord,
                  MirroredTopicRecord, QuotaRecord, CommandRecord, HistoryRecord, TierStoreRecord,
-                 TierRecord>;
+                 TierRecord, BackupRecord>;
 
 /// One entry of the metadata log: all of it happens, or none.
 using MetadataTransaction = std::vector<MetadataRecord>;

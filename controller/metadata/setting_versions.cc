@@ -26,6 +26,8 @@ constexpr std::array kSettingVersions{
     SettingVersion{"remote.copy.lag.", kKafka44SettingsVersion},
     SettingVersion{"log.local.retention.", kTierVersion},
     SettingVersion{"millrace.tier.", kTierVersion},
+    SettingVersion{"millrace.backup.", kTierVersion},
+    SettingVersion{"remote.log.manager.", kTierVersion},
     SettingVersion{kClientRacksSetting, kClientRacksVersion},
     SettingVersion{"millrace.replication.compression", kCompressionVersion},
 };

@@ -67,7 +67,17 @@ std::vector<MetadataTransaction> records_of(const MetadataImage& image) {
   for (const auto* topic : image.topics()) add_topic(*topic, out);
   if (!image.tier_store().is_zero()) out.add(TierStoreRecord{image.tier_store()});
   for (const auto& [id, state] : image.tiers()) out.add(TierRecord{id, state});
+  for (BackupRecord& record : image.backups().records()) out.add(std::move(record));
   return out.take();
+}
+
+void append_topic_records(const MetadataImage& image, const Topic& topic, MetadataTransaction& to) {
+  Cutter out;
+  add_topic(topic, out);
+  for (MetadataTransaction& part : out.take()) std::ranges::move(part, std::back_inserter(to));
+  for (auto tier = image.tiers().lower_bound({topic.id, PartitionIndex(0)});
+       tier != image.tiers().end() && tier->first.topic_id == topic.id; ++tier)
+    to.emplace_back(TierRecord{tier->first, tier->second});
 }
 
 std::uint64_t state_hash(const MetadataImage& image) {
@@ -97,6 +107,7 @@ std::uint64_t computed_state_hash(const MetadataImage& image) {
   for (const auto* topic : image.topics()) hash += hash_of(*topic);
   if (!image.tier_store().is_zero()) hash += hash_of(TierStoreRecord{image.tier_store()});
   for (const auto& [id, state] : image.tiers()) hash += hash_of(id, state);
+  for (const BackupRecord& record : image.backups().records()) hash += hash_of(record);
   return hash;
 }
 

@@ -14,6 +14,8 @@ inline constexpr std::size_t kSnapshotRecordsMax = 1000;
 /// Records that make the image again: load_image(image.end_offset(), records_of(image)) equals it.
 /// The same image gives the same records, in every process.
 std::vector<MetadataTransaction> records_of(const MetadataImage& image);
+/// Appends those of one topic, with its tiers.
+void append_topic_records(const MetadataImage& image, const Topic& topic, MetadataTransaction& to);
 
 /// The image at `end` out of records_of(). Errors: kCorrupt when they do not fit together, or
 /// remember an offset that is not below `end`.

@@ -41,7 +41,7 @@ using TierStates = SharedMap<TopicPartitionId, TierState>;
 /// Names the folder of this cluster in the bucket. A cluster id may have been copied from an
 /// example.
 struct TierStoreRecord {
-  Uuid id;
+  Uuid id;  // zero: the cluster leaves its store
   friend bool operator==(const TierStoreRecord&, const TierStoreRecord&) = default;
 };
 
@@ -56,6 +56,7 @@ struct TierCommit {
   TierRecord record;  // the controller sets the version
   LeaderEpoch leader_epoch;
   Offset replaced_version = kNoOffset;  // kNoOffset if the partition has no tier yet
+  std::int64_t oldest_round = 0;        // of the new objects; see BackupStatus::floor
   friend bool operator==(const TierCommit&, const TierCommit&) = default;
 };
 

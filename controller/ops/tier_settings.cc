@@ -8,9 +8,16 @@ namespace millrace::controller {
 
 namespace {
 
-bool has_tier(const MetadataImage& image, const Topic& topic) {
-  const auto first = image.tiers().lower_bound({topic.id, PartitionIndex(0)});
-  return first != image.tiers().end() && first->first.topic_id == topic.id;
+bool is_compacted_by(const Settings& settings, const SettingMap& configs) {
+  return settings.topic_value(configs, "cleanup.policy").text.find("compact") != std::string::npos;
+}
+
+/// Whether replicas may lack uploaded records, as far as the metadata shows it.
+bool may_be_trimmed(const Context& context, const Topic& topic) {
+  return context.image.has_tier(topic.id) && !is_compacted_by(context.settings, topic.configs) &&
+         (context.image.backups().restore_of(topic.id) != nullptr ||
+          context.settings.topic_long(topic.configs, "local.retention.ms") >= 0 ||
+          context.settings.topic_long(topic.configs, "local.retention.bytes") >= 0);
 }
 
 Status check_can_enable_tier(const Context& context, std::string_view name) {
@@ -35,7 +42,8 @@ Status check_local_retention(const Settings& settings, const SettingMap& configs
   constexpr std::int64_t kSameAsRetention = -2;
   const std::int64_t total = settings.topic_long(configs, name);
   const std::int64_t local = settings.topic_long(configs, "local." + name);
-  if (local == kSameAsRetention || local == total) return {};
+  // The cluster's default must not keep clients from creating topics.
+  if (!configs.contains("local." + name) || local == kSameAsRetention || local == total) return {};
   if (total >= 0 && (local < 0 || local > total))
     return fail(ErrorCode::kInvalidConfig,
                 fmt::format("local.{0}={1} keeps more than {0}={2}; lower it, or set it to -2",
@@ -44,12 +52,12 @@ Status check_local_retention(const Settings& settings, const SettingMap& configs
     return fail(
         ErrorCode::kInvalidConfig,
         fmt::format("local.{} has no effect with remote.log.copy.disable; set it to -2", name));
-  if (local >= 0 && settings.topic_bool(configs, "millrace.conditions"))
-    return fail(
-        ErrorCode::kInvalidConfig,
-        fmt::format(
-            "a topic with millrace.conditions keeps all records on disk; set local.{} to -2",
-            name));
+  if (local >= 0 &&
+      (settings.topic_bool(configs, "millrace.conditions") || is_compacted_by(settings, configs)))
+    return fail(ErrorCode::kInvalidConfig,
+                fmt::format("a topic with compaction or millrace.conditions keeps all records on "
+                            "disk; set local.{} to -2",
+                            name));
   return {};
 }
 
@@ -67,13 +75,18 @@ Status check_tier_settings(const Context& context, std::string_view name, const 
                 "remote.storage.enable=false needs remote.log.delete.on.disable=true; to stop only "
                 "the uploads, set remote.log.copy.disable=true instead");
   }
-  if (!is_enabled && (topic == nullptr || !has_tier(context.image, *topic))) return {};
-  if (settings.topic_value(after, "cleanup.policy").text.find("compact") != std::string::npos)
+  if (topic != nullptr && is_compacted_by(settings, after) && may_be_trimmed(context, *topic))
     return fail(ErrorCode::kInvalidConfig,
-                "a topic with tiered storage cannot be compacted; set cleanup.policy=delete");
+                "cleanup.policy: the topic cannot be compacted, because only the bucket may have "
+                "its oldest records; copy them into a new topic");
   if (!is_enabled) return {};
   RETURN_IF_ERROR(check_local_retention(settings, after, "retention.ms"));
   return check_local_retention(settings, after, "retention.bytes");
+}
+
+void add_default_tier_setting(const Context& context, std::string_view name, SettingMap& configs) {
+  if (context.settings.get_bool("millrace.tier.new.topics") && check_can_enable_tier(context, name))
+    configs.emplace(kRemoteStorageEnable, "true");
 }
 
 }  // namespace millrace::controller

@@ -9,4 +9,7 @@ namespace millrace::controller {
 Status check_tier_settings(const Context& context, std::string_view name, const Topic* topic,
                            const SettingMap& after);
 
+/// Applies millrace.tier.new.topics to the settings of a new topic.
+void add_default_tier_setting(const Context& context, std::string_view name, SettingMap& configs);
+
 }  // namespace millrace::controller

@@ -24,6 +24,8 @@ bool accepts_tier_commit(const Context& context, const CommitTiers& command,
   const bool has_new_manifest = !next->is_empty() && next->manifest != current->manifest;
   if (has_new_manifest && (command.store.is_zero() || command.store != context.image.tier_store()))
     return false;
+  if (has_new_manifest && commit.oldest_round < context.image.backups().status().floor)
+    return false;
   return next->start >= current->start && next->end >= current->end;
 }
 
@@ -35,7 +37,8 @@ Plan plan(const Context& context, const CommitTiers& command) {
   if (command.commits.size() > kTierCommitsMax)
     return refuse(ErrorCode::kInvalidRequest, "too many partitions in one commit of tiers");
   Plan plan;
-  if (context.image.tier_store().is_zero() && !command.store.is_zero())
+  if (context.image.tier_store().is_zero() && !command.store.is_zero() &&
+      !context.image.backups().status().other_stores.contains(command.store))
     plan.records.emplace_back(TierStoreRecord{command.store});
   std::set<TopicPartitionId> seen;
   for (const TierCommit& commit : command.commits) {

@@ -142,6 +142,7 @@ Result<MetadataTransaction> create_topic(const Context& context, const MetadataI
   ASSIGN_OR_RETURN(auto assignments, choose(context, image, topic));
   RETURN_IF_ERROR(check_room(context, image, static_cast<std::int64_t>(assignments.size())));
   ASSIGN_OR_RETURN(item.configs, configs_of(topic));
+  add_default_tier_setting(context, topic.name, item.configs);
   const auto replicas = assignments.front().size();
   RETURN_IF_ERROR(check_topic_configs(context, item.configs));
   RETURN_IF_ERROR(keep_compacted(topic.name, {}, item.configs));
@@ -228,8 +229,10 @@ tl::unexpected<Error> named_twice(const std::string& name) {
   return fail(ErrorCode::kInvalidRequest, fmt::format("topic '{}' is named twice", name));
 }
 
-Result<MetadataTransaction> remove(const Context& context, const MetadataImage& image,
-                                   const TopicRef& ref, ItemResult& item) {
+}  // namespace
+
+Result<MetadataTransaction> delete_topic(const Context& context, const MetadataImage& image,
+                                         const TopicRef& ref, ItemResult& item) {
   if (!context.settings.get_bool("delete.topic.enable")) {
     return fail(ErrorCode::kTopicDeletionDisabled, "delete.topic.enable is false");
   }
@@ -246,8 +249,6 @@ Result<MetadataTransaction> remove(const Context& context, const MetadataImage& 
   records.emplace_back(RemoveTopicRecord{topic->id});
   return records;
 }
-
-}  // namespace
 
 Status check_topic_name(std::string_view name) {
   const auto refuse = [&](const char* why) {
@@ -284,7 +285,7 @@ Plan plan(const Context& context, const DeleteTopics& command) {
     ItemResult item;
     item.name = ref.name;
     item.id = ref.id;
-    auto change = remove(context, batch.image(), ref, item);
+    auto change = delete_topic(context, batch.image(), ref, item);
     if (planted(Bug::kHalfDeleted) && &ref != &command.topics.front()) break;
     batch.add(std::move(item), std::move(change));
   }

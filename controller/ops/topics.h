@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "controller/ops/ops.h"
 
-/// The parts of the topic commands that mirrors use too.
+/// The parts of the topic commands that mirrors and restores use too.
 namespace millrace::controller {
 
 /// Returns the records that add the topic to `image`, and describes the new topic in `item`.
@@ -14,6 +14,10 @@ Result<MetadataTransaction> create_topic(const Context& context, const MetadataI
 /// Returns the records that add partitions to a topic of `image`.
 Result<MetadataTransaction> grow_topic(const Context& context, const MetadataImage& image,
                                        const MorePartitions& more);
+
+/// Returns the records that remove a topic from `image`, and names that topic in `item`.
+Result<MetadataTransaction> delete_topic(const Context& context, const MetadataImage& image,
+                                         const TopicRef& ref, ItemResult& item);
 
 /// Collects the changes of the items of one command: later ones see the earlier.
 class TopicBatch {

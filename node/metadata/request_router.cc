@@ -43,7 +43,8 @@ bool is_admin_command(const controller::Command& command) {
   using namespace controller;
   return is_one_of<CreateTopics, DeleteTopics, CreatePartitions, AlterConfigs, UnregisterBroker,
                    UpdateFeatures, MovePartitions, ElectLeaders, CreateAcls, DeleteAcls,
-                   AlterScramCredentials, AlterMirror, AlterQuotas>(command);
+                   AlterScramCredentials, AlterMirror, AlterQuotas, AlterBackups, RestoreTopics>(
+      command);
 }
 
 /// Returns false if it is not safe to send the request again after an unknown outcome.

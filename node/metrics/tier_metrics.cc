@@ -61,6 +61,19 @@ void add_tier_metrics(MetricsText& text, const NodeSample& sample) {
   if (sample.shards.empty() || sample.shards.front().memory.tier.limit == 0) return;
   add_object_counters(text, sample, "copy", "PUT", &broker::ShardCounters::remote_copies);
   add_object_counters(text, sample, "fetch", "GET", &broker::ShardCounters::remote_fetches);
+  const broker::ShardCounters& cluster = sample.shards.front().counters;
+  if (cluster.backup_age_ms < 0) return;
+  const auto seconds = [](std::int64_t ms) { return static_cast<double>(ms) / 1000; };
+  text.gauge(
+      "millrace_backup_age_seconds",
+      "The age of the cluster's newest complete backup, or the time since its first backup began.",
+      seconds(cluster.backup_age_ms));
+  text.gauge("millrace_backup_interval_seconds", "The setting millrace.backup.interval.ms.",
+             seconds(cluster.backup_interval_ms));
+  text.gauge("millrace_tier_sweep_age_seconds",
+             "The time since the cluster has last deleted all unused objects, or since its first "
+             "backup began.",
+             seconds(cluster.sweep_age_ms));
 }
 
 }  // namespace millrace::node

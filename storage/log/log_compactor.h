@@ -38,6 +38,7 @@ class LogCompactor {
 
   /// Begins a pass, which Log::end_compaction() ends. Tombstones from `purge_limit` on stay.
   CompactionPlan begin_pass(const Compactable& what, Offset purge_limit, TimestampMs now);
+  [[nodiscard]] bool is_running() const { return pass_ || replacing_; }
   [[nodiscard]] bool is_current(std::uint64_t pass) const { return pass_ == pass; }
   /// Installs a compacted segment; done when is_replacing() ends. Returns false if the log has
   /// changed so that the pass cannot continue.
@@ -67,7 +68,7 @@ class LogCompactor {
 
   [[nodiscard]] bool may_begin_pass() const;
   [[nodiscard]] bool can_install(const Replacement& replacement, std::size_t first) const;
-  void update_pin() { segments_.set_pinned(pass_ || replacing_); }
+  void update_pin() { segments_.set_pinned(is_running()); }
 
   const LogContext& log_;
   SegmentList& segments_;

@@ -16,7 +16,12 @@ struct TierConfig {
   /// Negative: uploaded records also stay on disk.
   std::int64_t local_retention_ms = -1;
   std::int64_t local_retention_bytes = -1;
-  bool prevents_compaction = false;  // which cleanup.policy requests
+  /// Compaction and conditions read only local records, so a leader that lacks uploaded ones
+  /// downloads them.
+  bool needs_local_records = false;
+  bool is_restoring = false;  // clients cannot use the partition yet
+
+  [[nodiscard]] bool uploads() const { return is_enabled && !is_copy_disabled; }
 };
 
 /// How one partition's log behaves: the topic's configuration, resolved. Comments name the key, its

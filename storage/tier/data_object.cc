@@ -54,7 +54,10 @@ class DataObjectBuilder {
     body_.append(encode_index(footer_, entry));
     producers_.aborted() = {};  // the blocks have them
     TierEndState state{std::move(epochs_),
-                       SharedBytes::own(encode_producer_snapshot(producers_, true, true))};
+                       SharedBytes::own(encode_producer_snapshot(producers_, true, true)),
+                       {},
+                       plan_.previous.copied_at,
+                       plan_.previous.compaction};
     for (const AbortedTransaction& each : plan_.aborted) {
       if (each.first_offset < end_ && each.marker_offset >= end_)
         state.aborted_producers.push_back(each.producer);

@@ -62,6 +62,9 @@ BytesChain encode_index(const TierIndex& index, TierEntry& entry) {
   message.set_producer_snapshot(std::string(as_text(index.end_state.producer_snapshot.view())));
   for (const ProducerId producer : index.end_state.aborted_producers)
     message.add_aborted_producers(producer.value());
+  message.set_copied_at(index.end_state.copied_at.value());
+  message.set_compaction_reason_end(index.end_state.compaction.reason_end.value());
+  message.set_compaction_purged_end(index.end_state.compaction.purged_end.value());
   return with_trailer(BytesChain(SharedBytes::copy_of(as_bytes(message.SerializeAsString()))),
                       entry);
 }
@@ -88,6 +91,9 @@ Result<TierIndex> decode_index(const SharedBytes& stored, const TierEntry& entry
   state.producer_snapshot = SharedBytes::copy_of(as_bytes(message.producer_snapshot()));
   for (const std::int64_t producer : message.aborted_producers())
     state.aborted_producers.emplace_back(producer);
+  state.copied_at = TimestampMs(message.copied_at());
+  state.compaction = {Offset(message.compaction_reason_end()),
+                      Offset(message.compaction_purged_end())};
   return index;
 }
 

@@ -7,12 +7,11 @@
 
 namespace millrace::storage {
 
-EncodedManifest encode_manifest(TierIndex index, Offset start, const std::string& prefix,
-                                Random& random) {
+EncodedManifest encode_manifest(TierIndex index, Offset start, const ObjectNamer& names) {
   std::vector<ObjectRequest> puts;
   const auto add_put = [&](TierPart kind, const TierIndex& content) {
     TierEntry entry = summarize(kind, content.entries);
-    entry.name = new_object_name(prefix, kind, entry.end, random);
+    entry.name = names.next(kind, entry.end.value());
     puts.push_back({ObjectOperation::kPut, entry.name, encode_index(content, entry)});
     return entry;
   };

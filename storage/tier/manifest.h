@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/random.h"
+#include "storage/tier/object_names.h"
 #include "storage/tier/object_store.h"
 #include "storage/tier/tier_index.h"
 
@@ -17,7 +18,6 @@ struct EncodedManifest {
 
 /// Drops the entries below `start`, and moves the oldest data objects into new pages. Requires: an
 /// entry ends above `start`.
-EncodedManifest encode_manifest(TierIndex index, Offset start, const std::string& prefix,
-                                Random& random);
+EncodedManifest encode_manifest(TierIndex index, Offset start, const ObjectNamer& names);
 
 }  // namespace millrace::storage

@@ -7,12 +7,21 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "storage/log/leader_epoch_cache.h"
+#include "storage/write_op.h"
 
 namespace millrace::storage {
 
 /// The uploaded records of a partition form a tree (docs/formats/tier.md). The manifest lists pages
 /// and footers, a page lists footers, and the footer of a data object lists its blocks.
-enum class TierPart : std::uint8_t { kManifest = 0, kPage = 1, kFooter = 2, kBlock = 3 };
+enum class TierPart : std::uint8_t {
+  kManifest = 0,
+  kPage = 1,
+  kFooter = 2,
+  kBlock = 3,
+  // Not parts of the tree:
+  kBackup = 4,
+  kOffsetList = 5,
+};
 
 /// Where one part of the tree is stored, and which records it covers.
 struct TierEntry {
@@ -37,6 +46,9 @@ struct TierEndState {
   /// The open transactions of these producers are aborted later in the log, and the others
   /// committed.
   std::vector<ProducerId> aborted_producers{};
+  /// When the first record was uploaded, and how far the log was compacted then.
+  TimestampMs copied_at = kNoTimestamp;
+  CompactionMarks compaction{};
 };
 
 /// A manifest, a page or a footer. Invariant: there is an entry, and each begins where the previous

@@ -2,7 +2,9 @@
 // part. An index that is accepted leads to its offsets, and a block that is accepted can be read.
 
 #include "proto/kafka/records/batch_builder.h"
+#include "storage/tier/backup_codec.h"
 #include "storage/tier/index_codec.h"
+#include "storage/tier/object_names.h"
 #include "storage/tier/part_trailer.h"
 #include "storage/tier/tier_block.h"
 
@@ -27,10 +29,29 @@ BytesChain valid_part(TierEntry& entry, std::size_t value_bytes) {
   return encode_block(block, entry, zstd);
 }
 
+/// The entries of a backup are those of the metadata log, which has its own fuzzer.
+void fuzz_backup_objects(ByteView input) {
+  const auto stored_as = [&](TierPart kind) {
+    TierEntry entry{kind, "a"};
+    return SharedBytes::own(with_trailer(BytesChain(SharedBytes::copy_of(input)), entry).flatten());
+  };
+  if (const auto backup = decode_backup(stored_as(TierPart::kBackup), "a"))
+    CHECK(decode_backup(SharedBytes::own(encode_backup(*backup, "b").flatten()), "b").value() ==
+          *backup);
+  if (const auto groups = decode_offset_list(stored_as(TierPart::kOffsetList), "a"))
+    CHECK(decode_offset_list(SharedBytes::own(encode_offset_list(*groups, "b").body.flatten()), "b")
+              .value() == *groups);
+  const std::string name = backups_prefix(Uuid({1})) + std::string(as_text(input));
+  if (const auto parsed = parse_object_name(name + ".data")) CHECK(parsed->round >= 0);
+  if (const auto parsed = BackupName::parse(name + "-0000000000000001.partial"))
+    CHECK(parsed->image_end >= Offset(0));
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   if (size < 2) return 0;
+  fuzz_backup_objects({data, size});
   TierEntry entry{.kind = static_cast<TierPart>(data[0] % 4), .name = "a", .end = Offset(2)};
   const SharedBytes valid = SharedBytes::own(valid_part(entry, data[1]).flatten());
   std::vector<std::uint8_t> content = BytesChain(without_trailer(valid, entry).value()).flatten();

@@ -54,6 +54,7 @@ void MetadataOracle::judge(Step&, const controller::QuotaRecord&) {}
 void MetadataOracle::judge(Step&, const controller::HistoryRecord&) {}
 void MetadataOracle::judge(Step&, const controller::TierRecord&) {}
 void MetadataOracle::judge(Step&, const controller::TierStoreRecord&) {}
+void MetadataOracle::judge(Step&, const controller::BackupRecord&) {}
 void MetadataOracle::judge(Step&, const controller::MirrorRecord&) {}
 void MetadataOracle::judge(Step&, const controller::MirroredTopicRecord&) {}
 

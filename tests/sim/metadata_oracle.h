@@ -82,6 +82,7 @@ class MetadataOracle {
   void judge(Step& step, const controller::HistoryRecord& record);
   void judge(Step& step, const controller::TierRecord& record);
   void judge(Step& step, const controller::TierStoreRecord& record);
+  void judge(Step& step, const controller::BackupRecord& record);
   void judge(Step& step, const controller::CommandRecord& record);
   void judge(Step& step, const controller::MirrorRecord& record);
   void judge(Step& step, const controller::MirroredTopicRecord& record);

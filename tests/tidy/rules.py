@@ -54,6 +54,7 @@ EXCEPTIONS = {
     "controller/metadata/codec.cc": ["proto/metadata.pb.h"],
     "controller/metadata/command_codec.cc": ["proto/command.pb.h"],
     "storage/tier/index_codec.cc": ["proto/tier.pb.h"],
+    "storage/tier/backup_codec.cc": ["proto/tier.pb.h"],
     "node/console/report_codec.cc": ["proto/console.pb.h"],
 }
 
@@ -65,7 +66,8 @@ LIBRARIES = {
     r"google/protobuf/.*|.*\.pb\.h": ["controller/metadata/codec.cc", "controller/metadata/command_codec.cc",
                                        "controller/metadata/commands", "controller/metadata/entries", "node/peer",
                                        "node/replication/frame_codec.cc", "node/replication/share_codec.cc",
-                                       "node/console/report_codec.cc", "storage/tier/index_codec.cc"],
+                                       "node/console/report_codec.cc", "storage/tier/index_codec.cc",
+                                       "storage/tier/backup_codec.cc"],
     r"grpc(pp)?/.*": ["node/peer", "tests/unit/node/peer"],
     r"re2/.*": ["node/tls", "cli/commands/topic_choice.cc", "broker/handlers/66_list_transactions.cc",
                 "broker/groups/consumer/topic_catalog.cc", "broker/mirror/name_patterns.cc"],

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/planted.h"
+
 namespace millrace::broker {
 
 namespace {
@@ -75,6 +77,13 @@ bool TopicCatalog::advance(PatternSearch& search) {
     if (may_describe(search.member, name)) search.matches.push_back(name);
   }
   return search.next == search.topics.size();
+}
+
+bool TopicCatalog::is_restoring(const std::string& name) const {
+  if (!image_ || image_->backups().restores().empty() || planted(Bug::kOpenedBeforeOffsets))
+    return false;
+  const controller::Topic* const topic = image_->topic(name);
+  return topic != nullptr && image_->backups().is_restoring(topic->id);
 }
 
 }  // namespace millrace::broker

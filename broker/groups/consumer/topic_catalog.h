@@ -43,6 +43,8 @@ class TopicCatalog {
 
   /// Requires: on_image() was called.
   [[nodiscard]] const controller::MetadataImage& image() const { return *image_; }
+  /// Whether the offsets of the topic may still be imported from a backup.
+  [[nodiscard]] bool is_restoring(const std::string& name) const;
   /// Returns a counter that increases whenever the topics that a pattern matches may have changed.
   [[nodiscard]] std::uint64_t version() const { return version_; }
 

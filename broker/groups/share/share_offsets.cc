@@ -64,7 +64,8 @@ void ShareOffsets::handle(const GroupReplyAddress& from, const LocateShareOffset
                                                     : refuse();
   }
   const NamedPartition partition{topic->name, request.partition.partition};
-  if (group->second.is_changing(partition)) return refuse();
+  if (group->second.is_changing(partition) || context_.topics.is_restoring(topic->name))
+    return refuse();
   const auto committed = group->second.offsets.find(partition);
   std::optional<ShareOffset> offset;
   if (committed != group->second.offsets.end())
@@ -140,6 +141,23 @@ void ShareOffsets::handle(const GroupReplyAddress& from, const CopyShareOffsets&
   offsets_.store(group->id, std::move(chosen.offsets), [this, from, divergence](KafkaError stored) {
     actions_.reply(from, OffsetErrors{stored == KafkaError::kNone ? divergence : stored, {stored}});
   });
+}
+
+void ShareOffsets::handle(const GroupReplyAddress& from, const RestoreShareOffsets& request) {
+  Group* const group = members_.find_or_create(request.group_id);
+  if (group == nullptr) return actions_.reply(from, KafkaError::kGroupIdNotFound);
+  OffsetManager::Offsets offsets = request.offsets;
+  for (auto& [partition, saved] : offsets) {
+    const auto old = share_offset_in(saved, saved.topic_id);
+    const auto offset = new_offset({saved.topic_id, partition.second},
+                                   old ? old->partition_count : 0, {saved.offset});
+    if (!offset) return actions_.reply(from, KafkaError::kCoordinatorNotAvailable);
+    saved.metadata = committed_offset_of(*offset, saved.topic_id).metadata;
+  }
+  group->share->raise_epoch();
+  members_.write(*group, [](KafkaError) {});
+  offsets_.store(group->id, std::move(offsets),
+                 [this, from](KafkaError stored) { actions_.reply(from, stored); });
 }
 
 void ShareOffsets::handle(const GroupReplyAddress& from, const DeleteShareOffsets& request) {

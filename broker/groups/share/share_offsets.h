@@ -20,6 +20,7 @@ class ShareOffsets {
   void handle(const GroupReplyAddress& from, const LocateShareOffset& request);
   void handle(const GroupReplyAddress& from, const AlterShareOffsets& request);
   void handle(const GroupReplyAddress& from, const CopyShareOffsets& request);
+  void handle(const GroupReplyAddress& from, const RestoreShareOffsets& request);
   void handle(const GroupReplyAddress& from, const DeleteShareOffsets& request);
 
  private:

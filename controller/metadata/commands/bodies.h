@@ -83,6 +83,12 @@ Result<ReportMirroredPartitions> read_report_mirrored_partitions(const pb::Reque
 // tiers.cc
 void fill(const CommitTiers& from, pb::Request& to);
 Result<CommitTiers> read_commit_tiers(const pb::Request& request);
+void fill(const AlterBackups& from, pb::Request& to);
+Result<AlterBackups> read_alter_backups(const pb::Request& request);
+void fill(const ReportOffsetLists& from, pb::Request& to);
+Result<ReportOffsetLists> read_report_offset_lists(const pb::Request& request);
+void fill(const RestoreTopics& from, pb::Request& to);
+Result<RestoreTopics> read_restore_topics(const pb::Request& request);
 
 // quorum.cc
 void fill(const DescribeQuorum& from, pb::Request& to);

@@ -1,6 +1,7 @@
+#include "controller/metadata/entries/tiers.h"
+
 #include "controller/metadata/commands/bodies.h"
 #include "controller/metadata/commands/parts.h"
-#include "controller/metadata/tier_wire.h"
 #include "proto/command.pb.h"
 
 namespace millrace::controller::commands {
@@ -13,9 +14,10 @@ void fill(const CommitTiers& from, pb::Request& to) {
     auto& added = *body.add_commits();
     added.set_topic_id(bytes_of(commit.record.id.topic_id));
     added.set_partition(commit.record.id.partition.value());
-    if (commit.record.state) fill_tier_state(*commit.record.state, *added.mutable_state());
+    if (commit.record.state) entries::fill_tier_state(*commit.record.state, *added.mutable_state());
     added.set_leader_epoch(commit.leader_epoch.value());
     added.set_replaced_version(commit.replaced_version.value());
+    added.set_oldest_round(commit.oldest_round);
   }
 }
 
@@ -26,9 +28,9 @@ Result<CommitTiers> read_commit_tiers(const pb::Request& request) {
   for (const pb::TierCommit& each : from.commits()) {
     ASSIGN_OR_RETURN(const Uuid topic, uuid_of(each.topic_id()));
     TierRecord record{{TopicId(topic), PartitionIndex(each.partition())}, std::nullopt};
-    if (each.has_state()) record.state = read_tier_state(each.state());
-    command.commits.push_back(
-        {std::move(record), LeaderEpoch(each.leader_epoch()), Offset(each.replaced_version())});
+    if (each.has_state()) record.state = entries::read_tier_state(each.state());
+    command.commits.push_back({std::move(record), LeaderEpoch(each.leader_epoch()),
+                               Offset(each.replaced_version()), each.oldest_round()});
   }
   return command;
 }

@@ -1,10 +1,26 @@
 #include "controller/metadata/entries/tiers.h"
 
 #include "controller/metadata/entries/parts.h"
-#include "controller/metadata/tier_wire.h"
 #include "proto/metadata.pb.h"
 
 namespace millrace::controller::entries {
+
+void fill_tier_state(const TierState& from, metadata::v1::TierState& to) {
+  to.set_version(from.version.value());
+  to.set_start(from.start.value());
+  to.set_lowest_fetch_offset(from.lowest_fetch_offset.value());
+  to.set_end(from.end.value());
+  to.set_last_epoch(from.last_epoch.value());
+  to.set_manifest(from.manifest);
+  to.set_manifest_bytes(from.manifest_bytes);
+}
+
+TierState read_tier_state(const metadata::v1::TierState& from) {
+  return {
+      Offset(from.version()), Offset(from.start()),           Offset(from.lowest_fetch_offset()),
+      Offset(from.end()),     LeaderEpoch(from.last_epoch()), from.manifest(),
+      from.manifest_bytes()};
+}
 
 void fill_tier(const TierRecord& from, metadata::v1::Tier& to) {
   to.set_topic_id(bytes_of(from.id.topic_id));

@@ -117,10 +117,7 @@ ClusterPlan ClusterPlan::with(ScenarioFlags flags) const {
   }
   plan.scenarios = flags;
   if (flags.zones) plan.prepare_zones();
-  if (flags.tier) {
-    plan.is_compacted = false;
-    plan.has_transactions = plan.has_transactions || !plan.has_group;
-  }
+  if (flags.tier) plan.has_transactions = plan.has_transactions || !plan.has_group;
   // The other clients would take most of the time.
   const bool has_only_conditions = flags == ScenarioFlags{.conditions = true};
   if (has_only_conditions) plan.has_group = plan.has_mixed_group = plan.has_transactions = false;

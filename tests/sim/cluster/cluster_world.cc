@@ -9,6 +9,7 @@
 #include "tests/sim/cluster/replica_check.h"
 #include "tests/sim/cluster/scrub/scrub_scenario.h"
 #include "tests/sim/cluster/share/share_scenario.h"
+#include "tests/sim/cluster/tier/backup_scenario.h"
 #include "tests/sim/cluster/tier/tier_scenario.h"
 #include "tests/sim/cluster/transactions/transaction_scenario.h"
 #include "tests/sim/cluster/zones/zone_scenario.h"
@@ -49,6 +50,7 @@ std::vector<ScenarioRow> scenarios_of(const ClusterPlan& plan) {
       {plan.scenarios.share, make_scenario<ShareScenario>},
       {plan.scenarios.zones, make_scenario<ZoneScenario>},
       {plan.scenarios.tier, make_scenario<TierScenario>},
+      {plan.scenarios.tier, make_scenario<BackupScenario>, BackupScenario::topic},
   };
   std::erase_if(rows, [](const ScenarioRow& row) { return !row.is_selected; });
   return rows;

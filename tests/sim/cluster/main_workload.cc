@@ -65,7 +65,7 @@ void MainWorkload::read_from_start() {
   for (const auto& id : cluster_.partitions())
     consumers_.push_back(
         std::make_unique<Consumer>(cluster_.clients(), random_.fork(), id.partition));
-  // A tier may have a thousand tiny objects, whose footers are read one after the other.
+  // A tier may have a thousand tiny objects, and a small cache.
   const Duration limit = cluster_.plan().scenarios.tier ? 10 * kCatchUpTime : kCatchUpTime;
   const bool read = cluster_.run_until(limit, [&] {
     return std::all_of(consumers_.begin(), consumers_.end(),

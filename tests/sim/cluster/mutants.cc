@@ -100,7 +100,11 @@ std::vector<Mutant> mutants_of(ScenarioFlags scenarios) {
   if (scenarios.share || scenarios.all) add(broker::kShareBugs);
   if (scenarios.conditions || scenarios.all) add(broker::kConditionBugs);
   if (scenarios.zones) add(broker::kLeaseBugs);
-  if (scenarios.tier) add(broker::kTierBugs);
+  if (scenarios.tier) {
+    add(broker::kTierBugs);
+    for (const auto& [bug, name] : controller::kBackupBugs)
+      mutants.push_back({.name = name, .controller = bug});
+  }
   return mutants.empty() ? all_mutants() : mutants;
 }
 

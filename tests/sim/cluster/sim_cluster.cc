@@ -42,6 +42,8 @@ Settings broker_settings(const ClusterPlan& plan) {
   if (plan.scenarios.tier) {
     CHECK(settings.set("remote.log.storage.system.enable", "true") &&
           settings.set("millrace.tier.upload.interval.ms", "1500") &&
+          settings.set("millrace.backup.interval.ms", "1500") &&
+          settings.set("millrace.backup.keep.ms", "5000") &&
           settings.set("log.retention.check.interval.ms", "1000"));
   }
   if (plan.has_little_memory) {

@@ -44,6 +44,7 @@
 #include "proto/kafka/messages/list_config_resources.h"
 #include "proto/kafka/messages/list_partition_reassignments.h"
 #include "proto/kafka/messages/list_transactions.h"
+#include "proto/kafka/messages/manage_backups.h"
 #include "proto/kafka/messages/metadata.h"
 #include "proto/kafka/messages/offset_commit.h"
 #include "proto/kafka/messages/offset_delete.h"
@@ -749,6 +750,9 @@ const std::map<ApiKey, Case> kCases{
      {about_cluster(kDescribeConfigs),
       deny_altering_the_cluster<kafka::DescribeZoneTrafficRequest,
                                 kafka::DescribeZoneTrafficResponse>}},
+    {ApiKey::kManageBackups,
+     {about_cluster(kDescribe),
+      deny_altering_the_cluster<kafka::ManageBackupsRequest, kafka::ManageBackupsResponse>}},
 };
 
 /// Whatever a request could change.

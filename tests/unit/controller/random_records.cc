@@ -173,7 +173,9 @@ MetadataTransaction change_topic(Random& random, const Topic& topic) {
 }  // namespace
 
 MetadataRecord random_record(Random& random) {
-  switch (random.below(20)) {
+  switch (random.below(21)) {
+    case 20:
+      return random_backup_records(random).at(random.below(4));
     case 19:
       return TierStoreRecord{Uuid::random(random)};
     case 18:
@@ -268,6 +270,32 @@ MetadataTransaction random_fitting_transaction(Random& random, const MetadataIma
   if (draw == 8) return {ConfigRecord{std::nullopt, text(random), text(random)}};
   const auto next = image.next_producer_id().value() + 1000;
   return {ProducerIdsRecord{ProducerId(next)}};
+}
+
+std::vector<BackupRecord> random_backup_records(Random& random) {
+  const auto offset = [&] { return Offset(number(random)); };
+  const auto time = [&] { return TimestampMs(number(random)); };
+  const auto topic = [&] { return TopicId(Uuid::random(random)); };
+  const OffsetList list{
+      PartitionIndex(number(random)), offset(), text(random), 5, 6, number(random)};
+  return {{BackupStatus{9,
+                        2,
+                        offset(),
+                        offset(),
+                        offset(),
+                        {{topic(), offset()}},
+                        time(),
+                        time(),
+                        time(),
+                        time(),
+                        3,
+                        {{Uuid::random(random), offset()}}}},
+          {Backup{offset(), random.next(), 4, random.chance(1, 2), text(random), 7, offset(),
+                  time(), random.chance(1, 2), 8, offset()},
+           random.chance(1, 2)},
+          {list},
+          {Restore{offset(), text(random), time(), {{topic(), topic()}}, {list}, {list.partition}},
+           random.chance(1, 2)}};
 }
 
 TierRecord random_tier(Random& random) {

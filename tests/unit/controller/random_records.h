@@ -13,5 +13,7 @@ MetadataRecord random_record(Random& random);
 MetadataTransaction random_fitting_transaction(Random& random, const MetadataImage& image);
 
 TierRecord random_tier(Random& random);
+/// One of each kind, in the order of BackupRecord::item.
+std::vector<BackupRecord> random_backup_records(Random& random);
 
 }  // namespace millrace::controller

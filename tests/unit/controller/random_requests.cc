@@ -246,8 +246,26 @@ Request random_request(Random& random) {
   auto all = one_request_of_each_kind(random);
   all.push_back(random_quota_request(random));
   const auto commit = [](Random& r) {
-    return TierCommit{random_tier(r), LeaderEpoch(number(r)), Offset(position(r))};
+    return TierCommit{random_tier(r), LeaderEpoch(number(r)), Offset(position(r)), number(r)};
   };
+  const std::vector<BackupRecord> backups = random_backup_records(random);
+  const std::vector lists{std::get<OffsetList>(backups[2].item)};
+  all.emplace_back(Command{AlterBackups{static_cast<AlterBackups::Action>(random.below(6)),
+                                        Uuid::random(random),
+                                        TimestampMs(5),
+                                        std::get<Backup>(backups[1].item),
+                                        {TopicId(Uuid::random(random))}}});
+  all.emplace_back(
+      Command{ReportOffsetLists{node(random), lists, {{Offset(3), PartitionIndex(4)}}}});
+  all.emplace_back(Command{RestoreTopics{"backup",
+                                         {random_tier(random)},
+                                         lists,
+                                         {Uuid::random(random)},
+                                         TimestampMs(6),
+                                         "name",
+                                         coin(random),
+                                         coin(random),
+                                         coin(random)}});
   all.emplace_back(Command{CommitTiers{node(random), Uuid::random(random), many(random, commit)}});
   for (auto& each : one_request_of_each_mirror_kind(random)) all.push_back(std::move(each));
   for (auto& each : one_request_of_each_new_kind(random)) all.push_back(std::move(each));

@@ -147,6 +147,14 @@ std::vector<std::pair<std::string, MetadataTransaction>> version_5() {
         TierRecord{{TopicId(id(12)), PartitionIndex(0)},
                    TierState{Offset(7), Offset(5), Offset(4), Offset(9), LeaderEpoch(2),
                              "9-a.manifest", 77}}}},
+      {"backup",
+       {BackupRecord{BackupStatus{
+            .round = 9, .floor = 2, .kept_from = Offset(3), .other_stores = {{id(13), kNoOffset}}}},
+        BackupRecord{
+            Backup{Offset(2), 5, 9, true, "a.complete", 70, Offset(3), TimestampMs(8), true, 6}},
+        BackupRecord{OffsetList{PartitionIndex(1), Offset(2), "a.offsets", 30, 4, 9}},
+        BackupRecord{Restore{
+            Offset(4), "a.complete", TimestampMs(9), {{TopicId(id(14)), TopicId(id(12))}}}}}},
   };
 }
 

@@ -8,6 +8,7 @@ Duration FaultyBucket::delay() {
 }
 
 Result<storage::ObjectResponse> FaultyBucket::serve(const storage::ObjectRequest& request) {
+  if (request.operation == storage::ObjectOperation::kDelete) on_delete(request.name);
   if (has_faults && random_.chance(1, 40)) {
     if (random_.chance(1, 2))
       scheduler_.after(std::chrono::milliseconds(random_.between(0, 10'000)),

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <functional>
+
 #include "base/random.h"
 #include "tests/sim/cluster/scheduler.h"
 #include "tests/support/sim_bucket.h"
@@ -18,6 +20,7 @@ class FaultyBucket {
 
   SimBucket store;
   bool has_faults = false;  // some requests are slow, fail, or return a wrong bit
+  std::function<void(const std::string& name)> on_delete = [](const std::string& /*name*/) {};
 
  private:
   Scheduler& scheduler_;

@@ -2,8 +2,12 @@
 
 #include <fmt/format.h>
 
+#include "broker/coordination/log_records.h"
 #include "broker/remote/tier_reader.h"
 #include "storage/tier/index_codec.h"
+#include "storage/whole_file.h"
+#include "tests/sim/cluster/stored_batches.h"
+#include "tests/sim/cluster/tier/bucket_parts.h"
 
 namespace millrace::sim {
 
@@ -11,6 +15,9 @@ void TierOracle::on_image(const controller::MetadataImage& image) {
   std::erase_if(tiers_, [&](const auto& each) { return image.tier(each.first) == nullptr; });
   for (const auto& [id, state] : image.tiers()) {
     Tier& tier = tiers_[id];
+    // Compaction may remove markers while nothing is uploaded.
+    const controller::Topic& topic = *image.topic(id.topic_id);
+    if (!topic.is_backed_up() && topic.configs.contains("cleanup.policy")) tier.is_aborted.clear();
     if (tier.state == state) continue;
     cluster_.say(fmt::format("tier of {}-{}: [{}, {})", image.topic(id.topic_id)->name,
                              id.partition.value(), state.start.value(), state.end.value()));
@@ -18,26 +25,55 @@ void TierOracle::on_image(const controller::MetadataImage& image) {
       cluster_.violate("S1: the start or the end of a tier has fallen");
     if (state.start >= tier.checked_end) tier = {state, state.start, {}};
     tier.state = state;
-    if (!state.is_empty()) check_part(id, tier, broker::manifest_entry(state));
+    visit_blocks(state, tier.checked_end,
+                 [&, id = id](const auto& block) { check_block(id, tier, block); });
     spanning_transactions_ += tier.is_aborted.size();
   }
 }
 
-void TierOracle::check_part(const TopicPartitionId& id, Tier& tier,
-                            const storage::TierEntry& entry) {
-  const auto& objects = cluster_.bucket().store.objects;
-  if (!objects.contains(entry.name))
-    return cluster_.violate("S1: a committed tier lacks " + entry.name);
-  const SharedBytes stored = objects.at(entry.name).slice(entry.position, entry.stored_bytes);
-  if (entry.kind == storage::TierPart::kBlock) {
-    const auto block = storage::decode_block(stored, entry);
-    return block ? check_block(id, tier, *block) : cluster_.violate("S1: " + block.error().message);
+void TierOracle::visit_blocks(const controller::TierState& state, Offset from,
+                              const std::function<void(const storage::TierBlock&)>& visit) {
+  if (state.is_empty()) return;
+  visit_parts(cluster_, broker::manifest_entry(state), from, storage::TierPart::kBlock,
+              [&](const auto& entry, const SharedBytes& stored) {
+                pages_ += entry.kind == storage::TierPart::kPage ? 1 : 0;
+                if (entry.kind != storage::TierPart::kBlock) return;
+                const auto block = storage::decode_block(stored, entry);
+                block ? visit(*block) : cluster_.violate("S1: " + block.error().message);
+              });
+}
+
+void TierOracle::compare_keys() {
+  if (!cluster_.plan().is_compacted || cluster_.plan().has_rot) return;
+  for (const auto& [node, stats] : cluster_.all_replicas()) {
+    const controller::TierState* const tier = cluster_.image().tier(stats.id);
+    if (stats.topic != kMainTopic || tier == nullptr || tier->end != stats.log_end) continue;
+    using Values = std::map<std::string, std::string>;
+    const auto add = [&](Values& values, const SharedBytes& batches) {
+      CHECK(broker::visit_records(BytesChain(batches), tier->start,
+                                  [&](ByteView key, std::optional<ByteView> value) {
+                                    values.erase(std::string(as_text(key)));
+                                    if (value) values.emplace(as_text(key), as_text(*value));
+                                  }));
+    };
+    Values uploaded;
+    Values local;
+    SharedBytes file;
+    visit_blocks(*tier, tier->start, [&](const auto& block) { add(uploaded, block.batches); });
+    for (const StoredAt& batch :
+         stored_batches(cluster_.disk(node), stats.topic, stats.id.partition)) {
+      if (batch.position == 0)
+        file = SharedBytes::own(storage::read_whole_file(cluster_.disk(node), batch.file)
+                                    .value()
+                                    .value_or(std::vector<std::uint8_t>()));
+      add(local, file.slice(batch.position, batch.header.total_bytes()));
+    }
+    if (uploaded != local)
+      cluster_.violate(fmt::format(
+          "S5: partition {} has {} keys in the bucket, and {} or other values on node {}",
+          stats.id.partition.value(), uploaded.size(), local.size(), node.value()));
+    ++compared_tiers_;
   }
-  const auto index = storage::decode_index(stored, entry);
-  if (!index) return cluster_.violate("S1: " + index.error().message);
-  pages_ += entry.kind == storage::TierPart::kPage ? 1 : 0;
-  for (const storage::TierEntry& each : index->entries_from(tier.checked_end))
-    check_part(id, tier, each);
 }
 
 void TierOracle::check_block(const TopicPartitionId& id, Tier& tier,
@@ -49,7 +85,7 @@ void TierOracle::check_block(const TopicPartitionId& id, Tier& tier,
     rest = rest.subspan(header.total_bytes());
     if (header.end_offset() <= tier.checked_end) continue;
     // S2: the tier has what consumers read and what producers were told.
-    if (id.topic_id == cluster_.clients().topic_id)
+    if (id.topic_id == cluster_.clients().topic_id && header.record_count > 0)
       cluster_.oracle().on_read(id, tier.checked_end, header);
     tier.checked_end = header.end_offset();
     if (!header.is_transactional() || header.record_count == 0) continue;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "tests/sim/cluster/main_workload.h"
+#include "tests/sim/cluster/tier/ledger_client.h"
 
 namespace millrace::sim {
 
@@ -29,8 +30,9 @@ void TierScenario::act_later() {
   });
 }
 
-/// The controller refuses compacted and internal topics.
+/// The controller refuses internal topics.
 void TierScenario::maybe_alter(const controller::Topic& topic) {
+  if (topic.name.starts_with(kLedger)) return;
   const bool is_enabled = has_setting(topic, controller::kRemoteStorageEnable);
   if (is_enabled ? !switches_off_ || !random_.chance(1, 8) : random_.chance(1, 3)) return;
   controller::AlterConfig change{controller::ConfigResource::kTopic, topic.name, {}};
@@ -40,7 +42,8 @@ void TierScenario::maybe_alter(const controller::Topic& topic) {
   set(controller::kRemoteStorageEnable, is_enabled ? "false" : "true");
   set("remote.log.delete.on.disable", "true");
   // The ScrubScenario expects corrupt records to stay.
-  if (!has_setting(topic, "millrace.conditions") && !cluster_.plan().has_rot)
+  if (!has_setting(topic, "millrace.conditions") && !topic.configs.contains("cleanup.policy") &&
+      !cluster_.plan().has_rot)
     set(random_.chance(1, 2) ? "local.retention.ms" : "local.retention.bytes",
         std::to_string(random_.chance(1, 2) ? 0 : random_.between(0, 4'000)));
   cluster_.submit_if_possible({controller::AlterConfigs{{std::move(change)}}});
@@ -84,7 +87,9 @@ void TierScenario::check_idle() {
   for (const auto& [node, stats] : cluster_.all_replicas())
     trimmed_replicas_ += stats.tier && stats.tier->local_start > stats.log_start ? 1 : 0;
   const std::vector<TopicPartitionId> ids = cluster_.partitions();
-  if (!loses_disks_) await_settled({ids.begin(), ids.end()});
+  if (loses_disks_) return;
+  await_settled({ids.begin(), ids.end()});
+  oracle_.compare_keys();
 }
 
 void TierScenario::elect_unclean_leaders() {
@@ -126,12 +131,14 @@ void TierScenario::check_last() {
     cluster_.run_for(std::chrono::seconds(5));
   }
   await_settled(ids);
+  oracle_.compare_keys();
 }
 
 void TierScenario::add_counts(EventCounts& counts) const {
   counts.add("replica without its oldest records", trimmed_replicas_);
   counts.add("transaction across the end of a tier", oracle_.spanning_transactions());
   counts.add("page of a manifest", oracle_.pages());
+  counts.add("compacted tier compared", oracle_.compared_tiers());
   counts.add("disks of a tiered cluster lost", has_lost_disks_ ? 1 : 0);
 }
 

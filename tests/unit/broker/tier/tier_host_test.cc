@@ -55,7 +55,7 @@ TEST_CASE("tier: a node with another bucket uploads nothing") {
   node.wait();
   REQUIRE(node.broker.bucket.objects.empty());
   REQUIRE(node.offset(-4) == 0);
-  REQUIRE(node.broker.tier_problems.back().reason.ends_with("/store does not exist"));
+  REQUIRE(node.broker.tier_problems.back().reason.starts_with("stores/"));
 }
 
 TEST_CASE("tier: retention counts each byte of both tiers once") {
@@ -153,7 +153,7 @@ TEST_CASE("tier: an uploaded transaction gets its lost marker, and a deleted one
       SharedBytes::own(storage::encode_producer_snapshot(storage::ProducerState(1)));
   if (is_aborted) index.end_state.aborted_producers = {writer.producer.id};
   Random random(1);
-  const auto manifest = storage::encode_manifest(index, Offset(start), "", random);
+  const auto manifest = storage::encode_manifest(index, Offset(start), {"", 0, random});
   REQUIRE(node.broker.bucket.serve(manifest.puts.back()));
   node.broker.commit(
       {controller::TierRecord{node.id, with_manifest(node.tier(), manifest.entry, index)}});

@@ -69,6 +69,8 @@ TEST_CASE("every kind of record is shown with all that it says") {
        R"("caught_up_at":-1,"may_lack_tombstones":false}]})"},
       {ProducerIdsRecord{ProducerId(1000)}, R"({"type":"producer_ids","next":1000})"},
       {CommandRecord{Uuid({9}), "result"}, R"({"type":"command","id":"CQAAAAAAAAAAAAAAAAAAAA"})"},
+      {BackupRecord{Backup{.number = Offset(2), .name = "a"}},
+       R"({"type":"backup","number":2,"name":"a"})"},
       {TierStoreRecord{Uuid({9})}, R"({"type":"tier_store","id":"CQAAAAAAAAAAAAAAAAAAAA"})"},
       {TierRecord{{TopicId(Uuid({9})), PartitionIndex(2)}, std::nullopt},
        R"({"type":"remove_tier","topic_id":"CQAAAAAAAAAAAAAAAAAAAA","partition":2})"},

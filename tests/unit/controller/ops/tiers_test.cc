@@ -63,12 +63,73 @@ TEST_CASE("only the current leader extends a tier, on top of its current state")
           cluster.controller.committed()->state_hash());
 }
 
+/// Makes a scheduled backup at this day.
+Backup back_up(TieredCluster& cluster, std::int64_t day, bool is_complete = true) {
+  const TimestampMs time(day * 86'400'000);
+  const ImagePtr image = cluster.controller.committed();
+  const std::int64_t round = image->backups().status().round + 1;
+  const Backup backup{image->end_offset(),
+                      static_cast<std::uint64_t>(round),
+                      round,
+                      true,
+                      std::to_string(round),
+                      1,
+                      image->end_offset() + 1,
+                      time,
+                      is_complete};
+  REQUIRE_FALSE(cluster.run(AlterBackups{AlterBackups::Action::kBegin, {}, time, backup}).error);
+  REQUIRE(cluster.run(AlterBackups{AlterBackups::Action::kBegin, {}, time, backup}).error);
+  REQUIRE_FALSE(cluster.run(AlterBackups{AlterBackups::Action::kFinish, {}, time, backup}).error);
+  return backup;
+}
+
+TEST_CASE("a backup expires only after enough time and rounds, and behind a complete one") {
+  TieredCluster cluster;
+  const Backup first = back_up(cluster, 0);
+  const Backup second = back_up(cluster, 0);
+  const auto can_restore = [&](const Backup& backup) {
+    return !cluster.run(RestoreTopics{backup.name}).error;
+  };
+  back_up(cluster, 1'000, false);  // a wrong clock
+  REQUIRE(can_restore(first));
+  for (int i = 0; i < 600; ++i) back_up(cluster, 3, false);
+  REQUIRE(can_restore(first));
+  back_up(cluster, 10, false);
+  REQUIRE_FALSE(can_restore(first));
+  REQUIRE(can_restore(second));
+  const ImagePtr image = cluster.controller.committed();
+  REQUIRE(computed_state_hash(*load_image(image->end_offset(), records_of(*image)).value()) ==
+          image->state_hash());
+}
+
+TEST_CASE("a commit with an object from below the floor is skipped") {
+  TieredCluster cluster;
+  REQUIRE(cluster.alter({{kRemoteStorageEnable, "true"}}).empty());
+  cluster.run(cluster.commit_of(0, 0));
+  for (int i = 0; i < 80; ++i) back_up(cluster, 0);
+  for (const std::int64_t round : {7, 8}) {
+    CommitTiers command = cluster.commit_of(0, 10);
+    command.commits[0].oldest_round = round;
+    cluster.run(command);
+    REQUIRE(cluster.tier()->is_empty() == (round == 7));
+  }
+}
+
+TEST_CASE("unscheduled backups are limited, and do not stop the scheduled ones") {
+  TieredCluster cluster;
+  for (std::size_t i = 0; i <= kUnscheduledBackupsMax; ++i)
+    REQUIRE(cluster.run(AlterBackups{.backup = {.ticket = i + 100}}).error.has_value() ==
+            (i == kUnscheduledBackupsMax));
+  back_up(cluster, 0);
+}
+
 TEST_CASE("settings that contradict tiered storage are refused") {
   const SettingMap enable{{kRemoteStorageEnable, "true"}};
   REQUIRE(TieredCluster("false").alter(enable).find("millrace.s3.url") != std::string::npos);
   REQUIRE(TieredCluster("true", 4).alter(enable).find("feature raise") != std::string::npos);
   TieredCluster cluster;
   REQUIRE(cluster.alter({{kRemoteStorageEnable, "true"}, {"local.retention.ms", "1000"}}).empty());
+  cluster.run(cluster.commit_of(0, 0));
   for (const auto& [name, value] : SettingMap{{"cleanup.policy", "compact,delete"},
                                               {"retention.ms", "999"},
                                               {"local.retention.ms", "-1"},

@@ -1,0 +1,203 @@
+#include "broker/backup/backup_round.h"
+
+#include <fmt/format.h>
+
+#include "broker/coordination/coordinator_topics.h"
+#include "broker/planted.h"
+
+namespace millrace::broker {
+
+void BackupRound::on_tick() {
+  switch (phase_) {
+    case Phase::kStore:
+      context_.needs_store = true;
+      if (context_.can_use_store()) return begin();
+      if (context_.store_error) io_.finish(fail(*context_.store_error));
+      return;
+    case Phase::kOffsets:
+      if (missing_offset_lists() == 0 || has_waited(40) || planted(Bug::kOffsetsUploadedLast))
+        begin_high_watermarks();
+      return;
+    case Phase::kHighWatermarks:
+      return without_high_watermark_.empty() || has_waited(60) ? request_uploads()
+                                                               : request_high_watermarks();
+    case Phase::kUploads:
+      return check_uploads();
+    case Phase::kController:
+    case Phase::kImage:
+      return;
+  }
+}
+
+std::string BackupRound::describe_wait() const {
+  return phase_ == Phase::kController ? "the controller has not responded"
+                                      : BackupJob::describe_wait();
+}
+
+void BackupRound::submit(controller::AlterBackups::Action action, const JobIo::Done& done) {
+  phase_ = Phase::kController;
+  io_.submit({controller::AlterBackups{action, store_, context_.shard.now.wall, backup_,
+                                       options_.deleted_topics}},
+             [done](const auto& /*result*/) { done(); });
+}
+
+void BackupRound::begin() {
+  store_ = context_.store();
+  first_image_ = context_.shard.metadata.shared_image();
+  backup_ = {.ticket = context_.random.next(),
+             .round = context_.backup_status().round + 1,
+             .is_scheduled = options_.is_scheduled};
+  submit(controller::AlterBackups::Action::kBegin, [this] {
+    const controller::Backup* const begun =
+        context_.image().backups().find_by_ticket(backup_.ticket);
+    if (begun == nullptr)
+      return io_.finish(fail(ErrorCode::kTimedOut, "the backup has expired before it was made"));
+    backup_ = *begun;
+    phase_ = Phase::kOffsets;
+  });
+}
+
+std::size_t BackupRound::missing_offset_lists() const {
+  const controller::Topic* const topic = context_.image().topic(std::string_view(kOffsetsTopic));
+  if (topic == nullptr) return 0;
+  const auto is_new = [&](const auto& each) { return each.second.as_of >= backup_.number; };
+  return topic->partitions.size() - static_cast<std::size_t>(std::ranges::count_if(
+                                        context_.image().backups().offset_lists(), is_new));
+}
+
+std::vector<std::string> BackupRound::offset_list_names() const {
+  std::vector<std::string> names;
+  if (!options_.deleted_topics.empty() || planted(Bug::kOffsetsUploadedLast)) return names;
+  for (const auto& [partition, list] : context_.image().backups().offset_lists())
+    names.push_back(list.name);
+  return names;
+}
+
+bool BackupRound::is_awaited(const TopicId& id) const {
+  const controller::Topic* const topic = context_.image().topic(id);
+  return topic != nullptr && topic->is_backed_up() &&
+         (options_.deleted_topics.empty() || std::ranges::count(options_.deleted_topics, id) > 0);
+}
+
+void BackupRound::begin_high_watermarks() {
+  phase_ = Phase::kHighWatermarks;
+  offset_lists_ = offset_list_names();
+  nonce_ = Offset(context_.random.between(INT64_MAX / 4, INT64_MAX / 2));
+  for (const controller::Topic* topic : context_.image().topics()) {
+    if (!is_awaited(topic->id)) continue;
+    for (std::size_t i = 0; i < topic->partitions.size(); ++i)
+      without_high_watermark_[{topic->id, PartitionIndex(static_cast<std::int32_t>(i))}] =
+          topic->partitions[i].leader_epoch;
+  }
+  next_attempt_ = {};
+  request_high_watermarks();
+}
+
+void BackupRound::request_high_watermarks() {
+  if (context_.now() < next_attempt_) return;
+  next_attempt_ = context_.now() + std::chrono::seconds(1);
+  std::erase_if(without_high_watermark_,
+                [&](const auto& each) { return !is_awaited(each.first.topic_id); });
+  for (const auto& [id, epoch] : without_high_watermark_) {
+    const controller::Partition& state = *context_.image().partition(id);
+    if (state.leader == kNoNode) continue;
+    context_.shard.output.replica_messages.emplace_back(
+        state.leader,
+        LagRequest{id, state.leader_epoch, SessionNumber(context_.shard.index.value()), {nonce_}});
+  }
+}
+
+void BackupRound::on_lag(const LagResponse& response) {
+  const auto found = without_high_watermark_.find(response.id);
+  if (phase_ != Phase::kHighWatermarks || found == without_high_watermark_.end() ||
+      response.leader_epoch < found->second || response.unread.size() != 1 ||
+      response.unread.front().committed != nonce_)
+    return;
+  without_high_watermark_.erase(found);
+  awaited_ends_[response.id] = response.high_watermark;
+}
+
+void BackupRound::request_uploads() {
+  submit(controller::AlterBackups::Action::kRequestUploads, [this] { phase_ = Phase::kUploads; });
+}
+
+void BackupRound::check_uploads() {
+  const auto is_uploaded = [&](const auto& each) {
+    const controller::TierState* const tier = context_.image().tier(each.first);
+    return (tier != nullptr && tier->end >= each.second) || !is_awaited(each.first.topic_id);
+  };
+  while (!awaited_ends_.empty() && is_uploaded(*awaited_ends_.begin()))
+    awaited_ends_.erase(awaited_ends_.begin());
+  if (!awaited_ends_.empty() && !has_waited(100)) return;
+  // Another backup has requested newer offsets meanwhile.
+  if (offset_lists_ != offset_list_names() && !has_waited(50)) return begin_high_watermarks();
+  std::erase_if(awaited_ends_, is_uploaded);
+  store_image();
+}
+
+std::vector<std::string> BackupRound::gaps() const {
+  const controller::MetadataImage& image = context_.image();
+  std::vector<std::string> gaps;
+  if (const std::size_t missing = missing_offset_lists(); missing > 0)
+    gaps.push_back(fmt::format(
+        "{} group coordinators have not uploaded their offsets, so those are older", missing));
+  if (offset_lists_ != offset_list_names())
+    gaps.emplace_back("the offsets of some groups are newer than the records");
+  const auto add = [&](const TopicId& topic, const std::string& text) {
+    if (image.topic(topic) != nullptr && gaps.size() < kNamedProblemsMax)
+      gaps.push_back(image.topic(topic)->name + text);
+  };
+  for (const auto& [number, restore] : image.backups().restores()) {
+    for (const auto& [source, topic] : restore.topics) {
+      if (first_image_->topic(topic) == nullptr || first_image_->backups().is_restoring(topic))
+        add(topic, ": it was being restored, and may lack the offsets of its groups");
+    }
+  }
+  for (const auto& [id, epoch] : without_high_watermark_)
+    add(id.topic_id, fmt::format("-{}: no leader has responded", id.partition.value()));
+  for (const auto& [id, end] : awaited_ends_) {
+    add(id.topic_id,
+        fmt::format(
+            "-{}: offsets {} to {} are not uploaded; uploads may be slow, or a transaction open",
+            id.partition.value(), image.tier(id) != nullptr ? image.tier(id)->end.value() : 0,
+            end.value() - 1));
+  }
+  return gaps;
+}
+
+void BackupRound::store_image() {
+  phase_ = Phase::kImage;
+  BackupImage backup{{store_, context_.shard.now.wall, backup_.number,
+                      context_.image().end_offset(), backup_.ticket},
+                     0,
+                     context_.shard.metadata.shared_image(),
+                     gaps()};
+  if (!backup.gaps.empty()) backup.name.kind = storage::BackupKind::kPartial;
+  if (!options_.deleted_topics.empty()) backup.name.kind = storage::BackupKind::kDeletion;
+  io_.compute([backup] { return backup.encode(); },
+              [this, backup](BytesChain body) { put_image(backup, std::move(body)); });
+}
+
+void BackupRound::put_image(const BackupImage& backup, BytesChain body) {
+  if (body.size() > storage::kBackupObjectBytesMax)
+    return io_.finish(
+        fail(ErrorCode::kPolicyViolation,
+             fmt::format("the metadata takes more than {} bytes", storage::kBackupObjectBytesMax)));
+  backup_.name = backup.name.to_string();
+  backup_.bytes = static_cast<std::uint32_t>(body.size());
+  backup_.image_end = backup.name.image_end;
+  backup_.time = backup.name.time;
+  backup_.is_complete = backup.name.kind == storage::BackupKind::kComplete;
+  backup_.topics_checksum = topics_checksum(*backup.image);
+  response_.backups = {describe_backup(backup.name)};
+  response_.gaps = backup.gaps;
+  io_.send({.operation = storage::ObjectOperation::kPut,
+            .name = backup_.name,
+            .body = std::move(body),
+            .timeout = std::chrono::seconds(30)},
+           [this](const auto& /*response*/) {
+             submit(controller::AlterBackups::Action::kFinish, [this] { io_.finish(); });
+           });
+}
+
+}  // namespace millrace::broker

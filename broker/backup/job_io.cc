@@ -1,0 +1,107 @@
+#include "broker/backup/job_io.h"
+
+#include <fmt/format.h>
+
+namespace millrace::broker {
+
+namespace {
+
+constexpr std::size_t kListedBackupsMax = 10 * controller::kBackupsMax;
+/// An operator who waits for a command learns the cause of a failure after this time.
+constexpr Duration kListTimeout = std::chrono::seconds(20);
+
+struct ParallelSteps {
+  std::size_t count = 0;
+  std::function<void(std::size_t, const JobIo::Done&)> step;
+  JobIo::Done done;
+  std::size_t started = 0;
+  std::size_t finished = 0;
+};
+
+void start_steps(const std::shared_ptr<ParallelSteps>& steps) {
+  if (steps->finished == steps->count) return steps->done();
+  while (steps->started < std::min(steps->count, steps->finished + kJobRequestsMax)) {
+    steps->step(steps->started++, [steps] {
+      ++steps->finished;
+      start_steps(steps);
+    });
+  }
+}
+
+}  // namespace
+
+void JobIo::finish(Status outcome) {
+  if (!outcome_) outcome_ = std::move(outcome);
+  scope_.alive.reset();
+}
+
+void JobIo::send(storage::ObjectRequest request, DoneWith<storage::ObjectResponse> done) {
+  if (outcome_) return;
+  context_.io.send(scope_, std::move(request),
+                   [this, done = std::move(done)](const auto& response) {
+                     response ? done(*response) : finish(fail(response.error()));
+                   });
+}
+
+void JobIo::submit(controller::Command command, DoneWith<controller::CommandResult> done) {
+  if (outcome_) return;
+  context_.requests.submit(scope_, std::move(command),
+                           [this, done = std::move(done)](const auto& result) {
+                             result.error ? finish(fail(*result.error)) : done(result);
+                           });
+}
+
+void JobIo::list(const std::string& prefix,
+                 const std::function<void(const Listing&, const Done&)>& on_page, const Done& done,
+                 std::string page_token) {
+  send({.operation = storage::ObjectOperation::kList,
+        .name = prefix,
+        .page_token = std::move(page_token),
+        .timeout = kListTimeout},
+       [this, prefix, on_page, done](const storage::ObjectResponse& page) {
+         on_page(page.objects, [this, prefix, on_page, done, token = page.next_page_token] {
+           token.empty() ? done() : list(prefix, on_page, done, token);
+         });
+       });
+}
+
+void JobIo::list_all(const std::string& prefix, DoneWith<Listing> done) {
+  const auto all = std::make_shared<Listing>();
+  const auto on_page = [this, prefix, all](const Listing& page, const Done& next) {
+    all->insert(all->end(), page.begin(), page.end());
+    if (all->size() <= kListedBackupsMax) return next();
+    finish(fail(
+        ErrorCode::kPolicyViolation,
+        fmt::format("{} has more than {} objects; delete the oldest", prefix, kListedBackupsMax)));
+  };
+  list(prefix, on_page, [all, done = std::move(done)] { done(*all); });
+}
+
+void JobIo::load_backup(const storage::ListedObject& object, DoneWith<BackupImage> done) {
+  read(
+      {.name = object.name,
+       .bytes = std::min<std::uint64_t>(object.bytes, storage::kBackupObjectBytesMax)},
+      [name = object.name](const SharedBytes& body) { return BackupImage::decode(body, name); },
+      [this, done = std::move(done)](const Result<BackupImage>& backup) {
+        backup ? done(*backup) : finish(fail(backup.error()));
+      });
+}
+
+void JobIo::read_offset_list(const controller::OffsetList& list,
+                             const DoneWith<Result<std::vector<storage::SavedGroup>>>& done) {
+  read(
+      {.name = list.name, .bytes = std::min(list.bytes, storage::kBackupObjectBytesMax)},
+      [name = list.name](const SharedBytes& body) {
+        return storage::decode_offset_list(body, name);
+      },
+      done);
+}
+
+void JobIo::for_each(std::size_t count, std::function<void(std::size_t, const Done&)> step,
+                     Done done) {
+  if (!outcome_)
+    start_steps(
+        std::make_shared<ParallelSteps>(ParallelSteps{count, std::move(step), std::move(done)}));
+}
+
+}  // namespace millrace::broker

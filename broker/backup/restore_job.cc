@@ -1,0 +1,235 @@
+#include "broker/backup/restore_job.h"
+
+#include <fmt/format.h>
+
+#include "broker/backup/restore_commands.h"
+#include "broker/coordination/coordinator_topics.h"
+#include "broker/handler_support/internal_topics.h"
+
+namespace millrace::broker {
+
+using kafka::BackupAction;
+
+void RestoreJob::start() {
+  list_backups(io_, request_.store, [this](const std::vector<ListedBackup>& backups) {
+    for (const ListedBackup& each : backups) {
+      // Such a backup has the newest offsets, but the newest records only of the deleted topics.
+      const bool is_unsuitable = each.name.kind == storage::BackupKind::kDeletion &&
+                                 action_ != BackupAction::kRestoreTopic &&
+                                 each.name.time.value() != request_.time_ms;
+      if (!is_unsuitable && (request_.time_ms < 0 || each.name.time.value() <= request_.time_ms))
+        candidates_.push_back(each);
+    }
+    try_next_backup();
+  });
+}
+
+void RestoreJob::try_next_backup() {
+  if (candidates_.empty()) return io_.finish(fail(ErrorCode::kNotFound, why_no_backup()));
+  const ListedBackup next = candidates_.back();
+  io_.load_backup({next.name.to_string(), next.bytes}, [this, next](const BackupImage& backup) {
+    if (action_ == BackupAction::kRestoreTopic && !has_wanted_topic(*backup.image)) {
+      std::erase_if(candidates_,
+                    [&](const auto& each) { return each.topics_checksum == next.topics_checksum; });
+      return try_next_backup();
+    }
+    backup_ = backup;
+    response_.backups = {describe_backup(backup.name)};
+    response_.gaps = backup.gaps;
+    if (const Status chosen = choose_topics(); !chosen) return io_.finish(chosen);
+    const bool claims =
+        action_ == BackupAction::kRestoreCluster && !request_.is_drill && !request_.validate_only;
+    claims ? claim_store() : check_objects();
+  });
+}
+
+/// Without a time, the operator means a deleted topic, and not one that a client has created again.
+bool RestoreJob::has_wanted_topic(const controller::MetadataImage& image) const {
+  const controller::Topic* const topic = image.topic(request_.topics.front());
+  return topic != nullptr &&
+         (request_.time_ms >= 0 || context_.image().topic(topic->id) == nullptr);
+}
+
+std::string RestoreJob::why_no_backup() const {
+  const char* const time = request_.time_ms >= 0 ? " up to that time" : "";
+  if (!request_.store.empty())
+    return fmt::format(
+        "the bucket has no backup of store {}{}; check millrace.s3.url, and run millrace backup "
+        "list --stores",
+        request_.store, time);
+  if (action_ != BackupAction::kRestoreTopic)
+    return fmt::format(
+        "this cluster has no backup{}; run millrace backup list, or millrace backup now", time);
+  const std::string& name = request_.topics.front();
+  if (request_.time_ms < 0 && context_.image().topic(name) != nullptr)
+    return fmt::format(
+        "no backup has a deleted topic '{}'; for an earlier state of the existing one, use --at "
+        "with a time from millrace backup list",
+        name);
+  return fmt::format("no backup{} has a topic '{}'; check the name, and millrace backup list", time,
+                     name);
+}
+
+bool RestoreJob::is_restored(const std::string& topic) const {
+  const controller::Topic* const own = context_.image().topic(topic);
+  const controller::Restore* const restore =
+      own != nullptr ? context_.image().backups().restore_of(own->id) : nullptr;
+  // With --replace, the operator may want another backup.
+  return action_ == BackupAction::kRestoreCluster && restore != nullptr &&
+         restore->backup.starts_with(request_.replaces && request_.time_ms >= 0
+                                         ? backup_.name.to_string()
+                                         : request_.store);
+}
+
+Status RestoreJob::choose_topics() {
+  const std::set<std::string> names(request_.topics.begin(), request_.topics.end());
+  for (const std::string& name : names) {
+    if (backup_.image->topic(name) == nullptr)
+      return fail(ErrorCode::kNotFound, fmt::format("the backup has no topic '{}'", name));
+  }
+  for (const controller::Topic* topic : user_topics(*backup_.image)) {
+    if (!names.empty() && !names.contains(topic->name)) continue;
+    topics_.push_back(topic);
+    response_.topics.push_back(describe_backup_topic(*backup_.image, *topic));
+    if (!request_.new_name.empty()) response_.topics.back().name = request_.new_name;
+  }
+  if (action_ != BackupAction::kRestoreCluster) return {};
+  const auto& known = context_.backup_status().other_stores;
+  if (backup_.name.store == context_.store() ||
+      (known.contains(backup_.name.store) && known.at(backup_.name.store) != kNoOffset))
+    return fail(ErrorCode::kInvalidRequest,
+                "that store belongs to this cluster; use millrace topic restore, or a new cluster");
+  if (!backup_.image->acls()->empty() && !request_.is_drill &&
+      context_.shard.config.authorizer == nullptr)
+    return fail(ErrorCode::kInvalidConfig,
+                "the backup has ACLs, which this cluster would not enforce; set "
+                "authorizer.class.name as in the old cluster");
+  for (const controller::Topic* topic : user_topics(context_.image())) {
+    if (backup_.image->topic(topic->name) == nullptr && !known.contains(backup_.name.store))
+      return fail(ErrorCode::kInvalidRequest,
+                  fmt::format("this cluster is not new: it has topic '{}', which the backup lacks; "
+                              "use a new cluster, or delete that topic",
+                              topic->name));
+  }
+  return {};
+}
+
+/// If the backup still exists after the claim, no sweep deletes its objects.
+void RestoreJob::claim_store() {
+  io_.send({storage::ObjectOperation::kPut, storage::claim_name(backup_.name.store)},
+           [this](const auto& /*response*/) {
+             io_.send({.name = backup_.name.to_string(), .position = 0, .bytes = 1},
+                      [this](const auto& /*response*/) { check_objects(); });
+           });
+}
+
+void RestoreJob::check_objects() {
+  check_ = std::make_unique<BackupCheck>(io_, backup_.image, topics_);
+  check_->run(!request_.skips_offsets, request_.reads_records, [this] { on_checked(); });
+}
+
+void RestoreJob::on_checked() {
+  std::vector<const controller::Topic*> wanted;
+  for (std::size_t i = 0; i < topics_.size(); ++i) {
+    const BackupCheck::TopicResult& result = check_->result_of(topics_[i]->id);
+    response_.topics[i].bytes = static_cast<std::int64_t>(result.bytes);
+    if (is_restored(topics_[i]->name)) continue;
+    if (!request_.accepts_missing) response_.topics[i].problem = result.problem;
+    if (response_.topics[i].problem.empty()) wanted.push_back(topics_[i]);
+  }
+  response_.problems = check_->offset_problems();
+  if (action_ == BackupAction::kVerify) return io_.finish();
+  if (!response_.problems.empty())
+    return io_.finish(fail(ErrorCode::kCorrupt,
+                           "the offsets of some groups cannot be read; choose another backup with "
+                           "--at, or use --no-offsets: " +
+                               response_.problems.front()));
+  plan_commands(wanted);
+  submit_next();
+}
+
+controller::RestoreTopics RestoreJob::restore_command() const {
+  controller::RestoreTopics command{
+      .backup = backup_.name.to_string(),
+      .excerpt = {controller::ProducerIdsRecord{backup_.image->next_producer_id()}},
+      .time = context_.shard.now.wall,
+      .new_name = request_.new_name,
+      .replaces = request_.replaces,
+      .is_drill = request_.is_drill,
+      .validate_only = request_.validate_only};
+  if (!request_.skips_offsets) command.offset_lists = offset_lists_of(*backup_.image);
+  if (action_ != BackupAction::kRestoreCluster) return command;
+  command.stores = {backup_.name.store};
+  for (const auto& [store, adopted_at] : backup_.image->backups().status().other_stores)
+    command.stores.push_back(store);
+  for (const auto& [name, mirror] : *backup_.image->mirrors())
+    command.excerpt.emplace_back(controller::MirrorRecord{name, mirror});
+  return command;
+}
+
+/// The ACLs come before the topics that they protect.
+void RestoreJob::plan_commands(std::span<const controller::Topic* const> topics) {
+  const MetadataView& metadata = context_.shard.metadata;
+  const controller::RestoreTopics common = restore_command();
+  if (action_ == BackupAction::kRestoreCluster && !request_.validate_only)
+    std::ranges::move(commands_for_settings(*backup_.image, context_.image()),
+                      std::back_inserter(commands_));
+  const auto needs = [&](std::string_view name) {
+    return !request_.validate_only && !common.offset_lists.empty() &&
+           backup_.image->topic(name) != nullptr && context_.image().topic(name) == nullptr;
+  };
+  if (needs(kOffsetsTopic)) commands_.push_back({offsets_topic(metadata)});
+  if (needs(kShareStateTopic)) commands_.push_back({share_state_topic(metadata)});
+  std::ranges::move(commands_for_topics(*backup_.image, topics, common),
+                    std::back_inserter(commands_));
+}
+
+void RestoreJob::submit_next() {
+  awaits_topics_ = commands_.empty();
+  if (awaits_topics_) return on_tick();
+  io_.submit(commands_.front(), [this](const controller::CommandResult& result) {
+    for (const controller::ItemResult& item : result.items) on_item(commands_.front(), item);
+    commands_.pop_front();
+    submit_next();
+  });
+}
+
+void RestoreJob::on_item(const controller::Command& command, const controller::ItemResult& item) {
+  if (!item.error) return;
+  const bool exists = item.error->code == ErrorCode::kTopicAlreadyExists;
+  if (std::holds_alternative<controller::RestoreTopics>(command.body)) {
+    const char* const advice = action_ == BackupAction::kRestoreTopic
+                                   ? "; use --as for another name, or --replace to delete it"
+                                   : "; use --replace to delete it";
+    for (auto& row : response_.topics) {
+      if (row.name == item.name) row.problem = item.error->message + (exists ? advice : "");
+    }
+  } else if (std::holds_alternative<controller::CreateTopics>(command.body) ||
+             std::holds_alternative<controller::CreateAcls>(command.body)) {
+    if (!exists) io_.finish(fail(*item.error));
+  } else if (response_.problems.size() < kNamedProblemsMax) {
+    response_.problems.push_back(item.name.empty() ? item.error->message
+                                                   : item.name + ": " + item.error->message);
+  }
+}
+
+void RestoreJob::on_tick() {
+  const auto is_restoring = [&](const auto& row) {
+    const controller::Topic* const topic = context_.image().topic(row.name);
+    return topic != nullptr && row.problem.empty() &&
+           context_.image().backups().is_restoring(topic->id);
+  };
+  if (awaits_topics_ &&
+      (request_.validate_only || std::ranges::none_of(response_.topics, is_restoring)))
+    io_.finish();
+}
+
+std::string RestoreJob::describe_wait() const {
+  if (awaits_topics_)
+    return "the topics are restored, and open by themselves when all group coordinators have "
+           "imported their offsets; check millrace health";
+  return commands_.empty() ? "the objects of the backup are not all checked yet"
+                           : "the controller has not responded";
+}
+
+}  // namespace millrace::broker

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <deque>
+
+#include "broker/backup/backup_check.h"
+#include "broker/backup/backup_listing.h"
+#include "proto/kafka/codec/backup_action.h"
+
+namespace millrace::broker {
+
+/// Chooses a backup and checks its objects. Unless the request only verifies, it then restores a
+/// topic or a cluster, and waits until clients can use the topics.
+class RestoreJob final : public BackupJob {
+ public:
+  RestoreJob(TierContext& context, kafka::ManageBackupsRequest request)
+      : BackupJob(context),
+        request_(std::move(request)),
+        action_(static_cast<kafka::BackupAction>(request_.action)) {}
+
+  void start() override;
+  void on_tick() override;
+  [[nodiscard]] std::string describe_wait() const override;
+
+ private:
+  void try_next_backup();
+  [[nodiscard]] bool has_wanted_topic(const controller::MetadataImage& image) const;
+  [[nodiscard]] std::string why_no_backup() const;
+  Status choose_topics();
+  [[nodiscard]] bool is_restored(const std::string& topic) const;
+  void claim_store();
+  void check_objects();
+  void on_checked();
+  [[nodiscard]] controller::RestoreTopics restore_command() const;
+  void plan_commands(std::span<const controller::Topic* const> topics);
+  void submit_next();
+  void on_item(const controller::Command& command, const controller::ItemResult& item);
+
+  const kafka::ManageBackupsRequest request_;
+  const kafka::BackupAction action_;
+  std::vector<ListedBackup> candidates_;  // the newest last
+  BackupImage backup_;
+  std::vector<const controller::Topic*> topics_;  // of its image, in the order of the response
+  std::unique_ptr<BackupCheck> check_;
+  std::deque<controller::Command> commands_;
+  bool awaits_topics_ = false;
+};
+
+}  // namespace millrace::broker

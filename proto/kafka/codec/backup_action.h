@@ -1,0 +1,20 @@
+#pragma once
+
+#include <cstdint>
+
+namespace millrace::kafka {
+
+/// The `action` of a ManageBackups request. The first needs Describe on the cluster, and the others
+/// Alter.
+enum class BackupAction : std::int8_t {
+  kStatus = 0,  // from the metadata alone
+  kList = 1,
+  kListStores = 2,  // the newest backup of each store in the bucket
+  kBackUp = 3,
+  kVerify = 4,
+  kRestoreTopic = 5,
+  kRestoreCluster = 6,
+  kAdoptStore = 7,
+};
+
+}  // namespace millrace::kafka

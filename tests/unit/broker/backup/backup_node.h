@@ -1,0 +1,71 @@
+#pragma once
+
+#include "proto/kafka/codec/backup_action.h"
+#include "proto/kafka/messages/delete_topics.h"
+#include "proto/kafka/messages/manage_backups.h"
+#include "tests/support/contains.h"
+#include "tests/unit/broker/tier/tiered_node.h"
+
+namespace millrace::broker {
+
+using kafka::BackupAction;
+
+/// Lets time pass until the response comes.
+template <class Response, class Request>
+Response await_response(sim::BrokerHarness& broker, std::int16_t version, const Request& request) {
+  const RequestId sent = broker.send(broker.connect(), version, request);
+  for (int i = 0; i < 600; ++i) {
+    broker.pass(std::chrono::milliseconds(100));
+    if (const auto reply = broker.take_reply(sent)) return broker.decode<Response>(*reply, version);
+  }
+  return broker.response_to<Response>(sent, version);
+}
+
+inline kafka::ManageBackupsResponse manage(sim::BrokerHarness& broker, kafka::BackupAction action,
+                                           kafka::ManageBackupsRequest request = {}) {
+  request.action = static_cast<std::int8_t>(action);
+  request.timeout_ms = 6'000;
+  return await_response<kafka::ManageBackupsResponse>(broker, 0, request);
+}
+
+inline constexpr const char* kNoTrouble = "";
+
+/// All that has gone wrong, as one text.
+inline std::string trouble_in(const kafka::ManageBackupsResponse& response) {
+  std::string text = response.error_message.value_or("");
+  for (const auto* texts : {&response.gaps, &response.problems}) {
+    for (const std::string& each : *texts) text += each;
+  }
+  for (const auto& topic : response.topics) text += topic.problem;
+  return text;
+}
+
+struct BackupNode : TieredNode {
+  using TieredNode::TieredNode;
+
+  std::string run(kafka::BackupAction action, const kafka::ManageBackupsRequest& request = {}) {
+    return trouble_in(manage(broker, action, request));
+  }
+  void delete_topic(const std::string& name = "t") {
+    const kafka::DeleteTopicsRequest request{.topic_names = {name}, .timeout_ms = 30'000};
+    REQUIRE(await_response<kafka::DeleteTopicsResponse>(broker, 5, request)
+                .responses.at(0)
+                .error_code == kOk);
+  }
+  void set_for_cluster(const std::string& name, const std::string& value) {
+    broker.commit({controller::ConfigRecord{std::nullopt, name, value}});
+  }
+  void sweep_often() {
+    set_for_cluster("millrace.backup.interval.ms", "1000");
+    set_for_cluster("millrace.backup.keep.ms", "5000");
+  }
+  std::vector<std::string> objects(std::string_view suffix) {
+    std::vector<std::string> names;
+    for (const auto& [name, body] : broker.bucket.objects) {
+      if (name.ends_with(suffix)) names.push_back(name);
+    }
+    return names;
+  }
+};
+
+}  // namespace millrace::broker

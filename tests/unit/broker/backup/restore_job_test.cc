@@ -1,0 +1,162 @@
+#include "broker/backup/backup_host.h"
+#include "tests/unit/broker/backup/backup_node.h"
+
+namespace millrace::broker {
+
+namespace {
+
+TEST_CASE(
+    "a deleted topic comes back with its newest records, and not the one that a client has created "
+    "again") {
+  BackupNode node;
+  node.write(50);
+  node.delete_topic();
+  node.broker.create_topic("t");
+  REQUIRE(node.run(BackupAction::kBackUp) == kNoTrouble);
+  REQUIRE_CONTAINS(node.run(BackupAction::kRestoreTopic, {.topics = {"t"}}), "--replace");
+  REQUIRE(node.run(BackupAction::kRestoreTopic,
+                   {.topics = {"t"}, .replaces = true, .validate_only = true}) == kNoTrouble);
+  REQUIRE(node.offset(-1) == 0);
+  REQUIRE(node.run(BackupAction::kRestoreTopic, {.topics = {"t"}, .replaces = true}) == kNoTrouble);
+  REQUIRE(node.broker.topic("t").id != node.id.topic_id);
+  REQUIRE(node.broker.topic("t").partitions[0].leader_epoch >= LeaderEpoch(100'000));
+  REQUIRE(node.equals_twin());
+  REQUIRE_CONTAINS(node.run(BackupAction::kRestoreTopic, {.topics = {"twin"}}), "--at");
+  REQUIRE_CONTAINS(node.run(BackupAction::kRestoreTopic, {.topics = {"other"}}),
+                   "no backup has a topic");
+  REQUIRE_CONTAINS(
+      node.run(BackupAction::kRestoreTopic, {.topics = {"t"}, .new_name = "__transaction_state"}),
+      "internal");
+}
+
+TEST_CASE("retention does not delete restored records at once") {
+  BackupNode node;
+  node.write(5, {.timestamp = node.broker.now().wall.value()});
+  node.set("retention.ms", "10000");
+  const std::int64_t time = manage(node.broker, BackupAction::kBackUp).backups.at(0).time_ms;
+  node.wait(15);
+  REQUIRE(node.offset(-2) == 5);
+  REQUIRE(node.run(BackupAction::kRestoreTopic,
+                   {.time_ms = time, .topics = {"t"}, .new_name = "old"}) == kNoTrouble);
+  node.wait();
+  REQUIRE(node.read_all("old") == node.read_all("twin"));
+  node.sweep_often();
+  node.wait();
+  REQUIRE(node.offset(-2, "old") == 5);
+}
+
+TEST_CASE("restored offsets end where the records do, also in a group with members") {
+  BackupNode node;
+  node.broker.commit(
+      {controller::ConfigRecord{node.broker.topic("orders").id, "remote.storage.enable", "true"}});
+  sim::produce(node.broker, {.topic = "orders", .partition = 1}, {.records = 5}, 12);
+  const int committed = GENERATE(3, 9);
+  REQUIRE(node.commit(committed) == kOk);
+  node.delete_topic("orders");
+  Member member(node.broker);
+  enter(node, member);
+  REQUIRE(node.run(BackupAction::kRestoreTopic, {.topics = {"orders"}}) == kNoTrouble);
+  REQUIRE(node.committed() == Offset(std::min(committed, 5)));
+}
+
+TEST_CASE("a backup is partial while a transaction is open, and fails without the bucket") {
+  BackupNode node;
+  Transactor producer(node, true);
+  producer.topic = "t";
+  producer.write();
+  REQUIRE_CONTAINS(node.run(BackupAction::kBackUp), "t-0: offsets 0 to 0 are not uploaded");
+  REQUIRE(producer.end(true) == kOk);
+  REQUIRE(node.run(BackupAction::kBackUp) == kNoTrouble);
+  node.broker.bucket.is_down = true;
+  REQUIRE_CONTAINS(node.run(BackupAction::kBackUp), "the bucket is down");
+  node.delete_topic();
+  node.broker.bucket.is_down = false;
+  REQUIRE(node.run(BackupAction::kRestoreTopic, {.topics = {"t"}}) == kNoTrouble);
+  REQUIRE(node.offset(-1) == 2);
+}
+
+TEST_CASE("a missing or corrupt object is named, and its topic is not restored") {
+  BackupNode node;
+  node.write(50);
+  REQUIRE(node.commit(0) == kOk);
+  REQUIRE(node.run(BackupAction::kBackUp) == kNoTrouble);
+  REQUIRE(node.run(BackupAction::kVerify, {.reads_records = true}) == kNoTrouble);
+  auto& objects = node.broker.bucket.objects;
+  const std::string name = node.objects(".data").front();
+  std::vector<std::uint8_t> changed = BytesChain(objects.at(name)).flatten();
+  changed[10] ^= 1U;
+  objects[name] = SharedBytes::own(changed);
+  REQUIRE_CONTAINS(node.run(BackupAction::kVerify, {.reads_records = true}), ".data is corrupt");
+  objects.erase(name);
+  node.delete_topic();
+  REQUIRE_CONTAINS(node.run(BackupAction::kRestoreTopic, {.topics = {"t"}}), ".data is missing");
+  REQUIRE(node.broker.image().topic("t") == nullptr);
+  for (const std::string& list : node.objects(".offsets")) objects.erase(list);
+  REQUIRE_CONTAINS(
+      node.run(BackupAction::kRestoreTopic, {.topics = {"t"}, .accepts_missing = true}),
+      "--no-offsets");
+  REQUIRE(node.run(BackupAction::kRestoreTopic,
+                   {.topics = {"t"}, .skips_offsets = true, .accepts_missing = true}) ==
+          kNoTrouble);
+  REQUIRE(node.fetch(0).error_code == KafkaError::kKafkaStorageError);
+}
+
+TEST_CASE(
+    "a new cluster gets topics, offsets, settings, users and paused mirrors, and claims the "
+    "store") {
+  BackupNode old;
+  old.write(5);
+  REQUIRE(old.commit(7) == kOk);
+  old.set_for_cluster("millrace.tier.new.topics", "true");
+  old.broker.commit(
+      {controller::MirrorRecord{"m", controller::Mirror{"source", {{"x"}}}},
+       controller::ScramRecord{{"alice", controller::ScramMechanism::kSha256},
+                               controller::ScramCredential{.iterations = 4096,
+                                                           .salt = "salt",
+                                                           .stored_key = std::string(32, 'a'),
+                                                           .server_key = std::string(32, 'b')}}});
+  REQUIRE(old.run(BackupAction::kBackUp) == kNoTrouble);
+  const std::string store = old.broker.image().tier_store().to_string();
+  REQUIRE_CONTAINS(old.run(BackupAction::kRestoreCluster, {.store = store}),
+                   "belongs to this cluster");
+
+  sim::BrokerOptions options = TieredNode::options(3200);
+  options.seed = 99;
+  options.settings["offsets.topic.num.partitions"] = "7";
+  Fixture fresh(options);
+  fresh.broker.bucket = old.broker.bucket;
+  const TopicId stranger = fresh.broker.create_topic("stranger");
+  REQUIRE_CONTAINS(
+      trouble_in(manage(fresh.broker, BackupAction::kRestoreCluster, {.store = store})), "not new");
+  fresh.broker.commit({controller::RemoveTopicRecord{stranger}});
+  const bool is_drill = GENERATE(false, true);
+  REQUIRE(trouble_in(manage(fresh.broker, BackupAction::kRestoreCluster,
+                            {.store = store, .replaces = true, .is_drill = is_drill})) ==
+          kNoTrouble);
+  REQUIRE(sim::list_offset(fresh.broker, "t", -1).offset == Offset(5));
+  REQUIRE(fresh.committed() == Offset(0));  // its topic was not tiered
+  REQUIRE(fresh.broker.image().cluster_configs() == old.broker.image().cluster_configs());
+  REQUIRE(fresh.broker.image().scram_credentials()->size() == 1);
+  REQUIRE(fresh.broker.image().mirror("m")->is_paused);
+  REQUIRE(fresh.broker.bucket.objects.contains(store + "/backups/claim") != is_drill);
+  REQUIRE(trouble_in(manage(fresh.broker, BackupAction::kAdoptStore, {.store = store})).empty() !=
+          is_drill);
+}
+
+TEST_CASE("a node runs a limited number of backup jobs, and ends those of closed connections") {
+  BackupNode node;
+  node.broker.bucket_responds = false;
+  std::vector<ConnectionId> connections;
+  for (std::size_t i = 0; i < kBackupJobsMax; ++i)
+    node.broker.send(connections.emplace_back(node.broker.connect(1)), 0,
+                     kafka::ManageBackupsRequest{.action = 2, .timeout_ms = 60'000});
+  node.wait(1);
+  REQUIRE_CONTAINS(node.run(BackupAction::kBackUp), "already");
+  node.broker.disconnect(connections.front());
+  node.wait(1);
+  REQUIRE_CONTAINS(node.run(BackupAction::kBackUp), "slow or unreachable");
+}
+
+}  // namespace
+
+}  // namespace millrace::broker
