@@ -54,4 +54,9 @@ Answer<void> confirm_forced_promotion(Context& context, const std::string& what)
   return confirm(context, what, "by force", {"Promote", "promoting", "promoted", ""});
 }
 
+Answer<void> confirm_adoption(Context& context, const std::string& what) {
+  return confirm(context, what, "and later delete all in it that this cluster does not use",
+                 {"Adopt", "adopting", "adopted", ""});
+}
+
 }  // namespace millrace::cli

@@ -18,4 +18,7 @@ Answer<void> confirm_abort(Context& context, const std::string& what);
 /// The same with "Promote WHAT?".
 Answer<void> confirm_forced_promotion(Context& context, const std::string& what);
 
+/// The same with "Adopt WHAT?".
+Answer<void> confirm_adoption(Context& context, const std::string& what);
+
 }  // namespace millrace::cli

@@ -142,6 +142,14 @@ struct NetworkAcl {
   std::string description;  // the whole ACL in words
 };
 
+/// Empty in a cluster that makes no backups.
+struct BackupState {
+  std::int64_t unprotected_ms = -1;  // since the newest complete backup, or since the first began
+  std::int64_t interval_ms = 0;
+  std::vector<std::string> topics_without_backup{};
+  std::vector<std::string> restoring_topics{};
+};
+
 using NamedPartition = std::pair<std::string, PartitionIndex>;  // topic, partition
 
 /// The start offset or the end offset of a partition's log, used to compute the lag of consumer
@@ -167,6 +175,7 @@ struct ClusterSnapshot {
   std::vector<TopicState> topics;  // by name
   /// ACLs that match no client because millrace.version is too low for networks.
   std::vector<NetworkAcl> unenforced_acls;
+  BackupState backups;
 
   // From the individual nodes.
   std::map<NodeId, NodeCondition> conditions;

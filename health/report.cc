@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "health/backup_reasons.h"
 #include "health/links.h"
 #include "health/setting_warnings.h"
 
@@ -28,6 +29,7 @@ HealthReport evaluate_health(const ClusterSnapshot& cluster) {
   add(broken_links(cluster));
   add(fenced_brokers(cluster.brokers));
   add(leaderless_topics(cluster.topics));
+  add(restoring_topics(cluster.backups));
   add(offline_topics(cluster.offline_logs));
   add(full_disks(cluster.conditions));
   add(slow_disks(cluster.conditions));
@@ -47,6 +49,7 @@ HealthReport evaluate_health(const ClusterSnapshot& cluster) {
   warn(unenforced_networks(cluster.unenforced_acls));
   warn(unknown_client_racks(cluster.conditions));
   warn(pending_compression(cluster.conditions));
+  warn(backup_warnings(cluster.backups));
   correct_advice_for_silent_nodes(cluster, report.reasons);
   report.racks = zone_safety(cluster, SingleReplicas::kCount).racks;
   return report;

@@ -41,6 +41,13 @@ class NodeSession {
     return ask_until<Response>(make, changes, std::chrono::steady_clock::now() + timeout_);
   }
 
+  /// The same for a request on which the node may work for `work_time`.
+  template <class Response, class Make>
+  Answer<Response> ask_long(Make make, bool changes, std::chrono::milliseconds work_time) {
+    return ask_until<Response>(make, changes,
+                               std::chrono::steady_clock::now() + work_time + timeout_);
+  }
+
  private:
   struct Range {
     std::int16_t min;

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/ip_address.h"
+#include "cli/backup/backup_requests.h"
 #include "cli/commands/acl_rules_view.h"
 #include "cli/commands/node_conditions.h"
 #include "cli/commands/offline_logs.h"
@@ -89,6 +90,17 @@ void add_node_reports(Client& client, const std::vector<NodeView>& brokers,
   add_cut_off_nodes(client, brokers, cluster);
 }
 
+health::BackupState read_backup_state(Client& client) {
+  const auto status = find_backup_status(client);
+  if (!status) return {};
+  health::BackupState state{status->unprotected_ms, status->interval_ms,
+                            topics_without_backup(*status)};
+  for (const auto& topic : status->topics) {
+    if (topic.is_restoring) state.restoring_topics.push_back(topic.name);
+  }
+  return state;
+}
+
 Answer<health::ClusterSnapshot> read_from_bootstrap_node(Client& client,
                                                          std::vector<std::string>& notes) {
   CLI_LET(quorum, read_quorum(client));
@@ -100,6 +112,7 @@ Answer<health::ClusterSnapshot> read_from_bootstrap_node(Client& client,
   CLI_LET(metadata, read_all_metadata(client));
   CLI_LET(configs, read_min_isr_configs(client, metadata.topics));
   auto cluster = snapshot_of(brokers.nodes, quorum, metadata.topics, configs);
+  cluster.backups = read_backup_state(client);
   add_node_reports(client, brokers.nodes, quorum, metadata, cluster);
   if (std::ranges::any_of(cluster.conditions,
                           [](const auto& node) { return node.second.has_authorizer; }))

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "cli/backup/backup_requests.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/topic_choice.h"
 #include "cli/commands/topic_items.h"
@@ -65,10 +66,27 @@ bool says_not_controller(const DeleteTopicsResponse& response) {
   });
 }
 
+/// In a cluster with backups, a user may expect that every deletion can be undone.
+void warn_of_missing_backups(Context& context, Client& client) {
+  std::vector<std::string> names =
+      topics_without_backup(find_backup_status(client).value_or(kafka::ManageBackupsResponse()));
+  std::erase_if(names, [&](const auto& name) {
+    return std::ranges::count(context.invocation().arguments(), name) == 0;
+  });
+  if (!names.empty())
+    context.io().err << fmt::format(
+        "the records of these topics are not backed up, and cannot be restored: {}\n",
+        fmt::join(names, ", "));
+}
+
 Outcome delete_topics(Context& context) {
   auto client = context.client();
   if (!client) return Outcome::failed(client.error());
   const auto& invocation = context.invocation();
+  if (invocation.has("--yes") || invocation.has("--dry-run") || context.io().interactive) {
+    if (const auto node = (*client)->any_node(); !node) return Outcome::failed(node.error());
+    warn_of_missing_backups(context, **client);
+  }
   if (invocation.has("--dry-run")) return dry_run(**client, invocation);
   const auto names = fmt::format("{}", fmt::join(invocation.arguments(), ", "));
   if (auto sure = confirm_deletion(context, names, "with all records"); !sure)
@@ -102,7 +120,8 @@ Command topic_delete_command() {
       .summary = "Delete topics and their records",
       .details =
           "Asks before it deletes when standard input and output are terminals; elsewhere "
-          "it needs --yes.",
+          "it needs --yes. A topic with backups gets a last one, from which millrace topic restore "
+          "brings it back.",
       .argument =
           {.name = "NAME", .text = "topics to delete", .min = 1, .max = -1, .is_topic = true},
       .options = {regex_option(),

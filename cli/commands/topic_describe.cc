@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "cli/backup/tier_view.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/compaction_view.h"
 #include "cli/commands/eligible_replicas.h"
@@ -74,7 +75,8 @@ std::set<std::string> compacted_of(const std::map<std::string, TopicConfigs>& co
 }
 
 void add_topic(MetadataTopic topic, const TopicConfigs& configs, const CompactionView& compaction,
-               const std::optional<ScrubView>& scrub, const Filters& filters, Outcome& outcome) {
+               const TierView& tiers, const std::optional<ScrubView>& scrub, const Filters& filters,
+               Outcome& outcome) {
   const std::string name = topic.name.value_or("");
   Json item = topic_json(topic);
   std::erase_if(topic.partitions, [&](const auto& partition) {
@@ -87,10 +89,12 @@ void add_topic(MetadataTopic topic, const TopicConfigs& configs, const Compactio
     if (scrub) scrub->add_to(partition, name);
   }
   item["configs"] = configs_json(configs);
+  tiers.add_to(item);
   outcome.items.push_back(std::move(item));
   if (filters.any()) return;
   if (!configs.overrides.empty()) outcome.table_footer.push_back(footer_line(name, configs));
   for (auto& line : compaction.lines(name)) outcome.table_footer.push_back(std::move(line));
+  if (auto line = tiers.line(name)) outcome.table_footer.push_back(std::move(*line));
 }
 
 Answer<MetadataResponse> described(Client& client, const Invocation& invocation) {
@@ -123,6 +127,7 @@ Outcome describe_topics(Context& context) {
     configs = std::move(*found);
   }
   const CompactionView compaction(**client, *metadata, compacted_of(configs));
+  const TierView tiers(**client, *metadata, configs);
   const auto scrub = scrub_view(context, **client, *metadata);
   for (auto& topic : metadata->topics) {
     const auto name = topic.name.value_or("");
@@ -132,7 +137,7 @@ Outcome describe_topics(Context& context) {
                                             partition_name({name, partition}),
                                             fmt::join(nodes, ",")));
       }
-      add_topic(std::move(topic), configs[name], compaction, scrub, filters, outcome);
+      add_topic(std::move(topic), configs[name], compaction, tiers, scrub, filters, outcome);
     } else {
       outcome.errors.push_back(
           refused_by_node(topic.error_code, "", name, "cannot describe topic " + name));
@@ -149,6 +154,7 @@ std::vector<Field> described_fields() {
     for (const Field& more : scrub_fields()) field.fields.push_back(more);
   }
   fields.push_back({"configs", FieldType::kMap, "settings of the topic itself, not of its node"});
+  add_tier_fields(fields);
   return fields;
 }
 

@@ -351,6 +351,22 @@ groups:
           summary: "{{ $labels.instance }} cannot read from the bucket"
           runbook: docs/operations/alerts.md#tierunreadable
 
+      - alert: BackupOld
+        expr: min by (cluster) (millrace_backup_age_seconds) > 2 * max by (cluster) (millrace_backup_interval_seconds) + 600
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The cluster has no recent complete backup"
+          runbook: docs/operations/alerts.md#backupold
+
+      - alert: SweepStopped
+        expr: min by (cluster) (millrace_tier_sweep_age_seconds) > 86400
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The cluster has stopped deleting unused objects, or the bucket lacks some"
+          runbook: docs/operations/alerts.md#sweepstopped
+
   - name: millrace-mirrors
     rules:
       - alert: MirrorBehind

@@ -6,6 +6,7 @@
 #include <iterator>
 
 #include "base/ip_address.h"
+#include "broker/topic_traits.h"
 #include "health/causes.h"
 #include "health/image_snapshot.h"
 #include "node/console/topic_changes.h"
@@ -20,6 +21,18 @@ std::vector<health::NetworkAcl> unenforced_acls_in(const controller::MetadataIma
     if (parse_ip_network(acl.host)) acls.push_back({acl.host, controller::describe(acl)});
   }
   return acls;
+}
+
+health::BackupState backup_state_of(const controller::MetadataImage& image, TimestampMs now) {
+  const controller::BackupStatus& status = image.backups().status();
+  if (status == controller::BackupStatus()) return {};
+  health::BackupState state{status.age_ms(status.complete_time, now), status.interval_ms};
+  for (const controller::Topic* topic : image.topics()) {
+    if (!topic->is_backed_up() && !broker::is_internal_topic(topic->name))
+      state.topics_without_backup.push_back(topic->name);
+    if (image.backups().is_restoring(topic->id)) state.restoring_topics.push_back(topic->name);
+  }
+  return state;
 }
 
 bool leads_partitions(const health::ClusterSnapshot& cluster, NodeId node) {
@@ -54,7 +67,7 @@ health::HealthReasons stuck_partitions(const health::ClusterSnapshot& cluster,
 
 const health::HealthReport& HealthMonitor::evaluate(const ClusterView& view,
                                                     const CollectedReports& summaries,
-                                                    MonotonicTime now) {
+                                                    MonotonicTime now, TimestampMs wall_now) {
   if (image_ != view.image) {
     const controller::ImagePtr previous = std::exchange(image_, view.image);
     snapshot_.brokers = health::brokers_of_image(*image_);
@@ -69,6 +82,7 @@ const health::HealthReport& HealthMonitor::evaluate(const ClusterView& view,
   if (evaluated_ == current && now - evaluated_at_ < kResultAgeMax) return result_;
   evaluated_ = std::move(current);
   evaluated_at_ = now;
+  snapshot_.backups = backup_state_of(*image_, wall_now);
   result_ = health::evaluate_health(snapshot_);
   health::HealthReasons reasons = stuck_partitions(snapshot_, summaries);
   std::ranges::move(health::merge_by_cause(result_.reasons), std::back_inserter(reasons));

@@ -18,7 +18,7 @@ class HealthMonitor {
 
   /// The reasons are merged by cause. The result is valid until the next call.
   const health::HealthReport& evaluate(const ClusterView& view, const CollectedReports& summaries,
-                                       MonotonicTime now);
+                                       MonotonicTime now, TimestampMs wall_now);
 
  private:
   /// The input, without values that change all the time.

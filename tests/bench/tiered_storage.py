@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""One partition uploads a backlog and is read back, with 30 ms and 80 MB/s for each request to the tests' S3 server."""
+"""Uploads, remote reads, backups and restores of one node, with 30 ms and 80 MB/s for each request to the tests' S3 server."""
 
 import argparse
 import collections
@@ -16,7 +16,7 @@ import payloads
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
 import harness
-from harness import tiers
+from harness import s3_server, tiers
 from harness.compression import sum_of_series
 from harness.loopback_http import Response
 from harness.quorum_cluster import QuorumCluster
@@ -24,20 +24,21 @@ from harness.quorum_cluster import QuorumCluster
 REQUEST_SECONDS, BYTES_PER_SECOND = 0.03, 80e6
 UPLOADED_BYTES = "kafka_server_brokertopicmetrics_remotelogsizebytes"
 READERS = 100
+QUIET_PARTITIONS = 2000
 
 
 class TieredBench:
     def __init__(self, test: unittest.TestCase, options: argparse.Namespace) -> None:
         self.node = QuorumCluster(test, 1).node(1)
-        self.node.settings.update({"millrace.memory.bytes": options.memory, "millrace.tier.upload.interval.ms": "1000"})
+        self.node.settings["millrace.memory.bytes"] = options.memory
         self.bucket = tiers.add_bucket(test, [self.node])
         self.bucket.lasting_fault = self.serve_slowly
         self.requests: collections.Counter[str] = collections.Counter()
         self.node.start()
-        self.node.create_topic("t", remote_storage_enable="true", remote_log_copy_disable="true")
         events = self.node.directory / "events"
         events.write_bytes(payloads.json_lines())
-        self.written = self.load("produce", "--bytes", options.bytes, *(["--payload-file", str(events)] if options.json else []))
+        self.payload = ["--payload-file", str(events)] if options.json else []
+        self.written: typing.Any = None
 
     def serve_slowly(self, request: typing.Any, serve: Callable[[typing.Any], Response]) -> Response:
         began, response = time.monotonic(), serve(request)
@@ -45,14 +46,17 @@ class TieredBench:
         time.sleep(max(0, began + REQUEST_SECONDS + (len(request.body) + len(response.body)) / BYTES_PER_SECOND - time.monotonic()))
         return response
 
-    def load(self, *arguments: str) -> typing.Any:
-        command = [harness.BIN / "bench_rdkafka", *arguments, "--address", self.node.address, "--topic", "t", "--partitions", "1", "--seconds", "600"]
+    def load(self, *arguments: str, topic: str = "t", partitions: int = 1, seconds: int = 600) -> typing.Any:
+        command = [harness.BIN / "bench_rdkafka", *arguments, "--address", self.node.address, "--topic", topic,
+                   "--partitions", str(partitions), "--seconds", str(seconds)]
         return json.loads(harness.run(command, seconds=700).stdout)
 
     def read(self, offset: int, count: int) -> None:
         harness.run(["kcat", "-C", "-b", self.node.address, "-t", "t", "-p", "0", "-o", str(offset), "-c", str(count), "-f", "", "-q"], seconds=600)
 
-    def measure_upload(self) -> None:
+    def measure_upload(self, backlog: str) -> None:
+        self.node.create_topic("t", remote_storage_enable="true", remote_log_copy_disable="true")
+        self.written = self.load("produce", "--bytes", backlog, *self.payload)
         size, began = tiers.local_bytes([self.node], "t"), time.monotonic()
         self.node.millrace("topic", "alter", "t", "-c", "remote.log.copy.disable=false", "-c", "local.retention.ms=0")
         harness.wait_until(lambda: sum_of_series(self.node.metrics(), UPLOADED_BYTES) >= size, "all is uploaded", seconds=600, pause=0.1)
@@ -74,17 +78,60 @@ class TieredBench:
             list(pool.map(lambda number: self.read(number * share, share), range(READERS)))
         print(f"{READERS} readers: {self.node.process_counter('status', 'VmHWM') >> 20} MiB resident at most")
 
+    def measure_latency(self) -> None:
+        results = collections.defaultdict(list)
+        for number, case in enumerate(["untiered", "tiered", "outage"] * 3):
+            topic = f"t{number}"
+            self.node.create_topic(topic, remote_storage_enable=str(case != "untiered").lower())
+            self.bucket.lasting_fault = s3_server.outage if case == "outage" else self.serve_slowly
+            results[case].append(self.load("produce", "--rate", "10000", *self.payload, topic=topic, seconds=15)["p99_ms"])
+            self.bucket.lasting_fault = self.serve_slowly
+            self.node.millrace("topic", "delete", topic, "--yes")
+        for case, times in results.items():
+            print(f"p99 of produce, {case}: {sorted(times)} ms")
+
+    def measure_round(self) -> None:
+        self.node.create_topic("quiet", QUIET_PARTITIONS, remote_storage_enable="true")
+        self.node.millrace("produce", "quiet", "--key-delimiter", ":", stdin="".join(f"{key}:v\n" for key in range(20 * QUIET_PARTITIONS)))
+        for case in ("a few new records in each", "no new records"):
+            began = time.monotonic()
+            self.node.millrace("backup", "now", "--wait", "5m")
+            print(f"backup of {QUIET_PARTITIONS} partitions with {case}: {time.monotonic() - began:.1f} s")
+
+    def measure_restore(self) -> None:
+        """A restore reads no records, so a terabyte is modelled by as many objects of 128 KiB."""
+        self.restart_with_tier_memory(1 << 20)
+        self.bucket.lasting_fault = None
+        self.node.create_topic("t", 32, remote_storage_enable="true", local_retention_bytes=str(16 << 20))
+        self.load("produce", "--bytes", str(4 << 30), "--set", "batch.size=16384", *self.payload, partitions=32)
+        harness.run([harness.BIN / "millrace", "-b", self.node.address, "backup", "now", "--wait", "20m"], seconds=1200)
+        self.node.millrace("topic", "delete", "t", "--yes")
+        self.restart_with_tier_memory(256 << 20)
+        self.bucket.lasting_fault, began = self.serve_slowly, time.monotonic()
+        self.node.millrace("topic", "restore", "t")
+        self.read(0, 1)
+        print(f"restore and first record: {time.monotonic() - began:.1f} s, {len(list(self.bucket.folder.glob('*.data')))} data objects")
+
+    def restart_with_tier_memory(self, size: int) -> None:
+        self.node.stop()
+        self.node.settings["millrace.tier.memory.bytes"] = str(size)
+        self.node.start()
+
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("figure", nargs="?", default="throughput", choices=["throughput", "latency", "round", "restore"])
     parser.add_argument("--json", action="store_true", help="JSON events instead of random bytes")
     parser.add_argument("--bytes", default=str(1 << 30))
     parser.add_argument("--memory", default="0", help="millrace.memory.bytes")
-    test = unittest.TestCase()
+    test, options = unittest.TestCase(), parser.parse_args()
     try:
-        bench = TieredBench(test, parser.parse_args())
-        bench.measure_upload()
-        bench.measure_reads()
+        bench = TieredBench(test, options)
+        if options.figure == "throughput":
+            bench.measure_upload(options.bytes)
+            bench.measure_reads()
+        else:
+            getattr(bench, f"measure_{options.figure}")()
     finally:
         test.doCleanups()
 

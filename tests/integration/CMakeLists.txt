@@ -2,6 +2,7 @@
 millrace_process_test(alert_rules SECONDS 20)
 millrace_process_test(alerts SECONDS 190)
 millrace_process_test(altered_settings SECONDS 20)
+millrace_process_test(backups SECONDS 80 LOAD 2)
 millrace_process_test(clients SECONDS 50)
 millrace_process_test(cluster_settings SECONDS 40)
 millrace_process_test(command SECONDS 20 LABELS quick)

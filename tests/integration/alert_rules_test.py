@@ -75,6 +75,8 @@ CASES = [
                                ("millrace_share_records_total", 'topic="t",event="dead_letter"', 7, "0+1")]),
     ("UploadsBehind", [("millrace_tier_upload_delay_seconds", 'topic="t"', 901, 899)]),
     ("UploadsBehind", [("kafka_server_brokertopicmetrics_remotecopylagbytes", 'topic="t"', "20000000000+1000000", "20000000000-1000000")]),
+    ("BackupOld", [("millrace_backup_age_seconds", "", 1201, 1199), ("millrace_backup_interval_seconds", "", 300, 300)]),
+    ("SweepStopped", [("millrace_tier_sweep_age_seconds", "", 86401, 86399)]),
     ("TierUnreadable", [("kafka_server_brokertopicmetrics_remotefetcherrors_total", "", "0+1", 7)]),
     ("MirrorBehind", [("millrace_mirror_lag_seconds", 'mirror="m"', 301, 299)]),
     ("MirrorBehind", [("millrace_mirror_lag_seconds", 'mirror="m"', 301, 301), ("millrace_mirror_paused", 'mirror="m"', 0, 1)]),

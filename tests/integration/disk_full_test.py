@@ -15,7 +15,7 @@ import tempfile
 import unittest
 
 import harness
-from harness import mirrors
+from harness import mirrors, s3_server, tiers
 from harness.acked_writers import AckedWriters, librdkafka
 from harness.quorum_cluster import QuorumCluster
 
@@ -141,6 +141,26 @@ class DiskTest(unittest.TestCase):
 
     def says(self, text):
         return text in self.node.log_tail(200)
+
+
+class BucketOutageTest(DiskTest):
+    def test_a_disk_that_has_filled_during_an_outage_frees_itself(self):
+        self.node.stop()
+        bucket = tiers.add_bucket(self, [self.node])
+        self.node.start()
+        self.node.create_topic("t", **tiers.TOPIC)
+        self.node.millrace("backup", "now")
+        bucket.lasting_fault = s3_server.outage
+        self.node.fill(4 * LEFT_BYTES)
+        records, count = self.node.directory / "records", 60_000
+        records.write_text("".join(f"{number}:{'x' * PADDING}\n" for number in range(count)))
+        kcat = ["kcat", "-b", self.node.address, "-t", "t"]
+        writer = subprocess.Popen([*kcat, "-P", "-K:", "-X", "enable.idempotence=true", "-l", records], stderr=subprocess.DEVNULL)
+        self.addCleanup(writer.kill)
+        harness.wait_until(lambda: "disk_full" in self.node.millrace("cluster", "health", "-o", "json", check=False).stdout, "the disk is full")
+        bucket.lasting_fault = None
+        self.assertEqual(writer.wait(180), 0)
+        self.assertTrue(harness.run([*kcat, "-C", "-e", "-q", "-f", "%k\n"]).stdout.split() == list(map(str, range(count))))
 
 
 class DiskFullTest(DiskTest):

@@ -4,12 +4,36 @@
 import pathlib
 import unittest
 
+import confluent_kafka
 import harness
 from harness import acked_writers, mirrors, s3_server, tiers
 from harness.acked_writers import AckedWriters
 from harness.compression import sum_of_series
+from harness.copiers import Copiers
 from harness.quorum_cluster import QuorumCluster
 from harness.share_workers import Jobs, Workers
+
+
+class AbortingProducer:
+    """Writes each record to its topic and to a twin, first in an aborted transaction and then in a committed one."""
+
+    def __init__(self, addresses, twin):
+        self.twin, self.records = twin, []
+        self.producer = confluent_kafka.Producer({"bootstrap.servers": addresses, "transactional.id": "source", "log_level": 0})
+        self.producer.init_transactions(60)
+
+    def produce(self, topic, value, partition):
+        self.records += [(name, value, None, partition) for name in (topic, self.twin)]
+
+    def flush(self, seconds):
+        for end in (self.producer.abort_transaction, self.producer.commit_transaction):
+            self.producer.begin_transaction()
+            for record in self.records:
+                self.producer.produce(*record)
+            left = self.producer.flush(seconds)
+            end(seconds)
+        self.records.clear()
+        return left
 
 
 class TieredStorageTest(unittest.TestCase):
@@ -21,7 +45,7 @@ class TieredStorageTest(unittest.TestCase):
     def read(self, topic):
         return harness.run(["kcat", "-C", "-b", self.cluster.address, "-t", topic, "-e", "-q"]).stdout
 
-    def test_no_acknowledged_record_is_lost_and_a_share_group_gets_its_backlog(self):
+    def test_no_acknowledged_record_is_lost_and_share_groups_get_their_backlog(self):
         self.make_cluster(3)
         self.cluster.start()
         for topic in ("events", "jobs"):
@@ -40,11 +64,38 @@ class TieredStorageTest(unittest.TestCase):
         tiers.wait_until_only_uploaded(self.cluster.nodes, "events", "jobs")
         self.bucket.faults.extend([s3_server.random_fault] * 30)
         writers.check_all_are_there(acked)
-        workers = Workers(self, self.cluster, "franz-go", "jobs")
-        self.node.millrace("config", "set", "share.auto.offset.reset=earliest", "--group", workers.group)
-        workers.start()
-        harness.wait_until(workers.events, "the worker has got records")
-        workers.check(jobs.values)
+        self.node.millrace("quota", "set", "--default-user", "consumer_byte_rate=200KB")
+        groups = [Workers(self, self.cluster, client, "jobs") for client in ("java", "confluent-newest", "franz-go")]
+        for workers in groups:
+            self.node.create_topic(f"dlq.{workers.group}", errors_deadletterqueue_group_enable="true", **tiers.TOPIC)
+            self.node.millrace("config", "set", "share.auto.offset.reset=earliest", f"errors.deadletterqueue.topic.name=dlq.{workers.group}",
+                               "errors.deadletterqueue.copy.record.enable=true", "--group", workers.group)
+            workers.start()
+        for workers in groups:
+            harness.wait_until(workers.events, "the worker has got records")
+            workers.check(jobs.values)
+            self.assertCountEqual(self.read(f"dlq.{workers.group}").split(), [value for value in jobs.values.values() if value != "accept"])
+
+    def test_three_clients_copy_remote_transactions_exactly_once_under_a_quota(self):
+        self.make_cluster(3)
+        self.cluster.start()
+        self.node.millrace("config", "set", "millrace.tier.new.topics=true", "log.local.retention.ms=500")
+        copiers = Copiers(self, self.cluster, ("java", "confluent-debian", "franz-go"))
+        copiers.kill()
+        self.node.create_topic("twin", 3, remote_storage_enable="false")
+        copiers.producer = AbortingProducer(self.cluster.addresses(), "twin")
+        for _ in range(10):
+            copiers.write(150)
+        tiers.wait_until_only_uploaded(self.cluster.nodes, "in")
+        self.node.millrace("quota", "set", "--default-user", "consumer_byte_rate=50KB")
+        self.bucket.faults.extend([s3_server.random_fault] * 40)
+        copiers.wait_for(100)
+        self.node.kill()
+        copiers.wait_for(800)
+        self.node.start()
+        copiers.check()
+        for isolation in ("read_committed", "read_uncommitted"):
+            self.assertEqual(copiers.read("in", isolation), copiers.read("twin", isolation))
 
     def test_a_tiered_mirror_of_transactions_equals_its_untiered_source(self):
         self.make_cluster(1)

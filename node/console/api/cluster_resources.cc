@@ -144,7 +144,8 @@ Json rack_json(const ApiCall& call, const health::RackSafety& rack) {
 }  // namespace
 
 Result<Json> render_cluster(const ApiCall& call) {
-  const health::HealthReport& health = call.health.evaluate(call.view, call.reports, call.now);
+  const health::HealthReport& health =
+      call.health.evaluate(call.view, call.reports, call.now, call.wall_now);
   Json racks = Json::array();
   for (const health::RackSafety& rack : health.racks) racks.push_back(rack_json(call, rack));
   Json nodes = Json::array();

@@ -104,6 +104,11 @@ Result<Json> render_partitions(const ApiCall& call) {
        {"min_insync_replicas",
         [&](auto row) { return number_if(true, topic.partitions[row].min_isr); }},
        {"log_start", of_leader([](const auto& leader) { return leader.log_start.value(); })},
+       {"uploaded_end",
+        [&](auto row) {
+          const controller::TierState* const tier = call.view.image->tier(id(row));
+          return tier != nullptr ? Cell(tier->end.value()) : Cell();
+        }},
        {"high_watermark",
         of_leader([](const auto& leader) { return leader.high_watermark.value(); })},
        {"size_bytes", of_leader([](const auto& leader) { return leader.bytes; })}},
@@ -113,6 +118,11 @@ Result<Json> render_partitions(const ApiCall& call) {
       }};
   ASSIGN_OR_RETURN(Json page, page_of(list, call.query));
   page["topic"] = topic_json(topic, call.viewer);
+  const controller::BackupStatus& backups = call.view.image->backups().status();
+  page["topic"]["backed_up"] = topic.is_backed_up();
+  page["topic"]["backup_age_ms"] =
+      json_of(number_if(topic.is_backed_up() && backups.complete_time != kNoTimestamp,
+                        backups.age_ms(backups.complete_time, call.wall_now)));
   return page;
 }
 

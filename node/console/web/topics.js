@@ -1,7 +1,7 @@
 // The list of topics, and the page of one topic with its partitions and replicas.
 import { addressOf } from './address.js';
 import { badge, card, facts, h, userText } from './dom.js';
-import { atLeastUnless, byteRate, bytes, count, sentence, UNKNOWN } from './format.js';
+import { atLeastUnless, byteRate, bytes, count, duration, sentence, UNKNOWN } from './format.js';
 import { groupColumns, topicLink } from './groups.js';
 import { listCard, listQuery } from './table.js';
 
@@ -63,6 +63,12 @@ const partitionList = {
 };
 
 /** @type {import('./table.js').List} */
+const tieredPartitionList = {
+  ...partitionList,
+  columns: [...partitionList.columns, { title: 'Uploaded up to', sort: 'uploaded_end', isNumber: true, isMinor: true, cell: (row) => count(row.uploaded_end) }],
+};
+
+/** @type {import('./table.js').List} */
 const readerList = {
   noun: 'groups', prefix: 'groups.', sort: 'lag_ms', order: 'desc', empty: 'No group has committed an offset in this topic.',
   columns: [groupColumns.id, groupColumns.state, groupColumns.members, groupColumns.lagTime, groupColumns.lag],
@@ -80,7 +86,7 @@ export const topicPage = {
   title: (params) => `Topic ${params.name ?? ''}`,
   requests: (params) => ({
     topics: ['topics', { topic: params.name, limit: 1 }],
-    partitions: ['partitions', { topic: params.name ?? '', ...listQuery(partitionList, params) }],
+    partitions: ['partitions', { topic: params.name ?? '', ...listQuery(tieredPartitionList, params) }],
     groups: ['groups', { topic: params.name, ...listQuery(readerList, params) }],
   }),
   render: ({ topics, partitions, groups }, params) => {
@@ -93,8 +99,9 @@ export const topicPage = {
       h('section.card.figures', {}, facts([
         ...[size, written, read, records, partitionCount, replicas].map((column) => [column.title, column.cell(topic)]),
         ['On all disks', atLeastUnless(topic.complete, bytes(topic.disk_bytes))],
+        ...(partitions.data.topic.backed_up ? [['Age of the backup', duration(partitions.data.topic.backup_age_ms)]] : []),
       ])),
-      listCard('Partitions', partitionList, partitions, params),
+      listCard('Partitions', partitions.data.items.some((row) => row.uploaded_end !== null) ? tieredPartitionList : partitionList, partitions, params),
       listCard('Groups', readerList, groups, params),
       card('Overridden settings', null, settings(partitions.data.topic.configs)),
     ];

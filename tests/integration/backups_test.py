@@ -1,0 +1,119 @@
+#!/usr/bin/python3
+"""A deleted topic and a lost cluster come back from the bucket, with the commands of docs/operations/backup.md."""
+
+import os
+import re
+import shutil
+import unittest
+
+import confluent_kafka
+import harness
+from harness import acked_writers, s3_server, tiers
+from harness.acked_writers import AckedWriters
+from harness.copiers import Copiers
+from harness.quorum_cluster import QuorumCluster
+
+BLOCKS = re.findall(r"```console\n(.*?)```", (harness.ROOT / "docs/operations/backup.md").read_text(), re.DOTALL)
+
+
+def lines(first, end):
+    return "".join(f"{number}\n" for number in range(first, end))
+
+
+class BackupsTest(unittest.TestCase):
+    def start(self, size, next_size=0):
+        self.cluster, self.next_cluster = QuorumCluster(self, size), QuorumCluster(self, next_size)
+        self.bucket = tiers.add_bucket(self, self.cluster.nodes + self.next_cluster.nodes)
+        self.cluster.start()
+
+    def millrace(self, *arguments, **options):
+        return self.cluster.node(1).millrace(*arguments, **options)
+
+    def run_page(self, text, **variables):
+        [block] = [each for each in BLOCKS if text in each]
+        return harness.run(["bash", "-e", "-c", block], env={**os.environ, **variables, "PATH": f"{harness.BIN}:{os.environ['PATH']}",
+                                                             "MILLRACE_BOOTSTRAP_SERVERS": self.cluster.address})
+
+    def read(self, topic):
+        return harness.run(["kcat", "-C", "-b", self.cluster.address, "-t", topic, "-e", "-q"]).stdout
+
+    def consume(self, topic, count, reset="error"):
+        consumer = confluent_kafka.Consumer({"bootstrap.servers": self.cluster.address, "group.id": "billing", "auto.offset.reset": reset})
+        consumer.subscribe([topic])
+        records = [consumer.poll(60) for _ in range(count)]
+        consumer.close()
+        return "".join(record.value().decode() + "\n" for record in records)
+
+    def test_a_deleted_topic_is_restored_under_load(self):
+        self.start(3)
+        self.millrace("topic", "create", "events", "-p", "3")
+        self.run_page("backup enable")
+        self.millrace("topic", "create", "orders", "-p", "1", "-c", "max.message.bytes=500000")
+        writers = AckedWriters(self, self.cluster, "events", 3, [acked_writers.librdkafka, acked_writers.java])
+        self.millrace("produce", "orders", stdin=lines(0, 1000))
+        self.assertEqual(self.consume("orders", 400, "earliest"), lines(0, 400))
+        writers.wait_for_progress()
+        self.millrace("topic", "delete", "orders", "--yes")
+        self.cluster.node(3).kill()
+        self.bucket.faults.extend([s3_server.random_fault] * 10)
+        self.run_page("topic restore orders\n")
+        self.millrace("produce", "orders", stdin=lines(1000, 1100))
+        self.assertEqual(self.consume("orders", 700), lines(400, 1100))
+        self.cluster.node(3).start()
+        self.assertRegex(self.millrace("topic", "describe", "orders").stdout, r"(?s)max.message.bytes=500000.*1000 of them only there")
+
+        time = self.millrace("backup", "now", "-o", "name").stdout.strip()
+        self.millrace("topic", "delete-records", "orders", "--before", "1100", "--yes")
+        self.run_page("--as orders-old", TIME=time)
+        self.assertEqual((self.read("orders"), self.read("orders-old")), ("", lines(0, 1100)))
+        writers.check_all_are_there(writers.finish())
+        self.millrace("cluster", "health", "--wait", "80s")
+
+    def test_a_cluster_without_its_disks_is_restored_and_its_groups_skip_nothing(self):
+        self.start(3, 3)
+        self.millrace("backup", "enable")
+        self.millrace("topic", "create", "scratch", "-c", "remote.storage.enable=false")
+        self.millrace("topic", "create", "table", "-p", "1", "-c", "cleanup.policy=compact")
+        harness.run(["kcat", "-P", "-b", self.cluster.address, "-t", "table", "-K:"], stdin="a:1\nb:2\n")
+        self.millrace("config", "set", "share.auto.offset.reset=earliest", "--group", "workers")
+        self.millrace("topic", "create", "jobs", "-p", "1")
+        self.millrace("produce", "jobs", stdin=lines(0, 10))
+        self.assertEqual(self.millrace("consume", "jobs", "--share-group", "workers", "-n", "10").stdout, lines(0, 10))
+        self.assertIn("records of scratch", self.millrace("cluster", "health", "-o", "json", check=False).stdout)
+        clients = ("confluent-debian", "java", "franz-go")
+        copiers = Copiers(self, self.cluster, clients)
+        copiers.write(600)
+        copiers.wait_for(100)
+        copiers.write(600)
+        self.millrace("backup", "now")
+        copiers.write(300)  # these are lost
+        copiers.kill()
+        self.cluster.kill()
+        for node in self.cluster.nodes:
+            shutil.rmtree(node.data)
+
+        self.cluster = copiers.cluster = self.next_cluster
+        self.cluster.start()
+        store = self.cluster.items(self.cluster.address, "backup", "list", "--stores")[0]["store"]
+        for _ in range(2):
+            self.assertIn("not being uploaded: scratch", self.run_page("backup restore", STORE=store).stderr)
+        self.assertTrue(all(copiers.copied(client) >= 100 for client in clients))
+        copiers.wait_for(1200)
+        copiers.kill()
+        harness.wait_until(lambda: not copiers.open_transactions(), "all transactions have ended")
+        for topic in ("in", *clients):
+            self.assertEqual(set(map(int, self.read(topic).split())), set(range(1200)), topic)
+        self.assertEqual(self.read("table"), "1\n2\n")
+        self.millrace("produce", "jobs", stdin="new\n")
+        harness.wait_until(lambda: self.millrace("consume", "jobs", "--share-group", "workers", "-n", "1").stdout == "new\n", "the new job has come")
+
+        self.run_page("tier adopt", STORE=store)
+        self.millrace("config", "set", "millrace.backup.interval.ms=1000", "millrace.backup.keep.ms=2000")
+        harness.wait_until(lambda: not self.cluster.items(self.cluster.address, "backup", "list", "--store", store), "the old store is swept", 120, 0.5)
+        self.millrace("config", "set", "millrace.backup.keep.ms=3600000")
+        self.millrace("backup", "verify", "--records")
+        self.assertEqual(len(self.read("in").split()), 1200)
+
+
+if __name__ == "__main__":
+    unittest.main()
