@@ -7,6 +7,7 @@
 #include <set>
 
 #include "cli/aws/stack.h"
+#include "cli/aws/stack_bucket.h"
 
 namespace millrace::cli {
 namespace {
@@ -111,8 +112,15 @@ Answer<void> add_retained_resource(const AwsCli& aws, const StackResource& resou
   return {};
 }
 
+/// A bucket that the user may not list counts as existing.
+bool is_bucket_deleted(const AwsCli& aws, const std::string& bucket) {
+  const auto response = aws.call({"s3api", "head-bucket", "--bucket", bucket});
+  return !response && response.error().code == "404";
+}
+
 /// CloudFormation lists a deleted stack for 90 days.
-Answer<void> add_retained_resources(const AwsCli& aws, const std::string& name, Leftovers& found) {
+Answer<void> add_retained_resources(const AwsCli& aws, const std::string& name,
+                                    const std::set<std::string>& in_use, StackLeftovers& found) {
   CLI_LET(response,
           aws.call({"cloudformation", "list-stacks", "--stack-status-filter", "DELETE_COMPLETE"}));
   for (const auto& stack : list_in(response, "StackSummaries")) {
@@ -121,8 +129,11 @@ Answer<void> add_retained_resources(const AwsCli& aws, const std::string& name, 
       continue;
     CLI_LET(resources, resources_of_stack(aws, text_in(stack, "StackId")));
     for (const auto& resource : resources) {
-      if (resource.status == "DELETE_SKIPPED" && !resource.physical_id.empty())
-        CLI_TRY(add_retained_resource(aws, resource, found));
+      const std::string& id = resource.physical_id;
+      if (resource.status != "DELETE_SKIPPED" || id.empty()) continue;
+      CLI_TRY(add_retained_resource(aws, resource, found.items));
+      if (resource.logical_id == "Bucket" && !in_use.contains(id) && !is_bucket_deleted(aws, id))
+        found.kept_buckets.insert(id);
     }
   }
   return {};
@@ -190,10 +201,24 @@ Answer<void> add_packages(const AwsCli& aws, const std::string& name,
   return {};
 }
 
-}  // namespace
+Answer<void> check_bucket_is_unused(const std::vector<StackDescription>& stacks,
+                                    const std::string& bucket) {
+  const auto names_bucket = [&](const auto& each) {
+    return each.second == bucket || each.second.starts_with("s3://" + bucket + "/");
+  };
+  for (const auto& stack : stacks) {
+    if (std::ranges::any_of(stack.parameters, names_bucket) ||
+        std::ranges::any_of(stack.outputs, names_bucket))
+      return problem({ExitCode::kFailed, "BUCKET_IN_USE", bucket,
+                      fmt::format("the stack {} uses the bucket {}, so nothing was deleted",
+                                  stack.name, bucket),
+                      "leave out --bucket, or delete that stack first"});
+  }
+  return {};
+}
 
-Answer<StackLeftovers> find_leftovers(const AwsCli& aws, const std::string& stack_name) {
-  CLI_LET(stacks, describe_all_stacks(aws));
+Answer<StackLeftovers> leftovers_without_bucket(const AwsCli& aws, const std::string& stack_name,
+                                                const std::vector<StackDescription>& stacks) {
   StackLeftovers found;
   std::set<std::string> in_use;
   for (const auto& stack : stacks) {
@@ -205,12 +230,29 @@ Answer<StackLeftovers> find_leftovers(const AwsCli& aws, const std::string& stac
   }
   CLI_TRY(add_volumes(aws, stack_name, in_use, found));
   if (found.stack_exists) return found;
-  CLI_TRY(add_retained_resources(aws, stack_name, found.items));
+  CLI_TRY(add_retained_resources(aws, stack_name, in_use, found));
   CLI_TRY(add_node_parameters(aws, stack_name, in_use, found));
   if (!found.kept_volumes.empty())
     std::erase_if(found.items, [](const Leftover& each) { return each.kind == "secret"; });
 
   CLI_TRY(add_packages(aws, stack_name, in_use, found.items));
+  return found;
+}
+
+}  // namespace
+
+Answer<StackLeftovers> find_leftovers(const AwsCli& aws, const std::string& stack_name,
+                                      const std::optional<std::string>& bucket) {
+  CLI_LET(stacks, describe_all_stacks(aws));
+  CLI_LET(found, leftovers_without_bucket(aws, stack_name, stacks));
+  if (!bucket) return found;
+  CLI_TRY(check_bucket_of_stack(aws, *bucket, stack_name));
+  CLI_TRY(check_bucket_is_unused(stacks, *bucket));
+  found.kept_buckets.erase(*bucket);
+  found.items.push_back({"bucket",
+                         *bucket,
+                         "all tiered records and backups",
+                         {{"s3api", "delete-bucket", "--bucket", *bucket}}});
   return found;
 }
 

@@ -85,17 +85,22 @@ Answer<std::vector<StackResource>> resources_of_stack(const AwsCli& aws, const s
   return resources;
 }
 
-Answer<PackageBucket> package_bucket(const AwsCli& aws) {
+Answer<AwsAccount> current_account(const AwsCli& aws) {
   CLI_LET(identity, aws.call({"sts", "get-caller-identity"}));
   CLI_LET(zones, aws.call({"ec2", "describe-availability-zones"}));
-  const auto account = text_in(identity, "Account");
-  PackageBucket bucket;
+  AwsAccount account{.id = text_in(identity, "Account")};
   for (const auto& zone : list_in(zones, "AvailabilityZones"))
-    bucket.region = text_in(zone, "RegionName");
-  bucket.name = fmt::format("millrace-{}-{}", account, bucket.region);
+    account.region = text_in(zone, "RegionName");
+  return account;
+}
+
+Answer<PackageBucket> package_bucket(const AwsCli& aws) {
+  CLI_LET(account, current_account(aws));
+  PackageBucket bucket{fmt::format("millrace-{}-{}", account.id, account.region), account.region};
   // Anybody can guess the name, and the nodes run what the bucket holds.
   auto found = aws.find(
-      {"s3api", "head-bucket", "--bucket", bucket.name, "--expected-bucket-owner", account}, "404");
+      {"s3api", "head-bucket", "--bucket", bucket.name, "--expected-bucket-owner", account.id},
+      "404");
   if (!found && found.error().code == "403") {
     return problem(
         {ExitCode::kFailed, "FOREIGN_BUCKET", bucket.name,

@@ -40,6 +40,13 @@ Answer<std::optional<std::string>> running_instance(const AwsCli& aws,
                                                     const std::string& stack_name, long long node);
 Answer<std::vector<StackResource>> resources_of_stack(const AwsCli& aws, const std::string& id);
 
+/// The account and the region in which the aws command works.
+struct AwsAccount {
+  std::string id;
+  std::string region;
+};
+Answer<AwsAccount> current_account(const AwsCli& aws);
+
 /// The bucket that holds the packages of `millrace aws create`, below a prefix for each stack.
 struct PackageBucket {
   std::string name;

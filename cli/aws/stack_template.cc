@@ -29,7 +29,8 @@ std::string function_source() {
 std::string prerequisites_of_node(int node, VpcKind vpc) {
   if (node > 1) return fmt::format("Node{}", node - 1);
   if (vpc == VpcKind::kExisting) return "[NodeIngress, NodeRecords]";
-  return "[NodeIngress, NodeRecords, DefaultRoute, SubnetARoutes, SubnetBRoutes, SubnetCRoutes]";
+  return "[NodeIngress, NodeRecords, DefaultRoute, S3Endpoint, SubnetARoutes, SubnetBRoutes, "
+         "SubnetCRoutes]";
 }
 
 const char* logical_id_of_vpc(VpcKind vpc) {
@@ -57,6 +58,16 @@ std::string filled_for_node(const std::string& part, int node, VpcKind vpc) {
              {"@CREATION_TIMEOUT@", node < kZones ? "PT25M" : "PT1H"}});
 }
 
+/// Removes the indented comment lines, so that nine nodes fit into kDirectUploadBytesMax.
+std::string without_comments(const std::string& text) {
+  std::string result;
+  for (const auto line : absl::StrSplit(absl::StripTrailingAsciiWhitespace(text), '\n')) {
+    const auto content = absl::StripLeadingAsciiWhitespace(line);
+    if (content == line || content.substr(0, 2) != "# ") result += std::string(line) + '\n';
+  }
+  return result;
+}
+
 }  // namespace
 
 std::string stack_template(int nodes_per_zone, VpcKind vpc) {
@@ -72,16 +83,18 @@ std::string stack_template(int nodes_per_zone, VpcKind vpc) {
   }
   const bool is_new = vpc == VpcKind::kNew;
   const auto of_vpc = template_parts(is_new ? "aws/vpc-new.yaml" : "aws/vpc-existing.yaml");
-  return absl::StrReplaceAll(shipped_file("aws/stack.yaml"), {{"@PARAMETERS@\n", parameters},
-                                                              {"@CONDITIONS@\n", conditions},
-                                                              {"@RESOURCES@\n", resources},
-                                                              {"@FUNCTION@\n", function_source()},
-                                                              {"@VPC@", logical_id_of_vpc(vpc)},
-                                                              {"@VPC_PARAMETERS@\n", of_vpc.at(1)},
-                                                              {"@VPC_RULES@\n", of_vpc.at(2)},
-                                                              {"@VPC_CONDITIONS@\n", of_vpc.at(3)},
-                                                              {"@VPC_RESOURCES@\n", of_vpc.at(4)},
-                                                              {"@VPC_OUTPUTS@\n", of_vpc.at(5)}});
+  const auto text =
+      absl::StrReplaceAll(shipped_file("aws/stack.yaml"), {{"@PARAMETERS@\n", parameters},
+                                                           {"@CONDITIONS@\n", conditions},
+                                                           {"@RESOURCES@\n", resources},
+                                                           {"@FUNCTION@\n", function_source()},
+                                                           {"@VPC@", logical_id_of_vpc(vpc)},
+                                                           {"@VPC_PARAMETERS@\n", of_vpc.at(1)},
+                                                           {"@VPC_RULES@\n", of_vpc.at(2)},
+                                                           {"@VPC_CONDITIONS@\n", of_vpc.at(3)},
+                                                           {"@VPC_RESOURCES@\n", of_vpc.at(4)},
+                                                           {"@VPC_OUTPUTS@\n", of_vpc.at(5)}});
+  return without_comments(text);
 }
 
 std::vector<std::string> parameter_names(const std::string& text) {

@@ -51,6 +51,29 @@ Answer<void> check_package_in_s3(const AwsCli& aws, const std::string& url, std:
   return {};
 }
 
+/// The nodes start without a request to the bucket, so the creation would not reveal a wrong one.
+Answer<void> check_existing_bucket(const AwsCli& aws, const StackRequest& request,
+                                   std::ostream& err) {
+  const auto bucket = request.parameters.find("ExistingBucket");
+  if (bucket == request.parameters.end()) {
+    if (std::ranges::any_of(request.parameters, [](const auto& each) {
+          return each.first.starts_with("ExistingVolume");
+        }))
+      err << "warning: this stack gets a new, empty bucket; if the cluster on these volumes has "
+             "tiered topics or backups, it needs its old one as ExistingBucket\n";
+    return {};
+  }
+  const auto& [key, name] = *bucket;
+  const auto found = aws.call({"s3api", "head-bucket", "--bucket", name});
+  if (found) return {};
+  if (found.error().code == "404")
+    return problem(usage_problem(key, fmt::format("the bucket '{}' does not exist", name),
+                                 "aws s3 ls lists the buckets"));
+  if (found.error().code != "403") return problem(found.error());
+  err << fmt::format("warning: you may not list the bucket {}; check that it is yours\n", name);
+  return {};
+}
+
 Answer<void> check_package(const StackRequest& request) {
   const auto name = request.package_name();
   const auto is_allowed = [](unsigned char c) {
@@ -91,7 +114,8 @@ std::string hint_for_parameter(const std::string& unknown, const std::vector<std
     return std::ranges::find(known, name) != known.end();
   };
   if (!is_known("SubnetA") &&
-      (unknown.starts_with("Subnet") || unknown.ends_with("SecurityGroupId")))
+      (unknown.starts_with("Subnet") || unknown.ends_with("SecurityGroupId") ||
+       unknown == "S3EndpointRouteTableIds"))
     return "it is for a VPC that exists: add --set VpcId=vpc-...";
   if (is_known(unknown.substr(0, unknown.find_last_not_of("0123456789") + 1) + "1") &&
       absl::ascii_isdigit(static_cast<unsigned char>(unknown.back())))
@@ -237,6 +261,7 @@ Answer<Outcome> create_stack(Context& context) {
     CLI_TRY(progress.skip_events(earlier->id));
   }
   if (!request.uploads_package()) CLI_TRY(check_package_in_s3(aws, request.package, err));
+  CLI_TRY(check_existing_bucket(aws, request, err));
   CLI_LET(sources, upload(aws, request, err));
   request.parameters["PackageUrl"] = sources.package_url;
   CLI_LET(id, start_operation(aws, earlier ? "update-stack" : "create-stack", request,

@@ -5,6 +5,7 @@
 
 #include "cli/aws/leftovers.h"
 #include "cli/aws/stack.h"
+#include "cli/aws/stack_bucket.h"
 #include "cli/commands/commands.h"
 #include "cli/confirmation.h"
 #include "cli/context.h"
@@ -33,6 +34,16 @@ void warn_of_volumes(std::ostream& err, const StackLeftovers& leftovers) {
     err << "warning: all records on a deleted volume are lost for ever\n";
 }
 
+void warn_of_buckets(std::ostream& err, const StackLeftovers& leftovers) {
+  for (const std::string& bucket : leftovers.kept_buckets)
+    err << fmt::format(
+        "the bucket {0} stays, with any tiered records and backups; --bucket {0} deletes it\n",
+        bucket);
+  if (std::ranges::count(leftovers.items, "bucket", &Leftover::kind) > 0)
+    err << "warning: the records and backups of all clusters in a deleted bucket are lost for "
+           "ever\n";
+}
+
 std::string what_is_purged(const std::string& name, const StackLeftovers& leftovers) {
   const auto count = std::ranges::count(leftovers.items, "volume", &Leftover::kind);
   const auto volumes = fmt::format("{} volume{}", count, count == 1 ? "" : "s");
@@ -50,16 +61,22 @@ Answer<void> confirm_purge(Context& context, const AwsCli& aws, const std::strin
     context.io().err << fmt::format("{} {}: {}\n", each.kind, each.id, each.description);
     for (const std::string& part : each.names) context.io().err << "  " << part << "\n";
   }
-  CLI_TRY(confirm_deletion(context, what_is_purged(name, leftovers)));
+  const auto bucket = context.invocation().text("--bucket");
+  std::string what = what_is_purged(name, leftovers);
+  if (bucket)
+    what = fmt::format("the bucket {} with all backups{}", *bucket,
+                       leftovers.items.size() > 1 ? ", and " + what : "");
+  CLI_TRY(confirm_deletion(context, what));
   // The user may have taken a long time to confirm, so the list is read again.
-  CLI_LET(now, find_leftovers(aws, name));
+  CLI_LET(now, find_leftovers(aws, name, bucket));
   if (now.items == leftovers.items) return {};
   return problem({ExitCode::kFailed, "CHANGED", name,
                   "the list has changed since it was shown, so nothing was deleted",
                   "run the command again"});
 }
 
-Answer<void> delete_leftover(const AwsCli& aws, const Leftover& leftover) {
+Answer<void> delete_leftover(const AwsCli& aws, const Leftover& leftover, std::ostream& progress) {
+  if (leftover.kind == "bucket") CLI_TRY(delete_object_versions(aws, leftover.id, progress));
   for (const auto& request : leftover.deletion) CLI_TRY(aws.call(request));
   return {};
 }
@@ -67,10 +84,12 @@ Answer<void> delete_leftover(const AwsCli& aws, const Leftover& leftover) {
 Answer<Outcome> purge_stack(Context& context) {
   CLI_LET(name, stack_name_of(context.invocation()));
   const AwsCli aws(context.invocation());
-  CLI_LET(leftovers, find_leftovers(aws, name));
+  CLI_LET(leftovers, find_leftovers(aws, name, context.invocation().text("--bucket")));
   warn_of_volumes(context.io().err, leftovers);
+  warn_of_buckets(context.io().err, leftovers);
   Outcome outcome;
   if (leftovers.items.empty()) {
+    if (!leftovers.kept_buckets.empty()) return outcome;
     outcome.notes.push_back(fmt::format(
         "nothing unused is left of {} in this region; a stack that exists is deleted with "
         "aws cloudformation delete-stack",
@@ -87,7 +106,7 @@ Answer<Outcome> purge_stack(Context& context) {
     // A volume that could not be deleted still needs the password, and the parameter that marks it
     // as holding data.
     if (has_kept_volume && each.kind != "volume") break;
-    if (auto deleted = delete_leftover(aws, each)) {
+    if (auto deleted = delete_leftover(aws, each, context.io().err)) {
       add_leftover(outcome, each, "deleted");
     } else {
       if (each.kind == "volume") has_kept_volume = true;
@@ -108,14 +127,19 @@ Command aws_purge_command() {
           "Deleting a stack keeps its volumes, the password of admin, the KMS key, its parameters "
           "and its packages. This command lists them, asks for confirmation, and deletes them; the "
           "records on the volumes are lost for ever. While a stack of that name exists, it deletes "
-          "only volumes that this stack does not use.",
+          "only volumes that this stack does not use. The bucket with the tiered records and "
+          "backups stays, unless --bucket names it.",
       .argument = stack_argument(),
-      .options = AwsCli::options({yes_option(),
-                                  {.names = "--dry-run",
-                                   .text = "show what would be deleted, delete nothing",
-                                   .kind = ValueKind::kFlag}}),
+      .options = AwsCli::options(
+          {yes_option(),
+           {.names = "--bucket",
+            .value = "NAME",
+            .text = "also delete this bucket of the stack, with all records and backups"},
+           {.names = "--dry-run",
+            .text = "show what would be deleted, delete nothing",
+            .kind = ValueKind::kFlag}}),
       .shape = {.fields = {{"kind", FieldType::kString,
-                            "volume, secret, key, hosted_zone, parameters or packages"},
+                            "volume, secret, key, hosted_zone, parameters, packages or bucket"},
                            {"id", FieldType::kString, "its id or path in AWS"},
                            {"description", FieldType::kString, "description of the resource"},
                            {"result", FieldType::kString, "deleted, or would delete"},

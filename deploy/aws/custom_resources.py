@@ -32,6 +32,14 @@ def zones(event: dict, chosen: str) -> tuple[str, dict]:
     return chosen, dict(zip("ABC", chosen.split(",")))
 
 
+def used_bucket(event: dict, first: str) -> tuple[str, dict]:
+    name = event["ResourceProperties"]["Name"]
+    # A rollback may return to the stack's first bucket. Any other bucket of its own is new.
+    if first not in ("", name) and not event["ResourceProperties"].get("Existing"):
+        raise ValueError("the nodes would get a new, empty bucket; keep the value of ExistingBucket")
+    return first or name, {"Name": name}
+
+
 def delete_node_records(event: dict) -> None:
     # The rollback of an update may delete this resource, too, while the nodes run.
     if stack_of(event)["StackStatus"] not in ("DELETE_IN_PROGRESS", "ROLLBACK_IN_PROGRESS"):
@@ -57,7 +65,7 @@ def handler(event: dict, context: object) -> None:
             if event["RequestType"] == "Delete":
                 delete_node_records(event)
         elif event["RequestType"] != "Delete":
-            chosen, data = (image if kind == "Custom::Image" else zones)(event, chosen)
+            chosen, data = {"Custom::Image": image, "Custom::Zones": zones, "Custom::UsedBucket": used_bucket}[kind](event, chosen)
     except Exception as error:  # CloudFormation shows the reason
         status, reason = cfnresponse.FAILED, str(error)[:1000]
     cfnresponse.send(event, context, status, data, chosen or "none", reason=reason)

@@ -24,6 +24,11 @@ Parameters:
     Default: millrace.internal
     AllowedPattern: "[a-z0-9-]+(\\.[a-z0-9-]+)+"
     Description: Node N is bN.DomainName. One name for each cluster in a VPC; it cannot change later
+  ExistingBucket:
+    Type: String
+    Default: ""
+    AllowedPattern: ([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])?
+    Description: "The name of a bucket in this region, in place of the stack's own. Warning: a change does not move records or backups"
 @PARAMETERS@
 
 Rules:
@@ -31,6 +36,7 @@ Rules:
 
 Conditions:
   ChoosesImage: !Equals [!Ref ImageId, ""]
+  MakesBucket: !Equals [!Ref ExistingBucket, ""]
 @VPC_CONDITIONS@
 @CONDITIONS@
 
@@ -127,6 +133,46 @@ Resources:
       Description: !Sub First password of the user admin of ${AWS::StackName}
       GenerateSecretString: {PasswordLength: 32, ExcludePunctuation: true}
 
+  Bucket:
+    Type: AWS::S3::Bucket
+    Condition: MakesBucket
+    DeletionPolicy: RetainExceptOnCreate
+    UpdateReplacePolicy: Retain
+    Properties:
+      PublicAccessBlockConfiguration: {BlockPublicAcls: true, BlockPublicPolicy: true, IgnorePublicAcls: true, RestrictPublicBuckets: true}
+      BucketEncryption: {ServerSideEncryptionConfiguration: [{ServerSideEncryptionByDefault: {SSEAlgorithm: AES256}}]}
+      VersioningConfiguration: {Status: Enabled}
+      # No rule may expire or archive current objects: they can be the only copy of their records.
+      LifecycleConfiguration:
+        Rules: [{Status: Enabled, NoncurrentVersionExpiration: {NoncurrentDays: 7}, ExpiredObjectDeleteMarker: true}]
+      # millrace aws purge checks both. A stack in another region may have the same name.
+      Tags: [{Key: "millrace:cluster", Value: !Ref "AWS::StackName"}, {Key: "millrace:region", Value: !Ref "AWS::Region"}]
+
+  BucketPolicy:
+    Type: AWS::S3::BucketPolicy
+    Condition: MakesBucket
+    DeletionPolicy: RetainExceptOnCreate
+    UpdateReplacePolicy: Retain
+    Properties:
+      Bucket: !Ref Bucket
+      PolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - Effect: Deny
+            Principal: "*"
+            Action: "s3:*"
+            Resource: [!GetAtt Bucket.Arn, !Sub "${Bucket.Arn}/*"]
+            Condition: {Bool: {"aws:SecureTransport": "false"}}
+
+  # The role and the nodes get the name from here, so an update that omits ExistingBucket fails before it changes them.
+  UsedBucket:
+    Type: Custom::UsedBucket
+    Properties:
+      ServiceToken: !GetAtt Function.Arn
+      ServiceTimeout: 300
+      Name: !If [MakesBucket, !Ref Bucket, !Ref ExistingBucket]
+      Existing: !Ref ExistingBucket
+
   NodeGroup:
     Type: AWS::EC2::SecurityGroup
     Properties:
@@ -178,14 +224,20 @@ Resources:
               # Every package of the bucket: during an upgrade a node that waits for its turn may need the old one.
               - Effect: Allow
                 Action: s3:GetObject
-                Resource: !Sub ["arn:${AWS::Partition}:s3:::${Bucket}/*.deb", {Bucket: !Select [2, !Split [/, !Ref PackageUrl]]}]
-              # For volumes and packages under a customer managed key. Only EC2 and S3 can use these rights.
+                Resource: !Sub ["arn:${AWS::Partition}:s3:::${Packages}/*.deb", {Packages: !Select [2, !Split [/, !Ref PackageUrl]]}]
+              # Without s3:DeleteObjectVersion, whatever a node deletes or overwrites stays as a noncurrent version.
+              - Effect: Allow
+                Action: ["s3:GetObject", "s3:PutObject", "s3:DeleteObject"]
+                Resource: !Sub arn:${AWS::Partition}:s3:::${UsedBucket.Name}/millrace/*
+              # Also makes S3 return 404 instead of 403 for a missing object.
+              - {Effect: Allow, Action: "s3:ListBucket", Resource: !Sub "arn:${AWS::Partition}:s3:::${UsedBucket.Name}"}
+              # For volumes and buckets under a customer managed key. Only EC2 and S3 can use these rights.
               - Effect: Allow
                 Action: kms:CreateGrant
                 Resource: "*"
                 Condition: {Bool: {"kms:GrantIsForAWSResource": "true"}}
               - Effect: Allow
-                Action: ["kms:Decrypt", "kms:DescribeKey", "kms:GenerateDataKeyWithoutPlaintext", "kms:ReEncryptFrom", "kms:ReEncryptTo"]
+                Action: ["kms:Decrypt", "kms:DescribeKey", "kms:GenerateDataKey", "kms:GenerateDataKeyWithoutPlaintext", "kms:ReEncryptFrom", "kms:ReEncryptTo"]
                 Resource: "*"
                 Condition: {StringLike: {"kms:ViaService": ["ec2.*.amazonaws.com", "s3.*.amazonaws.com"]}}
               # Session Manager. AWS's managed policy would also open all parameters.
@@ -210,6 +262,7 @@ Outputs:
     Description: The parameter with the certificate that clients have to trust, once a node has started
     Value: !Sub /millrace/${AWS::StackName}/authorities/${Authority}
   AdminPasswordSecret: {Value: !Ref AdminPassword}
+  Bucket: {Value: !GetAtt UsedBucket.Name}
   HostedZoneId: {Value: !Ref Names}
   NodeSecurityGroupId: {Value: !Ref NodeGroup}
   ImageId: {Value: !If [ChoosesImage, !GetAtt Image.Id, !Ref ImageId]}

@@ -9,6 +9,11 @@
   ZoneC: {Type: "AWS::EC2::AvailabilityZone::Name"}
   ClientSecurityGroupId: {Type: "AWS::EC2::SecurityGroup::Id", Description: Its members reach port 9092}
   MonitoringSecurityGroupId: {Type: "AWS::EC2::SecurityGroup::Id", Description: Its members reach port 9644}
+  S3EndpointRouteTableIds:
+    Type: String
+    Default: ""
+    AllowedPattern: (rtb-[0-9a-f]+(,rtb-[0-9a-f]+)*)?
+    Description: The subnets' route tables that have no gateway endpoint for S3 yet, separated by commas
 ---
   ThreeZones:
     Assertions:
@@ -25,5 +30,11 @@
       - Assert: !Not [!Equals [!Ref ZoneA, !Ref ZoneC]]
         AssertDescription: ZoneA and ZoneC are the same
 ---
+  MakesS3Endpoint: !Not [!Equals [!Ref S3EndpointRouteTableIds, ""]]
 ---
+  S3Endpoint:
+    Type: AWS::EC2::VPCEndpoint
+    Condition: MakesS3Endpoint
+    Properties: {VpcId: !Ref VpcId, VpcEndpointType: Gateway, ServiceName: !Sub "com.amazonaws.${AWS::Region}.s3", RouteTableIds: !Split [",", !Ref S3EndpointRouteTableIds]}
+
 ---

@@ -66,7 +66,7 @@ class Instance(cloud.Instance):
 
     def inside(self, script):
         return ["nsenter", f"--target={self.holder.pid}", "--mount", "--net", "env", "-i", f"FAKE_ACCOUNT={self.account.directory}", f"FAKE_INSTANCE={self.id}",
-                f"PATH={self.account.directory}/bin:/usr/sbin:/usr/bin:/sbin:/bin", "bash", "-c", script]
+                f"PATH={self.account.directory}/bin:/usr/sbin:/usr/bin:/sbin:/bin", "AWS_EC2_METADATA_DISABLED=true", "bash", "-c", script]
 
     def run(self, script):
         return harness.run(self.inside(script)).stdout
@@ -208,7 +208,7 @@ class Account(cloud.Cloud):
         instance.run(image)
         instance.path("/run/user-data").write_text(stack_template.user_data(self.template, node, {
             "AWS::Region": "test-1", "AWS::StackName": STACK, "AWS::StackId": self.stack_id, "Volume": instance.volume, "Names": "Z1", "DomainName": DOMAIN,
-            "VpcId": "vpc-1", "ZoneA": zone_of(1), "ZoneB": zone_of(2), "ZoneC": zone_of(3),
+            "UsedBucket.Name": "events-bucket", "VpcId": "vpc-1", "ZoneA": zone_of(1), "ZoneB": zone_of(2), "ZoneC": zone_of(3),
             "Authority": self.authority, "AdminPassword": "secret", "Package": f"s3://bucket/{package}.deb"}))
         instance.run("bash /run/user-data")
         return instance

@@ -49,6 +49,7 @@ class BootTest(unittest.TestCase):
         for port in (9092, 9094):
             self.assertNotEqual(harness.run([*without_login, "-b", f"b1.{DOMAIN}:{port}"], check=False).returncode, 0)
         first = self.nodes[1]
+        self.assertIn("\nmillrace.s3.url=s3://events-bucket/millrace\n", first.path("/etc/millrace/millrace.properties").read_text())
         self.assertEqual(first.run("systemd-analyze verify --man=no /usr/lib/millrace/aws/millrace-* 2>&1 | grep millrace || true"), "")
         self.assertEqual(first.run("cd /etc/systemd/system; ls *.wants/millrace*").split(),
                          ["multi-user.target.wants/millrace-aws.service", "timers.target.wants/millrace-aws-maintain.timer"])

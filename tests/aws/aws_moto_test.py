@@ -104,7 +104,7 @@ class MotoTest(unittest.TestCase):
         for instance in instances:
             instance.terminate()
         self.check_the_function_empties_the_zone(stack["outputs"]["HostedZoneId"])
-        self.check_purge()
+        self.check_purge(stack["outputs"]["Bucket"])
 
     def check_the_function_empties_the_zone(self, zone):
         """moto sends no Delete to a custom resource, so the test does, with the real aws command in place of boto3."""
@@ -119,13 +119,16 @@ class MotoTest(unittest.TestCase):
         self.assertEqual(resources.invoke_function(source, event, types.SimpleNamespace(client=client))["Status"], "SUCCESS")
         self.aws("route53", "delete-hosted-zone", "--id", zone)
 
-    def check_purge(self):
+    def check_purge(self, bucket):
         volumes = self.aws("ec2", "describe-volumes", "--filters", "Name=tag:millrace:cluster,Values=trial")["Volumes"]
         self.assertEqual(len(volumes), 3)
         for volume in volumes:
             self.aws("ec2", "detach-volume", "--volume-id", volume["VolumeId"], "--instance-id", volume["Attachments"][0]["InstanceId"], "--device", "/dev/sdf")
         self.aws("cloudformation", "delete-stack", "--stack-name", "trial")
         self.assertEqual([each["kind"] for each in self.millrace("purge", "trial", "--yes")], ["volume"] * 3 + ["key", "secret", "parameters", "packages"])
+        self.aws("s3api", "put-object", "--bucket", bucket, "--key", "millrace/store")
+        self.aws("s3api", "delete-object", "--bucket", bucket, "--key", "millrace/store")
+        self.assertEqual([each["id"] for each in self.millrace("purge", "trial", "--bucket", bucket, "--yes")], [bucket])
         self.assertEqual((self.millrace("purge", "trial", "--yes"), self.aws("s3api", "list-buckets")["Buckets"]), ([], []))
 
 

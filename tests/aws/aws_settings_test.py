@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The subnet map and the journal size that the boot step writes, with shell functions in place of aws, df and getconf."""
+"""The subnet map, the bucket and the journal size that the boot step writes, with shell functions in place of aws, df and getconf."""
 
 import json
 import pathlib
@@ -14,7 +14,7 @@ GIB = 1 << 30
 
 def run_in_boot_step(script: str) -> tuple[str, str]:
     """Returns the output and the log."""
-    start = "set -euo pipefail; shopt -s inherit_errexit; . ./cloud.sh; . ./capacity.sh; . ./racks.sh"
+    start = "set -euo pipefail; shopt -s inherit_errexit; . ./cloud.sh; . ./capacity.sh; . ./racks.sh; . ./cluster.sh"
     done = subprocess.run(["bash", "-c", f"{start}; {script}"], cwd=BOOT, env={"PATH": "/usr/bin:/bin"}, capture_output=True, text=True, check=True)
     return done.stdout, done.stderr
 
@@ -36,6 +36,11 @@ class SettingsTest(unittest.TestCase):
             output, log = run_in_boot_step(f"{STACK}; aws() {{ {aws}; }}; client_racks_setting")
             self.assertEqual(output, "", aws)
             self.assertRegex(log, r"^millrace: the subnets of vpc-1 cannot be listed.*\n$")
+
+    def test_the_bucket_is_set_only_if_the_template_names_one(self) -> None:
+        self.assertEqual(run_in_boot_step("AWS_DEFAULT_REGION=test-1; BUCKET=ours; bucket_settings")[0].split(),
+                         ["remote.log.storage.system.enable=true", "millrace.s3.url=s3://ours/millrace", "millrace.s3.region=test-1"])
+        self.assertEqual(run_in_boot_step("bucket_settings"), ("", ""))
 
     def test_the_large_journal_needs_memory_and_free_space(self) -> None:
         for free, memory, expected in ((20 * GIB, 7 * GIB, f"millrace.journal.bytes={GIB}\n"), (20 * GIB - 1, 64 * GIB, ""), (500 * GIB, 4 * GIB, "")):

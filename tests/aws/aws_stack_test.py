@@ -47,7 +47,7 @@ class StackTest(unittest.TestCase):
         before, parameters, outputs = lasting(), stack.parameters, stack.outputs
         self.deploy(self.in_existing_vpc, "--disable-rollback")
         self.assertEqual(lasting(), before)
-        self.assertEqual(stack.parameters, parameters)
+        self.assertEqual(stack.parameters, {**parameters, "ExistingBucket": "", "S3EndpointRouteTableIds": ""})
         self.assertLessEqual(outputs.items(), stack.outputs.items())
         self.assertEqual(self.launched(stack, "ImageId"), ["ami-12"] * 3)
 
@@ -211,7 +211,7 @@ class StackTest(unittest.TestCase):
         self.assertIn("lists the permissions", self.shell("millrace aws purge events --yes", check=False).stderr)
         self.assertEqual(len(self.cloud.read("secrets")), 1)  # the volumes that remain need the password
         self.workstation.denied = set()
-        self.assertCountEqual(self.purged(), expected)
+        self.assertCountEqual(self.purged(f"--yes --bucket {self.workstation.stacks[0].outputs['Bucket']}"), [*expected, "bucket"])
         self.assertEqual([self.cloud.read(name) for name in ("volumes", "secrets", "zones", "objects", "buckets")], [{}] * 5)
         self.assertEqual((list(self.cloud.read("keys").values()), len(self.cloud.read("parameters"))), (["PendingDeletion"], 2))
         self.assertEqual(self.purged(), [])

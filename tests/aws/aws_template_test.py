@@ -66,9 +66,19 @@ class TemplateTest(unittest.TestCase):
 
     def test_data_outlives_the_stack_and_no_node_may_detach_or_delete(self):
         for (size, _), template in self.templates.items():
-            kept = [each for kind in ("EC2::Volume", "KMS::Key", "SecretsManager::Secret") for each in of_type(template, kind).values()]
-            self.assertEqual([(each["DeletionPolicy"], each["UpdateReplacePolicy"]) for each in kept], [("RetainExceptOnCreate", "Retain")] * (3 * size + 2))
-            self.assertNotRegex(" ".join(stack_template.allowed_actions(template)), r"Detach|Delete|\*")
+            kept = [each for kind in ("EC2::Volume", "KMS::Key", "SecretsManager::Secret", "S3::Bucket", "S3::BucketPolicy") for each in of_type(template, kind).values()]
+            self.assertEqual([(each["DeletionPolicy"], each["UpdateReplacePolicy"]) for each in kept], [("RetainExceptOnCreate", "Retain")] * (3 * size + 4))
+            self.assertNotRegex(" ".join(stack_template.allowed_actions(template)), r"Detach|Delete(?!Object\b)|\*")
+
+    def test_the_bucket_is_private_and_expires_only_noncurrent_versions(self):
+        resources = self.templates[1, "new"]["Resources"]
+        bucket = resources["Bucket"]["Properties"]
+        self.assertEqual(list(bucket["PublicAccessBlockConfiguration"].values()), [True] * 4)
+        self.assertEqual(bucket["VersioningConfiguration"], {"Status": "Enabled"})
+        self.assertEqual(bucket["LifecycleConfiguration"]["Rules"],
+                         [{"Status": "Enabled", "NoncurrentVersionExpiration": {"NoncurrentDays": 7}, "ExpiredObjectDeleteMarker": True}])
+        [statement] = resources["BucketPolicy"]["Properties"]["PolicyDocument"]["Statement"]
+        self.assertEqual((statement["Effect"], statement["Condition"]), ("Deny", {"Bool": {"aws:SecureTransport": "false"}}))
 
     def test_other_keys_are_open_to_the_nodes_only_through_ec2_and_s3(self):
         [policy] = self.templates[1, "existing"]["Resources"]["Role"]["Properties"]["Policies"]

@@ -57,7 +57,7 @@ class TrialTest(unittest.TestCase):
         self.assertIn("nodes 1 to 3 are ready", self.shell(create).stderr)
         self.assertEqual(self.shell(shell, stdin="".join(on_the_node)).stdout.splitlines()[-1], "hello")
 
-        code, shown = self.workstation.run_at_terminal(removal, "y\n")
+        code, shown = self.workstation.run_at_terminal(removal.replace("trial-bucket-...", self.workstation.stacks[0].outputs["Bucket"]), "y\n")
         self.assertEqual(code, 0, shown)
         self.assertIn("(3 volumes with all records)? [y/N]", shown)
         self.assertEqual([self.account.read(name) for name in ("volumes", "buckets")], [{}, {"my-bucket": "own"}])

@@ -59,7 +59,7 @@ class Cloud:
         self.directory = pathlib.Path(test.enterContext(tempfile.TemporaryDirectory(prefix="millrace-aws-", dir="/tmp")))
         self.prepare_directory()
         (self.directory / "hosts").touch(0o644)
-        empty = ("volumes", "instances", "names", "zones", "signals", "secrets", "keys", "objects", "buckets", "launch_templates")
+        empty = ("volumes", "instances", "names", "zones", "signals", "secrets", "keys", "objects", "buckets", "bucket_tags", "versions", "launch_templates")
         (self.directory / "state.json").write_text(json.dumps({
             **{name: {} for name in empty}, "parameters": {DEBIAN_IMAGES + "amd64": "ami-13a1", DEBIAN_IMAGES + "arm64": "ami-13b1"},
             "rights": [], "outages": [], "updates": False, "resolves_names": True, "undoes_attachments": False, "bucket_has_customer_key": False,

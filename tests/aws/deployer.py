@@ -9,7 +9,7 @@ import sys
 if __name__ == "__main__":
     with socket.socket(socket.AF_UNIX) as connection:
         connection.connect(os.environ["FAKE_WORKSTATION"])
-        request = {"words": sys.argv[1:], "cwd": os.getcwd(), "input": sys.stdin.read() if "-" in sys.argv else ""}
+        request = {"words": sys.argv[1:], "cwd": os.getcwd(), "input": sys.stdin.read() if {"-", "file:///dev/stdin"} & set(sys.argv) else ""}
         connection.sendall(json.dumps(request).encode() + b"\n")
         response = json.loads(connection.makefile().readline())
     if "exec" in response:

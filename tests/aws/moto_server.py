@@ -23,6 +23,7 @@ from moto.ec2.models.elastic_block_store import Volume
 from moto.ec2.models.subnets import Subnet
 from moto.kms.models import Key
 from moto.kms.utils import ECDSAPrivateKey
+from moto.s3.models import FakeBucket
 from moto.server import main as serve
 from moto.ssm.models import SimpleSystemManagerBackend
 
@@ -113,6 +114,14 @@ def volume_with_its_properties(original, name, definition, account, region, **de
 def key_of_the_given_kind(original, name, definition, account, region, **details):
     made = client("kms").create_key(**{key: definition["Properties"][key] for key in ("KeySpec", "KeyUsage", "Description")})
     return parsing.kms_models.kms_backends[account][region].describe_key(made["KeyMetadata"]["KeyId"])
+
+
+@creates(FakeBucket)
+def bucket_with_tags_and_versions(original, name, definition, account, region, **details):
+    bucket, given = original(name, definition, account, region, **details), definition["Properties"]
+    client("s3").put_bucket_tagging(Bucket=bucket.name, Tagging={"TagSet": given["Tags"]})
+    client("s3").put_bucket_versioning(Bucket=bucket.name, VersioningConfiguration=given["VersioningConfiguration"])
+    return bucket
 
 
 class Secret(CloudFormationModel):

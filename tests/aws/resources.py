@@ -100,6 +100,20 @@ class Secret(Provider):
             del state["secrets"][self.resource.id]
 
 
+class Bucket(Provider):
+    replaced_by = ("BucketName",)
+
+    def create(self):
+        name = self.resource.id = f"{self.stack.name.lower()}-bucket-{uuid.uuid4().hex[:12]}"
+        with self.cloud.state() as state:
+            state["buckets"][name] = self.stack.resolve({"Ref": "AWS::AccountId"})
+            state["bucket_tags"][name] = self.resource.properties["Tags"]
+
+    def delete(self):
+        with self.cloud.state() as state:
+            del state["buckets"][self.resource.id]
+
+
 def delete_zone(state, zone):
     if state["zones"][zone]["records"]:
         raise AwsError("HostedZoneNotEmpty")
@@ -259,7 +273,7 @@ class Custom(Provider):
         self.resource.attributes = response["Data"]
 
 
-PROVIDERS = {each.__name__: each for each in (Subnet, SecurityGroup, Role, Volume, Key, Secret, HostedZone, LaunchTemplate, AutoScalingGroup)}
+PROVIDERS = {each.__name__: each for each in (Subnet, SecurityGroup, Role, Volume, Key, Secret, Bucket, HostedZone, LaunchTemplate, AutoScalingGroup)}
 
 
 def provider_of(stack, resource):

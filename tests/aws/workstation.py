@@ -21,6 +21,7 @@ from fake_tools import REGION, Aws, AwsError, as_list, flags_of, has_tags
 from stack_template import harness
 
 DIRECT_UPLOAD_BYTES_MAX = 51_200
+VERSIONS_PER_REQUEST_MAX = 1000
 BUCKET = f"millrace-{ACCOUNT_ID}-{REGION}"
 EXISTING_VPC = {"VpcId": "vpc-1", "ClientSecurityGroupId": "sg-1", "MonitoringSecurityGroupId": "sg-2",
                 **{f"Subnet{zone}": f"subnet-{zone}" for zone in "ABC"}, **{f"Zone{zone}": zone_of(node) for node, zone in enumerate("ABC", 1)}}
@@ -182,7 +183,7 @@ class Operations:
     def s3_rm(self, url):
         self.cloud.set(objects={name: path for name, path in self.cloud.read("objects").items() if name != url})
 
-    def s3api_head_bucket(self, bucket, expected_bucket_owner):
+    def s3api_head_bucket(self, bucket, expected_bucket_owner=ACCOUNT_ID):
         if self.cloud.read("buckets").get(bucket) != expected_bucket_owner:
             raise AwsError("403" if bucket in self.cloud.read("buckets") else "404")
 
@@ -194,8 +195,28 @@ class Operations:
         keys = [name.split("/", 3)[3] for name in self.cloud.read("objects") if name.split("/")[2] == bucket]
         return {"Contents": [{"Key": key} for key in keys]} if keys else None
 
+    def s3api_get_bucket_tagging(self, bucket, expected_bucket_owner):
+        if self.cloud.read("buckets").get(bucket) != expected_bucket_owner:
+            raise AwsError("AccessDenied" if bucket in self.cloud.read("buckets") else "NoSuchBucket")
+        if bucket not in self.cloud.read("bucket_tags"):
+            raise AwsError("NoSuchTagSet")
+        return {"TagSet": self.cloud.read("bucket_tags")[bucket]}
+
+    def s3api_list_object_versions(self, bucket, no_paginate):
+        page = {}
+        for kind, key, version in self.cloud.read("versions").get(bucket, [])[:VERSIONS_PER_REQUEST_MAX]:
+            page.setdefault(kind, []).append({"Key": key, "VersionId": version})
+        return page
+
+    def s3api_delete_objects(self, bucket, delete):
+        named = {(each["Key"], each["VersionId"]) for each in json.loads(self.request["input"])["Objects"]}
+        if not 0 < len(named) <= VERSIONS_PER_REQUEST_MAX:
+            raise AwsError("MalformedXML")
+        with self.cloud.state() as state:
+            state["versions"][bucket] = [each for each in state["versions"][bucket] if tuple(each[1:]) not in named]
+
     def s3api_delete_bucket(self, bucket):
-        if self.s3api_list_objects_v2(bucket):
+        if self.s3api_list_objects_v2(bucket) or self.cloud.read("versions").get(bucket):
             raise AwsError("BucketNotEmpty")
         with self.cloud.state() as state:
             del state["buckets"][bucket]

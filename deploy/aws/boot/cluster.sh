@@ -81,6 +81,15 @@ prepare_empty_start() {
   fi
 }
 
+# Prints nothing with a template of 0.3.0 or older. The prefix is the same in all stacks, so that a new stack finds the
+# backups of a lost one; the role in stack.yaml names it, too.
+bucket_settings() {
+  [ -n "${BUCKET:-}" ] || return 0
+  echo remote.log.storage.system.enable=true
+  echo "millrace.s3.url=s3://$BUCKET/millrace"
+  echo "millrace.s3.region=$AWS_DEFAULT_REGION"
+}
+
 write_settings() {
   local zone_id capacity journal client_racks votes=false
   zone_id=$(instance_fact placement/availability-zone-id)
@@ -101,6 +110,7 @@ millrace.mirror.sources.dir=$MOUNT/mirrors
 $capacity
 $journal
 $client_racks
+$(bucket_settings)
 
 listeners=CLIENTS://:9092,CONTROLLER://:9093,NODES://:9094
 advertised.listeners=CLIENTS://$NAME:9092,CONTROLLER://$NAME:9093,NODES://$NAME:9094
