@@ -8,6 +8,7 @@
 
 #include "base/memory_needs.h"
 #include "cli/capacity/disk_load.h"
+#include "cli/capacity/tier_load.h"
 
 namespace millrace::cli {
 namespace {
@@ -76,7 +77,8 @@ IngressLimit iops_limit(const Workload& load, const CapacityPlan& plan, const In
           left * plan.nodes / per_byte.normal, zone_down, load.peak_bytes_per_second / zone_down};
 }
 
-/// The network is sized for uncompressed replication, to which a busy leader falls back.
+/// The network is sized for uncompressed replication, to which a busy leader falls back, and for
+/// uncompressed objects.
 std::vector<IngressLimit> limits_of(const Workload& load, const CapacityPlan& plan,
                                     const InstanceType& type) {
   const auto limit = [&](const char* name, double per_node, Amplification by) {
@@ -93,14 +95,15 @@ std::vector<IngressLimit> limits_of(const Workload& load, const CapacityPlan& pl
   const double network = type.network_gbit_per_second * 1e9 / 8;
   const double replicas = load.replication;
   const double followers_left = std::max(replicas * kOtherZones - 1, 0.0);
-  const double not_stored = load.topic_compression - 1;  // only leaders receive these bytes
+  // Only one replica receives these bytes.
+  const double not_stored = load.topic_compression - 1 + tier_load(load).remote_groups;
+  const double readers = load.consumer_groups + (load.is_tiered ? 1 : 0);  // with the upload
   return {
       limit("volume", static_cast<double>(plan.volume_mibps) * kMiB, disk_bytes(load)),
       limit("ebs", type.ebs_mb_per_second * 1e6, disk_bytes(load)),
       limit("network_in", network, {replicas + not_stored, replicas + not_stored / kOtherZones}),
       limit("network_out", network,
-            {load.consumer_groups + replicas - 1,
-             (load.consumer_groups + followers_left) / kOtherZones}),
+            {readers + replicas - 1, (readers + followers_left) / kOtherZones}),
       iops_limit(load, plan, type)};
 }
 
@@ -112,6 +115,8 @@ MonthlyCost cost_of(const Workload& load, const CapacityPlan& plan, const Prices
   const double crossing = load.bytes_per_second * 3600 * kHoursAMonth / 1e9 * prices.cross_az_gb;
   const double zones_without_replica = std::max(kZones - load.replication, 0);
   const int followers_in_leaders_zone = (load.replication - 1) / kZones;
+  const TierLoad tier = tier_load(load);
+  const S3Prices s3 = prices.s3.value_or(S3Prices{});
   return {
       .instances = plan.nodes * prices.instances.at(plan.instance).dollars_per_hour * kHoursAMonth,
       .volumes = plan.nodes * volume,
@@ -119,14 +124,19 @@ MonthlyCost cost_of(const Workload& load, const CapacityPlan& plan, const Prices
                      load.replication_compression,
       .producers = crossing * load.topic_compression * kOtherZones,
       .consumers = crossing * load.consumer_groups *
-                   (load.follower_fetch ? zones_without_replica / kZones : kOtherZones)};
+                   (load.follower_fetch ? zones_without_replica / kZones : kOtherZones),
+      .s3_storage = tier.bucket_bytes / kGiB * s3.gib_month,
+      .s3_requests =
+          (tier.puts_per_second * s3.thousand_puts + tier.gets_per_second * s3.thousand_gets) /
+          1000 * 3600 * kHoursAMonth};
 }
 
 /// The ingress that loads a resource as much as the mean load and the copy of a volume together.
 /// A copied byte costs the resource `copy_weight` of what a produced byte costs.
 double rebuild_ingress(const Workload& load, const PlanChoices& choices, double copy_weight) {
   if (choices.rebuild_seconds_max <= 0) return 0;
-  return load.bytes_per_second + copy_weight * load.retained_bytes / choices.rebuild_seconds_max;
+  return load.bytes_per_second +
+         copy_weight * tier_load(load).rebuild_bytes / choices.rebuild_seconds_max;
 }
 
 /// As deploy/aws/boot/capacity.sh sets it: a volume of 100 GiB keeps enough space free.
@@ -137,7 +147,7 @@ std::int64_t journal_file_bytes_on_aws(const InstanceType& type, std::int64_t vo
 void size_volume(const Workload& load, const PlanChoices& choices, CapacityPlan& plan) {
   // Retention deletes whole segments, so each replica holds up to one more, of 1 GiB.
   const double gib =
-      load.retained_bytes / kGiB / kVolumeFillMax + static_cast<double>(load.partitions);
+      tier_load(load).local_bytes / kGiB / kVolumeFillMax + static_cast<double>(load.partitions);
   plan.needed_gib = rounded_up(gib * load.replication / plan.nodes);
   plan.volume_gib =
       choices.volume_gib.value_or(std::clamp(plan.needed_gib, kVolumeGibMin, kVolumeGibMax));
@@ -179,7 +189,16 @@ void estimate_rebuild(const Workload& load, const PlanChoices& choices, Capacity
     copy_rate = std::min(copy_rate, (limit.normal - load.bytes_per_second) / weight);
   }
   if (copy_rate >= 1 && load.replication > 1)
-    plan.rebuild_seconds = load.retained_bytes / copy_rate;
+    plan.rebuild_seconds = tier_load(load).rebuild_bytes / copy_rate;
+}
+
+/// Local retention deletes only uploaded segments, so the volumes fill while S3 is down.
+std::optional<double> s3_outage_seconds(const Workload& load, const CapacityPlan& plan) {
+  const double gib = static_cast<double>(plan.volume_gib) * plan.nodes / load.replication;
+  const double room = (gib - static_cast<double>(load.partitions)) * kGiB;
+  const double local_bytes = tier_load(load).local_bytes;
+  if (std::max(room, local_bytes) >= load.retained_bytes) return std::nullopt;
+  return std::max(room - local_bytes, 0.0) / load.bytes_per_second;
 }
 
 /// Fills in the rest of `plan`, whose instance type and number of nodes are set.
@@ -207,6 +226,7 @@ CapacityPlan completed(CapacityPlan plan, const Workload& load, const PlanChoice
   plan.page_cache_seconds =
       type.memory_gib * kGiB * kPageCacheShare / (load.bytes_per_second * share);
   estimate_rebuild(load, choices, plan);
+  plan.s3_outage_seconds = s3_outage_seconds(load, plan);
   plan.cost = cost_of(load, plan, prices);
   return plan;
 }

@@ -39,6 +39,8 @@ struct Workload {
   double batch_bytes = 16 << 10;
   double topic_compression = 1;        // bytes that producers send for each stored byte
   double replication_compression = 1;  // stored bytes for each byte sent to another rack
+  bool is_tiered = false;
+  double local_retention_seconds = 0;  // 0: all records stay on the volumes
 };
 
 /// What the user has decided; the plan chooses the rest.
@@ -69,9 +71,11 @@ struct MonthlyCost {
   double replication = 0;  // this and the next two: traffic between zones
   double producers = 0;
   double consumers = 0;
+  double s3_storage = 0;
+  double s3_requests = 0;
 
   [[nodiscard]] double total() const {
-    return instances + volumes + replication + producers + consumers;
+    return instances + volumes + replication + producers + consumers + s3_storage + s3_requests;
   }
 };
 
@@ -91,9 +95,11 @@ struct CapacityPlan {
   std::uint64_t needed_memory_bytes = 0;  // of each node
   bool lacks_memory = false;
   double page_cache_seconds = 0;
-  /// The time to copy all data of a node during the mean load; nothing if no bandwidth is left.
+  /// The time to refill a lost volume during the mean load; nothing if no bandwidth is left.
   std::optional<double> rebuild_seconds;
   bool rebuilds_too_slowly = false;
+  /// How long the free space lasts while S3 is down; nothing if the volumes can hold all records.
+  std::optional<double> s3_outage_seconds;
   MonthlyCost cost;
 
   [[nodiscard]] bool fits() const { return strain <= 1 + 1e-9; }
@@ -103,7 +109,8 @@ struct CapacityPlan {
 };
 
 /// The cheapest plan that fits, else the one that comes nearest. Requires: a positive rate, a
-/// choice of at least kIncludedIops, and an instance type that `prices` has.
+/// choice of at least kIncludedIops, and an instance type that `prices` has. Without S3
+/// prices, the bucket counts as free.
 CapacityPlan plan_capacity(const Workload& workload, const PlanChoices& choices,
                            const Prices& prices);
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "cli/capacity/tier_load.h"
 #include "cli/text/quantity.h"
 
 namespace millrace::cli {
@@ -12,6 +13,8 @@ namespace {
 
 /// A consumer that fails on Friday evening should still find its records when it is fixed.
 constexpr double kConsumerOutageSeconds = 48 * 3600;
+/// An operator should have this long to react before failing uploads fill the volumes.
+constexpr double kS3OutageSeconds = 6 * 3600;
 /// The default of millrace.partitions.max.
 constexpr std::int64_t kPartitionsOfNodeMax = 10'000;
 
@@ -33,6 +36,7 @@ Json plan_json(const Workload& load, const CapacityPlan& plan, const Prices& pri
                       {"binds", &each == &plan.binding()}});
   }
   const MonthlyCost& cost = plan.cost;
+  const TierLoad tier = tier_load(load);
   return {{"fits", plan.fits()},
           {"instance_type", plan.instance},
           {"nodes", plan.nodes},
@@ -49,7 +53,9 @@ Json plan_json(const Workload& load, const CapacityPlan& plan, const Prices& pri
             {"volumes", std::llround(cost.volumes)},
             {"replication", std::llround(cost.replication)},
             {"producers", std::llround(cost.producers)},
-            {"consumers", std::llround(cost.consumers)}}},
+            {"consumers", std::llround(cost.consumers)},
+            {"s3_storage", std::llround(cost.s3_storage)},
+            {"s3_requests", std::llround(cost.s3_requests)}}},
           {"prices_date", prices.date},
           {"prices_region", prices.region},
           {"gp3_quota_tib", plan.gp3_quota_tib()},
@@ -57,7 +63,11 @@ Json plan_json(const Workload& load, const CapacityPlan& plan, const Prices& pri
           {"write_amplification", std::round(100 * plan.write_amplification) / 100},
           {"needed_iops", plan.needed_iops},
           {"journal_bytes", plan.journal_file_bytes},
-          {"replication_compression", load.replication_compression}};
+          {"replication_compression", load.replication_compression},
+          {"local_bytes", std::llround(tier.local_bytes)},
+          {"bucket_bytes", std::llround(tier.bucket_bytes)},
+          {"s3_outage_seconds",
+           plan.s3_outage_seconds ? Json(std::llround(*plan.s3_outage_seconds)) : Json()}};
 }
 
 std::string plan_verdict(const CapacityPlan& plan) {
@@ -86,7 +96,26 @@ void add_traffic_notes(const Workload& load, const MonthlyCost& cost,
     lines.push_back(fmt::format(
         "           assumes --replication-compression {:.3g}; incompressible records cost ${:.0f} "
         "more",
-        load.replication_compression, cost.replication * (load.replication_compression - 1)));
+        load.replication_compression,
+        (cost.replication + cost.s3_storage) * (load.replication_compression - 1)));
+}
+
+void add_tier_lines(const Workload& load, const MonthlyCost& cost,
+                    std::vector<std::string>& lines) {
+  const TierLoad tier = tier_load(load);
+  lines.push_back(fmt::format("           S3: storage ${:.0f}, requests ${:.0f}", cost.s3_storage,
+                              cost.s3_requests));
+  lines.push_back(fmt::format(
+      "bucket:    {} at a zstd ratio of {:.3g}, with {} days of expired records; {} stay local",
+      bytes_text(std::llround(tier.bucket_bytes)), load.replication_compression, kExpiredRecordDays,
+      bytes_text(std::llround(tier.local_bytes))));
+}
+
+void add_tier_commands(const Workload& load, std::vector<std::string>& lines) {
+  lines.emplace_back("then:      millrace backup enable");
+  if (load.local_retention_seconds > 0)
+    lines.push_back(fmt::format("           millrace config set log.local.retention.ms={:.0f}",
+                                load.local_retention_seconds * 1000));
 }
 
 std::vector<std::string> plan_lines(const Workload& load, const CapacityPlan& plan,
@@ -116,6 +145,7 @@ std::vector<std::string> plan_lines(const Workload& load, const CapacityPlan& pl
                   "consumers ${:.0f}",
                   prices.cross_az_gb, cost.replication, cost.producers, cost.consumers)};
   add_traffic_notes(load, cost, lines);
+  if (load.is_tiered) add_tier_lines(load, cost, lines);
   if (!plan.fits()) return lines;
   lines.push_back(
       fmt::format("next:      millrace aws create events --package \"$(./dev package --release "
@@ -125,6 +155,7 @@ std::vector<std::string> plan_lines(const Workload& load, const CapacityPlan& pl
       fmt::format("           --set InstanceType={} --set VolumeGiB={} --set VolumeMiBps={} --set "
                   "VolumeIops={}",
                   plan.instance, plan.volume_gib, plan.volume_mibps, plan.volume_iops));
+  if (load.is_tiered) add_tier_commands(load, lines);
   return lines;
 }
 
@@ -138,6 +169,10 @@ std::vector<std::string> plan_warnings(const Workload& load, const CapacityPlan&
     warnings.emplace_back(
         "warning: after the loss of a volume a replica is missing for more than a day; "
         "--rebuild-within 12h plans for less");
+  if (plan.s3_outage_seconds && *plan.s3_outage_seconds < kS3OutageSeconds)
+    warnings.push_back(fmt::format(
+        "warning: if uploads fail, the volumes are full after {}; --volume-gib adds room",
+        rough_time(*plan.s3_outage_seconds)));
   if (plan.volume_gib > kVolumeGibMax || plan.volume_mibps > kVolumeMibpsMax)
     warnings.push_back(fmt::format("warning: gp3 is known to reach {} GiB and {} MiB/s only",
                                    kVolumeGibMax, kVolumeMibpsMax));
@@ -183,49 +218,54 @@ Problem why_it_does_not_fit(const Workload& load, const CapacityPlan& plan) {
 Shape plan_shape() {
   using enum FieldType;
   return {
-      .fields = {{"fits", kBoolean,
-                  "whether the workload stays within every limit, less the headroom"},
-                 {"instance_type", kString, "of all nodes"},
-                 {"nodes", kInteger, "in all three zones"},
-                 {"volume_gib", kInteger, "size of each node's gp3 volume"},
-                 {"volume_mibps", kInteger, "its throughput"},
-                 {"volume_iops", kInteger, "its IOPS"},
-                 {"needed_memory_bytes", kInteger,
-                  "the memory limit that each node needs, without the page cache"},
-                 {"bytes_per_second", kInteger, "mean ingress, compressed"},
-                 {"retained_bytes", kInteger, "what retention keeps, counted once"},
-                 {"limits",
-                  kObjects,
-                  "the most ingress that each resource allows",
-                  false,
-                  {{"name", kString, "volume, ebs, network_in, network_out or iops"},
-                   {"formula", kString,
-                    "MB/s of a node x nodes / times that each byte passes; for iops, IOPS x nodes "
-                    "/ operations per MB"},
-                   {"mb_per_second", kInteger, "with all zones"},
-                   {"zone_down_mb_per_second", kInteger, "without one zone"},
-                   {"used_percent", kInteger, "the peak's share of the smaller limit"},
-                   {"binds", kBoolean, "whether it is the tightest"}}},
-                 {"dollars_per_month",
-                  kObject,
-                  "for 730 hours",
-                  false,
-                  {{"total", kInteger, "the sum"},
-                   {"instances", kInteger, "machines"},
-                   {"volumes", kInteger, "data volumes"},
-                   {"replication", kInteger, "its traffic between zones"},
-                   {"producers", kInteger, "their traffic between zones"},
-                   {"consumers", kInteger, "their traffic between zones"}}},
-                 {"prices_date", kString, "when the prices were taken"},
-                 {"prices_region", kString, "the region of the prices"},
-                 {"gp3_quota_tib", kInteger, "the quota of gp3 storage that all volumes need"},
-                 {"needs_higher_quota", kBoolean, "whether that is above AWS's default of 50 TiB"},
-                 {"write_amplification", kNumber,
-                  "bytes that a node writes for each one that it stores"},
-                 {"needed_iops", kInteger, "operations a second of each volume at the peak"},
-                 {"journal_bytes", kInteger, "the assumed millrace.journal.bytes"},
-                 {"replication_compression", kNumber,
-                  "the assumed compression ratio of replication between zones"}},
+      .fields =
+          {{"fits", kBoolean, "whether the workload stays within every limit, less the headroom"},
+           {"instance_type", kString, "of all nodes"},
+           {"nodes", kInteger, "in all three zones"},
+           {"volume_gib", kInteger, "size of each node's gp3 volume"},
+           {"volume_mibps", kInteger, "its throughput"},
+           {"volume_iops", kInteger, "its IOPS"},
+           {"needed_memory_bytes", kInteger,
+            "the memory limit that each node needs, without the page cache"},
+           {"bytes_per_second", kInteger, "mean ingress, compressed"},
+           {"retained_bytes", kInteger, "what retention keeps, counted once"},
+           {"limits",
+            kObjects,
+            "the most ingress that each resource allows",
+            false,
+            {{"name", kString, "volume, ebs, network_in, network_out or iops"},
+             {"formula", kString,
+              "MB/s of a node x nodes / times that each byte passes; for iops, IOPS x nodes "
+              "/ operations per MB"},
+             {"mb_per_second", kInteger, "with all zones"},
+             {"zone_down_mb_per_second", kInteger, "without one zone"},
+             {"used_percent", kInteger, "the peak's share of the smaller limit"},
+             {"binds", kBoolean, "whether it is the tightest"}}},
+           {"dollars_per_month",
+            kObject,
+            "for 730 hours",
+            false,
+            {{"total", kInteger, "the sum"},
+             {"instances", kInteger, "machines"},
+             {"volumes", kInteger, "data volumes"},
+             {"replication", kInteger, "its traffic between zones"},
+             {"producers", kInteger, "their traffic between zones"},
+             {"consumers", kInteger, "their traffic between zones"},
+             {"s3_storage", kInteger, "objects in the bucket"},
+             {"s3_requests", kInteger, "PUT and GET requests"}}},
+           {"prices_date", kString, "when the prices were taken"},
+           {"prices_region", kString, "the region of the prices"},
+           {"gp3_quota_tib", kInteger, "the quota of gp3 storage that all volumes need"},
+           {"needs_higher_quota", kBoolean, "whether that is above AWS's default of 50 TiB"},
+           {"write_amplification", kNumber, "bytes that a node writes for each one that it stores"},
+           {"needed_iops", kInteger, "operations a second of each volume at the peak"},
+           {"journal_bytes", kInteger, "the assumed millrace.journal.bytes"},
+           {"replication_compression", kNumber,
+            "the assumed compression ratio of replication between zones"},
+           {"local_bytes", kInteger, "the part of retained_bytes that is on the volumes"},
+           {"bucket_bytes", kInteger, "what S3 stores, compressed and with expired records"},
+           {"s3_outage_seconds", kInteger,
+            "how long the volumes last without uploads; null if they can hold all records", true}},
       .columns = {{"LIMIT", "limits.name"},
                   {"FORMULA", "limits.formula"},
                   {"MB/S", "limits.mb_per_second"},

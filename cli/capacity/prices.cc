@@ -64,6 +64,15 @@ Answer<void> take_instance(PriceLines& lines, Prices& prices) {
                            1 / kPriceNumberMax);
 }
 
+Answer<void> take_s3_prices(PriceLines& lines, Prices& prices) {
+  const auto first = lines.left.lower_bound("s3.");
+  if (first == lines.left.end() || !first->first.starts_with("s3.")) return {};
+  S3Prices& s3 = prices.s3.emplace();
+  CLI_TRY(lines.take_number("s3.gib_month", s3.gib_month));
+  CLI_TRY(lines.take_number("s3.thousand_puts", s3.thousand_puts));
+  return lines.take_number("s3.thousand_gets", s3.thousand_gets);
+}
+
 }  // namespace
 
 Answer<Prices> parse_prices(std::string_view text, const std::string& source) {
@@ -81,6 +90,7 @@ Answer<Prices> parse_prices(std::string_view text, const std::string& source) {
   CLI_TRY(lines.take_number("gp3.mibps_month", prices.gp3_mibps_month));
   CLI_TRY(lines.take_number("gp3.iops_month", prices.gp3_iops_month));
   CLI_TRY(lines.take_number("cross_az.gb", prices.cross_az_gb));
+  CLI_TRY(take_s3_prices(lines, prices));
   while (!lines.left.empty()) CLI_TRY(take_instance(lines, prices));
   if (prices.instances.empty()) return bad_prices(source + " has no instance type");
   return prices;

@@ -17,6 +17,12 @@ struct InstanceType {
   std::optional<double> ebs_iops;  // without it, only the volume limits operations
 };
 
+struct S3Prices {
+  double gib_month = 0;
+  double thousand_puts = 0;
+  double thousand_gets = 0;
+};
+
 /// deploy/aws/prices.properties describes each field.
 struct Prices {
   std::string date;
@@ -25,6 +31,7 @@ struct Prices {
   double gp3_mibps_month = 0;
   double gp3_iops_month = 0;
   double cross_az_gb = 0;
+  std::optional<S3Prices> s3;
   std::map<std::string, InstanceType> instances;  // at least one
 };
 

@@ -132,6 +132,9 @@ Answer<Workload> planned_workload(Context& context, std::vector<std::string>& no
   CLI_LET(batch_bytes, size_at_least(invocation, "--batch-size", 1, "16KiB"));
   CLI_LET(seconds, quantity_of(invocation, "--retention", read_seconds, "24h or 7d"));
   CLI_LET(bytes, quantity_of(invocation, "--retention-bytes", read_bytes, "2TB"));
+  CLI_LET(local_seconds, quantity_of(invocation, "--local-retention", read_seconds, "24h"));
+  if (seconds > 0 && local_seconds > seconds)
+    return problem(usage_problem("--local-retention", "--local-retention is above --retention"));
   CLI_LET(load, base_workload(context, notes));
   load.peak_bytes_per_second = peak > 0 ? peak : load.bytes_per_second;
   if (seconds > 0) load.retained_bytes = load.bytes_per_second * seconds;
@@ -152,6 +155,8 @@ Answer<Workload> planned_workload(Context& context, std::vector<std::string>& no
       static_cast<int>(invocation.integer("--replication-factor").value_or(load.replication));
   load.partitions = invocation.integer("--partitions").value_or(load.partitions);
   load.follower_fetch = invocation.has("--follower-fetch");
+  load.is_tiered = invocation.has("--tiered") || local_seconds > 0;
+  load.local_retention_seconds = local_seconds;
   CLI_TRY(check_workload(load));
   return load;
 }
@@ -177,6 +182,12 @@ Answer<Outcome> show_plan(Context& context) {
   }
   std::vector<std::string> notes;
   CLI_LET(load, planned_workload(context, notes));
+  if (load.is_tiered && !prices.s3) {
+    CLI_LET(built_in, load_prices({}));
+    prices.s3 = built_in.s3;
+    notes.push_back(fmt::format("warning: the file has no S3 prices, so those of {} in {} apply",
+                                built_in.date, built_in.region));
+  }
   Outcome outcome = plan_report(load, plan_capacity(load, choices, prices), prices);
   outcome.notes.insert(outcome.notes.begin(), notes.begin(), notes.end());
   return outcome;
@@ -227,7 +238,7 @@ std::vector<Option> plan_options() {
        .fallback = "1"},
       {.names = "--replication-compression",
        .value = "RATIO",
-       .text = "compression ratio of replication between zones",
+       .text = "compression ratio of replication between zones, and in the bucket",
        .fallback = "2; 1 with other compression or --from-cluster"},
       {.names = "--batch-size",
        .value = "SIZE",
@@ -240,6 +251,12 @@ std::vector<Option> plan_options() {
       {.names = "--retention-bytes",
        .value = "SIZE",
        .text = "total bytes retained, before replication"},
+      {.names = "--tiered",
+       .text = "all topics are also stored in S3, for backups",
+       .kind = ValueKind::kFlag},
+      {.names = "--local-retention",
+       .value = "DURATION",
+       .text = "how long records stay on the volumes; implies --tiered"},
       count_option("--consumer-groups", "groups that read everything", "1", 0, 1000),
       count_option("--cold-groups", "how many of those groups lag so far that they read from disk",
                    "0", 0, 1000),

@@ -80,6 +80,13 @@ class TemplateTest(unittest.TestCase):
         [statement] = resources["BucketPolicy"]["Properties"]["PolicyDocument"]["Statement"]
         self.assertEqual((statement["Effect"], statement["Condition"]), ("Deny", {"Bool": {"aws:SecureTransport": "false"}}))
 
+    def test_a_tiered_plan_accepts_a_file_without_s3_prices(self):
+        prices = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "prices")
+        prices.write_text(harness.run([harness.BIN / "millrace", "capacity", "prices"]).stdout.replace("\ns3.", "\n#"))
+        plan = [harness.BIN / "millrace", "capacity", "plan", "--ingress", "1MB/s", "--tiered"]
+        done = harness.run([*plan, "--prices", prices])
+        self.assertEqual((done.stdout, "has no S3 prices" in done.stderr), (harness.run(plan).stdout, True))
+
     def test_other_keys_are_open_to_the_nodes_only_through_ec2_and_s3(self):
         [policy] = self.templates[1, "existing"]["Resources"]["Role"]["Properties"]["Policies"]
         conditions = [each.get("Condition") for each in policy["PolicyDocument"]["Statement"] if "kms:" in str(each["Action"]) and each["Resource"] == "*"]

@@ -113,6 +113,36 @@ TEST_CASE("leaders receive the uncompressed bytes of a compressing topic") {
   REQUIRE(network_in["zone_down_mb_per_second"] == 39);  // 117 x 2 / (5 + 1)
 }
 
+TEST_CASE("a tiered plan pays for the bucket and sends each byte once more") {
+  const std::string load = "--ingress 50MB/s --instance m7g.xlarge --nodes-per-az 1";
+  const Json untiered = plan_item(load);
+  const Json tiered = plan_item(load + " --tiered");
+  REQUIRE(untiered["bucket_bytes"] == 0);
+  REQUIRE(tiered["volume_gib"] == untiered["volume_gib"]);
+  REQUIRE(tiered["s3_outage_seconds"].is_null());
+  REQUIRE(tiered["limits"][3]["formula"] == "234 x 3 / 4");
+  const Json& cost = tiered["dollars_per_month"];
+  REQUIRE(cost["s3_storage"] == 856);  // 4,023 GiB x 18.5 days / 2 x $0.023
+  REQUIRE(cost["s3_requests"] == 39);  // 448 x 2 PUTs in 5 minutes
+  REQUIRE(std::abs(cost["total"].get<int>() - untiered["dollars_per_month"]["total"].get<int>() -
+                   895) <= 1);
+  REQUIRE(plan_item(load + " --tiered --compression 4")["dollars_per_month"]["s3_storage"] == 428);
+}
+
+TEST_CASE("local retention shrinks the volumes and the time to rebuild one") {
+  const std::string load =
+      "--ingress 50MB/s --instance m7g.xlarge --nodes-per-az 1 --rebuild-within 1h";
+  REQUIRE(plan_item(load + " --tiered")["fits"] == false);
+  const Json plan = plan_item(load + " --local-retention 1d");
+  REQUIRE(plan["fits"] == true);
+  REQUIRE(plan["volume_gib"] == 5768);  // 50 MB/s x 86,700 s / 0.7
+  REQUIRE(plan["s3_outage_seconds"].get<int>() / 3600 == 10);
+  REQUIRE(plan["dollars_per_month"]["s3_storage"] == 856);
+  const auto brief = test::run_cli(test::split_line("capacity plan --local-retention 1h " + load));
+  REQUIRE(brief.out.find("S3: storage $856, requests $39") != std::string::npos);
+  REQUIRE(brief.err.find("the volumes are full after 28 min") != std::string::npos);
+}
+
 TEST_CASE("capacity plan exits with 0, 1 when nothing fits, and 2 for a mistake") {
   const auto plan = [](const std::string& flags) {
     return test::run_cli(test::split_line("capacity plan " + flags));
@@ -132,7 +162,8 @@ TEST_CASE("capacity plan exits with 0, 1 when nothing fits, and 2 for a mistake"
         "--ingress 1MB/s --topic-compression 0.5",
         "--ingress 1MB/s --compression 2 --replication-compression 2",
         "--ingress 1MB/s --batch-size 0B", "--ingress 1MB/s --journal-bytes 1KiB",
-        "--ingress 1MB/s --volume-iops 2999"})
+        "--ingress 1MB/s --volume-iops 2999", "--ingress 1MB/s --local-retention 0s",
+        "--ingress 1MB/s --retention 1d --local-retention 2d"})
     REQUIRE(plan(flags).exit_code == 2);
 }
 

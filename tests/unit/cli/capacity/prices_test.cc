@@ -28,6 +28,15 @@ TEST_CASE("a price file may leave out the IOPS of an instance type") {
   REQUIRE_FALSE(with("instance.m7g.large.ebs_iops=0").has_value());
 }
 
+TEST_CASE("a price file has all S3 prices or none") {
+  const auto without = [](const std::string& key) {
+    return parse_prices(test::replaced(shipped_file("aws/prices.properties"), "\n" + key, "\n#"),
+                        "f");
+  };
+  REQUIRE_FALSE(without("s3.").value().s3.has_value());
+  REQUIRE(without("s3.gib_month").error().message == "f lacks s3.gib_month");
+}
+
 TEST_CASE("prices are read as editors save them, and a mistake is named") {
   const auto text = shipped_file("aws/prices.properties");
   const auto saved =
