@@ -151,8 +151,11 @@ void LeaderReplication::send_offsets(Recipients recipients) {
 std::optional<controller::IsrChange> LeaderReplication::propose_isr(bool has_corruption) {
   if (!replica_.has_usable_log() || replica_.leadership.replicas.size() < 2) return std::nullopt;
   const PartitionContext& context = replica_.context;
+  // After a crash, the high watermark may be below a tier's start, and no follower deletes above
+  // it.
+  const Offset log_start = std::min(replica_.log_start(), replica_.high_watermark);
   const LeaderLogState ends{replica_.log->written_end(), replica_.high_watermark,
-                            replica_.epoch_start, replica_.log_start(), has_corruption};
+                            replica_.epoch_start, log_start, has_corruption};
   // The controller is about to elect one of the followers that this leader cannot reach. Without
   // them in the ISR, the partition would accept no writes until the cut ends.
   constexpr Duration kReplacementTime = std::chrono::seconds(10);
