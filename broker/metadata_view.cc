@@ -135,9 +135,11 @@ void MetadataView::add_if_hosted(const controller::Topic& topic, PartitionIndex 
   one.config.snapshots_batches = image_->version_level() >= controller::kProducerBatchesVersion;
   if (const controller::TierState* const tier = image_->tier(one.id)) one.tier = *tier;
   if (const controller::Restore* const restore = image_->backups().restore_of(topic.id)) {
-    one.config.tier.is_restoring = !restore->is_open() && !planted(Bug::kOpenedBeforeOffsets);
+    one.config.tier.is_restoring = !restore->is_imported() && !planted(Bug::kOpenedBeforeOffsets);
     if (one.tier) pause_retention(one.config);
   }
+  // The cluster's default or a mirror may have changed cleanup.policy.
+  if (one.tier && one.tier->is_trimmed) one.config.tier.needs_local_records = false;
 }
 
 BrokerStates MetadataView::broker_states() const {

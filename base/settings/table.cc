@@ -256,7 +256,7 @@ constexpr SettingSpec kSettings[] = {
   {"millrace.s3.endpoint", kString, "", kNode, kWorks, "The URL of an S3 server other than AWS."},
   {"millrace.tier.memory.bytes", kLong, "268435456", kNode, kWorks, "Memory for uploads and for the cache of remote reads. A data object has an eighth of it, and at most 32 MiB.", {1048576, kInfinite}},
   {"millrace.backup.interval.ms", kLong, "300000", kCluster, kWorks, "The time between two backups, once the cluster uses its bucket.", {1000, 21600000}},
-  {"millrace.backup.keep.ms", kLong, "345600000", kCluster, kWorks, "How long backups are kept, and with them deleted records.", {1000, 315360000000}},
+  {"millrace.backup.keep.ms", kLong, "345600000", kCluster, kWorks, "How long backups are kept, and with them deleted records; at most for 20,000 backups.", {1000, 315360000000}},
   {"millrace.tier.new.topics", kBool, "false", kCluster, kWorks, "Whether new topics get remote.storage.enable=true, unless their creator sets it."},
   {"millrace.tier.upload.interval.ms", kLong, "300000", kCluster, kWorks, "Records that do not fill a data object are uploaded after this time, or after local.retention.ms if that is shorter.", {0, 86400000}},
   {"millrace.mirror.sources.dir", kString, "/etc/millrace/mirrors", kNode, kWorks, "Directory with a Kafka client file NAME.properties for each mirror: the address and the credentials of its source."},

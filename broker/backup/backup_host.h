@@ -30,12 +30,13 @@ class BackupHost {
  private:
   struct RequestedJob {
     std::unique_ptr<BackupJob> job;
-    ReplyAddress reply_to;
+    std::vector<ReplyAddress> reply_to;
     MonotonicTime deadline;
     bool precedes_deletion = false;
   };
 
   void start(BackupRequest request);
+  void maybe_start_deletion_backup();
   void reply(const RequestedJob& requested, const Status& outcome);
   void advance_schedule();
   void end_scheduled_backup();
@@ -43,6 +44,7 @@ class BackupHost {
   TierContext& context_;
   OffsetTransfer offsets_;
   std::list<RequestedJob> requested_;
+  std::vector<BackupRequest> deletions_;  // for at most the timeout of a running backup
   std::unique_ptr<BackupJob> scheduled_;
   std::unique_ptr<BackupJob> sweep_;
   bool sweeps_afterwards_ = false;

@@ -8,7 +8,7 @@
 namespace millrace::broker {
 
 BytesChain BackupImage::encode() const {
-  storage::BackupContent content{{}, gaps};
+  storage::BackupContent content{{}, gaps, {topic_defaults.begin(), topic_defaults.end()}};
   for (controller::MetadataTransaction& records : controller::records_of(*image)) {
     std::erase_if(records, [](const controller::MetadataRecord& each) {
       const auto* const record = std::get_if<controller::BackupRecord>(&each);
@@ -28,7 +28,18 @@ Result<BackupImage> BackupImage::decode(const SharedBytes& stored, const std::st
     ASSIGN_OR_RETURN(records.emplace_back(), controller::decode(as_bytes(entry)));
   }
   ASSIGN_OR_RETURN(controller::ImagePtr image, controller::load_image(parsed->image_end, records));
-  return BackupImage{*parsed, stored.size(), std::move(image), std::move(content.gaps)};
+  return BackupImage{*parsed,
+                     stored.size(),
+                     std::move(image),
+                     std::move(content.gaps),
+                     {content.topic_defaults.begin(), content.topic_defaults.end()}};
+}
+
+SettingMap retention_defaults(const Settings& settings) {
+  SettingMap defaults;
+  for (const char* const name : {"cleanup.policy", "retention.bytes", "retention.ms"})
+    defaults[name] = settings.topic_value({}, name).text;
+  return defaults;
 }
 
 std::uint32_t topics_checksum(const controller::MetadataImage& image) {

@@ -16,12 +16,16 @@ struct BackupImage {
   std::uint64_t stored_bytes = 0;
   controller::ImagePtr image{};
   std::vector<std::string> gaps{};
+  /// See retention_defaults(). The nodes' files are not part of the image.
+  SettingMap topic_defaults{};
 
   /// Leaves out the list of the other backups.
   [[nodiscard]] BytesChain encode() const;
   static Result<BackupImage> decode(const SharedBytes& stored, const std::string& name);
 };
 
+/// The values that topics inherit for the settings that decide which records are deleted.
+SettingMap retention_defaults(const Settings& settings);
 /// See Backup::topics_checksum.
 std::uint32_t topics_checksum(const controller::MetadataImage& image);
 /// All but the internal topics, sorted by name.

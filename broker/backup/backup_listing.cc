@@ -53,7 +53,11 @@ void BackupListing::list_stores(const JobIo::Listing& objects) {
   }
   const auto step = [this, stores](std::size_t i, const JobIo::Done& next) {
     list_backups(io_, stores[i], [this, next](const std::vector<ListedBackup>& backups) {
-      if (!backups.empty()) response_.backups.push_back(describe_backup(backups.back().name));
+      // The one that a restore of the cluster would use.
+      const auto newest = std::find_if(backups.rbegin(), backups.rend(), [](const auto& each) {
+        return each.name.kind != storage::BackupKind::kDeletion;
+      });
+      if (newest != backups.rend()) response_.backups.push_back(describe_backup(newest->name));
       next();
     });
   };

@@ -7,6 +7,15 @@
 
 namespace millrace::broker {
 
+namespace {
+
+/// The shares of Options::wait_max after which the steps end.
+constexpr int kOffsetsPercent = 40;
+constexpr int kRepeatPercent = 50;
+constexpr int kHighWatermarksPercent = 60;
+
+}  // namespace
+
 void BackupRound::on_tick() {
   switch (phase_) {
     case Phase::kStore:
@@ -15,12 +24,14 @@ void BackupRound::on_tick() {
       if (context_.store_error) io_.finish(fail(*context_.store_error));
       return;
     case Phase::kOffsets:
-      if (missing_offset_lists() == 0 || has_waited(40) || planted(Bug::kOffsetsUploadedLast))
+      if (missing_offset_lists() == 0 || has_waited(kOffsetsPercent) ||
+          planted(Bug::kOffsetsUploadedLast))
         begin_high_watermarks();
       return;
     case Phase::kHighWatermarks:
-      return without_high_watermark_.empty() || has_waited(60) ? request_uploads()
-                                                               : request_high_watermarks();
+      return without_high_watermark_.empty() || has_waited(kHighWatermarksPercent)
+                 ? request_uploads()
+                 : request_high_watermarks();
     case Phase::kUploads:
       return check_uploads();
     case Phase::kController:
@@ -130,7 +141,8 @@ void BackupRound::check_uploads() {
     awaited_ends_.erase(awaited_ends_.begin());
   if (!awaited_ends_.empty() && !has_waited(100)) return;
   // Another backup has requested newer offsets meanwhile.
-  if (offset_lists_ != offset_list_names() && !has_waited(50)) return begin_high_watermarks();
+  if (offset_lists_ != offset_list_names() && !has_waited(kRepeatPercent))
+    return begin_high_watermarks();
   std::erase_if(awaited_ends_, is_uploaded);
   store_image();
 }
@@ -171,7 +183,8 @@ void BackupRound::store_image() {
                       context_.image().end_offset(), backup_.ticket},
                      0,
                      context_.shard.metadata.shared_image(),
-                     gaps()};
+                     gaps(),
+                     retention_defaults(context_.shard.metadata.settings())};
   if (!backup.gaps.empty()) backup.name.kind = storage::BackupKind::kPartial;
   if (!options_.deleted_topics.empty()) backup.name.kind = storage::BackupKind::kDeletion;
   io_.compute([backup] { return backup.encode(); },

@@ -60,7 +60,8 @@ class BackupRound final : public BackupJob {
   controller::Backup backup_;
   controller::ImagePtr first_image_;
   std::vector<std::string> offset_lists_;  // from before the high watermarks
-  /// An offset beyond every log, which tells the responses from those to earlier LagRequests.
+  /// An offset beyond every log, which distinguishes the responses from those to earlier
+  /// LagRequests.
   Offset nonce_ = kNoOffset;
   std::map<TopicPartitionId, LeaderEpoch> without_high_watermark_;
   std::map<TopicPartitionId, Offset> awaited_ends_;

@@ -139,7 +139,7 @@ void OffsetTransfer::upload(const TopicPartitionId& id, const JobIo::Done& done)
 void OffsetTransfer::maybe_import() {
   std::vector<const controller::Restore*> closed;
   for (const auto& [number, restore] : context_.image().backups().restores()) {
-    if (!restore.is_open()) closed.push_back(&restore);
+    if (!restore.is_imported()) closed.push_back(&restore);
   }
   std::ranges::rotate(
       closed, std::ranges::upper_bound(closed, last_import_, {}, &controller::Restore::number));
@@ -205,7 +205,8 @@ void OffsetTransfer::import_groups(const controller::Restore& restore,
 void OffsetTransfer::store(Offset restore, const TopicPartitionId& coordinator,
                            const GroupRequest& request, const JobIo::Done& done) {
   const auto& restores = context_.image().backups().restores();
-  if (!restores.contains(restore) || restores.at(restore).is_open()) return import_.io->finish();
+  if (!restores.contains(restore) || restores.at(restore).is_imported())
+    return import_.io->finish();
   const std::string group = std::visit([](const auto& each) { return each.group_id; }, request);
   const ReplyAddress reply_to =
       context_.requests.expect(import_.io->scope(), [this, group, done](AnyResponse response) {

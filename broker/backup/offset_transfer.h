@@ -8,7 +8,7 @@
 
 namespace millrace::broker {
 
-/// Uploads the offsets of a shard's group coordinators when a backup asks for them, and imports
+/// Uploads the offsets of a shard's group coordinators when a backup requests them, and imports
 /// those of restored topics. Owned by the BackupHost. After a failure it starts again from what the
 /// metadata says.
 class OffsetTransfer {

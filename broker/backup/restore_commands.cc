@@ -68,14 +68,21 @@ std::vector<controller::Command> commands_for_settings(const controller::Metadat
 }
 
 std::vector<controller::Command> commands_for_topics(
-    const controller::MetadataImage& backup, std::span<const controller::Topic* const> topics,
-    const controller::RestoreTopics& common) {
+    const BackupImage& backup, const Settings& settings,
+    std::span<const controller::Topic* const> topics, const controller::RestoreTopics& common) {
   std::vector<controller::Command> commands;
   controller::RestoreTopics next = common;
+  SettingMap lost_defaults;
+  std::ranges::set_difference(backup.topic_defaults, retention_defaults(settings),
+                              std::inserter(lost_defaults, lost_defaults.end()));
   for (const controller::Topic* topic : topics) {
     if (next.excerpt.size() >= kRestoredRecordsPerCommand)
       commands.push_back({std::exchange(next, common)});
-    controller::append_topic_records(backup, *topic, next.excerpt);
+    controller::append_topic_records(*backup.image, *topic, next.excerpt);
+    for (const auto& [name, value] : lost_defaults) {
+      if (!topic->configs.contains(name))
+        next.excerpt.emplace_back(controller::ConfigRecord{topic->id, name, value});
+    }
   }
   commands.push_back({std::move(next)});
   return commands;

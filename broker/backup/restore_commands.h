@@ -14,10 +14,11 @@ namespace millrace::broker {
 std::vector<controller::Command> commands_for_settings(const controller::MetadataImage& backup,
                                                        const controller::MetadataImage& current);
 
-/// Divides the topics among copies of `common`.
+/// Divides the topics among copies of `common`. Where `settings` have another default for retention
+/// than the backup had, the topics get the old one.
 std::vector<controller::Command> commands_for_topics(
-    const controller::MetadataImage& backup, std::span<const controller::Topic* const> topics,
-    const controller::RestoreTopics& common);
+    const BackupImage& backup, const Settings& settings,
+    std::span<const controller::Topic* const> topics, const controller::RestoreTopics& common);
 
 /// Returns Restore::offset_lists; nothing if the backup has no offsets.
 std::vector<controller::OffsetList> offset_lists_of(const controller::MetadataImage& backup);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "broker/backup/backup_round.h"
 #include "broker/backup/restore_commands.h"
 #include "broker/coordination/coordinator_topics.h"
 #include "broker/handler_support/internal_topics.h"
@@ -29,17 +30,19 @@ void RestoreJob::try_next_backup() {
   const ListedBackup next = candidates_.back();
   io_.load_backup({next.name.to_string(), next.bytes}, [this, next](const BackupImage& backup) {
     if (action_ == BackupAction::kRestoreTopic && !has_wanted_topic(*backup.image)) {
-      std::erase_if(candidates_,
-                    [&](const auto& each) { return each.topics_checksum == next.topics_checksum; });
+      candidates_.pop_back();
+      std::erase_if(candidates_, [&](const auto& each) {
+        return each.topics_checksum && each.topics_checksum == next.topics_checksum;
+      });
       return try_next_backup();
     }
     backup_ = backup;
     response_.backups = {describe_backup(backup.name)};
     response_.gaps = backup.gaps;
     if (const Status chosen = choose_topics(); !chosen) return io_.finish(chosen);
-    const bool claims =
-        action_ == BackupAction::kRestoreCluster && !request_.is_drill && !request_.validate_only;
-    claims ? claim_store() : check_objects();
+    const bool claims = action_ != BackupAction::kVerify && !request_.store.empty() &&
+                        !request_.is_drill && !request_.validate_only;
+    claims ? check_not_adopted() : check_objects();
   });
 }
 
@@ -52,7 +55,7 @@ bool RestoreJob::has_wanted_topic(const controller::MetadataImage& image) const 
 
 std::string RestoreJob::why_no_backup() const {
   const char* const time = request_.time_ms >= 0 ? " up to that time" : "";
-  if (!request_.store.empty())
+  if (!request_.store.empty() && action_ != BackupAction::kRestoreTopic)
     return fmt::format(
         "the bucket has no backup of store {}{}; check millrace.s3.url, and run millrace backup "
         "list --stores",
@@ -66,8 +69,12 @@ std::string RestoreJob::why_no_backup() const {
         "no backup has a deleted topic '{}'; for an earlier state of the existing one, use --at "
         "with a time from millrace backup list",
         name);
-  return fmt::format("no backup{} has a topic '{}'; check the name, and millrace backup list", time,
-                     name);
+  return fmt::format(
+      "no backup{} has a topic '{}'; check the name, and the times in millrace backup list{}", time,
+      name,
+      request_.store.empty() && !context_.backup_status().other_stores.empty()
+          ? "; --store searches an earlier store"
+          : "");
 }
 
 bool RestoreJob::is_restored(const std::string& topic) const {
@@ -93,12 +100,26 @@ Status RestoreJob::choose_topics() {
     response_.topics.push_back(describe_backup_topic(*backup_.image, *topic));
     if (!request_.new_name.empty()) response_.topics.back().name = request_.new_name;
   }
-  if (action_ != BackupAction::kRestoreCluster) return {};
+  return action_ == BackupAction::kVerify || request_.store.empty() ? Status()
+                                                                    : check_other_store();
+}
+
+Status RestoreJob::check_other_store() const {
   const auto& known = context_.backup_status().other_stores;
-  if (backup_.name.store == context_.store() ||
-      (known.contains(backup_.name.store) && known.at(backup_.name.store) != kNoOffset))
+  const Uuid& store = backup_.name.store;
+  if (store == context_.store())
     return fail(ErrorCode::kInvalidRequest,
-                "that store belongs to this cluster; use millrace topic restore, or a new cluster");
+                "that store belongs to this cluster; use millrace topic restore without --store, "
+                "or a new cluster");
+  if (known.contains(store) && known.at(store) != kNoOffset)
+    return fail(ErrorCode::kInvalidRequest,
+                "this cluster has adopted that store, and deletes its backups; until then, another "
+                "cluster can read them with --drill");
+  if (action_ == BackupAction::kRestoreTopic)
+    return known.contains(store)
+               ? Status()
+               : fail(ErrorCode::kInvalidRequest,
+                      "--store takes only the earlier stores that millrace backup status lists");
   if (!backup_.image->acls()->empty() && !request_.is_drill &&
       context_.shard.config.authorizer == nullptr)
     return fail(ErrorCode::kInvalidConfig,
@@ -112,6 +133,17 @@ Status RestoreJob::choose_topics() {
                               topic->name));
   }
   return {};
+}
+
+void RestoreJob::check_not_adopted() {
+  io_.list_all(storage::adoption_name(backup_.name.store), [this](const JobIo::Listing& found) {
+    if (found.empty()) return claim_store();
+    io_.finish(fail(
+        ErrorCode::kInvalidRequest,
+        fmt::format("another cluster has adopted that store, and deletes objects there; restore "
+                    "that cluster's store, or delete the object {} if that cluster is gone",
+                    found.front().name)));
+  });
 }
 
 /// If the backup still exists after the claim, no sweep deletes its objects.
@@ -129,13 +161,16 @@ void RestoreJob::check_objects() {
 }
 
 void RestoreJob::on_checked() {
-  std::vector<const controller::Topic*> wanted;
   for (std::size_t i = 0; i < topics_.size(); ++i) {
     const BackupCheck::TopicResult& result = check_->result_of(topics_[i]->id);
     response_.topics[i].bytes = static_cast<std::int64_t>(result.bytes);
     if (is_restored(topics_[i]->name)) continue;
     if (!request_.accepts_missing) response_.topics[i].problem = result.problem;
-    if (response_.topics[i].problem.empty()) wanted.push_back(topics_[i]);
+    if (is_repeated_replacement(response_.topics[i].name))
+      response_.topics[i].problem =
+          "the existing topic was restored recently; to replace it again, choose the backup with "
+          "--at";
+    if (response_.topics[i].problem.empty()) restored_topics_.push_back(topics_[i]);
   }
   response_.problems = check_->offset_problems();
   if (action_ == BackupAction::kVerify) return io_.finish();
@@ -144,8 +179,31 @@ void RestoreJob::on_checked() {
                            "the offsets of some groups cannot be read; choose another backup with "
                            "--at, or use --no-offsets: " +
                                response_.problems.front()));
-  plan_commands(wanted);
-  submit_next();
+  back_up_replaced_topics();
+}
+
+/// The newest deleted topic of that name is now the one that the first restore has replaced.
+bool RestoreJob::is_repeated_replacement(const std::string& topic) const {
+  const controller::Topic* const own = context_.image().topic(topic);
+  return action_ == BackupAction::kRestoreTopic && request_.replaces && request_.time_ms < 0 &&
+         own != nullptr && context_.image().backups().restore_of(own->id) != nullptr;
+}
+
+void RestoreJob::back_up_replaced_topics() {
+  BackupRound::Options options{std::chrono::seconds(10)};
+  for (const controller::Topic* topic : restored_topics_) {
+    const controller::Topic* const own =
+        context_.image().topic(request_.new_name.empty() ? topic->name : request_.new_name);
+    if (own != nullptr && own->is_backed_up()) options.deleted_topics.push_back(own->id);
+  }
+  if (options.deleted_topics.empty() || !request_.replaces || request_.validate_only)
+    return restore_settings();
+  last_backup_ = std::make_unique<BackupRound>(context_, std::move(options));
+  last_backup_->start();
+}
+
+void RestoreJob::on_lag(const LagResponse& response) {
+  if (last_backup_) last_backup_->on_lag(response);
 }
 
 controller::RestoreTopics RestoreJob::restore_command() const {
@@ -158,39 +216,44 @@ controller::RestoreTopics RestoreJob::restore_command() const {
       .is_drill = request_.is_drill,
       .validate_only = request_.validate_only};
   if (!request_.skips_offsets) command.offset_lists = offset_lists_of(*backup_.image);
-  if (action_ != BackupAction::kRestoreCluster) return command;
+  if (request_.store.empty()) return command;
   command.stores = {backup_.name.store};
   for (const auto& [store, adopted_at] : backup_.image->backups().status().other_stores)
     command.stores.push_back(store);
+  if (action_ != BackupAction::kRestoreCluster) return command;
   for (const auto& [name, mirror] : *backup_.image->mirrors())
     command.excerpt.emplace_back(controller::MirrorRecord{name, mirror});
   return command;
 }
 
 /// The ACLs come before the topics that they protect.
-void RestoreJob::plan_commands(std::span<const controller::Topic* const> topics) {
-  const MetadataView& metadata = context_.shard.metadata;
-  const controller::RestoreTopics common = restore_command();
+void RestoreJob::restore_settings() {
   if (action_ == BackupAction::kRestoreCluster && !request_.validate_only)
     std::ranges::move(commands_for_settings(*backup_.image, context_.image()),
                       std::back_inserter(commands_));
+  submit_commands([this] { restore_topics(); });
+}
+
+void RestoreJob::restore_topics() {
+  const MetadataView& metadata = context_.shard.metadata;
+  const controller::RestoreTopics common = restore_command();
   const auto needs = [&](std::string_view name) {
     return !request_.validate_only && !common.offset_lists.empty() &&
            backup_.image->topic(name) != nullptr && context_.image().topic(name) == nullptr;
   };
   if (needs(kOffsetsTopic)) commands_.push_back({offsets_topic(metadata)});
   if (needs(kShareStateTopic)) commands_.push_back({share_state_topic(metadata)});
-  std::ranges::move(commands_for_topics(*backup_.image, topics, common),
+  std::ranges::move(commands_for_topics(backup_, metadata.settings(), restored_topics_, common),
                     std::back_inserter(commands_));
+  submit_commands([this] { awaits_topics_ = true; });
 }
 
-void RestoreJob::submit_next() {
-  awaits_topics_ = commands_.empty();
-  if (awaits_topics_) return on_tick();
-  io_.submit(commands_.front(), [this](const controller::CommandResult& result) {
+void RestoreJob::submit_commands(const JobIo::Done& done) {
+  if (commands_.empty()) return done();
+  io_.submit(commands_.front(), [this, done](const controller::CommandResult& result) {
     for (const controller::ItemResult& item : result.items) on_item(commands_.front(), item);
     commands_.pop_front();
-    submit_next();
+    submit_commands(done);
   });
 }
 
@@ -201,8 +264,12 @@ void RestoreJob::on_item(const controller::Command& command, const controller::I
     const char* const advice = action_ == BackupAction::kRestoreTopic
                                    ? "; use --as for another name, or --replace to delete it"
                                    : "; use --replace to delete it";
+    std::string problem = item.error->message + (exists ? advice : "");
+    if (item.error->code == ErrorCode::kInvalidReplicationFactor)
+      problem = problem.substr(0, problem.find(';')) +
+                "; start more nodes (only backup restore --drill needs fewer)";
     for (auto& row : response_.topics) {
-      if (row.name == item.name) row.problem = item.error->message + (exists ? advice : "");
+      if (row.name == item.name) row.problem = problem;
     }
   } else if (std::holds_alternative<controller::CreateTopics>(command.body) ||
              std::holds_alternative<controller::CreateAcls>(command.body)) {
@@ -214,6 +281,14 @@ void RestoreJob::on_item(const controller::Command& command, const controller::I
 }
 
 void RestoreJob::on_tick() {
+  if (last_backup_ && !last_backup_->outcome()) return last_backup_->on_tick();
+  if (last_backup_) {
+    const Status outcome = *std::exchange(last_backup_, nullptr)->outcome();
+    return outcome ? restore_settings()
+                   : io_.finish(fail(
+                         outcome.error().code,
+                         "the topic to replace cannot be backed up: " + outcome.error().message));
+  }
   const auto is_restoring = [&](const auto& row) {
     const controller::Topic* const topic = context_.image().topic(row.name);
     return topic != nullptr && row.problem.empty() &&
@@ -227,7 +302,7 @@ void RestoreJob::on_tick() {
 std::string RestoreJob::describe_wait() const {
   if (awaits_topics_)
     return "the topics are restored, and open by themselves when all group coordinators have "
-           "imported their offsets; check millrace health";
+           "imported their offsets; check millrace cluster health";
   return commands_.empty() ? "the objects of the backup are not all checked yet"
                            : "the controller has not responded";
 }

@@ -19,6 +19,7 @@ class RestoreJob final : public BackupJob {
 
   void start() override;
   void on_tick() override;
+  void on_lag(const LagResponse& response) override;
   [[nodiscard]] std::string describe_wait() const override;
 
  private:
@@ -26,13 +27,18 @@ class RestoreJob final : public BackupJob {
   [[nodiscard]] bool has_wanted_topic(const controller::MetadataImage& image) const;
   [[nodiscard]] std::string why_no_backup() const;
   Status choose_topics();
+  [[nodiscard]] Status check_other_store() const;
   [[nodiscard]] bool is_restored(const std::string& topic) const;
+  [[nodiscard]] bool is_repeated_replacement(const std::string& topic) const;
+  void check_not_adopted();
   void claim_store();
   void check_objects();
   void on_checked();
   [[nodiscard]] controller::RestoreTopics restore_command() const;
-  void plan_commands(std::span<const controller::Topic* const> topics);
-  void submit_next();
+  void back_up_replaced_topics();
+  void restore_settings();
+  void restore_topics();
+  void submit_commands(const JobIo::Done& done);
   void on_item(const controller::Command& command, const controller::ItemResult& item);
 
   const kafka::ManageBackupsRequest request_;
@@ -41,6 +47,8 @@ class RestoreJob final : public BackupJob {
   BackupImage backup_;
   std::vector<const controller::Topic*> topics_;  // of its image, in the order of the response
   std::unique_ptr<BackupCheck> check_;
+  std::vector<const controller::Topic*> restored_topics_;
+  std::unique_ptr<BackupJob> last_backup_;  // of the topics that they replace
   std::deque<controller::Command> commands_;
   bool awaits_topics_ = false;
 };

@@ -47,7 +47,8 @@ void reply_backup_status(HandlerContext& context, const Call& call) {
     return context.reply(call, response);
   response.store = image.tier_store().to_string();
   response.interval_ms = schedule.interval_ms;
-  response.keep_ms = schedule.keep_ms;
+  response.keep_ms = std::min(
+      schedule.keep_ms, schedule.interval_ms * static_cast<std::int64_t>(controller::kBackupsMax));
   response.unprotected_ms = status.age_ms(status.complete_time, context.now().wall);
   response.complete_time_ms = status.complete_time.value();
   response.sweep_time_ms = status.sweep_time.value();
@@ -78,10 +79,9 @@ Status check_backup_request(const controller::MetadataImage& image,
     return invalid(
         fmt::format("'{:.100}' is not the id of a store; millrace backup list --stores shows them",
                     request.store));
-  if (action == BackupAction::kRestoreTopic ? request.topics.size() != 1 || !request.store.empty()
+  if (action == BackupAction::kRestoreTopic ? request.topics.size() != 1
                                             : !request.new_name.empty())
-    return invalid(
-        "the restore of a topic names one topic and no store, and only it takes a new name");
+    return invalid("the restore of a topic names one topic, and only it takes a new name");
   if (is_internal_topic(request.new_name) || std::ranges::any_of(request.topics, is_internal_topic))
     return invalid(
         "internal topics are not restored; the offsets of groups come with the topics that they "
@@ -102,13 +102,6 @@ void start_manage_backups(HandlerContext& context, Call call, kafka::ManageBacku
   if (const Status valid = check_backup_request(context.metadata().image(), request); !valid)
     return refuse<ManageBackupsResponse>(context, call, to_kafka(valid.error().code),
                                          valid.error().message);
-  if (action == BackupAction::kAdoptStore) {
-    const controller::AlterBackups command{controller::AlterBackups::Action::kAdoptStore,
-                                           *Uuid::parse(request.store)};
-    return submit_and_wait(
-        context, std::make_unique<SimpleControllerRequest<ManageBackupsResponse>>(std::move(call)),
-        controller::Command{command}, request.timeout_ms);
-  }
   const Token token = context.pending().next_token();
   const ReplyAddress address = context.reply_address(token);
   context.send_to_shard(ShardIndex(0), BackupRequest{address, std::move(request)});

@@ -21,6 +21,7 @@ class PendingDeleteTopics final : public ControllerRequest {
   MutationQuota quota;
   DeleteTopicsResponse response;
   std::vector<std::size_t> places;  // in the response, by item of the command
+  bool has_resolved_names = false;  // the command has ids in their place
 
   void finish(HandlerContext& context, const controller::CommandResult& result) override {
     for (std::size_t item = 0; item < places.size(); ++item) {
@@ -40,6 +41,8 @@ class PendingDeleteTopics final : public ControllerRequest {
     if (code == ErrorCode::kTopicDeletionDisabled && call_.version < 3) {
       return KafkaError::kInvalidRequest;
     }
+    if (code == ErrorCode::kUnknownTopicId && has_resolved_names)
+      return KafkaError::kUnknownTopicOrPartition;
     return to_kafka(code);
   }
 };
@@ -69,10 +72,15 @@ class PendingLastBackup final : public PendingRequestFor<BackupResponse> {
 void back_up_and_delete(HandlerContext& context, std::unique_ptr<PendingDeleteTopics> deleting,
                         controller::DeleteTopics command, std::int32_t timeout_ms) {
   BackupRequest backup;
-  for (const std::size_t place : deleting->places) {
+  for (controller::TopicRef& ref : command.topics) {
+    const controller::MetadataImage& image = context.metadata().image();
     const controller::Topic* const topic =
-        context.metadata().image().topic(deleting->response.responses[place].topic_id);
-    if (topic != nullptr && topic->is_backed_up()) backup.deleted_topics.push_back(topic->id);
+        ref.name.empty() ? image.topic(ref.id) : image.topic(ref.name);
+    if (topic == nullptr || !topic->is_backed_up()) continue;
+    backup.deleted_topics.push_back(topic->id);
+    // Another topic may have the name after the backup.
+    deleting->has_resolved_names = deleting->has_resolved_names || !ref.name.empty();
+    ref = {"", topic->id};
   }
   if (backup.deleted_topics.empty())
     return submit_and_wait(context, std::move(deleting), controller::Command{std::move(command)},

@@ -73,8 +73,7 @@ bool CopiedLog::awaits_uploads() const {
   constexpr std::uint64_t kWaitingObjectsMax = 32;
   const LocalReplica* const local = replica();
   if (local == nullptr || !local->tier.state || !context_.shard.config.tier) return false;
-  const storage::TierConfig& config = local->log->config().tier;
-  return (config.local_retention_ms >= 0 || config.local_retention_bytes >= 0) &&
+  return local->log->config().tier.has_local_retention() &&
          storage::estimated_bytes(*local->log, local->tier.state->end,
                                   local->last_stable_offset()) >
              kWaitingObjectsMax * context_.shard.config.tier->object_bytes;

@@ -382,7 +382,8 @@ void Partition::apply_retention() {
 
 /// Until a follower has attached, its records may differ from the uploaded ones.
 void Partition::apply_local_retention() {
-  if (!replica_.has_usable_log() || !replica_.tier.state) return;
+  if (!replica_.has_usable_log() || !replica_.tier.state || !replica_.tier.state->is_trimmed)
+    return;
   if (leader() != nullptr ? replica_.must_restart_to_lead() : !follower()->is_following()) return;
   Offset end = std::min(replica_.high_watermark, replica_.log->durable_end());
   if (!planted(Bug::kTrimmedBeforeCommit)) end = std::min(end, replica_.tier.state->end);

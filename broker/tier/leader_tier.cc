@@ -73,6 +73,10 @@ std::optional<controller::TierState> LeaderTier::wanted_state() const {
   const Offset markers_from = log.producers().markers().skip_backward(next.start);
   next.lowest_fetch_offset =
       markers_from <= replica_.log_start() ? replica_.lowest_fetch_offset() : markers_from;
+  const storage::TierConfig& config = log.config().tier;
+  next.is_trimmed =
+      !next.is_empty() && ((current && current->is_trimmed) || config.has_local_retention() ||
+                           (replica_.has_remote_records() && !config.needs_local_records));
   next.version = current ? current->version : kNoOffset;
   return next;
 }

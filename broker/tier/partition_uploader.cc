@@ -29,9 +29,7 @@ storage::ObjectNamer PartitionUploader::names() {
 
 Offset PartitionUploader::next_offset() const {
   if (!pipeline_.uploads.empty()) return pipeline_.uploads.back().entry.end;
-  if (!pipeline_.whole_copy) return pipeline_.base_end;
-  return pipeline_.whole_copy->entries.empty() ? state().start
-                                               : pipeline_.whole_copy->entries.back().end;
+  return pipeline_.extends_copy ? copy_.next_offset() : pipeline_.base_end;
 }
 
 void PartitionUploader::reset_pipeline() {
@@ -60,49 +58,26 @@ void PartitionUploader::advance() {
     write_manifest();
 }
 
-bool PartitionUploader::needs_whole_copy() const {
-  constexpr std::int64_t kCopyAgeMsMax = 7 * 86'400'000LL;
-  const storage::Log& log = *replica_.log;
-  const ReplicaTier& tier = replica_.tier;
-  const storage::CompactionMarks& marks = log.compactor().state().marks;
-  // Compaction has run while nothing was uploaded.
-  if (std::max(marks.reason_end, marks.purged_end) > state().end)
-    return !planted(Bug::kCompactedBeyondTier);
-  if (state().is_empty() || tier.summaries.empty() || marks.reason_end <= tier.copied_reason_end)
-    return false;
-  std::uint64_t uploaded_bytes = 0;
-  for (const storage::SegmentSummary& each : tier.summaries) uploaded_bytes += each.bytes;
-  return uploaded_bytes > 2 * log.segments().bytes() ||
-         context_.shard.now.wall - tier.copied_at > kCopyAgeMsMax;
-}
-
-/// Compaction pauses meanwhile, so the copy has every tombstone for the values in it.
+/// A copy pauses while a backup waits for the newest records.
 void PartitionUploader::advance_whole_copy() {
-  const storage::Log& log = *replica_.log;
-  const storage::CompactionMarks& marks = log.compactor().state().marks;
-  const bool can_copy = log.config().tier.uploads() && !replica_.has_remote_records();
-  if (pipeline_.whole_copy && (!can_copy || next_offset() < state().start ||
-                               pipeline_.whole_copy->end_state.compaction != marks))
+  copy_.advance();
+  const bool is_finishing = pipeline_.extends_copy && pipeline_.has_manifest;
+  const bool has_request = state().end < std::min(requested_end_, upload_limit());
+  const bool extends_copy =
+      copy_.is_running() && (copy_.is_required() || is_finishing || !has_request);
+  if (extends_copy != pipeline_.extends_copy) {
     reset_pipeline();
-  if (!pipeline_.whole_copy && can_copy && needs_whole_copy()) {
-    reset_pipeline();
-    pipeline_.whole_copy = new_index();
+    pipeline_.extends_copy = extends_copy;
+    if (extends_copy) pipeline_.round = copy_.round();
   }
-  replica_.tier.is_copying_all = pipeline_.whole_copy.has_value();
-  if (!pipeline_.whole_copy || pipeline_.has_manifest) return;
-  const Offset end = std::max({state().end, marks.reason_end, marks.purged_end});
+  if (!extends_copy || pipeline_.has_manifest) return;
   std::vector<Upload>& uploads = pipeline_.uploads;
-  for (; !uploads.empty() && uploads.front().is_stored && uploads.front().entry.end < end;
+  for (; !uploads.empty() && uploads.front().is_stored &&
+         uploads.front().entry.end < copy_.wanted_end();
        uploads.erase(uploads.begin())) {
-    pipeline_.whole_copy->entries.push_back(std::move(uploads.front().entry));
-    pipeline_.whole_copy->end_state = std::move(uploads.front().end_state);
+    copy_.index().entries.push_back(std::move(uploads.front().entry));
+    copy_.index().end_state = std::move(uploads.front().end_state);
   }
-}
-
-storage::TierIndex PartitionUploader::new_index() const {
-  return {{},
-          {.copied_at = context_.shard.now.wall,
-           .compaction = replica_.log->compactor().state().marks}};
 }
 
 void PartitionUploader::follow_committed_state() {
@@ -111,9 +86,7 @@ void PartitionUploader::follow_committed_state() {
     return reset_pipeline();
   std::erase_if(pipeline_.uploads,
                 [&](const Upload& each) { return each.entry.end <= state().end; });
-  if (pipeline_.whole_copy)
-    replica_.tier.copied_reason_end = pipeline_.whole_copy->end_state.compaction.reason_end;
-  pipeline_.whole_copy.reset();
+  if (std::exchange(pipeline_.extends_copy, false)) copy_.on_committed();
   pipeline_.uncommitted.reset();
   pipeline_.has_manifest = false;
   pipeline_.base_manifest = state().manifest;
@@ -130,14 +103,14 @@ bool PartitionUploader::wants_to_upload() const {
       pipeline_.uploads.size() >= kUncommittedObjectsMax || !backoff_.is_over(context_) ||
       next_offset() < log.log_start() || next_offset() >= upload_limit())
     return false;
-  if (pipeline_.whole_copy && log.compactor().is_running()) return false;
+  if (pipeline_.extends_copy ? log.compactor().is_running() : copy_.is_required()) return false;
   const auto waited =
       std::chrono::duration_cast<std::chrono::milliseconds>(context_.now() - *waiting_since_);
   const std::int64_t local_ms = log.config().tier.local_retention_ms;
   // Small objects would follow each other as fast as they can be built.
   const bool is_due =
       pipeline_.uploads.empty() &&
-      (pipeline_.whole_copy || next_offset() < requested_end_ ||
+      (pipeline_.extends_copy || next_offset() < requested_end_ ||
        waited >= context_.upload_interval || (local_ms >= 0 && waited.count() >= local_ms));
   return is_due || storage::estimated_bytes(log, next_offset(), upload_limit()) >=
                        context_.shard.config.tier->object_bytes;
@@ -145,8 +118,8 @@ bool PartitionUploader::wants_to_upload() const {
 
 /// Returns nothing while the manifest is being read, or if that has failed.
 std::optional<storage::TierIndex> PartitionUploader::base_index() {
-  if (pipeline_.whole_copy) return pipeline_.whole_copy;
-  if (state().is_empty()) return new_index();
+  if (pipeline_.extends_copy) return copy_.index();
+  if (state().is_empty()) return copy_.new_index();
   const auto manifest = context_.cache.index(replica_.id, manifest_entry(state()));
   if (manifest) return **manifest;
   if (!is_pending(manifest.error())) on_failure(manifest.error());

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "broker/tier/tier_context.h"
+#include "broker/tier/whole_copy.h"
 #include "storage/tier/data_object.h"
 #include "storage/tier/manifest.h"
 
@@ -11,8 +12,6 @@ namespace millrace::broker {
 /// Uploads the records of one partition, on top of one manifest after the other. Data objects are
 /// built one at a time and stored in parallel. A manifest then lists those that are stored without
 /// a gap. Owned by the LeaderTier.
-///
-/// From time to time a compacted log is uploaded whole, and one commit replaces its tier.
 ///
 /// After a failure it starts again at the committed end, and what it has stored stays unused.
 class PartitionUploader {
@@ -54,8 +53,7 @@ class PartitionUploader {
     std::optional<controller::TierState> uncommitted{};
     Uuid store{};
     std::optional<std::int64_t> round{};  // of the oldest object
-    std::optional<storage::TierIndex>
-        whole_copy{};  // its stored objects, which have left `uploads`
+    bool extends_copy = false;            // and not the tier
     CallbackScope scope{};
   };
 
@@ -63,8 +61,7 @@ class PartitionUploader {
   [[nodiscard]] Offset next_offset() const;
   [[nodiscard]] Offset upload_limit() const;
   [[nodiscard]] storage::ObjectNamer names();
-  [[nodiscard]] bool needs_whole_copy() const;
-  [[nodiscard]] storage::TierIndex new_index() const;
+
   void advance_whole_copy();
   void reset_pipeline();
   void follow_committed_state();
@@ -78,6 +75,7 @@ class PartitionUploader {
   TierContext& context_;
   LocalReplica& replica_;
   Pipeline pipeline_;
+  WholeCopy copy_{context_, replica_};
   TierBackoff backoff_;
   std::optional<MonotonicTime> waiting_since_;  // of the records from next_offset() on
   Offset seen_request_{0};                      // see BackupStatus::uploads_requested

@@ -23,6 +23,9 @@ struct TierContext {
   Uuid readable_store{};
   std::optional<Error> store_error{};  // of its last attempt
   bool needs_store = false;            // a backup waits for it
+  /// Held by the one large WholeCopy of the shard. Side by side, none might end before the floor
+  /// passes it.
+  std::weak_ptr<const bool> copy_turn{};
 
   [[nodiscard]] MonotonicTime now() const { return shard.now.mono; }
   [[nodiscard]] const Uuid& store() const { return image().tier_store(); }

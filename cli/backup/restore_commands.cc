@@ -19,10 +19,11 @@ Shape restored_topic_shape(const char* results) {
                       "offsets between the starts and ends of the backup"},
                      {"size_bytes", FieldType::kInteger, "size of the records"},
                      {"backup", FieldType::kString, "time of the backup"},
-                     {"result", FieldType::kString, results}},
+                     {"result", FieldType::kString,
+                      results + std::string("; \"without records\" may follow")}},
           .columns = {{"NAME", "name"},
                       {"PARTITIONS", "partitions"},
-                      {"OFFSETS", "offsets"},
+                      {"RECORDS", "offsets"},
                       {"BYTES", "size_bytes"},
                       {"RESULT", "result"},
                       {"BACKUP", "backup", true}},
@@ -57,7 +58,9 @@ Outcome outcome_of_restore(const kafka::ManageBackupsResponse& response, const c
                              {"offsets", topic.offsets},
                              {"size_bytes", topic.bytes},
                              {"backup", time},
-                             {"result", result}});
+                             {"result", topic.is_backed_up || topic.offsets > 0
+                                            ? result
+                                            : result + std::string(" without records")}});
   }
   for (const std::string& text : response.problems)
     outcome.errors.push_back({ExitCode::kFailed, "NOT_RESTORABLE", "",
@@ -97,22 +100,28 @@ Answer<Outcome> restore_topic(Context& context) {
 Answer<Outcome> restore_cluster(Context& context) {
   CLI_LET(request, backup_request(context.invocation(), BackupAction::kRestoreCluster));
   request.store = context.invocation().arguments().front();
-  return run_restore(context, request, "the cluster", "the existing topics that the backup has");
+  CLI_LET(outcome,
+          run_restore(context, request, "the cluster", "the existing topics that the backup has"));
+  if (!request.validate_only)
+    outcome.notes.emplace_back(
+        "settings, quotas, users and ACLs are restored too, and mirrors are paused; users and "
+        "settings that this cluster had are unchanged");
+  return std::move(outcome);
 }
 
-std::vector<Option> restore_options(Option own) {
+std::vector<Option> restore_options(std::vector<Option> options) {
   const auto flag = [](const char* name, const char* text) {
     return Option{.names = name, .text = text, .kind = ValueKind::kFlag};
   };
-  return {backup_time_option(),
-          std::move(own),
-          flag("--replace", "delete an existing topic whose name is needed"),
-          flag("--no-offsets", "leave out the committed offsets of groups"),
-          flag("--accept-missing",
-               "also restore a topic that lacks objects; reads of their records fail"),
-          flag("--dry-run", "show what would be restored, change nothing"),
-          yes_option(),
-          backup_wait_option("1h")};
+  options.insert(
+      options.end(),
+      {backup_time_option(), flag("--replace", "delete an existing topic whose name is needed"),
+       flag("--no-offsets", "leave out the committed offsets of groups"),
+       flag("--accept-missing",
+            "also restore a topic that lacks objects; reads of their records fail"),
+       flag("--dry-run", "show what would be restored, change nothing"), yes_option(),
+       backup_wait_option("1h")});
+  return options;
 }
 
 }  // namespace
@@ -153,7 +162,10 @@ Command topic_restore_command() {
           "new id.",
       .argument = {.name = "NAME", .text = "the topic's name in the backup", .min = 1, .max = 1},
       .options = restore_options(
-          {.names = "--as", .value = "NEW_NAME", .text = "restore it under another name"}),
+          {{.names = "--as", .value = "NEW_NAME", .text = "restore it under another name"},
+           {.names = "--store",
+            .value = "STORE",
+            .text = "use the backups of an earlier store, from millrace backup status"}}),
       .shape = restored_topic_shape("restored, or would restore"),
       .examples = {{"millrace topic restore orders", "undo a deletion"},
                    {"millrace topic restore orders --at -2h --as orders-old",
@@ -174,10 +186,11 @@ Command backup_restore_command() {
                    .text = "the lost cluster, from millrace backup list --stores",
                    .min = 1,
                    .max = 1},
-      .options = restore_options({.names = "--drill",
-                                  .text = "for a trial, also on fewer nodes: the old cluster keeps "
-                                          "deleting its unused objects",
-                                  .kind = ValueKind::kFlag}),
+      .options =
+          restore_options({{.names = "--drill",
+                            .text = "for a trial, also on fewer nodes: the old cluster keeps "
+                                    "deleting its unused objects",
+                            .kind = ValueKind::kFlag}}),
       .shape = restored_topic_shape("restored, or would restore"),
       .examples = {{"millrace backup restore q1Xw0dZbQ8uJ5mKc7RtA2g", "from the newest backup"},
                    {"millrace backup restore q1Xw0dZbQ8uJ5mKc7RtA2g --drill",

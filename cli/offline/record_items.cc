@@ -172,7 +172,7 @@ Json json_of(const BackupRecord& record) {
   return {{"type", record.is_removed ? "remove_restore" : "restore"},
           {"number", restore.number.value()},
           {"backup", restore.backup},
-          {"open", restore.is_open()}};
+          {"imported", restore.is_imported()}};
 }
 
 Json json_of(const QuotaRecord& record) {

@@ -40,7 +40,7 @@ const Restore* BackupCatalog::restore_of(const TopicId& topic) const {
 
 bool BackupCatalog::is_restoring(const TopicId& topic) const {
   const Restore* const restore = restore_of(topic);
-  return restore != nullptr && !restore->is_open();
+  return restore != nullptr && !restore->is_imported();
 }
 
 std::uint64_t BackupCatalog::apply(const BackupRecord& record) {

@@ -27,8 +27,8 @@ struct BackupStatus {
   std::int64_t floor = 0;
   /// The `image_end` of the oldest backup that has not expired; 0 until the first one expires.
   Offset kept_from{0};
-  /// When a backup has last asked the group coordinators to upload, and the leaders of all or of
-  /// single topics.
+  /// When a backup has last requested uploads from the group coordinators, and from the leaders of
+  /// all or of single topics.
   Offset offsets_requested{0};
   Offset uploads_requested{0};
   std::map<TopicId, Offset> topic_uploads_requested{};
@@ -96,7 +96,7 @@ struct Restore {
   std::set<PartitionIndex> imported{};
 
   /// Clients can use the topics once all coordinators have imported their offsets.
-  [[nodiscard]] bool is_open() const { return offset_lists.empty(); }
+  [[nodiscard]] bool is_imported() const { return offset_lists.empty(); }
   friend bool operator==(const Restore&, const Restore&) = default;
 };
 

@@ -108,9 +108,12 @@ bool Topic::is_backed_up() const {
   return is_set(kRemoteStorageEnable) && !is_set("remote.log.copy.disable");
 }
 
-bool MetadataImage::has_tier(const TopicId& topic) const {
-  const auto first = tiers_->lower_bound({topic, PartitionIndex(0)});
-  return first != tiers_->end() && first->first.topic_id == topic;
+bool MetadataImage::is_trimmed(const TopicId& topic) const {
+  for (auto next = tiers_->lower_bound({topic, PartitionIndex(0)});
+       next != tiers_->end() && next->first.topic_id == topic; ++next) {
+    if (next->second.is_trimmed) return true;
+  }
+  return false;
 }
 
 const TierState* MetadataImage::tier(const TopicPartitionId& id) const {

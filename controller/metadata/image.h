@@ -124,7 +124,8 @@ class MetadataImage {
   [[nodiscard]] const TierStates& tiers() const { return *tiers_; }
   /// Returns null if the partition has no tier.
   [[nodiscard]] const TierState* tier(const TopicPartitionId& id) const;
-  [[nodiscard]] bool has_tier(const TopicId& topic) const;
+  /// See TierState::is_trimmed.
+  [[nodiscard]] bool is_trimmed(const TopicId& topic) const;
   [[nodiscard]] const BackupCatalog& backups() const { return *backups_; }
 
   /// nullptr when there is none.

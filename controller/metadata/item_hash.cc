@@ -227,7 +227,11 @@ std::uint64_t hash_of(const TopicPartitionId& id, const TierState& state) {
   hash.add(id.topic_id.uuid()).add(id.partition.value());
   for (const Offset offset : {state.version, state.start, state.lowest_fetch_offset, state.end})
     hash.add(offset.value());
-  return hash.add(state.last_epoch.value()).add(state.manifest).add(state.manifest_bytes).value();
+  return hash.add(state.last_epoch.value())
+      .add(state.manifest)
+      .add(state.manifest_bytes)
+      .add(static_cast<std::uint8_t>(state.is_trimmed))
+      .value();
 }
 
 std::uint64_t hash_of(const BackupRecord& record) {

@@ -26,6 +26,8 @@ struct TierState {
   LeaderEpoch last_epoch = kNoLeaderEpoch;  // of the last record
   std::string manifest{};
   std::uint32_t manifest_bytes = 0;
+  /// Replicas may lack uploaded records. It stays set until the tier is empty.
+  bool is_trimmed = false;
 
   [[nodiscard]] bool is_empty() const { return start == end; }
   [[nodiscard]] bool is_valid() const {

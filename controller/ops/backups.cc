@@ -45,7 +45,7 @@ void begin_backup_round(const Context& context, TimestampMs now, BackupStatus& s
       records.emplace_back(BackupRecord{Backup{number}, true});
   }
   for (const auto& [number, restore] : catalog.restores()) {
-    if (restore.is_open() && now - restore.time >= schedule.retention_pause_ms())
+    if (restore.is_imported() && now - restore.time >= schedule.retention_pause_ms())
       records.emplace_back(BackupRecord{Restore{number}, true});
   }
 }
@@ -185,7 +185,7 @@ Plan plan(const Context& context, const ReportOffsetLists& command) {
   std::map<Offset, Restore> changed;
   for (const auto& [number, partition] : command.imported) {
     const auto found = image.backups().restores().find(number);
-    if (found != image.backups().restores().end() && !found->second.is_open() &&
+    if (found != image.backups().restores().end() && !found->second.is_imported() &&
         is_coordinator(partition))
       changed.try_emplace(number, found->second).first->second.imported.insert(partition);
   }

@@ -6,6 +6,7 @@
 #include "controller/metadata/snapshot.h"
 #include "controller/ops/ops.h"
 #include "controller/ops/refusal.h"
+#include "controller/ops/tier_settings.h"
 #include "controller/ops/topics.h"
 #include "controller/planted.h"
 
@@ -106,13 +107,18 @@ class RestorePlanner {
     for (MetadataRecord& record : created) {
       if (auto* const partition = std::get_if<PartitionRecord>(&record))
         partition->state.leader_epoch = epoch;
-      records.push_back(std::move(record));
+      // millrace.tier.new.topics does not apply.
+      const auto* const setting = std::get_if<ConfigRecord>(&record);
+      if (setting == nullptr || source.configs.contains(setting->name))
+        records.push_back(std::move(record));
     }
     for (std::int32_t i = 0; i < item.partitions; ++i) {
       const TierState* const tier = excerpt_.tier({source.id, PartitionIndex(i)});
       if (tier == nullptr) continue;
       TierState state = *tier;
       state.version = context_.image.end_offset();
+      state.is_trimmed =
+          !state.is_empty() && !needs_local_records(context_.settings, source.configs);
       records.emplace_back(TierRecord{{item.id, PartitionIndex(i)}, std::move(state)});
     }
     if (source.mirrored)

@@ -8,18 +8,6 @@ namespace millrace::controller {
 
 namespace {
 
-bool is_compacted_by(const Settings& settings, const SettingMap& configs) {
-  return settings.topic_value(configs, "cleanup.policy").text.find("compact") != std::string::npos;
-}
-
-/// Whether replicas may lack uploaded records, as far as the metadata shows it.
-bool may_be_trimmed(const Context& context, const Topic& topic) {
-  return context.image.has_tier(topic.id) && !is_compacted_by(context.settings, topic.configs) &&
-         (context.image.backups().restore_of(topic.id) != nullptr ||
-          context.settings.topic_long(topic.configs, "local.retention.ms") >= 0 ||
-          context.settings.topic_long(topic.configs, "local.retention.bytes") >= 0);
-}
-
 Status check_can_enable_tier(const Context& context, std::string_view name) {
   if (!context.settings.get_bool("remote.log.storage.system.enable")) {
     return fail(ErrorCode::kInvalidConfig,
@@ -52,8 +40,7 @@ Status check_local_retention(const Settings& settings, const SettingMap& configs
     return fail(
         ErrorCode::kInvalidConfig,
         fmt::format("local.{} has no effect with remote.log.copy.disable; set it to -2", name));
-  if (local >= 0 &&
-      (settings.topic_bool(configs, "millrace.conditions") || is_compacted_by(settings, configs)))
+  if (local >= 0 && needs_local_records(settings, configs))
     return fail(ErrorCode::kInvalidConfig,
                 fmt::format("a topic with compaction or millrace.conditions keeps all records on "
                             "disk; set local.{} to -2",
@@ -75,10 +62,11 @@ Status check_tier_settings(const Context& context, std::string_view name, const 
                 "remote.storage.enable=false needs remote.log.delete.on.disable=true; to stop only "
                 "the uploads, set remote.log.copy.disable=true instead");
   }
-  if (topic != nullptr && is_compacted_by(settings, after) && may_be_trimmed(context, *topic))
+  if (topic != nullptr && needs_local_records(settings, after) &&
+      !needs_local_records(settings, topic->configs) && context.image.is_trimmed(topic->id))
     return fail(ErrorCode::kInvalidConfig,
-                "cleanup.policy: the topic cannot be compacted, because only the bucket may have "
-                "its oldest records; copy them into a new topic");
+                "cleanup.policy=compact and millrace.conditions need all records on disk, but only "
+                "the bucket may have this topic's oldest; copy them into a new topic");
   if (!is_enabled) return {};
   RETURN_IF_ERROR(check_local_retention(settings, after, "retention.ms"));
   return check_local_retention(settings, after, "retention.bytes");
@@ -87,6 +75,11 @@ Status check_tier_settings(const Context& context, std::string_view name, const 
 void add_default_tier_setting(const Context& context, std::string_view name, SettingMap& configs) {
   if (context.settings.get_bool("millrace.tier.new.topics") && check_can_enable_tier(context, name))
     configs.emplace(kRemoteStorageEnable, "true");
+}
+
+bool needs_local_records(const Settings& settings, const SettingMap& configs) {
+  return settings.topic_bool(configs, "millrace.conditions") ||
+         settings.topic_value(configs, "cleanup.policy").text.find("compact") != std::string::npos;
 }
 
 }  // namespace millrace::controller

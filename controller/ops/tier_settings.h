@@ -12,4 +12,7 @@ Status check_tier_settings(const Context& context, std::string_view name, const 
 /// Applies millrace.tier.new.topics to the settings of a new topic.
 void add_default_tier_setting(const Context& context, std::string_view name, SettingMap& configs);
 
+/// Whether a topic with these settings keeps its uploaded records on disk too.
+bool needs_local_records(const Settings& settings, const SettingMap& configs);
+
 }  // namespace millrace::controller

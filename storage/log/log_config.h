@@ -22,6 +22,9 @@ struct TierConfig {
   bool is_restoring = false;  // clients cannot use the partition yet
 
   [[nodiscard]] bool uploads() const { return is_enabled && !is_copy_disabled; }
+  [[nodiscard]] bool has_local_retention() const {
+    return local_retention_ms >= 0 || local_retention_bytes >= 0;
+  }
 };
 
 /// How one partition's log behaves: the topic's configuration, resolved. Comments name the key, its

@@ -30,14 +30,22 @@ BytesChain encode_backup(const BackupContent& content, const std::string& name) 
   tier::v1::Backup message;
   for (const std::string& entry : content.entries) message.add_entries(entry);
   for (const std::string& gap : content.gaps) message.add_gaps(gap);
+  for (const auto& [setting, value] : content.topic_defaults) {
+    auto& added = *message.add_topic_defaults();
+    added.set_name(setting);
+    added.set_value(value);
+  }
   return whole_object(message.SerializeAsString(), {TierPart::kBackup, name});
 }
 
 Result<BackupContent> decode_backup(const SharedBytes& stored, const std::string& name) {
   const TierEntry entry{TierPart::kBackup, name};
   ASSIGN_OR_RETURN(const auto message, parse_whole_object<tier::v1::Backup>(stored, entry));
-  return BackupContent{{message.entries().begin(), message.entries().end()},
-                       {message.gaps().begin(), message.gaps().end()}};
+  BackupContent content{{message.entries().begin(), message.entries().end()},
+                        {message.gaps().begin(), message.gaps().end()}};
+  for (const auto& each : message.topic_defaults())
+    content.topic_defaults[each.name()] = each.value();
+  return content;
 }
 
 EncodedOffsetList encode_offset_list(const std::vector<SavedGroup>& groups,

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,7 @@ inline constexpr std::uint32_t kBackupObjectBytesMax = 256 << 20;
 struct BackupContent {
   std::vector<std::string> entries;  // of a metadata snapshot
   std::vector<std::string> gaps;     // why the backup is partial
+  std::map<std::string, std::string> topic_defaults{};
   friend bool operator==(const BackupContent&, const BackupContent&) = default;
 };
 

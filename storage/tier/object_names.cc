@@ -58,6 +58,10 @@ std::string claim_name(const Uuid& store) {
   return backups_prefix(store) + "claim";
 }
 
+std::string adoption_name(const Uuid& store) {
+  return backups_prefix(store) + "adopted";
+}
+
 std::string ObjectNamer::next(TierPart kind, std::int64_t number) const {
   const auto* const found =
       std::ranges::find_if(kObjectSuffixes, [&](const auto& each) { return each.first == kind; });

@@ -58,4 +58,7 @@ struct BackupName {
 /// The empty object with which a restored cluster stops the sweeps in `store`.
 std::string claim_name(const Uuid& store);
 
+/// The empty object that says that another cluster sweeps `store`, whatever its claims.
+std::string adoption_name(const Uuid& store);
+
 }  // namespace millrace::storage

@@ -16,7 +16,7 @@ class ObjectSet {
   /// Returns false if the set is full.
   [[nodiscard]] bool try_add(std::string_view name) {
     if (hashes_.size() >= kNamesMax) return false;
-    hashes_.push_back(std::hash<std::string_view>()(name));
+    hashes_.push_back(hash_of(name));
     return true;
   }
   /// To be called between the last try_add() and the other functions. Slow.
@@ -40,8 +40,14 @@ class ObjectSet {
   [[nodiscard]] std::size_t missing_count() const { return hashes_.size() - listed_; }
 
  private:
+  /// FNV-1a.
+  static std::uint64_t hash_of(std::string_view name) {
+    std::uint64_t hash = 0xcbf29ce484222325;
+    for (const char c : name) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
+    return hash;
+  }
   [[nodiscard]] std::size_t place_of(std::string_view name) const {
-    const auto found = std::ranges::equal_range(hashes_, std::hash<std::string_view>()(name));
+    const auto found = std::ranges::equal_range(hashes_, hash_of(name));
     return found.empty() ? hashes_.size()
                          : static_cast<std::size_t>(found.begin() - hashes_.begin());
   }

@@ -89,7 +89,7 @@ LIBRARIES = {
         ["storage/posix", "node", "cli", "tests"],
     r"thread|mutex|shared_mutex|condition_variable|future|semaphore|latch|barrier|stop_token|random":
         ["storage/posix", "node", "cli", "tests"],
-    r"atomic": ["base/memory_budget.h", "storage/posix", "node", "cli", "tests"],  # see decision 37
+    r"atomic": ["base/memory_budget.h", "base/shared_rate.h", "storage/posix", "node", "cli", "tests"],  # see decision 37
 }
 # Headers that are heavy to compile stay out of ours: each would be paid for in every file.
 HEAVY = r"(boost/asio|boost/beast|grpc|grpcpp|rocksdb|google/protobuf|spdlog|prometheus)[./].*|.*\.pb\.h"

@@ -11,7 +11,7 @@ void fill(const AlterBackups& from, pb::Request& to) {
   auto& body = *to.mutable_alter_backups();
   body.set_action(static_cast<std::uint32_t>(from.action));
   body.set_store(bytes_of(from.store));
-  body.set_time(from.time.value());
+  body.set_time_ms(from.time.value());
   entries::fill_backup(from.backup, *body.mutable_backup());
   for (const TopicId& topic : from.topics) body.add_topics(bytes_of(topic));
 }
@@ -21,7 +21,7 @@ Result<AlterBackups> read_alter_backups(const pb::Request& request) {
   const auto& from = request.alter_backups();
   ASSIGN_OR_RETURN(const auto action, choice_of(from.action(), kBegin, kAdoptStore));
   ASSIGN_OR_RETURN(const Uuid store, uuid_of(from.store()));
-  AlterBackups command{action, store, TimestampMs(from.time()),
+  AlterBackups command{action, store, TimestampMs(from.time_ms()),
                        entries::read_backup(from.backup())};
   for (const std::string& each : from.topics()) {
     ASSIGN_OR_RETURN(const Uuid topic, uuid_of(each));
@@ -55,7 +55,7 @@ Result<ReportOffsetLists> read_report_offset_lists(const pb::Request& request) {
 void fill(const RestoreTopics& from, pb::Request& to) {
   auto& body = *to.mutable_restore_topics();
   body.set_backup(from.backup);
-  body.set_time(from.time.value());
+  body.set_time_ms(from.time.value());
   body.set_new_name(from.new_name);
   body.set_replaces(from.replaces);
   body.set_is_drill(from.is_drill);
@@ -69,7 +69,7 @@ void fill(const RestoreTopics& from, pb::Request& to) {
 Result<RestoreTopics> read_restore_topics(const pb::Request& request) {
   const auto& from = request.restore_topics();
   RestoreTopics command{.backup = from.backup(),
-                        .time = TimestampMs(from.time()),
+                        .time = TimestampMs(from.time_ms()),
                         .new_name = from.new_name(),
                         .replaces = from.replaces(),
                         .is_drill = from.is_drill(),

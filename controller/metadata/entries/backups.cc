@@ -64,7 +64,7 @@ Result<BackupStatus> read_backup_status(const metadata::v1::BackupStatus& from) 
 void fill_restore(const Restore& from, metadata::v1::Restore& to) {
   to.set_number(from.number.value());
   to.set_backup(from.backup);
-  to.set_time(from.time.value());
+  to.set_time_ms(from.time.value());
   for (const auto& [source, id] : from.topics) {
     auto& added = *to.add_topics();
     added.set_source_id(bytes_of(source));
@@ -76,8 +76,9 @@ void fill_restore(const Restore& from, metadata::v1::Restore& to) {
 
 Result<Restore> read_restore(const metadata::v1::Restore& from) {
   RETURN_IF_ERROR(check_known(from));
-  Restore restore{
-      .number = Offset(from.number()), .backup = from.backup(), .time = TimestampMs(from.time())};
+  Restore restore{.number = Offset(from.number()),
+                  .backup = from.backup(),
+                  .time = TimestampMs(from.time_ms())};
   for (const auto& each : from.topics()) {
     RETURN_IF_ERROR(check_known(each));
     ASSIGN_OR_RETURN(const Uuid source, uuid_of(each.source_id()));
@@ -102,7 +103,7 @@ void fill_backup(const Backup& from, metadata::v1::Backup& to) {
   to.set_name(from.name);
   to.set_bytes(from.bytes);
   to.set_image_end(from.image_end.value());
-  to.set_time(from.time.value());
+  to.set_time_ms(from.time.value());
   to.set_is_complete(from.is_complete);
   to.set_topics_checksum(from.topics_checksum);
   to.set_restored_at(from.restored_at.value());
@@ -116,7 +117,7 @@ Backup read_backup(const metadata::v1::Backup& from) {
           .name = from.name(),
           .bytes = from.bytes(),
           .image_end = Offset(from.image_end()),
-          .time = TimestampMs(from.time()),
+          .time = TimestampMs(from.time_ms()),
           .is_complete = from.is_complete(),
           .topics_checksum = from.topics_checksum(),
           .restored_at = Offset(from.restored_at())};

@@ -13,13 +13,18 @@ void fill_tier_state(const TierState& from, metadata::v1::TierState& to) {
   to.set_last_epoch(from.last_epoch.value());
   to.set_manifest(from.manifest);
   to.set_manifest_bytes(from.manifest_bytes);
+  to.set_is_trimmed(from.is_trimmed);
 }
 
 TierState read_tier_state(const metadata::v1::TierState& from) {
-  return {
-      Offset(from.version()), Offset(from.start()),           Offset(from.lowest_fetch_offset()),
-      Offset(from.end()),     LeaderEpoch(from.last_epoch()), from.manifest(),
-      from.manifest_bytes()};
+  return {Offset(from.version()),
+          Offset(from.start()),
+          Offset(from.lowest_fetch_offset()),
+          Offset(from.end()),
+          LeaderEpoch(from.last_epoch()),
+          from.manifest(),
+          from.manifest_bytes(),
+          from.is_trimmed()};
 }
 
 void fill_tier(const TierRecord& from, metadata::v1::Tier& to) {

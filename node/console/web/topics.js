@@ -99,7 +99,7 @@ export const topicPage = {
       h('section.card.figures', {}, facts([
         ...[size, written, read, records, partitionCount, replicas].map((column) => [column.title, column.cell(topic)]),
         ['On all disks', atLeastUnless(topic.complete, bytes(topic.disk_bytes))],
-        ...(partitions.data.topic.backed_up ? [['Age of the backup', duration(partitions.data.topic.backup_age_ms)]] : []),
+        ...(partitions.data.topic.backed_up ? [['Age of the cluster’s backup', duration(partitions.data.topic.backup_age_ms)]] : []),
       ])),
       listCard('Partitions', partitions.data.items.some((row) => row.uploaded_end !== null) ? tieredPartitionList : partitionList, partitions, params),
       listCard('Groups', readerList, groups, params),

@@ -116,7 +116,10 @@ void compare_open_transactions(SimCluster& cluster) {
   auto replicas = cluster.all_replicas();
   std::erase_if(replicas, [](const auto& each) {
     const broker::PartitionStats& stats = each.second;
-    return stats.is_offline || !stats.is_in_sync || stats.high_watermark != stats.log_end;
+    // A follower may have the metadata with a new log start before it deletes the records.
+    const bool is_deleting = stats.tier && stats.tier->local_start < stats.log_start;
+    return is_deleting || stats.is_offline || !stats.is_in_sync ||
+           stats.high_watermark != stats.log_end;
   });
   for (const auto& [node, a] : replicas) {
     for (const auto& [other, b] : replicas) {

@@ -213,6 +213,13 @@ std::unique_ptr<storage::Log> BrokerHarness::open_log(const controller::Topic& t
 
 void BrokerHarness::publish() {
   const auto image = controller_->committed();
+  // A new topic may need the directories of one that the same entry has deleted.
+  if (!image->topics_created_from(image->end_offset() - 1).empty() &&
+      std::ranges::any_of(opened_,
+                          [&](const auto& id) { return image->partition(id) == nullptr; })) {
+    for (std::size_t shard = 0; shard < options_.shards; ++shard)
+      tell(shard, {broker::MetadataPublished{image, {}, image->end_offset() - 1}});
+  }
   std::vector<std::vector<broker::OpenedLog>> opened(options_.shards);
   std::vector<storage::OpenLog> for_writer;
   for (const controller::Topic* topic : image->topics()) {

@@ -70,6 +70,11 @@ void BackupOracle::on_delete(const std::string& name) {
   if (is_needed(name)) cluster_.violate("B1: a sweep deletes " + name + ", which a backup needs");
 }
 
+void BackupOracle::forget_acknowledged() {
+  acknowledged_.clear();
+  for (auto& [number, known] : backups_) known.acknowledged.clear();
+}
+
 void BackupOracle::claim() {
   const Uuid& store = cluster_.image().tier_store();
   const controller::BackupCatalog& catalog = cluster_.image().backups();

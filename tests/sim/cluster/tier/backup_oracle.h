@@ -18,6 +18,8 @@ class BackupOracle {
   void on_delete(const std::string& name);
   /// The record below `end` of the ledger was acknowledged.
   void on_acknowledged(const TopicPartitionId& id, Offset end) { acknowledged_[id] = end; }
+  /// The run may end with the loss of all disks.
+  void forget_acknowledged();
   /// Another cluster is restored from the newest backup, and needs its objects until
   /// release_claim().
   void claim();

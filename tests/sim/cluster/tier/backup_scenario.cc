@@ -16,6 +16,7 @@ controller::NewTopic BackupScenario::topic(const ClusterPlan& plan) {
 
 void BackupScenario::start() {
   cluster_.bucket().on_delete = [this](const std::string& name) { oracle_.on_delete(name); };
+  oracle_.on_image(cluster_.image());
   ledger_.start();
   if (random_.chance(1, 4))
     cluster_.scheduler().after(std::chrono::seconds(random_.between(2, 20)),
@@ -49,6 +50,7 @@ void BackupScenario::finish() {
 }
 
 void BackupScenario::check_idle() {
+  oracle_.forget_acknowledged();
   if (cluster_.bucket().store.refuses_puts || cluster_.plan().has_rot) return;
   const std::int64_t round = cluster_.image().backups().status().round;
   cluster_.run_for(std::chrono::seconds(8));

@@ -21,6 +21,15 @@ TEST_CASE(
   REQUIRE(node.broker.topic("t").id != node.id.topic_id);
   REQUIRE(node.broker.topic("t").partitions[0].leader_epoch >= LeaderEpoch(100'000));
   REQUIRE(node.equals_twin());
+  REQUIRE_CONTAINS(node.run(BackupAction::kRestoreTopic, {.topics = {"t"}, .replaces = true}),
+                   "restored recently");
+  node.write(1);
+  REQUIRE(node.run(BackupAction::kRestoreTopic, {.time_ms = node.broker.now().wall.value(),
+                                                 .topics = {"t"},
+                                                 .replaces = true}) == kNoTrouble);
+  REQUIRE(node.run(BackupAction::kRestoreTopic, {.topics = {"t"}, .new_name = "replaced"}) ==
+          kNoTrouble);
+  REQUIRE(node.offset(-1, "replaced") == 51);
   REQUIRE_CONTAINS(node.run(BackupAction::kRestoreTopic, {.topics = {"twin"}}), "--at");
   REQUIRE_CONTAINS(node.run(BackupAction::kRestoreTopic, {.topics = {"other"}}),
                    "no backup has a topic");
@@ -111,10 +120,11 @@ TEST_CASE(
   old.broker.commit(
       {controller::MirrorRecord{"m", controller::Mirror{"source", {{"x"}}}},
        controller::ScramRecord{{"alice", controller::ScramMechanism::kSha256},
-                               controller::ScramCredential{.iterations = 4096,
-                                                           .salt = "salt",
+                               controller::ScramCredential{.salt = "salt",
+
                                                            .stored_key = std::string(32, 'a'),
-                                                           .server_key = std::string(32, 'b')}}});
+                                                           .server_key = std::string(32, 'b'),
+                                                           .iterations = 4096}}});
   REQUIRE(old.run(BackupAction::kBackUp) == kNoTrouble);
   const std::string store = old.broker.image().tier_store().to_string();
   REQUIRE_CONTAINS(old.run(BackupAction::kRestoreCluster, {.store = store}),
@@ -122,6 +132,7 @@ TEST_CASE(
 
   sim::BrokerOptions options = TieredNode::options(3200);
   options.seed = 99;
+  options.settings["log.retention.bytes"] = "1";
   options.settings["offsets.topic.num.partitions"] = "7";
   Fixture fresh(options);
   fresh.broker.bucket = old.broker.bucket;
@@ -138,9 +149,35 @@ TEST_CASE(
   REQUIRE(fresh.broker.image().cluster_configs() == old.broker.image().cluster_configs());
   REQUIRE(fresh.broker.image().scram_credentials()->size() == 1);
   REQUIRE(fresh.broker.image().mirror("m")->is_paused);
+  REQUIRE(fresh.broker.topic("twin").configs ==
+          SettingMap{{"retention.bytes", "-1"}, {"retention.ms", "-1"}});
   REQUIRE(fresh.broker.bucket.objects.contains(store + "/backups/claim") != is_drill);
+  REQUIRE(trouble_in(manage(fresh.broker, BackupAction::kRestoreTopic,
+                            {.store = store, .topics = {"t"}, .new_name = "again"}))
+              .empty() != is_drill);
   REQUIRE(trouble_in(manage(fresh.broker, BackupAction::kAdoptStore, {.store = store})).empty() !=
           is_drill);
+  options.seed = 100;
+  Fixture third(options);
+  third.broker.bucket = fresh.broker.bucket;
+  REQUIRE(trouble_in(manage(third.broker, BackupAction::kRestoreCluster,
+                            {.store = store, .replaces = true}))
+              .empty() == is_drill);
+}
+
+TEST_CASE("many deletions at a time all get their last backup") {
+  BackupNode node;
+  node.set_for_cluster("millrace.tier.upload.interval.ms", "300000");
+  for (int i = 0; i < 30; ++i) {
+    const std::string name = std::to_string(i);
+    node.broker.create_topic(name, 1, {{"remote.storage.enable", "true"}, {"retention.ms", "-1"}});
+    sim::produce(node.broker, {.topic = name}, {}, 12);
+    node.broker.send(node.broker.connect(), 5,
+                     kafka::DeleteTopicsRequest{.topic_names = {name}, .timeout_ms = 30'000});
+  }
+  node.wait();
+  REQUIRE(node.run(BackupAction::kRestoreTopic, {.topics = {"29"}}) == kNoTrouble);
+  REQUIRE(node.offset(-1, "29") == 1);
 }
 
 TEST_CASE("a node runs a limited number of backup jobs, and ends those of closed connections") {

@@ -129,7 +129,11 @@ TEST_CASE("settings that contradict tiered storage are refused") {
   REQUIRE(TieredCluster("true", 4).alter(enable).find("feature raise") != std::string::npos);
   TieredCluster cluster;
   REQUIRE(cluster.alter({{kRemoteStorageEnable, "true"}, {"local.retention.ms", "1000"}}).empty());
-  cluster.run(cluster.commit_of(0, 0));
+  CommitTiers trimming = cluster.commit_of(0, 0);
+  trimming.commits[0].record.state->is_trimmed = true;
+  cluster.run(trimming);
+  REQUIRE_FALSE(
+      cluster.alter({{"local.retention.ms", "-2"}, {"cleanup.policy", "compact"}}).empty());
   for (const auto& [name, value] : SettingMap{{"cleanup.policy", "compact,delete"},
                                               {"retention.ms", "999"},
                                               {"local.retention.ms", "-1"},
