@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 
 #include "cli/check_values.h"
 #include "cli/client/command_config.h"
@@ -240,9 +241,27 @@ struct Line {
   std::vector<std::string> words;
   std::vector<std::string> verbatim;
 };
+
+bool takes_value(const std::string& key) {
+  const auto is_it = [&](const Option& option) {
+    return option.kind != ValueKind::kFlag && option.key() == key;
+  };
+  return std::ranges::any_of(global_options(), is_it) ||
+         std::ranges::any_of(all_commands(), [&](const Command& command) {
+           return std::ranges::any_of(command.options, is_it);
+         });
+}
+
 Line line_of(const std::vector<std::string>& args) {
   const auto mark = std::find(args.begin(), args.end(), "--");
-  Line line{{args.begin(), mark}, {}};
+  Line line;
+  for (const std::string& word : std::span(args.begin(), mark)) {
+    // CLI11 would take the next word for the value of "--name=".
+    const bool is_empty = word.starts_with("--") && word.ends_with('=') &&
+                          takes_value(word.substr(0, word.size() - 1));
+    line.words.push_back(word.substr(0, word.size() - (is_empty ? 1 : 0)));
+    if (is_empty) line.words.emplace_back();
+  }
   if (mark != args.end()) line.verbatim.assign(mark + 1, args.end());
   return line;
 }

@@ -28,6 +28,13 @@ TEST_CASE("global flags stand before and after the verb") {
   }
 }
 
+TEST_CASE("an empty value after = does not take the next word") {
+  const auto invocation =
+      parsed({"topic", "restore", "t", "--as=", "--dry-run"}).value().invocation;
+  REQUIRE(invocation.text("--as") == "");
+  REQUIRE(invocation.has("--dry-run"));
+}
+
 TEST_CASE("a flag with the value false is not set") {
   const auto has_open = [](const std::string& flag) {
     return parsed({"transaction", "list", flag}).value().invocation.has("--open");
