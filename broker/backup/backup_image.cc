@@ -8,7 +8,8 @@
 namespace millrace::broker {
 
 BytesChain BackupImage::encode() const {
-  storage::BackupContent content{{}, gaps, {topic_defaults.begin(), topic_defaults.end()}};
+  storage::BackupContent content{
+      {}, gaps, {topic_defaults.begin(), topic_defaults.end()}, deleted_topics};
   for (controller::MetadataTransaction& records : controller::records_of(*image)) {
     std::erase_if(records, [](const controller::MetadataRecord& each) {
       const auto* const record = std::get_if<controller::BackupRecord>(&each);
@@ -32,7 +33,8 @@ Result<BackupImage> BackupImage::decode(const SharedBytes& stored, const std::st
                      stored.size(),
                      std::move(image),
                      std::move(content.gaps),
-                     {content.topic_defaults.begin(), content.topic_defaults.end()}};
+                     {content.topic_defaults.begin(), content.topic_defaults.end()},
+                     std::move(content.deleted_topics)};
 }
 
 SettingMap retention_defaults(const Settings& settings) {

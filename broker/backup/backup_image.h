@@ -18,6 +18,7 @@ struct BackupImage {
   std::vector<std::string> gaps{};
   /// See retention_defaults(). The nodes' files are not part of the image.
   SettingMap topic_defaults{};
+  std::vector<std::string> deleted_topics{};  // the ids of those for whose deletion it was made
 
   /// Leaves out the list of the other backups.
   [[nodiscard]] BytesChain encode() const;

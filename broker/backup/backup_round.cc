@@ -21,7 +21,11 @@ void BackupRound::on_tick() {
     case Phase::kStore:
       context_.needs_store = true;
       if (context_.can_use_store()) return begin();
-      if (context_.store_error) io_.finish(fail(*context_.store_error));
+      if (context_.store_error)
+        io_.finish(
+            fail(context_.store_error->code,
+                 "this node cannot use the cluster's bucket; check its millrace.s3 settings: " +
+                     context_.store_error->message));
       return;
     case Phase::kOffsets:
       if (missing_offset_lists() == 0 || has_waited(kOffsetsPercent) ||
@@ -143,6 +147,10 @@ void BackupRound::check_uploads() {
   // Another backup has requested newer offsets meanwhile.
   if (offset_lists_ != offset_list_names() && !has_waited(kRepeatPercent))
     return begin_high_watermarks();
+  // The leaders of deleted topics have accepted records until they saw the first request.
+  if (!options_.deleted_topics.empty() && !std::exchange(has_repeated_, true) &&
+      !has_waited(kRepeatPercent))
+    return begin_high_watermarks();
   std::erase_if(awaited_ends_, is_uploaded);
   store_image();
 }
@@ -185,6 +193,7 @@ void BackupRound::store_image() {
                      context_.shard.metadata.shared_image(),
                      gaps(),
                      retention_defaults(context_.shard.metadata.settings())};
+  for (const TopicId& id : options_.deleted_topics) backup.deleted_topics.push_back(id.to_string());
   if (!backup.gaps.empty()) backup.name.kind = storage::BackupKind::kPartial;
   if (!options_.deleted_topics.empty()) backup.name.kind = storage::BackupKind::kDeletion;
   io_.compute([backup] { return backup.encode(); },
@@ -204,13 +213,11 @@ void BackupRound::put_image(const BackupImage& backup, BytesChain body) {
   backup_.topics_checksum = topics_checksum(*backup.image);
   response_.backups = {describe_backup(backup.name)};
   response_.gaps = backup.gaps;
-  io_.send({.operation = storage::ObjectOperation::kPut,
-            .name = backup_.name,
-            .body = std::move(body),
-            .timeout = std::chrono::seconds(30)},
-           [this](const auto& /*response*/) {
-             submit(controller::AlterBackups::Action::kFinish, [this] { io_.finish(); });
-           });
+  io_.send(
+      {.operation = storage::ObjectOperation::kPut, .name = backup_.name, .body = std::move(body)},
+      [this](const auto& /*response*/) {
+        submit(controller::AlterBackups::Action::kFinish, [this] { io_.finish(); });
+      });
 }
 
 }  // namespace millrace::broker

@@ -56,6 +56,7 @@ class BackupRound final : public BackupJob {
   const MonotonicTime started_ = context_.now();
   Phase phase_ = Phase::kStore;
   MonotonicTime next_attempt_;
+  bool has_repeated_ = false;
   Uuid store_;
   controller::Backup backup_;
   controller::ImagePtr first_image_;

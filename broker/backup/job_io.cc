@@ -7,8 +7,6 @@ namespace millrace::broker {
 namespace {
 
 constexpr std::size_t kListedBackupsMax = 10 * controller::kBackupsMax;
-/// An operator who waits for a command learns the cause of a failure after this time.
-constexpr Duration kListTimeout = std::chrono::seconds(20);
 
 struct ParallelSteps {
   std::size_t count = 0;
@@ -30,6 +28,14 @@ void start_steps(const std::shared_ptr<ParallelSteps>& steps) {
 
 }  // namespace
 
+/// An operator who waits for a command learns the cause of a failure after this time.
+storage::ObjectRequest JobIo::with_timeout(storage::ObjectRequest request) {
+  constexpr std::size_t kBytesPerSecondMin = 1 << 20;
+  request.timeout =
+      std::chrono::seconds(20 + (request.bytes + request.body.size()) / kBytesPerSecondMin);
+  return request;
+}
+
 void JobIo::finish(Status outcome) {
   if (!outcome_) outcome_ = std::move(outcome);
   scope_.alive.reset();
@@ -37,7 +43,7 @@ void JobIo::finish(Status outcome) {
 
 void JobIo::send(storage::ObjectRequest request, DoneWith<storage::ObjectResponse> done) {
   if (outcome_) return;
-  context_.io.send(scope_, std::move(request),
+  context_.io.send(scope_, with_timeout(std::move(request)),
                    [this, done = std::move(done)](const auto& response) {
                      response ? done(*response) : finish(fail(response.error()));
                    });
@@ -56,8 +62,7 @@ void JobIo::list(const std::string& prefix,
                  std::string page_token) {
   send({.operation = storage::ObjectOperation::kList,
         .name = prefix,
-        .page_token = std::move(page_token),
-        .timeout = kListTimeout},
+        .page_token = std::move(page_token)},
        [this, prefix, on_page, done](const storage::ObjectResponse& page) {
          on_page(page.objects, [this, prefix, on_page, done, token = page.next_page_token] {
            token.empty() ? done() : list(prefix, on_page, done, token);
@@ -83,7 +88,10 @@ void JobIo::load_backup(const storage::ListedObject& object, DoneWith<BackupImag
        .bytes = std::min<std::uint64_t>(object.bytes, storage::kBackupObjectBytesMax)},
       [name = object.name](const SharedBytes& body) { return BackupImage::decode(body, name); },
       [this, done = std::move(done)](const Result<BackupImage>& backup) {
-        backup ? done(*backup) : finish(fail(backup.error()));
+        backup
+            ? done(*backup)
+            : finish(fail(backup.error().code, "a backup cannot be read (--at chooses another): " +
+                                                   backup.error().message));
       });
 }
 

@@ -57,7 +57,7 @@ class JobIo {
     const auto charge =
         std::make_shared<MemoryCharge>(context_.shard.config.tier->blocks, request.bytes);
     context_.io.send(
-        scope_, std::move(request),
+        scope_, with_timeout(std::move(request)),
         [this, decode, done, charge](const Result<storage::ObjectResponse>& response) {
           if (response)
             return compute([decode, charge, body = response->body] { return decode(body); }, done);
@@ -71,6 +71,8 @@ class JobIo {
                         const DoneWith<Result<std::vector<storage::SavedGroup>>>& done);
 
  private:
+  static storage::ObjectRequest with_timeout(storage::ObjectRequest request);
+
   TierContext& context_;
   CallbackScope scope_;
   std::optional<Status> outcome_;

@@ -99,6 +99,15 @@ Status RestoreJob::choose_topics() {
     topics_.push_back(topic);
     response_.topics.push_back(describe_backup_topic(*backup_.image, *topic));
     if (!request_.new_name.empty()) response_.topics.back().name = request_.new_name;
+    const bool undoes_deletion =
+        action_ == BackupAction::kRestoreTopic && request_.time_ms < 0 && request_.store.empty();
+    if ((undoes_deletion || backup_.name.kind == storage::BackupKind::kDeletion) &&
+        topic->is_backed_up() &&
+        std::ranges::count(backup_.deleted_topics, topic->id.to_string()) == 0 &&
+        response_.gaps.size() < kNamedProblemsMax)
+      response_.gaps.push_back(
+          topic->name +
+          ": this backup was not made for its deletion, and may lack its last minutes");
   }
   return action_ == BackupAction::kVerify || request_.store.empty() ? Status()
                                                                     : check_other_store();

@@ -89,7 +89,8 @@ Status check_backup_request(const controller::MetadataImage& image,
   if (!std::ranges::all_of(request.topics, is_topic_name) ||
       (!request.new_name.empty() && !is_topic_name(request.new_name)))
     return fail(ErrorCode::kInvalidTopic,
-                "the name of a topic has 1 to 249 letters, digits, '.', '_' or '-'");
+                "the name of a topic has 1 to 249 letters, digits, '.', '_' or '-', and is not '.' "
+                "or '..'");
   return {};
 }
 

@@ -57,7 +57,14 @@ class PendingLastBackup final : public PendingRequestFor<BackupResponse> {
         command_(std::move(command)),
         timeout_ms_(timeout_ms) {}
 
-  bool on_response(HandlerContext& context, BackupResponse& /*response*/) override {
+  bool on_response(HandlerContext& context, BackupResponse& done) override {
+    // The cause names the bucket or other topics, so only the log has it.
+    if (done.response.error_message || !done.response.gaps.empty()) {
+      for (const std::size_t place : deleting_->places)
+        deleting_->response.responses[place].error_message =
+            "its last backup has failed or is partial, so a restore may lack its last minutes; the "
+            "node's log has the cause";
+    }
     submit_and_wait(context, std::move(deleting_), controller::Command{std::move(command_)},
                     timeout_ms_);
     return true;
@@ -82,7 +89,8 @@ void back_up_and_delete(HandlerContext& context, std::unique_ptr<PendingDeleteTo
     deleting->has_resolved_names = deleting->has_resolved_names || !ref.name.empty();
     ref = {"", topic->id};
   }
-  if (backup.deleted_topics.empty())
+  if (backup.deleted_topics.empty() ||
+      !context.metadata().settings().get_bool("delete.topic.enable"))
     return submit_and_wait(context, std::move(deleting), controller::Command{std::move(command)},
                            timeout_ms);
   const Token token = context.pending().next_token();

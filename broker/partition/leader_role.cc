@@ -80,6 +80,11 @@ Status LeaderRole::check_append(const AppendRequest& request) const {
     return fail(ErrorCode::kNotLeaderOrFollower,
                 "the leader is restoring transaction markers from the bucket; nothing was stored");
   }
+  // A transaction that cannot end would hold the uploads back.
+  if (context_.now.mono < replica_.awaits_deletion_until &&
+      !request.batch.header.is_transactional())
+    return fail(ErrorCode::kNotEnoughReplicas,
+                fmt::format("topic {} is being deleted; nothing was stored", replica_.topic));
   return request.marker ? check_marker(replica_.log->producers(), *request.marker)
                         : check_client_batch(replica_, request.batch.header);
 }

@@ -75,6 +75,9 @@ struct LocalReplica {
   PartitionChanges changes{};
   bool has_followed = false;  // another node has led the partition since this replica was opened
   MonotonicTime has_consumers_until{};  // see ReplicaAck::has_consumers
+  /// The last backup of the topic is being made, which would miss further records.
+  MonotonicTime awaits_deletion_until{};
+  bool cannot_restart = false;  // the leader has to restart from the bucket, and a read has failed
   ReplicaTier tier{};
 
   [[nodiscard]] bool is_leader() const { return leadership.leader == context.node; }
@@ -86,6 +89,7 @@ struct LocalReplica {
   [[nodiscard]] bool has_usable_log() const { return log && !directory_error; }
   /// Whether the log is corrupt, lost, or in a failed directory.
   [[nodiscard]] bool is_offline() const { return !has_usable_log() || log->corruption(); }
+  [[nodiscard]] bool is_reported_offline() const { return is_offline() || cannot_restart; }
   /// Whether all records of earlier leaders are committed. Until then a new leader's high watermark
   /// may be lower than one that clients have already seen.
   [[nodiscard]] bool is_high_watermark_current() const;

@@ -161,7 +161,7 @@ void PartitionHost::on_metadata(const HostedPartitions& changed, std::vector<Ope
   std::set<TopicPartitionId> offline = offline_;
   offline.insert(kept.begin(), kept.end());
   std::erase_if(offline, [&](const TopicPartitionId& id) {
-    return find(id) == nullptr || !find(id)->replica().is_offline();
+    return find(id) == nullptr || !find(id)->replica().is_reported_offline();
   });
   publish_offline(std::move(offline));
 }
@@ -208,7 +208,7 @@ void PartitionHost::remove(const TopicPartitionId& id) {
 void PartitionHost::publish_offline() {
   std::set<TopicPartitionId> offline;
   for (const auto& [id, partition] : partitions_) {
-    if (partition->replica().is_offline()) offline.insert(id);
+    if (partition->replica().is_reported_offline()) offline.insert(id);
   }
   publish_offline(std::move(offline));
 }

@@ -100,6 +100,7 @@ class PartitionHost {
     return partitions_;
   }
   // For the TierHost, which changes partitions itself.
+  void publish_offline();
   [[nodiscard]] PartitionContext& context() { return context_; }
   Partition* find(const TopicPartitionId& id);
   void publish_changes(Partition& partition);
@@ -147,7 +148,6 @@ class PartitionHost {
   void remove(const TopicPartitionId& id);
   void redirect_clients();
   void report_corrupt_replicas();
-  void publish_offline();
   void publish_offline(std::set<TopicPartitionId> offline);
   void fence(const storage::DirectoryFenced& event);
 

@@ -108,7 +108,7 @@ PartitionStats ReplicaMetrics::stats() const {
   stats.is_leader = replica_.is_leader();
   stats.leader_epoch = replica_.leadership.leader_epoch;
   stats.is_in_sync = replica_.is_in_isr();
-  stats.is_offline = replica_.is_offline();
+  stats.is_offline = replica_.is_reported_offline();
   stats.replica_count = replica_.leadership.replicas.size();
   stats.isr_count = replica_.leadership.isr.size();
   stats.min_insync_replicas = replica_.leadership.min_insync_replicas;

@@ -18,9 +18,7 @@ void TierHost::on_metadata(const HostedPartitions& hosted,
                            std::span<const TopicPartitionId> reopened) {
   if (is_closed_) return;
   take_settings();
-  const controller::BackupStatus& status = context_.backup_status();
-  const std::pair requested(status.uploads_requested, status.topic_uploads_requested);
-  if (std::exchange(uploads_requested_, requested) != requested) next_second_ = context_.now();
+  take_upload_requests();
   for (const TopicPartitionId& id : reopened) tiered_.erase(id);
   for (const HostedPartition& each : hosted.assigned) {
     if (each.tier || each.config.tier.is_enabled) tiered_.try_emplace(each.id);
@@ -28,6 +26,23 @@ void TierHost::on_metadata(const HostedPartitions& hosted,
     advance(each.id);
   }
   context_.requests.on_metadata();
+}
+
+/// Only the backup before a deletion names single topics.
+void TierHost::take_upload_requests() {
+  constexpr Duration kDeletionTimeMax = std::chrono::seconds(10);
+  const controller::BackupStatus& status = context_.backup_status();
+  const Offset seen_end = std::exchange(metadata_end_, context_.image().end_offset());
+  if (status.uploads_requested >= seen_end) next_second_ = context_.now();
+  for (const auto& [topic, requested] : status.topic_uploads_requested) {
+    if (requested < seen_end) continue;
+    next_second_ = context_.now();
+    for (auto next = tiered_.lower_bound({topic, PartitionIndex(0)});
+         next != tiered_.end() && next->first.topic_id == topic; ++next) {
+      if (Partition* const partition = context_.partitions.find(next->first))
+        partition->replica().awaits_deletion_until = context_.now() + kDeletionTimeMax;
+    }
+  }
 }
 
 void TierHost::take_settings() {

@@ -40,6 +40,7 @@ class TierHost {
   void update_role(TieredPartition& tiered, Partition& partition);
   void resume_woken();
   void take_settings();
+  void take_upload_requests();
   [[nodiscard]] bool needs_store() const;
   void on_second();
   void start_uploads();
@@ -52,7 +53,7 @@ class TierHost {
   std::deque<TopicPartitionId> upload_queue_;  // they take turns with the memory
   std::set<TopicPartitionId> uncommitted_;
   std::set<TopicPartitionId> downloading_;  // they wait for their disk, and continue with a tick
-  std::pair<Offset, std::map<TopicId, Offset>> uploads_requested_;
+  Offset metadata_end_{0};
   CallbackScope scope_;
   MonotonicTime next_second_;
   MonotonicTime next_commit_;

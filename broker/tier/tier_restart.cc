@@ -27,30 +27,36 @@ bool is_open_in(const storage::ProducerSnapshot& snapshot, ProducerId producer) 
 }  // namespace
 
 bool TierRestart::advance(TierContext& context, Partition& partition) {
-  const LocalReplica& replica = partition.replica();
-  const bool downloads = partition.leader() != nullptr && replica.must_restart_to_lead() &&
-                         replica.log->config().tier.needs_local_records &&
+  LocalReplica& replica = partition.replica();
+  const auto blocks_clients = [&] {
+    return partition.leader() != nullptr && replica.must_restart_to_lead();
+  };
+  const bool downloads = blocks_clients() && replica.log->config().tier.needs_local_records &&
                          !replica.tier.state->is_empty();
-  if (!partition.awaits_restart_from_tier()) {
-    loading_.reset();
-  } else if (!downloads) {
-    restart_at_end(context, partition);
-  } else {
-    if (const Status done = download(context, partition); !done && !is_pending(done.error()))
-      context.io.report("a leader cannot download its records, and does not serve", done.error());
+  bool has_failed = replica.cannot_restart;
+  if (partition.awaits_restart_from_tier()) {
+    const Status done =
+        downloads ? download(context, partition) : restart_at_end(context, partition);
     context.partitions.publish_changes(partition);
+    if (done || !is_pending(done.error())) has_failed = !done;
+    if (has_failed && !replica.cannot_restart && blocks_clients())
+      context.io.report("a leader cannot restart from the bucket, and does not serve",
+                        done.error());
+  } else {
+    loading_.reset();
   }
+  has_failed = has_failed && blocks_clients();
+  if (std::exchange(replica.cannot_restart, has_failed) != has_failed)
+    context.partitions.publish_offline();
   return downloads;
 }
 
-void TierRestart::restart_at_end(TierContext& context, Partition& partition) {
+Status TierRestart::restart_at_end(TierContext& context, Partition& partition) {
   if (!loading_) loading_ = partition.replica().tier.state;
   const auto producers = producers_at_tier_end(context, partition.replica(), *loading_);
-  if (producers) {
-    partition.restart_from_tier(loading_->end, *producers);
-    context.partitions.publish_changes(partition);
-  }
+  if (producers) partition.restart_from_tier(loading_->end, *producers);
   if (producers || !is_pending(producers.error())) loading_.reset();
+  return producers ? Status() : fail(producers.error());
 }
 
 /// Until its last append the log ends below the tier, so the replica does not lead, even after a

@@ -13,7 +13,7 @@ class TierRestart {
   bool advance(TierContext& context, Partition& partition);
 
  private:
-  void restart_at_end(TierContext& context, Partition& partition);
+  Status restart_at_end(TierContext& context, Partition& partition);
   Status download(TierContext& context, Partition& partition);
 
   /// A busy leader may commit new manifests faster than they can be loaded.

@@ -84,7 +84,7 @@ Answer<Outcome> run_restore(Context& context, const kafka::ManageBackupsRequest&
       outcome_of_restore(response, request.validate_only ? "would restore" : "restored");
   if (!request.validate_only && !outcome.items.empty())
     outcome.notes.emplace_back(
-        "restart the consumers that kept running; retention is paused for up to 24 hours, so "
+        "restart the clients that kept running; retention is paused for up to 24 hours, so "
         "correct its settings now if they were wrong");
   return outcome;
 }

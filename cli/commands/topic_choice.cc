@@ -60,6 +60,11 @@ Outcome answer_for_matches(Context& context, Outcome (*answer)(Context&)) {
 Answer<kafka::MetadataResponse> named_topics(Client& client,
                                              const std::vector<std::string>& names) {
   CLI_LET(metadata, names.empty() ? client.metadata_of_all() : client.metadata_of(names));
+  // Such a topic is being restored.
+  if (names.empty())
+    std::erase_if(metadata.topics, [](const auto& each) {
+      return each.error_code == kafka::KafkaError::kLeaderNotAvailable;
+    });
   sort_topics(metadata.topics);
   for (const auto& topic : metadata.topics) {
     if (topic.error_code == kafka::KafkaError::kNone) continue;

@@ -102,6 +102,8 @@ Outcome delete_topics(Context& context) {
     const auto name = result.name.value_or("");
     if (result.error_code == KafkaError::kNone) {
       const auto id = result.topic_id;
+      if (const auto warning = result.error_message.value_or(""); !warning.empty())
+        outcome.notes.push_back(fmt::format("warning: {}: {}", name, warning));
       outcome.items.push_back(
           deleted_json(name, id.is_zero() ? Json() : Json(id.to_string()), "deleted"));
     } else {

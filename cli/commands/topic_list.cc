@@ -16,6 +16,10 @@ Outcome list_topics(Context& context) {
   sort_topics(metadata->topics);
   for (const auto& topic : metadata->topics) {
     if (topic.is_internal && names.empty() && !context.invocation().has("--internal")) continue;
+    if (topic.error_code == kafka::KafkaError::kLeaderNotAvailable && names.empty()) {
+      outcome.notes.push_back("topic " + topic.name.value_or("") + " is being restored or created");
+      continue;
+    }
     if (topic.error_code != kafka::KafkaError::kNone) {
       const auto name = topic.name.value_or("");
       outcome.errors.push_back(

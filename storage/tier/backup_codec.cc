@@ -30,6 +30,7 @@ BytesChain encode_backup(const BackupContent& content, const std::string& name) 
   tier::v1::Backup message;
   for (const std::string& entry : content.entries) message.add_entries(entry);
   for (const std::string& gap : content.gaps) message.add_gaps(gap);
+  for (const std::string& id : content.deleted_topics) message.add_deleted_topics(id);
   for (const auto& [setting, value] : content.topic_defaults) {
     auto& added = *message.add_topic_defaults();
     added.set_name(setting);
@@ -45,6 +46,7 @@ Result<BackupContent> decode_backup(const SharedBytes& stored, const std::string
                         {message.gaps().begin(), message.gaps().end()}};
   for (const auto& each : message.topic_defaults())
     content.topic_defaults[each.name()] = each.value();
+  content.deleted_topics.assign(message.deleted_topics().begin(), message.deleted_topics().end());
   return content;
 }
 

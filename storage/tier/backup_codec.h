@@ -19,6 +19,7 @@ struct BackupContent {
   std::vector<std::string> entries;  // of a metadata snapshot
   std::vector<std::string> gaps;     // why the backup is partial
   std::map<std::string, std::string> topic_defaults{};
+  std::vector<std::string> deleted_topics{};
   friend bool operator==(const BackupContent&, const BackupContent&) = default;
 };
 

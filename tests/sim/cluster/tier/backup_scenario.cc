@@ -17,6 +17,7 @@ controller::NewTopic BackupScenario::topic(const ClusterPlan& plan) {
 void BackupScenario::start() {
   cluster_.bucket().on_delete = [this](const std::string& name) { oracle_.on_delete(name); };
   oracle_.on_image(cluster_.image());
+  cluster_.bucket().corrupts_manifests = true;  // most sweeps run after the other faults
   ledger_.start();
   if (random_.chance(1, 4))
     cluster_.scheduler().after(std::chrono::seconds(random_.between(2, 20)),
@@ -54,6 +55,7 @@ void BackupScenario::check_idle() {
   if (cluster_.bucket().store.refuses_puts || cluster_.plan().has_rot) return;
   const std::int64_t round = cluster_.image().backups().status().round;
   cluster_.run_for(std::chrono::seconds(8));
+  cluster_.bucket().corrupts_manifests = false;
   for (int seconds = 0; !oracle_.find_orphan(round).empty(); seconds += 2) {
     if (seconds > 180)
       return cluster_.violate("B4: no sweep deletes " + oracle_.find_orphan(round));

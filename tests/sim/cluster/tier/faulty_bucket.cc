@@ -16,7 +16,9 @@ Result<storage::ObjectResponse> FaultyBucket::serve(const storage::ObjectRequest
     return fail(ErrorCode::kTimedOut, "no response");
   }
   auto response = store.serve(request);
-  if (has_faults && response && !response->body.empty() && random_.chance(1, 20)) {
+  const bool may_corrupt =
+      has_faults || (corrupts_manifests && request.name.ends_with(".manifest"));
+  if (may_corrupt && response && !response->body.empty() && random_.chance(1, 20)) {
     std::vector<std::uint8_t> bytes = BytesChain(response->body).flatten();
     bytes[random_.below(bytes.size())] ^= 1;
     response->body = SharedBytes::own(std::move(bytes));

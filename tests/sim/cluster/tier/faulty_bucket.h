@@ -19,7 +19,8 @@ class FaultyBucket {
   Duration delay();
 
   SimBucket store;
-  bool has_faults = false;  // some requests are slow, fail, or return a wrong bit
+  bool has_faults = false;          // some requests are slow, fail, or return a wrong bit
+  bool corrupts_manifests = false;  // only the last, and only for those
   std::function<void(const std::string& name)> on_delete = [](const std::string& /*name*/) {};
 
  private:

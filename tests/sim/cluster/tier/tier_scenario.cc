@@ -34,6 +34,9 @@ void TierScenario::act_later() {
 void TierScenario::maybe_alter(const controller::Topic& topic) {
   if (topic.name.starts_with(kLedger)) return;
   const bool is_enabled = has_setting(topic, controller::kRemoteStorageEnable);
+  if (is_enabled && !switches_off_ && topic.name == kMainTopic && cluster_.plan().is_compacted &&
+      random_.chance(1, 4))
+    return pause_uploads(!has_setting(topic, "remote.log.copy.disable"));
   if (is_enabled ? !switches_off_ || !random_.chance(1, 8) : random_.chance(1, 3)) return;
   controller::AlterConfig change{controller::ConfigResource::kTopic, topic.name, {}};
   const auto set = [&](const char* name, std::string value) {
@@ -47,6 +50,14 @@ void TierScenario::maybe_alter(const controller::Topic& topic) {
     set(random_.chance(1, 2) ? "local.retention.ms" : "local.retention.bytes",
         std::to_string(random_.chance(1, 2) ? 0 : random_.between(0, 4'000)));
   cluster_.submit_if_possible({controller::AlterConfigs{{std::move(change)}}});
+}
+
+/// Compaction goes on meanwhile.
+void TierScenario::pause_uploads(bool is_paused) {
+  const controller::ConfigChange change{
+      "remote.log.copy.disable", controller::ConfigOperation::kSet, is_paused ? "true" : "false"};
+  cluster_.submit_if_possible(
+      {controller::AlterConfigs{{{controller::ConfigResource::kTopic, kMainTopic, {change}}}}});
 }
 
 void TierScenario::on_faults_ended() {
@@ -84,6 +95,7 @@ void TierScenario::await_settled(const std::set<TopicPartitionId>& ids) {
 }
 
 void TierScenario::check_idle() {
+  if (has_setting(*cluster_.topic(), "remote.log.copy.disable")) pause_uploads(false);
   for (const auto& [node, stats] : cluster_.all_replicas())
     trimmed_replicas_ += stats.tier && stats.tier->local_start > stats.log_start ? 1 : 0;
   const std::vector<TopicPartitionId> ids = cluster_.partitions();

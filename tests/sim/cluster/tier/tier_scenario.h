@@ -25,6 +25,7 @@ class TierScenario final : public Scenario {
   void act_later();
   void maybe_alter(const controller::Topic& topic);
   void elect_unclean_leaders();
+  void pause_uploads(bool is_paused);
   [[nodiscard]] std::string why_unsettled(const std::set<TopicPartitionId>& ids) const;
   void await_settled(const std::set<TopicPartitionId>& ids);
 

@@ -17,8 +17,20 @@ TEST_CASE(
       manage(node.broker, BackupAction::kVerify, {.topics = {"t"}}).topics.at(0).bytes,
       node.read_all("twin").size() / 2));
   node.delete_topic();
-  REQUIRE(node.run(BackupAction::kRestoreTopic, {.topics = {"t"}}) == kNoTrouble);
+  std::map<std::string, SharedBytes> hidden;
+  for (const std::string& name : node.objects(".data"))
+    hidden.insert(node.broker.bucket.objects.extract(name));
+  REQUIRE(node.run(BackupAction::kRestoreTopic, {.topics = {"t"}, .accepts_missing = true}) ==
+          kNoTrouble);
+  const auto is_offline = [&] {
+    const ShardIndex shard = shard_of({node.broker.topic("t").id, PartitionIndex(0)}, 2);
+    return std::ranges::any_of(node.broker.shard(shard.value()).partition_stats(),
+                               &PartitionStats::is_offline);
+  };
+  REQUIRE(is_offline());
+  node.broker.bucket.objects.merge(hidden);
   node.wait();
+  REQUIRE_FALSE(is_offline());
   node.broker.bucket.is_down = true;
   node.broker.restart(true);
   REQUIRE(node.offset(-4) == 0);
