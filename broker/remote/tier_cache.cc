@@ -108,8 +108,9 @@ void TierCache::load(std::vector<storage::TierEntry> entries, std::size_t depth)
     const bool is_block = entry.kind == storage::TierPart::kBlock;
     Slot& slot = slots_[key_of(entry)];
     slot.charge = {is_block ? memory_->blocks : memory_->indexes,
-                   kCacheSlotBytes + entry.stored_bytes +
-                       (is_block ? entry.record_bytes : entry.stored_bytes)};
+                   kCacheSlotBytes +
+                       (is_block ? std::max<std::uint64_t>(entry.stored_bytes, entry.record_bytes)
+                                 : 2ULL * entry.stored_bytes)};
     slot.depth = depth;
     request.bytes += entry.stored_bytes;
   }
@@ -138,6 +139,9 @@ void TierCache::on_response(const std::vector<storage::TierEntry>& entries,
 
 void TierCache::decode_blocks(const std::vector<storage::TierEntry>& entries, SharedBytes stored) {
   using Blocks = std::vector<Result<storage::TierBlock>>;
+  for (const storage::TierEntry& entry : entries)
+    slots_.at(key_of(entry))
+        .charge.resize(kCacheSlotBytes + entry.stored_bytes + entry.record_bytes);
   auto work = [entries, stored = std::move(stored)](storage::FileSystem& /*files*/) {
     Blocks blocks;
     for (const storage::TierEntry& entry : entries)

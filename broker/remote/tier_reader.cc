@@ -12,7 +12,7 @@ namespace {
 
 /// The blocks in one GET double up to this number, and so many GETs run ahead of a reader.
 constexpr std::size_t kReadAheadDepthMax = 8;
-constexpr std::size_t kReadAheadRequests = 5;
+constexpr std::size_t kReadAheadRequests = 7;
 constexpr std::size_t kUsualBlockBytes = 1 << 20;
 
 }  // namespace

@@ -108,12 +108,13 @@ bool PartitionUploader::wants_to_upload() const {
       std::chrono::duration_cast<std::chrono::milliseconds>(context_.now() - *waiting_since_);
   const std::int64_t local_ms = log.config().tier.local_retention_ms;
   // Small objects would follow each other as fast as they can be built.
-  const bool is_due =
-      pipeline_.uploads.empty() &&
-      (pipeline_.extends_copy || next_offset() < requested_end_ ||
-       waited >= context_.upload_interval || (local_ms >= 0 && waited.count() >= local_ms));
-  return is_due || storage::estimated_bytes(log, next_offset(), upload_limit()) >=
-                       context_.shard.config.tier->object_bytes;
+  const std::size_t object_bytes = context_.shard.config.tier->object_bytes;
+  const bool may_be_small =
+      pipeline_.uploads.empty() || pipeline_.uploads.back().entry.record_bytes >= object_bytes;
+  const bool is_due = may_be_small && (pipeline_.extends_copy || next_offset() < requested_end_ ||
+                                       waited >= context_.upload_interval ||
+                                       (local_ms >= 0 && waited.count() >= local_ms));
+  return is_due || storage::estimated_bytes(log, next_offset(), upload_limit()) >= object_bytes;
 }
 
 /// Returns nothing while the manifest is being read, or if that has failed.

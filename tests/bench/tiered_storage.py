@@ -12,6 +12,7 @@ import typing
 import unittest
 from collections.abc import Callable
 
+import confluent_kafka
 import payloads
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
@@ -30,7 +31,7 @@ QUIET_PARTITIONS = 2000
 class TieredBench:
     def __init__(self, test: unittest.TestCase, options: argparse.Namespace) -> None:
         self.node = QuorumCluster(test, 1).node(1)
-        self.node.settings["millrace.memory.bytes"] = options.memory
+        self.node.settings.update(each.split("=", 1) for each in options.set)
         self.bucket = tiers.add_bucket(test, [self.node])
         self.bucket.lasting_fault = self.serve_slowly
         self.requests: collections.Counter[str] = collections.Counter()
@@ -66,9 +67,14 @@ class TieredBench:
         tiers.wait_until_only_uploaded([self.node], "t")
 
     def measure_reads(self) -> None:
+        consumer = confluent_kafka.Consumer({"bootstrap.servers": self.node.address, "group.id": "first", "enable.auto.commit": False})
+        middle = confluent_kafka.TopicPartition("t", 0, self.written["records"] // 2)
+        consumer.get_watermark_offsets(middle)  # connects
         began = time.monotonic()
-        self.read(self.written["records"] // 2, 1)
-        print(f"first old record: {1000 * (time.monotonic() - began):.0f} ms, with the start of kcat")
+        consumer.assign([middle])
+        assert consumer.poll(60).offset() == middle.offset
+        print(f"first old record: {1000 * (time.monotonic() - began):.0f} ms")
+        consumer.close()
         self.requests.clear()
         began = time.monotonic()
         self.load("consume", "--bytes", str(self.written["bytes"]), "--set", "queued.min.messages=10000000", "--set", "queued.max.messages.kbytes=1000000")
@@ -123,7 +129,7 @@ def main() -> None:
     parser.add_argument("figure", nargs="?", default="throughput", choices=["throughput", "latency", "round", "restore"])
     parser.add_argument("--json", action="store_true", help="JSON events instead of random bytes")
     parser.add_argument("--bytes", default=str(1 << 30))
-    parser.add_argument("--memory", default="0", help="millrace.memory.bytes")
+    parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting of the node")
     test, options = unittest.TestCase(), parser.parse_args()
     try:
         bench = TieredBench(test, options)
