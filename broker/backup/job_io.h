@@ -53,7 +53,7 @@ class JobIo {
   /// Reads an object, and decodes it on the I/O pool. `done` also gets the errors that concern only
   /// this object.
   template <class Decode, class OnResult>
-  void read(storage::ObjectRequest request, Decode decode, OnResult done) {
+  void read(storage::ObjectRequest request, const Decode& decode, const OnResult& done) {
     const auto charge =
         std::make_shared<MemoryCharge>(context_.shard.config.tier->blocks, request.bytes);
     context_.io.send(
