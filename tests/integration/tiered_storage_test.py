@@ -93,6 +93,9 @@ class TieredStorageTest(unittest.TestCase):
         self.node.kill()
         copiers.wait_for(800)
         self.node.start()
+        # The committed offsets, for which check() waits, also count the aborted records.
+        harness.wait_until(lambda: all(copiers.copied(client) and sum(map(len, copiers.read(client, "read_committed"))) >= copiers.written
+                                       for client in copiers.processes), "all records are copied", 120, pause=1)
         copiers.check()
         for isolation in ("read_committed", "read_uncommitted"):
             self.assertEqual(copiers.read("in", isolation), copiers.read("twin", isolation))

@@ -97,7 +97,7 @@ TEST_CASE("the table has what Kafka 4.3 offers and our own, in the order of the 
 TEST_CASE("look-up by key") {
   REQUIRE(api_info(ApiKey::kFetch).name == "Fetch");
   REQUIRE(api_info(std::int16_t{75})->name == "DescribeTopicPartitions");
-  for (const std::int16_t key : {-1, 4, 7, 83, 9'999, 10'005, 32'767})
+  for (const std::int16_t key : {-1, 4, 7, 83, 9'999, 10'006, 32'767})
     REQUIRE(api_info(key) == nullptr);
 }
 
