@@ -12,6 +12,8 @@ add_subdirectory(fuzz)
 add_subdirectory(integration)
 add_subdirectory(aws)
 add_subdirectory(s3)
+add_subdirectory(container)
+add_subdirectory(package)
 
 # With ASan, the tests spend more time in these libraries than it takes to optimise them.
 if(MILLRACE_SANITIZER MATCHES "address")
