@@ -1,6 +1,7 @@
 # Three nodes on one machine, for clients on it (localhost:19092, :29092, :39092) and in the same network
-# (millrace-1:9092, ...). docs/operations/installation.md says how the image is made; then, in this folder:
+# (millrace-1:9092, ...). See docs/operations/container.md. In this folder:
 #   docker compose up --detach
+# The first run builds the image from the sources, unless MILLRACE_IMAGE names an existing one.
 # The ids are examples. For a permanent cluster, generate others with millrace storage random-uuid.
 name: millrace
 
@@ -18,8 +19,6 @@ x-node: &node
   restart: unless-stopped
   # Time for the node to hand over its leaderships and close its logs.
   stop_grace_period: 1m
-  ulimits:
-    nofile: 1048576
   depends_on:
     certificates:
       condition: service_completed_successfully
@@ -28,6 +27,10 @@ services:
   # Creates the CA and a certificate for each node, once. The nodes authenticate each other with them.
   certificates:
     image: ${MILLRACE_IMAGE:-millrace}
+    # Only one service builds the image that all four use.
+    build:
+      context: ../..
+      dockerfile: deploy/container/Containerfile
     environment: *settings
     volumes: [certificates:/etc/millrace/tls]
     command:

@@ -54,6 +54,7 @@ class ContainerTest(unittest.TestCase):
         for text in says:
             self.assertIn(text, done.stderr)
         self.assertFalse((self.path / "data").exists())
+        return done.stderr
 
     def test_a_mistake_is_named_by_its_variable(self):
         for variables, *says in (
@@ -69,6 +70,40 @@ class ContainerTest(unittest.TestCase):
                   "KAFKA_LISTENERS": "PLAINTEXT://127.0.0.1:0,C://127.0.0.1:0", "MILLRACE_PEER_PLAINTEXT": "allow"}, "STORAGE_FORMAT_ARGS")):
             with self.subTest(variables=variables):
                 self.refused(variables, *says)
+
+    def test_variables_of_applications_cause_only_a_warning(self):
+        unknown = [f"KAFKA_{name}" for name in (
+            "TOPIC", "TOPIC_PARTITIONS", "TOPIC_AUTH_EVENTS", "AUTH_TOPIC", "BROKERS", "BROKER_URL", "BROKER_LIST", "BOOTSTRAP_SERVER",
+            "HOSTNAME", "PORT", "CONSUMER_GROUP", "PASSWORD", "API_SECRET", "SCHEMA_REGISTRY_URL", "ORDERS_QUEUE")] + ["MILLRACE_TOPIC"]
+        of_clients = ["KAFKA_BOOTSTRAP_SERVERS", "KAFKA_GROUP_ID", "KAFKA_SECURITY_PROTOCOL", "KAFKA_SASL_PASSWORD"]
+        node = self.node({**dict.fromkeys(unknown + of_clients, "private\nvalue"), "CLUSTER_ID": CLUSTER, "KAFKA_NODE_ID": "7"}).start()
+        log = node.log_tail(200)
+        for name in unknown:
+            self.assertEqual(log.count(f"{name} is not a setting of the node, and is ignored"), 1, name)
+        self.assertIn("group.id has no effect", log)
+        self.assertNotIn("private", log)
+        self.assertEqual(json.loads(node.millrace("node", "list", "-o", "json").stdout)["items"][0]["node_id"], 7)
+
+    def test_near_misses_and_security_settings_are_not_ignored(self):
+        for name in ("KAFKA_MIN_INSYNC_REPLICA", "KAFKA_ADVERTISED_LISTENER", "KAFKA_BROKER_RAK", "KAFKA_RETENTION_MS", "KAFKA_CFG_NODE_ID",
+                     "KAFKA_AUTHORIZER", "KAFKA_ENABLE_ACLS", "KAFKA_TLS_CLIENT_AUTH", "KAFKA_CLIENT_USERS", "KAFKA_ALLOW_EVERYONE"):
+            with self.subTest(name):
+                errors = self.refused({name: "private", "KAFKA_API_KEY": "private"}, f"{name}: unknown setting", "correct its name")
+                self.assertNotIn("KAFKA_API_KEY: unknown", errors)
+                self.assertNotIn("private", errors)
+
+    def test_a_node_with_sasl_ignores_only_the_credentials_of_applications(self):
+        variables = {"KAFKA_LISTENERS": "SASL_PLAINTEXT://127.0.0.1:0", "KAFKA_SASL_ENABLED_MECHANISMS": "SCRAM-SHA-256",
+                     "KAFKA_SASL_USERNAME": "private", "KAFKA_SASL_PASSWORD": "private", "KAFKA_TOPIC": "private"}
+        self.refused({**variables, "KAFKA_SASL_REQUIRED": "true"}, "KAFKA_SASL_REQUIRED: unknown setting")
+        self.assertNotIn("private", harness.run(command_in(self.path, variables, "--check")).stderr)
+
+    def test_variables_of_the_command_and_of_compose_are_no_settings(self):
+        (self.path / "base.properties").write_text(f"listeners=PLAINTEXT://127.0.0.1:0\nlog.dirs={self.path}/data\n")
+        variables = {"CLUSTER_ID": CLUSTER, "KAFKA_NODE_ID": "1", "MILLRACE_COMMAND_CONFIG": f"{self.path}/not-written-yet.properties",
+                     "MILLRACE_BOOTSTRAP_SERVERS": "no address", "MILLRACE_IMAGE": "millrace:1"}
+        self.assertNotIn("MILLRACE_", harness.run(command_in(self.path, variables, "--check")).stderr)
+        self.assertTrue((self.path / "data").exists())
 
     def test_a_mistake_in_the_file_is_named_by_its_line(self):
         self.refused({"KAFKA_NODE_ID": "3"}, f"{self.path}/base.properties:2: unknown setting 'bogus'", base="node.id=1\nbogus=1\n")
