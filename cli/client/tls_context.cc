@@ -6,6 +6,7 @@
 #include <boost/asio/ssl/context.hpp>
 
 #include "security/legacy_algorithms.h"
+#include "security/system_cas.h"
 #include "security/trust_store.h"
 
 namespace millrace::cli {
@@ -23,8 +24,8 @@ std::optional<std::string> unusable(const char* what, const std::string& file,
 std::optional<std::string> load_authorities(ssl::context& context, const TlsOptions& options) {
   error_code error;
   if (options.ca_file.empty()) {
-    context.set_default_verify_paths(error);
-    return unusable("the system's certificates", "", error);
+    trust_system_cas(context.native_handle());
+    return std::nullopt;
   }
   context.load_verify_file(options.ca_file, error);
   trust_as_java_does(SSL_CTX_get_cert_store(context.native_handle()));

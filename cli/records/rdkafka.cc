@@ -9,6 +9,7 @@
 #include "cli/client/properties.h"
 #include "cli/records/property_names.h"
 #include "proto/kafka/codec/api.h"
+#include "security/system_cas.h"
 #include "security/trust_store.h"
 
 namespace millrace::cli {
@@ -56,6 +57,14 @@ Answer<void> set_properties(rd_kafka_conf_t* configuration, const Properties& pr
   rd_kafka_conf_set_oauthbearer_token_refresh_cb(configuration, on_token_needed);
   rd_kafka_conf_enable_sasl_queue(configuration, 1);
   return {};
+}
+
+Answer<void> maybe_set_system_cas(rd_kafka_conf_t* configuration, const Properties& properties) {
+  const bool has_own_cas = std::ranges::any_of(
+      properties, [](const auto& each) { return each.first.starts_with("ssl.ca."); });
+  const std::string file = system_ca_file();
+  if (has_own_cas || has_default_ca_paths() || file.empty()) return {};
+  return rd_set(configuration, "ssl.ca.location", file);
 }
 
 // Until a client is authenticated nobody serves it: a wrong password is answered, too.
@@ -187,6 +196,7 @@ Answer<RdConfiguration> rd_configuration(const Globals& globals, RdTrouble& trou
       std::any_of(globals.properties.begin(), globals.properties.end(),
                   [](const auto& each) { return each.first.starts_with("reconnect.backoff."); });
   if (!has_pause) CLI_TRY(rd_set(raw, "reconnect.backoff.max.ms", kReconnectMsMax));
+  CLI_TRY(maybe_set_system_cas(raw, globals.properties));
   CLI_TRY(set_properties(raw, globals.properties, trouble));
   return configuration;
 }

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "node/tls/stores.h"
+#include "security/system_cas.h"
 #include "security/trust_store.h"
 
 namespace millrace::node {
@@ -12,7 +13,7 @@ namespace {
 
 Status load_trusted_certificates(SSL_CTX* context, const TlsStoreOptions& options) {
   if (!options.is_set()) {
-    SSL_CTX_set_default_verify_paths(context);
+    trust_system_cas(context);
     return {};
   }
   ASSIGN_OR_RETURN(const std::string bytes, read_store(options));

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "security/system_cas.h"
+
 namespace millrace::web {
 namespace {
 
@@ -52,9 +54,10 @@ void Transfer::set_connection_options() {
     curl_easy_setopt(handle(), CURLOPT_LOW_SPEED_LIMIT, kStalledBytesPerSecond);
   }
   if (request_.bypasses_proxy) curl_easy_setopt(handle(), CURLOPT_NOPROXY, "*");
-  if (request_.ca_file.empty()) return;
-  curl_easy_setopt(handle(), CURLOPT_CAINFO, request_.ca_file.c_str());
-  curl_easy_setopt(handle(), CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+  const std::string ca_file = request_.ca_file.empty() ? system_ca_file() : request_.ca_file;
+  if (!ca_file.empty()) curl_easy_setopt(handle(), CURLOPT_CAINFO, ca_file.c_str());
+  if (!request_.ca_file.empty())
+    curl_easy_setopt(handle(), CURLOPT_CAPATH, static_cast<const char*>(nullptr));
 }
 
 void Transfer::set_body_options() {

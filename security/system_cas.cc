@@ -1,0 +1,48 @@
+#include "security/system_cas.h"
+
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <unistd.h>
+
+#include <array>
+#include <cstdlib>
+
+namespace millrace {
+namespace {
+
+constexpr std::array kSystemCaFiles = {
+    "/etc/ssl/certs/ca-certificates.crt",                 // Debian, Ubuntu
+    "/etc/pki/tls/certs/ca-bundle.crt",                   // Red Hat, Amazon Linux
+    "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",  // the target of that link
+    "/etc/ssl/ca-bundle.pem",                             // SUSE
+    "/etc/ssl/cert.pem",                                  // Alpine
+};
+
+std::string path_in_variable(const char* name) {
+  const char* const value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+}  // namespace
+
+std::string system_ca_file(const std::string& root) {
+  if (std::string file = path_in_variable("SSL_CERT_FILE"); !file.empty()) return file;
+  for (const char* const path : kSystemCaFiles) {
+    if (std::string file = root + path; ::access(file.c_str(), R_OK) == 0) return file;
+  }
+  return "";
+}
+
+bool has_default_ca_paths() {
+  return !path_in_variable("SSL_CERT_FILE").empty() || !path_in_variable("SSL_CERT_DIR").empty() ||
+         ::access(X509_get_default_cert_file(), R_OK) == 0;
+}
+
+void trust_system_cas(SSL_CTX* context) {
+  SSL_CTX_set_default_verify_paths(context);
+  if (has_default_ca_paths()) return;
+  // As with the default paths, an unusable file shows as an unknown CA in the handshake.
+  if (SSL_CTX_load_verify_file(context, system_ca_file().c_str()) != 1) ERR_clear_error();
+}
+
+}  // namespace millrace
