@@ -398,14 +398,6 @@ bool Partition::awaits_restart_from_tier() const {
 }
 
 void Partition::restart_from_tier(Offset end, const storage::ProducerSnapshot& producers) {
-  if (leader() != nullptr && replica_.tier.contradicts(*replica_.log) &&
-      replica_.log->log_end() > Offset(0)) {
-    context_.output.reports.emplace_back(PartitionWarning{
-        replica_.topic, replica_.id.partition,
-        "a leader lacks uploaded records, and has replaced its log with them",
-        fmt::format("its log ended at offset {}, and the uploads end at {}",
-                    replica_.log->log_end().value(), replica_.tier.state->end.value())});
-  }
   replica_.high_watermark = end;
   replica_.log->restart_with(replica_.high_watermark, producers, context_.now.wall);
   if (FollowerRole* const role = follower()) return role->on_restarted_from_tier();

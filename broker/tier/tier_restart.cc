@@ -1,5 +1,7 @@
 #include "broker/tier/tier_restart.h"
 
+#include <fmt/format.h>
+
 #include "broker/planted.h"
 
 namespace millrace::broker {
@@ -16,6 +18,23 @@ Result<storage::ProducerSnapshot> producers_at_tier_end(TierContext& context,
     context.io.report("a replica cannot restart from the bucket",
                       {ErrorCode::kCorrupt, state.manifest + ": " + producers.error().message});
   return producers;
+}
+
+void restart_log(TierContext& context, Partition& partition, Offset end,
+                 const storage::ProducerSnapshot& producers) {
+  const LocalReplica& replica = partition.replica();
+  const bool is_just_restored =
+      replica.log->log_end() == Offset(0) &&
+      context.image().backups().restore_of(replica.id.topic_id) != nullptr;
+  if (partition.leader() != nullptr && replica.tier.contradicts(*replica.log) &&
+      !is_just_restored) {
+    context.shard.output.reports.emplace_back(PartitionWarning{
+        replica.topic, replica.id.partition,
+        "a leader lacks uploaded records, and has replaced its log with them",
+        fmt::format("its log ended at offset {}, and the uploads end at {}",
+                    replica.log->log_end().value(), replica.tier.state->end.value())});
+  }
+  partition.restart_from_tier(end, producers);
 }
 
 bool is_open_in(const storage::ProducerSnapshot& snapshot, ProducerId producer) {
@@ -54,7 +73,7 @@ bool TierRestart::advance(TierContext& context, Partition& partition) {
 Status TierRestart::restart_at_end(TierContext& context, Partition& partition) {
   if (!loading_) loading_ = partition.replica().tier.state;
   const auto producers = producers_at_tier_end(context, partition.replica(), *loading_);
-  if (producers) partition.restart_from_tier(loading_->end, *producers);
+  if (producers) restart_log(context, partition, loading_->end, *producers);
   if (producers || !is_pending(producers.error())) loading_.reset();
   return producers ? Status() : fail(producers.error());
 }
@@ -76,7 +95,8 @@ Status TierRestart::download(TierContext& context, Partition& partition) {
   if (download_epoch_ != replica.leadership.leader_epoch) {
     context.reader.forget(replica.id);  // an older manifest may be of another copy
     ASSIGN_OR_RETURN(const auto first, read_from(state.start));
-    partition.restart_from_tier(
+    restart_log(
+        context, partition,
         std::min(state.start, kafka::read_batch_header(first.read.bytes.flatten()).base_offset),
         {});
     download_epoch_ = replica.leadership.leader_epoch;
