@@ -100,8 +100,7 @@ class TieredStorageTest(unittest.TestCase):
         for isolation in ("read_committed", "read_uncommitted"):
             self.assertEqual(copiers.read("in", isolation), copiers.read("twin", isolation))
 
-    def test_a_tiered_mirror_of_transactions_equals_its_untiered_source(self):
-        self.make_cluster(1)
+    def start_tiered_mirror(self):
         source, directory = QuorumCluster(self, 1), pathlib.Path(self.cluster.directory)
         mirrors.write_source_file(directory, "source", source.address)
         mirrors.allow_mirrors(self.cluster.nodes, directory)
@@ -111,6 +110,27 @@ class TieredStorageTest(unittest.TestCase):
         self.node.millrace("mirror", "create", "source", "--topics", "orders")
         harness.wait_until(lambda: "orders" in self.node.millrace("topic", "list").stdout, "the mirror has created the topic")
         self.node.millrace("topic", "alter", "orders", "-c", "remote.storage.enable=true", "-c", "local.retention.ms=500")
+        return source
+
+    def test_a_mirror_pauses_while_too_much_waits_for_its_upload(self):
+        self.make_cluster(1)
+        self.node.settings["millrace.tier.memory.bytes"] = str(1 << 20)  # 4 MiB may wait
+        source = self.start_tiered_mirror()
+        self.node.millrace("backup", "now")
+        self.bucket.lasting_fault = s3_server.outage
+        source.node(1).millrace("produce", "orders", "--partition", "0", stdin=("x" * 10_000 + "\n") * 3000)
+        harness.wait_until(lambda: tiers.local_bytes([self.node], "orders") > 4 << 20, "the mirror copies")
+        for offset in range(10):  # each of these fetches would also have copied from the first partition
+            source.node(1).millrace("produce", "orders", "--partition", "1", stdin="next\n")
+            harness.run(["kcat", "-C", "-b", self.node.address, "-t", "orders", "-p", "1", "-o", "beginning", "-c", str(offset + 1)])
+        self.assertLess(tiers.local_bytes([self.node], "orders"), 15 << 20)
+        self.bucket.lasting_fault = None
+        self.node.millrace("mirror", "promote", "source")
+        self.assertEqual(mirrors.require_equal_copy(self, self.cluster.address, source.address, "orders"), 3010)
+
+    def test_a_tiered_mirror_of_transactions_equals_its_untiered_source(self):
+        self.make_cluster(1)
+        source = self.start_tiered_mirror()
         for _ in range(2):  # the second time, the mirror finds its last batch in the bucket
             self.node.kill()
             self.node.start()

@@ -123,6 +123,46 @@ TEST_CASE("unscheduled backups are limited, and do not stop the scheduled ones")
   back_up(cluster, 0);
 }
 
+/// Plans the command for the cluster's metadata with further records.
+template <class Body>
+ImagePtr image_after(const TieredCluster& cluster, const MetadataTransaction& records, Body body,
+                     std::string_view error = "") {
+  Controller controller(apply_records(*cluster.controller.committed(), records).value(),
+                        TieredCluster::settings("true"), Random(1));
+  controller.become_active(cluster.now);
+  const auto output = controller.step(7, Command{std::move(body)}, cluster.now);
+  if (!error.empty())
+    require_refused(*output.replies.at(0).result, ErrorCode::kPolicyViolation, error);
+  return controller.speculative();
+}
+
+TEST_CASE("the oldest of too many partial backups expires") {
+  const std::size_t count = GENERATE(kBackupsMax - 1, kBackupsMax);
+  MetadataTransaction records;
+  for (Offset number(100); records.size() < count; number = number + 1)
+    records.emplace_back(
+        BackupRecord{Backup{.number = number, .name = "b", .image_end = number + 1}});
+  const ImagePtr image = image_after(TieredCluster(), records,
+                                     AlterBackups{.backup = {.round = 1, .is_scheduled = true}});
+  REQUIRE(image->backups().status().kept_from == Offset(count == kBackupsMax ? 101 : 0));
+}
+
+TEST_CASE("recent restores and earlier stores are limited") {
+  const TieredCluster cluster;
+  MetadataTransaction restores;
+  for (Offset number(100); restores.size() < kRestoresMax; number = number + 1)
+    restores.emplace_back(BackupRecord{Restore{number}});
+  image_after(cluster, restores, RestoreTopics{"b"}, "4096 restores");
+
+  BackupStatus status;
+  for (Random random(1); status.other_stores.size() < kOtherStoresMax;)
+    status.other_stores.emplace(Uuid::random(random), kNoOffset);
+  const Uuid store({5});
+  const AlterBackups leave{AlterBackups::Action::kLeaveStore, store};
+  REQUIRE(image_after(cluster, {BackupRecord{status}, TierStoreRecord{store}}, leave, "256 stores")
+              ->tier_store() == store);
+}
+
 TEST_CASE("settings that contradict tiered storage are refused") {
   const SettingMap enable{{kRemoteStorageEnable, "true"}};
   REQUIRE(TieredCluster("false").alter(enable).find("millrace.s3.url") != std::string::npos);
