@@ -323,6 +323,13 @@ void ClusterMember::maybe_ask_for_vote() {
                    });
 }
 
+VoteState ClusterMember::vote_state() const {
+  if (quorum_.is_voter())
+    return quorum_.core().state().hard.fresh ? VoteState::kDiscounted : VoteState::kCounts;
+  if (std::ranges::count(sample().voters, options_.node_id) > 0) return VoteState::kOfOtherDisk;
+  return options_.quorum.auto_join ? VoteState::kRequested : VoteState::kNotWanted;
+}
+
 void ClusterMember::update_readiness() {
   MembershipReadiness::MembershipState now;
   const auto* const broker = metadata_.image()->broker(options_.node_id);

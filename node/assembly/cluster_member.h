@@ -13,6 +13,7 @@
 #include "node/assembly/other_nodes.h"
 #include "node/assembly/quorum_standing.h"
 #include "node/assembly/readiness.h"
+#include "node/assembly/rollout_gate.h"
 #include "node/assembly/stop_signal.h"
 #include "node/config/node_config.h"
 #include "node/console/cluster_link.h"
@@ -104,6 +105,10 @@ class ClusterMember {
   /// See Peers::ask.
   void ask(NodeId node, SharedBytes request, Duration timeout, Peers::Answer done);
   [[nodiscard]] ClusterView view() const;
+  /// See RolloutGate::check.
+  std::string check_rollout() {
+    return rollout_.check(options_.node_id, *metadata_.image(), vote_state());
+  }
   [[nodiscard]] ControllerSample sample() const;
   [[nodiscard]] QuorumSample quorum_sample() const { return quorum_.sample(); }
   [[nodiscard]] std::string describe() const;
@@ -135,6 +140,7 @@ class ClusterMember {
   void exchange_statuses();
   void maybe_ask_for_vote();
   void update_readiness();
+  [[nodiscard]] VoteState vote_state() const;
 
   [[nodiscard]] controller::RegisterBroker registration() const;
   [[nodiscard]] std::uint16_t advertised_port() const;
@@ -154,6 +160,7 @@ class ClusterMember {
   LinkReport links_;
   BrokerLife life_;
   MembershipReadiness membership_;
+  RolloutGate rollout_;
   std::unique_ptr<OtherNodes> others_;  // on the loop, while the peers are used
   std::unique_ptr<Peers> peers_;        // null: a cluster of its own
   ReportHandler report_handler_;

@@ -61,11 +61,7 @@ void NodePages::add_routes() {
   add_route("/healthz", [](const HttpRequest&, HttpServer::Respond respond) {
     std::move(respond)({.body = "ok\n"});
   });
-  add_route("/readyz", [this](const HttpRequest&, HttpServer::Respond respond) {
-    std::move(respond)({.status = ground_.readiness.is_ready() ? 200 : 503,
-                        .content_type = "application/json",
-                        .body = ground_.readiness.to_json()});
-  });
+  add_route("/readyz", std::bind_front(&NodePages::report_readiness, this));
   add_metrics_route("/metrics", &render_metrics, /*with_groups=*/false);
   add_metrics_route("/metrics/partitions", &render_partition_metrics, /*with_groups=*/false);
   add_metrics_route("/metrics/groups", &render_group_metrics, /*with_groups=*/true);
@@ -74,6 +70,21 @@ void NodePages::add_routes() {
     describe([respond = std::move(respond)](std::string text) mutable {
       std::move(respond)({.body = std::move(text)});
     });
+  });
+}
+
+void NodePages::report_readiness(const HttpRequest& request, HttpServer::Respond respond) {
+  const bool is_ready = ground_.readiness.is_ready();
+  auto reply = [this, is_ready, respond = std::move(respond)](const std::string& rollout) mutable {
+    std::move(respond)({.status = is_ready && rollout.empty() ? 200 : 503,
+                        .content_type = "application/json",
+                        .body = ground_.readiness.to_json(rollout)});
+  };
+  if (!is_ready || !request.query.contains("rollout")) return reply("");
+  if (!quorum_) return reply("the node is starting");
+  quorum_->loop.post([this, &member = quorum_->member, reply = std::move(reply)]() mutable {
+    loop_.post(
+        [reason = member.check_rollout(), reply = std::move(reply)]() mutable { reply(reason); });
   });
 }
 

@@ -77,6 +77,7 @@ class NodePages {
 
   void add_routes();
   void add_route(const std::string& path, HttpServer::Handler handler);
+  void report_readiness(const HttpRequest& request, HttpServer::Respond respond);
   void add_metrics_route(const std::string& path, std::string (*render)(const NodeSample&),
                          bool with_groups);
   void sample(bool with_groups, absl::AnyInvocable<void(NodeSample) &&> done);

@@ -28,17 +28,18 @@ void Readiness::set_warning(const std::string& subject, Warning warning) {
   }
 }
 
-std::string Readiness::to_json() const {
+std::string Readiness::to_json(const std::string& rollout) const {
   const MutexLock lock(mutex_);
   auto reasons = nlohmann::json::array();
   for (const auto& [subject, reason] : reasons_)
     reasons.push_back({{"subject", subject}, {"reason", reason}});
+  if (!rollout.empty()) reasons.push_back({{"subject", "rollout"}, {"reason", rollout}});
   auto warnings = nlohmann::json::array();
   for (const auto& [subject, warning] : warnings_) {
     if (const auto reason = warning())
       warnings.push_back({{"subject", subject}, {"reason", *reason}});
   }
-  return nlohmann::json{{"ready", reasons_.empty()},
+  return nlohmann::json{{"ready", reasons_.empty() && rollout.empty()},
                         {"reasons", std::move(reasons)},
                         {"warnings", std::move(warnings)}}
              .dump() +

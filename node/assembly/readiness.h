@@ -25,8 +25,8 @@ class Readiness {
 
   [[nodiscard]] bool is_ready() const;
   /// {"ready":false,"reasons":[{"subject":"partitions","reason":"12 of 40 recovered"}],
-  ///  "warnings":[]}, without the line end.
-  [[nodiscard]] std::string to_json() const;
+  ///  "warnings":[]}, without the line end. `rollout` is a further reason, unless it is empty.
+  [[nodiscard]] std::string to_json(const std::string& rollout = "") const;
 
  private:
   using Subjects = std::map<std::string, std::string>;
