@@ -2,10 +2,10 @@
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
-#include <unistd.h>
 
 #include <array>
 #include <cstdlib>
+#include <filesystem>
 
 namespace millrace {
 namespace {
@@ -18,6 +18,11 @@ constexpr std::array kSystemCaFiles = {
     "/etc/ssl/cert.pem",                                  // Alpine
 };
 
+bool is_existing_file(const std::string& path) {
+  std::error_code ignored;
+  return std::filesystem::is_regular_file(path, ignored);
+}
+
 std::string path_in_variable(const char* name) {
   const char* const value = std::getenv(name);
   return value == nullptr ? "" : value;
@@ -28,14 +33,14 @@ std::string path_in_variable(const char* name) {
 std::string system_ca_file(const std::string& root) {
   if (std::string file = path_in_variable("SSL_CERT_FILE"); !file.empty()) return file;
   for (const char* const path : kSystemCaFiles) {
-    if (std::string file = root + path; ::access(file.c_str(), R_OK) == 0) return file;
+    if (std::string file = root + path; is_existing_file(file)) return file;
   }
   return "";
 }
 
 bool has_default_ca_paths() {
   return !path_in_variable("SSL_CERT_FILE").empty() || !path_in_variable("SSL_CERT_DIR").empty() ||
-         ::access(X509_get_default_cert_file(), R_OK) == 0;
+         is_existing_file(X509_get_default_cert_file());
 }
 
 void trust_system_cas(SSL_CTX* context) {
