@@ -1,13 +1,14 @@
-# Sourced by ./dev: builds a Debian package for the host's release and architecture, or in a chroot for others.
+# Sourced by ./dev: builds a Debian package or the portable tarball, on the host if it has the wanted release and
+# architecture, and otherwise in a root.
 # shellcheck shell=bash
 
 packages=.local/package
 
-# package [--release NAME] [--arch A] [--version V] [--try]: prints where the package is.
+# package [--portable] [--release NAME] [--arch A] [--version V] [--try]: prints where the package is.
 package() {
-  local release='' version='' trial='' native arch
-  native=$(dpkg --print-architecture)
-  arch=$native # the functions below read these two
+  local release='' version='' trial='' portable='' native arch
+  native=$(native_arch)
+  arch=$native # the functions below read these two, and portable
   while [ $# -gt 0 ]; do
     case $1 in
       --release | --arch | --version)
@@ -15,19 +16,27 @@ package() {
         printf -v "${1#--}" %s "$2"
         shift
         ;;
+      --portable) portable=yes ;;
       --try) trial=yes ;;
-      *) fail "package does not take '$1'; it takes --release NAME, --arch A, --version V and --try" ;;
+      *) fail "package does not take '$1'; it takes --portable, --release NAME, --arch A, --version V and --try" ;;
     esac
     shift
   done
   [[ $release =~ ^[a-z]*$ ]] || fail "--release $release: name a release of Debian, such as trixie"
   [ "$arch" = "$native" ] || [ "$arch" = arm64 ] || fail "--arch $arch: this machine builds for $native, and cross-builds for arm64 only"
   [ "$arch" = "$native" ] || [ -z "$trial" ] || fail "--try installs the package, which takes a machine with $arch"
-  release=${release:-$(codename)}
+  if is_supported_debian || [ -n "${MILLRACE_IN_ROOT:-}" ]; then release=${release:-$(codename)}; fi
+  release=${release:-$default_release}
   version=${version:-$(source_version)}
   [[ $version =~ ^[0-9][A-Za-z0-9.+~]*$ ]] || fail "--version $version: it begins with a digit, and has letters, digits, . + and ~"
+  [ -z "$trial" ] || require_debootstrap
   make_package "$release" "$version"
-  [ -z "$trial" ] || try_package "$release" "$version"
+  if [ -n "$trial" ] && [ -n "$portable" ]; then
+    install_packages iproute2 openssl procps
+    as_root tests/package/portable_trial.sh "$(made "$release" "$version")" >&2
+  elif [ -n "$trial" ]; then
+    try_package "$release" "$version"
+  fi
   made "$release" "$version"
 }
 
@@ -35,23 +44,25 @@ package() {
 try_package() {
   local newer=$2+newer
   make_package "$1" "$newer"
-  install_packages debootstrap
   as_root tests/package/trial.sh "$1" "$PWD/$packages/$1/trial" "$(made "$1" "$2")" "$(made "$1" "$newer")" >&2
   rm -f "$packages/$1/"*"_$newer+deb"*.deb
   as_root rm -rf "$packages/$1/trial"
 }
 
 # made RELEASE VERSION: prints the path of the built package.
-made() { ls "$PWD/$packages/$1/millrace_$2+deb"*"_$arch.deb"; }
+made() {
+  if [ -n "$portable" ]; then
+    echo "$PWD/$packages/$1/millrace-$2-linux-$arch.tar.gz"
+  else
+    ls "$PWD/$packages/$1/millrace_$2+deb"*"_$arch.deb"
+  fi
+}
 
 # Libraries of another architecture would replace the host's, so a cross build also uses a chroot.
 make_package() {
   local root=$1-$arch
-  mkdir -p "$packages/$1"
-  if [ -z "${MILLRACE_PACKAGE_ROOT:-}" ] && [ "$root" != "$(codename)-$native" ]; then
-    make_root "$root"
-    in_root "$root" MILLRACE_PACKAGE_ROOT=yes /millrace/dev package --arch "$arch" --version "$2" >/dev/null
-    as_root mv "$packages/$root/local/package/$1/"*.deb "$packages/$1/"
+  if [ -z "${MILLRACE_IN_ROOT:-}" ] && [ "$root" != "$(codename)-$native" ]; then
+    dev_in_root "$root" package ${portable:+--portable} --release "$1" --arch "$arch" --version "$2" >/dev/null
     return
   fi
   if [ "$arch" = "$native" ]; then
@@ -60,9 +71,19 @@ make_package() {
     set_up_cross_package "$arch"
     export CMAKE_TOOLCHAIN_FILE=$PWD/cmake/$arch.cmake
   fi
+  if [ -n "${MILLRACE_INSTALL_ONLY:-}" ]; then
+    [ -z "$portable" ] || upgrade_root
+    exit
+  fi
+  mkdir -p "$packages/$1"
   # The tests name a build that is complete, while ninja may still build other targets in its folder.
   [ -n "${MILLRACE_BUILD:-}" ] || build release millraced millrace
-  pack "$1" "$2+deb$(debian_release)"
+  if [ -n "$portable" ]; then
+    say "packing millrace $2 with its libraries"
+    /usr/bin/python3 deploy/portable/bundle.py tarball "${MILLRACE_BUILD:-build/release}" "$(made "$1" "$2")"
+  else
+    pack "$1" "$2+deb$(debian_release)"
+  fi
 }
 
 codename() {
@@ -83,9 +104,9 @@ source_version() {
 
 # pack RELEASE VERSION: packages the contents of build/release. Different versions may be packed at the same time.
 pack() {
-  local work=$packages/$1/packing-$2 log
+  local work=$packages/$1/packing-$2-$arch log
   local staging=$work/staging
-  log=$(log_of "package-$2")
+  log=$(log_of "package-$2-$arch")
   rm -rf "$work"
   mkdir -p "$staging"
   cp -r deploy/debian "$staging/debian"
@@ -102,32 +123,4 @@ TEXT
     { tail -20 "$log" >&2; rm -rf "$work"; fail "packing failed; see $log"; }
   mv "$work"/*.deb "$packages/$1/"
   rm -rf "$work" "$log"
-}
-
-# make_root RELEASE-ARCH: creates a minimal chroot, independent of the host, with the sources at /millrace.
-make_root() {
-  local base=$packages/$1
-  mkdir -p "$base/build" "$base/local" build
-  [ ! -e "$base/root/millrace" ] || return 0
-  install_packages debootstrap
-  say "making a root of Debian ${1%-*} in $base/root"
-  as_root rm -rf "$base/root"
-  as_root debootstrap --variant=minbase "${1%-*}" "$PWD/$base/root" >"$(log_of "root-$1")" 2>&1 ||
-    fail "debootstrap failed; see $(log_of "root-$1")"
-  as_root mkdir "$base/root/millrace"
-}
-
-# in_root RELEASE-ARCH COMMAND...: runs the command in the chroot, which has its own build/ and .local/. The mounts end
-# with the command.
-in_root() {
-  # shellcheck disable=SC2016
-  as_root unshare --mount --pid --fork --kill-child bash -euc '
-    base=$1/$2 root=$1/$2/root
-    mount --bind "$3" "$root/millrace"
-    mount --bind "$base/build" "$root/millrace/build"
-    mount --bind "$base/local" "$root/millrace/.local"
-    mount -t proc proc "$root/proc"
-    mount --rbind /dev "$root/dev"
-    exec chroot "$root" env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin LANG=C.UTF-8 \
-      ${http_proxy:+http_proxy="$http_proxy"} "${@:4}"' in_root "$PWD/$packages" "$1" "$PWD" "${@:2}"
 }

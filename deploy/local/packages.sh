@@ -35,13 +35,15 @@ test_packages=(
   debhelper mandoc systemd btrfs-progs prometheus e2fsprogs iproute2 jq
   "${browser_packages[@]}"
 )
-# Needed by ./dev soak as well: the test against moto runs the real aws command.
-soak_packages=(awscli)
+# Needed by ./dev soak as well: the test against moto runs the real aws command, and tests/package makes roots.
+soak_packages=(awscli debootstrap)
 
 debian_release() {
   # shellcheck disable=SC1091
   [ -r /etc/os-release ] && . /etc/os-release && [ "${ID:-}" = debian ] && echo "${VERSION_ID:-0}"
 }
+
+is_supported_debian() { [[ $(debian_release) =~ ^1[23]$ ]]; }
 
 boost_package() {
   case $(debian_release) in
@@ -70,23 +72,32 @@ as_root() {
 # install_packages NAME...: installs what is missing and says so; silent when nothing is.
 install_packages() {
   local missing
-  case $(debian_release) in
-    12 | 13) ;;
-    *)
-      say "not Debian 12 or 13: install what corresponds to these packages yourself: $*"
-      return 0
-      ;;
-  esac
+  if ! is_supported_debian; then
+    say "not Debian 12 or 13: install what corresponds to these packages yourself: $*"
+    return 0
+  fi
   # Not from a process substitution: that needs /proc, which a bare root may lack.
   read -r -d '' -a missing <<<"$(missing_packages "$@")" || true
   [ "${#missing[@]}" -eq 0 ] && return 0
   # The tests' packages need the newest C library. If its headers changed after the first build, ccache would find nothing.
   [ -z "$(missing_packages "${build_packages[@]}")" ] || missing+=(libc6-dev)
-  say "installing ${#missing[@]} Debian packages: ${missing[*]}"
-  as_root env DEBIAN_FRONTEND=noninteractive apt-get -qq update ||
-    fail "apt-get update failed; is the machine online, and /etc/apt/sources.list right?"
-  as_root env DEBIAN_FRONTEND=noninteractive apt-get -qq -y --no-install-recommends install "${missing[@]}" \
-    >/dev/null || fail "apt-get could not install: ${missing[*]}"
+  apt_install "${missing[@]}"
+}
+
+apt_get() { as_root env DEBIAN_FRONTEND=noninteractive apt-get -qq -y --no-install-recommends "$@" >/dev/null; }
+
+apt_update() { apt_get update || fail "apt-get update failed; is the machine online, and /etc/apt/sources.list right?"; }
+
+apt_install() {
+  say "installing $# Debian packages: $*"
+  apt_update
+  apt_get install "$@" || fail "apt-get could not install: $*"
+}
+
+# Nobody else maintains a build root, and the tarball bundles its libraries.
+upgrade_root() {
+  apt_update
+  apt_get upgrade || fail "apt-get could not upgrade the build root; remove it from .local/package to start from scratch"
 }
 
 # Needed by ./dev package as well.
@@ -115,7 +126,7 @@ set_up_cross_package() {
       *) wanted+=("$name") ;;
     esac
   done
-  as_root dpkg --add-architecture "$1"
+  dpkg --print-foreign-architectures | grep -qx "$1" || as_root dpkg --add-architecture "$1"
   install_packages "${wanted[@]}"
 }
 
@@ -141,4 +152,20 @@ set_up_basic_tests() { set_up_commands "${basic_test_commands[@]}" -- "${basic_t
 
 set_up_tests() {
   set_up_commands "${basic_test_commands[@]}" go:golang-go -- "${basic_test_packages[@]}" "${bench_packages[@]}" "${test_packages[@]}"
+}
+
+# set_up_for COMMAND ARGUMENT...: installs what a command of ./dev needs.
+set_up_for() {
+  case "$1 ${*:2}" in
+    up\ *--tiered*) set_up_commands -- python3-botocore ;;
+    up\ * | sim\ *) set_up_build ;;
+    build\ *) set_up_preset "${2:-release}" ;;
+    unit\ * | fuzz\ *) set_up_preset debug ;;
+    "check " | "test " | "test --list") set_up_basic_tests ;;
+    bench\ *) set_up_bench ;;
+    ecosystem\ *) set_up_ecosystem ;;
+    *) set_up_tests ;;
+  esac
+  [ "$1" != soak ] || set_up_soak
+  [ "$1 ${2:-}" != "bench console" ] || install_packages "${browser_packages[@]}"
 }
