@@ -4,6 +4,7 @@ No registry is reachable there. The base image is a root from debootstrap, whose
 """
 
 import json
+import os
 import pathlib
 import re
 import resource
@@ -23,6 +24,7 @@ PROGRAMS = ("millraced", "millrace")
 MIRROR_PORT = 8000
 MIRROR_URL = f"http://{sandbox.ADDRESS}:{MIRROR_PORT}/"
 EXTRA_PACKAGES = ("adduser", "ca-certificates", "curl", "jq")  # what the image needs beside libraries
+CCACHE_LOCALE = ("LANG", "LC_ALL", "LC_CTYPE", "LC_MESSAGES")  # part of ccache's keys, so builds get the caller's
 OPEN_FILES = 4096  # the kernel's default hard limit
 
 
@@ -30,7 +32,8 @@ def set_up_podman(box: Sandbox) -> None:
     processes = resource.getrlimit(resource.RLIMIT_NPROC)[1]
     box.write("/etc/containers/containers.conf", f"""
 [containers]
-default_ulimits = ["nofile=1024:{OPEN_FILES}", "nproc={processes}:{processes}"]
+default_ulimits = ["nofile={OPEN_FILES}:{OPEN_FILES}", "nproc={processes}:{processes}"]
+http_proxy = false
 log_driver = "k8s-file"
 [engine]
 cgroup_manager = "cgroupfs"
@@ -76,7 +79,8 @@ def provide_base(box: Sandbox, packages: list[str]) -> None:
     if not box.log("mirror").exists():
         box.start_daemon("mirror", "python3", "-m", "http.server", "--bind", sandbox.ADDRESS, "--directory", "/run/mirror", str(MIRROR_PORT))
         box.wait_for_daemon("mirror", "curl", "--fail", "--head", MIRROR_URL)
-        box.run("podman", "import", base / "root.tar", BASE)
+        locale = [f"--change=ENV {name}={os.environ[name]}" for name in CCACHE_LOCALE if os.environ.get(name)]
+        box.run("podman", "import", *locale, base / "root.tar", BASE)
 
 
 def build_from_package(box: Sandbox, package: pathlib.Path, name: str) -> None:
@@ -89,6 +93,25 @@ def build_from_package(box: Sandbox, package: pathlib.Path, name: str) -> None:
         shutil.copytree(tools.ROOT / CONTAINERFILE.parent, context / CONTAINERFILE.parent)
         shutil.copy(tools.ROOT / ".dockerignore", context)
         box.run("podman", "build", "--file", context / CONTAINERFILE, "--build-arg", f"PACKAGE={place}", "--tag", name, context, seconds=900)
+
+
+def build_packages(sources: pathlib.Path) -> list[str]:
+    """What ./dev package installs."""
+    script = '. "$0"; install_packages() { echo "$@"; }; set_up_package'
+    return tools.run("bash", "-ec", script, sources / "deploy/local/packages.sh").stdout.split()
+
+
+def share_ccache(box: Sandbox) -> None:
+    """Mounts this machine's ccache in podman's builds and containers, because a cold compile takes too long.
+
+    The machine may lack updates of some headers, which would make the cache miss. Its copies therefore replace those that
+    apt has installed. A header that no package of the build provides is still missing.
+    """
+    cache, hook = tools.run("ccache", "--get-config", "cache_dir").stdout.strip(), box.folder / "tmp" / "headers.conf"
+    pathlib.Path(cache).mkdir(parents=True, exist_ok=True)
+    hook.write_text('DPkg::Post-Invoke { "cd /usr/include && find . -type f | (cd /mnt && xargs -r cp --parents -t /usr/include) || true"; };\n')
+    volumes = [f"{cache}:/root/.cache/ccache", "/usr/include:/mnt:ro", f"{hook}:/etc/apt/apt.conf.d/headers.conf:ro"]
+    box.write("/etc/containers/containers.conf.d/ccache.conf", f"[containers]\nvolumes = {json.dumps(volumes)}\n")
 
 
 def load_packaged(box: Sandbox) -> None:

@@ -67,6 +67,7 @@ PARTS = {
     "exhaustive": Part("every schedule of a small quorum, and more seeds and ACL decisions than in CI", lambda soak: soak.labelled("exhaustive")),
     "long": Part("the long variants of the process tests", lambda soak: soak.labelled("long")),
     "upgrades": Part("upgrades from released versions, which are built first", lambda soak: soak.labelled("upgrades")),
+    "sandbox": Part("the image with a container engine, and the Helm chart on Kubernetes; needs root", lambda soak: soak.labelled("sandbox")),
     "bench": Part("every benchmark produces its figures", lambda soak: soak.labelled("bench")),
     "fuzz": Part("the fuzzers", lambda soak: fuzz.fuzz(soak.minutes, fuzz.fuzzers()), takes_minutes=True),
     "seeds": Part("the simulators with fresh seeds, and kill -9 at random moments", Soak.seeds, takes_minutes=True),
