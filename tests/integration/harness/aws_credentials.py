@@ -13,8 +13,8 @@ SOURCES = ["web identity", "container", "instance"]
 
 
 class CredentialServer(LoopbackServer):
-    def __init__(self, s3, token_file):
-        super().__init__()
+    def __init__(self, s3, token_file, **options):
+        super().__init__(**options)
         self.s3, self.token_file = s3, token_file
         self.lifetime_seconds = 3600
         self.is_down = False
